@@ -1,15 +1,23 @@
-"""What must hold whatever happens to a swarm, and the outcome of a run (docs/checks.md#invariants).
+"""Checks the invariants that must hold whatever happens to a swarm, and decides a run's outcome (docs/checks.md).
 
-`explore` judges generated scenarios by these invariants, and a file asks for them with `checks: invariants`. The
-standard checks do not suit such scenarios: a random command may be refused, or ask for something impossible.
+`explore` judges generated scenarios by these invariants, and a scenario file selects them with `checks: invariants`.
+The standard checks are too strict for such scenarios, because a random command may be refused or ask for the
+impossible. Unlike the standard checks, invariants also inspect the simulated cluster and not only the trace.
 
-    observer        runs the monitors at every event: `conduct`, `roles`, `timers`, `recovery`, `elections`, `updates`,
-                    `restarts`, `attempts`, `reasons`, `restless`, `placement`, `allocation`, `stability`, `volumes`,
-                    `refusals`, and `backlog` with `records`
-    ends, rest      problems at the end of a run and before its last command, with `leaks`, `endpoints` and `logs`
-    judge           explains each problem by `unsatisfiable` or the `limitations`; the rest are violations
-    scope, blame    what a user's component changes about the above, and what it is held responsible for
-    own             runs the invariants that users write
+Read `observer` first for what happens during a run, and then `judge` for what happens after it.
+
+    observer              passes each event to the monitors, and ends the run at the first violation
+    monitors/             one invariant, or a group of them, per file; `base` has their base class
+    store_view            the store's objects as of the current event, for the monitors
+    active_faults         the faults in progress, for the monitors; `connectivity` has their effect on each link
+    user_invariants       runs the invariants that users write
+    judge                 classifies each problem that remains as unsatisfiable, a limitation or a violation
+    snapshot              the state that `judge` inspects, at the end of the run or before its last command
+    end_conditions        the problems at the end of a run, with `leaks`, `endpoints` and `log_replay`
+    last_pause            the problems just before the last command, which that command might hide
+    unsatisfiable         problems that no orchestrator could fix
+    limitations/          problems from which a real swarm does not recover either
+    scope, attribution    the invariants that apply with a user's component, and the violations that it caused
 """
 
 from __future__ import annotations
@@ -29,39 +37,45 @@ NAME, STRICT = "invariants", "strict"
 
 
 def wrong_in(result: Result) -> tuple[str, ...]:
-    """The text of each violation."""
+    """Return the text of each violation."""
     return tuple(problem.text for problem in result.judgement.violations)
 
 
 def verdicts_of(result: Result, strict: bool) -> list[Verdict]:
-    """The standard verdicts, and one for the violations that none of them reports.
+    """Return the standard verdicts, plus an `invariants` verdict for the violations that none of them reports.
 
-    With `checks: invariants` that one is always there, in the place of *timeline* and *convergence*. `strict` adds a
+    With `checks: invariants`, that verdict is always present and replaces *timeline* and *convergence*. `strict` adds a
     failing verdict if the run ended in a limitation or was not judged.
     """
     by_invariants, judgement = result.scenario.by_invariants, result.judgement
-    kept = [v for v in result.standard_verdicts if not (by_invariants and v.name in (Timeline.name, Convergence.name))]
-    reported = {(p.kind, p.at) for verdict in kept for p in verdict.violations}
+    verdicts = [
+        v for v in result.standard_verdicts if not (by_invariants and v.name in (Timeline.name, Convergence.name))
+    ]
+    reported = {(p.kind, p.at) for verdict in verdicts for p in verdict.violations}
     violations = (f for f in judgement.findings if f.outcome is Outcome.VIOLATION and f.name != EXPECTED)
-    found = tuple(f.problem for f in violations if (f.problem.kind, f.problem.at) not in reported)
-    if found:
-        first, details = found[0], tuple(first_reasons(found)[1:])
+    unreported = tuple(f.problem for f in violations if (f.problem.kind, f.problem.at) not in reported)
+    if unreported:
+        first, details = unreported[0], tuple(first_reasons(unreported)[1:])
         broken = (Broken(first.at, first.cause, NAME, first.message),) if first.cause else ()
-        kept.append(Verdict(NAME, FAIL, first.text, 0, details, broken=broken, at=result.ended_at, violations=found))
+        verdicts.append(
+            Verdict(NAME, FAIL, first.text, 0, details, broken=broken, at=result.ended_at, violations=unreported)
+        )
     elif skipped := [f.problem.text for f in judgement.findings if f.name == STOPPED_EARLY]:
-        kept.append(Verdict(NAME, UNKNOWN, skipped[0], 0, tuple(skipped[1:])))
+        verdicts.append(Verdict(NAME, UNKNOWN, skipped[0], 0, tuple(skipped[1:])))
     elif by_invariants:
-        kept.append(
-            Verdict(NAME, PASS, "no invariant was violated" if all(v.passed for v in kept) else "no other violation")
+        verdicts.append(
+            Verdict(
+                NAME, PASS, "no invariant was violated" if all(v.passed for v in verdicts) else "no other violation"
+            )
         )
     if strict and judgement.outcome.fails_if_strict:
         problem = replace(judgement.findings[0].problem, kind=judgement.name, variant="")
-        kept.append(Verdict(STRICT, FAIL, judgement.summary, at=result.ended_at, violations=(problem,)))
-    return kept
+        verdicts.append(Verdict(STRICT, FAIL, judgement.summary, at=result.ended_at, violations=(problem,)))
+    return verdicts
 
 
 def verdicts_by_invariants(result: Result) -> list[Verdict]:
-    """The name of `verdicts_of` in earlier releases."""
+    """Call `verdicts_of` under the name that it had in earlier releases."""
     return verdicts_of(result, strict=False)
 
 

@@ -1,4 +1,4 @@
-"""What the allocator owes: everybody gets what was asked for, and nobody what another one has."""
+"""Checks that each object gets the addresses, ports and VXLAN ids that it asks for, and none is allocated twice."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ..trace.recorder import Recorded
 from .monitor import Monitor
 from .stored import Stored
 
-# Situations.
+# The values of `Monitor.situations`.
 NETWORK_REMOVED = "a network is removed"
 PORT_FREED = "a service with a published port is removed"
 PORTS_CHANGED = "an update changes the ports of a service"
@@ -23,17 +23,17 @@ VXLAN_ID_WANTED = "a network asks for a VXLAN id"
 class Allocation(Monitor):
     situations = (NETWORK_REMOVED, PORT_FREED, PORTS_CHANGED, VXLAN_ID_WANTED)
 
-    def __init__(self, stored: Stored) -> None:
+    def __init__(self, view: Stored) -> None:
         super().__init__()
-        self._stored = stored
-        self._holders: dict[str, str] = {}  # `port 8080/tcp` -> a name
-        self._held: dict[str, list[str]] = {}  # by id
-        stored.watchers[Task].append(self._task)
-        stored.watchers[Service].append(self._service)
-        stored.watchers[Node].append(self._node)
-        stored.watchers[Network].append(self._network)
-        self._last_vni = 0  # that this leader has chosen
-        self._commands = 0  # under way
+        self._stored = view
+        self._holders: dict[str, str] = {}  # a resource such as `port 8080/tcp` -> its owner's name
+        self._held: dict[str, list[str]] = {}  # object id -> its resources
+        view.watchers[Task].append(self._task)
+        view.watchers[Service].append(self._service)
+        view.watchers[Node].append(self._node)
+        view.watchers[Network].append(self._network)
+        self._last_vni = 0  # the last VXLAN id that this leader has chosen
+        self._commands = 0  # the number of commands in progress
         self._looked_up: set[str] = set()  # networks that an engine may have found just before they were removed
         self.handlers = {LeadershipGained: self._led, StepSent: self._command, StepAnswered: self._command}
 
@@ -51,7 +51,7 @@ class Allocation(Monitor):
         elif new.state is TaskState.PENDING:
             self._hold(new.id, new.name, _addresses(new.networks))
             published = bool(_routed(new.endpoint_spec) and _routed(new.endpoint))  # so it is on `ingress`, too
-            if len(new.networks) < len({one.target for one in new.spec.networks}) + published:
+            if len(new.networks) < len({n.target for n in new.spec.networks}) + published:
                 self.report("task-lacks-network", "{name} was given to the scheduler without all its networks", new)
 
     def _node(self, old: Node, new: Node | None) -> None:
@@ -67,16 +67,16 @@ class Allocation(Monitor):
             self._release(old.id)
             return
         self.reach(PORTS_CHANGED, when=old is not None and old.spec.endpoint != new.spec.endpoint)
-        known = {name for network in self._stored.networks.values() for name in (network.id, network.name)}
-        missing = [one.target for one in new.spec.task.networks if one.target not in known | self._looked_up]
+        networks = {name for network in self._stored.networks.values() for name in (network.id, network.name)}
+        missing = [n.target for n in new.spec.task.networks if n.target not in networks | self._looked_up]
         for name in missing:
             template = "{service} was accepted, though there is no network {network}"
             self.report("unknown-network-accepted", template, service=new.name, network=name)
         held = []
-        if new.endpoint is not None and new.spec.endpoint in (None, new.endpoint.spec):  # else it is being given up
+        if new.endpoint is not None and new.spec.endpoint in (None, new.endpoint.spec):  # else it is being released
             held += [_said(port) for port in _routed(new.endpoint)]
-            asked = [_said(port) for port in _routed(new.spec.endpoint) if port.published_port]
-            for port in (port for port in asked if port not in held):
+            requested = [_said(port) for port in _routed(new.spec.endpoint) if port.published_port]
+            for port in (port for port in requested if port not in held):
                 self.report(
                     "port-not-given", "{service} asked for {port} and did not get it", service=new.name, port=port
                 )
@@ -87,38 +87,39 @@ class Allocation(Monitor):
         if old is not None:
             self.reach(NETWORK_REMOVED, when=new is None)
             self._release(old.id)
-            if new is None and self._commands > 1:  # one of them removes it
+            if new is None and self._commands > 1:  # another command overlaps the one that removes it
                 self._looked_up |= {old.id, old.name}
         if new is not None and new.vni:
-            given = [(new.subnet, new.vni), *((more.subnet, more.vni) for more in new.more_subnets)]
-            self._hold(new.id, new.name, [t for subnet, vni in given for t in (f"subnet {subnet}", f"VXLAN id {vni}")])
-            wanted = new.spec.driver_opts.get(VXLAN_IDS_WANTED, "").partition(",")[0]
-            self.reach(VXLAN_ID_WANTED, when=wanted)
-            if wanted.lstrip("+0") not in ("", str(new.vni)):
+            pairs = [(new.subnet, new.vni), *((more.subnet, more.vni) for more in new.more_subnets)]
+            self._hold(new.id, new.name, [t for subnet, vni in pairs for t in (f"subnet {subnet}", f"VXLAN id {vni}")])
+            requested = new.spec.driver_opts.get(VXLAN_IDS_WANTED, "").partition(",")[0]
+            self.reach(VXLAN_ID_WANTED, when=requested)
+            if requested.lstrip("+0") not in ("", str(new.vni)):
                 template = "{network} asked for VXLAN id {wanted}, and got {got}"
-                self.report("wrong-vxlan-id", template, network=new.name, wanted=wanted, got=new.vni)
-            if not wanted and old is not None and not old.vni:  # in turn: nodes may still use one that was freed
+                self.report("wrong-vxlan-id", template, network=new.name, wanted=requested, got=new.vni)
+            # Ids must ascend, because nodes may still use a freed one.
+            if not requested and old is not None and not old.vni:
                 if new.vni <= self._last_vni:
                     template = "{network} was given VXLAN id {got}, which should not have been reused yet"
                     self.report("vxlan-id-reused", template, network=new.name, got=new.vni)
                 self._last_vni = new.vni
 
-    def _hold(self, id: str, name: str, things: list[str]) -> None:
+    def _hold(self, id: str, name: str, resources: list[str]) -> None:
         self._release(id)
-        self._held[id] = things
-        for thing in dict.fromkeys(things):
-            if thing in self._holders:
+        self._held[id] = resources
+        for resource in dict.fromkeys(resources):
+            if resource in self._holders:
                 template = "{owner} was given {what}, which {holder} has"
-                self.report("allocated-twice", template, owner=name, what=thing, holder=self._holders[thing])
-            self._holders[thing] = name
+                self.report("allocated-twice", template, owner=name, what=resource, holder=self._holders[resource])
+            self._holders[resource] = name
 
     def _release(self, id: str) -> None:
-        for thing in self._held.pop(id, ()):
-            self._holders.pop(thing, None)
+        for resource in self._held.pop(id, ()):
+            self._holders.pop(resource, None)
 
 
 def _routed(endpoint: Endpoint | EndpointSpec | None) -> list[PortConfig]:
-    """Its ports of the routing mesh."""
+    """Return the ports that are published through the routing mesh."""
     return [port for port in (endpoint.ports if endpoint else ()) if port.publish_mode is PublishMode.INGRESS]
 
 
@@ -127,7 +128,7 @@ def _said(port: PortConfig) -> str:
 
 
 def _addresses(attachments: Iterable[NetworkAttachment]) -> list[str]:
-    return [f"address {address}" for one in attachments for address in one.addresses]
+    return [f"address {address}" for attachment in attachments for address in attachment.addresses]
 
 
 __all__ = ["Allocation"]

@@ -1,4 +1,4 @@
-"""Restart attempts are counted for each slot and version of a spec, within the policy's window, and across leaders."""
+"""Checks that restart attempts are counted per slot and spec version, within the window, and across leaders."""
 
 from __future__ import annotations
 
@@ -21,18 +21,18 @@ GIVEN_UP = "a slot uses up its restart attempts"
 
 
 class Attempts(Monitor):
-    """Jobs are left out, because SwarmKit does not count their attempts reliably."""
+    """A monitor of `max_attempts`. Jobs are left out, because SwarmKit does not count their attempts reliably."""
 
     situations = (INHERITED, WINDOW, GIVEN_UP)
 
-    def __init__(self, stored: Stored) -> None:
+    def __init__(self, view: Stored) -> None:
         super().__init__()
-        self._stored = stored
-        self._tasks: defaultdict[SlotKey, list[Task]] = defaultdict(list)  # all that a slot has had, as created
-        self._counted: dict[SlotKey, list[Task]] = {}  # those that the leader must take for restarts
-        self._inherited: set[str] = set()  # those of them that an earlier leader created
+        self._stored = view
+        self._tasks: defaultdict[SlotKey, list[Task]] = defaultdict(list)  # every task of each slot, as it was created
+        self._counted: dict[SlotKey, list[Task]] = {}  # the tasks that the leader must count as restarts
+        self._inherited: set[str] = set()  # counted tasks that an earlier leader created
         self._successors: set[str] = set()
-        self._ended: dict[str, Task] = {}  # as they were when they were shut down
+        self._ended: dict[str, Task] = {}  # tasks as they were when they were shut down
         self._in_doubt = False
         self.handlers = {
             LeadershipGained: self._led,
@@ -41,14 +41,14 @@ class Attempts(Monitor):
             FaultStarted: self._fault,
             NewClusterForced: self._fault,
         }
-        stored.watchers[Task].append(self._task)
+        view.watchers[Task].append(self._task)
 
     def _fault(self, recorded: Recorded) -> None:
-        """The timestamps of tasks, or the tasks themselves, no longer tell what happened first."""
+        """Stop checking after a clock fault or a forced new cluster, because the order of tasks is then unreliable."""
         self._in_doubt = self._in_doubt or type(recorded.event) is NewClusterForced or recorded.event.kind == "clock"
 
     def _led(self, recorded: Recorded) -> None:
-        """taskinit/init.go: of the tasks with the highest spec version of a slot, all but the first were restarts."""
+        """Recount as taskinit/init.go does: all but the first task of a slot's newest spec version are restarts."""
         self._counted = {}
         for slot, tasks in self._tasks.items():
             kept = [task for task in tasks if task.id in self._stored.tasks]
@@ -66,18 +66,18 @@ class Attempts(Monitor):
             self._ended[new.id] = new
 
     def _refills(self, new: Task) -> None:
-        """Nothing but an update or a rollback gives a slot another task if its restart condition forbids one."""
-        stored = self._stored
-        service, condition = stored.services.get(new.service_id), (new.spec.restart or RestartPolicy()).condition
+        """Check that only an update or a rollback adds a task to a slot whose restart condition forbids one."""
+        view = self._stored
+        service, condition = view.services.get(new.service_id), (new.spec.restart or RestartPolicy()).condition
         if service is None or service.update_status is not None or condition is RestartCondition.ANY or self._in_doubt:
             return
-        before = [stored.tasks[task.id] for task in self._tasks[slot_key(new)] if task.id in stored.tasks]
+        before = [view.tasks[task.id] for task in self._tasks[slot_key(new)] if task.id in view.tasks]
         if len(before) != 1 or ((last := before[0]).spec, last.endpoint_spec) != (new.spec, new.endpoint_spec):
             return
         has_ended = last.state is TaskState.COMPLETE or (
             last.state > TaskState.RUNNING and condition is RestartCondition.NONE
         )
-        if has_ended and last.desired_state is TaskState.SHUTDOWN and last.updated_at < stored.now - QUEUED:
+        if has_ended and last.desired_state is TaskState.SHUTDOWN and last.updated_at < view.now - QUEUED:
             if service.previous_spec is None or service.previous_spec.task == new.spec:
                 self.report("restart-against-policy", "{name} was started again, against its restart condition", new)
 
@@ -90,8 +90,8 @@ class Attempts(Monitor):
         counted = self._attempts(task, self._counted.get(slot, []))
         if 0 < policy.max_attempts <= len(counted):
             self.report("too-many-restarts", "{name} was restarted more often than max_attempts allows", task)
-        same = [one for one in self._counted.get(slot, []) if one.spec_version == successor.spec_version]
-        self._counted[slot] = [*same, successor]
+        same_version = [other for other in self._counted.get(slot, []) if other.spec_version == successor.spec_version]
+        self._counted[slot] = [*same_version, successor]
 
     def _refused(self, recorded: Recorded) -> None:
         task = self._ended.pop(recorded.event.task, None)
@@ -103,23 +103,23 @@ class Attempts(Monitor):
             return
         self.reach(GIVEN_UP)
         self._attempts(task, self._counted.get(slot_key(task), []))
-        possible = [one for one in self._tasks[slot_key(task)] if one.spec_version == task.spec_version]
-        possible = [one for i, one in enumerate(possible) if i or one.id in self._successors]
-        if sum(_is_within(one.created_at, task) for one in possible) < policy.max_attempts:
+        possible = [other for other in self._tasks[slot_key(task)] if other.spec_version == task.spec_version]
+        possible = [other for i, other in enumerate(possible) if i or other.id in self._successors]
+        if sum(_is_within(other.created_at, task) for other in possible) < policy.max_attempts:
             self.report("restart-refused", "{name} was not restarted, though its restart policy asks for it", task)
 
     def _attempts(self, task: Task, restarts: list[Task]) -> list[Task]:
-        """Those restarts that count against the task. One that the reaper deleted may be unknown to a new leader."""
+        """Return the restarts that count against the task. A new leader may miss those that the reaper deleted."""
         policy = task.spec.restart or RestartPolicy()
-        same = [one for one in restarts if one.spec_version == task.spec_version]
-        self.reach(INHERITED, policy.max_attempts and any(one.id in self._inherited for one in same))
+        same_version = [other for other in restarts if other.spec_version == task.spec_version]
+        self.reach(INHERITED, policy.max_attempts and any(other.id in self._inherited for other in same_version))
         self.reach(WINDOW, policy.max_attempts and policy.window)
-        known = [one for one in same if one.id not in self._inherited or one.id in self._stored.tasks]
-        return [one for one in known if _is_within(one.created_at, task)]
+        visible = [other for other in same_version if other.id not in self._inherited or other.id in self._stored.tasks]
+        return [other for other in visible if _is_within(other.created_at, task)]
 
 
 def _is_within(restarted_at: Micros, task: Task) -> bool:
-    """Is that time in the window of the task's policy, which ends when the task got its last state?"""
+    """Return whether the time is in the window of the task's policy, which ends at the task's last status change."""
     window, ended_at = (task.spec.restart or RestartPolicy()).window, task.status.applied_at or task.status.timestamp
     return not window or ended_at - window < restarted_at < ended_at
 

@@ -1,6 +1,6 @@
-"""A leader that has been idle for a moment has done everything that does not wait for a timer or a node.
+"""Checks that an idle leader has no work left, other than work that waits for a timer or a node.
 
-This is checked just before each command and fault, because a later one often repairs the mistake by chance.
+The check runs just before each command and fault, because those often repair such a mistake by chance.
 """
 
 from __future__ import annotations
@@ -28,11 +28,11 @@ from .records import allocator_records, scheduler_records
 from .stored import Stored
 from .troubles import Troubles
 
-#: Twice as long as the task reaper, the slowest part of a leader, gathers its work.
+#: Twice the batching delay of the task reaper, which is the slowest part of a leader.
 GATHERS: Micros = 500_000
-#: A commit takes fewer than so many packets and disk syncs in a row.
+#: A commit takes fewer than this many consecutive packets and disk syncs.
 HOPS = 6
-#: The write of one part of a leader waits behind fewer than so many of the others.
+#: A write by one part of the leader is queued behind fewer than this many writes by the others.
 WRITES = 10
 
 #: After any of these the leader may be unable to write.
@@ -56,21 +56,21 @@ NODE_GONE = "a node that has global tasks is removed"
 class Backlog(Monitor):
     situations = (IS_IDLE, NEW_LEADER, WAITING, SERVICE_GONE, NODE_GONE)
 
-    def __init__(self, cluster: Cluster, stored: Stored, troubles: Troubles, spreads: bool) -> None:
+    def __init__(self, cluster: Cluster, view: Stored, faults: Troubles, default_spread: bool) -> None:
         super().__init__()
         self._cluster = cluster
-        self._stored = stored
-        self._troubles = troubles
-        self._spreads = spreads
+        self._stored = view
+        self._troubles = faults
+        self._spreads = default_spread
         self._upset: Micros = -MOMENT
-        self._led_from = 0  # the index of the last write before this leader's
+        self._led_from = 0  # the index of the last write before this leader took over
         self._checked = 0  # the index at which the store was last checked
         network = cluster.network
         self._in_doubt = bool(network.lossy or network.ways)
         self._commit_time = HOPS * max(*network.latency, *cluster.spec.fsync)
         self._newest: Counter[str] = Counter()  # the highest spec version that each service has had
-        self._spec_index: dict[str, int] = {}  # at which the spec of each service was written
-        self._abandoned: dict[str, tuple[Micros, int]] = {}  # global tasks, and when their node was removed
+        self._spec_index: dict[str, int] = {}  # service -> the index at which its spec was written
+        self._abandoned: dict[str, tuple[Micros, int]] = {}  # global task -> (time, index) of its node's removal
         self.handlers = {
             events.StepSent: self._check,
             events.FaultStarted: self._fault_started,
@@ -79,8 +79,8 @@ class Backlog(Monitor):
             events.NewClusterForced: self._doubt,
             **dict.fromkeys(_UPSETS, self._upsets),
         }
-        stored.watchers[Service].append(self._service)
-        stored.watchers[Node].append(self._node)
+        view.watchers[Service].append(self._service)
+        view.watchers[Node].append(self._node)
 
     def _upsets(self, recorded: Recorded) -> None:
         self._upset = recorded.at
@@ -90,7 +90,7 @@ class Backlog(Monitor):
 
     def _led(self, recorded: Recorded) -> None:
         self._upset, self._led_from = recorded.at, self._stored.index
-        # Only the leader that saw the removal deletes them, so it must have gone on writing for a while.
+        # Only the leader that saw a node's removal deletes its tasks, so it must have kept writing for a while.
         until, last = self._stored.now - QUEUED, self._stored.index - WRITES
         self._abandoned = {
             id: (at, index) for id, (at, index) in self._abandoned.items() if at < until and index < last
@@ -124,14 +124,17 @@ class Backlog(Monitor):
             self._abandoned |= dict.fromkeys(tasks, (self._stored.now, self._stored.index))
 
     def _check(self, recorded: Recorded) -> None:
-        """The leader can write if it has done so since the last upset, or if all nodes have been on for a minute."""
-        stored, leader = self._stored, self._cluster.leader()
-        has_written = self._upset + MOMENT + self._commit_time <= stored.now
+        """Check the store, if the leader is idle and able to write.
+
+        It is able to if it has written since the last disruption, or if all nodes have been on for a minute.
+        """
+        view, leader = self._stored, self._cluster.leader()
+        has_written = self._upset + MOMENT + self._commit_time <= view.now
         can_write = has_written or (self._upset + CALM <= recorded.at and not self._troubles.off)
-        is_idle = can_write and stored.now <= recorded.at - GATHERS - self._commit_time
-        if not is_idle or leader is None or self._in_doubt or self._troubles.cuts or self._checked == stored.index:
+        is_idle = can_write and view.now <= recorded.at - GATHERS - self._commit_time
+        if not is_idle or leader is None or self._in_doubt or self._troubles.cuts or self._checked == view.index:
             return
-        self._checked = stored.index
+        self._checked = view.index
         self.reach(IS_IDLE)
         store = self._cluster.store()
         self.reach(NEW_LEADER, self._led_from and any(task.state > TaskState.RUNNING for task in store.tasks.values()))
@@ -167,7 +170,7 @@ class Backlog(Monitor):
                 yield violation("task-not-moved", "{name} was left on {node}, which is drained, DOWN or removed", task)
 
     def _unscheduled(self, task: Task, service: Service, store: MemoryStore) -> Iterator[Violation]:
-        """scheduler.go `noSuitableNode`: a task of an older spec is not tried again, but may be shut down."""
+        """Check a PENDING task. One of an older spec is not retried, but may be shut down (`noSuitableNode`)."""
         version = task.spec_version or 0
         if task.desired_state > TaskState.COMPLETE:
             is_seen = self._stored.written[task.id] > max(self._led_from, self._spec_index[service.id])
@@ -176,8 +179,8 @@ class Backlog(Monitor):
         elif version >= self._newest[service.id] and not cluster_mounts(task):
             self.reach(WAITING)
             for node in nodes_that_fit(task, store):
-                # A task that is told to stop counts no more for `max_replicas`, but only its end wakes the scheduler.
-                if all(one.desired_state <= TaskState.COMPLETE for one in self._stored.on_node[node.id].values()):
+                # A stopping task no longer counts for `max_replicas`, but only its end wakes the scheduler.
+                if all(other.desired_state <= TaskState.COMPLETE for other in self._stored.on_node[node.id].values()):
                     yield violation(
                         "task-not-scheduled", "{name} is PENDING, though it fits {free}", task, free=node.hostname
                     )
@@ -185,16 +188,16 @@ class Backlog(Monitor):
 
 
 def _wrong_endpoint(service: Service, store: MemoryStore) -> Iterator[Violation]:
-    """A service has the ports of its spec, and a virtual IP on no other networks than those that it needs."""
+    """Check that a service has the ports of its spec, and virtual IPs only on the networks that it needs."""
     spec, endpoint = service.spec.endpoint, service.endpoint
-    asked, has = spec.ports if spec is not None else (), endpoint.ports if endpoint is not None else ()
-    numbers = {(port.protocol, port.published_port) for port in has}
-    is_renumbered = any(port.published_port and (port.protocol, port.published_port) not in numbers for port in asked)
-    lacks = {(p.publish_mode, p.target_port) for p in asked} - {(p.publish_mode, p.target_port) for p in has}
-    if len(asked) != len(has) or lacks or is_renumbered:
+    desired, actual = spec.ports if spec is not None else (), endpoint.ports if endpoint is not None else ()
+    numbers = {(port.protocol, port.published_port) for port in actual}
+    is_renumbered = any(port.published_port and (port.protocol, port.published_port) not in numbers for port in desired)
+    missing = {(p.publish_mode, p.target_port) for p in desired} - {(p.publish_mode, p.target_port) for p in actual}
+    if len(desired) != len(actual) or missing or is_renumbered:
         yield violation("wrong-ports", "{service} does not publish the ports of its spec", service=service.name)
-    targets = {one.target for one in service.spec.task.networks}
-    is_routed = any(port.publish_mode is PublishMode.INGRESS for port in asked)
+    targets = {attachment.target for attachment in service.spec.task.networks}
+    is_routed = any(port.publish_mode is PublishMode.INGRESS for port in desired)
     for network in (store.networks.get(id) for id, _ in (endpoint.virtual_ips if endpoint is not None else ())):
         if network is None:
             continue

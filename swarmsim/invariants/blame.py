@@ -1,4 +1,7 @@
-"""With a user's component loaded: is a bad end really SwarmKit's, and what did the component last decide about it?"""
+"""Attributes a run's problems to the user's components, and finds each component's last relevant decision.
+
+A problem counts as a SwarmKit limitation only if unmodified SwarmKit also shows it in the same scenario.
+"""
 
 from __future__ import annotations
 
@@ -25,20 +28,21 @@ from .restless import NEVER_RESTS
 from .result import Result
 from .scope import changes_of
 
-#: A component shifts the timing of a run, and many limitations are races. So unmodified SwarmKit runs the scenario
-#: under the same seed and then under others, this many in all, until it shows the same limitation.
+#: A component shifts the timing of a run, and many limitations are races. Unmodified SwarmKit therefore runs the
+#: scenario with up to this many seeds, starting with the run's own, until it shows the same limitation.
 SEEDS = 8
 
 
 def attributed(findings: Sequence[Finding], result: Result) -> list[Finding]:
-    """Limitations that unmodified SwarmKit does not have become violations, and violations name the component."""
-    own = changes_of(result.scenario)
-    if not own:
+    """Turn limitations that unmodified SwarmKit lacks into violations, and name the component in each violation."""
+    components = changes_of(result.scenario)
+    if not components:
         return list(findings)
     missing = _not_reproduced({_key(f) for f in findings if f.outcome is Outcome.LIMITATION}, result)
     judged = [_denied(f) if f.outcome is Outcome.LIMITATION and _key(f) in missing else f for f in findings]
     return [
-        f._replace(problem=_blamed(f.problem, own, result)) if f.outcome is Outcome.VIOLATION else f for f in judged
+        f._replace(problem=_blamed(f.problem, components, result)) if f.outcome is Outcome.VIOLATION else f
+        for f in judged
     ]
 
 
@@ -46,12 +50,12 @@ def _key(finding: Finding) -> tuple[str, str]:
     return finding.name, finding.problem.service
 
 
-def _not_reproduced(wanted: set[tuple[str, str]], result: Result) -> set[tuple[str, str]]:
+def _not_reproduced(remaining: set[tuple[str, str]], result: Result) -> set[tuple[str, str]]:
     for seed in range(result.seed, result.seed + SEEDS):
-        if not wanted:
+        if not remaining:
             break
-        wanted = wanted - set(map(_key, result.without_components(seed).judgement.findings))
-    return wanted
+        remaining = remaining - set(map(_key, result.without_components(seed).judgement.findings))
+    return remaining
 
 
 def _denied(finding: Finding) -> Finding:
@@ -60,21 +64,25 @@ def _denied(finding: Finding) -> Finding:
     return Finding.violation(replace(problem, template=template))
 
 
-def _blamed(problem: Violation, own: Sequence[type], result: Result) -> Violation:
-    """The component with the latest decision about the problem's slot or node; all of them if none has made one."""
+def _blamed(problem: Violation, components: Sequence[type], result: Result) -> Violation:
+    """Name the component with the latest decision about the problem's slot or node, or all if none made one."""
     if problem.decision:  # a node was changed, which only an orchestrator can do
-        return replace(problem, component=", ".join(name_of(kind) for kind in own if issubclass(kind, Orchestrator)))
-    decisions = [(recorded.seq, text, kind) for kind in own for recorded, text in _last_decision(kind, problem, result)]
+        return replace(
+            problem, component=", ".join(name_of(kind) for kind in components if issubclass(kind, Orchestrator))
+        )
+    decisions = [
+        (recorded.seq, text, kind) for kind in components for recorded, text in _last_decision(kind, problem, result)
+    ]
     if not decisions:
-        return replace(problem, component=", ".join(map(name_of, own)))
-    # An orchestrator's writes look like an updater's in the trace. Only restlessness is more likely the former's.
+        return replace(problem, component=", ".join(map(name_of, components)))
+    # In the trace, an orchestrator's writes look like an updater's. Only churn is more likely the orchestrator's.
     suspects_moves = problem.kind == NEVER_RESTS
-    _, text, kind = max(decisions, key=lambda one: (one[0], issubclass(one[2], Orchestrator) is suspects_moves))
+    _, text, kind = max(decisions, key=lambda item: (item[0], issubclass(item[2], Orchestrator) is suspects_moves))
     return replace(problem, component=name_of(kind), decision=text)
 
 
 def _last_decision(kind: type, problem: Violation, result: Result) -> Iterator[tuple[Recorded, str]]:
-    """At most one: about the same slot if there is one, else about the same service or node."""
+    """Yield at most one decision: the last about the same slot if there is one, else about the service or node."""
     tasks = {r.event.task: r.event for r in result.trace.of(events.TaskChanged)}
     best: tuple[int, Recorded, str] | None = None
     moves = [r for r in result.trace.of(events.RestartScheduled) if r.event.reason == moved_by(kind)]
@@ -97,7 +105,7 @@ def _last_decision(kind: type, problem: Violation, result: Result) -> Iterator[t
 
 
 def _decisions_of(kind: type) -> tuple[type, ...]:
-    """The events that record what this kind of component decides."""
+    """Return the event classes that record the decisions of this kind of component."""
     if issubclass(kind, Placement | Spread | Scheduler | NodeSet):
         return events.TaskPlaced, events.TaskNotPlaced
     if issubclass(kind, RestartSupervisor):
@@ -110,7 +118,7 @@ def _decisions_of(kind: type) -> tuple[type, ...]:
 
 
 def _described(event: object, kind: type) -> str:
-    """Completes "it ..."; "" if the event is not a decision."""
+    """Return a phrase that completes "it ...", or "" if the event is not a decision."""
     match event:
         case events.TaskPlaced():
             return f"placed {event.name} on {event.node}"
@@ -135,8 +143,8 @@ def _described(event: object, kind: type) -> str:
         case events.EntriesApplied():
             return f"let {event.node} apply the entries up to {event.first + len(event.terms) - 1}"
         case events.TaskChanged() if event.component in (Component.ORCHESTRATOR, Component.REAPER):
-            who = "or SwarmKit's orchestrator " if issubclass(kind, Orchestrator) else ""
-            return who + _task_change(event)
+            prefix = "or SwarmKit's orchestrator " if issubclass(kind, Orchestrator) else ""
+            return prefix + _task_change(event)
     return ""
 
 

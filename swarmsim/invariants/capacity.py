@@ -1,6 +1,6 @@
-"""A task must not wait for long while a node has room for it, even if it runs in the end.
+"""Checks that a task does not wait for long while a node has room for it, even if it runs in the end.
 
-A wait is reported when it is over. One that lasts until the end of the run is a problem of convergence.
+A wait is reported when it ends. One that lasts until the end of the run is left to the convergence check.
 """
 
 from __future__ import annotations
@@ -41,34 +41,34 @@ GETS_ROOM = "a task that fitted no node gets room"
 
 
 class Capacity(Monitor):
-    """`pending`, `held`: whether to judge tasks that wait for a node, and tasks that wait to be started."""
+    """A monitor of tasks that wait for a node (if `pending`) and of placed tasks that wait to start (if `held`)."""
 
-    def __init__(self, stored: Stored, troubles: Troubles, limits: Limits, pending: bool, held: bool) -> None:
+    def __init__(self, view: Stored, faults: Troubles, limits: Limits, pending: bool, held: bool) -> None:
         super().__init__()
         self.situations = (GETS_ROOM,) if pending else ()
-        self._stored = stored
-        self._troubles = troubles
+        self._stored = view
+        self._troubles = faults
         self._judges_pending, self._judges_held = pending, held
         self._least_delay = LONGEST_WAIT if limits.own_restart_delay else 0
         self._delays: dict[str, Micros] = {}  # the longest restart delay that each service has had
         self._newest: Counter[str] = Counter()  # the highest spec version of each service
-        self._pending: dict[str, dict[str, Micros]] = {}  # by task: the nodes that have room, and since when
-        self._held: dict[str, Micros] = {}  # tasks that are on a node but not yet desired to run, and since when
+        self._pending: dict[str, dict[str, Micros]] = {}  # task -> node with room -> since when
+        self._held: dict[str, Micros] = {}  # placed task whose desired state is still READY -> since when
         self._leader = ""
         self._last: Micros = 0  # the time of the last write or fault
         self._looked: Micros = 0
-        doubts = (BecameCandidate, MembershipChanged, NewClusterForced)
+        resets = (BecameCandidate, MembershipChanged, NewClusterForced)
         ends = (LeadershipEnded, ManagerStopped, NodeLeft, NodeStopped)
         handlers: dict[tuple[type, ...], Callable[[Recorded], None]] = {
             (SwarmReady, LeadershipGained): self._led,
             (FaultStarted, FaultEnded): self._fault,
-            doubts: self._forget,
+            resets: self._forget,
             ends: self._ended,
         }
         self.handlers = {kind: handler for kinds, handler in handlers.items() for kind in kinds}
-        stored.watchers[Task].append(self._task)
-        stored.watchers[Service].append(self._service)
-        stored.watchers[Node].append(lambda old, new: self._look(stored.now))
+        view.watchers[Task].append(self._task)
+        view.watchers[Service].append(self._service)
+        view.watchers[Node].append(lambda old, new: self._look(view.now))
 
     def _led(self, recorded: Recorded) -> None:
         e = recorded.event
@@ -87,7 +87,7 @@ class Capacity(Monitor):
             self._forget(recorded)
 
     def _forget(self, recorded: Recorded) -> None:
-        """All waits begin again, because the leader may have been unable to write."""
+        """Restart all waiting times, because the leader may have been unable to write."""
         self._last = recorded.at
         self._pending = {id: {} for id in self._pending}
         self._held = dict.fromkeys(self._held, recorded.at)
@@ -103,9 +103,9 @@ class Capacity(Monitor):
         assert task is not None
         if old is None:
             self._delays[task.service_id] = max(self._delays.get(task.service_id, 0), restart_delay(task))
-        is_wanted = new is not None and new.desired_state <= TaskState.COMPLETE
-        is_pending = is_wanted and task.state is TaskState.PENDING and self._judges_pending
-        is_held = is_wanted and task.state is task.desired_state is TaskState.READY and self._judges_held
+        should_run = new is not None and new.desired_state <= TaskState.COMPLETE
+        is_pending = should_run and task.state is TaskState.PENDING and self._judges_pending
+        is_held = should_run and task.state is task.desired_state is TaskState.READY and self._judges_held
         if old is not None and not (is_pending or is_held) and (task.id in self._pending or task.id in self._held):
             self._judge(old, now)
             if self._pending.pop(task.id, None) is not None:
@@ -117,22 +117,22 @@ class Capacity(Monitor):
             self._held.setdefault(task.id, now)
 
     def _look(self, now: Micros) -> None:
-        """Before a write: which nodes have had room since the last one? Asked at most once a second."""
+        """Before a write, record which nodes have had room since the previous one. This runs at most once a second."""
         since, self._last = self._last, now
         if not self._pending or now - self._looked < MOMENT or now == since:
             return
-        self._looked, stored, can_write = now, self._stored, self._can_write()
+        self._looked, view, can_write = now, self._stored, self._can_write()
         fitting: dict[tuple[str, int | None, str], list[str]] = {}  # the same for all tasks of one spec
-        for id, had in self._pending.items():
-            task = stored.tasks[id]
+        for id, previous in self._pending.items():
+            task = view.tasks[id]
             key = task.service_id, task.spec_version, task.node_id
             if key not in fitting:
                 is_tried = can_write and (task.spec_version or 0) >= self._newest[task.service_id]
-                nodes = (node for node in stored.nodes.values() if is_tried and task.node_id in ("", node.id))
-                fitting[key] = [node.id for node in nodes if surely_fits(task, node, stored.on_node[node.id].values())]
-            if had.keys() - fitting[key]:
+                nodes = (node for node in view.nodes.values() if is_tried and task.node_id in ("", node.id))
+                fitting[key] = [node.id for node in nodes if surely_fits(task, node, view.on_node[node.id].values())]
+            if previous.keys() - fitting[key]:
                 self._judge(task, since)
-            self._pending[id] = {node: had.get(node, since) for node in fitting[key]}
+            self._pending[id] = {node: previous.get(node, since) for node in fitting[key]}
 
     def _can_write(self) -> bool:
         managers = [node.hostname for node in self._stored.nodes.values() if node.role is NodeRole.MANAGER]

@@ -1,4 +1,4 @@
-"""Who can hear whom in a run, as far as its faults tell."""
+"""Determines from a run's faults which nodes can exchange messages, now and since a given time."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ CUT = "partition"
 
 
 class Contact:
-    """Told of all faults as they begin and end."""
+    """A record of all faults of a run. The caller must report the start and the end of each one."""
 
     def __init__(self) -> None:
         self._open: dict[str, FaultStarted] = {}
@@ -26,33 +26,33 @@ class Contact:
         if fault is not None:
             self._over.append((recorded.at, fault))
 
-    def since(self, moment: Micros) -> list[FaultStarted]:
-        """All that were under way then or later."""
-        return [*self._open.values(), *(fault for ended, fault in self._over if ended > moment)]
+    def since(self, since: Micros) -> list[FaultStarted]:
+        """Return the faults that were active at `since` or later."""
+        return [*self._open.values(), *(fault for ended, fault in self._over if ended > since)]
 
-    def is_calm(self, one: str, other: str, moment: Micros) -> bool:
-        """Has nothing befallen either since then, nor what lies between them?"""
-        return not any(_lies_between(fault, one, other) for fault in self.since(moment))
+    def is_calm(self, node: str, other: str, since: Micros) -> bool:
+        """Return whether no fault has affected either node, or the link between them, since that time."""
+        return not any(_lies_between(fault, node, other) for fault in self.since(since))
 
-    def is_clean(self, node: str, moment: Micros) -> bool:
-        """Has it only been cut off since then? What else holds messages up may let them arrive much later."""
-        faults = [fault for fault in self.since(moment) if node in (*fault.nodes, *fault.peers)]
+    def is_clean(self, node: str, since: Micros) -> bool:
+        """Return whether the node has at most been partitioned since that time. Other faults can delay messages."""
+        faults = [fault for fault in self.since(since) if node in (*fault.nodes, *fault.peers)]
         return all(fault.kind == CUT or (fault.off and node not in fault.nodes) for fault in faults)
 
-    def has_delayed(self, moment: Micros) -> bool:
-        """May something that was held up since then still be on its way?"""
-        return any(BY_VERB[fault.kind].delays_work for fault in self.since(moment))
+    def has_delayed(self, since: Micros) -> bool:
+        """Return whether work that a fault has delayed since that time may still be in flight."""
+        return any(BY_VERB[fault.kind].delays_work for fault in self.since(since))
 
     def hears(self, node: str, peer: str) -> bool:
-        """Does what `peer` sends arrive?"""
+        """Return whether messages from `peer` reach `node`."""
         return not any(_silences(fault, node, peer) for fault in self._open.values())
 
 
-def _lies_between(fault: FaultStarted, one: str, other: str) -> bool:
+def _lies_between(fault: FaultStarted, node: str, other: str) -> bool:
     if not fault.peers:
-        return one in fault.nodes or other in fault.nodes
-    concerned = (*fault.nodes, *fault.peers)
-    return one in concerned and other in concerned
+        return node in fault.nodes or other in fault.nodes
+    affected = (*fault.nodes, *fault.peers)
+    return node in affected and other in affected
 
 
 def _silences(fault: FaultStarted, node: str, peer: str) -> bool:
@@ -60,7 +60,7 @@ def _silences(fault: FaultStarted, node: str, peer: str) -> bool:
         return bool(fault.off) and peer in fault.nodes
     inwards = node in fault.nodes and peer in fault.peers and fault.detail in ("", "in only")
     outwards = peer in fault.nodes and node in fault.peers and fault.detail in ("", "out only")
-    return inwards or outwards  # with a port in its detail it lets all else pass
+    return inwards or outwards  # a partition with a port in its `detail` lets other traffic pass
 
 
 __all__ = ["Contact"]

@@ -1,6 +1,7 @@
-"""What elections owe, beside safety: a leader that gets on, and none without need (Raft thesis 6.2, 6.4 and 9).
+"""Checks that leaders make progress and that there are no needless elections (Raft thesis 6.2, 6.4 and 9).
 
-`raft safety` says of each event whether it may be; here is what must not go on for long, or happen while all is well.
+The check `raft safety` judges each event separately. This monitor looks for states that last too long, and for events
+that must not happen in a healthy cluster.
 """
 
 from __future__ import annotations
@@ -31,12 +32,12 @@ from .monitor import Monitor
 
 #: SwarmKit's longest election timeout.
 TIMEOUT: Micros = 20_000_000
-#: What is on its way when a leader is cut off.
+#: An allowance for messages that are in flight when a leader is cut off.
 MOMENT: Micros = 1_000_000
-#: So many elections in a row have no winner only if chance has no part in them.
+#: This many split votes in a row only happen if the election timeouts are not random.
 TIES = 7
 
-# Situations.
+# The values of `Monitor.situations`.
 DEAF_LEADER = "a leader loses contact with its majority"
 RIVALS = "two candidates campaign in the same term"
 TWO_LEADERS = "a leader is elected while the previous one still leads"
@@ -49,28 +50,28 @@ class Elections(Monitor):
     def __init__(self, cluster: ClusterWords) -> None:
         super().__init__()
         self._raft = cluster.raft
-        self._alone = bool(cluster.only)  # no manager hands its leadership over
+        self._alone = bool(cluster.only)  # without SwarmKit, leadership is never transferred
         self._timeout = cluster.raft.election[1] if cluster.raft.election else TIMEOUT
         ticks = numbers(cluster.raft, cluster.swarm.heartbeat_tick, cluster.swarm.election_tick)
         self._beat, self._lease = (count * cluster.raft.unit for count in ticks)
         self._contact = Contact()
-        self._groups: dict[str, tuple[str, ...]] = {}  # who belongs to the group, as each member knows it
-        self._latest: tuple[int, tuple[str, ...]] = (0, ())  # the last change, and who belongs to it since
-        self._leads: dict[str, tuple[int, Micros]] = {}  # in which term, and since when
-        self._led: dict[str, Micros] = {}  # until when
-        self._deaf: dict[str, Micros] = {}  # leaders that hear no majority, since when
+        self._groups: dict[str, tuple[str, ...]] = {}  # each member's view of the Raft members
+        self._latest: tuple[int, tuple[str, ...]] = (0, ())  # the latest change: (index, members)
+        self._leads: dict[str, tuple[int, Micros]] = {}  # current leader -> (term, since when)
+        self._led: dict[str, Micros] = {}  # former leader -> when it stopped leading
+        self._deaf: dict[str, Micros] = {}  # leader cut off from a majority -> since when
         self._follows: dict[str, str] = {}
-        self._left: dict[str, tuple[int, str]] = {}  # whom it followed until that event told it of a later term
-        self._asked: dict[str, None] = {}  # who asks whether it could win
-        self._applying: dict[tuple[str, Micros], int] = {}  # who applied a change of members when, and its index
-        self._hasty: dict[int, str] = {}  # who first asked for votes while it applied that change
-        self._idle: dict[str, None] = {}  # leaders that have committed nothing of their own
-        self._term = 0  # the latest
-        self._faults = 0  # under way
-        self._cuts = 0  # those of them that are more than a server that is off
+        self._left: dict[str, tuple[int, str]] = {}  # node -> (seq of the term change, its leader until then)
+        self._asked: dict[str, None] = {}  # nodes that are in a pre-vote
+        self._applying: dict[tuple[str, Micros], int] = {}  # (node, time) -> the membership change it applied then
+        self._hasty: dict[int, str] = {}  # change -> the first node to campaign while applying it
+        self._idle: dict[str, None] = {}  # leaders that have committed nothing in their term
+        self._term = 0  # the highest term so far
+        self._faults = 0  # the number of active faults
+        self._cuts = 0  # the active faults other than servers being off
         self._disturbed: Micros = -2 * TIMEOUT
-        self._whole: Micros = -2 * TIMEOUT  # since when every server that is on hears the others
-        self._candidates: dict[int, set[str]] = {}  # since there was a leader
+        self._whole: Micros = -2 * TIMEOUT  # since when all running servers are connected
+        self._candidates: dict[int, set[str]] = {}  # by term, since the last leader was elected
         self.handlers = {
             SwarmReady: self._ready,
             MembershipChanged: self._changed,
@@ -98,20 +99,20 @@ class Elections(Monitor):
 
     def _changed(self, recorded: Recorded) -> None:
         e: MembershipChanged = recorded.event
-        if self._follows.get(e.node):  # else it has just started, and applies its log again
+        if self._follows.get(e.node):  # else it has just started, and is replaying its log
             self._applying[e.node, recorded.at] = e.index
-        self._groups[e.node] = () if e.outgoing else e.members  # of two halves nothing is said
+        self._groups[e.node] = () if e.outgoing else e.members  # joint configurations are not checked
         self._latest = max(self._latest, (e.index, (*e.members, *e.outgoing)))
         self._listen(recorded.at)
 
     def _is_calm(self, at: Micros) -> bool:
-        """Has nothing been wrong for two election timeouts, and has all arrived that was held up?"""
+        """Return whether there has been no fault for two election timeouts, and no delayed work is in flight."""
         healed = not self._faults and at - self._disturbed > 2 * self._timeout
         return healed and not self._contact.has_delayed(at - TIMEOUT)
 
     def _step(self, recorded: Recorded) -> None:
         self._looks(recorded)
-        for node in recorded.event.nodes:  # it has done with applying, and may be told to ask for votes
+        for node in recorded.event.nodes:  # it has finished applying, and a step may make it campaign
             self._applying.pop((node, recorded.at), None)
 
     # -- faults --
@@ -135,26 +136,26 @@ class Elections(Monitor):
         self._listen(recorded.at)
 
     def _listen(self, at: Micros) -> None:
-        """Which leaders hear no majority from now on?"""
+        """Update the set of leaders that cannot receive messages from a majority."""
         for node in self._leads:
             members = self._groups.get(node, ())
-            heard = sum(name == node or self._contact.hears(node, name) for name in members)
-            if node in members and 2 * heard <= len(members):
+            reachable = sum(name == node or self._contact.hears(node, name) for name in members)
+            if node in members and 2 * reachable <= len(members):
                 self.reach(DEAF_LEADER, when=node not in self._deaf)
                 self._deaf.setdefault(node, at)
             else:
                 self._deaf.pop(node, None)
 
     def _looks(self, recorded: Recorded) -> None:
-        """What must not last: a leader without a majority (CheckQuorum), and one without an entry of its own."""
+        """Check that no leader lasts long without a majority (CheckQuorum) or without committing an entry."""
         for node, since in self._deaf.items() if self._raft.check_quorum else ():
-            alone = recorded.at - since
-            if alone > 2.5 * self._lease + MOMENT and self._contact.is_clean(node, since - 2 * TIMEOUT):
+            isolated_for = recorded.at - since
+            if isolated_for > 2.5 * self._lease + MOMENT and self._contact.is_clean(node, since - 2 * TIMEOUT):
                 template = "{node} stayed leader for {seconds:.0f} s without a majority"
-                self.report("leader-without-majority", template, node=node, seconds=alone / 1e6)
+                self.report("leader-without-majority", template, node=node, seconds=isolated_for / 1e6)
         for node in self._idle:
             if self._leads[node][0] < self._term:
-                continue  # those of a later term may take it for no member, and tell it nothing
+                continue  # servers in a later term may not consider it a member, and ignore it
             if self._is_calm(recorded.at) and recorded.at - self._leads[node][1] > self._timeout:
                 self.report("leader-commits-nothing", "{node} leads, and has committed nothing in its term", node=node)
 
@@ -166,19 +167,19 @@ class Elections(Monitor):
     def _campaigns(self, recorded: Recorded) -> None:
         e: BecameCandidate = recorded.event
         self._term = max(self._term, e.term)
-        asked = e.node in self._asked
+        had_pre_vote = e.node in self._asked
         self._lead_no_more(e.node, recorded.at)
-        if asked:  # who asks again and is answered at once is not told to ask
+        if had_pre_vote:  # a repeated pre-vote that succeeds immediately records no event
             self._asked[e.node] = None
         change = self._applying.get((e.node, recorded.at))
         if change and (rival := self._hasty.setdefault(change, e.node)) != e.node:
             template = "{rival} and {node} both asked for votes while they applied a membership change"
             self.report("campaign-during-change", template, node=e.node, rival=rival)
-        if self._raft.pre_vote and self._alone and not asked and len(self._groups.get(e.node, ())) > 1:
+        if self._raft.pre_vote and self._alone and not had_pre_vote and len(self._groups.get(e.node, ())) > 1:
             self.report("no-pre-vote", "{node} raised the term without asking whether it could win", node=e.node)
-        if self._cuts or recorded.at - self._whole < TIMEOUT:  # streams that lost much stall for a while
+        if self._cuts or recorded.at - self._whole < TIMEOUT:  # connections that lost many packets stall for a while
             return
-        if e.node not in self._latest[1]:  # who was removed may not know it, and asks for ever
+        if e.node not in self._latest[1]:  # a removed server may not know it, and campaigns forever
             return
         if {*self._groups.get(e.node, ())} != {*self._latest[1]}:  # it asks other servers than its rivals do
             return
@@ -189,15 +190,17 @@ class Elections(Monitor):
             self.report("split-votes", template, node=e.node, count=TIES)
 
     def _votes(self, recorded: Recorded) -> None:
-        """Who hears its leader does not even learn of the term in which another asks for its vote."""
+        """Check that a server in contact with its leader ignores vote requests, including their term."""
         e: VoteGranted = recorded.event
-        told, leader = self._left.pop(e.node, (0, ""))
-        if not (self._raft.check_quorum and self._alone and leader) or told != recorded.cause:
+        term_change_seq, leader = self._left.pop(e.node, (0, ""))
+        if not (self._raft.check_quorum and self._alone and leader) or term_change_seq != recorded.cause:
             return
         led = recorded.at if leader in self._leads else self._led.get(leader, 0)
-        hears = {leader, e.node} <= {*self._groups.get(leader, ())} and recorded.at - led < self._lease - 2 * self._beat
-        calm = self._contact.is_calm(e.node, leader, recorded.at - 2 * TIMEOUT)
-        if hears and calm and leader not in (e.node, e.candidate):
+        in_lease = {leader, e.node} <= {
+            *self._groups.get(leader, ())
+        } and recorded.at - led < self._lease - 2 * self._beat
+        is_undisturbed = self._contact.is_calm(e.node, leader, recorded.at - 2 * TIMEOUT)
+        if in_lease and is_undisturbed and leader not in (e.node, e.candidate):
             template = "{node} voted for {candidate}, though it heard its leader {leader}"
             self.report("vote-against-leader", template, node=e.node, candidate=e.candidate, leader=leader)
 
@@ -225,8 +228,8 @@ class Elections(Monitor):
     def _lead_no_more(self, node: str, at: Micros) -> None:
         if node in self._leads:
             self._led[node] = at
-        for known in (self._leads, self._deaf, self._idle, self._follows, self._left, self._asked):
-            known.pop(node, None)
+        for table in (self._leads, self._deaf, self._idle, self._follows, self._left, self._asked):
+            table.pop(node, None)
 
     def _applies(self, recorded: Recorded) -> None:
         e: EntriesApplied = recorded.event

@@ -1,4 +1,7 @@
-"""What must hold at the end of a run in which every fault has healed, beyond convergence."""
+"""Checks the conditions, other than convergence, that must hold at the end of a run once all faults have ended.
+
+The *probe* is the last entry of a generated scenario. It creates a service to test whether the swarm still works.
+"""
 
 from __future__ import annotations
 
@@ -34,37 +37,38 @@ from .snapshot import MOVING, UNDISTURBED, Snapshot
 from .updates import unfinished
 from .volumes import kept_volumes
 
-#: All other entries must have begun this long before it.
+#: The swarm counts as healed if all other entries started at least this long before the probe.
 HEALS: Micros = 30_000_000
 
 NODE_DOWN, NEVER_JOINED = "node-not-ready", "node-never-joined"
 
 
 def moving_tasks(result: Result) -> set[str]:
-    """Tasks that are on their way when the run ends: a service may fail and start again for ever."""
+    """Return the tasks that changed shortly before the end. They are exempt, because a service may restart forever."""
     return {r.event.task for r in result.trace.of(TaskChanged, ContainerExited) if r.at >= result.ended_at - MOVING}
 
 
 def is_healed(end: Snapshot) -> bool:
-    """Has the swarm had time to recover: is there a probe long after all else, or did all faults end long ago?"""
-    begun = list(end.events(StepSent, FaultStarted))
-    probes = [r for r in begun if creates_probe(r, end.result)]
-    probes += [r for r in (*begun, *end.events(EntryNotFired)) if r.event.entry == PROBE]  # of a Raft-only cluster
-    if probes and all(r is probes[-1] or r.at <= probes[-1].at - HEALS for r in begun):
+    """Return whether the swarm has had time to recover: there is a late probe, or all faults ended long ago."""
+    entries = list(end.events(StepSent, FaultStarted))
+    probes = [r for r in entries if creates_probe(r, end.result)]
+    # The probe of a Raft-only cluster.
+    probes += [r for r in (*entries, *end.events(EntryNotFired)) if r.event.entry == PROBE]
+    if probes and all(r is probes[-1] or r.at <= probes[-1].at - HEALS for r in entries):
         return True
     return not end.lasting_faults and end.last_disturbance <= end.at - UNDISTURBED
 
 
 def end_problems(end: Snapshot) -> list[Violation]:
-    """For a swarm that has a leader. Problems without a time of their own get that of the end."""
+    """Return the violated end conditions of a swarm with a leader. Their time defaults to the end of the run."""
     result = end.result
-    moving = moving_tasks(result)
-    found = [
-        *_tasks(result, moving),
-        *misplaced(result, moving),
-        *_secrets(result, moving),
-        *leaks(result, moving),
-        *kept_volumes(end.store, moving),
+    exempt = moving_tasks(result)
+    problems = [
+        *_tasks(result, exempt),
+        *misplaced(result, exempt),
+        *_secrets(result, exempt),
+        *leaks(result, exempt),
+        *kept_volumes(end.store, exempt),
         *wrong_replays(result.cluster),
         *_unanswered(result),
         *unfinished(result),
@@ -73,34 +77,34 @@ def end_problems(end: Snapshot) -> list[Violation]:
         *wrong_endpoints(result),
         *_outages(result),
     ]
-    return [problem if problem.at else replace(problem, at=end.at) for problem in found]
+    return [problem if problem.at else replace(problem, at=end.at) for problem in problems]
 
 
 def absent_nodes(cluster: Cluster) -> Iterator[Violation]:
-    """Hosts that are on, have neither left nor been removed, and are not READY. For a swarm that has a leader."""
-    known = cluster.store().nodes
+    """Yield the hosts that are on and still in the swarm, but not READY. The swarm must have a leader."""
+    stored = cluster.store().nodes
     for name, node in cluster.nodes.items():
         id = node.identity.node_id if node.identity is not None else ""
         if not cluster.hosts[name].up:
             continue
-        if id in known and known[id].status.state is not NodeState.READY:
-            message = str(node.error) if node.has_given_up else known[id].status.message
-            facts = {"state": known[id].status.state.name, "message": message, "at": known[id].updated_at}
+        if id in stored and stored[id].status.state is not NodeState.READY:
+            message = str(node.error) if node.has_given_up else stored[id].status.message
+            facts = {"state": stored[id].status.state.name, "message": message, "at": stored[id].updated_at}
             yield violation(NODE_DOWN, "{node} is up but is {state}: {message}", node=name, **facts)
         elif not id and node.has_given_up:
             ready = {r.event.id for r in cluster.trace.of(NodeChanged) if r.event.state is NodeState.READY}
-            for one in (one for one in known.values() if one.id.partition("~")[0] == name and one.id not in ready):
+            for entry in (n for n in stored.values() if n.id.partition("~")[0] == name and n.id not in ready):
                 template = "{node} is listed, but its host has given up joining: {error}"
-                yield violation(NEVER_JOINED, template, node=one.id, error=str(node.error), at=one.updated_at)
+                yield violation(NEVER_JOINED, template, node=entry.id, error=str(node.error), at=entry.updated_at)
 
 
-def _tasks(result: Result, moving: set[str]) -> Iterator[Violation]:
+def _tasks(result: Result, exempt: set[str]) -> Iterator[Violation]:
     cluster = result.cluster
     store = cluster.store()
     running = {container.task for container in cluster.containers()}
     for task in store.tasks.values():
         node = store.nodes.get(task.node_id)
-        if node is None or node.status.state is not NodeState.READY or task.id in moving:
+        if node is None or node.status.state is not NodeState.READY or task.id in exempt:
             continue
         if task.state is TaskState.ASSIGNED:
             yield violation("task-not-delivered", "{name} is still ASSIGNED on {node}, which is READY", task)
@@ -110,22 +114,23 @@ def _tasks(result: Result, moving: set[str]) -> Iterator[Violation]:
             yield violation("task-not-stopped", "{name} on {node} should have stopped, but is still running", task)
 
 
-def _secrets(result: Result, moving: set[str]) -> Iterator[Violation]:
-    """A node has the secrets of the tasks that run there; that it has no others is the check *secrets stay*."""
+def _secrets(result: Result, exempt: set[str]) -> Iterator[Violation]:
+    """Check that each node has the secrets of its running tasks. *secrets stay* checks that it has no others."""
     store = result.cluster.store()
     for container in result.cluster.containers() if store.secrets else ():
         task, driver = store.tasks.get(container.task), result.cluster.hosts[container.node].drivers.get("agent")
-        if task is None or task.desired_state is not TaskState.RUNNING or task.id in moving:
+        if task is None or task.desired_state is not TaskState.RUNNING or task.id in exempt:
             continue
         held = driver.machine.secrets if driver is not None and isinstance(driver.machine, Agent) else {}
-        for secret in (store.by_name(Secret, wanted.name) for wanted in task.spec.container.secrets):
-            if secret is not None and not {secret.id, f"{secret.id}.{task.id}"} & held.keys():  # a driver's: its own
+        for secret in (store.by_name(Secret, reference.name) for reference in task.spec.container.secrets):
+            # A secret driver issues a separate secret for each task.
+            if secret is not None and not {secret.id, f"{secret.id}.{task.id}"} & held.keys():
                 template = "{name} runs on {node}, which lacks its secret {secret}"
                 yield violation("secret-missing", template, task, secret=secret.name)
 
 
 def _unanswered(result: Result) -> Iterator[Violation]:
-    """The first command, to a swarm that nothing has befallen, may be refused; it must not run into a time limit."""
+    """Check that the first command, sent before any fault, does not time out. It may be refused."""
     first = [r.event for r in result.trace.of(FaultStarted, StepSent, StepAnswered) if r.event.entry][:2]
     network = result.scenario.cluster.network
     if [*map(type, first)] != [StepSent, StepAnswered] or network.loss or result.scenario.ways:
@@ -137,24 +142,24 @@ def _unanswered(result: Result) -> Iterator[Violation]:
 
 
 def _stores(end: Snapshot) -> Iterator[Violation]:
-    """Members that lack what was committed long ago, though they know who leads."""
+    """Check that members which know the leader have applied the entries that were committed long ago."""
     cluster = end.cluster
     leader = cluster.leader()
     raft = cluster.nodes[leader].raft if leader else None
     members = raft.members() if raft is not None else ()
     terms = [node.raft.term for node in cluster.nodes.values() if node.raft is not None]
     if raft is not None and raft.term < max(terms):
-        members = tuple(name for name in members if name != leader)  # it may have been replaced without a word
+        members = tuple(name for name in members if name != leader)  # it may have been replaced without noticing
     for problem in (problem for now in (end, at_rest(end.result)) if now is not None for problem in behind(now)):
-        own = cluster.nodes[problem.node].raft if problem.node in members and cluster.hosts[problem.node].up else None
-        if own is not None and leader in own.members():
+        peer = cluster.nodes[problem.node].raft if problem.node in members and cluster.hosts[problem.node].up else None
+        if peer is not None and leader in peer.members():
             yield problem
     if raft is not None and not cluster.spec.only:
         yield from _unable_to_answer(end, raft.term, members)
 
 
 def _unable_to_answer(end: Snapshot, term: int, members: Collection[str]) -> Iterator[Violation]:
-    """Members that do not know the leader. They are Reachable and may be READY, so nothing else shows it."""
+    """Check that all members know the leader. One that does not is still Reachable, so nothing else shows it."""
     leader = end.cluster.leader()
     for name in dict.fromkeys(r.event.node for r in end.events(LeaderUnknown) if r.event.term == term):
         node = end.cluster.nodes[name]
@@ -164,7 +169,7 @@ def _unable_to_answer(end: Snapshot, term: int, members: Collection[str]) -> Ite
 
 
 def _copies(cluster: Cluster) -> Iterator[Violation]:
-    """Managers that have applied the same entries have the same store, by a snapshot or not."""
+    """Check that managers that have applied the same entries have the same store, with or without a snapshot."""
     leader, store = cluster.leader(), cluster.store()
     for name, node in cluster.nodes.items():
         if name == leader or node.raft is None or not cluster.hosts[name].up or name in cluster.chronicle.former:
@@ -176,9 +181,9 @@ def _copies(cluster: Cluster) -> Iterator[Violation]:
 
 
 def _outages(result: Result) -> Iterator[Violation]:
-    """Reports add them up."""
+    """Check that a service's outages do not overlap, because reports add them up."""
     for service in result.history.services.by_name.values():
-        if any(one.until > later.since for one, later in pairwise(outages(service, result.ended_at))):
+        if any(earlier.until > later.since for earlier, later in pairwise(outages(service, result.ended_at))):
             template = "a period in which {service} was under-replicated is counted twice"
             yield violation("outage-counted-twice", template, service=service.name)
 

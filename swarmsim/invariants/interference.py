@@ -1,4 +1,4 @@
-"""What a user's orchestrator has done that explains a problem: it has closed a node, or it is moving a task."""
+"""Finds actions of a user's orchestrator that explain a problem: it has changed a node, or is moving a task."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def _orchestrators(now: Snapshot) -> list[type]:
 
 
 def is_being_moved(problem: Violation, now: Snapshot) -> bool:
-    """Is it about a move that is too recent to be over: the new task is starting, or the old one is stopping?"""
+    """Return whether the problem comes from a recent move, whose new task is starting or old task is stopping."""
     spec, reasons = now.spec(problem), {moved_by(kind) for kind in _orchestrators(now)}
     if spec is None or not reasons:
         return False
@@ -30,10 +30,10 @@ def is_being_moved(problem: Violation, now: Snapshot) -> bool:
 
 
 def withheld_node(problem: Violation, now: Snapshot) -> tuple[str, Micros] | None:
-    """A node that would take the problem's pending task if an orchestrator had not changed it, and since when."""
+    """Return a node that would take the pending task if an orchestrator had not changed it, and the change's time."""
     task = now.task(problem)
     if problem.kind != slots.NOT_RUNNING or task is None or task.state is not TaskState.PENDING:
         return None
     changed = now.changed_nodes if _orchestrators(now) else {}
     fitting = nodes_that_fit(task, now.store, [node for node, _ in changed.values()])
-    return min(((node.hostname, changed[node.id][1]) for node in fitting), key=lambda one: one[1], default=None)
+    return min(((node.hostname, changed[node.id][1]) for node in fitting), key=lambda pair: pair[1], default=None)

@@ -1,4 +1,8 @@
-"""Decides the outcome of a finished run: collects everything that is wrong, and explains each problem separately."""
+"""Decides the outcome of a finished run by collecting all its problems and classifying each one separately.
+
+A problem is *unsatisfiable* if the service asks for the impossible, and a *limitation* if a real swarm would have it
+too. It is *not judged* if the run was too short to tell. Any other problem is a *violation*.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +30,7 @@ from .update_ends import kept_failures
 
 STOPPED_EARLY = "stopped-early"
 
-#: Why a problem was not judged: a name, and a sentence.
+#: The reason why a problem was not judged: a name, and a sentence.
 Doubt = tuple[str, str]
 _NOT_REQUIRED = "not-required", "the convergence check allows it; only `checks: invariants` examines it further"
 
@@ -35,14 +39,14 @@ def judge(result: Result) -> Judgement:
     scope = Scope.of(result.scenario)
     by_invariants = result.scenario.by_invariants
     observed = [] if result.observer is None else result.observer.violations
-    known = {(problem.kind, problem.cause) for verdict in result.standard_verdicts for problem in verdict.violations}
-    findings = [Finding.violation(problem) for problem in observed if (problem.kind, problem.cause) not in known]
+    reported = {(problem.kind, problem.cause) for verdict in result.standard_verdicts for problem in verdict.violations}
+    findings = [Finding.violation(problem) for problem in observed if (problem.kind, problem.cause) not in reported]
     convergence = next(verdict for verdict in result.standard_verdicts if verdict.always)  # the first of `CHECKS`
     for verdict in result.standard_verdicts:
         if verdict is not convergence and not (by_invariants and verdict.name == Timeline.name):
             findings += _of_verdict(verdict, result)
     findings = [finding for finding in findings if finding.problem.kind not in scope.waived]
-    if not observed:  # otherwise the run was ended before the swarm could recover
+    if not observed:  # otherwise the run was stopped before the swarm could recover
         findings += _without_waived(_of_the_end(convergence, result), convergence, scope)
         findings += _stopped_early(result) if by_invariants and result.scenario.stops_early else ()
     expected = _expected_kinds(convergence, result)
@@ -55,7 +59,7 @@ def judge(result: Result) -> Judgement:
 
 
 def _without_waived(findings: Iterator[Finding], convergence: Verdict, scope: Scope) -> Iterator[Finding]:
-    """A waiver does not make a swarm count as recovered while it lacks a replica or a node."""
+    """Drop waived findings. A missing replica or node is kept as unsatisfiable, so it cannot count as recovered."""
     lacking = {NODE_DOWN, *(problem.kind for problem in (*convergence.violations, *convergence.tolerated))}
     for finding in findings:
         if finding.problem.kind not in scope.waived:
@@ -65,7 +69,7 @@ def _without_waived(findings: Iterator[Finding], convergence: Verdict, scope: Sc
 
 
 def _expected_kinds(convergence: Verdict, result: Result) -> set[str]:
-    """A check that passes in spite of violations is one that the scenario expects to fail, unless it is waived."""
+    """Return the kinds of violation that the scenario expects: those of checks that passed without being waived."""
     is_waived = any(expectation.waived for expectation in result.scenario.expect)
     passed = [v for v in result.standard_verdicts if v.state is PASS and not (v is convergence and is_waived)]
     return {problem.kind for verdict in passed for problem in verdict.violations}
@@ -82,7 +86,7 @@ def _of_verdict(verdict: Verdict, result: Result) -> Iterator[Finding]:
 
 
 def _stopped_early(result: Result) -> Iterator[Finding]:
-    """Invariants allow an entry not to fire, but not because `stop_at` ended the run before it."""
+    """Yield the entries that did not fire because `stop_at` ended the run. Invariants allow any other reason."""
     problems = (problem for verdict in result.standard_verdicts for problem in verdict.violations)
     for problem in problems:
         if problem.kind == "entry-not-fired" and problem.at == result.ended_at:
@@ -90,7 +94,7 @@ def _stopped_early(result: Result) -> Iterator[Finding]:
 
 
 def _located(problem: Violation, result: Result) -> Violation:
-    """A check of single events knows only the event; its service, slot and node are those of that event."""
+    """Fill in the service, slot and node from the causing event, for checks that report only the event."""
     if not problem.cause or problem.service or problem.node:
         return problem
     event = result.trace[problem.cause].event
@@ -100,7 +104,7 @@ def _located(problem: Violation, result: Result) -> Violation:
 
 
 def _of_the_end(convergence: Verdict, result: Result) -> Iterator[Finding]:
-    """Every problem at the end of the run, and with `checks: invariants` those before its last command."""
+    """Classify the problems at the end of the run and, with `checks: invariants`, those before its last command."""
     by_invariants = result.scenario.by_invariants
     has_leader = result.cluster.leader() is not None
     absent = list(absent_nodes(result.cluster)) if has_leader else []
@@ -109,9 +113,9 @@ def _of_the_end(convergence: Verdict, result: Result) -> Iterator[Finding]:
     end = Snapshot(result)
     healed = by_invariants and is_healed(end)
     early = None if healed else _too_early(end)
-    doubt = _doubt(convergence, end, healed)
-    yield from (_explained(problem, end, doubt) for problem in convergence.violations)
-    # Without `checks: invariants`, what convergence tolerates fails the run only if a component may have caused it.
+    excuse = _doubt(convergence, end, healed)
+    yield from (_explained(problem, end, excuse) for problem in convergence.violations)
+    # Without `checks: invariants`, a tolerated problem fails the run only if a component may have caused it.
     is_required = by_invariants or bool(changes_of(result.scenario))
     for problem in convergence.tolerated:
         is_final = problem.kind == slots.LEFT_EMPTY
@@ -123,15 +127,16 @@ def _of_the_end(convergence: Verdict, result: Result) -> Iterator[Finding]:
             yield _explained(problem, end, early or (None if is_required else _NOT_REQUIRED))
     if by_invariants and has_leader:
         yield from (_explained(problem, end, early) for problem in end_problems(end))
-        # If the last command is an operator's fix for a limitation, the swarm has recovered. A probe fixes by luck.
+        # If the last command is an operator's fix for a limitation, the swarm has recovered. If it is only the probe (a
+        # service created to test the swarm), the fix was an accident and the limitation still counts.
         is_probed = any(creates_probe(recorded, result) for recorded in end.events(StepSent))
         counted = (Outcome.VIOLATION, Outcome.LIMITATION) if is_probed else (Outcome.VIOLATION,)
-        at_rest = (_explained(problem, rest, None) for problem, rest in problems_at_rest(result))
-        yield from (finding for finding in at_rest if finding.outcome in counted)
+        earlier = (_explained(problem, paused, None) for problem, paused in problems_at_rest(result))
+        yield from (finding for finding in earlier if finding.outcome in counted)
 
 
 def _is_cut_off(problem: Violation, end: Snapshot) -> bool:
-    """Is the problem's node DOWN because the scenario keeps it from the swarm until the end?"""
+    """Return whether the problem's node is DOWN because a fault keeps it from the swarm until the end."""
     host = end.host(problem)
     if problem.kind != NODE_DOWN or host is None or host.has_given_up:
         return False
@@ -140,7 +145,7 @@ def _is_cut_off(problem: Violation, end: Snapshot) -> bool:
 
 
 def _doubt(convergence: Verdict, end: Snapshot, healed: bool) -> Doubt | None:
-    """Why an unexplained problem of convergence does not count as a violation; None if it does."""
+    """Return the reason why an unexplained convergence problem is not a violation, or None if it is one."""
     if convergence.state is PASS and any(expectation.waived for expectation in end.result.scenario.expect):
         return "waived", "the scenario waives convergence"
     if convergence.state is UNKNOWN:
@@ -155,16 +160,16 @@ def _too_early(end: Snapshot) -> Doubt:
     return "ended-too-early", f"the run ended {seconds(end.at - end.last_disturbance)} after the last disturbance"
 
 
-def _explained(problem: Violation, now: Snapshot, doubt: Doubt | None) -> Finding:
+def _explained(problem: Violation, now: Snapshot, excuse: Doubt | None) -> Finding:
     for reason in REASONS:
         if reason.applies(problem, now):
             return Finding(problem, Outcome.UNSATISFIABLE, reason.name, reason.summary)
     for limitation in LIMITATIONS:
         if limitation.applies(problem, now):
             return Finding(problem, Outcome.LIMITATION, limitation.name, limitation.summary)
-    doubt = _in_progress(problem, now) or doubt
-    if doubt is not None:
-        return Finding(problem, Outcome.NOT_JUDGED, *doubt)
+    excuse = _in_progress(problem, now) or excuse
+    if excuse is not None:
+        return Finding(problem, Outcome.NOT_JUDGED, *excuse)
     if free := free_nodes(problem, now):
         template, facts = problem.template + ", though it fits {free}", {**problem.facts, "free": free[0]}
         problem = replace(problem, template=template, facts=facts)
@@ -176,7 +181,7 @@ def _explained(problem: Violation, now: Snapshot, doubt: Doubt | None) -> Findin
 
 
 def _in_progress(problem: Violation, now: Snapshot) -> Doubt | None:
-    """Is the slot doing something that takes longer than the run has lasted?"""
+    """Return a reason not to judge the problem if its slot was still making progress when the run ended."""
     if not now.had_swarm:
         return "no-swarm", "no host has run `docker swarm init`"
     if is_being_moved(problem, now):

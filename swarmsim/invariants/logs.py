@@ -1,4 +1,4 @@
-"""What a manager's log owes to a watch that resumes: the changes that led to its store, and an error beyond them."""
+"""Checks that a resumed watch would get the changes that produced the store, and an error for any beyond the log."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from ..store.actions import REMOVE
 
 
 def wrong_replays(cluster: Cluster) -> Iterator[Violation]:
-    """No command of Docker's resumes a watch, so the leader is asked here, when the run is over."""
+    """Query the leader's log directly at the end of the run, because no Docker command resumes a watch."""
     leader, store = cluster.leader() or "", cluster.store()
     raft = cluster.nodes[leader].raft
     if raft is None or cluster.spec.only or store.index < raft.raw.log.first_index:

@@ -1,4 +1,4 @@
-"""The base class of the invariants that watch a run while it goes on."""
+"""Defines the base class of the monitors, which check invariants while a run is in progress."""
 
 from __future__ import annotations
 
@@ -12,10 +12,10 @@ from ..trace.events import TaskChanged
 
 
 class Monitor:
-    """Receives the events named in `handlers` and collects violations. The `Observer` adds their time and cause."""
+    """A listener that checks the events in its `handlers`. The `Observer` adds time and cause to its violations."""
 
-    #: What puts this invariant to the test, each as a short clause. `explore` lists those that no run has reached.
-    #: An instance leaves out the ones that it does not judge.
+    #: The situations that exercise this invariant, each as a short clause. `explore` lists those that no run reached.
+    #: An instance leaves out the situations that it does not check.
     situations: tuple[str, ...] = ()
 
     def __init__(self) -> None:
@@ -24,11 +24,11 @@ class Monitor:
         self.reached: Counter[str] = Counter()
 
     def reach(self, situation: str, when: object = True) -> None:
-        """Count one of the `situations`, if `when` is true."""
+        """Count an occurrence of one of the `situations`, if `when` is true."""
         if when:
             assert situation in self.situations, f"{type(self).__name__}.situations lacks {situation!r}"
             self.reached[situation] += 1
 
-    def report(self, kind: str, template: str, about: Task | TaskChanged | None = None, /, **values: Any) -> None:
-        """Takes the arguments of `violation`."""
-        self.found.append(violation(kind, template, about, **values))
+    def report(self, kind: str, template: str, subject: Task | TaskChanged | None = None, /, **values: Any) -> None:
+        """Record a violation. The arguments are those of `violation`."""
+        self.found.append(violation(kind, template, subject, **values))

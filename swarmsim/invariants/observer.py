@@ -1,4 +1,7 @@
-"""Runs the built-in monitors, which end a run at their first violation, and the user's own invariants."""
+"""Passes each event of a run to the built-in monitors and to the user's own invariants.
+
+The first violation that a built-in monitor finds ends the run.
+"""
 
 from __future__ import annotations
 
@@ -46,10 +49,12 @@ from .volumes import Volumes
 
 
 class Observer:
-    """`violations` are those of the first event that had any. `last_pause`: see `rest`."""
+    """The dispatcher of events to all invariants of one run."""
 
     def __init__(self, scenario: Scenario, cluster: Cluster) -> None:
+        # Those of the first event that had any.
         self.violations: list[Violation] = []
+        # The most recent command that followed a long pause, and a copy of the store from just before it.
         self.last_pause: tuple[Recorded, MemoryStore] | None = None
         self._cluster = cluster
         self._last_step = 0
@@ -65,39 +70,39 @@ class Observer:
         self._found = [*(monitor.found for monitor in self._monitors), *(check.violations for check in self._checks)]
 
     def _add_monitors(self, scenario: Scenario, scope: Scope) -> None:
-        troubles, stored = Troubles(), Stored(self._cluster.chronicle)
+        faults, view = Troubles(), Stored(self._cluster.chronicle)
         self._monitors = [Elections(scenario.cluster)]
         if not scenario.cluster.only:
-            self._monitors.append(Placements(stored, scope.spreads))
+            self._monitors.append(Placements(view, scope.spreads))
             self._monitors[:0] = [
-                Conduct(troubles, stored, scope.moves, scope.ranks, scope.limits),
-                Roles(troubles),
-                Timers(troubles),
-                Recovery(stored, troubles, scope.limits, self._own_grace),
-                Updates(stored, troubles, self._is_moved),
-                Restarts(stored, scope.by_policy, scope.moves),
-                Restless(stored, troubles),
-                Allocation(stored),
-                Volumes(stored),
-                Capacity(stored, troubles, scope.limits, scope.places, scope.starts),
-                *([Stops(stored, troubles, scope.moves, self._is_moved)] if changes_of(scenario) else ()),
+                Conduct(faults, view, scope.moves, scope.ranks, scope.limits),
+                Roles(faults),
+                Timers(faults),
+                Recovery(view, faults, scope.limits, self._own_grace),
+                Updates(view, faults, self._is_moved),
+                Restarts(view, scope.by_policy, scope.moves),
+                Restless(view, faults),
+                Allocation(view),
+                Volumes(view),
+                Capacity(view, faults, scope.limits, scope.places, scope.starts),
+                *([Stops(view, faults, scope.moves, self._is_moved)] if changes_of(scenario) else ()),
                 Refusals(scope.spreads and "unlevelled-batches" not in scenario.without),
-                Stability(stored),
-                Backlog(self._cluster, stored, troubles, scope.spreads),
-                *([] if scope.moves else [StopReasons(stored)]),
-                *([Attempts(stored)] if scope.by_policy and not scope.moves else []),
+                Stability(view),
+                Backlog(self._cluster, view, faults, scope.spreads),
+                *([] if scope.moves else [StopReasons(view)]),
+                *([Attempts(view)] if scope.by_policy and not scope.moves else []),
             ]
         self._checks = [RaftSafety(), TaskTransitions()]
-        self._hears = listen([stored, *self._monitors, *self._checks, troubles])
+        self._hears = listen([view, *self._monitors, *self._checks, faults])
 
     def hear(self, recorded: Recorded) -> bool:
-        """Returns whether an invariant has been violated."""
+        """Process one event, and return whether an invariant has been violated."""
         kind = type(recorded.event)
         handlers = self._hears.get(kind, ())
         for handler in handlers:
             handler(recorded)
-        for own in self._own:
-            own.hear(recorded)
+        for invariant in self._own:
+            invariant.hear(recorded)
         if kind is StepSent:
             self._step(recorded)
         if handlers and not self.violations and any(self._found):
@@ -105,20 +110,20 @@ class Observer:
         return bool(self.violations)
 
     def finish(self, at: Micros) -> None:
-        for own in self._own:
-            own.finish(at, is_complete=not self.violations)
+        for invariant in self._own:
+            invariant.finish(at, is_complete=not self.violations)
 
     def verdicts(self) -> list[Verdict]:
-        """Of the user's own invariants."""
-        return [own.verdict() for own in self._own]
+        """Return the verdicts of the user's own invariants."""
+        return [invariant.verdict() for invariant in self._own]
 
     def situations(self) -> dict[str, int]:
-        """How often the run has reached each situation that its invariants name; 0 for the others."""
+        """Return how often the run has reached each situation that its invariants declare, including zeros."""
         counts = {name: monitor.reached[name] for monitor in self._monitors for name in monitor.situations}
-        return counts | {name: count for own in self._own for name, count in own.situations().items()}
+        return counts | {name: count for invariant in self._own for name, count in invariant.situations().items()}
 
     def _is_moved(self, task: Task) -> bool:
-        """An orchestrator hands each task that it creates to its own restart supervisor, which starts it."""
+        """Return whether a user's orchestrator created the task. Its own restart supervisor then holds the task."""
         hosts = self._cluster.hosts.values() if self._scope.moves else ()
         machines = (driver.machine for host in hosts for driver in host.drivers.values())
         return any(isinstance(machine, Orchestrator) and task.id in machine.restarts.delays for machine in machines)
@@ -128,7 +133,7 @@ class Observer:
         driver = None if leader is None else self._cluster.hosts[leader].drivers.get("dispatcher")
         if driver is None or not isinstance(driver.machine, Dispatcher):
             return 0
-        return max((one.grace for one in driver.machine.sessions.values() if one.grace <= LONGEST_WAIT), default=0)
+        return max((s.grace for s in driver.machine.sessions.values() if s.grace <= LONGEST_WAIT), default=0)
 
     def _step(self, recorded: Recorded) -> None:
         if recorded.at - self._last_step >= REST:
@@ -140,8 +145,8 @@ class Observer:
     def _collect(self, recorded: Recorded) -> None:
         self.violations += [check.violations[0].violation(check.name) for check in self._checks if check.violations]
         for monitor in self._monitors:
-            found = (one for one in monitor.found if one.kind not in self._scope.waived)
-            self.violations += [replace(one, at=recorded.at, cause=recorded.seq) for one in found]
+            unwaived = (problem for problem in monitor.found if problem.kind not in self._scope.waived)
+            self.violations += [replace(problem, at=recorded.at, cause=recorded.seq) for problem in unwaived]
             monitor.found.clear()
 
 

@@ -31,7 +31,7 @@ _WRITES = (TaskChanged, ServiceChanged, NodeChanged, ObjectChanged, ClusterChang
 class OwnInvariant:
     def __init__(self, kind: type[Invariant], scenario: Scenario, cluster: Cluster) -> None:
         self._scenario = scenario
-        self._services: dict[str, str] = {}  # full names, by full name and by the name in the stack file
+        self._services: dict[str, str] = {}  # full name or name in the stack file -> full name
         self._asked: dict[str, None] = {}
         self._name = kind.__name__
         self._invariant = kind()
@@ -41,8 +41,8 @@ class OwnInvariant:
         self._skipped_end = False
         self._index = -1  # of the last commit that was checked
         self._found: Violation | None = None
-        named = self._invariant.situations
-        self._reached = dict.fromkeys([named] if isinstance(named, str) else named, 0)
+        declared = self._invariant.situations
+        self._reached = dict.fromkeys([declared] if isinstance(declared, str) else declared, 0)
 
     def hear(self, recorded: Recorded) -> None:
         event = recorded.event
@@ -59,24 +59,24 @@ class OwnInvariant:
             self._ask(self._invariant.check, recorded.at, recorded.seq)
 
     def finish(self, at: Micros, is_complete: bool) -> None:
-        """`is_complete`: False if another violation ended the run early, so that its end says nothing."""
+        """Call `at_end`, unless `is_complete` is False because another violation ended the run early."""
         if is_complete:
             self._ask(self._invariant.at_end, at, 0)
         else:
             self._skipped_end = type(self._invariant).at_end is not Invariant.at_end
 
     def verdict(self) -> Verdict:
-        found = self._found
-        if found is None and self._skipped_end:
+        problem = self._found
+        if problem is None and self._skipped_end:
             return Verdict(self._name, UNKNOWN, "another violation ended the run before `at_end` could be called")
         unknown = [name for name in self._asked if name not in self._services and name not in self._scenario.services]
-        if found is None and unknown and not self._scenario.cluster.only:
+        if problem is None and unknown and not self._scenario.cluster.only:
             return Verdict(self._name, UNKNOWN, f"it asks about the service `{unknown[0]}`, which this run never has")
-        if found is None:
+        if problem is None:
             return Verdict(self._name, PASS, "held throughout")
-        broken = (Broken(found.at, found.cause, self._name, found.facts["text"]),) if found.cause else ()
-        seen = broken[0].said(self._name) if broken else f"{found.facts['text']} at the end of the run"
-        return Verdict(self._name, FAIL, seen, broken=broken, at=found.at, violations=(found,))
+        broken = (Broken(problem.at, problem.cause, self._name, problem.facts["text"]),) if problem.cause else ()
+        seen = broken[0].said(self._name) if broken else f"{problem.facts['text']} at the end of the run"
+        return Verdict(self._name, FAIL, seen, broken=broken, at=problem.at, violations=(problem,))
 
     def situations(self) -> dict[str, int]:
         return {f"{self._name}: {situation}": count for situation, count in self._reached.items()}
@@ -106,13 +106,13 @@ class OwnInvariant:
 
 
 def _failures() -> tuple[type[BaseException], ...]:
-    """What a failed assertion raises. `pytest.fail` and `pytest.raises` have an exception of their own."""
+    """Return the exceptions that a failed assertion raises. `pytest.fail` and `pytest.raises` use their own."""
     pytest = sys.modules.get("pytest")
     return (AssertionError,) if pytest is None else (AssertionError, pytest.fail.Exception)
 
 
 def _message(method: Callable[..., Answer], answer: object) -> str:
-    """The first message of an answer; "" if the invariant holds."""
+    """Return the first message in a hook's return value, or "" if the invariant holds."""
     if answer is None or isinstance(answer, bool):
         return f"`{method.__name__}` returned False" if answer is False else ""
     if isinstance(answer, str):

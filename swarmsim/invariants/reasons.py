@@ -1,7 +1,7 @@
-"""A task is stopped or evicted only for a reason, and a scale-down stops the tasks that are needed least.
+"""Checks that a task is stopped or evicted only for a reason, and that a scale-down removes the right tasks.
 
 A write may have been decided long before it is committed, so a reason counts if it has held at any time since the task
-was created. The reasons are worked out here, not by the code that acts on them.
+was created. The reasons are computed here, independently of the code that acts on them.
 """
 
 from __future__ import annotations
@@ -36,24 +36,24 @@ _ENDED = (UpdateState.COMPLETED, UpdateState.ROLLBACK_COMPLETED)
 class StopReasons(Monitor):
     situations = (STOPPED, EVICTED, PLACEMENT_CHANGED, SCALED_DOWN, SCALED_DOWN_EARLY, NEVER_RAN)
 
-    def __init__(self, stored: Stored) -> None:
+    def __init__(self, view: Stored) -> None:
         super().__init__()
-        self._stored = stored
-        self._wanted: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # by service
-        self._in_slot: defaultdict[SlotKey, set[str]] = defaultdict(set)  # the same tasks
-        self._on_node: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # those of them that have not ended
+        self._stored = view
+        self._wanted: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # by service: the tasks that should run
+        self._in_slot: defaultdict[SlotKey, set[str]] = defaultdict(set)  # the same tasks, by slot
+        self._on_node: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # by node: those that have not ended
         self._may_stop: set[str] = set()
         self._may_evict: set[str] = set()
         self._changed_at: dict[str, Micros] = {}  # when a service's spec or a node's state last changed
         self._shrunk: set[str] = set()  # services that have been scaled down
-        self._scaling: dict[str, list[Task]] = {}  # what a scale-down has removed, while no other task has changed
-        self._evicted: Task | None = None  # as it was, if this write has changed its state
+        self._scaling: dict[str, list[Task]] = {}  # the tasks that a scale-down has removed, until another task changes
+        self._evicted: Task | None = None  # the task's previous version, if the current write changed its state
         self._unproven: dict[SlotKey, Task] = {}  # new tasks of start-first updates that have not run
-        self._overtaken: set[SlotKey] = set()  # an outdated task was restarted there before the updater came to it
+        self._overtaken: set[SlotKey] = set()  # slots whose outdated task was restarted before the updater reached it
         self.handlers = {TaskChanged: self._written, LeadershipGained: lambda recorded: self._unproven.clear()}
-        stored.watchers[Service].append(self._service)
-        stored.watchers[Node].append(self._node)
-        stored.watchers[Task].append(self._task)
+        view.watchers[Service].append(self._service)
+        view.watchers[Node].append(self._node)
+        view.watchers[Task].append(self._task)
 
     def _service(self, old: Service | None, new: Service | None) -> None:
         if new is not None and not _is_still_updating(old, new):  # the next updater may use any task that is current
@@ -76,22 +76,22 @@ class StopReasons(Monitor):
             return
         if new is None or (old.spec.availability, old.status.state) != (new.spec.availability, new.status.state):
             self._changed_at[old.id] = self._stored.now
-        there = self._on_node[old.id]
+        tasks = self._on_node[old.id]
         if new is not None and old.description != new.description:
-            self._may_evict.update(there)
-        for task in there.values():
+            self._may_evict.update(tasks)
+        for task in tasks.values():
             self._note_reasons(task, self._stored.services.get(task.service_id), new)
 
     def _note_reasons(self, task: Task, service: Service | None, node: Node | None) -> None:
         placement = (task.spec if service is None else service.spec.task).placement
-        suits = node is not None and node_matches(constraints_of(placement), node)
-        if task.node_id and not suits:
+        matches = node is not None and node_matches(constraints_of(placement), node)
+        if task.node_id and not matches:
             self._may_evict.add(task.id)
-        if service is None or (task.node_id and (_is_lost(node) or not suits)):
+        if service is None or (task.node_id and (_is_lost(node) or not matches)):
             self._may_stop.add(task.id)
             return
         is_outdated = service.spec.task != task.spec
-        if is_outdated and suits and replace(service.spec.task, placement=task.spec.placement) == task.spec:
+        if is_outdated and matches and replace(service.spec.task, placement=task.spec.placement) == task.spec:
             self.reach(PLACEMENT_CHANGED)
             is_outdated = False
         is_of_earlier_run = task.job_iteration is not None and task.job_iteration != service.job_iteration
@@ -101,7 +101,7 @@ class StopReasons(Monitor):
     def _task(self, old: Task | None, new: Task | None) -> None:
         task = new or old
         assert task is not None
-        wanted, slot = self._wanted[task.service_id], self._in_slot[slot_key(task)]
+        live, slot = self._wanted[task.service_id], self._in_slot[slot_key(task)]
         self._evicted = old if old is not None and new is not None and old.state is not new.state else None
         self._start_first(old, task)
         if new is not None and new.node_id and new.state < TaskState.COMPLETE >= new.desired_state:
@@ -109,22 +109,22 @@ class StopReasons(Monitor):
         else:
             self._on_node[task.node_id].pop(task.id, None)
         if new is not None and new.desired_state <= TaskState.COMPLETE:
-            wanted[task.id] = new
+            live[task.id] = new
             slot.add(task.id)
             self._scaling.pop(task.service_id, None)
             if old is None or old.node_id != new.node_id:
                 self._arrives(new, slot, is_created=old is None)
-        elif old is not None and wanted.pop(task.id, None) is not None:
+        elif old is not None and live.pop(task.id, None) is not None:
             slot.discard(task.id)
             self._stops(old, new)
             service = self._stored.services.get(old.service_id)
             if not slot and service is not None and not _has_spec(old, service):
                 self._overtaken.add(slot_key(old))
         elif new is None or new.desired_state is TaskState.REMOVE:
-            self._scaling.pop(task.service_id, None)  # a slot whose task was not restarted takes part in the choice
+            self._scaling.pop(task.service_id, None)  # a slot whose task was not restarted also affects the choice
 
     def _start_first(self, old: Task | None, task: Task) -> None:
-        """updater.go `updateTask`: if the new task fails without having run, the old one stays."""
+        """Check that the old task stays if the new one fails without having run (updater.go `updateTask`)."""
         slot, service = slot_key(task), self._stored.services.get(task.service_id)
         if service is None or service.spec.update is None or service.spec.update.order is not UpdateOrder.START_FIRST:
             return
@@ -146,35 +146,38 @@ class StopReasons(Monitor):
             node, failed = self._stored.nodes.get(task.node_id), self._stored.tasks.get(new.id)
             # Any write of a node makes the global orchestrator replace the outdated tasks on it.
             changed = self._changed_at.get(task.node_id, -QUEUED) if task.slot or node is None else node.updated_at
-            is_left_alone = not _is_lost(node) and changed < new.created_at - QUEUED
+            must_stay = not _is_lost(node) and changed < new.created_at - QUEUED
             if service.spec.task != new.spec:  # a rollback keeps the only task that is current
                 others = (self._stored.tasks[id] for id in self._in_slot[slot] - {task.id})
                 is_current = _has_spec(task, service)
-                is_left_alone = is_left_alone and is_current and all(one.spec != task.spec for one in others)
+                must_stay = must_stay and is_current and all(other.spec != task.spec for other in others)
             has_failed = failed is not None and failed.state > TaskState.RUNNING
-            if task.desired_state is TaskState.SHUTDOWN and is_left_alone and has_failed:
+            if task.desired_state is TaskState.SHUTDOWN and must_stay and has_failed:
                 template = "the old {name} was stopped, though the new one failed to start, despite start-first"
                 self.report("start-first-ignored", template, task)
 
     def _arrives(self, task: Task, slot: set[str], is_created: bool) -> None:
-        """The task was created or assigned. An orchestrator may still be at work on the spec before the last."""
-        stored = self._stored
-        if is_created and (len(slot) > 1 or stored.now - self._changed_at.get(task.service_id, -QUEUED) < QUEUED):
+        """Note the reasons to stop a newly created or assigned task.
+
+        An orchestrator may still use the previous spec.
+        """
+        view = self._stored
+        if is_created and (len(slot) > 1 or view.now - self._changed_at.get(task.service_id, -QUEUED) < QUEUED):
             # A task that an updater has just replaced needs a reason of its own.
             self._may_stop.update([task.id] if task.desired_state is TaskState.READY else slot)
         if is_created and len(slot) > 1 and slot_key(task) in self._overtaken:
             # updater.go `Run` lists its slots once, so it adds a second current task. Its next run keeps either one.
             self._overtaken.remove(slot_key(task))
-            self._may_stop.update(id for id in slot - {task.id} if stored.tasks[id].spec == task.spec)
-        node, there = stored.nodes.get(task.node_id), self._on_node[task.node_id]
+            self._may_stop.update(id for id in slot - {task.id} if view.tasks[id].spec == task.spec)
+        node, on_node = view.nodes.get(task.node_id), self._on_node[task.node_id]
         if is_created and node is not None and task.desired_state is not TaskState.READY:
             self._bound(task, node)
-        if node is not None and task.spec.resources is not None and _is_overcommitted(node, list(there.values())):
-            self._may_evict.update(there)  # the enforcer also counts global tasks that the scheduler has not accepted
-        self._note_reasons(task, stored.services.get(task.service_id), node)
+        if node is not None and task.spec.resources is not None and _is_overcommitted(node, list(on_node.values())):
+            self._may_evict.update(on_node)  # the enforcer also counts global tasks that the scheduler has not accepted
+        self._note_reasons(task, view.services.get(task.service_id), node)
 
     def _bound(self, task: Task, node: Node) -> None:
-        """A global service that changes gets no task on a node that has been unavailable since well before."""
+        """Check that a changed global service gets no task on a node that became unavailable well before the change."""
         service = self._stored.services.get(task.service_id)
         is_known = service is not None and self._changed_at.get(node.id, 0) < service.updated_at - QUEUED
         if is_known and (node.status.state is NodeState.DOWN or node.spec.availability is not Availability.ACTIVE):
@@ -200,9 +203,10 @@ class StopReasons(Monitor):
                 self._scaled_down(kept, removed)
 
     def _scaled_down(self, kept: list[Task], removed: list[Task]) -> None:
-        """replicated/services.go `reconcile`: tasks without a node go first, then those of the most crowded nodes.
+        """Check the order in which a scale-down removes tasks (replicated/services.go `reconcile`).
 
-        Then one that does not run goes before one that does. Within a node, the highest slot number goes first.
+        Tasks without a node go first, then those on the most crowded nodes. Next, a task that is not running goes
+        before one that is. Within a node, the highest slot number goes first.
         """
         self.reach(SCALED_DOWN, kept and len({task.node_id for task in (*kept, *removed)}) > 1)
         self.reach(SCALED_DOWN_EARLY, kept and len({task.state is TaskState.RUNNING for task in (*kept, *removed)}) > 1)
@@ -211,11 +215,11 @@ class StopReasons(Monitor):
         for task in sorted((*kept, *removed), key=lambda task: (task.state is not TaskState.RUNNING, task.slot)):
             on_node[task.node_id] += bool(task.node_id)
             rank[task.id] = not task.node_id, on_node[task.node_id], task.state is not TaskState.RUNNING
-        gone = min(removed, key=lambda task: rank[task.id])
-        stays = max(kept, key=lambda task: rank[task.id], default=gone)
-        if rank[stays.id] > rank[gone.id]:
+        best_removed = min(removed, key=lambda task: rank[task.id])
+        worst_kept = max(kept, key=lambda task: rank[task.id], default=best_removed)
+        if rank[worst_kept.id] > rank[best_removed.id]:
             template = "a scale-down removed {name} and kept {other}, which should have gone first"
-            self.report("wrong-task-scaled-down", template, gone, other=stays.name)
+            self.report("wrong-task-scaled-down", template, best_removed, other=worst_kept.name)
 
     def _written(self, recorded: Recorded) -> None:
         task, self._evicted = self._evicted, None
@@ -228,7 +232,7 @@ class StopReasons(Monitor):
 
 
 def _is_still_updating(old: Service | None, new: Service) -> bool:
-    """Is it the same update as before, at work, paused or just rolled back?"""
+    """Return whether the same update as before is still in progress, is paused, or has just started to roll back."""
     state = new.update_status.state if new.update_status is not None else None
     if old is not None and state is UpdateState.ROLLBACK_STARTED:
         return old.update_status is not None and old.update_status.state is UpdateState.UPDATING
@@ -247,11 +251,12 @@ def _is_lost(node: Node | None) -> bool:
     return node is None or node.status.state is NodeState.DOWN or node.spec.availability is Availability.DRAIN
 
 
-def _is_overcommitted(node: Node, there: list[Task]) -> bool:
-    has = node.description.resources if node.description is not None else NO_RESOURCES
-    reserved = [reservations(task) for task in there]
+def _is_overcommitted(node: Node, tasks: list[Task]) -> bool:
+    total = node.description.resources if node.description is not None else NO_RESOURCES
+    reserved = [reservations(task) for task in tasks]
     return (
-        sum(r.nano_cpus for r in reserved) > has.nano_cpus or sum(r.memory_bytes for r in reserved) > has.memory_bytes
+        sum(r.nano_cpus for r in reserved) > total.nano_cpus
+        or sum(r.memory_bytes for r in reserved) > total.memory_bytes
     )
 
 

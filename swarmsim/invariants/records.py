@@ -1,6 +1,6 @@
-"""The scheduler and the allocator of an idle leader have in memory exactly what the store says.
+"""Checks that the in-memory state of an idle leader's scheduler and allocator matches the store.
 
-A wrong record does harm only when a node or a subnet is nearly full, which most runs never reach.
+An incorrect record only causes harm when a node or a subnet is nearly full, which most runs never reach.
 """
 
 from __future__ import annotations
@@ -23,32 +23,35 @@ def scheduler_records(scheduler: Scheduler, store: MemoryStore) -> Iterator[Viol
         if info is None:
             yield violation("wrong-node-record", "the scheduler does not know {node}", node=node.hostname)
             continue
-        there = [t for t in store.tasks_on_node(node.id) if TaskState.ASSIGNED <= t.state <= TaskState.RUNNING]
-        has = node.description.resources if node.description is not None else NO_RESOURCES
-        active = Counter(task.service_id for task in there if task.desired_state <= TaskState.COMPLETE)
-        ports = (port for task in there if task.endpoint is not None for port in task.endpoint.ports)
+        tasks = [t for t in store.tasks_on_node(node.id) if TaskState.ASSIGNED <= t.state <= TaskState.RUNNING]
+        total = node.description.resources if node.description is not None else NO_RESOURCES
+        active = Counter(task.service_id for task in tasks if task.desired_state <= TaskState.COMPLETE)
+        ports = (port for task in tasks if task.endpoint is not None for port in task.endpoint.ports)
         taken = {
             (p.protocol, p.published_port) for p in ports if p.publish_mode is PublishMode.HOST and p.published_port
         }
-        agrees = {
-            "tasks": info.tasks.keys() == {task.id for task in there},
+        matches = {
+            "tasks": info.tasks.keys() == {task.id for task in tasks},
             "replicas": info.active_by_service == dict(active) and info.active == active.total(),
-            "free processors": info.nano_cpus == has.nano_cpus - sum(reservations(t).nano_cpus for t in there),
-            "free memory": info.memory_bytes == has.memory_bytes - sum(reservations(t).memory_bytes for t in there),
+            "free processors": info.nano_cpus == total.nano_cpus - sum(reservations(t).nano_cpus for t in tasks),
+            "free memory": info.memory_bytes == total.memory_bytes - sum(reservations(t).memory_bytes for t in tasks),
             "host ports": info.host_ports == taken,
         }
-        for what in [what for what, is_right in agrees.items() if not is_right][:1]:
+        for aspect in [aspect for aspect, is_right in matches.items() if not is_right][:1]:
             template = "the scheduler's record of the {what} of {node} differs from the store"
-            yield violation("wrong-node-record", template, node=node.hostname, what=what)
+            yield violation("wrong-node-record", template, node=node.hostname, what=aspect)
 
 
 def allocator_records(allocator: Allocator, store: MemoryStore) -> Iterator[Violation]:
-    """What an object has in the store must be recorded, or it will be given out twice. Anything else is a leak."""
+    """Check that the allocator has recorded every address and port in the store, and nothing else.
+
+    An unrecorded one could be allocated twice, and a surplus record is a leak.
+    """
     live = [task for task in store.tasks.values() if task.state <= TaskState.RUNNING]
     attached = [("task", t.id, t.networks) for t in live] + [
         ("node", n.id, n.attachments) for n in store.nodes.values()
     ]
-    stored = Counter((one.network_id, kind, id) for kind, id, some in attached for one in some if one.addresses)
+    stored = Counter((item.network_id, kind, id) for kind, id, items in attached for item in items if item.addresses)
     ports = set()
     for service in store.services.values():
         if (endpoint := service.endpoint) is not None:
@@ -63,11 +66,11 @@ def allocator_records(allocator: Allocator, store: MemoryStore) -> Iterator[Viol
     for id, kind, _ in sorted(key for key in stored - recorded if key[0] in store.networks)[:1]:
         template = "the allocator takes an address on {network} for free, though a {owner} has it"
         yield violation("address-not-recorded", template, network=_name(id, store), owner=kind, variant=kind)
-    known = allocator.networks.ports.owners().keys()
-    for protocol, port in sorted(known - ports)[:1]:
+    recorded_ports = allocator.networks.ports.owners().keys()
+    for protocol, port in sorted(recorded_ports - ports)[:1]:
         template = "port {port}/{protocol} is still allocated, though no service publishes it"
         yield violation("port-leaked", template, port=port, protocol=protocol)
-    for protocol, port in sorted(ports - known)[:1]:
+    for protocol, port in sorted(ports - recorded_ports)[:1]:
         template = "the allocator takes port {port}/{protocol} for free, though a service publishes it"
         yield violation("port-not-recorded", template, port=port, protocol=protocol)
 

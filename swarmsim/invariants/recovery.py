@@ -1,6 +1,6 @@
-"""What a swarm owes before a fault is over: a node that is off is DOWN, and its tasks are started elsewhere.
+"""Checks, while a node is still off, that it has been marked DOWN and that its tasks have been replaced.
 
-At the end of a run the node is back, so a swarm that merely waited for it would look well, too.
+The end state cannot show this. The node is back by then, so a swarm that merely waited for it would also look healthy.
 """
 
 from __future__ import annotations
@@ -32,28 +32,28 @@ from .monitor import Monitor
 from .stored import Stored
 from .troubles import Troubles
 
-#: By then a leader without a majority has stepped down.
+#: A leader without a majority steps down within this time.
 STEPS_DOWN: Micros = 25_000_000
 
-# Situations.
+# The values of `Monitor.situations`.
 LONG_OFF = "a node is off for longer than it takes to notice"
 
 
 class Recovery(Monitor):
-    """`grace` returns the longest grace that the leader is giving a node now, which a component may vary."""
+    """A monitor of nodes that are off. `grace` returns the leader's longest current heartbeat timeout."""
 
     situations = (LONG_OFF,)
 
-    def __init__(self, stored: Stored, troubles: Troubles, limits: Limits, grace: Callable[[], Micros]) -> None:
+    def __init__(self, view: Stored, faults: Troubles, limits: Limits, grace: Callable[[], Micros]) -> None:
         super().__init__()
         self._grace = grace
-        self._stored = stored
-        self._troubles = troubles
+        self._stored = view
+        self._troubles = faults
         self._limits = limits
         self._leader = ""
-        self._period: Micros = 0  # of heartbeats, the longest that there was
-        self._last: Micros = 0  # when anything happened that may hold a leader up
-        self._in_doubt = False  # for good
+        self._period: Micros = 0  # the longest heartbeat period so far
+        self._last: Micros = 0  # the time of the last event that may delay a leader
+        self._in_doubt = False  # once set, for the rest of the run
         self.handlers = {
             SwarmReady: self._ready,
             ClusterChanged: self._cluster,
@@ -100,14 +100,14 @@ class Recovery(Monitor):
             if node.hostname not in self._troubles.off or node.created_at > self._last:
                 continue
             self.reach(LONG_OFF)
-            off = {"node": node.hostname, "seconds": (at - self._troubles.off[node.hostname]) / 1e6}
+            facts = {"node": node.hostname, "seconds": (at - self._troubles.off[node.hostname]) / 1e6}
             if node.status.state is NodeState.READY or (node.status.state is NodeState.UNKNOWN and node.status.message):
                 template = "{node} has been off for {seconds:.0f} s, and is still {state}"
-                self.report("dead-node-not-down", template, state=node.status.state.name, **off)
+                self.report("dead-node-not-down", template, state=node.status.state.name, **facts)
             for task in self._stored.on_node[node.id].values():
                 if task.desired_state is TaskState.RUNNING and task.slot:
                     template = "{node} has been off for {seconds:.0f} s, and {name} has not been replaced"
-                    self.report("task-stays-on-dead-node", template, task, **off)
+                    self.report("task-stays-on-dead-node", template, task, **facts)
 
 
 __all__ = ["Recovery"]

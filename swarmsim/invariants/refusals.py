@@ -1,4 +1,4 @@
-"""What a refusal owes to who reads it: SwarmKit's code of the error, and the right number of unsuitable nodes."""
+"""Checks the content of refusals: an error has SwarmKit's code, and `no suitable node` counts nodes correctly."""
 
 from __future__ import annotations
 
@@ -10,7 +10,8 @@ from ..trace.events import StepAnswered, TaskNotPlaced, TaskPlaced
 from ..trace.recorder import Recorded
 from .monitor import Monitor
 
-#: Programs go by the code. Of SwarmKit manager/controlapi; a plain error has the code Unknown.
+#: Error code -> the messages that have it in SwarmKit's manager/controlapi. A plain error has the code Unknown.
+#: The codes matter because client programs depend on them.
 CODES = {
     "Unknown": r"constraint expected one operator|(key|value) '.*' is invalid|update out of sequence",
     "InvalidArgument": r"invalid (cpu|memory) value|port '\d+' is already in use",
@@ -19,33 +20,33 @@ CODES = {
     r"|node \S+ is (not down|a cluster manager)",
 }
 
-# Situations.
+# The values of `Monitor.situations`.
 REFUSED = "the managers refuse a command"
 LAST_NODE_FILLED = "two tasks of one batch compete for a node"
 
 
 class Refusals(Monitor):
-    """`counts`: the scheduler asks nodes in SwarmKit's order."""
+    """A monitor of error messages. `check_counts` is true if the scheduler visits nodes in SwarmKit's order."""
 
     situations: tuple[str, ...] = (REFUSED, LAST_NODE_FILLED)
 
-    def __init__(self, counts: bool) -> None:
+    def __init__(self, check_counts: bool) -> None:
         super().__init__()
-        self._placed: list[TaskPlaced] = []  # in the latest pass
+        self._placed: list[TaskPlaced] = []  # in the scheduler's latest pass
         self._at = -1
         self.handlers = {StepAnswered: self._answered}
-        self.situations = self.situations if counts else (REFUSED,)
-        if counts:
+        self.situations = self.situations if check_counts else (REFUSED,)
+        if check_counts:
             self.handlers = {**self.handlers, TaskPlaced: self._task_placed, TaskNotPlaced: self._not_placed}
 
     def _answered(self, recorded: Recorded) -> None:
         e: StepAnswered = recorded.event
-        said = re.search(r"code = (\w+) desc = (.*)", e.error)
-        self.reach(REFUSED, when=said)
+        match = re.search(r"code = (\w+) desc = (.*)", e.error)
+        self.reach(REFUSED, when=match)
         for code, texts in CODES.items():
-            if said is not None and said[1] != code and re.match(texts, said[2]):
+            if match is not None and match[1] != code and re.match(texts, match[2]):
                 template = "`{verb}` was refused with the code {got}, not {code}: {error}"
-                self.report("wrong-error-code", template, verb=e.verb, got=said[1], code=code, error=said[2])
+                self.report("wrong-error-code", template, verb=e.verb, got=match[1], code=code, error=match[2])
 
     def _task_placed(self, recorded: Recorded) -> None:
         if recorded.at != self._at:
@@ -53,26 +54,27 @@ class Refusals(Monitor):
         self._placed.append(recorded.event)
 
     def _not_placed(self, recorded: Recorded) -> None:
-        """The counts begin anew whenever a node passes the filters (pipeline.go `Process`).
+        """Check the number of nodes in a `no suitable node` message.
 
-        So after one task has filled the only node that fitted, that node counts, and those that came after it.
+        The counts are reset whenever a node passes the filters (pipeline.go `Process`). So after one task has filled
+        the only node that fitted, the message counts that node and those that came after it.
         """
         e: TaskNotPlaced = recorded.event
-        if "max replicas" in e.explanation:  # said without a number
+        if "max replicas" in e.explanation:  # this message has no count
             return
         counted, refused = sum(map(int, re.findall(r"(\d+) node", e.explanation))), sum(n for _, n, _ in e.refusals)
         if not e.asked_last:
-            wrong = counted != refused
+            is_miscounted = counted != refused
         else:
             service = service_of(e.name)
-            placed = [one for one in self._placed if self._at == recorded.at and service_of(one.name) == service]
-            alone = len(placed) == 1 and placed[0].why == ONLY and not placed[0].service_tasks
+            placed = [event for event in self._placed if self._at == recorded.at and service_of(event.name) == service]
+            had_one_choice = len(placed) == 1 and placed[0].why == ONLY and not placed[0].service_tasks
             self.reach(LAST_NODE_FILLED, when=placed)
-            wrong = alone and counted == 1 and placed[0].node != e.asked_last
-        if wrong:
+            is_miscounted = had_one_choice and counted == 1 and placed[0].node != e.asked_last
+        if is_miscounted:
             template = "`no suitable node` of {name} counts {counted} of the {refused} nodes that were refused"
-            about = {"service": service_of(e.name), "task": e.task, "name": e.name}
-            self.report("wrong-node-count", template, counted=counted, refused=refused, **about)
+            facts = {"service": service_of(e.name), "task": e.task, "name": e.name}
+            self.report("wrong-node-count", template, counted=counted, refused=refused, **facts)
 
 
 __all__ = ["Refusals"]

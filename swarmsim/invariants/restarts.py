@@ -1,4 +1,4 @@
-"""Whether a task gets a successor is up to its restart policy, and how many a job starts is up to the job."""
+"""Checks that restarts follow the restart policy, and that a job starts no more tasks than its spec allows."""
 
 from __future__ import annotations
 
@@ -12,29 +12,32 @@ from ..trace.recorder import Recorded
 from .monitor import Monitor
 from .stored import Stored
 
-# Situations.
+# The values of `Monitor.situations`.
 JOB_LIMITED = "a job has more to do than it may start at once"
 CONDITION_FORBIDS = "a restart condition forbids a restart"
 ATTEMPTS_USED = "a slot uses up its restart attempts"
 
 
 class Restarts(Monitor):
-    """`by_policy`: SwarmKit decides whether a task is restarted. `moves`: a component may also move running tasks."""
+    """A monitor of restart conditions and job limits.
+
+    `default_restarts` is true if SwarmKit decides on restarts, and `may_move` if a component may move running tasks.
+    """
 
     situations: tuple[str, ...] = (JOB_LIMITED, CONDITION_FORBIDS, ATTEMPTS_USED)
 
-    def __init__(self, stored: Stored, by_policy: bool, moves: bool) -> None:
+    def __init__(self, view: Stored, default_restarts: bool, may_move: bool) -> None:
         super().__init__()
-        self._stored = stored
-        self._moves = moves
-        self._created: Counter[tuple[str, int]] = Counter()  # in a slot of a service; 0: on any node
-        self._shut_down: dict[str, Task] = {}  # as they were then
+        self._stored = view
+        self._moves = may_move
+        self._created: Counter[tuple[str, int]] = Counter()  # by service and slot; slot 0 covers all nodes
+        self._shut_down: dict[str, Task] = {}  # tasks as they were when they were shut down
         self._runs: defaultdict[tuple[str, int], dict[str, Task]] = defaultdict(dict)  # the tasks of a job's iteration
-        self._led_before = False  # who leads again has two orchestrators of jobs (moby#53632)
-        of_policy = {RestartScheduled: self._restarted, RestartRefused: self._refused} if by_policy else {}
-        self.situations = self.situations if by_policy else (JOB_LIMITED,)
-        self.handlers = {LeadershipEnded: self._ended, **of_policy}
-        stored.watchers[Task].append(self._task)
+        self._led_before = False  # a re-elected leader runs two job orchestrators (moby#53632)
+        policy_handlers = {RestartScheduled: self._restarted, RestartRefused: self._refused} if default_restarts else {}
+        self.situations = self.situations if default_restarts else (JOB_LIMITED,)
+        self.handlers = {LeadershipEnded: self._ended, **policy_handlers}
+        view.watchers[Task].append(self._task)
 
     def _ended(self, recorded: Recorded) -> None:
         self._led_before = True
@@ -58,11 +61,11 @@ class Restarts(Monitor):
         job = self._stored.services.get(task.service_id)
         if job is None or job.job_iteration != task.job_iteration or not isinstance(job.spec.mode, ReplicatedJob):
             return
-        most = job.spec.mode.max_concurrent
-        self.reach(JOB_LIMITED, when=most < job.spec.mode.total_completions)
+        limit = job.spec.mode.max_concurrent
+        self.reach(JOB_LIMITED, when=limit < job.spec.mode.total_completions)
         if len(run) > job.spec.mode.total_completions:
             self.report("job-starts-too-many", "{service} has started more tasks than it needs", task)
-        elif len(run) > most and sum(one.state < TaskState.COMPLETE for one in run.values()) > most:
+        elif len(run) > limit and sum(other.state < TaskState.COMPLETE for other in run.values()) > limit:
             self.report("job-too-concurrent", "{service} has more tasks at once than it allows", task)
 
     def _restarted(self, recorded: Recorded) -> None:

@@ -1,4 +1,4 @@
-"""A swarm that nothing disturbs must come to rest: it may not keep stopping tasks that it has only just started."""
+"""Checks for churn: an undisturbed swarm must not keep stopping tasks that it has only just started."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ NEVER_RESTS = "never-rests"
 
 
 class Restless(Monitor):
-    """Counts, for each service, the tasks that were both created and stopped while running since the last disturbance.
+    """A monitor that counts each service's running tasks that were created and stopped since the last disturbance.
 
-    An update or a rebalancing replaces each slot once, so it does not count. A failing task is a disturbance.
+    An update or a rebalancing replaces each slot only once, which is allowed. A failing task counts as a disturbance.
     """
 
-    def __init__(self, stored: Stored, troubles: Troubles) -> None:
+    def __init__(self, view: Stored, faults: Troubles) -> None:
         super().__init__()
-        self._stored = stored
-        self._troubles = troubles
+        self._stored = view
+        self._troubles = faults
         self._created: set[str] = set()
         self._stopped: Counter[str] = Counter()
         self._nodes: dict[str, object] = {}

@@ -1,4 +1,4 @@
-"""What the invariants need of a finished run."""
+"""Describes the parts of a finished run that the invariants use, as protocols, to avoid importing the runner."""
 
 from __future__ import annotations
 
@@ -18,14 +18,14 @@ from ..trace.recorder import Recorded, Trace
 
 
 class Observed(Protocol):
-    """What the `Observer` of a run has collected."""
+    """The data that the `InvariantObserver` of a run has collected."""
 
     violations: list[Violation]
     last_pause: tuple[Recorded, MemoryStore] | None
 
 
 class Result(Protocol):
-    """A part of `swarmsim.Result`."""
+    """The subset of `swarmsim.Result` that the invariants use."""
 
     scenario: Scenario
     seed: int

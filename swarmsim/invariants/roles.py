@@ -1,6 +1,6 @@
-"""What changes of role owe: workers stay out of the Raft group, which keeps its majority, and promotions get done.
+"""Checks role changes: workers stay out of the Raft group, removals keep the quorum, and promotions finish.
 
-In the end all has healed, so nothing of it is left to be seen: a manager that was off for good is there again.
+These are checked during the run, because the end state hides them: by then even a manager that was off is back.
 """
 
 from __future__ import annotations
@@ -32,12 +32,12 @@ from .conduct import MOMENT
 from .monitor import Monitor
 from .troubles import Troubles
 
-#: A manager that has been off for so long is reachable to nobody (manager/raft_node: 3 s, and what is on its way).
+#: A manager that has been off this long is certainly unreachable (manager/raft_node: 3 s, plus messages in flight).
 UNREACHABLE: Micros = 20_000_000
-#: So long a promotion takes at most while nothing happens: five tries of 5 s each, and a pause.
+#: The longest time that an undisturbed promotion takes: five attempts of 5 s each, and a pause.
 PROMOTED: Micros = 40_000_000
 
-# Situations.
+# The values of `Monitor.situations`.
 REMOVED = "a manager leaves the Raft group"
 REMOVED_IN_OUTAGE = "a manager leaves the Raft group while another is off"
 PROMOTION = "a worker is promoted"
@@ -46,16 +46,16 @@ PROMOTION = "a worker is promoted"
 class Roles(Monitor):
     situations = (REMOVED, REMOVED_IN_OUTAGE, PROMOTION)
 
-    def __init__(self, troubles: Troubles) -> None:
+    def __init__(self, faults: Troubles) -> None:
         super().__init__()
-        self._troubles = troubles
+        self._troubles = faults
         self._members: tuple[str, ...] = ()
         self._leader = ""
-        self._workers: dict[str, Micros] = {}  # and since when they are
-        self._promoted: dict[str, None] = {}  # nodes that have no manager's certificate yet
-        self._let_down: dict[str, None] = {}  # those that may wait for a manager that took their request and died
-        self._ceased: dict[str, Micros] = {}  # managers that have ended with an error, and whose nodes go on
-        self._last: Micros = 0  # when anything happened that may hold a promotion up
+        self._workers: dict[str, Micros] = {}  # worker -> since when it is one
+        self._promoted: dict[str, None] = {}  # promoted nodes that have no manager's certificate yet
+        self._let_down: dict[str, None] = {}  # promoted nodes whose request may have gone to a manager that died
+        self._ceased: dict[str, Micros] = {}  # when a manager stopped with an error while its node kept running
+        self._last: Micros = 0  # the time of the last event that may delay a promotion
         self.handlers = {
             SwarmReady: self._ready,
             LeadershipGained: self._gained,
@@ -77,7 +77,7 @@ class Roles(Monitor):
             StepSent: self._happens,
         }
 
-    # -- what is known --
+    # -- tracking --
     def _ready(self, recorded: Recorded) -> None:
         e: SwarmReady = recorded.event
         self._members, self._leader = e.managers, e.leader
@@ -107,21 +107,21 @@ class Roles(Monitor):
             self.report("worker-runs-manager", "{node} runs a manager, though it is a worker", node=node)
 
     def _changed(self, recorded: Recorded) -> None:
-        """raft.go `CanRemoveMember`: who is left must have a majority that the leader can reach."""
+        """Check that the leader can reach a majority of the members that remain (raft.go `CanRemoveMember`)."""
         e: MembershipChanged = recorded.event
         if e.node != self._leader:
             return
-        gone, self._members = {*self._members} - {*e.members}, e.members
-        there = [m for m in e.members if recorded.at - self._troubles.off.get(m, recorded.at) < UNREACHABLE]
-        self.reach(REMOVED, when=gone)
-        self.reach(REMOVED_IN_OUTAGE, when=gone and len(there) < len(e.members))
-        if gone and 2 * len(there) <= len(e.members):
+        removed, self._members = {*self._members} - {*e.members}, e.members
+        reachable = [m for m in e.members if recorded.at - self._troubles.off.get(m, recorded.at) < UNREACHABLE]
+        self.reach(REMOVED, when=removed)
+        self.reach(REMOVED_IN_OUTAGE, when=removed and len(reachable) < len(e.members))
+        if removed and 2 * len(reachable) <= len(e.members):
             template = (
                 "{node} was taken out of the Raft group, though only {up} of the other {all} managers can be reached"
             )
-            self.report("removal-breaks-quorum", template, node=min(gone), up=len(there), all=len(e.members))
+            self.report("removal-breaks-quorum", template, node=min(removed), up=len(reachable), all=len(e.members))
 
-    # -- a manager that ends while its node goes on --
+    # -- a manager that stops while its node keeps running --
     def _ceases(self, recorded: Recorded) -> None:
         self._runs_manager(recorded)
         self._ceased[recorded.event.node] = recorded.at
@@ -130,18 +130,18 @@ class Roles(Monitor):
         self._ceased.pop(recorded.event.node, None)
 
     def _parted(self, recorded: Recorded) -> None:
-        """manager.go `Stop`: its servers end, and with them what was connected. No network is in between here."""
+        """Check that an agent's session with its local manager ends when that manager stops (manager.go `Stop`)."""
         e: SessionFailed = recorded.event
-        late = recorded.at - self._ceased.get(e.node, recorded.at)
-        if e.node == e.manager and late > MOMENT:
+        delay = recorded.at - self._ceased.get(e.node, recorded.at)
+        if e.node == e.manager and delay > MOMENT:
             template = "{node}'s agent kept its session for {seconds:.1f} s with a manager that had stopped"
-            self.report("session-outlives-manager", template, node=e.node, seconds=late / 1e6)
+            self.report("session-outlives-manager", template, node=e.node, seconds=delay / 1e6)
 
     # -- promotions --
     def _node(self, recorded: Recorded) -> None:
         e: NodeChanged = recorded.event
-        waits = e.desired_role is NodeRole.MANAGER and e.role is NodeRole.MANAGER and e.state is NodeState.READY
-        if waits and e.action != "REMOVE" and e.node in self._workers:
+        is_promoted = e.desired_role is NodeRole.MANAGER and e.role is NodeRole.MANAGER and e.state is NodeState.READY
+        if is_promoted and e.action != "REMOVE" and e.node in self._workers:
             self.reach(PROMOTION)
             self._promoted[e.node] = None
         else:

@@ -1,4 +1,4 @@
-"""Which invariants and time limits apply to a run, given what the user's components override."""
+"""Decides which invariants and time limits apply to a run, given what the user's components override."""
 
 from __future__ import annotations
 
@@ -21,29 +21,33 @@ from ..scenario.loader import Scenario
 from ..store import MemoryStore
 
 _NEEDS_A_REASON = "stopped-without-reason, evicted-without-reason, wrong-task-scaled-down, created-for-unavailable-node"
-#: A violation of one of these fails its verdict, so a waiver must not hide it from the outcome.
+#: These violations fail a standard check, so a waiver must not hide them from the outcome.
 _ALWAYS_CHECKED = frozenset(check.name.replace(" ", "-") for check in CHECKS)
 
 
 class Scope(NamedTuple):
+    """The assumptions about the swarm's behavior that still hold with the user's components loaded."""
+
     spreads: bool  # tasks are spread as SwarmKit spreads them
     ranks: bool  # SwarmKit ranks the nodes, so it avoids those on which a service fails
-    moves: bool  # an orchestrator may move running tasks
+    moves: bool  # a user's orchestrator may move running tasks
     by_policy: bool  # SwarmKit decides whether a task is restarted
     waived: frozenset[str]  # kinds of violation that a component declares to be intended
     limits: Limits
-    disabled: tuple[str, ...]  # all of the above in words, for reports
+    disabled: tuple[str, ...]  # descriptions of the disabled invariants, for reports
     places: bool  # a task must get a node that has room for it
     starts: bool  # a task that has a node must be started
 
     @classmethod
     def of(cls, scenario: Scenario) -> Scope:
-        own = changes_of(scenario)
-        spreading = [kind for kind in own if issubclass(kind, Placement | Spread | Scheduler)]
-        ranking = [kind for kind in own if issubclass(kind, Placement)]
-        moving = [kind for kind in own if issubclass(kind, Orchestrator)]
-        refusing = _overriding(own, RestartSupervisor, "refusal")
-        waived = [(kind, name) for kind in own for name in getattr(kind, "waives", ()) if name not in _ALWAYS_CHECKED]
+        components = changes_of(scenario)
+        spreading = [kind for kind in components if issubclass(kind, Placement | Spread | Scheduler)]
+        ranking = [kind for kind in components if issubclass(kind, Placement)]
+        moving = [kind for kind in components if issubclass(kind, Orchestrator)]
+        refusing = _overriding(components, RestartSupervisor, "refusal")
+        waived = [
+            (kind, name) for kind in components for name in getattr(kind, "waives", ()) if name not in _ALWAYS_CHECKED
+        ]
         disabled = (
             *(f"placed-on-crowded-node, wrong-node-count ({name_of(kind)} chooses nodes)" for kind in spreading),
             *(f"placed-on-failing-node ({name_of(kind)} chooses nodes)" for kind in ranking),
@@ -54,7 +58,7 @@ class Scope(NamedTuple):
             *(f"{name} ({name_of(kind)} waives it)" for kind, name in waived),
         )
         kinds = frozenset(name for _, name in waived)
-        declaring = [kind for kind in own if getattr(kind, "leaves_slots_empty", False)]
+        declaring = [kind for kind in components if getattr(kind, "leaves_slots_empty", False)]
         disabled += tuple(f"capacity-unused ({name_of(kind)} leaves slots empty)" for kind in declaring)
         may_wait = "task-not-running" in kinds
         places = not (may_wait or any(not issubclass(kind, RestartSupervisor) for kind in declaring))
@@ -64,32 +68,34 @@ class Scope(NamedTuple):
 
 
 def changes_of(scenario: Scenario) -> list[type]:
-    """The components that change the swarm, as opposed to those that only check it."""
+    """Return the user's components that change the swarm's behavior, as opposed to those that only check it."""
     return [kind for kind in scenario.components if not issubclass(kind, Invariant)]
 
 
 def limits_of(scenario: Scenario) -> Limits:
-    own = changes_of(scenario)
-    dispatchers = _overriding(own, Dispatcher, "grace") + _overriding(own, Dispatcher, "unknown_period")
+    components = changes_of(scenario)
+    dispatchers = _overriding(components, Dispatcher, "grace") + _overriding(components, Dispatcher, "unknown_period")
     return Limits(
         _grace_of(dispatchers) if dispatchers else None,
-        bool(_overriding(own, RestartSupervisor, "delay_of")),
-        bool(_overriding(own, Updater, "delay_after")),
+        bool(_overriding(components, RestartSupervisor, "delay_of")),
+        bool(_overriding(components, Updater, "delay_after")),
     )
 
 
-def _overriding(own: list[type], base: type, method: str) -> list[type]:
-    return [kind for kind in own if issubclass(kind, base) and getattr(kind, method) is not getattr(base, method)]
+def _overriding(components: list[type], base: type, method: str) -> list[type]:
+    return [
+        kind for kind in components if issubclass(kind, base) and getattr(kind, method) is not getattr(base, method)
+    ]
 
 
 def _grace_of(dispatchers: list[type]) -> Callable[[Micros], tuple[Micros, Micros]]:
-    """Asks a dispatcher that takes no part in the run, so that the questions cannot change the run."""
+    """Return a function that queries a spare dispatcher for its timeouts, so that the queries cannot affect the run."""
     spare: Dispatcher = type("Spare", tuple(dict.fromkeys(dispatchers)), {})("", MemoryStore(), tuple)
 
     def grace(period: Micros) -> tuple[Micros, Micros]:
         try:
             return spare.grace(period), spare.grace(spare.unknown_period(period))
-        except Exception:  # it needs a swarm to answer; the graces that it gives during the run still count
+        except Exception:  # it needs a real swarm; the timeouts that it uses during the run still count
             return 0, 0
 
     return grace

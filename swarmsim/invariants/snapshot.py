@@ -1,4 +1,4 @@
-"""The state of a run at one time, with the questions that explanations of a problem ask about it."""
+"""Provides the state of a run at one point in time, with the queries that are used to explain a problem."""
 
 from __future__ import annotations
 
@@ -31,14 +31,14 @@ from ..trace.events import (
 from ..trace.recorder import Recorded
 from .result import Result
 
-#: A task that changed within this time is still on its way: a restart delay, a pull and a start usually take less.
+#: A task that changed this recently may still be in transition: restart delay, pull and start usually take less.
 MOVING: Micros = 10_000_000
-#: A swarm that has a leader and is left alone for this long has had time to fix whatever it can.
+#: A swarm that has a leader and is undisturbed for this long has had time to fix whatever it can.
 UNDISTURBED: Micros = 90_000_000
 
 
 class Snapshot:
-    """The end of a run, or the time just before the event `before`, when the store was `store`."""
+    """The state at the end of a run or, given `before` and the `store` of that time, just before that event."""
 
     def __init__(self, result: Result, before: Recorded | None = None, store: MemoryStore | None = None) -> None:
         self.result = result
@@ -71,9 +71,9 @@ class Snapshot:
         return self.store.tasks.get(problem.task)
 
     def spec(self, problem: Violation) -> ServiceChanged | None:
-        """The latest event about the problem's service, unless it has been removed."""
-        watched = self.watch.services.get(problem.service)
-        return watched.event if watched is not None else None
+        """Return the latest event about the problem's service, or None if the service has been removed."""
+        tracked = self.watch.services.get(problem.service)
+        return tracked.event if tracked is not None else None
 
     def wanted_tasks(self, service: Service) -> list[Task]:
         return [task for task in self.store.tasks_of_service(service.id) if task.desired_state <= TaskState.COMPLETE]
@@ -82,7 +82,7 @@ class Snapshot:
         return [r for r in self.events(ServiceChanged) if r.event.service == problem.service]
 
     def task_changes(self, problem: Violation) -> list[Recorded]:
-        """Of the tasks in the problem's slot; if it has none, of all tasks of its service."""
+        """Return the writes to the tasks in the problem's slot or, if it has no slot, to all tasks of its service."""
         return self.slot_changes(problem.service, problem.slot)
 
     def slot_changes(self, service: str, slot: SlotKey | None) -> list[Recorded]:
@@ -99,7 +99,7 @@ class Snapshot:
         return by_service
 
     def host(self, problem: Violation) -> SwarmNode | None:
-        """The host of the problem's node. A host that joins again gets a node ID such as `w1~2`."""
+        """Return the host of the problem's node. A host that joins again gets a node ID such as `w1~2`."""
         return self.cluster.nodes.get(problem.node.partition("~")[0])
 
     def is_ready(self, node_id: str) -> bool:
@@ -111,29 +111,29 @@ class Snapshot:
 
     @cached_property
     def changed_nodes(self) -> dict[str, tuple[Node, Micros]]:
-        """Nodes whose availability or labels no command has asked for: as they were before, and when they changed."""
-        asked: dict[str, NodeChanged] = {}
+        """The nodes whose availability or labels changed without a command: id -> (original node, time of change)."""
+        commanded: dict[str, NodeChanged] = {}
         changed: dict[str, Micros] = {}
         for recorded in self.events(NodeChanged, NewClusterForced):
             e = recorded.event
             if isinstance(e, NewClusterForced):  # the store may have gone back to an older state
-                asked.clear()
+                commanded.clear()
                 changed.clear()
                 continue
             if recorded.cause and isinstance(self.result.trace[recorded.cause].event, StepSent):
-                asked[e.id] = e
-            before = asked.setdefault(e.id, e)
+                commanded[e.id] = e
+            before = commanded.setdefault(e.id, e)
             if (before.availability, before.labels) == (e.availability, e.labels):
                 changed.pop(e.id, None)
             else:
                 changed.setdefault(e.id, recorded.at)
         nodes = self.store.nodes
-        return {id: (_restored(nodes[id], asked[id]), at) for id, at in changed.items() if id in nodes}
+        return {id: (_restored(nodes[id], commanded[id]), at) for id, at in changed.items() if id in nodes}
 
     # -- disturbances --
     @cached_property
     def lasting_faults(self) -> list[FaultStarted]:
-        """Faults that have not been undone, including those that cannot be, such as a wiped disk."""
+        """The faults that have not been undone, including those that cannot be, such as a wiped disk."""
         lasting: dict[str, FaultStarted] = {}
         for event in (r.event for r in self.events(FaultStarted, FaultEnded)):
             if isinstance(event, FaultEnded):
@@ -147,7 +147,7 @@ class Snapshot:
         return max((r.at for r in self.events(FaultStarted, FaultEnded, StepSent)), default=0)
 
     def was_left_unfixed(self, problem: Violation, until: Micros) -> bool:
-        """Was the problem already there at the end of an undisturbed period, with a leader, before `until`?"""
+        """Return whether the problem existed at the end of a long undisturbed period with a leader, before `until`."""
         kinds = (FaultStarted, FaultEnded, StepSent, StepAnswered, BecameLeader, LeadershipEnded)
         marks = [r for r in self.events(*kinds) if r.at <= until]
         marks += [r for r in self.events(MembershipChanged) if r.at == until][:1]  # it ends the last period
@@ -164,5 +164,5 @@ class Snapshot:
         )
 
 
-def _restored(node: Node, asked: NodeChanged) -> Node:
-    return node.evolve(spec=replace(node.spec, availability=asked.availability, labels=dict(asked.labels)))
+def _restored(node: Node, commanded: NodeChanged) -> Node:
+    return node.evolve(spec=replace(node.spec, availability=commanded.availability, labels=dict(commanded.labels)))

@@ -1,4 +1,4 @@
-"""What an object has been given stays the same, whoever leads: addresses, subnets, ports, and the spec of a version."""
+"""Checks that allocations stay the same under any leader: addresses, subnets, ports, and the spec of each version."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ REALLOCATED = "the endpoint of a service that has addresses or ports is written 
 class Stability(Monitor):
     situations = (VERSION_RESTORED, REALLOCATED)
 
-    def __init__(self, stored: Stored) -> None:
+    def __init__(self, view: Stored) -> None:
         super().__init__()
         self._specs: dict[tuple[str, int], ServiceSpec] = {}  # by service and version
-        stored.watchers[Network].append(self._network)
-        stored.watchers[Service].append(self._service)
-        stored.watchers[Task].append(self._task)
+        view.watchers[Network].append(self._network)
+        view.watchers[Service].append(self._service)
+        view.watchers[Task].append(self._task)
 
     def _network(self, old: Network | None, new: Network | None) -> None:
         if old is not None and new is not None and old.subnet and (old.subnet, old.vni) != (new.subnet, new.vni):
@@ -44,21 +44,25 @@ class Stability(Monitor):
         if old is None or old.endpoint is None or new.endpoint is None or old.endpoint == new.endpoint:
             return
         self.reach(REALLOCATED, old.endpoint.virtual_ips or old.endpoint.ports)
-        had, has = dict(old.endpoint.virtual_ips), dict(new.endpoint.virtual_ips)
+        old_ips, new_ips = dict(old.endpoint.virtual_ips), dict(new.endpoint.virtual_ips)
         # Without an endpoint spec, SwarmKit gives a service new addresses whenever its endpoint changes in any way.
-        keeps = new.spec.endpoint is not None or (had.keys() == has.keys() and not old.endpoint.ports)
-        if keeps and any(has.get(network, address) != address for network, address in had.items() if address):
+        must_keep = new.spec.endpoint is not None or (old_ips.keys() == new_ips.keys() and not old.endpoint.ports)
+        if must_keep and any(
+            new_ips.get(network, address) != address for network, address in old_ips.items() if address
+        ):
             self._changed(new.name, "virtual IP")
-        is_same = {*old.endpoint.spec.ports} == {*new.endpoint.spec.ports}
+        same_spec = {*old.endpoint.spec.ports} == {*new.endpoint.spec.ports}
         if (
-            is_same
+            same_spec
             and len(old.endpoint.ports) == len(new.endpoint.ports)
             and {*old.endpoint.ports} != {*new.endpoint.ports}
         ):
             self._changed(new.name, "published port")
 
-    def _changed(self, name: str, what: str) -> None:
-        self.report("allocation-changed", "{owner} was given another {what} without a reason", owner=name, what=what)
+    def _changed(self, name: str, resource: str) -> None:
+        self.report(
+            "allocation-changed", "{owner} was given another {what} without a reason", owner=name, what=resource
+        )
 
 
 __all__ = ["Stability"]

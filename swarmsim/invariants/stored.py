@@ -1,4 +1,4 @@
-"""The objects of the store as the last event left them: events tell neither addresses nor all of a spec."""
+"""Mirrors the store's objects as of the latest event, because events carry neither addresses nor whole specs."""
 
 from __future__ import annotations
 
@@ -14,32 +14,32 @@ from ..store.chronicle import Chronicle
 from ..trace.events import NodeChanged, ObjectChanged, ServiceChanged, StoreTurnedBack, TaskChanged
 from ..trace.recorder import Recorded
 
-#: Is given an object as it was and as it is; None where there is none.
+#: A callback that gets the old and the new version of an object. A version that does not exist is None.
 Watcher = Callable[[Any, Any], None]
 
 
 class Stored:
-    """Watchers hear of a write before it is entered here."""
+    """A copy of the store for the monitors. `watchers` are called before each write is applied to this copy."""
 
-    def __init__(self, chronicle: Chronicle) -> None:
+    def __init__(self, recorder: Chronicle) -> None:
         self.tasks: dict[str, Task] = {}
         self.services: dict[str, Service] = {}
         self.nodes: dict[str, Node] = {}
         self.networks: dict[str, Network] = {}
         self.volumes: dict[str, Volume] = {}
-        self.on_node: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # those that hold something there
-        self.written: dict[str, int] = {}  # at which Raft index, by id
+        self.on_node: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # the tasks from ASSIGNED to RUNNING
+        self.written: dict[str, int] = {}  # object id -> the Raft index of its last write
         self.now: Micros = 0
-        self.index = 0  # of this write
-        self.last_index = 0  # of the one before, which may be part of the same commit
+        self.index = 0  # the Raft index of the current write
+        self.last_index = 0  # that of the previous write, which may be in the same commit
         self.watchers: defaultdict[type, list[Watcher]] = defaultdict(list)
-        self._chronicle = chronicle
+        self._chronicle = recorder
         self.handlers: Handlers = {
             TaskChanged: self._task,
             ServiceChanged: lambda r: self._write(r, Service, r.event.id, self.services),
             NodeChanged: lambda r: self._write(r, Node, r.event.id, self.nodes),
             ObjectChanged: self._object,
-            StoreTurnedBack: lambda r: self.watchers.clear(),  # what they remember has not happened then
+            StoreTurnedBack: lambda r: self.watchers.clear(),  # their state is invalid after a rollback
         }
 
     def _task(self, recorded: Recorded) -> None:

@@ -1,4 +1,4 @@
-"""What a leader does neither too soon nor too late: placing a new task, and giving up those of a lost node."""
+"""Checks two of the leader's timers: the scheduler's debounce delay, and the orphaning of a dead node's tasks."""
 
 from __future__ import annotations
 
@@ -18,26 +18,26 @@ from .conduct import CALM, MOMENT
 from .monitor import Monitor
 from .troubles import Troubles
 
-#: scheduler.go `commitDebounceGap`: so long the scheduler waits for more commits.
+#: The time for which the scheduler waits for further commits (scheduler.go `commitDebounceGap`).
 DEBOUNCE: Micros = 50_000
-#: dispatcher.go `defaultNodeDownPeriod`: the tasks of a node that is DOWN for so long are ORPHANED.
+#: The tasks of a node that is DOWN for this long become ORPHANED (dispatcher.go `defaultNodeDownPeriod`).
 DOWN_PERIOD: Micros = 24 * 3_600_000_000
 
-# Situations.
+# The values of `Monitor.situations`.
 CALM_PLACEMENT = "a task is placed in an undisturbed swarm"
 
 
 class Timers(Monitor):
     situations = (CALM_PLACEMENT,)
 
-    def __init__(self, troubles: Troubles) -> None:
+    def __init__(self, faults: Troubles) -> None:
         super().__init__()
-        self._troubles = troubles
-        self._disturbed: Micros = -CALM  # when a fault last began or ended, or a leader came
-        self._applied: Micros = 0  # the last commit
-        self._burst: Micros = -MOMENT  # the first commit after a pause
+        self._troubles = faults
+        self._disturbed: Micros = -CALM  # the last start or end of a fault, or change of leader
+        self._applied: Micros = 0  # the time of the last commit
+        self._burst: Micros = -MOMENT  # the time of the first commit after a pause
         self._created: dict[str, Micros] = {}
-        self._down: dict[str, Micros] = {}  # nodes, and since when
+        self._down: dict[str, Micros] = {}  # node that is DOWN -> since when
         self._tasks: dict[str, TaskChanged] = {}
         self.handlers = {
             EntriesApplied: self._commit,
@@ -63,9 +63,9 @@ class Timers(Monitor):
 
     def _placed(self, recorded: Recorded) -> None:
         e: TaskPlaced = recorded.event
-        calm = not self._troubles.cuts and recorded.at - self._disturbed > CALM
-        self.reach(CALM_PLACEMENT, when=calm)
-        if calm and self._created.get(e.task, -CALM) >= self._burst > recorded.at - DEBOUNCE:
+        is_undisturbed = not self._troubles.cuts and recorded.at - self._disturbed > CALM
+        self.reach(CALM_PLACEMENT, when=is_undisturbed)
+        if is_undisturbed and self._created.get(e.task, -CALM) >= self._burst > recorded.at - DEBOUNCE:
             template = "{name} was placed without waiting for more commits"
             self.report("placed-without-debounce", template, self._tasks[e.task], node=e.node)
 
@@ -76,7 +76,7 @@ class Timers(Monitor):
             self._down.pop(recorded.event.id, None)
 
     def _fault_ended(self, recorded: Recorded) -> None:
-        """A new leader counts anew, and without one nothing is written: so a commit must have come since."""
+        """Check that tasks were orphaned in time, if there was a commit after the deadline. A new leader resets it."""
         for node, since in self._down.items():
             due = max(since, self._disturbed) + DOWN_PERIOD + CALM
             if due < self._applied:

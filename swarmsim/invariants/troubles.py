@@ -1,4 +1,4 @@
-"""What troubles a swarm at the moment, for those who judge what it owes."""
+"""Tracks the faults that are in progress, so that monitors can relax their rules while the swarm is disturbed."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from ..trace.recorder import Recorded
 
 
 class Troubles:
-    """Hears each event after the judges: to them it is as it was until then."""
+    """The faults in progress. It gets each event after the monitors, so they see the state before that event."""
 
     def __init__(self) -> None:
-        self.cuts = 0  # faults under way that are more than a node that is off
-        self.off: dict[str, Micros] = {}  # nodes that are, or have left the swarm, and since when
+        self.cuts = 0  # the number of active faults other than nodes being off
+        self.off: dict[str, Micros] = {}  # node that is off or has left the swarm -> since when
         self._left: dict[str, None] = {}
         self.handlers: Handlers = {
             FaultStarted: self._began,

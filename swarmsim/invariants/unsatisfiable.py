@@ -1,7 +1,7 @@
-"""Problems that no orchestrator could fix, because the service asks for something that is impossible.
+"""Recognizes problems that no orchestrator could fix, because the service asks for something impossible.
 
-Each reason is checked against the specs and the nodes. What the scheduler or a restart supervisor says is not trusted,
-because it may be the user's component, or wrong.
+Each reason is checked against the specs and the nodes. The messages of the scheduler and the restart supervisor are not
+trusted, because those may be the user's components, or have bugs.
 """
 
 from __future__ import annotations
@@ -37,17 +37,17 @@ class Reason(NamedTuple):
 
 
 def free_nodes(problem: Violation, now: Snapshot) -> list[str] | None:
-    """The nodes that have had room for the problem's task for a while; None unless the task is waiting for a node."""
+    """Return the nodes that have had room for the problem's task for a while, or None if it is not PENDING."""
     task = now.task(problem)
     if problem.kind != slots.NOT_RUNNING or task is None or task.state is not TaskState.PENDING:
         return None
-    lately = (r.event for r in now.events(TaskChanged) if r.at >= now.at - MOVING)
-    just_freed = {e.node for e in lately if max(e.now, e.desired) > TaskState.RUNNING}
+    recent = (r.event for r in now.events(TaskChanged) if r.at >= now.at - MOVING)
+    just_freed = {e.node for e in recent if max(e.now, e.desired) > TaskState.RUNNING}
     return [node.hostname for node in nodes_that_fit(task, now.store) if node.id not in just_freed]
 
 
 def _no_suitable_node(problem: Violation, now: Snapshot) -> bool:
-    """A task that is bound to an unavailable node is not the user's request: that is left to the limitations."""
+    """Return whether no node fits the task. A task bound to an unavailable node is left to the limitations."""
     task = now.task(problem)
     if task is None or free_nodes(problem, now) != [] or withheld_node(problem, now):
         return False
@@ -58,18 +58,18 @@ def _no_address_left(problem: Violation, now: Snapshot) -> bool:
     task = now.task(problem)
     if problem.kind != slots.NOT_RUNNING or task is None or task.state is not TaskState.NEW:
         return False
-    targets = {one.target for one in task.spec.networks}
+    targets = {attachment.target for attachment in task.spec.networks}
     published = task.endpoint_spec is not None and bool(task.endpoint_spec.ports)
     networks = [n for n in now.store.networks.values() if targets & {n.id, n.name} or (published and n.spec.ingress)]
     return any(network.subnet and _is_full(network, now.store) for network in networks)
 
 
 def _is_full(network: Network, store: MemoryStore) -> bool:
-    """Each subnet loses three addresses: the first, the last and the gateway's."""
+    """Return whether all addresses are in use. Each subnet reserves three: the first, the last and the gateway."""
     subnets = (network.subnet, *(more.subnet for more in network.more_subnets))
-    attachments = [one for task in store.tasks.values() if task.state <= TaskState.RUNNING for one in task.networks]
-    attachments += [one for node in store.nodes.values() for one in node.attachments]
-    used = {address for one in attachments if one.network_id == network.id for address in one.addresses}
+    attachments = [item for task in store.tasks.values() if task.state <= TaskState.RUNNING for item in task.networks]
+    attachments += [item for node in store.nodes.values() for item in node.attachments]
+    used = {address for item in attachments if item.network_id == network.id for address in item.addresses}
     virtual = (pair for service in store.services.values() if service.endpoint for pair in service.endpoint.virtual_ips)
     used |= {address for id, address in virtual if id == network.id and address}
     return len(used) >= sum(ip_network(subnet, strict=False).num_addresses - 3 for subnet in subnets)
@@ -80,7 +80,7 @@ def _cannot_start(problem: Violation, now: Snapshot) -> bool:
 
 
 def _keeps_exiting(problem: Violation, now: Snapshot) -> bool:
-    """By their `x-sim: run`, for lack of memory, or because a service that they need is down."""
+    """Return whether the containers keep exiting due to `x-sim: run`, lack of memory or an unavailable dependency."""
     failed = {r.event.task for r in now.events(OutOfMemory, ContainerFailing)}
     return _is_retried(problem, now, lambda task: task.id in failed or _exits(task))
 
@@ -91,7 +91,7 @@ def _exits(task: Task) -> bool:
 
 
 def is_broken(task: Task, now: Snapshot) -> bool:
-    """Does its spec keep the task from starting or from staying up?"""
+    """Return whether the task's spec keeps it from starting or from staying up."""
     failed = (r.event.task for r in now.events(OutOfMemory, ContainerFailing))
     return _exits(task) or _fails_to_start(task, now) or task.id in failed
 
@@ -119,7 +119,7 @@ def _unhealthy_after(container: ContainerSpec) -> Micros | None:
 
 
 def _is_retried(problem: Violation, now: Snapshot, must_fail: Callable[[Task], bool]) -> bool:
-    """Must the slot's task, or the one before it, fail? And is the slot still being retried on time?"""
+    """Return whether the slot's task or its predecessor must fail, and the slot is still retried on time."""
     task, spec = now.task(problem), now.spec(problem)
     if problem.kind not in (slots.NOT_RUNNING, slots.NO_CONTAINER) or task is None or spec is None:
         return False
@@ -134,7 +134,7 @@ def _is_retried(problem: Violation, now: Snapshot, must_fail: Callable[[Task], b
 
 
 def scheduled_delay(problem: Violation, now: Snapshot) -> Micros:
-    """The restart delay that a component chose for the problem's task, if the checks allow for it; otherwise 0."""
+    """Return the restart delay that a component chose for the task, or 0 if the checks do not allow for it."""
     if not now.result.limits.own_restart_delay:
         return 0
     delays = (r.event.delay for r in now.events(RestartScheduled) if r.event.replacement == problem.task)
@@ -142,7 +142,7 @@ def scheduled_delay(problem: Violation, now: Snapshot) -> Micros:
 
 
 def _restart_policy(problem: Violation, now: Snapshot) -> bool:
-    """The policy that counts is that of the task that ended, which may be older than the service's."""
+    """Return whether the restart policy leaves the slot empty. The ended task's policy counts, not the service's."""
     changes = [r.event for r in now.task_changes(problem)]
     if problem.kind != slots.LEFT_EMPTY or not changes:
         return False
@@ -153,10 +153,10 @@ def _restart_policy(problem: Violation, now: Snapshot) -> bool:
     spec = next((spec for spec in reversed(specs) if spec.template == last.template), specs[-1])
     if spec.condition == "none" or (spec.condition == "on-failure" and last.now is TaskState.COMPLETE):
         return True
-    # The restart of an older task counts for the spec of its replacement. A new leader counts the tasks instead.
-    same = {id for id, task in tasks.items() if task.template == last.template}
-    restarts = sum(r.event.replacement in same for r in now.events(RestartScheduled))
-    return bool(0 < spec.max_attempts <= max(restarts, len(same) - 1))
+    # The restart of an older task counts toward the spec of its replacement. A new leader counts the tasks instead.
+    same_spec = {id for id, task in tasks.items() if task.template == last.template}
+    restarts = sum(r.event.replacement in same_spec for r in now.events(RestartScheduled))
+    return bool(0 < spec.max_attempts <= max(restarts, len(same_spec) - 1))
 
 
 def _job_never_ends(problem: Violation, now: Snapshot) -> bool:
@@ -169,8 +169,8 @@ def _job_never_ends(problem: Violation, now: Snapshot) -> bool:
 
 
 def _is_declared(problem: Violation, now: Snapshot) -> bool:
-    """A declaration covers only what that kind of component decides."""
-    declaring = [own for own in now.result.scenario.components if getattr(own, "leaves_slots_empty", False)]
+    """Return whether a component declares that it leaves slots empty, in a way that its kind can cause."""
+    declaring = [kind for kind in now.result.scenario.components if getattr(kind, "leaves_slots_empty", False)]
     task = now.task(problem)
     is_unplaced = problem.kind == slots.NOT_RUNNING and task is not None and task.state is TaskState.PENDING
     is_held = problem.kind == slots.NOT_RUNNING and task is not None and task.desired_state is TaskState.READY
@@ -179,9 +179,9 @@ def _is_declared(problem: Violation, now: Snapshot) -> bool:
     )
     return any(
         is_unplaced
-        if issubclass(own, Placement)
-        else is_empty or is_held or (is_unplaced and not issubclass(own, RestartSupervisor))
-        for own in declaring
+        if issubclass(component, Placement)
+        else is_empty or is_held or (is_unplaced and not issubclass(component, RestartSupervisor))
+        for component in declaring
     )
 
 

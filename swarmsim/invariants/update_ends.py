@@ -1,9 +1,9 @@
-"""How an update or a rollback must end, given the failures of the tasks that it created (update/updater.go `Run`).
+"""Determines how an update or rollback must end, given the failures of its new tasks (update/updater.go `Run`).
 
-A failure counts if the task ends within the monitor period, and the failure action is due when more than
-`max_failure_ratio` of the outdated slots have failed. SwarmKit does not look at failures from the time it takes the
-last slot until all slots are done, and then measures the monitor period up to that later time. Neither that time nor
-the number of outdated slots is recorded, so each direction is judged with the bound that favours the updater.
+A failure counts if the task ends within the monitor period. The failure action is due when more than
+`max_failure_ratio` of the outdated slots have failed. SwarmKit ignores failures from the time it takes the last slot
+until all slots are done, and then measures the monitor period up to that later time. The trace records neither that
+time nor the number of outdated slots, so each rule is checked with the bound that favors the updater.
 """
 
 from __future__ import annotations
@@ -38,13 +38,13 @@ class NewTask:
 
 @dataclass
 class Failures:
-    """The tasks that one update has created, and what became of them."""
+    """The tasks that one update has created, and whether and when each one failed."""
 
     config: UpdateConfig
     slots: int  # the update has at most this many outdated slots
-    is_timed: bool = True  # no fault has shifted the updater's clock
+    is_timed: bool = True  # false once a fault has shifted the updater's clock
     tasks: dict[str, NewTask] = field(default_factory=dict)
-    early: list[NewTask] = field(default_factory=list)  # those that ended within the monitor period
+    early: list[NewTask] = field(default_factory=list)  # the tasks that ended within the monitor period
     last_taken: Micros = 0  # when the updater last took a slot
     last_change: Micros = 0
 
@@ -71,7 +71,7 @@ class Failures:
                 self.last_change = now
 
     def exceed(self, count: int, slots: int) -> bool:
-        """Do so many failures among so many slots call for the failure action?"""
+        """Return whether `count` failures among `slots` slots require the failure action."""
         ratio = self.config.max_failure_ratio
         is_watched = self.config.failure_action is not FailureAction.CONTINUE
         return is_watched and count > 0 and count / max(slots, 1) > ratio + ROUNDING
@@ -81,7 +81,7 @@ class Failures:
         return self.exceed(len(self.early), self.slots)
 
     def certainly_counted(self, completed_at: Micros) -> list[NewTask]:
-        """The early failures that an updater which completed at that time has seen within their monitor period."""
+        """Return the early failures that an updater which completed at that time saw within their monitor period."""
         slots_done = completed_at - self.last_monitor  # at the latest
         return [
             task
@@ -95,15 +95,15 @@ class Failures:
         return sum(not (self.is_timed and t.ran and (t.ended or 0) - (t.since or 0) > limit) for t in ended)
 
     def unwatched(self, completed_at: Micros) -> NewTask | None:
-        """A task whose monitor period was not over when the update completed."""
+        """Return a task whose monitor period was not over when the update completed, or None."""
         since = completed_at - monitor_period(self.config)
         return next((t for t in self.tasks.values() if t.since is not None and t.since > since), None)
 
 
 def kept_failures(end: Snapshot) -> Iterator[Violation]:
-    """At the end of a run: services that still have a broken spec, although their update should have given it up.
+    """Yield the services that still have a broken spec at the end, although their update should have stopped.
 
-    The variant says why SwarmKit would not have noticed either; it is empty if there is no such reason.
+    The variant gives the reason why SwarmKit would not have noticed either, and is empty if there is none.
     """
     for service in end.store.services.values():
         status, config = service.update_status, service.spec.update or UpdateConfig()
@@ -113,13 +113,13 @@ def kept_failures(end: Snapshot) -> Iterator[Violation]:
         began = next(
             r for r in changes if (r.event.spec_version, r.event.update is None) == (service.spec_version, False)
         )
-        over = next((r.at for r in changes if r.seq > began.seq and r.event.update is UpdateState.COMPLETED), end.at)
-        failures = _replayed(service, config, began.seq, over, end)
+        until = next((r.at for r in changes if r.seq > began.seq and r.event.update is UpdateState.COMPLETED), end.at)
+        failures = _replayed(service, config, began.seq, until, end)
         if failures.are_too_many and any(is_broken(task, end) for task in _current_tasks(service, end)):
             template = "{service} keeps its new spec, though {name} failed and the failure action is {action}"
             facts = {"name": failures.early[-1].name, "action": config.failure_action.name.lower()}
-            why = _why_unnoticed(failures, began.at, over, status.state, end)
-            yield violation(MISSED, template, service=service.name, at=over, variant=why, **facts)
+            why = _why_unnoticed(failures, began.at, until, status.state, end)
+            yield violation(MISSED, template, service=service.name, at=until, variant=why, **facts)
 
 
 def _current_tasks(service: Service, end: Snapshot) -> list[Task]:

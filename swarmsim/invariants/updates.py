@@ -1,6 +1,6 @@
-"""What a rolling update owes its `update_config`: parallelism, delay, order, and the action on a failure.
+"""Checks that a rolling update follows its `update_config`: parallelism, delay, order and failure action.
 
-One is judged from the write that starts it, as long as its spec and the leader stay the same.
+An update is checked from the write that starts it, for as long as its spec and the leader stay the same.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ ACTIONS = {
     UpdateState.ROLLBACK_STARTED: (FailureAction.ROLLBACK,),
     UpdateState.ROLLBACK_PAUSED: (FailureAction.PAUSE, FailureAction.ROLLBACK),
 }
-#: An update does not end as a rollback does, nor the other way round.
+#: An update must not end with the status of a rollback, or the reverse.
 WRONG_ENDS = {
     UpdateState.UPDATING: (UpdateState.ROLLBACK_PAUSED, UpdateState.ROLLBACK_COMPLETED),
     UpdateState.ROLLBACK_STARTED: (UpdateState.PAUSED, UpdateState.COMPLETED),
@@ -54,43 +54,43 @@ ROLLBACK_FAILS = "a task of a rollback fails"
 class Update:
     config: UpdateConfig
     version: int  # of the spec
-    index: int  # at which that was written: from then on news of a node replaces its global task at once
+    index: int  # the spec's Raft index; any later write of a node replaces its global task immediately
     failures: Failures
     is_rollback: bool
-    started: dict[str, float] = field(default_factory=dict)  # its tasks, and when they ran or ended
-    busy: list[str] = field(default_factory=list)  # those of them that may keep it from another slot
+    started: dict[str, float] = field(default_factory=dict)  # its tasks -> when they ran or ended; inf until then
+    busy: list[str] = field(default_factory=list)  # those tasks that may still count against `parallelism`
     replaces: dict[str, str] = field(default_factory=dict)  # new task -> old one
     replaced_by: dict[str, str] = field(default_factory=dict)
-    failed: str = ""  # the name of the task that should end it
+    failed: str = ""  # the name of the task whose failure should end it
     ended: set[str] = field(default_factory=set)  # its tasks that have failed or finished
-    under_way: int = 0  # so many more may have been decided before that
+    under_way: int = 0  # the number of further tasks that may have been decided before that failure
 
 
 class Updates(Monitor):
-    """`is_moved` tells whether an orchestrator of the user's has created a task, as opposed to the updater."""
+    """A monitor of rolling updates. `is_moved` tells the tasks of a user's orchestrator from the updater's."""
 
     situations = (FAILS_LAST, TOLERATED, EXCEEDED, FAILS_LATE, ROLLED_BACK, ROLLBACK_FAILS)
 
-    def __init__(self, stored: Stored, troubles: Troubles, is_moved: Callable[[Task], bool]) -> None:
+    def __init__(self, view: Stored, faults: Troubles, is_moved: Callable[[Task], bool]) -> None:
         super().__init__()
         self._is_moved = is_moved
-        self._moved: dict[SlotKey, int] = {}  # at which index a component last moved the task of a slot
-        self._stored = stored
-        self._troubles = troubles
+        self._moved: dict[SlotKey, int] = {}  # slot -> the index at which a component last moved its task
+        self._stored = view
+        self._troubles = faults
         self._updates: dict[str, Update] = {}  # by service
-        self._asked: dict[str, int] = {}  # at which index the spec of each service was written
+        self._asked: dict[str, int] = {}  # service -> the index at which its spec was written
         self._wanted: defaultdict[SlotKey, dict[str, None]] = defaultdict(dict)
-        self._shut_down: dict[SlotKey, int] = {}  # at which index the last task was
-        self._slots: dict[str, set[SlotKey]] = {}  # of each service, those that were outdated when it was written
-        self._time_shifts: set[str] = set()  # the faults under way that shift the updater's clock
+        self._shut_down: dict[SlotKey, int] = {}  # slot -> the index at which its last task was shut down
+        self._slots: dict[str, set[SlotKey]] = {}  # service -> the slots that were outdated when it was written
+        self._time_shifts: set[str] = set()  # the active faults that shift the updater's clock
         self._last_fault: Micros = 0
         self.handlers = {
             LeadershipGained: lambda recorded: self._updates.clear(),
             FaultStarted: self._fault,
             FaultEnded: self._fault,
         }
-        stored.watchers[Service].append(self._service)
-        stored.watchers[Task].append(self._task)
+        view.watchers[Service].append(self._service)
+        view.watchers[Task].append(self._task)
 
     def _fault(self, recorded: Recorded) -> None:
         e, self._last_fault = recorded.event, recorded.at
@@ -110,9 +110,9 @@ class Updates(Monitor):
         ended, status = self._updates.pop(new.id, None), new.update_status
         if status is None:
             return
-        if (was := old.update_status) is not None and status.state in WRONG_ENDS.get(was.state, ()):
+        if (before := old.update_status) is not None and status.state in WRONG_ENDS.get(before.state, ()):
             template = "the update of {service} went from {was} to {now}"
-            self.report("wrong-update-status", template, service=new.name, was=was.state.name, now=status.state.name)
+            self.report("wrong-update-status", template, service=new.name, was=before.state.name, now=status.state.name)
         blamed = status.message.rpartition(" ")[2]
         if ended is not None and status.state in ACTIONS and blamed in ended.started:
             self._gives_up(ended, old, status.state, blamed)
@@ -120,8 +120,9 @@ class Updates(Monitor):
             self._completes(ended)
         if ended is not None and status.state in (UpdateState.COMPLETED, UpdateState.ROLLBACK_COMPLETED):
             self._judge_completion(ended, new)
-        goes_on = old.spec == new.spec and old.spec_version != new.spec_version  # the updater at work, at its own pace
-        if status.state in UPDATES and not goes_on:
+        # The running updater keeps its own pace.
+        continues = old.spec == new.spec and old.spec_version != new.spec_version
+        if status.state in UPDATES and not continues:
             is_rollback = status.state is UpdateState.ROLLBACK_STARTED
             config = (new.spec.rollback if is_rollback else new.spec.update) or UpdateConfig()
             slots = len(self._slots.get(new.id, set()) | self._outdated(new))
@@ -129,43 +130,43 @@ class Updates(Monitor):
             self._updates[new.id] = Update(config, new.spec_version, self._asked.get(new.id, 0), failures, is_rollback)
 
     def _outdated(self, service: Service) -> set[SlotKey]:
-        """The slots that an updater may find outdated: all but those with exactly one task, which is up to date."""
-        wanted: dict[SlotKey, list[Task]] = {}
+        """Return the slots that an updater may consider outdated: all but those with a single, up-to-date task."""
+        by_slot: dict[SlotKey, list[Task]] = {}
         for task in self._stored.tasks.values():
             if task.service_id == service.id and task.desired_state < TaskState.REMOVE:
-                wanted.setdefault(slot_key(task), []).extend([task] if task.desired_state <= TaskState.RUNNING else [])
-        return {slot for slot, tasks in wanted.items() if len(tasks) != 1 or self._is_outdated(tasks[0], service)}
+                by_slot.setdefault(slot_key(task), []).extend([task] if task.desired_state <= TaskState.RUNNING else [])
+        return {slot for slot, tasks in by_slot.items() if len(tasks) != 1 or self._is_outdated(tasks[0], service)}
 
     def _is_outdated(self, task: Task, service: Service) -> bool:
         return is_task_dirty(service, task, self._stored.nodes.get(task.node_id))
 
     def _fewest_slots(self, update: Update, service: Service) -> int:
-        """The slots that the update has replaced, and those that have been outdated ever since it was asked for."""
+        """Count the slots that the update has replaced, plus those that have been outdated since it was requested."""
         tasks = [task for task in self._stored.tasks.values() if task.service_id == service.id]
         old = [t for t in tasks if t.desired_state is TaskState.RUNNING and self._stored.written[t.id] <= update.index]
-        left = {slot_key(t) for t in old if self._runs_well(t, update) and self._is_outdated(t, service)}
-        left -= {slot_key(task) for task in tasks if task.id in update.started}
-        count = len(update.started) + len(left)
+        remaining = {slot_key(t) for t in old if self._runs_well(t, update) and self._is_outdated(t, service)}
+        remaining -= {slot_key(task) for task in tasks if task.id in update.started}
+        count = len(update.started) + len(remaining)
         return min(count, service.spec.mode.replicas) if isinstance(service.spec.mode, Replicated) else count
 
     def _judge_completion(self, update: Update, service: Service) -> None:
         failures, now = update.failures, self._stored.now
         if not failures.is_timed:
             return
-        what = {"service": service.name, "what": "rollback" if update.is_rollback else "update"}
+        subject = {"service": service.name, "what": "rollback" if update.is_rollback else "update"}
         counted = failures.certainly_counted(now)
         self.reach(TOLERATED, counted and update.config.failure_action is not FailureAction.CONTINUE)
         if failures.exceed(len(counted), failures.slots):
             template = "the {what} of {service} completed, though {count} of {slots} new tasks failed "
             template += "and its failure action is {action}"
             facts = {"count": len(counted), "slots": failures.slots, "action": _action(update)}
-            self.report(IGNORED, template, variant="completed", **what, **facts)
+            self.report(IGNORED, template, variant="completed", **subject, **facts)
         elif task := failures.unwatched(now):
             template = "the {what} of {service} completed before the monitor period of {name} was over"
-            self.report("update-not-monitored", template, name=task.name, **what)
+            self.report("update-not-monitored", template, name=task.name, **subject)
 
     def _judge_silence(self, update: Update, task: Task) -> None:
-        """With too many failures and no task to wait for, an update ends within a delay and a monitor period."""
+        """Check that an update with too many failures and no task to wait for ends within `delay` plus `monitor`."""
         failures, service = update.failures, self._stored.services.get(task.service_id)
         due = max(failures.last_change, self._last_fault) + WAITS + QUEUED + update.config.delay + failures.last_monitor
         if self._stored.now <= due or self._troubles.cuts or inf in update.started.values() or service is None:
@@ -188,27 +189,27 @@ class Updates(Monitor):
         task = self._stored.tasks.get(blamed)
         if task is None:
             return
-        did = "the rollback of {service} was " if update.is_rollback else "the update of {service} was "
-        did += "rolled back" if state is UpdateState.ROLLBACK_STARTED else "paused"
+        prefix = "the rollback of {service} was " if update.is_rollback else "the update of {service} was "
+        prefix += "rolled back" if state is UpdateState.ROLLBACK_STARTED else "paused"
         self.reach(ROLLED_BACK, state is UpdateState.ROLLBACK_STARTED)
         count, slots = update.failures.possibly_counted(), self._fewest_slots(update, service)
         ratio = update.config.max_failure_ratio
         is_next = self._stored.written[blamed] == self._stored.index - 1 and task.status.applied_at == task.updated_at
         if task.state <= TaskState.RUNNING:
-            self.report("update-stopped-without-failure", did + ", though {name} has not failed", task)
+            self.report("update-stopped-without-failure", prefix + ", though {name} has not failed", task)
         elif update.config.failure_action not in ACTIONS[state]:
-            template = did + ", though its failure action is {action}"
+            template = prefix + ", though its failure action is {action}"
             self.report("wrong-failure-action", template, task, action=_action(update))
         elif not count:
-            self.report(TOO_EAGER, did + ", though {name} failed after its monitor period", task, variant="monitor")
+            self.report(TOO_EAGER, prefix + ", though {name} failed after its monitor period", task, variant="monitor")
         elif count / max(slots, 1) <= ratio:
-            template = did + " after {count} of {slots} tasks had failed, though its max_failure_ratio is {ratio:g}"
+            template = prefix + " after {count} of {slots} tasks had failed, though its max_failure_ratio is {ratio:g}"
             self.report(TOO_EAGER, template, task, count=count, slots=slots, ratio=ratio, variant="ratio")
         elif update.is_rollback:
             return
         elif is_next and task.slot and task.desired_state is TaskState.RUNNING and update.ended == {blamed}:
-            # An updater that still has earlier failures to judge is awake already, and writes first.
-            self.report("update-stopped-before-restart", did + " before {name}, which failed, was restarted", task)
+            # An updater that still has earlier failures to process is already awake, and writes first.
+            self.report("update-stopped-before-restart", prefix + " before {name}, which failed, was restarted", task)
 
     def _task(self, old: Task | None, new: Task | None) -> None:
         task = new or old
@@ -247,7 +248,7 @@ class Updates(Monitor):
         update.busy.append(task.id)
         if len(before := self._wanted[slot_key(task)]) == 1:
             (old,) = before
-            if self._stored.tasks[old].spec_version != update.version:  # else it came since, and the updater misses it
+            if self._stored.tasks[old].spec_version != update.version:  # else it is too new for the updater to know
                 update.replaces[task.id], update.replaced_by[old] = old, task.id
 
     def _changed(self, update: Update, old: Task, task: Task) -> None:
@@ -284,13 +285,13 @@ class Updates(Monitor):
             update.failed, update.under_way = task.name, config.parallelism
 
     def _runs_well(self, task: Task, update: Update) -> bool:
-        """On a node to which nothing has happened since the update was asked for?"""
-        runs = task.state is TaskState.RUNNING and _is_in_use(self._stored.nodes.get(task.node_id))
-        return runs and self._stored.written[task.node_id] <= update.index
+        """Return whether the task runs on a node that has not changed since the update was requested."""
+        is_running = task.state is TaskState.RUNNING and _is_in_use(self._stored.nodes.get(task.node_id))
+        return is_running and self._stored.written[task.node_id] <= update.index
 
 
 def unfinished(result: Result) -> Iterator[Violation]:
-    """At the end of a run: updates that have had nothing to do for long, and do not say so."""
+    """Yield the updates that are still UPDATING at the end of a run, although they have long had nothing to do."""
     store = result.cluster.store()
     for service in store.services.values():
         status, config = service.update_status, service.spec.update or UpdateConfig()
@@ -298,8 +299,8 @@ def unfinished(result: Result) -> Iterator[Violation]:
             continue  # without a previous spec a rollback fails, and SwarmKit leaves the status as it is
         changes = [r for r in result.trace.of(TaskChanged) if r.event.service == service.name]
         states = {r.event.task: r.event.now for r in changes}  # an updater waits even for a task that was deleted
-        wanted = [task for task in store.tasks_of_service(service.id) if task.desired_state <= TaskState.RUNNING]
-        if not any(_is_in_use(store.nodes.get(t.node_id)) for t in wanted) or min(states.values()) < TaskState.RUNNING:
+        tasks = [task for task in store.tasks_of_service(service.id) if task.desired_state <= TaskState.RUNNING]
+        if not any(_is_in_use(store.nodes.get(t.node_id)) for t in tasks) or min(states.values()) < TaskState.RUNNING:
             continue
         last = max(service.updated_at, *(r.at for r in (changes[-1], *result.trace.of(LeadershipGained))))
         delay = LONGEST_WAIT if result.limits.own_update_delay else config.delay

@@ -1,4 +1,4 @@
-"""What is owed about cluster volumes: a task gets one that it may use, keeps it while it lives, and then frees it."""
+"""Checks that a task gets only cluster volumes that it may use, keeps them while it runs, and then releases them."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ..trace.recorder import Recorded
 from .monitor import Monitor
 from .stored import Stored
 
-# Situations.
+# The values of `Monitor.situations`.
 SHARED = "a task gets a volume that another task is using"
 TOPOLOGY = "a task gets a volume that has a topology"
 CLOSED = "a volume is paused or drained while it is in use"
@@ -24,32 +24,32 @@ CLOSED = "a volume is paused or drained while it is in use"
 class Volumes(Monitor):
     situations = (SHARED, TOPOLOGY, CLOSED)
 
-    def __init__(self, stored: Stored) -> None:
+    def __init__(self, view: Stored) -> None:
         super().__init__()
-        self._stored = stored
-        stored.watchers[Task].append(self._task)
-        stored.watchers[Volume].append(self._volume)
+        self._stored = view
+        view.watchers[Task].append(self._task)
+        view.watchers[Volume].append(self._volume)
         self.handlers = {TaskPlaced: self._placed}
 
     def _task(self, old: Task | None, task: Task | None) -> None:
         if old is None or task is None or not task.volumes or old.volumes:
             return
-        stored = self._stored
-        node = stored.nodes.get(task.node_id)
-        for given, mount in zip(task.volumes, cluster_mounts(task), strict=True):
-            volume = stored.volumes[given.id]
-            self.reach(SHARED, when=_users(volume, stored.tasks.values()))
+        view = self._stored
+        node = view.nodes.get(task.node_id)
+        for attachment, mount in zip(task.volumes, cluster_mounts(task), strict=True):
+            volume = view.volumes[attachment.id]
+            self.reach(SHARED, when=_users(volume, view.tasks.values()))
             self.reach(TOPOLOGY, when=volume.info is not None and volume.info.topologies)
-            if node is not None and (why := _unusable(volume, mount, node, stored.tasks.values())):
+            if node is not None and (why := _unusable(volume, mount, node, view.tasks.values())):
                 template = "{name} on {node} was given the volume {volume}, {why}"
                 self.report("unusable-volume", template, task, node=node.hostname, volume=volume.name, why=why)
 
     def _placed(self, recorded: Recorded) -> None:
-        """Task and volume are written together."""
-        stored = self._stored
-        task = stored.tasks.get(recorded.event.task)
-        if task is not None and stored.written[task.id] == stored.index:
-            for volume in (stored.volumes.get(given.id) for given in task.volumes):
+        """Check that a task's volumes are marked for publishing in the same commit that places the task."""
+        view = self._stored
+        task = view.tasks.get(recorded.event.task)
+        if task is not None and view.written[task.id] == view.index:
+            for volume in (view.volumes.get(attachment.id) for attachment in task.volumes):
                 if volume is not None and state_on(volume, task.node_id) is None:
                     template = "{name} was placed, but its volume {volume} was not marked to be published"
                     self.report("volume-not-published", template, task, volume=volume.name)
@@ -71,24 +71,24 @@ def state_on(volume: Volume, node_id: str) -> PublishState | None:
 
 
 def has_volumes(task: Task, node: Node, store: MemoryStore) -> bool:
-    """Is there one for each of its mounts that it may use there?"""
-    made = [volume for volume in store.volumes.values() if volume.info is not None]
+    """Return whether each of the task's cluster mounts has a volume that the task may use on this node."""
+    created = [volume for volume in store.volumes.values() if volume.info is not None]
     return all(
         any(
             mount.source in (volume.name, f"group:{volume.spec.group}")
             and not _unusable(volume, mount, node, store.tasks.values())
-            for volume in made
+            for volume in created
         )
         for mount in cluster_mounts(task)
     )
 
 
-def kept_volumes(store: MemoryStore, moving: Collection[str]) -> Iterator[Violation]:
-    """At the end of a run: volumes that should have left a node, or lost their tasks."""
-    lately = {task.node_id for id in moving if (task := store.tasks.get(id)) is not None and task.volumes}
+def kept_volumes(store: MemoryStore, exempt: Collection[str]) -> Iterator[Violation]:
+    """Yield the volumes that should have been unpublished from a node, or lost their tasks, by the end of a run."""
+    recent_nodes = {task.node_id for id in exempt if (task := store.tasks.get(id)) is not None and task.volumes}
     for volume in store.volumes.values():
         users = _users(volume, store.tasks.values())
-        needed = lately | {task.node_id for task in users}
+        needed = recent_nodes | {task.node_id for task in users}
         for status in volume.publish_status:
             if status.state is PublishState.PUBLISHED and status.node_id not in needed:
                 template = "the volume {volume} stays published on {node}, where no task uses it"
@@ -110,11 +110,11 @@ def _unusable(volume: Volume, mount: Mount, node: Node, tasks: Iterable[Task]) -
     if mode.scope is VolumeScope.SINGLE_NODE and any(task.node_id != node.id for task in users):
         return "which another node has"
     mounted = (pair for task in users for pair in zip(task.volumes, cluster_mounts(task), strict=True))
-    written = any(given.id == volume.id and not other.read_only for given, other in mounted)
+    has_writer = any(attachment.id == volume.id and not other.read_only for attachment, other in mounted)
     forbidden = {
         VolumeSharing.NONE: bool(users),
         VolumeSharing.READ_ONLY: not mount.read_only,
-        VolumeSharing.ONE_WRITER: written and not mount.read_only,
+        VolumeSharing.ONE_WRITER: has_writer and not mount.read_only,
     }
     if forbidden.get(mode.sharing):
         return "which cannot be shared in that way"
@@ -122,11 +122,11 @@ def _unusable(volume: Volume, mount: Mount, node: Node, tasks: Iterable[Task]) -
 
 
 def _reaches(node: Node, volume: Volume) -> bool:
-    """A node that tells no topology reaches every volume (scheduler/topology.go)."""
+    """Return whether the node is in the volume's topology. One without a topology is (scheduler/topology.go)."""
     if node.description is None or volume.info is None or volume.spec.driver is None or not volume.info.topologies:
         return True
-    own = next((about.topology for about in node.description.csi if about.plugin == volume.spec.driver.name), None)
-    return own is None or any(place.items() <= own.items() for place in volume.info.topologies)
+    topology = next((csi.topology for csi in node.description.csi if csi.plugin == volume.spec.driver.name), None)
+    return topology is None or any(segments.items() <= topology.items() for segments in volume.info.topologies)
 
 
 __all__ = ["Volumes", "has_volumes", "kept_volumes", "state_on"]

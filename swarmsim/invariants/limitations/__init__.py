@@ -1,6 +1,7 @@
-"""The catalogue of SwarmKit limitations: states that a real swarm does not recover from without an operator.
+"""Lists the SwarmKit limitations: states from which a real swarm does not recover without an operator.
 
-`updates`, `tasks` and `nodes` hold the entries. docs/limitations.md is generated from them, and each has a scenario in
+Read `base` first, which defines a `Limitation`. `updates`, `tasks` and `nodes` hold the entries, each with a predicate
+that recognizes the problems it causes. docs/limitations.md is generated from the entries, and each has a scenario in
 `scenarios/limitations`. A problem that no entry explains is a violation.
 """
 

@@ -1,4 +1,4 @@
-"""What the catalogue records about a limitation of SwarmKit."""
+"""Defines an entry in the catalog of SwarmKit limitations."""
 
 from __future__ import annotations
 
@@ -13,13 +13,14 @@ Condition = Callable[[Violation, Snapshot], bool]
 
 @dataclass(frozen=True)
 class Limitation:
-    """`applies` must accept only the problems that the limitation causes: those of its slot or node, while it lasts."""
+    """A state from which a real swarm does not recover without an operator."""
 
     name: str
     summary: str  # one line
-    condition: str  # what `applies` checks, in words
+    condition: str  # a description of what `applies` checks
     advice: str  # what an operator should do
     evidence: str
+    #: True only for problems that it causes: those of its slot or node, while it lasts.
     applies: Condition
     observed_on: tuple[str, ...] = ()  # the versions of Docker Engine on which a real swarm showed it
 
@@ -31,10 +32,10 @@ class Limitation:
 
     @property
     def scenario(self) -> str:
-        """The minimal scenario that shows it."""
+        """The path of the minimal scenario that shows the limitation."""
         return f"scenarios/limitations/{self.name}.yaml"
 
 
 def derived(source: str) -> str:
-    """Evidence from the source code: the rule that causes a limitation."""
+    """Return the evidence text for a limitation that follows from a rule in SwarmKit's source code."""
     return f"Derived from SwarmKit's rules: {source}."

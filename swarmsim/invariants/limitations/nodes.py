@@ -1,7 +1,8 @@
-"""Limitations that cut a node off from the swarm, or leave the swarm without a working leader.
+"""Lists the SwarmKit limitations that cut a node off from the swarm, or leave the swarm without a working leader.
 
-One that affects a node explains only problems of that node. One that takes the leader away explains the problems that
-arose too late for the last leader to fix them.
+Each predicate returns whether its limitation explains a problem; the table at the end describes them. A limitation of
+one node explains only that node's problems. One that leaves no leader explains the problems that arose too late for the
+last leader to fix them.
 """
 
 from __future__ import annotations
@@ -45,14 +46,17 @@ NodeTest = Callable[[SwarmNode, Snapshot], bool]
 
 
 def _cuts_off(test: NodeTest) -> Condition:
-    """A node that is cut off is DOWN, keeps its role and falls behind. Its replicas must still be replaced."""
+    """Return a condition that explains the problems of a node that passes `test` and is therefore cut off.
+
+    Such a node is DOWN, keeps its role and falls behind. Its replicas must still be replaced, so those are not excused.
+    """
 
     def applies(problem: Violation, now: Snapshot) -> bool:
         host = now.host(problem)
         if host is None:
             return False
-        known = now.store.nodes.get(problem.node)
-        is_unknown = known is not None and known.status.state is NodeState.UNKNOWN
+        node = now.store.nodes.get(problem.node)
+        is_unknown = node is not None and node.status.state is NodeState.UNKNOWN
         is_task = problem.kind in (slots.NOT_RUNNING, slots.NODE_NOT_READY) and is_unknown
         return (is_task or problem.kind in (NODE_DOWN, MEMBER_BEHIND, *_ROLES)) and test(host, now)
 
@@ -60,14 +64,14 @@ def _cuts_off(test: NodeTest) -> Condition:
 
 
 def _without_leader(problem: Violation, now: Snapshot) -> bool:
-    """Is there no leader, and did the problem arise too late for the last one to fix it?"""
+    """Return whether there is no leader, and the problem arose too late for the last leader to fix it."""
     if now.cluster.leader() is not None or can_elect(now.cluster) or not now.had_swarm:
         return False
     return problem.kind == slots.NO_LEADER or not now.was_left_unfixed(problem, now.at)
 
 
 def can_elect(cluster: Cluster) -> bool:
-    """Could a running manager win an election, with the votes of the members that know it and are not ahead of it?"""
+    """Return whether a running manager could win an election among the members that know it and are not ahead."""
     rafts = {name: node.raft for name, node in _running(cluster).items() if node.raft is not None}
     ends = {name: (raft.raw.log.last_term(), raft.raw.log.last_index) for name, raft in rafts.items()}
     for name, raft in rafts.items():
@@ -81,13 +85,13 @@ def can_elect(cluster: Cluster) -> bool:
 
 
 def _running(cluster: Cluster) -> dict[str, SwarmNode]:
-    """The hosts that run a manager of this swarm."""
+    """Return the hosts that run a manager of this swarm."""
     nodes = {name: node for name, node in cluster.nodes.items() if cluster.hosts[name].up and node.raft is not None}
     return {name: node for name, node in nodes.items() if name not in cluster.chronicle.former}
 
 
 def _members(cluster: Cluster) -> tuple[str, ...]:
-    """The Raft group according to the manager with the most recent log."""
+    """Return the Raft members according to the manager with the most recent log."""
     rafts = [node.raft for node in _running(cluster).values() if node.raft is not None]
     newest = max(rafts, key=lambda raft: (raft.raw.log.last_term(), raft.raw.log.last_index), default=None)
     return () if newest is None else newest.members()
@@ -95,7 +99,7 @@ def _members(cluster: Cluster) -> tuple[str, ...]:
 
 # -- the swarm has no leader --
 def _promotion_was_interrupted(problem: Violation, now: Snapshot) -> bool:
-    """Is a member missing from the quorum although its host is up, because it never started its Raft node?"""
+    """Return whether the quorum lacks a member whose host is up but has never started its Raft node."""
     started = {r.event.node for r in now.events(RaftRestarted)}
     absent = [now.cluster.nodes[name] for name in _members(now.cluster) if name not in started]
     is_up = any(node.host.up and node.identity is not None for node in absent)
@@ -103,7 +107,7 @@ def _promotion_was_interrupted(problem: Violation, now: Snapshot) -> bool:
 
 
 def _quorum_is_lost(problem: Violation, now: Snapshot) -> bool:
-    """A host that left and joined again is listed twice, and only its new self runs."""
+    """Return whether at most half of the members run. A host that rejoined is listed twice, but counts once."""
     members = _members(now.cluster)
     return 2 * len({*members} & {*_running(now.cluster)}) <= len(members) and _without_leader(problem, now)
 
@@ -133,13 +137,13 @@ def _is_locked(node: SwarmNode, now: Snapshot) -> bool:
 
 
 def _has_expired(node: SwarmNode, now: Snapshot) -> bool:
-    """It has either refused to start, or it runs and the managers refuse it."""
+    """Return whether the node's certificate has expired, so that it refused to start or the managers refuse it."""
     identity, was_refused = node.identity, node.error is not None and node.error.text == EXPIRED
     return identity is not None and (0 < identity.valid[1] < now.at or (was_refused and node.has_given_up))
 
 
 def _failed_to_start(node: SwarmNode, now: Snapshot) -> bool:
-    """Its manager could not join or open its log, or its certificate was not valid yet by a wrong clock."""
+    """Return whether its manager could not join or open its log, or a wrong clock made its certificate invalid."""
     stops = [r.event for r in now.events(ManagerStopped, NodeStopped) if r.event.node == node.host.name]
     if not (stops and node.has_given_up and node.identity is not None):
         return False
@@ -166,7 +170,7 @@ def _does_not_know_the_leader(node: SwarmNode, now: Snapshot) -> bool:
 
 
 def _join_failed(problem: Violation, now: Snapshot) -> bool:
-    """The problem's node object has no engine behind it: its host gave up, or asked again and got another ID."""
+    """Return whether the node object has no engine, because its host gave up or joined again with another ID."""
 
     def is_left_behind(node: SwarmNode, now: Snapshot) -> bool:
         if node.identity is None or node.error is not None:
@@ -181,7 +185,7 @@ def _has_early_certificate(node: SwarmNode, now: Snapshot) -> bool:
 
 
 def _certificate_is_early(problem: Violation, now: Snapshot) -> bool:
-    """If a manager has one, the other nodes do not accept that manager either."""
+    """Return whether a certificate that is not valid yet explains the problem. A manager's can affect all nodes."""
     skewed = [r.at for r in now.events(FaultStarted) if r.event.kind == "clock"]
     if not skewed:
         return False
@@ -195,18 +199,18 @@ def _certificate_is_early(problem: Violation, now: Snapshot) -> bool:
 
 
 def _is_disowned(problem: Violation, now: Snapshot) -> bool:
-    """The node keeps reporting a task that the new cluster has assigned elsewhere, so its sessions keep failing."""
+    """Return whether the node's sessions fail because it reports a task that a forced new cluster has moved."""
     host, forced = now.host(problem), any(now.events(NewClusterForced))
     if host is None or host.identity is None or not forced:
         return False
     name, node_id = host.host.name, host.identity.node_id
-    had = {r.event.task for r in now.events(TaskAccepted) if r.event.node == name}
-    moved = any(id in now.store.tasks and now.store.tasks[id].node_id != node_id for id in had)
+    accepted = {r.event.task for r in now.events(TaskAccepted) if r.event.node == name}
+    moved = any(id in now.store.tasks and now.store.tasks[id].node_id != node_id for id in accepted)
     return moved and any(r.event.node == name and r.at >= now.at - MOVING for r in now.events(SessionFailed))
 
 
 def _gossip_is_split(problem: Violation, now: Snapshot) -> bool:
-    """Do the two hosts belong to separate gossip groups, and has neither a reason to look for the other group?"""
+    """Return whether the two hosts are in separate gossip groups, and neither will look for the other group."""
     if problem.kind != endpoints.MISSING:
         return False
     drivers = [now.cluster.hosts[name].drivers.get("gossip") for name in (problem.node, problem.facts["host"])]
@@ -227,13 +231,16 @@ def _joined_again(host: str, now: Snapshot) -> bool:
         if r.event.node != host:
             changes.setdefault(r.event.index, (r.at, host in r.event.members))
     joined = [at for (_, was), (at, is_member) in pairwise(changes.values()) if is_member and not was]
-    asked = joined[-1] - ON_ITS_WAY if joined else 0
-    taken = [r.event.role for r in now.events(RoleTaken) if r.event.node == host and r.at <= asked]
-    return bool(joined) and taken[-1:] in ([], [NodeRole.MANAGER])  # an empty list: it began as a manager
+    requested_at = joined[-1] - ON_ITS_WAY if joined else 0
+    roles_taken = [r.event.role for r in now.events(RoleTaken) if r.event.node == host and r.at <= requested_at]
+    return bool(joined) and roles_taken[-1:] in ([], [NodeRole.MANAGER])  # an empty list: it began as a manager
 
 
 def _demoted_manager_rejoined(problem: Violation, now: Snapshot) -> bool:
-    """Such members do not vote, so enough of them keep the leader from committing anything, until it steps down."""
+    """Return whether demoted managers that rejoined the Raft group explain the problem.
+
+    Such members do not vote, so enough of them keep the leader from committing anything until it steps down.
+    """
     if problem.kind == roles.MEMBER_NOT_MANAGER:
         return _joined_again(problem.node, now)
     cluster, members = now.cluster, _members(now.cluster)

@@ -1,4 +1,7 @@
-"""Limitations that leave one slot, or one job, without a running task."""
+"""Lists the SwarmKit limitations that leave one slot, or one job, without a running task.
+
+Each predicate returns whether its limitation explains a problem. The table at the end describes them.
+"""
 
 from __future__ import annotations
 
@@ -28,7 +31,7 @@ from .base import Limitation, derived
 
 
 def _waiting(problem: Violation, now: Snapshot, state: TaskState) -> Task | None:
-    """The problem's task, if it is stuck in that state."""
+    """Return the problem's task if it is stuck in `state`, or else None."""
     task = now.task(problem)
     return task if problem.kind == slots.NOT_RUNNING and task is not None and task.state is state else None
 
@@ -58,7 +61,7 @@ def _global_task_waits(problem: Violation, now: Snapshot) -> bool:
 
 
 def _attempts_are_used(problem: Violation, now: Snapshot) -> bool:
-    """Every missing task needs an empty slot that has used up its own attempts."""
+    """Return whether every missing task corresponds to an empty slot that has used up its restart attempts."""
     if problem.kind != slots.NO_TASK and problem.signature != f"{slots.REPLICA_COUNT}/too-few":
         return False
     limits = [r.event.max_attempts for r in now.service_changes(problem) if r.event.max_attempts]
@@ -70,7 +73,7 @@ def _attempts_are_used(problem: Violation, now: Snapshot) -> bool:
 
 
 def _restarts(problem: Violation, now: Snapshot) -> Counter[SlotKey]:
-    """By slot. A new leader counts all tasks of a spec but the first as restarts (init.go `CheckTasks`)."""
+    """Count the restarts. A new leader counts all but the first task of a spec as restarts (init.go `CheckTasks`)."""
     restarts: Counter[SlotKey] = Counter()
     created: Counter[tuple[SlotKey, int | None]] = Counter()
     slot_of: dict[str, SlotKey] = {}
@@ -96,7 +99,7 @@ def _was_reaped(problem: Violation, now: Snapshot) -> bool:
 
 
 def _waits_for_allocation(problem: Violation, now: Snapshot) -> bool:
-    """It lasts until the first commit that comes five minutes or more after the allocator's last retry."""
+    """Return whether the task awaits the allocator's retry, which needs a commit five minutes after the last one."""
     task, service = _waiting(problem, now, TaskState.NEW), now.service(problem)
     if task is None or service is None or service.previous_spec is None or service.endpoint is None:
         return False
@@ -112,24 +115,24 @@ def _lacks_network(problem: Violation, now: Snapshot) -> bool:
     written = min(r.seq for r in now.service_changes(problem) if r.event.spec_version >= (task.spec_version or 0))
     earlier = (r.event for r in now.events(ObjectChanged) if r.seq < written)
     last = {e.name: e.action for e in earlier if e.kind == "network"}
-    return any(last.get(one.target) == "REMOVE" for one in task.spec.networks)
+    return any(last.get(attachment.target) == "REMOVE" for attachment in task.spec.networks)
 
 
 def _lacks_volume(problem: Violation, now: Snapshot) -> bool:
     task = _waiting(problem, now, TaskState.PREPARING)
-    return task is not None and not all(_can_mount(task, given.id, now.store) for given in task.volumes)
+    return task is not None and not all(_can_mount(task, attachment.id, now.store) for attachment in task.volumes)
 
 
 def _can_mount(task: Task, volume_id: str, store: MemoryStore) -> bool:
     node, volume = store.nodes.get(task.node_id), store.volumes.get(volume_id)
     if node is None or node.description is None or volume is None or volume.spec.driver is None:
         return False
-    has_plugin = any(about.plugin == volume.spec.driver.name for about in node.description.csi)
+    has_plugin = any(csi.plugin == volume.spec.driver.name for csi in node.description.csi)
     return has_plugin and state_on(volume, node.id) is not None
 
 
 def _job_runs_twice(problem: Violation, now: Snapshot) -> bool:
-    """Was a task of the slot created by a manager that was leading for the second time since it started?"""
+    """Return whether a task of the slot was created by a manager in its second leadership since it started."""
     spec = now.spec(problem)
     if spec is None or not spec.mode.endswith("job") or "jobs-outlive-leadership" in now.result.scenario.without:
         return False

@@ -1,4 +1,8 @@
-"""Limitations that leave a rolling update unfinished. They explain only outdated tasks of the service being updated."""
+"""Lists the SwarmKit limitations that leave a rolling update unfinished.
+
+Each predicate returns whether its limitation explains a problem; the table at the end describes them. They only explain
+outdated tasks of the service that is being updated.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +18,7 @@ from ..snapshot import MOVING, Snapshot
 from ..update_ends import MISSED
 from .base import Limitation, derived
 
-#: An outdated task, alone or beside its replacement.
+#: The problems of a slot with an outdated task, either alone or together with its replacement.
 UNFINISHED = (slots.OUTDATED, slots.TOO_MANY)
 
 
@@ -25,21 +29,21 @@ def _is_paused(problem: Violation, now: Snapshot) -> bool:
 
 
 def _waits(problem: Violation, now: Snapshot) -> bool:
-    """The task that the update waits for is judged by itself, so a task that hangs by mistake is still reported."""
-    watched, spec = now.watch.services.get(problem.service), now.spec(problem)
+    """Return whether the update waits for a task. That task is judged separately, so a real hang is reported."""
+    tracked, spec = now.watch.services.get(problem.service), now.spec(problem)
     if (
         problem.kind not in UNFINISHED
-        or watched is None
+        or tracked is None
         or spec is None
-        or (spec.update is None and not watched.updating)
+        or (spec.update is None and not tracked.updating)
     ):
         return False
-    wanted = (task for slot in watched.slots.values() for task in slot.tasks.values())
+    tasks = (task for slot in tracked.slots.values() for task in slot.tasks.values())
     unreachable = (
-        task for task in watched.unheard.values() if task.now < TaskState.ASSIGNED or not now.is_ready(task.node)
+        task for task in tracked.unheard.values() if task.now < TaskState.ASSIGNED or not now.is_ready(task.node)
     )
-    waiting = any(task.template == spec.template and task.now < TaskState.RUNNING for task in (*wanted, *unreachable))
-    return waiting or (watched.updating and bool(watched.lost))
+    waiting = any(task.template == spec.template and task.now < TaskState.RUNNING for task in (*tasks, *unreachable))
+    return waiting or (tracked.updating and bool(tracked.lost))
 
 
 def _is_retried(problem: Violation, now: Snapshot) -> bool:
@@ -50,8 +54,8 @@ def _is_retried(problem: Violation, now: Snapshot) -> bool:
         c is not None and c.order is UpdateOrder.START_FIRST for c in (service.spec.update, service.spec.rollback)
     )
     since = now.at - spec.update_delay - spec.monitor - spec.start_time - 2 * MOVING
-    lately = (r.event for r in now.slot_changes(problem.service, None) if r.at >= since)
-    return starts_first and any(e.template == spec.template and e.now > TaskState.RUNNING >= e.desired for e in lately)
+    recent = (r.event for r in now.slot_changes(problem.service, None) if r.at >= since)
+    return starts_first and any(e.template == spec.template and e.now > TaskState.RUNNING >= e.desired for e in recent)
 
 
 def _was_repeated(problem: Violation, now: Snapshot) -> bool:
