@@ -78,7 +78,7 @@ class SwarmNode:
         addr: str,
         spec: ClusterSpec,
         peers: tuple[str, ...],
-        chronicle: Chronicle,
+        recorder: Chronicle,
         exact_probes: bool,
         differences: tuple[Difference, ...] = (),
         common: Common | None = None,
@@ -91,14 +91,14 @@ class SwarmNode:
         self.swarm_number = 1  # how many swarms the cluster has had
         self.spec = spec
         self.peers = peers
-        self.chronicle = chronicle
+        self.chronicle = recorder
         self.exact_probes = exact_probes
         self.common = common or Common()  # shared by the gossip of all nodes
         self.keyrings = keyrings or Keyrings(host.network)  # shared by all nodes
         self.engine = Engine(host)
         self.engine.cpus = -(-description.resources.nano_cpus // 10**9)
         self.engine.os = description.platform.os
-        self.engine.follows = lambda task: self.swarm_number == 1 or chronicle.told(Task, task) is not None
+        self.engine.follows = lambda task: self.swarm_number == 1 or recorder.told(Task, task) is not None
         self.external_cas = ExternalCas()
         self._identity: Identity | None = None
         self.was_member = False  # whether the host has ever been in a swarm

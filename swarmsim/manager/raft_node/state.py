@@ -42,7 +42,7 @@ class MemberState(Machine):
         id: int,
         members: Iterable[tuple[int, Member]],
         store: MemoryStore,
-        chronicle: Chronicle,
+        recorder: Chronicle,
         spec: ClusterSpec,
         storage: Storage,
         formed: RawNode | None = None,
@@ -55,7 +55,7 @@ class MemberState(Machine):
         self.first = first
         self.group = Membership(self, members)
         self.store = store
-        self.chronicle = chronicle
+        self.chronicle = recorder
         self.spec = spec
         self.storage = storage
         self.tick: Micros = spec.raft.tick
