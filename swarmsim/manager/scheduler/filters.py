@@ -1,8 +1,8 @@
 """The filters that decide which nodes can run a task. Follows SwarmKit's manager/scheduler/filter.go.
 
 A filter has two functions. `requirement` extracts a hashable value from a task, or None if the filter does not apply to
-it. Tasks with equal requirements pass the same nodes. `check` turns a requirement into a predicate on nodes. The filters
-run in the order of `FILTERS`, and a rejected node is counted against the first filter that rejects it.
+it. Tasks with equal requirements pass the same nodes. `check` turns a requirement into a predicate on nodes. The
+filters run in the order of `FILTERS`, and a rejected node is counted against the first filter that rejects it.
 """
 
 from __future__ import annotations
