@@ -1,6 +1,10 @@
-"""The language of scenario files: from a file to a `Scenario` that can be run. It knows no SimPy.
+"""The scenario language: turns a YAML file into a validated `Scenario`. This package does not use SimPy.
 
-`loader` reads a file: `schema` is its shape, `problems` says what is wrong and where, `moments` reads times such as
-`crash + 5s`, and `selectors` reads nodes and tasks such as `one of workers`. `entries` and `expectations` check what
-the models cannot: names, anchors, targets. The package `runner` runs the result, `report` prints it.
+Read `loader.py` first. It validates a file against the models in `schema.py` and collects mistakes with `problems.py`.
+`entries.py` and `expectations.py` then resolve the names in the timeline and in `expect`, using `time_refs.py` for
+times such as `crash + 5s` and `selectors.py` for targets such as `one of workers`. Front ends load files through
+`run_spec.py`, which also applies the command-line options.
+
+The subpackages are `compose` (stack files), `faults`, `steps` (operators' commands) and `docker_import` (scenarios from
+a real swarm). The `runner` package runs the result.
 """

@@ -1,6 +1,7 @@
-"""The stacks of a scenario: the one that it begins with, and those that `deploy` entries bring.
+"""Loads the stacks of `deploy` entries, and lists the images and objects that a scenario's stacks use.
 
-Stack files are read when the scenario is, so that no mistake in one waits for its moment.
+The *main stack* is the one that is deployed at 0s. All stack files are read when the scenario is loaded, so that their
+mistakes are reported before the run.
 """
 
 from __future__ import annotations
@@ -22,12 +23,12 @@ from .words import listed
 
 _NAME = re.compile(r"[A-Za-z0-9][\w.-]*")
 
-#: The kinds of what a stack makes besides services, in the order in which it is made.
+#: The kinds of objects that a stack creates besides services, in the order of creation.
 KINDS = ("network", "secret", "config")
 
 
 def stack_name(path: str) -> str:
-    """What a stack is called whose name nobody says: as its file, without the ending."""
+    """Return the default name of a stack: its file's name without the extension."""
     return "stack" if path == STANDARD_INPUT else re.sub(r"[^A-Za-z0-9_-]", "-", Path(path).stem)
 
 
@@ -38,58 +39,64 @@ def check_stack_name(name: Any) -> str:
 
 
 class Wanted(NamedTuple):
-    """A `deploy` entry: where it stands in the timeline, how it is called, what it says."""
+    """A `deploy` entry whose stack must be loaded."""
 
-    at: int  # its index
+    at: int  # its index in the timeline
     label: str
     step: Deploy
 
 
 def read_deploys(
-    entries: Sequence[Wanted], data: Mapping[str, Any], file: str, env: Mapping[str, str], own: Any, problems: Problems
+    entries: Sequence[Wanted],
+    data: Mapping[str, Any],
+    file: str,
+    env: Mapping[str, str],
+    main_stack: Any,
+    problems: Problems,
 ) -> dict[str, Any]:
-    """The `compose.Stack` of each `deploy` entry, by its label. `own`: the one that the scenario begins with."""
-    found = {}
+    """Load the `compose.Stack` of each `deploy` entry, and return the stacks by the entries' labels."""
+    deploys = {}
     for entry in entries:
-        name = _name(entry, own, problems)
+        name = _name(entry, main_stack, problems)
         if name is not None and _there(entry, file, problems):
-            words = _words(entry.step, name, data, file, env, own)
-            stack = _read(words, file, problems)
+            arguments = _words(entry.step, name, data, file, env, main_stack)
+            stack = _read(arguments, file, problems)
             if stack is not None:
-                found[entry.label] = stack
-    return found
+                deploys[entry.label] = stack
+    return deploys
 
 
-def _name(entry: Wanted, own: Any, problems: Problems) -> str | None:
+def _name(entry: Wanted, main_stack: Any, problems: Problems) -> str | None:
     step = entry.step
     default = stack_name(step.deploy[0])
-    if own is not None and own.name and default not in [other.name for other in own.others]:
-        default = own.name
+    if main_stack is not None and main_stack.name and default not in [other.name for other in main_stack.others]:
+        default = main_stack.name
     path = ("timeline", entry.at, "stack")
     name: str | None = problems.check(path, lambda: check_stack_name(default if step.stack is None else step.stack))
     return name
 
 
 def _there(entry: Wanted, file: str, problems: Problems) -> bool:
-    piped = file == STANDARD_INPUT  # then `-` is there, though no file has that name
-    files = [one for one in entry.step.deploy if not (piped and one == STANDARD_INPUT)]
-    missing = [one for one in files if not (Path(file).parent / one).exists()]
-    for one in missing:
-        text = f"`deploy`: {one}: no such file; the path of a stack file is relative to this file"
+    """Return True if all the entry's files exist, and record a problem for each missing file."""
+    piped = file == STANDARD_INPUT  # then `-` is valid, although no file has that name
+    files = [path for path in entry.step.deploy if not (piped and path == STANDARD_INPUT)]
+    missing = [path for path in files if not (Path(file).parent / path).exists()]
+    for path in missing:
+        text = f"`deploy`: {path}: no such file; the path of a stack file is relative to this file"
         problems.add(("timeline", entry.at, "deploy"), text)
     return not missing
 
 
 def _words(
-    step: Deploy, name: str, data: Mapping[str, Any], file: str, env: Mapping[str, str], own: Any
+    step: Deploy, name: str, data: Mapping[str, Any], file: str, env: Mapping[str, str], main_stack: Any
 ) -> dict[str, Any]:
-    """What `load_stack` is asked. Over the scenario's own stack its Compose keys lie again."""
-    mine = own is not None and own.name == name
-    item = stack_items(data, own).get(name, {}) if own is not None else {}
+    """Return the arguments for `load_stack`. A redeployed stack gets the scenario's Compose sections again."""
+    is_main = main_stack is not None and main_stack.name == name
+    item = stack_items(data, main_stack).get(name, {}) if main_stack is not None else {}
     stand_in = item.get("stand_in") is True
-    sections = {key: (data if mine else item)[key] for key in COMPOSE_KEYS if key in (data if mine else item)}
+    sections = {key: (data if is_main else item)[key] for key in COMPOSE_KEYS if key in (data if is_main else item)}
     return {
-        "files": [str(Path(file).parent / one) for one in step.deploy],
+        "files": [str(Path(file).parent / path) for path in step.deploy],
         "name": name,
         "env": {**env, **step.env},
         "stand_in": step.stand_in or stand_in,
@@ -98,40 +105,42 @@ def _words(
     }
 
 
-def _read(words: dict[str, Any], file: str, problems: Problems) -> Any:
+def _read(arguments: dict[str, Any], file: str, problems: Problems) -> Any:
     from ..compose import load_stack
 
     try:
-        return load_stack(**words, file=file, lines=problems.line, again=True)
+        return load_stack(**arguments, file=file, lines=problems.line, again=True)
     except ScenarioError as error:
         problems.adopt(error)
         return None
 
 
-def stacks(own: Any, deploys: Mapping[str, Any]) -> list[Any]:
-    return [*([own] if own is not None else []), *deploys.values()]
+def stacks(main_stack: Any, deploys: Mapping[str, Any]) -> list[Any]:
+    return [*([main_stack] if main_stack is not None else []), *deploys.values()]
 
 
 def images_used(all_stacks: Sequence[Any], steps: Sequence[Any]) -> list[str]:
-    """The images that services have at some time, as the client sends them."""
-    files = [spec.task.container.image for one in all_stacks for spec in one.services]
-    words = [step.patch.get("image") for step in steps if isinstance(step, Update)]
+    """Return the normalized names of all images in these stacks and `update` steps."""
+    deployed = [spec.task.container.image for stack in all_stacks for spec in stack.services]
+    patched = [step.patch.get("image") for step in steps if isinstance(step, Update)]
     updated = []
-    for image in filter(None, words):
-        with suppress(ValueError):  # told where it stands
+    for image in filter(None, patched):
+        with suppress(ValueError):  # the entry's own validation reports it
             updated.append(sent(str(image)))
-    return list(dict.fromkeys([*files, *updated]))
+    return list(dict.fromkeys([*deployed, *updated]))
 
 
-def stack_names(own: Any, deploys: Mapping[str, Any]) -> list[str]:
-    return list(dict.fromkeys(stack.name for one in stacks(own, deploys) for stack in one.parts if stack.name))
+def stack_names(main_stack: Any, deploys: Mapping[str, Any]) -> list[str]:
+    return list(
+        dict.fromkeys(stack.name for merged in stacks(main_stack, deploys) for stack in merged.parts if stack.name)
+    )
 
 
 def known_stack(name: Any, names: Sequence[str]) -> str:
     if name in names:
         return str(name)
-    there = f"the stacks are {listed(names)}" if names else "the file has no stack"
-    raise ValueError(f"unknown stack `{name}`; {there}")
+    hint = f"the stacks are {listed(names)}" if names else "the file has no stack"
+    raise ValueError(f"unknown stack `{name}`; {hint}")
 
 
 _LISTS = {"network": "networks", "secret": "secrets", "config": "configs"}
@@ -145,20 +154,20 @@ def _external(stack: Any, kind: str) -> list[Any]:
     return [spec for spec in getattr(stack, _LISTS[kind]) if spec.name in stack.external[kind]]
 
 
-def own_objects(own: Any) -> list[Any]:
-    """The networks, secrets and configs that the scenario's own stack makes, in the order of their making."""
-    return [spec for kind in KINDS for spec in _made(own, kind)]
+def own_objects(main_stack: Any) -> list[Any]:
+    """Return the networks, secrets and configs that the stack creates, in the order of creation."""
+    return [spec for kind in KINDS for spec in _made(main_stack, kind)]
 
 
-def taken_to_be_there(own: Any, deploys: Mapping[str, Any]) -> Iterator[Any]:
-    """What is external to the stacks of the scenario: it exists before the first command.
+def taken_to_be_there(main_stack: Any, deploys: Mapping[str, Any]) -> Iterator[Any]:
+    """Yield the external networks, secrets and configs, which must exist before the first command.
 
-    What one `deploy` calls external and another stack makes is left to that other.
+    An object that is external to a later `deploy` is skipped if another stack creates it.
     """
     for kind in KINDS:
-        yield from _external(own, kind)
+        yield from _external(main_stack, kind)
         known = {spec.name for stack in deploys.values() for spec in _made(stack, kind)}
-        known |= {spec.name for spec in getattr(own, _LISTS[kind])}
+        known |= {spec.name for spec in getattr(main_stack, _LISTS[kind])}
         for stack in deploys.values():
             for spec in _external(stack, kind):
                 if spec.name not in known:
@@ -167,30 +176,30 @@ def taken_to_be_there(own: Any, deploys: Mapping[str, Any]) -> Iterator[Any]:
 
 
 def files_deployed(scenario: str) -> set[Path]:
-    """The stack files that a scenario names; whether all of it can be read does not matter."""
+    """Return the paths of the stack files that a scenario file names, even if the scenario is invalid."""
     try:
-        words, _ = read_yaml(scenario)
+        data, _ = read_yaml(scenario)
     except ScenarioError:
         return set()
-    if not isinstance(words, Mapping):
+    if not isinstance(data, Mapping):
         return set()
-    timeline = words.get("timeline")
+    timeline = data.get("timeline")
     entries = [entry for entry in timeline if isinstance(entry, Mapping)] if isinstance(timeline, list) else []
-    others = words.get("stacks")
-    first = [words.get("stack"), *(others if isinstance(others, list) else ())]
-    named = [*(one.get("file") if isinstance(one, Mapping) else one for one in first)]
+    others = data.get("stacks")
+    initial = [data.get("stack"), *(others if isinstance(others, list) else ())]
+    named = [*(item.get("file") if isinstance(item, Mapping) else item for item in initial)]
     named += [entry.get("deploy") for entry in entries]
-    files = [file for one in named for file in (one if isinstance(one, list) else [one]) if isinstance(file, str)]
+    files = [file for item in named for file in (item if isinstance(item, list) else [item]) if isinstance(file, str)]
     return {(Path(scenario).parent / file).resolve() for file in files}
 
 
-def stack_items(data: Mapping[str, Any], own: Any) -> dict[str, Mapping[str, Any]]:
-    """What `stack:` and `stacks:` say of each stack that is deployed at 0s, by its name."""
-    items = {own.name: data["stack"]} if own.name else {}
-    items |= {other.name: item for other, item in zip(own.others, data.get("stacks") or (), strict=False)}
+def stack_items(data: Mapping[str, Any], main_stack: Any) -> dict[str, Mapping[str, Any]]:
+    """Return the items of `stack:` and `stacks:` as mappings, by stack name."""
+    items = {main_stack.name: data["stack"]} if main_stack.name else {}
+    items |= {other.name: item for other, item in zip(main_stack.others, data.get("stacks") or (), strict=False)}
     return {name: item if isinstance(item, Mapping) else {"file": item} for name, item in items.items()}
 
 
 def first_deploy(item: Mapping[str, Any]) -> Deploy:
-    """The `deploy` step that one of them stands for."""
+    """Return the `deploy` step for an item of `stack:` or `stacks:`."""
     return Deploy(deploy=item["file"], with_registry_auth=item.get("with_registry_auth", False))

@@ -1,7 +1,8 @@
-"""The entries of a timeline: one verb each, its settings, its moment, its selectors (docs/scenarios.md#timeline).
+"""Parses and validates the entries of a timeline (docs/scenarios.md#timeline).
 
-First the words of each entry by itself (`drafts`); then, with all of them known, what they say of one another and of
-the cluster (`entries`, `check_anchors`).
+Each entry has one verb, such as `crash` or `scale`, with its settings and a start time. The work has two passes.
+`parse_drafts` validates each entry alone. `resolve_entries` and `check_anchors` then resolve the references to nodes,
+services and other entries. An anchor is an entry's name used as a time, as in `at: crash + 5s`.
 """
 
 from __future__ import annotations
@@ -34,91 +35,91 @@ from .words import GROUPS, KEYS_NOT_YET, VERBS, check_host, check_name, did_you_
 
 
 def drafts(data: Any, problems: Problems) -> tuple[list[Draft], bool]:
-    """The entries whose words are right, and whether all are."""
+    """Return the valid entries, with repetitions expanded, and whether all entries were valid."""
     if data is None:
         return [], True
     if not isinstance(data, list | tuple):
         problems.add(("timeline",), f"`timeline` must be a list, not {said(data)}; write - {{at: 10s, crash: w1}}")
         return [], False
-    read = [read_draft(i, words, problems) for i, words in enumerate(data) if not is_live(words)]
-    found = [d for d in read if d is not None]
-    times = Counter(d.verb for d in found if not isinstance(d.name, moments.ByOption))
-    many = {verb for verb, number in times.items() if number > 1}
+    results = [read_draft(i, item, problems) for i, item in enumerate(data) if not is_live(item)]
+    valid = [d for d in results if d is not None]
+    verb_counts = Counter(d.verb for d in valid if not isinstance(d.name, moments.ByOption))
+    repeated_verbs = {verb for verb, number in verb_counts.items() if number > 1}
     names: dict[str, int] = {}
     ordinals: dict[str, int] = {}
-    for draft in found:
+    for draft in valid:
         draft.ordinal = ordinals[draft.verb] = ordinals.get(draft.verb, 0) + 1
-        draft.label = draft.name or (f"{draft.verb} {draft.ordinal}" if draft.verb in many else draft.verb)
+        draft.label = draft.name or (f"{draft.verb} {draft.ordinal}" if draft.verb in repeated_verbs else draft.verb)
         if draft.name in names:
             problems.add(
                 ("timeline", draft.index, "name"), f"two entries are called `{draft.name}`; names must be unique"
             )
         elif draft.name:
             names[draft.name] = draft.index
-    for draft in found:
+    for draft in valid:
         if not draft.name and draft.label in names:
             text = f"an unnamed `{draft.verb}` is already called `{draft.label}`; choose another name"
             problems.add(("timeline", names[draft.label], "name"), text)
-    every = [repeated(draft) for draft in found]
-    for one in (again for _, *others in every for again in others):
-        if one.name in names:
-            text = f"`{one.name}` is also the name of a repetition (line {problems.line(('timeline', one.index))})"
-            problems.add(("timeline", names[one.name], "name"), f"{text}; choose another name")
-    return [one for some in every for one in some], len(found) == len(read)
+    groups = [repeated(draft) for draft in valid]
+    for copy in (later for _, *others in groups for later in others):
+        if copy.name in names:
+            text = f"`{copy.name}` is also the name of a repetition (line {problems.line(('timeline', copy.index))})"
+            problems.add(("timeline", names[copy.name], "name"), f"{text}; choose another name")
+    return [draft for group in groups for draft in group], len(valid) == len(results)
 
 
-def is_live(words: Any) -> bool:
-    """Was the entry recorded in a live simulation? `live_entries` reads those."""
-    return isinstance(words, Mapping) and words.get("live") is True
+def is_live(data: Any) -> bool:
+    """Return True if the entry was recorded in a live simulation. `live_entries.py` reads such entries."""
+    return isinstance(data, Mapping) and data.get("live") is True
 
 
-def read_draft(index: int, words: Any, problems: Problems) -> Draft | None:
+def read_draft(index: int, data: Any, problems: Problems) -> Draft | None:
     path = ("timeline", index)
-    if not isinstance(words, Mapping):
-        problems.add(path, f"an entry must be a mapping, not {said(words)}; write - {{at: 10s, crash: w1}}")
+    if not isinstance(data, Mapping):
+        problems.add(path, f"an entry must be a mapping, not {said(data)}; write - {{at: 10s, crash: w1}}")
         return None
-    if "live" in words:
-        problems.add((*path, "live"), f"`live` must be true, not {said(words['live'])}; otherwise remove it")
+    if "live" in data:
+        problems.add((*path, "live"), f"`live` must be true, not {said(data['live'])}; otherwise remove it")
         return None
-    verb = _verb(words, path, problems)
+    verb = _verb(data, path, problems)
     if verb is None:
         return None
     before = len(problems.found)
-    at = moments.parse("0s", times=True) if "when" in words and "at" not in words else None
-    wait = _wait(words, path, problems)
+    at = moments.parse("0s", times=True) if "when" in data and "at" not in data else None
+    wait = _wait(data, path, problems)
     if at is not None:
         pass
-    elif "at" not in words:
-        if not any(did_you_mean(str(k), ["at"]) or str(k).startswith("at:") for k in words):
+    elif "at" not in data:
+        if not any(did_you_mean(str(k), ["at"]) or str(k).startswith("at:") for k in data):
             problems.add(path, f"`at` is missing in `{verb}`; write at: 10s, or at: steady + 5s")
     else:
-        at = problems.check((*path, "at"), lambda: keyed("at", lambda: moments.parse(words["at"], times=True)))
-    name = words.get("name")
+        at = problems.check((*path, "at"), lambda: keyed("at", lambda: moments.parse(data["at"], times=True)))
+    name = data.get("name")
     if isinstance(name, str) and name.rstrip(" 0123456789") == f"--{verb}":  # an option's entry, saved in a file
         name = moments.ByOption(name)
-    if "name" in words and not isinstance(name, moments.ByOption):
+    if "name" in data and not isinstance(name, moments.ByOption):
         problems.check((*path, "name"), lambda: keyed("name", lambda: check_name(name)))
-    repeat = read_repeat(words, path, problems)
-    rest = {key: value for key, value in words.items() if key not in ("at", "name", "when", "wait", *REPEATS)}
-    _unknown_keys(verb, words, path, problems)
+    repeat = read_repeat(data, path, problems)
+    rest = {key: value for key, value in data.items() if key not in ("at", "name", "when", "wait", *REPEATS)}
+    _unknown_keys(verb, data, path, problems)
     if len(problems.found) > before:
         rest = {k: v for k, v in rest.items() if k in _entry_keys(verb) or VERBS[verb] is Update}
-    what = problems.model(VERBS[verb], rest, path, f"`{verb}`")
-    if len(problems.found) > before or what is None or at is None:
+    action = problems.model(VERBS[verb], rest, path, f"`{verb}`")
+    if len(problems.found) > before or action is None or at is None:
         return None
-    return Draft(index, verb, 0, "", name, at, what, words.get("when"), wait, repeat)
+    return Draft(index, verb, 0, "", name, at, action, data.get("when"), wait, repeat)
 
 
-def _wait(words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> tuple[Micros, Micros]:
-    """`wait:` TIMES after the condition of `when` came true."""
-    if "wait" not in words:
+def _wait(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> tuple[Micros, Micros]:
+    """Parse `wait:`, the range of the delay after the `when` condition becomes true."""
+    if "wait" not in data:
         return (0, 0)
-    if "when" not in words:
+    if "when" not in data:
         text = "`wait` requires `when`; to wait after another entry, write at: crash + 1s"
         problems.add((*path, "wait"), text)
         return (0, 0)
-    found = problems.check((*path, "wait"), partial(keyed, "wait", partial(parse_times, words["wait"])))
-    return found or (0, 0)
+    delay = problems.check((*path, "wait"), partial(keyed, "wait", partial(parse_times, data["wait"])))
+    return delay or (0, 0)
 
 
 def _entry_keys(verb: str) -> list[str]:
@@ -126,99 +127,102 @@ def _entry_keys(verb: str) -> list[str]:
     return ["at", "when", "wait", verb, *settings, "name", *REPEATS]
 
 
-def _unknown_keys(verb: str, words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> None:
-    """Told here and not by the model, which does not see `at` and `name`."""
+def _unknown_keys(verb: str, data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> None:
+    """Report unknown keys. The verb's model cannot do this, because it is not given `at` and `name`."""
     known = _entry_keys(verb)
-    for key in words:
-        if key in known or (VERBS[verb] is Update and key not in KEYS_NOT_YET and _compose_like(key, words[key])):
+    for key in data:
+        if key in known or (VERBS[verb] is Update and key not in KEYS_NOT_YET and _compose_like(key, data[key])):
             continue
-        text = unknown_key(key, words, known, f"`{verb}`")
+        text = unknown_key(key, data, known, f"`{verb}`")
         if text:
             problems.add((*path, key), text)
 
 
 def _compose_like(key: Any, value: Any) -> bool:
-    """May it be a Compose key of an `update`? Slips of ours are found all the same."""
+    """Return True if the key could be a Compose key of an `update`, and is not a YAML typo such as `for:5s`."""
     return isinstance(key, str) and ":" not in key and value is not None
 
 
-def _verb(words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> str | None:
-    verbs = [key for key in words if key in VERBS]
-    if "update" in verbs:  # no verb takes a mapping: `deploy: {…}` is Compose's key
-        verbs = [verb for verb in verbs if not isinstance(words[verb], Mapping)]
+def _verb(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> str | None:
+    verbs = [key for key in data if key in VERBS]
+    if "update" in verbs:  # no verb takes a mapping, so `deploy: {…}` is the Compose key
+        verbs = [verb for verb in verbs if not isinstance(data[verb], Mapping)]
     if len(verbs) == 1:
         return str(verbs[0])
     if len(verbs) > 1:
-        said_ = " and ".join(f"`{v}`" for v in verbs)
-        problems.add((*path, verbs[1]), f"{said_} in one entry; an entry can have only one verb, so split it in two")
+        quoted = " and ".join(f"`{v}`" for v in verbs)
+        problems.add((*path, verbs[1]), f"{quoted} in one entry; an entry can have only one verb, so split it in two")
         return None
-    for key in words:
-        glued = str(key).split(":")[0]
-        if glued != key and (glued in VERBS or glued == "at"):
-            text = f"unknown key `{key}` in {_glued_where(words, glued)}; a space is missing after the colon"
+    for key in data:
+        prefix = str(key).split(":")[0]
+        if prefix != key and (prefix in VERBS or prefix == "at"):
+            text = f"unknown key `{key}` in {_glued_where(data, prefix)}; a space is missing after the colon"
             problems.add((*path, key), text)
             return None
     known = ("at", "when", "wait", "name", "for", "via")
     settings = {key for verb in VERBS for key in _entry_keys(verb)}
-    others = [key for key in words if key not in known]
+    others = [key for key in data if key not in known]
     suspects = [key for key in others if key not in settings] or others
     for key in suspects:
         if close := did_you_mean(str(key), VERBS):
             problems.add((*path, key), f"unknown verb `{key}`; did you mean `{close}`?")
             return None
-    strange = next(iter(suspects), None)
-    if strange is not None:
-        problems.add((*path, strange), f"unknown verb `{strange}`; choose from {', '.join(VERBS)}")
+    unknown_verb = next(iter(suspects), None)
+    if unknown_verb is not None:
+        problems.add((*path, unknown_verb), f"unknown verb `{unknown_verb}`; choose from {', '.join(VERBS)}")
     else:
         problems.add(path, f"an entry needs a verb; write one of {', '.join(VERBS)}")
     return None
 
 
-def _glued_where(words: Mapping[Any, Any], glued: str) -> str:
-    return f"`{glued}`" if glued in VERBS else "an entry"
+def _glued_where(data: Mapping[Any, Any], prefix: str) -> str:
+    return f"`{prefix}`" if prefix in VERBS else "an entry"
 
 
 def entries(
-    found: list[Draft],
+    parsed: list[Draft],
     known: Known,
     duration: Micros | None,
     problems: Problems,
     stack: Any,
-    ready: bool,
+    can_resolve: bool,
     deploys: Mapping[str, Any],
 ) -> list[Entry]:
-    """Read the selectors; a problem in one leaves its entry in, for anchors may name it."""
-    _newcomers(found, known, problems)
-    found = in_turns(found, known, problems)
-    known.entries = Moments(found, duration)
-    built = []
-    for draft in found:
+    """Resolve the selectors of the drafts. An entry with an invalid selector is kept, because anchors may name it.
+
+    The selectors are skipped unless `can_resolve`, which says that the cluster and the stack are valid.
+    """
+    _newcomers(parsed, known, problems)
+    parsed = in_turns(parsed, known, problems)
+    known.entries = Moments(parsed, duration)
+    timeline = []
+    for draft in parsed:
         path = ("timeline", draft.index)
-        aims: dict[str, Any] = {}
+        targets: dict[str, Any] = {}
         via = None
-        if ready:
+        if can_resolve:
             for key, kind in draft.what.aims.items():
                 value = getattr(draft.what, key)
                 if isinstance(draft.what, Deploy):
-                    aims[key] = deploys[draft.label].name if draft.label in deploys else ""
+                    targets[key] = deploys[draft.label].name if draft.label in deploys else ""
                 elif value is not None or key == draft.verb:
-                    aims[key] = problems.check((*path, key), _reader(kind, key, value, known))
+                    targets[key] = problems.check((*path, key), _reader(kind, key, value, known))
             if getattr(draft.what, "via", None) is not None:
-                asked = partial(selectors.manager, draft.what.via, known, draft.what.refused is not None)
-                via = problems.check((*path, "via"), partial(keyed, "via", asked))
+                parse_via = partial(selectors.manager, draft.what.via, known, draft.what.refused is not None)
+                via = problems.check((*path, "via"), partial(keyed, "via", parse_via))
             awaits_event = isinstance(draft.when, Mapping) and "event" in draft.when
-            for key, aim in aims.items() if not awaits_event else ():
-                if TargetOf(NODE_OF_EVENT) in flat(aim):
+            for key, selector in targets.items() if not awaits_event else ():
+                if TargetOf(NODE_OF_EVENT) in flat(selector):
                     text = f"`{NODE_OF_EVENT}` needs an event; add when: {{event: TaskPlaced}} to this entry"
                     problems.add((*path, key), text)
-            if isinstance(draft.what, Request) and aims.get("request"):
-                specs = [spec for one in stacks(stack, deploys) for spec in one.services]
-                unfit = draft.what.unfit(specs, aims["request"], aims.get("from_"))
-                if unfit:
-                    problems.add((*path, "request"), f"`request`: {unfit}")
-            if isinstance(draft.what, Update) and aims.get("update"):
-                _check_patch(draft.what, aims["update"], stacks(stack, deploys), path, problems)
-        built.append(
+            if isinstance(draft.what, Request) and targets.get("request"):
+                specs = [spec for loaded in stacks(stack, deploys) for spec in loaded.services]
+                reason = draft.what.unfit(specs, targets["request"], targets.get("from_"))
+                if reason:
+                    problems.add((*path, "request"), f"`request`: {reason}")
+            if isinstance(draft.what, Update) and targets.get("update"):
+                _check_patch(draft.what, targets["update"], stacks(stack, deploys), path, problems)
+        timeline.append(
             Entry(
                 draft.index,
                 problems.line(path),
@@ -228,30 +232,32 @@ def entries(
                 draft.name,
                 draft.at,
                 draft.what,
-                aims,
+                targets,
                 via,
-                condition(draft.when, known, (*path, "when"), problems) if ready and draft.when is not None else None,
+                condition(draft.when, known, (*path, "when"), problems)
+                if can_resolve and draft.when is not None
+                else None,
                 draft.wait,
                 repeats=draft.repeats,
             )
         )
-    _created_once(built, stack, problems)
-    return built
+    _created_once(timeline, stack, problems)
+    return timeline
 
 
-def _newcomers(found: list[Draft], known: Known, problems: Problems) -> None:
-    """Hosts that join later may be named as those of `cluster` are; there is only one of each name."""
-    for draft in found:
+def _newcomers(parsed: list[Draft], known: Known, problems: Problems) -> None:
+    """Add the hosts of `join` entries to the known names, and reject names that are already taken."""
+    for draft in parsed:
         if not isinstance(draft.what, Join):
             continue
         path = ("timeline", draft.index, "join")
         if _several(draft.what.join):
-            continue  # hosts of the cluster
+            continue  # existing hosts
         name = problems.check(path, partial(keyed, "join", partial(check_host, draft.what.join)))
         if name is None:
             continue
-        if name in known.names and (known.bare or any(_may_forget(d.what) for d in found)):
-            continue  # whether it was that host, and in time, the run tells
+        if name in known.names and (known.bare or any(_may_forget(d.what) for d in parsed)):
+            continue  # the host may be outside the swarm by then, which only the run can show
         if name in known.names:
             text = f"`join`: the cluster already has a node `{name}`; choose another name for the new node"
             problems.add(path, text)
@@ -261,23 +267,23 @@ def _newcomers(found: list[Draft], known: Known, problems: Problems) -> None:
             known.workers = [*known.workers, name]
 
 
-def _several(words: Any) -> bool:
-    """A list, a range or a group, and not the name of one host?"""
-    return not isinstance(words, str) or ".." in words or words in GROUPS
+def _several(data: Any) -> bool:
+    """Return True for a list, a range or a group, and False for the name of a single host."""
+    return not isinstance(data, str) or ".." in data or data in GROUPS
 
 
-def _joining(words: Any, known: Known) -> selectors.Names:
-    """Who joins: a host that may be new, or several that the cluster has."""
-    if not _several(words):
-        return selectors.Names((str(words),))
-    return selectors.Names(tuple(selectors.candidates(selectors.nodes(words, known))))
+def _joining(data: Any, known: Known) -> selectors.Names:
+    """Parse the target of a `join`: a single host, which may be new, or several existing hosts."""
+    if not _several(data):
+        return selectors.Names((str(data),))
+    return selectors.Names(tuple(selectors.candidates(selectors.nodes(data, known))))
 
 
-def _may_forget(what: Any) -> bool:
-    """May it leave a host that knows of no swarm?"""
-    if isinstance(what, Join):
-        return what.refused is not None
-    return isinstance(what, Leave) or (isinstance(what, Wipe) and what.what == "swarm")
+def _may_forget(action: Any) -> bool:
+    """Return True if a host may be outside any swarm after this fault or step."""
+    if isinstance(action, Join):
+        return action.refused is not None
+    return isinstance(action, Leave) or (isinstance(action, Wipe) and action.what == "swarm")
 
 
 def _reader(kind: str, key: str, value: Any, known: Known) -> Callable[[], Any]:
@@ -298,9 +304,9 @@ def _reader(kind: str, key: str, value: Any, known: Known) -> Callable[[], Any]:
 
 
 def _check_patch(update: Update, service: str, stacks: list[Any], path: tuple[Any, ...], problems: Problems) -> None:
-    """An update's Compose keys are read when the file is, so that no mistake waits for its moment.
+    """Validate the Compose keys of an `update` at load time, so that mistakes are reported before the run.
 
-    They must fit one of the stacks that the service may have been deployed from by then.
+    The keys must be valid for at least one of the stacks that define the service.
     """
     if not update.patch:
         if not update.force:
@@ -308,7 +314,7 @@ def _check_patch(update: Update, service: str, stacks: list[Any], path: tuple[An
                 path, "`update` changes nothing; write a Compose key such as image: nginx:1.28, or force: true"
             )
         return
-    wrong: list[str] = []
+    errors: list[str] = []
     for stack in stacks:
         if not any(spec.name == service for spec in stack.services):
             continue
@@ -316,16 +322,16 @@ def _check_patch(update: Update, service: str, stacks: list[Any], path: tuple[An
             stack.update(service, update.patch)
             return
         except ScenarioError as error:
-            wrong = wrong or [problem.text for problem in error.problems]
+            errors = errors or [problem.text for problem in error.problems]
         except ValueError as error:
-            wrong = wrong or [str(error)]
-    for text in wrong:
+            errors = errors or [str(error)]
+    for text in errors:
         problems.add(path, text)
 
 
-def _created_once(built: list[Entry], stack: Any, problems: Problems) -> None:
+def _created_once(timeline: list[Entry], stack: Any, problems: Problems) -> None:
     seen: dict[str, Entry] = {}
-    for entry in built:
+    for entry in timeline:
         service = entry.aims.get("create")
         if service is None:
             continue
@@ -346,18 +352,19 @@ def _created_once(built: list[Entry], stack: Any, problems: Problems) -> None:
         seen[service] = entry
 
 
-def check_anchors(built: list[Entry], timeline: Moments, problems: Problems) -> None:
-    told: set[frozenset[str]] = set()
-    for entry in built:
+def check_anchors(timeline: list[Entry], resolver: Moments, problems: Problems) -> None:
+    """Report start times that are circular, refer to unknown entries, or come after the end of the run."""
+    reported_cycles: set[frozenset[str]] = set()
+    for entry in timeline:
         path = ("timeline", entry.index, "at")
-        circle = timeline.circle(entry)
-        if circle:
-            members = frozenset(re.findall(r"[\w-]+(?: \d+)?(?= waits)", circle))
-            if members not in told:
-                problems.add(path, f"`at`: {circle}")
-            told.add(members)
+        cycle = resolver.circle(entry)
+        if cycle:
+            members = frozenset(re.findall(r"[\w-]+(?: \d+)?(?= waits)", cycle))
+            if members not in reported_cycles:
+                problems.add(path, f"`at`: {cycle}")
+            reported_cycles.add(members)
             continue
-        problems.check(path, partial(keyed, "at", partial(timeline.check, entry.at)))
-        for part in (part for aim in entry.aims.values() for part in selectors.flat(aim)):
+        problems.check(path, partial(keyed, "at", partial(resolver.check, entry.at)))
+        for part in (part for selector in entry.aims.values() for part in selectors.flat(selector)):
             if isinstance(part, selectors.TargetOf) and part.entry == entry.label:
                 problems.add(path, f"`{part.entry}.target` is used by `{part.entry}` itself; refer to another entry")

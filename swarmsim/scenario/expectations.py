@@ -1,4 +1,8 @@
-"""What must hold: one subject for each expectation, its property, and when (docs/scenarios.md#expectations)."""
+"""Parses the items of `expect` and the `when` conditions of timeline entries (docs/scenarios.md#expectations).
+
+An expectation has a subject (`service: web`), an aspect, which is the property to check (`running: 3`), and optional
+timing (`within: 30s, after: crash`).
+"""
 
 from __future__ import annotations
 
@@ -34,7 +38,7 @@ _MISTAKEN_KEYS = {
 
 
 def condition(data: Any, known: Known, path: tuple[Any, ...], problems: Problems) -> Expectation | EventAwaited | None:
-    """`when:` of an entry: the words of an expectation, without a time of its own; or an event."""
+    """Parse an entry's `when:`, which is either an event or an expectation without timing keys."""
     if not isinstance(data, Mapping):
         text = f"`when` must be a mapping, not {said(data)}; write when: {{service: web, running: 3}}"
         problems.add(path, text)
@@ -47,11 +51,11 @@ def condition(data: Any, known: Known, path: tuple[Any, ...], problems: Problems
             (*path, timed[0]), f"`{timed[0]}` is not allowed in `when`; add wait: 1s to the entry, or write at: crash"
         )
         return None
-    found = _expectation(0, data, known, problems, False, path)
-    if found is not None and not isinstance(found.kind, Level):
-        problems.add(path, f"`{found.text}` is not a state, so `when` cannot wait for it")
+    expectation = _expectation(0, data, known, problems, False, path)
+    if expectation is not None and not isinstance(expectation.kind, Level):
+        problems.add(path, f"`{expectation.text}` is not a state, so `when` cannot wait for it")
         return None
-    return found
+    return expectation
 
 
 def _event(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> EventAwaited | None:
@@ -59,8 +63,8 @@ def _event(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -
     name, count = data["event"], data.get("count", 1)
     if name not in kinds:
         close = did_you_mean(str(name), kinds)
-        instead = f"did you mean `{close}`?" if close else "`swarmsim list events` shows them all"
-        problems.add((*path, "event"), f"unknown event `{name}`; {instead}")
+        hint = f"did you mean `{close}`?" if close else "`swarmsim list events` shows them all"
+        problems.add((*path, "event"), f"unknown event `{name}`; {hint}")
         return None
     if type(count) is not int or count < 1:
         text = quoted_number(count) or f"`count: {count}` is not a valid number of events; write count: 3"
@@ -68,52 +72,53 @@ def _event(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -
     fields = {key: value for key, value in data.items() if key not in ("event", "count")}
     for key in fields:
         if key not in kinds[name]._fields:
-            has = listed(kinds[name]._fields)
-            problems.add((*path, key), f"`{name}` has no field `{key}`; its fields are {has}")
+            field_names = listed(kinds[name]._fields)
+            problems.add((*path, key), f"`{name}` has no field `{key}`; its fields are {field_names}")
     return EventAwaited(name, tuple((str(key), str(value)) for key, value in fields.items()), count)
 
 
 def expectations(data: Any, known: Known | None, problems: Problems, anchors: bool) -> list[Expectation]:
+    """Parse `expect`. Names are resolved only if `known` is given, and anchors only if `check_anchors` is set."""
     if data is None:
         return []
     if not isinstance(data, list | tuple):
         text = f"`expect` must be a list, not {said(data)}; write - {{service: web, running: 3}}"
         problems.add(("expect",), text)
         return []
-    found = [_expectation(i, words, known, problems, anchors) for i, words in enumerate(data)]
-    return [e for e in found if e is not None]
+    parsed = [_expectation(i, item, known, problems, anchors) for i, item in enumerate(data)]
+    return [e for e in parsed if e is not None]
 
 
 def _expectation(
     index: int,
-    words: Any,
+    data: Any,
     known: Known | None,
     problems: Problems,
-    anchors: bool,
+    check_anchors: bool,
     path: tuple[Any, ...] | None = None,
 ) -> Expectation | None:
     path = path or ("expect", index)
-    if not isinstance(words, Mapping):
-        text = f"an expectation must be a mapping, not {said(words)}; write - {{service: web, running: 3}}"
+    if not isinstance(data, Mapping):
+        text = f"an expectation must be a mapping, not {said(data)}; write - {{service: web, running: 3}}"
         problems.add(path, text)
         return None
-    if _has_mistaken_key(words, path, problems):
+    if _has_mistaken_key(data, path, problems):
         return None
-    covers_all = "restored_within" in words and not any(did_you_mean(str(key), SUBJECTS) for key in words)
-    subject = "service" if covers_all else _subject(words, path, problems)
+    covers_all = "restored_within" in data and not any(did_you_mean(str(key), SUBJECTS) for key in data)
+    subject = "service" if covers_all else _subject(data, path, problems)
     if subject is None:
         return None
     before = len(problems.found)
-    if "restored_within" in words and not _accepts_restored_within(words, subject, path, problems):
+    if "restored_within" in data and not _accepts_restored_within(data, subject, path, problems):
         return None
     kind, where = (AllServices, "`restored_within`") if covers_all else (SUBJECTS[subject], f"`{subject}`")
-    model = problems.model(kind, dict(words), path, where)
+    model = problems.model(kind, dict(data), path, where)
     if model is None:
         return None
     aspect = _aspect(model, subject, path, problems)
     _check_when(model, subject, aspect, path, problems)
     target = _expected_target(model, subject, known, path, problems) if known and not covers_all else None
-    if known and anchors:
+    if known and check_anchors:
         _check_moments(model, known.entries, path, problems)
     if len(problems.found) > before:
         return None
@@ -142,24 +147,24 @@ def _expectation(
         nothing_happens=getattr(model, "nothing_happens", False),
         must_last=reached_within is None,
         restored_within=getattr(model, "restored_within", None),
-        batches=known.entries.batches(after) if known and anchors and after else (),
+        batches=known.entries.batches(after) if known and check_anchors and after else (),
     )
 
 
-def _has_mistaken_key(words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> bool:
-    mistaken = [key for key in words if key in _MISTAKEN_KEYS]
+def _has_mistaken_key(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> bool:
+    mistaken = [key for key in data if key in _MISTAKEN_KEYS]
     for key in mistaken:
-        what = f"`{key}` is reserved but not supported yet" if key in KEYS_NOT_YET else f"unknown key `{key}`"
-        problems.add((*path, key), f"{what}; {_MISTAKEN_KEYS[key]}")
+        message = f"`{key}` is reserved but not supported yet" if key in KEYS_NOT_YET else f"unknown key `{key}`"
+        problems.add((*path, key), f"{message}; {_MISTAKEN_KEYS[key]}")
     return bool(mistaken)
 
 
-def _accepts_restored_within(words: Mapping[Any, Any], subject: str, path: tuple[Any, ...], problems: Problems) -> bool:
-    timed = [key for key in ("within", "reached_within", "after") if key in words]
-    if "restored_within" not in PROPERTIES.get(subject, {}) or words.get("leader", "any") != "any":
+def _accepts_restored_within(data: Mapping[Any, Any], subject: str, path: tuple[Any, ...], problems: Problems) -> bool:
+    timed = [key for key in ("within", "reached_within", "after") if key in data]
+    if "restored_within" not in PROPERTIES.get(subject, {}) or data.get("leader", "any") != "any":
         text = "`restored_within` applies to a service, to all services if there is no subject, or to leader: any"
         problems.add((*path, "restored_within"), text)
-    elif words["restored_within"] is None:
+    elif data["restored_within"] is None:
         problems.add((*path, "restored_within"), "`restored_within`: the value is missing; write restored_within: 30s")
     elif timed:
         text = f"`restored_within` counts from the beginning of each outage, so remove `{timed[0]}`"
@@ -169,16 +174,16 @@ def _accepts_restored_within(words: Mapping[Any, Any], subject: str, path: tuple
     return False
 
 
-def _subject(words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> str | None:
-    subjects = [key for key in words if key in SUBJECTS]
+def _subject(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> str | None:
+    subjects = [key for key in data if key in SUBJECTS]
     if len(subjects) == 1:
         return str(subjects[0])
     if subjects:
-        said_ = " and ".join(f"`{s}`" for s in subjects)
-        text = f"{said_} in one expectation; an expectation can have only one subject, so split it in two"
+        quoted = " and ".join(f"`{s}`" for s in subjects)
+        text = f"{quoted} in one expectation; an expectation can have only one subject, so split it in two"
         problems.add((*path, subjects[1]), text)
         return None
-    for key in words:
+    for key in data:
         if key in KEYS_NOT_YET:
             problems.add(
                 (*path, key), f"`{key}` is reserved but not supported yet; see docs/scenarios.md#reserved-words"
@@ -188,7 +193,7 @@ def _subject(words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems
         if glued != key and glued in SUBJECTS:
             problems.add((*path, key), f"unknown key `{key}` in `{glued}`; a space is missing after the colon")
             return None
-    for key in words:
+    for key in data:
         close = did_you_mean(str(key), [*SUBJECTS, "restored_within"])
         if close and key not in ("restored_within", *When.model_fields):
             problems.add((*path, key), f"unknown subject `{key}`; did you mean `{close}`?")
@@ -199,38 +204,38 @@ def _subject(words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems
 
 def _aspect(model: Any, subject: str, path: tuple[Any, ...], problems: Problems) -> str:
     properties = PROPERTIES.get(subject, {"": None})
-    given = [key for key in properties if getattr(model, key, None) is not None]
+    present = [key for key in properties if getattr(model, key, None) is not None]
     state = getattr(model, "state", None)
-    if subject == "service" and given == ["tasks"] and state is None:
+    if subject == "service" and present == ["tasks"] and state is None:
         problems.add(path, "`tasks` requires `state`; add state: running")
-    if subject == "service" and state is not None and given != ["tasks"]:
+    if subject == "service" and state is not None and present != ["tasks"]:
         problems.add((*path, "state"), "`state` requires `tasks`; add tasks: 3")
-    if len(given) > 1:
-        said_ = " and ".join(f"`{p}`" for p in given)
+    if len(present) > 1:
+        quoted = " and ".join(f"`{p}`" for p in present)
         advice = "write two expectations"
-        if "restored_within" in given:
+        if "restored_within" in present:
             advice = "`restored_within` needs no count, because it compares with the desired number of replicas"
-        problems.add((*path, given[1]), f"{said_} in one expectation; {advice}")
-    if "" not in properties and not given:
+        problems.add((*path, present[1]), f"{quoted} in one expectation; {advice}")
+    if "" not in properties and not present:
         error = getattr(model, "error", None)
-        instead = "pending: 1.." if error else f"one of {', '.join(properties)}"
-        problems.add(path, f"`{subject}` needs a property; write {instead}")
+        hint = "pending: 1.." if error else f"one of {', '.join(properties)}"
+        problems.add(path, f"`{subject}` needs a property; write {hint}")
         return ""
-    if getattr(model, "error", None) and "pending" not in given:
+    if getattr(model, "error", None) and "pending" not in present:
         problems.add((*path, "error"), "`error` requires `pending`; add pending: 1..")
-    return given[0] if given else ""
+    return present[0] if present else ""
 
 
 def _check_when(model: Any, subject: str, aspect: str, path: tuple[Any, ...], problems: Problems) -> None:
-    has = {key for key in When.model_fields if key != "nothing_happens" and getattr(model, key, None) is not None}
-    within = "reached_within" if "reached_within" in has else "within"
+    present = {key for key in When.model_fields if key != "nothing_happens" and getattr(model, key, None) is not None}
+    within = "reached_within" if "reached_within" in present else "within"
     kind = PROPERTIES.get(subject, {}).get(aspect)
-    if has >= {"within", "reached_within"}:
+    if present >= {"within", "reached_within"}:
         problems.add((*path, within), "`within` and `reached_within` in one expectation; keep one of them")
-    elif has & {within, "after"} and has & {"from_", "until"}:
+    elif present & {within, "after"} and present & {"from_", "until"}:
         text = f"`{within}` and `after` cannot be combined with `from` and `until`; write two expectations"
         problems.add(path, text)
-    elif aspect == "lost" and has:
+    elif aspect == "lost" and present:
         problems.add(
             path,
             (
@@ -238,33 +243,33 @@ def _check_when(model: Any, subject: str, aspect: str, path: tuple[Any, ...], pr
                 "`request` entry"
             ),
         )
-    elif within in has and "after" not in has:
+    elif within in present and "after" not in present:
         text = f"`{within}` needs `after`; write after: 0s, or after: crash"
         problems.add((*path, within), f"{text}; {_RESTORED}" if aspect in ("running", "serving") else text)
-    elif "after" in has and within not in has:
+    elif "after" in present and within not in present:
         problems.add((*path, "after"), "`after` needs `within`; write within: 30s")
-    elif within in has and kind is not None and kind.is_counter:
+    elif within in present and kind is not None and kind.is_counter:
         text = f"`{aspect}` is a counter and cannot be used with `{within}`; use from: and until: to set the period"
         problems.add((*path, within), text)
 
 
 def _span(within: tuple[int, int] | None) -> tuple[int, int] | None:
-    """`within: T` is at most T; `within: A..B` says also not sooner than A."""
+    """Return the earliest and latest allowed time: `within: T` means 0 to T, and `within: A..B` means A to B."""
     if within is None:
         return None
     low, high = within
     return (0 if low == high else low, high)
 
 
-def _check_moments(model: Any, timeline: Moments, path: tuple[Any, ...], problems: Problems) -> None:
+def _check_moments(model: Any, resolver: Moments, path: tuple[Any, ...], problems: Problems) -> None:
     for key in ("after", "from", "until"):
-        moment = getattr(model, "from_" if key == "from" else key, None)
-        if moment is not None:
-            problems.check((*path, key), partial(keyed, key, partial(timeline.check, moment)))
+        time_ref = getattr(model, "from_" if key == "from" else key, None)
+        if time_ref is not None:
+            problems.check((*path, key), partial(keyed, key, partial(resolver.check, time_ref)))
 
 
 def _check_span(model: Any, path: tuple[Any, ...], problems: Problems) -> None:
-    """`from` before `until`, where the file alone tells."""
+    """Check that `from` is earlier than `until`. This is known only if both have the same anchor."""
     start, stop = getattr(model, "from_", None), getattr(model, "until", None)
     if start is None or stop is None or start.anchor != stop.anchor:
         return
@@ -289,7 +294,7 @@ def _expected_target(model: Any, subject: str, known: Known, path: tuple[Any, ..
 
 
 def check_names() -> list[str]:
-    """The checks that always run, by the names that reports use."""
+    """Return the names of the checks that always run."""
     return [check.name for check in CHECKS]
 
 
@@ -304,7 +309,7 @@ def _known_check(name: Any) -> None:
 
 
 def _said(model: Any, subject: str, aspect: str) -> str:
-    """`web running 12 within 25s after crash`: the expectation as reports show it."""
+    """Format the expectation for reports, such as `web running 12 within 25s after crash`."""
     parts = [subject if subject not in ("service", "node") else _target_said(getattr(model, subject, "all services"))]
     if subject in ("leader", "leader_changes", "convergence", "violates"):
         value = getattr(model, subject)

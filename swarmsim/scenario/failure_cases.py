@@ -1,9 +1,10 @@
-"""The failures that `swarmsim survive` tries, one at a time: each kind is one entry of `KINDS`.
+"""Defines the failures that `swarmsim survive` tries one at a time.
 
-A kind makes its failures for a scenario that nothing happens in: one for each node, say. A failure is a few entries of
-a timeline, in the words of a scenario file, and has a name (`gone:w1`) by which `run --failure` does it again.
+Each kind of failure is an item of `KINDS`. It generates failure cases for a scenario that has no faults of its own,
+often one case per node. A case is a few timeline entries, written as in a scenario file, and has a name such as
+`gone:w1` with which `run --failure` repeats it.
 
-To add a kind, write a function that yields failures, and an entry of `KINDS`.
+To add a kind, write a function that yields its cases, and add it to `KINDS`.
 """
 
 from __future__ import annotations
@@ -25,16 +26,16 @@ from .loader import Scenario
 from .placeable import unmet
 from .words import did_you_mean, listed
 
-#: When a failure begins if no service is slow to start, and how long one lasts that ends.
+#: The default start time of a failure, and the duration of a temporary failure in scenario and in report syntax.
 AT, FOR, FOR_SAID = "steady + 5s", "30s", "30 s"
 #: How long the containers of `late-crash` run before they exit, in seconds.
 LATE_CRASH = 60
-#: Of a large cluster so many nodes are lost, one by one, and in addition all that are needed to hit every service
-#: whose tasks are on a single node.
+#: The number of nodes that are crashed, one at a time, in a large cluster. Essential nodes (see `_rank_nodes`) are
+#: added to these.
 MAX_TRIED = 20
 #: The same limit for the kinds that only matter on a node with tasks.
 MAX_BUSY = 3
-#: What of a node's labels says where it stands, beside those over which a service is spread.
+#: Matches node labels that describe a location. Labels over which a service is spread count as locations too.
 PLACES = re.compile(
     r"(?:^|[._-])(zone|az|region|dc|datacenter|data-center|site|room|rack|row)s?(?:$|[._-])", re.IGNORECASE
 )
@@ -47,7 +48,7 @@ Placement = Mapping[str, Sequence[str]]
 
 
 class Group(StrEnum):
-    """What kinds of failure have in common; the summary has a column for each group."""
+    """A category of failure kinds. The summary of `survive` has a column for each."""
 
     NODE = "node failure"
     MAINTENANCE = "maintenance"
@@ -57,7 +58,7 @@ class Group(StrEnum):
 
 
 class Failure(NamedTuple):
-    """One failure: `name` repeats it, `said` tells it, `entries` do it."""
+    """A concrete failure: its name for `--failure`, its description, and the timeline entries that cause it."""
 
     name: str
     said: str
@@ -65,56 +66,61 @@ class Failure(NamedTuple):
 
 
 class Kind(NamedTuple):
-    """`word` begins the names of its failures. `decides`: by default they can make `survive` exit with 1."""
+    """A kind of failure, with the function that generates its cases."""
 
+    #: The start of its cases' names, such as `gone` in `gone:w1`.
     word: str
     said: str
     make: Callable[[Scenario], Iterator[Failure]]
     group: Group = Group.OTHER
+    #: By default, these cases can make `survive` exit with 1.
     decides: bool = True
 
 
 def kind_of(name: str) -> Kind:
-    """The kind of the failure with this name; a failure of the caller's own is of a kind of its own."""
-    word = name.partition(":")[0]
-    return next((kind for kind in KINDS if kind.word == word), Kind(word, word, lambda scenario: iter(())))
+    """Return the kind of the named case. A case that the caller defined gets a new kind."""
+    prefix = name.partition(":")[0]
+    return next((kind for kind in KINDS if kind.word == prefix), Kind(prefix, prefix, lambda scenario: iter(())))
 
 
 def start(scenario: Scenario) -> str:
-    """When failures begin: 5 s after all tasks run, plus the time that the slowest service needs to start listening."""
+    """Return when failures start: 5 s after all tasks run, plus the time until the slowest service listens."""
     slowest = max((_after_steady(spec.task.container) for spec in scenario.services.values()), default=0)
-    if down_at_start(scenario):  # until the swarm has marked them DOWN
+    if down_at_start(scenario):  # wait until the swarm has marked these nodes DOWN
         slowest += 4 * scenario.cluster.swarm.dispatcher_heartbeat
     return f"steady + {format_duration(5_000_000 + slowest)}" if slowest else AT
 
 
 def is_starting_state(entry: Words) -> bool:
-    """Does this entry of a timeline only set up the swarm: a node that is down, or a service with special options?"""
+    """Return True if the entry only sets up the swarm: it crashes a node or creates a service at 0s."""
     return entry.get("at") == "0s" and ("crash" in entry or "create" in entry) and not {"for", "when"} & set(entry)
 
 
 def check_starting_state(scenario: Scenario) -> None:
-    """Failures can be added to a scenario that only describes a swarm, as those of `swarmsim import` do."""
+    """Raise unless the scenario only describes a cluster and its services, like those from `swarmsim import`."""
     keys: list[str] = [key for key in ("expect", "duration", "stop_at") if key in scenario.words]
     if not all(is_starting_state(entry) or "request" in entry for entry in scenario.words.get("timeline") or ()):
         keys.append("timeline")
     if keys or not scenario.services:
-        has = f"its own `{keys[0]}`" if keys else "no services"
+        reason = f"its own `{keys[0]}`" if keys else "no services"
         raise SwarmsimError(
-            f"{scenario.file}: this scenario has {has}, so use `run` or `test`; the failures of `survive` are for "
+            f"{scenario.file}: this scenario has {reason}, so use `run` or `test`; the failures of `survive` are for "
             "stack files, and for scenarios that only describe a cluster and its services"
         )
 
 
 def down_at_start(scenario: Scenario) -> set[str]:
-    """The nodes that the scenario crashes by name at 0s."""
+    """Return the nodes that the scenario crashes by name at 0s."""
     entries = [entry for entry in scenario.words.get("timeline") or () if is_starting_state(entry) and "crash" in entry]
     targets = [entry["crash"] if isinstance(entry["crash"], list) else [entry["crash"]] for entry in entries]
     return {name for names in targets for name in names if name in scenario.nodes}
 
 
 def _after_steady(container: ContainerSpec) -> Micros:
-    """`steady` waits for health checks, but not for listening, nor for containers that exit by themselves."""
+    """Return how long after `steady` the container may still be starting.
+
+    `steady` waits for health checks, but not for a program to listen, and not for containers that have a `run` time.
+    """
     behaviour, check = container.behaviour, health_check(container)
     if check is None:
         return behaviour.listen[1]
@@ -139,7 +145,7 @@ def _gone(scenario: Scenario) -> Iterator[Failure]:
 
 
 def _zone(scenario: Scenario) -> Iterator[Failure]:
-    """Labels that several values divide the nodes by, and that say where a node stands."""
+    """Crash each zone, which is a value of a location label that has several values."""
     spread = [
         text for spec in scenario.services.values() if spec.task.placement for text in spec.task.placement.preferences
     ]
@@ -154,7 +160,7 @@ def _zone(scenario: Scenario) -> Iterator[Failure]:
 
 
 def _reboots(scenario: Scenario) -> Iterator[Failure]:
-    """Workers first, the leader last, as one does it; the next begins when the one before has been back for a while."""
+    """Reboot the workers, then the managers, with the leader last. Wait 30 s after each node is back."""
     down = down_at_start(scenario)
     order = [node for node in (*scenario.workers, *reversed(scenario.managers)) if node not in down]
     entries: list[Words] = []
@@ -186,11 +192,14 @@ def _credentials(scenario: Scenario) -> Iterator[Failure]:
     yield from _without_registry(scenario, "credentials", "unauthorized", "pulls refused")
 
 
-def _without_registry(scenario: Scenario, word: str, trouble: str, said: str) -> Iterator[Failure]:
+def _without_registry(scenario: Scenario, prefix: str, registry_state: str, description: str) -> Iterator[Failure]:
     at = start(scenario)
     for node in scenario.nodes:
-        entries = ({"at": at, "registry": "nodes", "is": trouble, "for": "2m"}, {"at": at, "crash": node, "for": FOR})
-        yield Failure(f"{word}:{node}", f"{node} off for {FOR_SAID}, {said} for 2 min", entries)
+        entries = (
+            {"at": at, "registry": "nodes", "is": registry_state, "for": "2m"},
+            {"at": at, "crash": node, "for": FOR},
+        )
+        yield Failure(f"{prefix}:{node}", f"{node} off for {FOR_SAID}, {description} for 2 min", entries)
 
 
 def _memory(scenario: Scenario) -> Iterator[Failure]:
@@ -201,7 +210,7 @@ def _memory(scenario: Scenario) -> Iterator[Failure]:
 
 
 def _storage(scenario: Scenario) -> Iterator[Failure]:
-    """For longer than Docker's default health check takes to give up."""
+    """Remove shared storage for longer than Docker's default health check takes to fail."""
     if any(remote_mounts(spec.task.container) for spec in scenario.services.values()):
         entry = {"at": start(scenario), "storage": "nodes", "for": "2m"}
         yield Failure("storage", "shared storage away for 2 min", (entry,))
@@ -227,8 +236,8 @@ def _clean_exit(scenario: Scenario) -> Iterator[Failure]:
         yield failure._replace(name="clean-exit")
 
 
-def _one_container_each(scenario: Scenario, fault: str, said: str) -> Iterator[Failure]:
-    """Of the services that have containers which keep running."""
+def _one_container_each(scenario: Scenario, fault: str, description: str) -> Iterator[Failure]:
+    """Apply the fault to one container of each long-running service."""
     at = start(scenario)
     entries: list[Words] = []
     for name, spec in scenario.services.items():
@@ -236,7 +245,7 @@ def _one_container_each(scenario: Scenario, fault: str, said: str) -> Iterator[F
         if has_tasks and spec.task.container.behaviour.run is None:
             entries.append({"at": at, "name": f"{fault}-{len(entries) + 1}", fault: f"one of {name}"})
     if entries:
-        yield Failure(fault, said, tuple(entries))
+        yield Failure(fault, description, tuple(entries))
 
 
 # ---- managers --------------------------------------------------------------------------------------------
@@ -253,14 +262,14 @@ def _majority(scenario: Scenario) -> Iterator[Failure]:
     managers = scenario.managers
     if len(managers) > 1:
         lost = managers[: len(managers) // 2 + 1]
-        said = f"{len(lost)} of {len(managers)} managers off for {FOR_SAID}"
-        yield Failure("majority", said, ({"at": start(scenario), "crash": lost, "for": FOR},))
+        description = f"{len(lost)} of {len(managers)} managers off for {FOR_SAID}"
+        yield Failure("majority", description, ({"at": start(scenario), "crash": lost, "for": FOR},))
 
 
 def _cut(scenario: Scenario) -> Iterator[Failure]:
     if len(scenario.managers) > 1:
-        said = f"the leader partitioned for {FOR_SAID}"
-        yield Failure("cut", said, ({"at": start(scenario), "partition": "leader", "for": FOR},))
+        description = f"the leader partitioned for {FOR_SAID}"
+        yield Failure("cut", description, ({"at": start(scenario), "partition": "leader", "for": FOR},))
 
 
 # ---- new versions ----------------------------------------------------------------------------------------
@@ -271,37 +280,39 @@ def _update(scenario: Scenario) -> Iterator[Failure]:
 
 
 def _missing_image(scenario: Scenario) -> Iterator[Failure]:
-    said = "new images that do not exist"
-    yield from _new_images(scenario, "missing-image", said, "misspelt", {"fail": "pull"})
+    description = "new images that do not exist"
+    yield from _new_images(scenario, "missing-image", description, "misspelt", {"fail": "pull"})
 
 
 def _broken_image(scenario: Scenario) -> Iterator[Failure]:
-    said = "new images that exit at once"
-    yield from _new_images(scenario, "broken-image", said, "broken", {"run": "200ms", "exit": 1})
+    description = "new images that exit at once"
+    yield from _new_images(scenario, "broken-image", description, "broken", {"run": "200ms", "exit": 1})
 
 
 def _late_crash(scenario: Scenario) -> Iterator[Failure]:
-    said = f"new images that crash after {LATE_CRASH} s"
-    yield from _new_images(scenario, "late-crash", said, "unstable", {"run": f"{LATE_CRASH}s", "exit": 1})
+    description = f"new images that crash after {LATE_CRASH} s"
+    yield from _new_images(scenario, "late-crash", description, "unstable", {"run": f"{LATE_CRASH}s", "exit": 1})
 
 
-def _new_images(scenario: Scenario, name: str, said: str, tag: str, behaviour: Words) -> Iterator[Failure]:
+def _new_images(scenario: Scenario, name: str, description: str, tag: str, behaviour: Words) -> Iterator[Failure]:
     entries: list[Words] = []
     at = start(scenario)
     for service, spec in scenario.services.items():
         if isinstance(spec.mode, ReplicatedJob | GlobalJob):
             continue
         image = f"{repository(spec.task.container.image)}:{tag}"
-        more = {"x-sim": behaviour} if behaviour else {}
-        entries.append({"at": at, "name": f"update-{len(entries) + 1}", "update": service, "image": image, **more})
+        extra_keys = {"x-sim": behaviour} if behaviour else {}
+        entries.append(
+            {"at": at, "name": f"update-{len(entries) + 1}", "update": service, "image": image, **extra_keys}
+        )
     if entries:
-        yield Failure(name, said, tuple(entries))
+        yield Failure(name, description, tuple(entries))
 
 
 def _again(scenario: Scenario) -> Iterator[Failure]:
-    words = scenario.words.get("stack")
-    if isinstance(words, dict):
-        yield Failure("deploy", "deployed again, unchanged", ({"at": start(scenario), "deploy": words["file"]},))
+    stack = scenario.words.get("stack")
+    if isinstance(stack, dict):
+        yield Failure("deploy", "deployed again, unchanged", ({"at": start(scenario), "deploy": stack["file"]},))
 
 
 KINDS: tuple[Kind, ...] = (
@@ -328,35 +339,35 @@ KINDS: tuple[Kind, ...] = (
     Kind("storage", "all nodes lose their shared storage for a while", _storage, decides=False),
     Kind("power", "all nodes lose power for a while", _power, decides=False),
 )
-#: The kinds that have one failure for each node: those that are tried on any node, those that need tasks on it, and
-#: those that resemble one of the others so much that one node is enough.
+#: The kinds with one case per node, by the nodes to try: any node, nodes with tasks, or a single node. A single node is
+#: enough for kinds that closely resemble another kind.
 _ANY_NODE, _BUSY_NODE, _ONE_NODE = ("off", "gone"), ("drain", "isolate", "credentials"), ("registry", "memory")
 
 
 def failures(scenario: Scenario, placement: Placement | None = None) -> list[Failure]:
-    """The failures that are tried by default. Of many nodes a sample is taken, which depends on the `placement`."""
-    sorts: dict[str, str] = {}
+    """Return the cases to try by default. In a large cluster, `placement` guides the sample of nodes."""
+    first_by_config: dict[str, str] = {}
     for host in scenario.hosts:
-        sorts.setdefault(repr(replace(host, name="")), host.name)
+        first_by_config.setdefault(repr(replace(host, name="")), host.name)
     essential, busy = _by_importance(scenario, placement)
-    order = list(dict.fromkeys([*sorts.values(), *essential, *busy, *scenario.nodes]))
+    order = list(dict.fromkeys([*first_by_config.values(), *essential, *busy, *scenario.nodes]))
     samples = {
         _ANY_NODE: {*order[:MAX_TRIED], *essential},
         _BUSY_NODE: {*essential, *busy[:MAX_BUSY]},
         _ONE_NODE: set([*essential, *busy][:1]),
     }
-    sample = {word: nodes for words, nodes in samples.items() for word in words}
+    sample = {prefix: nodes for prefixes, nodes in samples.items() for prefix in prefixes}
     policies = (spec.task.restart for spec in scenario.services.values())
     if not any(policy and policy.condition is RestartCondition.ON_FAILURE for policy in policies):
         sample["clean-exit"] = set()  # it would only repeat `oom`
     named = ((failure, *failure.name.partition(":")) for failure in _all(scenario))
-    return [failure for failure, word, _, node in named if word not in sample or node in sample[word]]
+    return [failure for failure, prefix, _, node in named if prefix not in sample or node in sample[prefix]]
 
 
 def _by_importance(scenario: Scenario, placement: Placement | None) -> tuple[list[str], list[str]]:
-    """The nodes that must be tried, and further nodes that each hit a service which the earlier ones did not.
+    """Return the essential nodes, and further nodes that together cover the remaining services.
 
-    A node must be tried if it runs all tasks of a service, or the first task of one that writes data.
+    A node is essential if it runs all tasks of a service, or the first task of a service that writes data.
     """
     if placement is None:
         return [], scenario.nodes
@@ -365,11 +376,11 @@ def _by_importance(scenario: Scenario, placement: Placement | None) -> tuple[lis
         container = scenario.services[name].task.container
         if nodes and (len(set(nodes)) == 1 or local_data(container) or shared_data(container)):
             essential[nodes[0]] = None
-    missed = [nodes for nodes in placement.values() if nodes and essential.keys().isdisjoint(nodes)]
+    uncovered = [nodes for nodes in placement.values() if nodes and essential.keys().isdisjoint(nodes)]
     busy: list[str] = []
-    while missed:
-        busy.append(Counter(node for nodes in missed for node in dict.fromkeys(nodes)).most_common(1)[0][0])
-        missed = [nodes for nodes in missed if busy[-1] not in nodes]
+    while uncovered:
+        busy.append(Counter(node for nodes in uncovered for node in dict.fromkeys(nodes)).most_common(1)[0][0])
+        uncovered = [nodes for nodes in uncovered if busy[-1] not in nodes]
     return list(essential), busy
 
 
@@ -379,20 +390,20 @@ def _all(scenario: Scenario) -> list[Failure]:
 
 
 def chosen(scenario: Scenario, names: Sequence[str]) -> list[Failure]:
-    """Those of these names: `gone:w1`, or `gone` for all of a kind. Raises `SwarmsimError` for others."""
+    """Return the named cases. A name is a case (`gone:w1`) or a kind (`gone`); others raise `SwarmsimError`."""
     known = _all(scenario)
-    found: list[Failure] = []
+    selected: list[Failure] = []
     for name in names:
-        some = [one for one in known if name in (one.name, one.name.partition(":")[0])]
-        if not some:
-            close = did_you_mean(name, [one.name for one in known])
-            kinds = listed(list(dict.fromkeys(one.name.partition(":")[0] for one in known)))
-            instead = f"did you mean `{close}`?" if close else f"there are {kinds}"
+        matches = [case for case in known if name in (case.name, case.name.partition(":")[0])]
+        if not matches:
+            close = did_you_mean(name, [case.name for case in known])
+            kinds = listed(list(dict.fromkeys(case.name.partition(":")[0] for case in known)))
+            hint = f"did you mean `{close}`?" if close else f"there are {kinds}"
             if name == "storage":
-                instead = "it has no shared storage; declare a mounted file server with x-sim: {shared: PATH}"
-            raise SwarmsimError(f"--failure: there is no failure `{name}` of this stack; {instead}")
-        found += [one for one in some if one not in found]
-    return found
+                hint = "it has no shared storage; declare a mounted file server with x-sim: {shared: PATH}"
+            raise SwarmsimError(f"--failure: there is no failure `{name}` of this stack; {hint}")
+        selected += [case for case in matches if case not in selected]
+    return selected
 
 
 __all__ = ["KINDS", "Failure", "Group", "Kind", "chosen", "failures", "kind_of"]

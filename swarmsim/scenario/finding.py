@@ -14,7 +14,7 @@ from .kinds import is_stack, kind_of
 
 
 def collect(paths: list[str]) -> tuple[list[str], list[str]]:
-    """Scenario files and stack files among files and folders, in order; a path that is not there is an error."""
+    """Return the scenario files and the stack files under these paths. Raise if a path does not exist."""
     files: list[str] = []
     for path in paths:
         if os.path.isdir(path):
@@ -31,7 +31,10 @@ def collect(paths: list[str]) -> tuple[list[str], list[str]]:
 
 
 def _yaml_files(folder: Path, seen: set[Path]) -> Iterator[str]:
-    """As pytest does, follow links and leave out hidden folders. A hidden file counts only if it is a scenario."""
+    """Yield YAML files recursively. Like pytest, follow links and skip hidden folders.
+
+    A hidden file is included only if it is a scenario.
+    """
     if folder.resolve() in seen:
         return
     seen.add(folder.resolve())
@@ -48,7 +51,7 @@ def _yaml_files(folder: Path, seen: set[Path]) -> Iterator[str]:
 
 
 def is_stack_file(file: str) -> bool:
-    """Like `is_stack`, but False for a file that cannot be read."""
+    """Return the same as `is_stack`, but False for a file that cannot be read."""
     try:
         return is_stack(file)
     except ScenarioError:
@@ -56,17 +59,19 @@ def is_stack_file(file: str) -> bool:
 
 
 class Chosen(NamedTuple):
-    """What `swarmsim test` runs of the files that it finds."""
+    """The files that `swarmsim test` runs, and those that it skips."""
 
     files: list[str]
-    deployed: list[str]  # stack files that one of the scenarios deploys: they are tested there
-    parts: frozenset[str]  # of `files`: found beside scenarios, where not all can be deployed by itself
+    deployed: list[str]  # stack files that are skipped because a scenario deploys, and thus tests, them
+    parts: frozenset[str]  # stack files in `files` from a folder with scenarios; they may be incomplete
 
 
 def choose(paths: list[str]) -> Chosen:
-    """Scenarios, and the stack files that none of them deploys."""
+    """Select all scenarios, and the stack files that no scenario deploys."""
     scenarios, stacks = collect(paths)
     known = {path for file in scenarios for path in files_deployed(file)} if stacks else set()
     deployed = [file for file in stacks if Path(file).resolve() in known]
-    alone = [file for file in stacks if file not in deployed]
-    return Chosen([*scenarios, *alone], deployed, frozenset(alone).difference(paths) if scenarios else frozenset())
+    standalone = [file for file in stacks if file not in deployed]
+    return Chosen(
+        [*scenarios, *standalone], deployed, frozenset(standalone).difference(paths) if scenarios else frozenset()
+    )

@@ -1,7 +1,7 @@
 """Turns the objects of a real swarm into a scenario file (docs/stacks.md#import-a-real-swarm).
 
 Nodes become `cluster`, services and networks become Compose keys, and the current placement becomes `starts_on`.
-Whatever is changed or left out on the way is listed in `Imported.notes`.
+Everything that is changed or omitted is listed in `ImportedScenario.notes`.
 """
 
 from __future__ import annotations
@@ -53,17 +53,17 @@ class Imported:
     notes: list[str]
 
 
-def import_swarm(found: Inspected, keep_text: bool = False) -> Imported:
-    """`keep_text`: also copy commands and all labels. Raises `SwarmsimError` if the swarm cannot be simulated."""
-    if not found.objects["node"]:
+def import_swarm(inspected: Inspected, keep_text: bool = False) -> Imported:
+    """Convert a swarm, or raise `SwarmsimError` if it cannot be simulated. `keep_text` keeps commands and labels."""
+    if not inspected.objects["node"]:
         raise SwarmsimError(f"there are no nodes to import; save them on a manager with: {COMMANDS['node']}")
-    return _Import(found, keep_text).result()
+    return _Import(inspected, keep_text).result()
 
 
 class _Import:
-    def __init__(self, found: Inspected, keep_text: bool) -> None:
+    def __init__(self, inspected: Inspected, keep_text: bool) -> None:
         self.keep_text = keep_text
-        self.objects = found.objects
+        self.objects = inspected.objects
         self.notes: list[str] = []
         self.nodes = Nodes(self.objects["node"], self.notes.append)
         self.swarm = self._swarm()
@@ -76,10 +76,10 @@ class _Import:
         self.services = list(self._services())
         if not keep_text:
             self._leave_out_text()
-        self._note_what_is_missing(found.other)
+        self._note_what_is_missing(inspected.other)
 
     def result(self) -> Imported:
-        images = {image: platforms for one in self.services for image, platforms in one.platforms.items()}
+        images = {image: platforms for service in self.services for image, platforms in service.platforms.items()}
         settings = {key: getattr(self.swarm, name) for key, name in _SWARM.items()}
         settings = {key: value for key, value in settings.items() if value != getattr(ClusterSpec(), _SWARM[key])}
         settings |= {
@@ -87,9 +87,9 @@ class _Import:
         }
         sections = {key: self._section(key) for key in ("volumes", "secrets", "configs")}
         networks = self._network_section()
-        words = given(
+        data = given(
             cluster={**self.nodes.cluster(), **given(swarm=dict(sorted(settings.items())), images=images)},
-            services=escaped({one.spec.name: one.keys for one in self.services}),
+            services=escaped({service.spec.name: service.keys for service in self.services}),
             networks=escaped(networks),
             **escaped(sections),
             timeline=self.timeline,
@@ -97,23 +97,26 @@ class _Import:
         counts = {"node": len(self.nodes.names), "service": len(self.services), "network": len(networks)}
         summary = ", ".join(count_of(count, noun) for noun, count in counts.items())
         summary += f" and the placement of {count_of(self.placed, 'replica')}"
-        text = _file(words, summary, self.notes)
+        text = _file(data, summary, self.notes)
         _check(text)
         return Imported(text, summary, self.notes)
 
     def _leave_out_text(self) -> None:
-        """Nodes keep the labels that some service is placed by, or that a later one may well be."""
-        placements = [one.spec.task.placement for one in self.services if one.spec.task.placement]
-        used = {parse_constraint(text).key.lower() for one in placements for text in one.constraints}
-        used |= {text.lower() for one in placements for text in one.preferences}
-        lost = self.nodes.keep_labels(
+        """Drop labels and options that the simulation does not need, because they may contain credentials.
+
+        Nodes keep the labels that a service uses for placement, or that a future service is likely to use.
+        """
+        placements = [service.spec.task.placement for service in self.services if service.spec.task.placement]
+        used = {parse_constraint(text).key.lower() for placement in placements for text in placement.constraints}
+        used |= {text.lower() for placement in placements for text in placement.preferences}
+        dropped_labels = self.nodes.keep_labels(
             lambda key, text: key.lower() in used or PLACES.search(key.split(".", 2)[2]) or is_plain(key, text)
         )
         networks = {
             id: replace(spec, labels=needed_labels(spec.labels), driver_opts=needed_options(spec.driver_opts))
             for id, spec in self.networks.items()
         }
-        if lost or networks != self.networks or any(one.lost_text for one in self.services):
+        if dropped_labels or networks != self.networks or any(service.lost_text for service in self.services):
             self.notes.append(
                 "commands, health-check commands and labels that nothing simulated depends on are left out, because "
                 "they may hold credentials; --keep-text copies them"
@@ -136,20 +139,22 @@ class _Import:
 
     # -- networks --
     def _networks(self) -> dict[str, NetworkSpec]:
-        """By ID. Tasks describe the networks that they are attached to, which helps if those were not saved."""
-        attached = (one["Network"] for task in self.objects["task"] for one in task.get("NetworksAttachments", ()))
-        described = {one["ID"]: _as_inspected(one) for one in attached}
-        described |= {one["Id"]: one for one in self.objects["network"] if one["Scope"] != "local"}
-        found = {}
+        """Return the networks by ID. If a network was not saved, use its description in a task's attachment."""
+        attached = (
+            attachment["Network"] for task in self.objects["task"] for attachment in task.get("NetworksAttachments", ())
+        )
+        described = {network["ID"]: _as_inspected(network) for network in attached}
+        described |= {network["Id"]: network for network in self.objects["network"] if network["Scope"] != "local"}
+        specs = {}
         for id, data in described.items():
             if data.get("Name") == "ingress" and "com.docker.swarm.internal" in (data.get("Labels") or {}):
                 data["Ingress"] = True  # from before Docker 17.05
             try:
-                found[id] = docker_json.network_spec_from_json(data)
+                specs[id] = docker_json.network_spec_from_json(data)
             except ApiError:
                 self.notes.append(f"network {data.get('Name')}: its subnet is not valid, and is left out")
-                found[id] = docker_json.network_spec_from_json({**data, "IPAM": None})
-        return found
+                specs[id] = docker_json.network_spec_from_json({**data, "IPAM": None})
+        return specs
 
     def _network_name(self, target: str) -> str:
         if target not in self.networks and all(spec.name != target for spec in self.networks.values()):
@@ -160,7 +165,7 @@ class _Import:
 
     def _network_section(self) -> Json:
         ingress = ip_network(free_subnet(self.swarm))
-        used = {one.target for service in self.services for one in service.spec.task.networks}
+        used = {attachment.target for service in self.services for attachment in service.spec.task.networks}
         section: Json = {}
         for spec in sorted(self.networks.values(), key=lambda spec: spec.name):
             subnets = [ip_network(pool.subnet, strict=False) for pool in spec.ipam]
@@ -173,7 +178,7 @@ class _Import:
                 self.notes.append(f"network {spec.name} is left out: its name is not valid in a Compose file")
             else:
                 section[spec.name] = network_keys(
-                    self._simulated(spec, [one.overlaps(ingress) or one.version == 6 for one in subnets])
+                    self._simulated(spec, [subnet.overlaps(ingress) or subnet.version == 6 for subnet in subnets])
                 )
         # Networks without a subnet come last, so that they do not take the subnet of another.
         return dict(sorted(section.items(), key=lambda item: "ipam" not in item[1]))
@@ -194,7 +199,7 @@ class _Import:
         pools = (pool for pool, bad in zip(spec.ipam, unusable, strict=True) if not bad)
         # Engines before 25.0 accepted a subnet with host bits.
         return replace(
-            spec, ipam=tuple(replace(one, subnet=str(ip_network(one.subnet, strict=False))) for one in pools)
+            spec, ipam=tuple(replace(pool, subnet=str(ip_network(pool.subnet, strict=False))) for pool in pools)
         )
 
     # -- services --
@@ -204,25 +209,32 @@ class _Import:
             raise SwarmsimError("two services have the same name; import the files of one swarm at one time")
         for name, data in sorted(by_name.items()):
             try:
-                one = import_service(data["Spec"], self.nodes, self._network_name, self.keep_text)
+                service = import_service(data["Spec"], self.nodes, self._network_name, self.keep_text)
             except NotImported as error:
                 self.notes.append(f"service {name} is left out: {error}")
                 continue
-            self.notes += [f"service {name}: {note}" for note in one.notes]
-            state, tasks, mode = data["UpdateStatus"].get("State", ""), self.tasks.get(data["ID"], []), one.spec.mode
+            self.notes += [f"service {name}: {note}" for note in service.notes]
+            state, tasks, mode = (
+                data["UpdateStatus"].get("State", ""),
+                self.tasks.get(data["ID"], []),
+                service.spec.mode,
+            )
             if state not in ("", "completed", "rollback_completed"):
                 self.notes.append(f"service {name}: its update is unfinished ({state}); all tasks get the current spec")
             if isinstance(mode, ReplicatedJob) and mode.max_concurrent != mode.total_completions:
                 entry = {"at": "0s", "name": f"job-{len(self.timeline) + 1}", "create": name}
                 self.timeline.append({**entry, "max_concurrent": mode.max_concurrent})
             if isinstance(mode, Replicated) and self.objects["task"]:
-                self._place(one, tasks, mode.replicas)
-            self._note_failures(one.spec, tasks)
-            self._note_paused(one.spec, tasks)
-            yield one
+                self._place(service, tasks, mode.replicas)
+            self._note_failures(service.spec, tasks)
+            self._note_paused(service.spec, tasks)
+            yield service
 
     def _place(self, service: ServiceImport, tasks: list[Json], replicas: int) -> None:
-        """Slots are renumbered from 1. During a start-first update a slot has two tasks; the running one counts."""
+        """Record the nodes of the service's tasks as `starts_on`, with the slots renumbered from 1.
+
+        During a start-first update a slot has two tasks, and the running task counts.
+        """
         live = [
             task for task in tasks if task["DesiredState"] in ("ready", "running") and task["Status"]["State"] in _LIVE
         ]
@@ -237,21 +249,23 @@ class _Import:
             self.notes.append(f"service {service.spec.name}: the scheduler places {missing} that had no working node")
 
     def _note_paused(self, spec: ServiceSpec, tasks: list[Json]) -> None:
-        """A paused node keeps its tasks, but the simulated one has been paused from the start."""
+        """Note the tasks on paused nodes. A real node keeps them, but the simulated node is paused from the start."""
         running = (task for task in tasks if task["DesiredState"] == "running" and task["Status"]["State"] in _LIVE)
         if nodes := sorted({name for task in running if (name := self.nodes.name_if_paused(task["NodeID"]))}):
-            fate = "start elsewhere, if they can" if isinstance(spec.mode, Replicated) else "are lost"
-            self.notes.append(f"service {spec.name}: its tasks on paused nodes {fate}: {listed(nodes)}")
+            effect = "start elsewhere, if they can" if isinstance(spec.mode, Replicated) else "are lost"
+            self.notes.append(f"service {spec.name}: its tasks on paused nodes {effect}: {listed(nodes)}")
 
     def _note_failures(self, spec: ServiceSpec, tasks: list[Json]) -> None:
-        """Tasks that failed or were rejected, and that nothing has replaced yet."""
+        """Note the tasks that failed or were rejected, and have not been replaced yet."""
 
-        def place(task: Json) -> Any:
+        def slot_key(task: Json) -> Any:
             return task["Slot"] or task["NodeID"]
 
-        working = {place(task) for task in tasks if task["Status"]["State"] in ("running", "complete")}
+        working = {slot_key(task) for task in tasks if task["Status"]["State"] in ("running", "complete")}
         failed = [
-            task for task in tasks if task["Status"]["State"] in ("failed", "rejected") and place(task) not in working
+            task
+            for task in tasks
+            if task["Status"]["State"] in ("failed", "rejected") and slot_key(task) not in working
         ]
         if failed:
             nodes = listed(sorted({self.nodes.names.get(task["NodeID"], "a removed node") for task in failed}))
@@ -261,10 +275,10 @@ class _Import:
             self.notes.append(f"service {spec.name}: tasks fail on {nodes} ({error}); the simulated ones do not")
 
     def _section(self, key: str) -> Json:
-        return dict(sorted((name, body) for one in self.services for name, body in one.sections[key].items()))
+        return dict(sorted((name, body) for service in self.services for name, body in service.sections[key].items()))
 
-    def _note_what_is_missing(self, other: int) -> None:
-        if any(one.spec.task.container.env for one in self.services):
+    def _note_what_is_missing(self, ignored_count: int) -> None:
+        if any(service.spec.task.container.env for service in self.services):
             self.notes.append("the values of environment variables are left out")
         if self._section("secrets") or self._section("configs"):
             self.notes.append("the contents of secrets and configs are left out; they are declared as external")
@@ -281,18 +295,20 @@ class _Import:
             self.notes.append(f"no tasks were found, so the scheduler places them; to add them: {COMMANDS['task']}")
         if not self.objects["swarm"]:
             self.notes.append(f"the swarm's settings are the defaults; to add them: {COMMANDS['swarm']}")
-        if other:
-            self.notes.append(f"ignored: {count_of(other, 'object')} other than nodes, services, tasks and networks")
+        if ignored_count:
+            self.notes.append(
+                f"ignored: {count_of(ignored_count, 'object')} other than nodes, services, tasks and networks"
+            )
 
 
 def _as_inspected(network: Json) -> Json:
-    """A network from a task's attachment, in the form of `docker network inspect`."""
+    """Convert a network from a task's attachment to the format of `docker network inspect`."""
     spec, driver = network["Spec"], network["Spec"]["DriverConfiguration"]
     ipam = {"Config": network["IPAMOptions"].get("Configs")}
     return {**spec, "Driver": driver.get("Name"), "Options": driver.get("Options"), "IPAM": ipam}
 
 
-def _file(words: Json, summary: str, notes: list[str]) -> str:
+def _file(data: Json, summary: str, notes: list[str]) -> str:
     lines = [f"# Imported from a real swarm: {summary}.", f"# {Stamp().comment}"]
     if notes:
         lines += ["#", "# Changed or left out:"]
@@ -305,13 +321,13 @@ def _file(words: Json, summary: str, notes: list[str]) -> str:
             break_on_hyphens=False,
             break_long_words=False,
         )
-    for key, value in words.items():
+    for key, value in data.items():
         lines += ["", *_block(key, value, "")]
     return "\n".join(lines) + "\n"
 
 
 def _block(key: str, value: Any, indent: str) -> Iterator[str]:
-    """Short values stay on one line, except at the top level. Long lists of names are wrapped."""
+    """Yield the YAML lines of a key. Short nested values stay on one line, and long lists of names are wrapped."""
     head = f"{indent}{as_flow(key)}:"
     line = f"{head} {as_flow(value)}"
     if (indent and len(line) <= _WIDTH) or not value or not isinstance(value, Mapping | list | tuple):
@@ -328,7 +344,7 @@ def _block(key: str, value: Any, indent: str) -> Iterator[str]:
 
 
 def _check(text: str) -> None:
-    """The file must load, whatever the swarm looks like."""
+    """Raise `SwarmsimError` unless the generated text loads as a scenario."""
     if len(text.encode()) > MAX_BYTES:
         raise SwarmsimError(f"the scenario would exceed the limit of {MAX_BYTES >> 20} MiB; import fewer services")
     try:

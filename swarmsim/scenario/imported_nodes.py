@@ -35,16 +35,16 @@ def is_down(node: Json) -> bool:
 
 
 def leader_first(nodes: Sequence[Json]) -> list[Json]:
-    """The first manager of a scenario is the leader at 0s."""
+    """Sort the leader to the front, because a scenario's first manager is the leader at 0s."""
     return sorted(nodes, key=lambda node: not node.get("ManagerStatus", {}).get("Leader"))
 
 
 def node_keys(node: Json) -> Json:
-    """The properties of a node as a scenario has them, without those that are empty or the default."""
-    about, spec = node["Description"], node["Spec"]
-    platform, resources, engine = (about.get(key, {}) for key in ("Platform", "Resources", "Engine"))
-    generic = [one for item in resources.get("GenericResources", ()) for one in item.values()]
-    plugins = [(one["Type"], one["Name"]) for one in engine.get("Plugins", ())]
+    """Return a node's properties as scenario keys, omitting empty and default values."""
+    description, spec = node["Description"], node["Spec"]
+    platform, resources, engine = (description.get(key, {}) for key in ("Platform", "Resources", "Engine"))
+    generic = [resource for item in resources.get("GenericResources", ()) for resource in item.values()]
+    plugins = [(plugin["Type"], plugin["Name"]) for plugin in engine.get("Plugins", ())]
     cpus = resources.get("NanoCPUs", 0) / 1e9
     return given(
         cpus=int(cpus) if cpus.is_integer() else cpus,
@@ -53,7 +53,7 @@ def node_keys(node: Json) -> Json:
         availability=spec.get("Availability") != "active" and spec.get("Availability"),
         labels=spec.get("Labels"),
         engine_labels=engine.get("Labels"),
-        generic_resources=[f"{one.get('Kind', '')}={one.get('Value', 0)}" for one in generic],
+        generic_resources=[f"{resource.get('Kind', '')}={resource.get('Value', 0)}" for resource in generic],
         plugins=[
             f"{kind.lower()}:{name}"
             for kind, name in plugins
@@ -63,7 +63,7 @@ def node_keys(node: Json) -> Json:
 
 
 class Nodes:
-    """The nodes of an imported swarm. `names` has the simulated name of each by its real ID."""
+    """The nodes of an imported swarm. `names` maps each real node ID to its simulated name."""
 
     def __init__(self, nodes: Sequence[Json], note: Note) -> None:
         up = {hostname(node) for node in nodes if not is_down(node)}
@@ -103,7 +103,10 @@ class Nodes:
         return self.names[id] if id in self._nodes and not _is_off(self._nodes[id]) else None
 
     def keep_labels(self, is_needed: Callable[[str, str], object]) -> bool:
-        """Drop the other labels, named as in a constraint. Returns whether there were any."""
+        """Drop the labels that `is_needed` rejects, and return True if there were any.
+
+        `is_needed` gets the label's key as in a constraint (`node.labels.zone`), and its value.
+        """
         dropped = False
         for node in self._nodes.values():
             for kind, owner in (("node", node["Spec"]), ("engine", node["Description"].get("Engine", {}))):
@@ -116,40 +119,47 @@ class Nodes:
         return self.name_if_up(id) if self._nodes.get(id, {}).get("Spec", {}).get("Availability") == "pause" else None
 
     def cluster(self) -> Json:
-        """The most common hardware goes into `defaults`."""
-        each = {self.names[id]: node_keys(node) for id, node in self._nodes.items()}
+        """Return the keys of `cluster:`. The most common hardware goes into `defaults`."""
+        keys_by_name = {self.names[id]: node_keys(node) for id, node in self._nodes.items()}
         defaults = {}
         for key in ("cpus", "memory", "platform", "plugins"):
-            if all(key in keys for keys in each.values()):
+            if all(key in keys for keys in keys_by_name.values()):
                 defaults[key] = json.loads(
-                    Counter(json.dumps(keys[key]) for keys in each.values()).most_common(1)[0][0]
+                    Counter(json.dumps(keys[key]) for keys in keys_by_name.values()).most_common(1)[0][0]
                 )
-        own = {name: {k: v for k, v in keys.items() if v != defaults.get(k)} for name, keys in each.items()}
+        overrides = {
+            name: {k: v for k, v in keys.items() if v != defaults.get(k)} for name, keys in keys_by_name.items()
+        }
         return given(
             managers=[self.names[id] for id, node in self._nodes.items() if is_manager(node)],
             workers=[self.names[id] for id, node in self._nodes.items() if not is_manager(node)],
             defaults=defaults,
-            nodes={name: keys for name, keys in own.items() if keys},
+            nodes={name: keys for name, keys in overrides.items() if keys},
         )
 
     def constraints(self, texts: Sequence[str], note: Note) -> tuple[str, ...]:
-        """Constraints on IDs, addresses and renamed hosts are replaced by ones that select the same nodes by name."""
-        found: list[str] = []
+        """Rewrite constraints on IDs, addresses and renamed hosts, so that they select the same nodes by name."""
+        rewritten: list[str] = []
         for text in texts:
             constraint = parse_constraint(text)
-            key, same = constraint.key.lower(), [text]
+            key, equivalent = constraint.key.lower(), [text]
             if key in ("node.id", "node.ip", "node.hostname"):
-                fit = [self.names[id] for id, node in self._nodes.items() if matches([constraint], _subject(id, node))]
-                if key == "node.ip" or fit != [name for name in self.names.values() if constraint.matches(name)]:
-                    others = [f"node.hostname != {name}" for name in self.names.values() if name not in fit]
-                    same = [f"node.hostname == {fit[0]}"] if len(fit) == 1 else others
+                matching = [
+                    self.names[id] for id, node in self._nodes.items() if matches([constraint], _subject(id, node))
+                ]
+                if key == "node.ip" or matching != [name for name in self.names.values() if constraint.matches(name)]:
+                    others = [f"node.hostname != {name}" for name in self.names.values() if name not in matching]
+                    equivalent = [f"node.hostname == {matching[0]}"] if len(matching) == 1 else others
                     note(f"the constraint `{text}` is replaced by constraints on host names")
-            found += same
-        return tuple(found)
+            rewritten += equivalent
+        return tuple(rewritten)
 
     def excluded_by(self, platforms: Sequence[Platform]) -> bool:
-        """Is there a node that cannot run an image for these platforms?"""
-        supported = {(one.os, _ARCHITECTURES.get(one.architecture, one.architecture)) for one in platforms}
+        """Return True if some node cannot run an image that was built for these platforms."""
+        supported = {
+            (image_platform.os, _ARCHITECTURES.get(image_platform.architecture, image_platform.architecture))
+            for image_platform in platforms
+        }
         for node in self._nodes.values() if platforms else ():
             platform = node["Description"].get("Platform", {})
             os, architecture = platform.get("OS", "linux"), platform.get("Architecture", "x86_64")
@@ -163,7 +173,7 @@ def _is_off(node: Json) -> bool:
 
 
 def _natural(name: str) -> str:
-    """A sort key that puts w2 before w10."""
+    """Return a sort key that puts w2 before w10."""
     return re.sub(r"\d+", lambda number: number[0].zfill(12), name)
 
 

@@ -1,4 +1,4 @@
-"""Turns the spec of one real service into Compose keys, and finds out what those keys cannot express."""
+"""Converts the spec of a real service to Compose keys, and notes the settings that those keys cannot express."""
 
 from __future__ import annotations
 
@@ -24,99 +24,106 @@ _NOT_COMPARED = ("Env", "Secrets", "Configs", "Platforms", "ForceUpdate", "MaxCo
 
 
 class NotImported(Exception):
-    """The text says why the service cannot be part of a scenario."""
+    """An error whose message says why a service cannot be part of a scenario."""
 
 
 @dataclass
 class ServiceImport:
-    """`sections` has what the service needs under the top-level `volumes`, `secrets` and `configs`."""
+    """A real service, converted for a scenario file."""
 
     spec: ServiceSpec
     keys: Json
+    #: The service's items for the top-level `volumes`, `secrets` and `configs`.
     sections: dict[str, Json]
     platforms: dict[str, list[str]]
     notes: list[str]
+    #: True if commands, labels or options were dropped.
     lost_text: bool
 
 
 def import_service(data: Json, nodes: Nodes, network_name: Callable[[str], str], keep_text: bool) -> ServiceImport:
-    """Raises `NotImported`."""
+    """Convert a service spec in Docker's JSON format, or raise `NotImported`."""
     try:
         spec = docker_json.service_spec_from_json(data)
-        validation.check_service_spec(replace(spec, update=None))  # `docker service inspect` adds one to jobs
+        # `docker service inspect` gives jobs an update config, which validation would reject.
+        validation.check_service_spec(replace(spec, update=None))
     except ApiError as error:
         raise NotImported(error.text.partition(": template:")[0]) from None  # the rest may quote a variable's value
     if spec.task.runtime is not None:
         raise NotImported("it runs a plugin, not a container")
     notes: list[str] = []
-    whole = _for_simulation(spec, nodes, network_name, notes)
-    spec = whole if keep_text else _without_text(whole)
+    full_spec = _for_simulation(spec, nodes, network_name, notes)
+    spec = full_spec if keep_text else _without_text(full_spec)
     container, keys = spec.task.container, service_keys(spec)
     if isinstance(spec.mode, ReplicatedJob | GlobalJob) and "run" not in of_labels({**spec.labels, **container.labels}):
         keys["x-sim"] = {"run": format_duration(JOB_RUN)}
         notes.append(f"the job runs again from the start, and each task is assumed to take {format_duration(JOB_RUN)}")
     sections = {
-        "volumes": {one.source: volume_keys(one) for one in container.mounts if one.type == "volume" and one.source},
-        "secrets": {one.name: {"external": True} for one in container.secrets},
-        "configs": {one.name: {"external": True} for one in container.configs},
+        "volumes": {
+            mount.source: volume_keys(mount) for mount in container.mounts if mount.type == "volume" and mount.source
+        },
+        "secrets": {secret.name: {"external": True} for secret in container.secrets},
+        "configs": {config.name: {"external": True} for config in container.configs},
     }
-    lost = list(dict.fromkeys(_differences(_comparable(spec), _comparable(_read_back(spec, keys, sections)))))
-    if lost:
-        notes.append(f"left out: {', '.join(lost)}")
+    omitted = list(dict.fromkeys(_differences(_comparable(spec), _comparable(_read_back(spec, keys, sections)))))
+    if omitted:
+        notes.append(f"left out: {', '.join(omitted)}")
     if _redact(keys, sections["volumes"], Redactor(container.env)):
         notes.append(f"text that looks like a credential is replaced by {REDACTED}")
     platforms = (spec.task.placement or Placement()).platforms
     restricted = (
         {container.image: list(dict.fromkeys(map(_platform, platforms)))} if nodes.excluded_by(platforms) else {}
     )
-    return ServiceImport(spec, keys, sections, restricted, notes, spec != whole)
+    return ServiceImport(spec, keys, sections, restricted, notes, spec != full_spec)
 
 
 def _for_simulation(
     spec: ServiceSpec, nodes: Nodes, network_name: Callable[[str], str], notes: list[str]
 ) -> ServiceSpec:
-    """With names in place of IDs, and without the image's digest: the simulated registry has its own."""
+    """Replace IDs with names, and drop the image's digest, because the simulated registry has its own."""
     task, container = spec.task, spec.task.container
     tagged = container.image.partition("@")[0]
     mounts = tuple(mount for mount in container.mounts if mount.type not in ("cluster", "image"))
-    notes += [f"the {one.type} mount {one.target} is left out" for one in container.mounts if one not in mounts]
+    notes += [f"the {mount.type} mount {mount.target} is left out" for mount in container.mounts if mount not in mounts]
     container = replace(container, image=tagged if ":" in tagged.rpartition("/")[2] else container.image, mounts=mounts)
     placement = task.placement and replace(
         task.placement, constraints=nodes.constraints(task.placement.constraints, notes.append)
     )
-    networks = tuple(replace(one, target=network_name(one.target)) for one in task.networks)
+    networks = tuple(replace(network, target=network_name(network.target)) for network in task.networks)
     task = replace(task, container=container, placement=placement, networks=networks)
     return replace(spec, task=task, unsimulated="")
 
 
 def _without_text(spec: ServiceSpec) -> ServiceSpec:
-    """Without the commands, labels and options that do not affect orchestration. A health check keeps its times."""
+    """Drop the commands, labels and options that do not affect orchestration. A health check keeps its timing."""
     container, check = spec.task.container, spec.task.container.healthcheck
     if check is not None and check.test and check.test[0] != "NONE":
         check = replace(check, test=("CMD", "true"))
     mounts = tuple(
-        replace(one, options={**one.options, "labels": needed_labels(one.options["labels"])})
-        if "labels" in one.options
-        else one
-        for one in container.mounts
+        replace(mount, options={**mount.options, "labels": needed_labels(mount.options["labels"])})
+        if "labels" in mount.options
+        else mount
+        for mount in container.mounts
     )
     labels = needed_labels(container.labels)
     container = replace(container, command=(), args=(), healthcheck=check, labels=labels, mounts=mounts)
-    networks = tuple(replace(one, driver_opts=needed_options(one.driver_opts)) for one in spec.task.networks)
+    networks = tuple(
+        replace(network, driver_opts=needed_options(network.driver_opts)) for network in spec.task.networks
+    )
     task = replace(spec.task, container=container, networks=networks)
     return replace(spec, task=task, labels=needed_labels(spec.labels))
 
 
 def _platform(platform: Platform) -> str:
-    """The client leaves out the architecture of images for 32-bit ARM."""
+    """Format a platform. Docker's client omits the architecture of images for 32-bit ARM."""
     return f"{platform.os or 'linux'}/{platform.architecture or 'arm'}"
 
 
 def _read_back(spec: ServiceSpec, keys: Json, sections: dict[str, Json]) -> ServiceSpec:
-    networks = {one.target: {"external": True} for one in spec.task.networks}
-    words = escaped({"services": {spec.name: keys}, "networks": networks, **sections})
+    networks = {network.target: {"external": True} for network in spec.task.networks}
+    data = escaped({"services": {spec.name: keys}, "networks": networks, **sections})
     try:
-        return load_inline(words, file="scenario", base=".", env={}).services[0]
+        return load_inline(data, file="scenario", base=".", env={}).services[0]
     except ScenarioError as error:
         raise NotImported(error.problems[0].text.partition("; write")[0]) from None
 
@@ -129,7 +136,7 @@ def _comparable(spec: ServiceSpec) -> Json:
 
 
 def _leaves(data: Any, path: tuple[str, ...] = ()) -> Iterator[tuple[tuple[str, ...], str]]:
-    """Each value that is not empty, with its field names. The order of lists does not matter here."""
+    """Yield the field path and JSON text of each non-empty value. List indexes are not part of the path."""
     if isinstance(data, dict):
         for key, value in data.items():
             yield from _leaves(value, (*path, key)) if key not in _NOT_COMPARED else ()
@@ -149,7 +156,7 @@ def _differences(real: Json, simulated: Json) -> Iterator[str]:
 
 
 def _redact(keys: Json, volumes: Json, redactor: Redactor) -> bool:
-    """Replace what looks like a credential in commands, health checks and labels. Returns whether there was any."""
+    """Replace likely credentials in commands, health checks and labels. Return True if there were any."""
     for owner, key in ((keys, "entrypoint"), (keys, "command"), (keys.get("healthcheck", {}), "test")):
         if key in owner:
             owner[key] = redactor.command(owner[key])

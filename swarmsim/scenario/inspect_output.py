@@ -19,7 +19,7 @@ from ..compose.reader import MAX_BYTES, KeyPath, line_in, parse_yaml
 from ..errors import Problem, ScenarioError, said
 from .problems import MAX_PROBLEMS
 
-#: How to save each kind of object.
+#: The command that saves each kind of object.
 COMMANDS = {
     "node": "docker node inspect $(docker node ls -q) > nodes.json",
     "service": "docker service inspect $(docker service ls -q) > services.json",
@@ -36,13 +36,14 @@ _SHAPES = {
     "network": answers.NETWORK,
     "swarm": answers.SWARM,
 }
-#: The first line of Docker's tables and of `--pretty`, and a field that only the JSON of `ls` and `ps` has.
+#: Patterns for the first line of Docker's tables and of `--pretty` output.
 _TABLES = {
     "node": r"ID\s+HOSTNAME\s|ID:\s+\w{25}\s+(Labels|Hostname):",
     "service": r"ID\s+NAME\s+MODE\s|ID:\s+\w{25}\s+Name:",
     "task": r"ID\s+NAME\s+IMAGE\s+NODE\s",
     "network": r"NETWORK ID\s+NAME\s",
 }
+#: For each kind, a field that only the JSON output of `ls` or `ps` has.
 _SUMMARIES = {"node": "Hostname", "service": "Replicas", "task": "CurrentState", "network": "IPv6"}
 #: The limit for one file; the tasks of a large swarm take much more space than any scenario.
 MAX_JSON_BYTES = 256 << 20
@@ -54,30 +55,30 @@ _SKIPPED = re.compile(
 
 @dataclass
 class Inspected:
-    """Objects by kind, in the form that `docker_json.answers` gives them. `other` counts those of no use here."""
+    """The objects read so far, by kind, in the shapes of `docker_json.answers`. `other` counts ignored objects."""
 
     objects: dict[str, list[Json]] = field(default_factory=lambda: {kind: [] for kind in _SHAPES})
     other: int = 0
 
     def add(self, text: str, file: str) -> None:
-        """Add the objects in the text; of two with the same ID the later one counts. Raises `ScenarioError`."""
+        """Add the objects in the text, or raise `ScenarioError`. An object replaces an earlier one with the same ID."""
         _refuse_tables(text, file)
         problems = []
         for document in _documents(text, file):
-            wrong = []
-            for place, item in _entries(document.data):
+            errors = []
+            for path, item in _entries(document.data):
                 kind = _kind(item, file)
                 if kind is None:
                     self.other += 1
                     continue
-                found, mismatches = read_all(item, _SHAPES[kind])
-                self.objects[kind].append(found)
-                wrong += [(kind, place, one) for one in mismatches]
-            problems += _problems(wrong[:MAX_PROBLEMS], document, file)
+                parsed, mismatches = read_all(item, _SHAPES[kind])
+                self.objects[kind].append(parsed)
+                errors += [(kind, path, mismatch) for mismatch in mismatches]
+            problems += _problems(errors[:MAX_PROBLEMS], document, file)
         if problems:
             raise ScenarioError(problems[:MAX_PROBLEMS])
         for kind, objects in self.objects.items():
-            by_id = {one.get("ID") or one.get("Id") or index: one for index, one in enumerate(objects)}
+            by_id = {item.get("ID") or item.get("Id") or index: item for index, item in enumerate(objects)}
             self.objects[kind] = list(by_id.values())
 
 
@@ -88,15 +89,15 @@ class _Document(NamedTuple):
 
 
 def inspected_nodes(text: str, file: str) -> list[Any] | None:
-    """The nodes in the text, or None if it is not from `docker node inspect`. Raises `ScenarioError`."""
+    """Return the nodes in the text, or None if it is not from `docker node inspect`. May raise `ScenarioError`."""
     _refuse_tables(text, file)
     has_key = r"(?<![\w.-])({})[\"']?\s*:"
     is_cluster = re.search(has_key.format("managers"), text) and not re.search(has_key.format("Spec"), text)
     if is_cluster or not re.search(has_key.format("Spec|Description|Hostname"), text):
         return None
-    found = Inspected()
-    found.add(text, file)
-    return found.objects["node"] or None
+    inspected = Inspected()
+    inspected.add(text, file)
+    return inspected.objects["node"] or None
 
 
 def _refuse_tables(text: str, file: str) -> None:
@@ -108,7 +109,7 @@ def _refuse_tables(text: str, file: str) -> None:
 
 
 def _documents(text: str, file: str) -> list[_Document]:
-    """If the text is not JSON but is YAML, such as JSON with comments or trailing commas, it is one document."""
+    """Split the text into JSON documents. Text that is only valid as YAML, such as JSON with comments, is one."""
     documents: list[_Document] = []
     decoder, end, lines, start = json.JSONDecoder(parse_float=_number), 0, 0, 0
     while (skipped := _SKIPPED.match(text, end)) and skipped.end() < len(text):
@@ -124,7 +125,7 @@ def _documents(text: str, file: str) -> list[_Document]:
 
 
 def _as_yaml(text: str, file: str, error: Exception | None) -> Any:
-    """Raises `ScenarioError` with the position of the JSON `error`, and without any of the file's content."""
+    """Parse the text as YAML. On failure, report the position of the JSON `error` without quoting the data."""
     try:
         data = parse_yaml(text, file=file)[0] if len(text) <= MAX_BYTES else None
     except ScenarioError:
@@ -132,28 +133,28 @@ def _as_yaml(text: str, file: str, error: Exception | None) -> Any:
     if isinstance(data, list | dict) and any(_kind(item, file) for _, item in _entries(data)):
         return data
     if isinstance(data, dict) and data.keys() & {"services", "cluster"}:
-        what = "a scenario" if "cluster" in data else "a stack file"
-        instead = "`swarmsim run` and `swarmsim survive` read it as it is"
-        raise ScenarioError([Problem(file, 0, f"this is {what}, not output of `docker ... inspect`; {instead}")])
-    what, line = "this is not JSON", 0
+        message = "a scenario" if "cluster" in data else "a stack file"
+        hint = "`swarmsim run` and `swarmsim survive` read it as it is"
+        raise ScenarioError([Problem(file, 0, f"this is {message}, not output of `docker ... inspect`; {hint}")])
+    message, line = "this is not JSON", 0
     if isinstance(error, json.JSONDecodeError):
         line = error.lineno
-        what = f"this is not valid JSON ({error.msg.removesuffix(' at').lower()} at column {error.colno})"
+        message = f"this is not valid JSON ({error.msg.removesuffix(' at').lower()} at column {error.colno})"
         if not text[error.pos :].strip() or (error.msg.startswith("Unterminated") and "\n" not in text[error.pos :]):
-            what = "the JSON ends too early, so the file is incomplete"
+            message = "the JSON ends too early, so the file is incomplete"
     elif text.lstrip().startswith(("Error", "Cannot connect")):
-        what = f"this is an error message from Docker: {text.strip().splitlines()[0][:200]}"
-    raise ScenarioError([Problem(file, line, f"{what}; save it again, for example with: {COMMAND}")])
+        message = f"this is an error message from Docker: {text.strip().splitlines()[0][:200]}"
+    raise ScenarioError([Problem(file, line, f"{message}; save it again, for example with: {COMMAND}")])
 
 
 def _number(text: str) -> float:
-    """Some tools write whole numbers as 2.0 or 2e9."""
+    """Parse a float, and return an int if it is whole, because some tools write integers as 2.0 or 2e9."""
     number = float(text)
     return int(number) if number.is_integer() else number
 
 
 def _entries(data: Any, path: KeyPath = ()) -> Iterator[tuple[KeyPath, Any]]:
-    """The objects of a document, also inside nested lists, `docker info` and wrappers such as {"nodes": [...]}."""
+    """Yield a document's objects, looking inside nested lists, `docker info` and wrappers like {"nodes": [...]}."""
     inner: Any = None
     if isinstance(data, list):
         inner = enumerate(data)
@@ -169,7 +170,7 @@ def _entries(data: Any, path: KeyPath = ()) -> Iterator[tuple[KeyPath, Any]]:
 
 
 def _kind(item: Any, file: str) -> str | None:
-    """None for secrets, configs, containers and anything else that is not imported."""
+    """Return the kind of an object, or None for secrets, configs, containers and others that are not imported."""
     if not isinstance(item, Mapping):
         return None
     fields = {str(key).lower(): value for key, value in item.items()}
@@ -194,34 +195,36 @@ def _kind(item: Any, file: str) -> str | None:
     return "swarm" if "raft" in spec else None
 
 
-def _problems(wrong: list[tuple[str, KeyPath, Mismatch]], document: _Document, file: str) -> list[Problem]:
-    if not wrong:
+def _problems(errors: list[tuple[str, KeyPath, Mismatch]], document: _Document, file: str) -> list[Problem]:
+    if not errors:
         return []
     try:
         lines = parse_yaml(document.text.replace("\t", " "), file=file)[1] if len(document.text) <= MAX_BYTES else {}
     except ScenarioError:
         lines = {}
     problems = []
-    for kind, place, one in wrong:
-        line = document.lines_before + (line_in(lines)((*place, *one.path)) or 1)
-        problems.append(Problem(file, line, f"`{'.'.join(map(str, one.path))}` of a {kind} {_complaint(kind, one)}"))
+    for kind, path, mismatch in errors:
+        line = document.lines_before + (line_in(lines)((*path, *mismatch.path)) or 1)
+        problems.append(
+            Problem(file, line, f"`{'.'.join(map(str, mismatch.path))}` of a {kind} {_complaint(kind, mismatch)}")
+        )
     return problems
 
 
-def _complaint(kind: str, wrong: Mismatch) -> str:
-    path, value, shape = wrong
+def _complaint(kind: str, mismatch: Mismatch) -> str:
+    path, value, shape = mismatch
     if value is None:
         return f"is missing; save the {kind}s with: {COMMANDS[kind]}"
-    found = f"the string {json.dumps(value[:60], ensure_ascii=False)}" if isinstance(value, str) else said(value)
+    actual = f"the string {json.dumps(value[:60], ensure_ascii=False)}" if isinstance(value, str) else said(value)
     if "Env" in path or (isinstance(value, str) and {"Command", "Args", "Test", "Options"}.intersection(path)):
-        found = "of the wrong type"  # the value may be a password
+        actual = "of the wrong type"  # the value may be a password
     if isinstance(shape, set):
-        return f"is {found}; expected one of {', '.join(sorted(shape))}"
+        return f"is {actual}; expected one of {', '.join(sorted(shape))}"
     if isinstance(shape, Whole):
-        return f"is {found}; expected a whole number{' from 0' * (shape.low == 0)} without quotes"
+        return f"is {actual}; expected a whole number{' from 0' * (shape.low == 0)} without quotes"
     if isinstance(shape, dict | Map | list):
-        return f"is {found}; expected {'a list' if isinstance(shape, list) else 'an object'}"
-    return f"is {found}; expected {_EXPECTED[shape]}"
+        return f"is {actual}; expected {'a list' if isinstance(shape, list) else 'an object'}"
+    return f"is {actual}; expected {_EXPECTED[shape]}"
 
 
 __all__ = ["COMMAND", "COMMANDS", "Inspected", "inspected_nodes"]

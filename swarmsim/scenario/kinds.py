@@ -1,7 +1,7 @@
-"""What a YAML file is: a scenario, a stack file, or something that only looks like one of them.
+"""Decides whether a YAML file is a scenario, a stack file, or a file for another program.
 
-A file with a word that only scenarios have is a scenario, also where the word is misspelt. Every other mapping is a
-stack file, whatever else stands at its top: Docker's client has its own words for a key that it does not know.
+A file is a scenario if it has a top-level key that only scenarios have, even a misspelled one. Any other mapping is
+treated as a stack file, so that unknown keys get the error message of Docker's client.
 """
 
 from __future__ import annotations
@@ -16,11 +16,11 @@ from ..errors import ScenarioError
 from .schema import COMPOSE_KEYS
 
 _RUN = ("timeline", "expect", "checks", "without", "components", "budget", "duration", "stop_at", "seed", "name")
-#: Keys at the top of a scenario.
+#: The top-level keys of a scenario.
 TOP_KEYS = ("cluster", "stack", "stacks", "env", "depends_on", "command", *COMPOSE_KEYS, *_RUN)
-#: Keys that stand at the top of files for `docker compose`.
+#: The top-level keys of a `docker compose` file.
 STACK_KEYS = ("version", "name", "include", "models", *COMPOSE_KEYS)
-#: Keys at the top that no stack file has.
+#: The top-level keys that only scenarios have.
 SCENARIO_KEYS = tuple(key for key in TOP_KEYS if key not in STACK_KEYS)
 
 #: A key at the start of a line, or the first one of a file in JSON style.
@@ -30,7 +30,7 @@ Kind = Literal["scenario", "stack", "other"]
 
 
 def is_stack(path: str) -> bool:
-    """Is it a stack file? Raises `ScenarioError` where it is no YAML."""
+    """Return True if the file is a stack file. Raise `ScenarioError` if it is not valid YAML."""
     data, _ = read_yaml(path, version="1.1")
     if not isinstance(data, Mapping) or not data or foreign(data):
         return False
@@ -38,9 +38,9 @@ def is_stack(path: str) -> bool:
 
 
 def kind_of(path: str) -> Kind:
-    """What a file is meant to be, even if it has mistakes. `other` is for YAML that belongs to another program.
+    """Guess the intended kind of a file, even if it has mistakes. `other` is YAML for another program.
 
-    Keys such as `env` and `components` are common in other files, so they make a scenario only beside `services`.
+    Keys such as `env` and `components` are common elsewhere, so they indicate a scenario only together with `services`.
     """
     written = [key for key in _top_keys(path) if not key.startswith("x-")]
     keys = [_meant(key) for key in written]
@@ -56,7 +56,7 @@ def kind_of(path: str) -> Kind:
 
 
 def _top_keys(path: str) -> list[str]:
-    """Of a file that is not valid YAML, whatever looks like one."""
+    """Return the file's top-level keys. If it is not valid YAML, return everything that looks like one."""
     try:
         data, _ = read_yaml(path, version="1.1")
     except ScenarioError:
@@ -68,7 +68,7 @@ def _top_keys(path: str) -> list[str]:
 
 
 def _beginning(path: str) -> str:
-    """Of a file that is too large or not UTF-8."""
+    """Return the first MiB of a file that is too large or is not UTF-8."""
     try:
         with open(path, encoding="utf-8-sig", errors="replace") as file:
             return file.read(1 << 20)
@@ -77,7 +77,7 @@ def _beginning(path: str) -> str:
 
 
 def _meant(key: str) -> str:
-    """The key of a scenario or stack file that this one is or resembles; "" if there is none."""
+    """Return the top-level key of a scenario or stack file that `key` equals or resembles, or ""."""
     if key.startswith("x-"):
         return ""
     close = difflib.get_close_matches(key.lower(), [*SCENARIO_KEYS, *STACK_KEYS], n=1, cutoff=0.7)
@@ -85,15 +85,15 @@ def _meant(key: str) -> str:
 
 
 def foreign(data: Any) -> str:
-    """What a file for another program is, and what to write in its place; or ""."""
+    """Describe a Kubernetes or Chaos Mesh file and what to write instead. Return "" for any other data."""
     if not isinstance(data, Mapping):
         return ""
     kind, version = data.get("kind"), data.get("apiVersion")
     if not isinstance(kind, str) or not isinstance(version, str):
         return ""
     if version.startswith("chaos-mesh.org/"):
-        instead = "write faults into the `timeline` of a scenario; `swarmsim list faults` shows them"
-        return f"a Chaos Mesh experiment, {kind}; {instead}"
+        hint = "write faults into the `timeline` of a scenario; `swarmsim list faults` shows them"
+        return f"a Chaos Mesh experiment, {kind}; {hint}"
     return f"a Kubernetes manifest, {kind}; write its containers as `services` of a Compose file"
 
 

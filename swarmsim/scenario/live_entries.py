@@ -1,8 +1,8 @@
-"""Timeline entries with `live: true`: actions taken during a live simulation (docs/scenarios.md#recorded-actions).
+"""Reads entries with `live: true`: the actions taken in a live simulation (docs/scenarios.md#recorded-actions).
 
-The other entries of a scenario were already running when such an action was taken, so it must not change their labels,
-their anchors or the meaning of their selectors. Live entries are therefore read after all others, one at a time. A live
-simulation reads its actions with the same class, which is why its exported file means the same as what was done.
+The scenario's other entries were already running when an action was taken, so the action must not change their labels,
+their anchors or the meaning of their selectors. Live entries are therefore read last, one at a time. A live simulation
+reads its actions with the same class, so that its exported file repeats exactly what was done.
 """
 
 from __future__ import annotations
@@ -28,11 +28,11 @@ from .stacks import apply_depends_on, check_needs
 
 
 class LiveEntries:
-    """Reads live entries in order. `known` and `timeline` are those of the scenario's other entries."""
+    """A reader of live entries. `known` and `timeline` describe the scenario's other entries."""
 
     def __init__(
         self,
-        words: Mapping[str, Any],
+        data: Mapping[str, Any],
         env: Mapping[str, str],
         file: str,
         known: Known,
@@ -40,37 +40,39 @@ class LiveEntries:
         stack: Any,
         deploys: Mapping[str, Any],
     ) -> None:
-        self.words = words
+        self.words = data
         self.env = env
         self.file = file
         self.known = copy(known)
         self.known.bare = True  # roles and membership may have changed, so the engine decides what a host can do
         self.stack = stack
-        self._stacks = {"": stack, **deploys}  # by the label of the entry that brought each
-        self._created: dict[str, Any] = {}  # the name of a service -> the stack in which `service:` defined it
+        self._stacks = {"": stack, **deploys}  # by the label of the entry that deploys each stack
+        self._created: dict[str, Any] = {}  # service name -> the stack built from an entry's `service:` key
         self._labels = {entry.label for entry in timeline}
         self._ordinals: Counter[str] = Counter()
         for entry in timeline:
             self._ordinals[entry.verb] = max(self._ordinals[entry.verb], entry.ordinal)
 
     def read_all(self, problems: Problems) -> list[Entry]:
-        """The live entries of the scenario's timeline."""
-        found = []
-        for index, words in enumerate(self.words.get("timeline") or ()):
-            entry = self.read(index, words, problems) if entries.is_live(words) else None
+        """Read and register all live entries of the scenario's timeline."""
+        timeline = []
+        for index, data in enumerate(self.words.get("timeline") or ()):
+            entry = self.read(index, data, problems) if entries.is_live(data) else None
             if entry is not None:
                 self.keep(entry)
-                found.append(entry)
-        return found
+                timeline.append(entry)
+        return timeline
 
-    def read(self, index: int, words: Mapping[str, Any], problems: Problems) -> Entry | None:
-        """One entry, or None if it has problems. Later entries know of it only after `keep`."""
+    def read(self, index: int, data: Mapping[str, Any], problems: Problems) -> Entry | None:
+        """Parse an entry, or return None if it is invalid. Later entries can refer to it only after `register`."""
         path, before = ("timeline", index), len(problems.found)
         for key in ("when", *REPEATS):
-            if key in words:
+            if key in data:
                 problems.add((*path, key), f"`{key}` is not possible in a live action; use a loop or a process")
-        defines = "create" in words and "service" in words
-        rest = {key: value for key, value in words.items() if key != "live" and not (defines and key == "service")}
+        defines_service = "create" in data and "service" in data
+        rest = {
+            key: value for key, value in data.items() if key != "live" and not (defines_service and key == "service")
+        }
         draft = entries.read_draft(index, rest, problems) if len(problems.found) == before else None
         if draft is None:
             return None
@@ -82,11 +84,11 @@ class LiveEntries:
         if draft.label in self._labels:
             problems.add((*path, "name"), f"two entries are called `{draft.label}`; names must be unique")
         stack = None
-        if defines:
-            stack = self._define(words["create"], words["service"], path, problems)
+        if defines_service:
+            stack = self._define(data["create"], data["service"], path, problems)
         elif isinstance(draft.what, Deploy):
-            wanted = [Wanted(index, draft.label, draft.what)]
-            stack = read_deploys(wanted, self.words, self.file, self.env, self.stack, problems).get(draft.label)
+            deploys = [Wanted(index, draft.label, draft.what)]
+            stack = read_deploys(deploys, self.words, self.file, self.env, self.stack, problems).get(draft.label)
         if stack is not None:
             apply_depends_on(self.words, [stack], problems)
             check_needs([*self._stacks.values(), stack], problems)
@@ -96,12 +98,12 @@ class LiveEntries:
         if stack is not None:
             known.add_services([spec.name for spec in stack.services])
             stacks = {**stacks, draft.label: stack}
-        own = stack if defines else self._created.get(str(words.get("create")), self.stack)
-        (entry,) = entries.entries([draft], known, None, problems, own, True, stacks)
+        defining_stack = stack if defines_service else self._created.get(str(data.get("create")), self.stack)
+        (entry,) = entries.entries([draft], known, None, problems, defining_stack, True, stacks)
         return replace(entry, live=True, stack=stack) if len(problems.found) == before else None
 
     def _define(self, name: Any, service: Any, path: tuple[Any, ...], problems: Problems) -> Any:
-        """`{create: db, service: {image: postgres}}` as a stack with that one service."""
+        """Build a stack with a single service from `{create: db, service: {image: postgres}}`."""
         from ..compose import load_inline
 
         if not isinstance(name, str):
@@ -116,7 +118,7 @@ class LiveEntries:
             return None
 
     def keep(self, entry: Entry) -> None:
-        """Let later entries name the hosts, services, stacks and images that this one brings."""
+        """Let later entries name the hosts, services, stacks and images that this entry introduces."""
         known, stack = self.known, entry.stack
         self._labels.add(entry.label)
         self._ordinals[entry.verb] = entry.ordinal

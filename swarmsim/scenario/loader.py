@@ -1,8 +1,8 @@
-"""From a file (or the same words in Python) to a `Scenario`: everything read, every name found, nothing run.
+"""Loads a scenario file, or the same keys from Python, into a validated `Scenario` with all names resolved.
 
-The order of work decides what is seen first: YAML; the keys at the top; `cluster`; the Compose part; the timeline; what
-is expected; then what needs several of them (anchors, selectors). Up to ten problems are told at once, in order of
-lines (docs/running.md#errors). `swarmsim.compose` reads the Compose keys and speaks in Docker's words.
+The parts are read in this order: the YAML syntax, the top-level keys, `cluster`, the Compose sections, `timeline` and
+`expect`. Checks that span several parts come last. Up to ten problems are reported together, sorted by line
+(docs/running.md#errors). `swarmsim.compose` reads the Compose sections and uses Docker's error messages.
 """
 
 from __future__ import annotations
@@ -58,16 +58,16 @@ from .words import VERBS, did_you_mean
 
 #: The `file` of a scenario that exists only in Python.
 IN_PYTHON = "Scenario"
-#: Steps after which other nodes may fit a service.
+#: Steps that can change which nodes satisfy a service's constraints.
 _CHANGES_NODES = ("join", "label", "promote", "demote")
 _ENDS = ("duration", "stop_at")
 _COMMENT = re.compile(r"#\s*(question|expect|source)\s*:\s*(.*\S)", re.IGNORECASE)
 
 
 class Scenario:
-    """A scenario, ready to run. `swarmsim.run` it as often as you like: it does not change.
+    """A validated scenario. Running it does not change it, so it can be run any number of times.
 
-    In Python it is made of the words of the file:
+    The constructor takes the keys of a scenario file:
 
         Scenario(cluster={"managers": 3}, timeline=[{"at": "10s", "crash": "m1"}])
     """
@@ -76,119 +76,129 @@ class Scenario:
     name: str
     cluster: ClusterWords
     hosts: list[HostWords]
-    ways: tuple[Way, ...]  # the links of `network:` that differ
-    behind: dict[str, int]  # managers whose logs lack entries when they are handed over
-    spare: tuple[str, ...]  # managers that are no members of the Raft group when it is handed over
-    stack: Any  # compose.Stack: networks, secrets, configs, and how an update is merged
+    ways: tuple[Way, ...]  # overrides for some links, from `cluster.network.links`
+    behind: dict[str, int]  # manager -> the number of entries that its log lacks at 0s
+    spare: tuple[str, ...]  # managers that are not Raft members at 0s
+    stack: Any  # the compose.Stack that is deployed at 0s, with its networks, secrets and configs
     services: dict[str, ServiceSpec]  # by full name, in file order
     deploys: dict[str, Any]  # the compose.Stack of each `deploy` entry, by the entry's label
     timeline: list[Entry]
     expect: list[Expectation]
-    without: tuple[str, ...] = ()  # rules that are off
-    components: tuple[type, ...] = ()  # in the place of SwarmKit's, or beside it
-    restored: tuple[str, ...] = ()  # rules that the file leaves off, and that are in force all the same
+    without: tuple[str, ...] = ()  # disabled rules
+    components: tuple[type, ...] = ()  # the user's classes, which replace or extend SwarmKit's
+    restored: tuple[str, ...] = ()  # rules that the file disables and `--with` enables again
     budget: BudgetWords  # for `explore`
     command: CommandWords | None = None
-    by_invariants: bool = False  # `checks: invariants`, or `compare`
+    by_invariants: bool = False  # set by `checks: invariants` and `checks: compare`
+    #: Set by `checks: compare`.
     compares: bool = False
     duration: Micros | None  # when the run ends: `duration` or `stop_at`, whichever comes first
-    stops_early: bool = False  # it is `stop_at`, so entries and expectations may lie after it
+    stops_early: bool = False  # `duration` comes from `stop_at`, so entries and expectations may be later
     seed: int
+    #: `question`, `expectation` and `source` come from the comments at the top of the file.
     question: str
     expectation: str
     source: str
     warnings: list[str]
-    words: dict[str, Any]  # as written
+    words: dict[str, Any]  # the scenario's keys as parsed from YAML, including overrides
     known: Known
     moments: Moments
     origin: Origin  # how it was loaded, for the command that repeats a run
-    line: Callable[[tuple[Any, ...]], int]  # of a key in the file; 0 if it does not come from there
-    assumed: tuple[str, ...] = ()  # of a stack file's cluster: what nobody has said, as options of the command line
+    line: Callable[[tuple[Any, ...]], int]  # returns the line of a key path, or 0 if the key is not from the file
+    assumed: tuple[str, ...] = ()  # for a stack file: the assumptions about the cluster, as command-line options
     stamp: Stamp | None = None  # the kind and release of a file that swarmsim saved
-    recorded_end: Micros | None = None  # of a saved session, unless an option has replaced it
-    adjustments: tuple[str, ...] = ()  # how a replay has changed the session, for the report
+    recorded_end: Micros | None = None  # the end of a saved session, unless an option has replaced it
+    adjustments: tuple[str, ...] = ()  # descriptions of the changes that a replay made to the session
 
-    def __init__(self, **words: Any) -> None:
-        _build(self, words, IN_PYTHON, _no_line, "")
+    def __init__(self, **keys: Any) -> None:
+        _build(self, keys, IN_PYTHON, _no_line, "")
 
     @classmethod
     def _of(
         cls, data: Any, file: str, line: Callable[[tuple[Any, ...]], int], text: str, stack: Any = None
     ) -> Scenario:
-        made = cls.__new__(cls)
-        _build(made, data, file, line, text, stack)
-        return made
+        scenario = cls.__new__(cls)
+        _build(scenario, data, file, line, text, stack)
+        return scenario
 
     def then(self, timeline: Sequence[Mapping[str, Any]]) -> Scenario:
-        """The same cluster and services, and these entries after its own; the services are not read again."""
-        own = self.words.get("timeline") or []
-        added = [("timeline", str(len(own) + n)) for n in range(len(timeline))]
-        made = self._derived({**self.words, "timeline": [*own, *timeline]}, added, self.stack)
-        made.warnings = self.warnings
-        return made
+        """Return a copy with these entries appended to the timeline. The services are not read again."""
+        existing = self.words.get("timeline") or []
+        added = [("timeline", str(len(existing) + n)) for n in range(len(timeline))]
+        scenario = self._derived({**self.words, "timeline": [*existing, *timeline]}, added, self.stack)
+        scenario.warnings = self.warnings
+        return scenario
 
-    def but(self, **words: Any) -> Scenario:
-        """The same file in other words: mappings are merged, all else is replaced, None takes a key away.
+    def but(self, **changes: Any) -> Scenario:
+        """Return a copy with changed keys. Mappings are merged, other values are replaced, and None removes a key.
 
-        slow = scenario.but(cluster={"network": {"latency": "50ms"}}, timeline=None)
+        For example: `scenario.but(cluster={"network": {"latency": "50ms"}}, timeline=None)`.
         """
-        keys, changed = merged(self.words, words), list(_changed_paths(words))
+        keys, changed = merged(self.words, changes), list(_changed_paths(changes))
         roles = tuple(f"--{path[1]} " for path in changed if path in (("cluster", "managers"), ("cluster", "workers")))
         assumed = tuple(option for option in self.assumed if not option.startswith(roles))
         try:
-            made = self._derived(keys, changed)
+            scenario = self._derived(keys, changed)
         except ScenarioError:
             if not (self.assumed and roles):
                 raise
-            # What was assumed of a stack file's nodes may name nodes that are gone, so it is assumed again.
+            # The assumptions for a stack file may name nodes that no longer exist, so make them again.
             sizes = Said(*(keys["cluster"].get(role) for role in ("managers", "workers")))
-            nodes = merged(self.origin.overrides.node_keys(), words["cluster"].get("nodes") or {})
+            nodes = merged(self.origin.overrides.node_keys(), changes["cluster"].get("nodes") or {})
             cluster, assumed = _suited(stacks(self.stack, self.deploys), sizes, nodes, self.file)
-            made = self._derived({**keys, "cluster": {**keys["cluster"], "nodes": cluster["nodes"]}}, changed)
-        made.assumed = assumed
-        return made
+            scenario = self._derived({**keys, "cluster": {**keys["cluster"], "nodes": cluster["nodes"]}}, changed)
+        scenario.assumed = assumed
+        return scenario
 
     def _derived(self, keys: Mapping[str, Any], changed: Sequence[Sequence[str]], stack: Any = None) -> Scenario:
-        """A scenario of other keys, which inherits all that is not among the keys."""
-        made = Scenario._of(keys, self.file, lines_beside(self.line, changed), "", stack)
-        made.question, made.expectation, made.source = self.question, self.expectation, self.source
-        made.assumed, made.stamp, made.recorded_end = self.assumed, self.stamp, self.recorded_end
-        made.restored = tuple(rule for rule in self.restored if rule not in made.without)
-        made.origin = self.origin._replace(is_changed=self.origin.is_changed or keys != self.words)
-        return made
+        """Build a scenario from other keys, and copy the attributes that do not come from keys."""
+        scenario = Scenario._of(keys, self.file, lines_beside(self.line, changed), "", stack)
+        scenario.question, scenario.expectation, scenario.source = self.question, self.expectation, self.source
+        scenario.assumed, scenario.stamp, scenario.recorded_end = self.assumed, self.stamp, self.recorded_end
+        scenario.restored = tuple(rule for rule in self.restored if rule not in scenario.without)
+        scenario.origin = self.origin._replace(is_changed=self.origin.is_changed or keys != self.words)
+        return scenario
 
-    def adjusted(self, timeline: Sequence[Mapping[str, Any]], longer: Micros, notes: Sequence[str]) -> Scenario:
-        """The session as a replay has changed it. It keeps its lines, and the command that repeats its run."""
+    def adjusted(self, timeline: Sequence[Mapping[str, Any]], extra_time: Micros, notes: Sequence[str]) -> Scenario:
+        """Return this session with a replay's changes. It keeps its line numbers and the command that repeats it."""
         keys = {**self.words, "timeline": list(timeline)}
         for key in _ENDS:
             if key in keys:
-                keys[key] = format_duration(min(parse_duration(keys[key]) + longer, TEN_YEARS))
-        made = self._derived(keys, [])
-        made.origin, made.warnings, made.adjustments = self.origin, self.warnings, (*self.adjustments, *notes)
-        made.by_invariants, made.compares, made.components = self.by_invariants, self.compares, self.components
-        return made
+                keys[key] = format_duration(min(parse_duration(keys[key]) + extra_time, TEN_YEARS))
+        scenario = self._derived(keys, [])
+        scenario.origin, scenario.warnings, scenario.adjustments = (
+            self.origin,
+            self.warnings,
+            (*self.adjustments, *notes),
+        )
+        scenario.by_invariants, scenario.compares, scenario.components = (
+            self.by_invariants,
+            self.compares,
+            self.components,
+        )
+        return scenario
 
     def saved_as(self, file: str) -> Scenario:
-        """A copy whose runs are repeated by running `file`, to which the caller writes its keys."""
-        made = copy(self)
-        made.origin, made.stamp, made.recorded_end, made.adjustments = Origin(file), None, None, ()
-        return made
+        """Return a copy whose origin is `file`. The caller must write the scenario's keys to that file."""
+        scenario = copy(self)
+        scenario.origin, scenario.stamp, scenario.recorded_end, scenario.adjustments = Origin(file), None, None, ()
+        return scenario
 
     @classmethod
-    def of_words(cls, words: Mapping[str, Any], file: str) -> Scenario:
-        """From the words of `file`, as `words` of a scenario that was loaded from it holds them."""
-        return cls._of(dict(words), file, _no_line, "")
+    def of_words(cls, data: Mapping[str, Any], file: str) -> Scenario:
+        """Build a scenario from parsed keys, as if they had been read from `file`."""
+        return cls._of(dict(data), file, _no_line, "")
 
     def switch(self, off: Sequence[str], on: Sequence[str]) -> None:
-        """Leave off more rules than the file does, and put others in force that it leaves off."""
+        """Disable the rules in `off`, and enable the rules in `on`, which the file must have disabled."""
         for option, rule in [*(("--without", rule) for rule in off), *(("--with", rule) for rule in on)]:
-            wrong = _no_rule(rule)
-            if wrong:
-                raise SwarmsimError(f"{option}: {wrong}")
+            error = _no_rule(rule)
+            if error:
+                raise SwarmsimError(f"{option}: {error}")
         for rule in on:
             if rule not in self.without:
-                left = f"the file disables {', '.join(self.without)}" if self.without else "the file disables no rules"
-                raise SwarmsimError(f"--with: `{rule}` is already enabled; {left}")
+                hint = f"the file disables {', '.join(self.without)}" if self.without else "the file disables no rules"
+                raise SwarmsimError(f"--with: `{rule}` is already enabled; {hint}")
         self.restored = tuple(rule for rule in dict.fromkeys([*self.restored, *on]) if rule in on or rule not in off)
         self.without = tuple(rule for rule in dict.fromkeys([*self.without, *off]) if rule not in on)
         if off or on:
@@ -198,40 +208,40 @@ class Scenario:
                 off = on = ()
             self._record({"without": list(self.without) or None}, without=off, with_=on)
 
-    def _record(self, words: Mapping[str, Any], **options: Any) -> None:
-        """Every override goes into `words`, which is what worker processes, `but` and saved files start from."""
-        self.words = merged(self.words, words)
+    def _record(self, changes: Mapping[str, Any], **options: Any) -> None:
+        """Store an override in `data`, because worker processes, `but` and saved files start from there."""
+        self.words = merged(self.words, changes)
         self.origin = self.origin._replace(overrides=self.origin.overrides.adding(**options))
 
     def miss(self, images: Sequence[str]) -> None:
-        """No registry has these images."""
+        """Mark these images as missing from every registry."""
         used = images_used(stacks(self.stack, self.deploys), [entry.what for entry in self.timeline])
-        wanted = {image: sent(image) for image in images}
-        for image, name in wanted.items():
+        normalized = {image: sent(image) for image in images}
+        for image, name in normalized.items():
             if name not in used:
                 raise SwarmsimError(
                     f"--missing: no service has the image `{image}`; the images are {', '.join(sorted(used))}"
                 )
-        known = {**self.cluster.images, **dict.fromkeys(wanted.values())}
-        self.cluster = self.cluster.model_copy(update={"images": known})
+        all_images = {**self.cluster.images, **dict.fromkeys(normalized.values())}
+        self.cluster = self.cluster.model_copy(update={"images": all_images})
         if images:
-            spelled = [
-                image for image in self.words["cluster"].get("images") or {} if sent(str(image)) in wanted.values()
+            file_spellings = [
+                image for image in self.words["cluster"].get("images") or {} if sent(str(image)) in normalized.values()
             ]
-            missing = dict.fromkeys([*spelled, *images], "missing")
+            missing = dict.fromkeys([*file_spellings, *images], "missing")
             self._record({"cluster": {"images": missing}}, missing=images)
 
     def using(self, components: Sequence[Any]) -> Scenario:
-        """The same with more components, by name (`mypackage:BinPack`) or by class. It skips those that it has."""
+        """Return a copy with more components, given as classes or as `module:Class`. Duplicates are skipped."""
         from ..components.named import check_together, component, has_name, name_of
 
-        found = [kind for one in components if (kind := component(one, self.file)) not in self.components]
-        check_together([*self.components, *found])
-        made = copy(self)
-        made.components = (*self.components, *found)
-        words = [name_of(kind) if has_name(kind) else kind for kind in found]
-        made._record({"components": [*(self.words.get("components") or []), *words]}, with_component=found)
-        return made
+        added = [kind for item in components if (kind := component(item, self.file)) not in self.components]
+        check_together([*self.components, *added])
+        scenario = copy(self)
+        scenario.components = (*self.components, *added)
+        references = [name_of(kind) if has_name(kind) else kind for kind in added]
+        scenario._record({"components": [*(self.words.get("components") or []), *references]}, with_component=added)
+        return scenario
 
     def __repr__(self) -> str:
         return f"Scenario({self.name!r}, {len(self.hosts)} nodes, {len(self.timeline)} entries)"
@@ -250,12 +260,12 @@ class Scenario:
 
     @property
     def is_session(self) -> bool:
-        """Was it recorded in a live simulation?"""
+        """True if the scenario was recorded from a live simulation."""
         return self.recorded_end is not None or any(entry.live for entry in self.timeline)
 
     @property
     def later(self) -> list[str]:
-        """Services that a `create` entry names: they wait for it."""
+        """The services that are created by a `create` entry instead of at 0s."""
         return [e.aims["create"] for e in self.timeline if e.verb == "create" and not e.live]
 
 
@@ -268,54 +278,57 @@ def _changed_paths(changes: Mapping[Any, Any]) -> Iterator[tuple[str, ...]]:
         yield from ((str(key), *rest) for rest in (_changed_paths(value) if isinstance(value, Mapping) else [()]))
 
 
-def merged(words: Mapping[str, Any], over: Mapping[str, Any]) -> dict[str, Any]:
-    out = {**words}
-    for key, value in over.items():
+def merged(base: Mapping[str, Any], changes: Mapping[str, Any]) -> dict[str, Any]:
+    """Return `base` with `changes` applied. Mappings are merged recursively, and None removes a key."""
+    result = {**base}
+    for key, value in changes.items():
         if value is None:
-            out.pop(key, None)
-        elif isinstance(value, Mapping) and isinstance(out.get(key), Mapping):
-            out[key] = merged(out[key], value)
+            result.pop(key, None)
+        elif isinstance(value, Mapping) and isinstance(result.get(key), Mapping):
+            result[key] = merged(result[key], value)
         else:
-            out[key] = value
-    return out
+            result[key] = value
+    return result
 
 
-# ---- doors -----------------------------------------------------------------------------------------------
+# ---- entry points ----------------------------------------------------------------------------------------
 
 
 def load(
     path: str | os.PathLike[str], more: Sequence[Mapping[str, Any]] = (), settings: Sequence[Setting] = ()
 ) -> Scenario:
-    """Read a scenario file; raises `ScenarioError` with all that is wrong. `more` are entries after its own."""
+    """Load a scenario file, and append the timeline entries in `more`. Raise `ScenarioError` if it is invalid."""
     file = os.fspath(path)
     data, line, text = _read(file)
     if more and isinstance(data, Mapping) and isinstance(data.get("timeline") or [], list):
-        own = data.get("timeline") or []
-        verbs = {key for entry in own if isinstance(entry, Mapping) for key in entry if key in VERBS}
-        # What an option adds is not what the file's anchors mean: it gets a name of its own beside entries of its verb.
-        data = {**data, "timeline": [*own, *_by_option(more, verbs)]}
+        timeline = data.get("timeline") or []
+        verbs = {key for entry in timeline if isinstance(entry, Mapping) for key in entry if key in VERBS}
+        # Name the added entries, so that a time such as `at: crash` still refers to the file's own entry.
+        data = {**data, "timeline": [*timeline, *_by_option(more, verbs)]}
     if settings and isinstance(data, Mapping):
-        own = data.get("timeline")
-        data = with_settings(data, settings, keep=own[len(own) - len(more) :] if isinstance(own, list) else ())
+        timeline = data.get("timeline")
+        data = with_settings(
+            data, settings, keep=timeline[len(timeline) - len(more) :] if isinstance(timeline, list) else ()
+        )
         line = lines_beside(line, [setting.keys for setting in settings])
     with naming(settings):
-        made = Scenario._of(data, file, line, text)
-    made.origin = Origin(file, is_changed=bool(more or settings))
-    made.stamp = read_stamp(text, any(entry.live for entry in made.timeline))
-    if made.stamp and made.stamp.kind == SESSION and not any(one.keys[0] in _ENDS for one in settings):
-        made.recorded_end = made.duration
-    return made
+        scenario = Scenario._of(data, file, line, text)
+    scenario.origin = Origin(file, is_changed=bool(more or settings))
+    scenario.stamp = read_stamp(text, any(entry.live for entry in scenario.timeline))
+    if scenario.stamp and scenario.stamp.kind == SESSION and not any(setting.keys[0] in _ENDS for setting in settings):
+        scenario.recorded_end = scenario.duration
+    return scenario
 
 
 def _by_option(more: Sequence[Mapping[str, Any]], verbs: set[Any]) -> list[Mapping[str, Any]]:
-    """Entries of options: beside some of the file with that verb they are called `--crash`, or `--crash 2`."""
-    found = []
+    """Name each entry `--crash`, `--crash 2` and so on, if its verb is among the `verbs` that the file uses."""
+    named = []
     for n, entry in enumerate(more):
         verb = next((key for key in entry if key in verbs), None)
-        same = [i for i, other in enumerate(more) if verb in other]
-        number = f" {same.index(n) + 1}" if len(same) > 1 else ""
-        found.append(entry if verb is None else {"name": ByOption(f"--{verb}{number}"), **entry})
-    return found
+        same_verb = [i for i, other in enumerate(more) if verb in other]
+        number = f" {same_verb.index(n) + 1}" if len(same_verb) > 1 else ""
+        named.append(entry if verb is None else {"name": ByOption(f"--{verb}{number}"), **entry})
+    return named
 
 
 def load_stack_file(
@@ -334,49 +347,60 @@ def load_stack_file(
     settings: Sequence[Setting] = (),
     **changes: Any,
 ) -> Scenario:
-    """A stack file by itself (`swarmsim run shop.yml`), on the `cluster` that is given, or else on one that suits it.
+    """Load a stack file without a scenario, as `swarmsim run shop.yml` does.
 
-    `managers` and `workers` are numbers or names, and `nodes` what is known of them; what is not said is made from what
-    the services ask of their nodes, and `assumed` tells it. `over` are files that lie over the first, `stack` is the
-    stack's name (default: the file's, without its ending).
+    Without `cluster`, a cluster is built on which the services can be placed. `managers` and `workers` are counts or
+    names, and `nodes` has known node properties. The rest is derived from the services' requirements, and listed in
+    `Scenario.assumed`. The files in `over` are merged over the first. `stack` is the stack's name, by default the
+    file's name without its extension.
     """
-    called = stack or stack_name(path)
-    name = called if path == STANDARD_INPUT else Path(path).stem
-    words: dict[str, Any] = {"name": name, "env": dict(env or {}), **changes}
-    # Paths start at the file itself.
+    stack_label = stack or stack_name(path)
+    name = stack_label if path == STANDARD_INPUT else Path(path).stem
+    data: dict[str, Any] = {"name": name, "env": dict(env or {}), **changes}
+    # Paths in a scenario are relative to its file.
     files = [beside(file, path) for file in (path, *over)]
-    words["stack"] = {"file": files, "name": called, "stand_in": stand_in}
+    data["stack"] = {"file": files, "name": stack_label, "stand_in": stand_in}
     if with_registry_auth:
-        words["stack"]["with_registry_auth"] = True
-    # Settings come first, so that the cluster satisfies the changed stack; those of the cluster itself come last.
-    last = [one for one in settings if one.keys[0] in ("cluster", "stack")]
-    words = with_settings(words, [one for one in settings if one not in last], keep=changes.get("timeline", ()))
-    env = words["env"] if isinstance(words.get("env"), Mapping) else {}
-    sizes = {one.path: one.value for one in last if is_size(one)}
+        data["stack"]["with_registry_auth"] = True
+    # Apply most settings first, so that the assumed cluster fits the changed stack.
+    late_settings = [setting for setting in settings if setting.keys[0] in ("cluster", "stack")]
+    data = with_settings(
+        data, [setting for setting in settings if setting not in late_settings], keep=changes.get("timeline", ())
+    )
+    env = data["env"] if isinstance(data.get("env"), Mapping) else {}
+    sizes = {setting.path: setting.value for setting in late_settings if is_size(setting)}
     managers, workers = sizes.get("cluster.managers", managers), sizes.get("cluster.workers", workers)
-    edits = words["stack"].get("set")
-    own = _read_stack(path, [path, *over], called, env, stand_in, edits)
-    own = with_other_stacks(own, words, path, env, Problems(path, _no_line)) or own
+    edits = data["stack"].get("set")
+    main_stack = _read_stack(path, [path, *over], stack_label, env, stand_in, edits)
+    main_stack = with_other_stacks(main_stack, data, path, env, Problems(path, _no_line)) or main_stack
     assumed: tuple[str, ...] = ()
     if cluster is not None:
-        words["cluster"] = {**cluster, "nodes": merged(cluster.get("nodes", {}), nodes or {})}
+        data["cluster"] = {**cluster, "nodes": merged(cluster.get("nodes", {}), nodes or {})}
     else:
-        later = [entry["deploy"] for entry in changes.get("timeline", ()) if "deploy" in entry]
-        paths = [[str(Path(path).parent / one) for one in files] for files in later]
-        stacks = [own, *(_read_stack(path, some, called, env, stand_in, edits) for some in paths)]
-        words["cluster"], assumed = _suited([one for one in stacks if one], Said(managers, workers), nodes or {}, path)
+        redeploys = [entry["deploy"] for entry in changes.get("timeline", ()) if "deploy" in entry]
+        paths = [[str(Path(path).parent / file) for file in files] for files in redeploys]
+        stacks = [main_stack, *(_read_stack(path, group, stack_label, env, stand_in, edits) for group in paths)]
+        data["cluster"], assumed = _suited(
+            [loaded for loaded in stacks if loaded], Said(managers, workers), nodes or {}, path
+        )
     if private_images:
-        words["cluster"] = {**words["cluster"], "private_images": list(private_images)}
-    words = with_settings(words, last)
+        data["cluster"] = {**data["cluster"], "private_images": list(private_images)}
+    data = with_settings(data, late_settings)
     with naming(settings):
-        made = Scenario._of(words, path, _no_line, "", None if any(one.keys[0] == "stack" for one in last) else own)
-    made.assumed = assumed
-    made.warnings += unmet(made.stack.services, made.hosts)
-    return made
+        scenario = Scenario._of(
+            data,
+            path,
+            _no_line,
+            "",
+            None if any(setting.keys[0] == "stack" for setting in late_settings) else main_stack,
+        )
+    scenario.assumed = assumed
+    scenario.warnings += unmet(scenario.stack.services, scenario.hosts)
+    return scenario
 
 
 def _read_stack(file: str, files: Sequence[str], name: str, env: Mapping[str, Any], stand_in: bool, edits: Any) -> Any:
-    """None where something is wrong: that is told with all else, when the whole is read."""
+    """Return the stack, or None if it is invalid. Its problems are reported later, with those of the scenario."""
     from ..compose import load_stack
 
     try:
@@ -389,68 +413,68 @@ def _read_stack(file: str, files: Sequence[str], name: str, env: Mapping[str, An
 
 
 def _suited(
-    stacks: Sequence[Any], said: Said, nodes: Mapping[str, Any], file: str
+    stacks: Sequence[Any], sizes: Said, nodes: Mapping[str, Any], file: str
 ) -> tuple[dict[str, Any], tuple[str, ...]]:
-    """The words of a cluster that suits the stacks, and what of it was assumed."""
+    """Return `cluster:` keys on which the stacks can be placed, and the assumptions as command-line options."""
     services = [spec for stack in stacks for spec in stack.services]
     networks = [spec for stack in stacks for spec in stack.networks]
-    assumed: Assumed = names(services, said)
-    words = {"managers": assumed.managers, "workers": assumed.workers, "nodes": dict(nodes)}
+    assumed: Assumed = names(services, sizes)
+    data = {"managers": assumed.managers, "workers": assumed.workers, "nodes": dict(nodes)}
     problems = Problems(file, _no_line)
-    cluster = problems.model(ClusterWords, words, ("cluster",), "`cluster`")
+    cluster = problems.model(ClusterWords, data, ("cluster",), "`cluster`")
     hosts = _hosts(cluster, problems) if cluster else []
     if problems.found:
-        return words, ()
+        return data, ()
     _said_twice(cluster, Known(cluster.managers, cluster.workers))
-    given: dict[str, Any] = {"labels": set(), "engine_labels": set()}
-    for what in cluster.nodes.values():
-        for key in what.model_fields_set:
+    user_keys: dict[str, Any] = {"labels": set(), "engine_labels": set()}
+    for config in cluster.nodes.values():
+        for key in config.model_fields_set:
             if key in ("labels", "engine_labels"):
-                given[key] |= set(getattr(what, key) or ())
+                user_keys[key] |= set(getattr(config, key) or ())
             else:
-                given[key] = True
-    assumed = suit(assumed, hosts, given, said, services, networks)
-    # What the user says comes first, and nothing of it is assumed to be otherwise.
+                user_keys[key] = True
+    assumed = suit(assumed, hosts, user_keys, sizes, services, networks)
+    # The user's own node settings come first, and no assumption contradicts them.
     return {"managers": assumed.managers, "workers": assumed.workers, "nodes": merged(nodes, assumed.nodes)}, tuple(
         assumed.options
     )
 
 
 def _said_twice(cluster: ClusterWords, known: Known) -> None:
-    """Two values for one label of one node, by two options."""
+    """Raise if two options give different values to the same label of a node."""
     seen: dict[tuple[str, str], str] = {}
-    for words, what in cluster.nodes.items():
-        for name in _named(words, known).names:
-            for label, value in (what.labels or {}).items():
-                before = seen.setdefault((name, label), value)
-                if before != value:
+    for selector, config in cluster.nodes.items():
+        for name in _named(selector, known).names:
+            for label, value in (config.labels or {}).items():
+                previous = seen.setdefault((name, label), value)
+                if previous != value:
                     raise SwarmsimError(
-                        f"--label: {name} is given both {label}={before} and {label}={value}; keep only one"
+                        f"--label: {name} is given both {label}={previous} and {label}={value}; keep only one"
                     )
 
 
 def beside(file: str, first: str) -> str:
-    """The path of a file, from the folder of the first one on."""
+    """Return the path of `file` relative to the folder of `first`."""
     return file if file == STANDARD_INPUT else relative(file, Path(first).parent)
 
 
 def questions(folder: str) -> list[tuple[str, str]]:
-    """The scenarios of a folder, with the question that each asks."""
-    found = []
+    """Return the path and the `# question:` comment of each scenario in a folder."""
+    rows = []
     for path in sorted(Path(folder).rglob("*.y*ml")):
         try:
             if not is_stack(str(path)):
-                found.append((str(path), _comments(read_text(str(path))).get("question", "")))
+                rows.append((str(path), _comments(read_text(str(path))).get("question", "")))
         except ScenarioError as error:
-            found.append((str(path), f"in error: {error}".split("\n")[0]))
-    return found
+            rows.append((str(path), f"in error: {error}".split("\n")[0]))
+    return rows
 
 
 # ---- YAML ------------------------------------------------------------------------------------------------
 
 
 def _read(file: str) -> tuple[Any, Callable[[tuple[Any, ...]], int], str]:
-    """The data, a function from path to line, and the text."""
+    """Return the file's parsed data, a function that maps a key path to its line, and the file's text."""
     text = read_text(file)
     try:
         data, lines = parse_yaml(text, file=file, version="1.2")
@@ -460,160 +484,165 @@ def _read(file: str) -> tuple[Any, Callable[[tuple[Any, ...]], int], str]:
 
 
 def _better(problem: Problem, text: str) -> Problem:
-    """Slips that YAML hides get words of their own."""
+    """Replace a YAML syntax error with a more helpful message if the line has a common mistake."""
     lines = text.split("\n")
-    slip = yaml_slip(lines[problem.line - 1]) if 0 < problem.line <= len(lines) else ""
-    return Problem(problem.file, problem.line, slip) if slip else problem
+    hint = yaml_slip(lines[problem.line - 1]) if 0 < problem.line <= len(lines) else ""
+    return Problem(problem.file, problem.line, hint) if hint else problem
 
 
 def _comments(text: str) -> dict[str, str]:
-    """The three comments at the top; a comment line without a key goes on with the one before."""
-    found: dict[str, str] = {}
+    """Parse the `question`, `expect` and `source` comments at the top of a file. Indented lines continue them."""
+    comments: dict[str, str] = {}
     key = ""
     for line in text.splitlines():
-        if line.rstrip() == "---" and not found:  # where the document begins
+        if line.rstrip() == "---" and not comments:  # YAML's document marker
             continue
         if not line.startswith("#"):
             break
         match = _COMMENT.match(line)
         if match:
             key = match[1].lower()
-            found[key] = match[2]
+            comments[key] = match[2]
         elif key and line.startswith("#  "):
-            found[key] += " " + line.lstrip("# ").rstrip()
+            comments[key] += " " + line.lstrip("# ").rstrip()
         else:
             key = ""
-    return found
+    return comments
 
 
-# ---- the whole -------------------------------------------------------------------------------------------
+# ---- building a scenario ---------------------------------------------------------------------------------
 
 
 def _build(
-    made: Scenario, data: Any, file: str, line: Callable[[tuple[Any, ...]], int], text: str, own: Any = None
+    scenario: Scenario, data: Any, file: str, line: Callable[[tuple[Any, ...]], int], text: str, preloaded: Any = None
 ) -> None:
-    """Read everything into `made`, or raise `ScenarioError`. `own`: the stack, where it has been read already."""
+    """Fill in `scenario` from `data`, or raise `ScenarioError`. `preloaded` is the stack, if it is already loaded."""
     problems = Problems(file, line)
     if not isinstance(data, Mapping) or not data:
-        what = "the file is empty" if not data else f"a scenario must be a mapping, not {said(data)}"
+        message = "the file is empty" if not data else f"a scenario must be a mapping, not {said(data)}"
         raise ScenarioError(
-            [Problem(file, 0, f"{what}; start with cluster: {{managers: 3}} and add the services to run")]
+            [Problem(file, 0, f"{message}; start with cluster: {{managers: 3}} and add the services to run")]
         )
     _top(data, problems)
     duration, stop_at = _duration(data, "duration", problems), _duration(data, "stop_at", problems)
     seed = _seed(data, problems)
-    off = _without(data, problems)
+    disabled_rules = _without(data, problems)
     components = _components(data, file, problems)
     budget = problems.model(BudgetWords, data["budget"], ("budget",), "`budget`") if "budget" in data else None
     command = problems.model(CommandWords, data["command"], ("command",), "`command`") if "command" in data else None
     checks = data.get("checks", "standard")
     if checks not in CHECK_SETS:
-        what = (
+        message = (
             f"`checks`: {said(checks)} is unknown; write {', '.join(CHECK_SETS)}, or add your own checks under `expect`"
         )
-        problems.add(("checks",), what)
+        problems.add(("checks",), message)
     name = data.get("name")
     if name is not None and (isinstance(name, dict | list | bool) or not str(name).strip()):
         problems.add(("name",), f"`name`: {said(name)} is not a valid name; expected a string")
     cluster = problems.model(ClusterWords, data["cluster"], ("cluster",), "`cluster`") if "cluster" in data else None
     hosts = _hosts(cluster, problems) if cluster else []
-    stack = _stack(data, file, problems) if own is None else own
+    stack = _stack(data, file, problems) if preloaded is None else preloaded
     stack = with_other_stacks(stack, data, file, _env(data, problems), problems)
-    drafts, ordered = entries.drafts(data.get("timeline"), problems)
-    wanted = [Wanted(d.index, d.label, d.what) for d in drafts if isinstance(d.what, Deploy)]
-    deploys = read_deploys(wanted, data, file, _env(data, problems), stack, problems)
+    drafts, all_parsed = entries.drafts(data.get("timeline"), problems)
+    deploy_entries = [Wanted(d.index, d.label, d.what) for d in drafts if isinstance(d.what, Deploy)]
+    deploys = read_deploys(deploy_entries, data, file, _env(data, problems), stack, problems)
     apply_depends_on(data, stacks(stack, deploys), problems)
-    if stack is not None and len(deploys) == len(wanted):
+    if stack is not None and len(deploys) == len(deploy_entries):
         check_needs(stacks(stack, deploys), problems)
     known = _known(hosts, stack, deploys)
     known.bare = cluster is not None and not cluster.swarm.ready
     known.images = [
         image for image in images_used(stacks(stack, deploys), [d.what for d in drafts]) if "@" not in image
     ]
-    ways, behind, outside = _physics(cluster, known, problems) if cluster else ((), {}, ())
-    ready = cluster is not None and stack is not None
-    built = entries.entries(drafts, known, duration, problems, stack, ready, deploys)
-    ordinary, of_expectations = built, known
-    if ready and isinstance(data.get("timeline"), list | tuple) and any(map(entries.is_live, data["timeline"])):
-        live = LiveEntries(data, _env(data, problems), file, known, built, stack, deploys)
-        built, of_expectations = [*built, *live.read_all(problems)], live.known
-        of_expectations.aliases = {**of_expectations.aliases, **known.aliases}
-    timeline = Moments(built, duration)
-    known.entries = of_expectations.entries = timeline
-    if ordered:  # an anchor may name an entry that is itself in error
-        entries.check_anchors(built, timeline, problems)
+    ways, behind, spares = _physics(cluster, known, problems) if cluster else ((), {}, ())
+    can_resolve = cluster is not None and stack is not None
+    all_entries = entries.entries(drafts, known, duration, problems, stack, can_resolve, deploys)
+    file_entries, known_to_expect = all_entries, known
+    if can_resolve and isinstance(data.get("timeline"), list | tuple) and any(map(entries.is_live, data["timeline"])):
+        live = LiveEntries(data, _env(data, problems), file, known, all_entries, stack, deploys)
+        all_entries, known_to_expect = [*all_entries, *live.read_all(problems)], live.known
+        known_to_expect.aliases = {**known_to_expect.aliases, **known.aliases}
+    resolver = Moments(all_entries, duration)
+    known.entries = known_to_expect.entries = resolver
+    if all_parsed:  # otherwise an anchor may name an entry that failed to parse
+        entries.check_anchors(all_entries, resolver, problems)
     if "command" in data:
-        of_expectations = copy(of_expectations)
-        of_expectations.open = True
-    # An unknown anchor may be an entry that is itself in error: not told twice.
+        known_to_expect = copy(known_to_expect)
+        known_to_expect.open = True
+    # Check anchors only if all entries parsed, so that one mistake is not reported twice.
     expect = expectations(
-        data.get("expect"), of_expectations if cluster and stack is not None else None, problems, anchors=ordered
+        data.get("expect"), known_to_expect if cluster and stack is not None else None, problems, anchors=all_parsed
     )
     if cluster is not None and cluster.only:
-        _only_raft(data, cluster, built, expect, problems)
+        _only_raft(data, cluster, all_entries, expect, problems)
     elif cluster is not None:
-        _not_of_a_swarm(built, problems)
-    _disks_without_a_log(ordinary, known, problems)
-    _volumes_without_a_plugin(ordinary, hosts, problems)
-    _platforms_unsaid(cluster, built, expect, stack, problems)
+        _not_of_a_swarm(all_entries, problems)
+    _disks_without_a_log(file_entries, known, problems)
+    _volumes_without_a_plugin(file_entries, hosts, problems)
+    _platforms_unsaid(cluster, all_entries, expect, stack, problems)
     _nodes_of_paths(stack, known, problems)
-    large = check_size(_services(stack), hosts, built, duration or 0, problems)
+    size_warnings = check_size(_services(stack), hosts, all_entries, duration or 0, problems)
     problems.stop()
     assert cluster is not None, "a scenario without a cluster passed"
-    said_at_top = _comments(text)
-    made.file, made.line, made.origin = file, line, Origin(file, is_changed=True)
-    made.name = str(name) if name is not None else Path(file).stem
-    made.cluster, made.hosts, made.stack = cluster, hosts, stack
-    made.ways, made.behind, made.spare = ways, behind, outside
-    made.services, made.deploys = _services(stack), deploys
-    made.timeline, made.expect = built, expect
-    made.by_invariants = checks != "standard"
-    made.compares = checks == "compare"
-    made.budget, made.command = budget or BudgetWords(), command
-    made.stops_early = stop_at is not None and (duration is None or stop_at < duration)
-    made.duration = stop_at if made.stops_early else duration
-    made.seed, made.without, made.components = seed, off, components
-    made.question = said_at_top.get("question", "")
-    made.expectation = said_at_top.get("expect", "")
-    made.source = said_at_top.get("source", "")
-    # Last: updates may have added some.
-    made.warnings = [*large, *dict.fromkeys(text for one in stacks(stack, deploys) for text in one.warnings)]
-    made.warnings[len(large) : len(large)] = needs_warnings(stacks(stack, deploys), options=own is not None)
-    if own is None and not any(entry.verb in _CHANGES_NODES for entry in built):
-        made.warnings += unmet(_global(made.services), hosts, options=False)
-    made.words = dict(data)
-    made.known, made.moments = known, timeline
+    header = _comments(text)
+    scenario.file, scenario.line, scenario.origin = file, line, Origin(file, is_changed=True)
+    scenario.name = str(name) if name is not None else Path(file).stem
+    scenario.cluster, scenario.hosts, scenario.stack = cluster, hosts, stack
+    scenario.ways, scenario.behind, scenario.spare = ways, behind, spares
+    scenario.services, scenario.deploys = _services(stack), deploys
+    scenario.timeline, scenario.expect = all_entries, expect
+    scenario.by_invariants = checks != "standard"
+    scenario.compares = checks == "compare"
+    scenario.budget, scenario.command = budget or BudgetWords(), command
+    scenario.stops_early = stop_at is not None and (duration is None or stop_at < duration)
+    scenario.duration = stop_at if scenario.stops_early else duration
+    scenario.seed, scenario.without, scenario.components = seed, disabled_rules, components
+    scenario.question = header.get("question", "")
+    scenario.expectation = header.get("expect", "")
+    scenario.source = header.get("source", "")
+    # Collect the stacks' warnings last, because checking `update` entries may have added some.
+    scenario.warnings = [
+        *size_warnings,
+        *dict.fromkeys(text for loaded in stacks(stack, deploys) for text in loaded.warnings),
+    ]
+    scenario.warnings[len(size_warnings) : len(size_warnings)] = needs_warnings(
+        stacks(stack, deploys), options=preloaded is not None
+    )
+    if preloaded is None and not any(entry.verb in _CHANGES_NODES for entry in all_entries):
+        scenario.warnings += unmet(_global(scenario.services), hosts, options=False)
+    scenario.words = dict(data)
+    scenario.known, scenario.moments = known, resolver
 
 
 def live_entries_of(scenario: Scenario) -> LiveEntries:
-    """The reader for further live entries of a scenario."""
+    """Return a reader for further live entries, which knows the live entries that the scenario already has."""
     env = _env(scenario.words, Problems(scenario.file, _no_line))
-    words, timeline = scenario.words, scenario.timeline
-    reader = LiveEntries(words, env, scenario.file, scenario.known, timeline, scenario.stack, scenario.deploys)
+    data, timeline = scenario.words, scenario.timeline
+    reader = LiveEntries(data, env, scenario.file, scenario.known, timeline, scenario.stack, scenario.deploys)
     for entry in timeline:
         if entry.live:
             reader.keep(entry)
     return reader
 
 
-def check_live_entries(scenario: Scenario, built: list[Entry], problems: Problems) -> None:
-    """The checks of a whole file that also apply to its live entries."""
+def check_live_entries(scenario: Scenario, timeline: list[Entry], problems: Problems) -> None:
+    """Run those checks of a whole scenario that also apply to live entries."""
     if scenario.cluster.only:
-        _only_raft({}, scenario.cluster, built, [], problems)
+        _only_raft({}, scenario.cluster, timeline, [], problems)
     else:
-        _not_of_a_swarm(built, problems)
-    check_size({}, scenario.hosts, built, 0, problems)
+        _not_of_a_swarm(timeline, problems)
+    check_size({}, scenario.hosts, timeline, 0, problems)
 
 
 def _global(services: Mapping[str, ServiceSpec]) -> list[ServiceSpec]:
-    """Where such a service fits no node, nothing is wanted of it, and nothing says so later."""
+    """Return the global services. If they match no node they have no tasks, so no check would notice."""
     return [spec for spec in services.values() if isinstance(spec.mode, Global | GlobalJob)]
 
 
 def _top(data: Mapping[Any, Any], problems: Problems) -> None:
-    other = foreign(data)
-    if other:
-        raise ScenarioError([Problem(problems.file, problems.line(("kind",)), f"this is {other}")])
+    description = foreign(data)
+    if description:
+        raise ScenarioError([Problem(problems.file, problems.line(("kind",)), f"this is {description}")])
     for key in data:
         if key not in TOP_KEYS and not (isinstance(key, str) and key.startswith("x-")):
             problems.add((key,), unknown_key(key, data, TOP_KEYS, "the scenario"))
@@ -635,8 +664,8 @@ def _duration(data: Mapping[Any, Any], key: str, problems: Problems) -> Micros |
             raise ValueError(f"`{key}`: `{data[key]}` is out of range; it must be more than 0s and at most ten years")
         return micros
 
-    found: Micros | None = problems.check((key,), read)
-    return found
+    duration: Micros | None = problems.check((key,), read)
+    return duration
 
 
 def _seed(data: Mapping[Any, Any], problems: Problems) -> int:
@@ -649,49 +678,50 @@ def _seed(data: Mapping[Any, Any], problems: Problems) -> int:
 
 
 def _without(data: Mapping[Any, Any], problems: Problems) -> tuple[str, ...]:
-    """`without: [orphaning]`: names of rules, each once."""
+    """Parse a list of rules such as `without: [orphaning]`."""
     if "without" not in data:
         return ()
     from ..ablation import RULES
 
     rules = data["without"]
     if not isinstance(rules, list | tuple):
-        one = rules if isinstance(rules, str) and rules in RULES else "orphaning"
-        problems.add(("without",), f"`without` must be a list of rules, not {said(rules)}; write without: [{one}]")
+        example = rules if isinstance(rules, str) and rules in RULES else "orphaning"
+        problems.add(("without",), f"`without` must be a list of rules, not {said(rules)}; write without: [{example}]")
         return ()
     for i, rule in enumerate(rules):
-        wrong = _no_rule(rule)
-        if wrong:
-            problems.add(("without", i), f"`without`: {wrong}")
+        error = _no_rule(rule)
+        if error:
+            problems.add(("without", i), f"`without`: {error}")
         elif rule in rules[:i]:
             problems.add(("without", i), f"`without`: `{rule}` is listed twice")
     return tuple(map(str, rules))
 
 
 def _components(data: Mapping[Any, Any], file: str, problems: Problems) -> tuple[type, ...]:
-    """`components: [mypackage:BinPack]`: classes of the user's; in Python they may stand there themselves."""
+    """Import the classes in `components: [mypackage:BinPack]`. From Python, the items may be classes."""
     if "components" not in data:
         return ()
-    named = data["components"]
-    if not isinstance(named, list | tuple):
-        one = named if isinstance(named, str) and ":" in named else "mypackage:BinPack"
-        text = f"`components` must be a list, not {said(named)}; write components: [{one}]"
+    items = data["components"]
+    if not isinstance(items, list | tuple):
+        example = items if isinstance(items, str) and ":" in items else "mypackage:BinPack"
+        text = f"`components` must be a list, not {said(items)}; write components: [{example}]"
         problems.add(("components",), text)
         return ()
     from ..components.named import check_together, component
 
-    found: list[type] = []
-    for i, one in enumerate(named):
+    classes: list[type] = []
+    for i, item in enumerate(items):
         try:
-            kind = problems.check(("components", i), partial(keyed, "components", partial(component, one, file)))
-            found += [kind] if kind else []
+            kind = problems.check(("components", i), partial(keyed, "components", partial(component, item, file)))
+            classes += [kind] if kind else []
         except ComponentError as error:
             problems.found.append(error.problem)
-    problems.check(("components",), partial(keyed, "components", partial(check_together, found)))
-    return tuple(found)
+    problems.check(("components",), partial(keyed, "components", partial(check_together, classes)))
+    return tuple(classes)
 
 
 def _no_rule(name: Any) -> str:
+    """Return an error message if there is no rule with this name, and otherwise ""."""
     from ..ablation import RULES
 
     if isinstance(name, str) and name in RULES:
@@ -709,49 +739,49 @@ def _hosts(cluster: ClusterWords, problems: Problems) -> list[HostWords]:
     from .schema import MAX_NODES
 
     names = [*cluster.managers, *cluster.workers]
-    twice = sorted({n for n in names if names.count(n) > 1}) if len(set(names)) < len(names) else []
-    for name in twice:
+    duplicates = sorted({n for n in names if names.count(n) > 1}) if len(set(names)) < len(names) else []
+    for name in duplicates:
         problems.add(("cluster",), f"two nodes are called `{name}`; names must be unique")
     if len(names) > MAX_NODES:
         problems.add(("cluster",), f"too many nodes ({len(names)}); the limit is {MAX_NODES}")
     hosts = {n: HostWords(n, "manager").under(cluster.defaults) for n in cluster.managers}
     hosts |= {n: HostWords(n, "worker").under(cluster.defaults) for n in cluster.workers}
     known = Known(cluster.managers, cluster.workers)
-    for words, what in cluster.nodes.items():
-        path = ("cluster", "nodes", words)
-        found = problems.check(path, partial(_named, words, known))
-        for name in found.names if found else ():
-            hosts[name] = hosts[name].under(what)
+    for selector, config in cluster.nodes.items():
+        path = ("cluster", "nodes", selector)
+        selected = problems.check(path, partial(_named, selector, known))
+        for name in selected.names if selected else ():
+            hosts[name] = hosts[name].under(config)
     return list(hosts.values())
 
 
 def _physics(
     cluster: ClusterWords, known: Known, problems: Problems
 ) -> tuple[tuple[Way, ...], dict[str, int], tuple[str, ...]]:
-    """Links that differ, logs that are behind and servers that are spare, with the names in them found."""
-    found: list[Way] = []
+    """Resolve the node names in `network.links`, `raft.behind` and `raft.spare`."""
+    links: list[Way] = []
     for i, link in enumerate(cluster.network.links):
-        made = problems.check(("cluster", "network", "links", i), partial(way, link, known))
-        found += [made] if made else []
+        override = problems.check(("cluster", "network", "links", i), partial(way, link, known))
+        links += [override] if override else []
     behind: dict[str, int] = {}
-    for words, count in cluster.raft.behind.items():
-        names = problems.check(("cluster", "raft", "behind", words), partial(_lagging, words, count, known))
+    for selector, count in cluster.raft.behind.items():
+        names = problems.check(("cluster", "raft", "behind", selector), partial(_lagging, selector, count, known))
         behind.update(dict.fromkeys(names or (), count))
-    return tuple(found), behind, _spare(cluster, known, problems)
+    return tuple(links), behind, _spare(cluster, known, problems)
 
 
 def _spare(cluster: ClusterWords, known: Known, problems: Problems) -> tuple[str, ...]:
-    words = cluster.raft.spare
-    if words is None:
+    selector = cluster.raft.spare
+    if selector is None:
         return ()
     path = ("cluster", "raft", "spare")
     if not cluster.only:
         problems.add(path, "`spare` requires a Raft-only cluster; write only: raft, or add a host with `join`")
-    return problems.check(path, partial(spare, words, known)) or ()
+    return problems.check(path, partial(spare, selector, known)) or ()
 
 
-def _lagging(words: str, count: int, known: Known) -> tuple[str, ...]:
-    names = _named(words, known).names
+def _lagging(selector: str, count: int, known: Known) -> tuple[str, ...]:
+    names = _named(selector, known).names
     workers = [name for name in names if name not in known.managers]
     if workers:
         raise ValueError(f"`behind`: `{workers[0]}` is a worker and has no log; write {known.managers[-1]}: 1")
@@ -763,15 +793,15 @@ def _lagging(words: str, count: int, known: Known) -> tuple[str, ...]:
 
 
 def _only_raft(
-    data: Mapping[Any, Any], cluster: ClusterWords, built: list[Entry], expect: list[Expectation], problems: Problems
+    data: Mapping[Any, Any], cluster: ClusterWords, timeline: list[Entry], expect: list[Expectation], problems: Problems
 ) -> None:
-    """`only: raft`: there is no swarm to run services, to ask or to look at."""
+    """Reject everything that needs a swarm, for a cluster with `only: raft`."""
     if cluster.workers:
         problems.add(("cluster", "workers"), "`only: raft` allows only managers; remove `workers`")
     for key in ("stack", "stacks", *COMPOSE_KEYS):
         if data.get(key):
             problems.add((key,), f"`only: raft` runs no services; remove `{key}`")
-    for entry in built:
+    for entry in timeline:
         if "tasks" in entry.what.aims.values() or not (entry.is_fault or isinstance(entry.what, RaftStep)):
             problems.add(
                 ("timeline", entry.index),
@@ -780,11 +810,11 @@ def _only_raft(
                     "faults of managers and links"
                 ),
             )
-    for one in expect:
-        if one.subject in ("service", "node"):
+    for item in expect:
+        if item.subject in ("service", "node"):
             problems.add(
-                ("expect", one.index),
-                f"`{one.subject}` needs a swarm, which `only: raft` does not have; use leader or leader_changes",
+                ("expect", item.index),
+                f"`{item.subject}` needs a swarm, which `only: raft` does not have; use leader or leader_changes",
             )
 
 
@@ -792,71 +822,71 @@ def _raft_verbs() -> str:
     return ", ".join(verb for verb, kind in VERBS.items() if issubclass(kind, RaftStep))
 
 
-def _not_of_a_swarm(built: list[Entry], problems: Problems) -> None:
-    for entry in built:
+def _not_of_a_swarm(timeline: list[Entry], problems: Problems) -> None:
+    for entry in timeline:
         if isinstance(entry.what, RaftStep):
             text = f"`{entry.verb}` requires a Raft-only cluster; write only: raft under cluster:"
             problems.add(("timeline", entry.index), text)
 
 
-def _disks_without_a_log(built: list[Entry], known: Known, problems: Problems) -> None:
-    """Only managers write to their disks here: what befalls a worker's would pass in silence."""
-    if any(entry.verb in ("promote", "join") for entry in built):
+def _disks_without_a_log(timeline: list[Entry], known: Known, problems: Problems) -> None:
+    """Reject a `disk` fault on workers. Only managers write to their disks, so it would have no effect."""
+    if any(entry.verb in ("promote", "join") for entry in timeline):
         return
-    for entry in built:
-        aim = entry.aims.get("disk")  # not read where something before it is wrong
-        names = selectors.candidates(aim) if aim is not None else ()
+    for entry in timeline:
+        selector = entry.aims.get("disk")  # absent if an earlier problem kept the selectors from being parsed
+        names = selectors.candidates(selector) if selector is not None else ()
         if names and not set(names) & set(known.managers):
             text = f"`disk`: `{names[0]}` is a worker, and only a manager writes a log to its disk"
             problems.add(("timeline", entry.index, "disk"), f"{text}; write disk: {known.managers[-1]}")
 
 
-def _volumes_without_a_plugin(built: list[Entry], hosts: list[HostWords], problems: Problems) -> None:
-    """The leader asks its own plugin to make a volume, and would try for ever in silence."""
+def _volumes_without_a_plugin(timeline: list[Entry], hosts: list[HostWords], problems: Problems) -> None:
+    """Reject a volume whose CSI plugin no manager has, because the leader would silently retry forever."""
     installed = {plugin for host in hosts if host.role == "manager" for plugin in host.plugins}
-    for entry in built if hosts else ():
+    for entry in timeline if hosts else ():
         if isinstance(entry.what, CreateVolume) and (CSI, driver := entry.what.driver) not in installed:
             text = f'no manager has the plugin `{driver}`; write defaults: {{plugins: ["csi:{driver}"]}} under cluster:'
             problems.add(("timeline", entry.index, "driver"), f"`driver`: {text}")
 
 
 def _platforms_unsaid(
-    cluster: ClusterWords | None, built: list[Entry], expect: list[Expectation], stack: Any, problems: Problems
+    cluster: ClusterWords | None, timeline: list[Entry], expect: list[Expectation], stack: Any, problems: Problems
 ) -> None:
-    """Images run on every platform unless something else is said: who expects a task without one waits in vain."""
-    said_of = [platforms for platforms in (cluster.images if cluster else {}).values() if platforms]
-    if said_of or any(isinstance(entry.what, Push) and entry.what.platforms for entry in built):
+    """Reject an expectation of "unsupported platform" if no image declares platforms, since it could never hold."""
+    declared = [platforms for platforms in (cluster.images if cluster else {}).values() if platforms]
+    if declared or any(isinstance(entry.what, Push) and entry.what.platforms for entry in timeline):
         return
-    for one in expect:
-        if "unsupported platform" in one.error and one.counts and one.counts[0]:
-            spec = _services(stack).get(one.target)
+    for expectation in expect:
+        if "unsupported platform" in expectation.error and expectation.counts and expectation.counts[0]:
+            spec = _services(stack).get(expectation.target)
             image = spec.task.container.image if spec is not None else "web:1"
             text = "the image's platforms are not specified, so it is assumed to run on all of them"
-            instead = f'write cluster: {{images: {{"{image}": linux/amd64}}}}'
-            problems.add(("expect", one.index, "error"), f"`error`: {text}; {instead}")
+            hint = f'write cluster: {{images: {{"{image}": linux/amd64}}}}'
+            problems.add(("expect", expectation.index, "error"), f"`error`: {text}; {hint}")
 
 
-def _named(words: str, known: Known) -> selectors.Names:
-    return known.range(words) if ".." in words else selectors.Names((known.node(words),))
+def _named(selector: str, known: Known) -> selectors.Names:
+    return known.range(selector) if ".." in selector else selectors.Names((known.node(selector),))
 
 
 # ---- services --------------------------------------------------------------------------------------------
 
 
 def _stack(data: Mapping[Any, Any], file: str, problems: Problems) -> Any:
-    """The Compose part, read as Docker reads it; None where it is wrong."""
+    """Load the stack from `stack:` and the Compose sections. Return None if it is invalid."""
     from ..compose import load_inline, load_stack
 
     env = _env(data, problems)
     sections = {key: data[key] for key in COMPOSE_KEYS if key in data}
     before = len(problems.found)
-    words = stack_words(data["stack"], ("stack",), file, problems) if "stack" in data else None
+    arguments = stack_words(data["stack"], ("stack",), file, problems) if "stack" in data else None
     if len(problems.found) > before:
         return None
     base = Path(file).parent
     try:
-        if words:
-            stack = load_stack(**words, env=env, overlay=sections or None, file=file, lines=problems.line)
+        if arguments:
+            stack = load_stack(**arguments, env=env, overlay=sections or None, file=file, lines=problems.line)
         else:
             stack = load_inline(sections, file=file, base=base, env=env, lines=problems.line)
     except ScenarioError as error:
@@ -881,7 +911,7 @@ def _services(stack: Any) -> dict[str, ServiceSpec]:
 
 
 def _nodes_of_paths(stack: Any, known: Known, problems: Problems) -> None:
-    """`x-sim: {paths: {w1: /srv}}`, `missing` and `starts_on` name nodes."""
+    """Check the node names in the `x-sim` keys `paths`, `missing` and `starts_on`."""
     for name, spec in _services(stack).items():
         behaviour = spec.task.container.behaviour
         for key in ("paths", "missing"):
@@ -889,8 +919,8 @@ def _nodes_of_paths(stack: Any, known: Known, problems: Problems) -> None:
                 path = ("services", name, "x-sim", key, node)
                 problems.check(path, partial(keyed, key, partial(known.node, node)))
         for node in dict.fromkeys(behaviour.starts_on):
-            where = ("services", name, "x-sim", "starts_on")
-            problems.check(where, partial(keyed, "starts_on", partial(known.node, node)))
+            key_path = ("services", name, "x-sim", "starts_on")
+            problems.check(key_path, partial(keyed, "starts_on", partial(known.node, node)))
 
 
 def _known(hosts: list[HostWords], stack: Any, deploys: Mapping[str, Any]) -> Known:
@@ -900,7 +930,7 @@ def _known(hosts: list[HostWords], stack: Any, deploys: Mapping[str, Any]) -> Kn
         labels={h.name: h.labels for h in hosts if h.labels},
         stacks=stack_names(stack, deploys),
     )
-    known.add_services([name for one in stacks(stack, deploys) for name in _services(one)])
+    known.add_services([name for loaded in stacks(stack, deploys) for name in _services(loaded)])
     return known
 
 

@@ -1,8 +1,9 @@
-"""Moments: a DURATION, an anchor, or an anchor `+` DURATION (docs/scenarios.md#time).
+"""Parses and validates references to points in time, such as `10s` or `crash.end + 5s` (docs/scenarios.md#time).
 
-`parse` reads the words; `Moments` knows the whole timeline, finds what an anchor means, and refuses circles, the `.end`
-of what has none, and what is known to lie after `duration`. When a run is under way, `scenario.timeline` tells when an
-anchor came.
+A reference is a duration, an anchor, or an anchor plus a duration. An *anchor* is `steady` (the swarm has first
+converged) or the start or end of a timeline entry. `AnchorResolver` finds the entry that an anchor names. It rejects
+cycles, the `.end` of an entry that never ends, and times after `duration`. During a run, `runner.timeline` determines
+the actual times.
 """
 
 from __future__ import annotations
@@ -21,14 +22,17 @@ _SUM = re.compile(r"\s*(?P<anchor>[^+\s]+)\s*(?:(?P<sign>\+)\s*(?P<rest>.*\S)?\s
 
 
 class ByOption(str):
-    """The name of an entry that an option adds, `--crash`: no anchor of the file means it by its verb."""
+    """The name of an entry that an option such as `--crash` adds. Its verb cannot be used as its anchor."""
 
     __slots__ = ()
 
 
 @dataclass(frozen=True)
 class Moment:
-    """`anchor` None: counted from 0s. `low` and `high` differ where TIMES stand for the DURATION."""
+    """A point in time: an offset from an anchor, or from 0s if `anchor` is None.
+
+    `low` and `high` differ if the offset is a range, from which each run picks a random value.
+    """
 
     anchor: str | None
     low: Micros = 0
@@ -36,7 +40,7 @@ class Moment:
 
     @property
     def entry(self) -> str | None:
-        """The name of the entry it hangs on, without `.end`; None for `steady` and plain durations."""
+        """The name of the entry that the anchor refers to, without `.end`; None for `steady` and plain durations."""
         if self.anchor is None or self.anchor == STEADY:
             return None
         return self.anchor.removesuffix(".end")
@@ -53,26 +57,26 @@ class Moment:
 
 
 def parse(value: Any, *, times: bool = False) -> Moment:
-    """Read a moment; `times` where a range may stand for the DURATION (in `at`)."""
+    """Parse a time reference. With `allow_range`, which is used for `at`, the offset may be a range."""
     if not isinstance(value, str):
         hint = f"{value}s" if isinstance(value, int) and not isinstance(value, bool) and value >= 0 else "10s"
         raise ValueError(f"`{value}` is not a valid time; write a duration with a unit, such as {hint}, or an anchor")
     if value[:1].isdigit() or value[:1] in "-.":
         return Moment(None, *_offset(value, times))
-    found = _SUM.fullmatch(value)
-    if found is None or not _ANCHOR.fullmatch(found["anchor"]):
+    match = _SUM.fullmatch(value)
+    if match is None or not _ANCHOR.fullmatch(match["anchor"]):
         raise ValueError(
             f"`{value}` is not a valid time; write 10s, an anchor (steady, crash, crash.end), or an anchor + 5s"
         )
-    if not found["sign"]:
-        return Moment(found["anchor"])
-    if not found["rest"]:
-        raise ValueError(f"`{value}` ends with a plus; write {found['anchor']} + 5s")
-    return Moment(found["anchor"], *_offset(found["rest"], times))
+    if not match["sign"]:
+        return Moment(match["anchor"])
+    if not match["rest"]:
+        raise ValueError(f"`{value}` ends with a plus; write {match['anchor']} + 5s")
+    return Moment(match["anchor"], *_offset(match["rest"], times))
 
 
-def _offset(text: str, times: bool) -> tuple[Micros, Micros]:
-    if times:
+def _offset(text: str, allow_range: bool) -> tuple[Micros, Micros]:
+    if allow_range:
         low, high = parse_times(text)
         return low, high
     if ".." in text:
@@ -82,7 +86,7 @@ def _offset(text: str, times: bool) -> tuple[Micros, Micros]:
 
 
 class Placed(Protocol):
-    """What `Moments` asks of a timeline's entry."""
+    """The attributes of a timeline entry that `AnchorResolver` needs."""
 
     @property
     def label(self) -> str: ...
@@ -98,15 +102,15 @@ class Placed(Protocol):
 
     @property
     def live(self) -> bool:
-        """Was it recorded in a live simulation? Then its verb is not an anchor for it."""
+        """True if the entry was recorded in a live simulation. Its verb is then not an anchor for it."""
 
     @property
     def repeats(self) -> str:
-        """For a later batch or repetition of an entry, the label of the first one."""
+        """The label of the first entry, if this is a later batch or repetition."""
 
     @property
     def lasts(self) -> tuple[Micros, Micros] | None:
-        """A fault's `for`."""
+        """The range of a fault's `for`."""
 
     @property
     def what(self) -> Any:
@@ -114,11 +118,11 @@ class Placed(Protocol):
 
     @property
     def ends(self) -> bool:
-        """Has it an end that an anchor may name? Steps are answered; a fault needs a `for`."""
+        """True if `.end` can be used: for every step, and for a fault with a `for`."""
 
 
 class Moments:
-    """All entries of a timeline, and what anchors mean among them."""
+    """An index of a timeline's entries, which resolves anchors and validates time references."""
 
     def __init__(self, entries: Sequence[Placed], duration: Micros | None) -> None:
         self.entries = entries
@@ -132,69 +136,71 @@ class Moments:
         self._earliest: dict[str, Micros | None] = {}
 
     def find(self, anchor: str) -> Placed:
-        """The entry that a name, or a verb that occurs once, means."""
-        known = self._by_label.get(anchor)
-        if known is not None:
-            return known
-        same = self._by_verb.get(anchor, [])
-        if len(same) == 1:
-            return same[0]
-        if same:
+        """Return the entry that has this label, or the only entry that has this verb."""
+        entry = self._by_label.get(anchor)
+        if entry is not None:
+            return entry
+        matches = self._by_verb.get(anchor, [])
+        if len(matches) == 1:
+            return matches[0]
+        if matches:
             raise ValueError(
-                f"`{anchor}` occurs {len(same)} times; give the entry that you mean a `name:` and refer to that name"
+                f"`{anchor}` occurs {len(matches)} times; give the entry that you mean a `name:` and refer to that name"
             )
         names = [*self._by_name, *dict.fromkeys(e.verb for e in self.entries)]
         raise ValueError(_unknown(anchor, names))
 
-    def batches(self, moment: Moment) -> tuple[Moment, ...]:
-        """Return the moment for each batch or repetition of its anchor, or nothing if the anchor is not repeated."""
-        if moment.entry is None:
+    def batches(self, time_ref: Moment) -> tuple[Moment, ...]:
+        """Return a reference for each batch or repetition of the anchor, or () if the anchor is not repeated."""
+        if time_ref.entry is None:
             return ()
-        first = self.find(moment.entry).label
+        first = self.find(time_ref.entry).label
         later = [entry.label for entry in self.entries if entry.repeats == first]
-        suffix = ".end" if moment.at_end else ""
-        return tuple(replace(moment, anchor=label + suffix) for label in (first, *later)) if later else ()
+        suffix = ".end" if time_ref.at_end else ""
+        return tuple(replace(time_ref, anchor=label + suffix) for label in (first, *later)) if later else ()
 
-    def check(self, moment: Moment, *, within: Micros = 0) -> None:
-        """Raise `ValueError` where the moment cannot be: unknown anchor, no end, or after `duration`."""
-        if moment.entry is not None:
-            entry = self.find(moment.entry)
-            if moment.at_end and not entry.ends:
-                why = "is instantaneous" if entry.what.instant else "lasts until the end of the run; give it a `for:`"
-                raise ValueError(f"`{moment.anchor}`: `{moment.entry}` has no end because it {why}")
+    def check(self, time_ref: Moment, *, within: Micros = 0) -> None:
+        """Raise `ValueError` if the anchor is unknown or has no end, or if the time is after `duration`."""
+        if time_ref.entry is not None:
+            entry = self.find(time_ref.entry)
+            if time_ref.at_end and not entry.ends:
+                reason = (
+                    "is instantaneous" if entry.what.instant else "lasts until the end of the run; give it a `for:`"
+                )
+                raise ValueError(f"`{time_ref.anchor}`: `{time_ref.entry}` has no end because it {reason}")
         if self.duration is None:
             return
-        earliest = self.earliest(moment)
+        earliest = self.earliest(time_ref)
         if earliest is not None and earliest > self.duration:
-            # A plain moment is said once; what is added to an anchor is worth saying.
-            at = "" if moment.anchor is None else f", not before {format_duration(earliest)}"
+            # Show the computed time only for an anchor; a plain duration is already in the message.
+            at = "" if time_ref.anchor is None else f", not before {format_duration(earliest)}"
             raise ValueError(
-                f"`{moment}` is after the end of the run{at}; duration is {format_duration(self.duration)}"
+                f"`{time_ref}` is after the end of the run{at}; duration is {format_duration(self.duration)}"
             )
 
-    def earliest(self, moment: Moment, path: tuple[str, ...] = ()) -> Micros | None:
-        """The earliest time that the moment can be, as far as the file tells; None for what cannot be known."""
-        if moment.entry is None:
-            return moment.low  # `steady` is at 0s or later
+    def earliest(self, time_ref: Moment, path: tuple[str, ...] = ()) -> Micros | None:
+        """Return the earliest possible time, or None if an anchor is unknown. Raise `ValueError` for a cycle."""
+        if time_ref.entry is None:
+            return time_ref.low  # `steady` is at 0s or later
         try:
-            entry = self.find(moment.entry)
+            entry = self.find(time_ref.entry)
         except ValueError:
             return None
         if entry.label in path:
-            circle = [*path[path.index(entry.label) :], entry.label]
+            cycle = [*path[path.index(entry.label) :], entry.label]
             raise ValueError(
-                f"circular anchors: {' waits for '.join(circle)}; start one of these entries at a fixed time"
+                f"circular anchors: {' waits for '.join(cycle)}; start one of these entries at a fixed time"
             )
         if entry.label not in self._earliest:
             self._earliest[entry.label] = self.earliest(entry.at, (*path, entry.label))
-        begun = self._earliest[entry.label]
-        if begun is None:
+        start = self._earliest[entry.label]
+        if start is None:
             return None
-        lasts = entry.lasts[0] if moment.at_end and entry.lasts else 0
-        return begun + lasts + moment.low
+        length = entry.lasts[0] if time_ref.at_end and entry.lasts else 0
+        return start + length + time_ref.low
 
     def circle(self, entry: Placed) -> str:
-        """Why the entry waits for itself, or ""."""
+        """Return an error message if the entry's start depends on a cycle of anchors, and otherwise ""."""
         try:
             self.earliest(entry.at, (entry.label,))
         except ValueError as error:

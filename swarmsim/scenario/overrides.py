@@ -1,7 +1,8 @@
-"""The options that change a run, as the command line writes them (docs/running.md, docs/stacks.md).
+"""Declares the command-line options that change a run (docs/running.md, docs/stacks.md).
 
-Each is one field of `Overrides`, which declares it for every command, for `swarmsim.load`, and for the command that
-repeats a run. `run_spec.py` applies them. `swarmsim --help` imports this module, so it imports little itself.
+Each option is a field of `Overrides`, which defines it for every command, for `swarmsim.load`, and for the printed
+command that repeats a run. `run_spec.py` applies the options. `swarmsim --help` imports this module, so slow imports
+are deferred.
 """
 
 from __future__ import annotations
@@ -19,12 +20,12 @@ if TYPE_CHECKING:
 
 
 def _option(default: Any, metavar: str | None, text: str, *flags: str) -> Any:
-    """The default says what the option is: False is a switch, and () can be repeated."""
+    """Declare an option. A default of False makes it a switch, and a default of () makes it repeatable."""
     return field(default=default, metadata={"metavar": metavar, "help": text, "flags": flags})
 
 
 def _stack_option(default: Any, metavar: str | None, text: str, *flags: str) -> Any:
-    """An option for what a stack file lacks. A scenario has keys for these instead."""
+    """Declare an option that applies only to stack files. A scenario has keys for the same purpose."""
     return field(default=default, metadata={"metavar": metavar, "help": text, "flags": flags, "stack": True})
 
 
@@ -82,15 +83,15 @@ class Overrides:
     )
 
     def adding(self, **options: Any) -> Overrides:
-        """A copy with more options, given as Python values. An option that can be repeated keeps its earlier values."""
+        """Return a copy with more options, given as Python values. A repeatable option keeps its earlier values."""
         changed: dict[str, Any] = {}
         for name, value in options.items():
             if name not in OPTIONS:
                 from .words import did_you_mean, listed
 
                 close = did_you_mean(name, OPTIONS)
-                instead = f"did you mean `{close}`?" if close else f"there are {listed(list(OPTIONS))}"
-                raise SwarmsimError(f"there is no option `{name}`; {instead}")
+                hint = f"did you mean `{close}`?" if close else f"there are {listed(list(OPTIONS))}"
+                raise SwarmsimError(f"there is no option `{name}`; {hint}")
             if value is None:
                 continue
             if OPTIONS[name].default == ():
@@ -108,28 +109,28 @@ class Overrides:
         return replace(self, **{name: OPTIONS[name].default for name in names})  # type: ignore[arg-type]
 
     def arguments(self) -> list[str]:
-        """Each given option with its value, quoted for a shell."""
-        out = []
+        """Return each given option with its value, quoted for a shell."""
+        arguments = []
         for name, value in self.given().items():
             flag = flags(name)[0]
             values = value if isinstance(value, tuple) else [value]
-            out += [flag] if value is True else [f"{flag} {shell_word(_text(one))}" for one in values]
-        return out
+            arguments += [flag] if value is True else [f"{flag} {shell_word(_text(item))}" for item in values]
+        return arguments
 
     def stack_flags(self) -> list[str]:
-        """The given options that only a stack file takes."""
+        """Return the flags of the given options that apply only to stack files."""
         return [flags(name)[0] for name in self.given() if name in STACK_OPTIONS]
 
     def check_no_stack_options(self) -> None:
-        if given := self.stack_flags():
-            subject = f"{', '.join(given)} {'are' if len(given) > 1 else 'is'}"
+        if stack_flags := self.stack_flags():
+            subject = f"{', '.join(stack_flags)} {'are' if len(stack_flags) > 1 else 'is'}"
             raise SwarmsimError(f"{subject} for stack files; in a scenario, use the `cluster` and `stack` keys")
 
     def files(self) -> list[str]:
-        """The files that these options name."""
-        later = [text.rpartition("@")[0] for text in self.deploy]
+        """Return the files that these options name."""
+        redeployed = [text.rpartition("@")[0] for text in self.deploy]
         others = [text if os.path.exists(text) else text.partition("=")[2] or text for text in self.with_stack]
-        return [*filter(None, [self.nodes]), *self.env_file, *self.over, *later, *others]
+        return [*filter(None, [self.nodes]), *self.env_file, *self.over, *redeployed, *others]
 
     def settings(self) -> list[Setting]:
         from .settings import Setting
@@ -137,52 +138,52 @@ class Overrides:
         return [Setting.parse(text) for text in self.set]
 
     def entries(self) -> list[dict[str, Any]]:
-        """The timeline entries of `--crash` and `--request`."""
+        """Return the timeline entries for `--crash` and `--request`."""
         return [*map(crash_entry, self.crash), *map(request_entry, self.request)]
 
     def input_note(self, file: str) -> list[str]:
-        """The line to print below a command that reads `file` with these options, if it needs the standard input."""
+        """Return a reminder to print below a command if it reads the standard input, and otherwise no lines."""
         is_piped = {"-", "/dev/stdin"} & {file, self.nodes, *self.over, *self.env_file}
         return ["       (pipe the same input into this command)"] if is_piped else []
 
     def node_keys(self) -> dict[str, Any]:
-        """`--label` and `--node`, by the nodes that they name."""
-        found: dict[str, dict[str, Any]] = {}
+        """Parse `--label` and `--node` into the keys of `cluster.nodes`."""
+        by_selector: dict[str, dict[str, Any]] = {}
         for option, texts in (("label", self.label), ("node", self.node)):
             for text in texts:
-                where, colon, rest = text.partition(":")
+                selectors, colon, rest = text.partition(":")
                 key, equals, value = rest.partition("=")
-                if not (where.strip(", ") and colon and key.strip() and equals):
+                if not (selectors.strip(", ") and colon and key.strip() and equals):
                     example = "w1..w2:zone=a" if option == "label" else "w1:memory=32GiB"
                     raise SwarmsimError(f"--{option}: `{text}` is not NODES:KEY=VALUE; for example, write {example}")
                 part, dot, label = ("labels", ".", key.strip()) if option == "label" else key.strip().partition(".")
-                for nodes in filter(None, map(str.strip, where.split(","))):
-                    keys = found.setdefault(nodes, {})
+                for nodes in filter(None, map(str.strip, selectors.split(","))):
+                    keys = by_selector.setdefault(nodes, {})
                     if dot and not isinstance(keys.get(part, {}), dict):
                         raise SwarmsimError(f"--{option}: {nodes} is given both `{part}` and `{part}.{label}`")
                     if dot:
                         _label(keys.setdefault(part, {}), label, value, f"--{option}: {nodes}")
                     else:
                         keys[part] = _value(part, value)
-        return found
+        return by_selector
 
     def variable_sources(self) -> dict[str, tuple[str, str]]:
-        """The value of each variable, and where it is set: `--env`, or the `FILE:LINE` of an `--env-file`."""
+        """Return each variable's value and its source: `--env`, or the `FILE:LINE` of an `--env-file`."""
         from ..compose.env_file import shell_variables
 
-        given = {name.strip(): (value, "--env") for name, _, value in (text.partition("=") for text in self.env)}
-        return {name: one for file in self.env_file for name, one in shell_variables(file).items()} | given
+        from_options = {name.strip(): (value, "--env") for name, _, value in (text.partition("=") for text in self.env)}
+        return {name: source for file in self.env_file for name, source in shell_variables(file).items()} | from_options
 
     def variables(self) -> dict[str, str]:
         from ..compose.env_file import shell_variables
 
-        found = {name: value for file in self.env_file for name, (value, _) in shell_variables(file).items()}
+        variables = {name: value for file in self.env_file for name, (value, _) in shell_variables(file).items()}
         for text in self.env:
             name, equals, value = text.partition("=")
             if not name.strip() or not equals:
                 raise SwarmsimError(f"--env: `{text}` is not NAME=VALUE; for example, write TAG=1.4")
-            found[name.strip()] = value
-        return found
+            variables[name.strip()] = value
+        return variables
 
 
 OPTIONS: dict[str, Field[Any]] = {option.name: option for option in fields(Overrides)}
@@ -190,7 +191,7 @@ STACK_OPTIONS = tuple(name for name, option in OPTIONS.items() if "stack" in opt
 
 
 class Origin(NamedTuple):
-    """How a scenario was loaded. If it `is_changed`, the file and the overrides no longer give its keys."""
+    """The file and options from which a scenario was loaded. If `is_changed`, they no longer reproduce it."""
 
     file: str  # as the user named it
     overrides: Overrides = Overrides()
@@ -198,24 +199,26 @@ class Origin(NamedTuple):
 
 
 def flags(name: str) -> tuple[str, ...]:
-    """The flags of a field. The first is the one that is printed."""
+    """Return the flags of an option. The first flag is used in printed commands."""
     return OPTIONS[name].metadata["flags"] or (f"--{name.rstrip('_').replace('_', '-')}",)
 
 
 def _repeated(name: str, value: Any) -> list[Any]:
-    """The values of an option that can be repeated, from one value, a mapping, or a list of values or of `Setting`s."""
+    """Return a repeatable option's values, given a single value, a mapping, or a list of values or `Setting`s."""
     if isinstance(value, Mapping):
         from .settings import Setting
 
         return [
-            f"{key}={Setting.of(key, one).text if name == 'set' else plain_text(one)}" for key, one in value.items()
+            f"{key}={Setting.of(key, item).text if name == 'set' else plain_text(item)}" for key, item in value.items()
         ]
     values = [value] if isinstance(value, str | os.PathLike | type) else value
-    return [one if isinstance(one, type) else "=".join(one) if isinstance(one, tuple) else str(one) for one in values]
+    return [
+        item if isinstance(item, type) else "=".join(item) if isinstance(item, tuple) else str(item) for item in values
+    ]
 
 
 def plain_text(value: Any) -> str:
-    """The value of a variable as text."""
+    """Format a variable's value as text."""
     if value is None:
         return ""
     return str(value).lower() if isinstance(value, bool) else str(value)
@@ -230,7 +233,7 @@ def _text(value: str | type) -> str:
 
 
 def request_entry(text: str) -> dict[str, Any]:
-    """`web@50/s`: the service, and how often it is asked, once all nodes know its tasks. `api:db@5/s`: by whom."""
+    """Parse `[SOURCE:]SERVICE@RATE` into a `request` entry that starts once all nodes know the service's tasks."""
     service, at, rate = text.partition("@")
     if not at:
         raise SwarmsimError(f"--request: `{text}` is not SERVICE@RATE; for example, write web@50/s")
@@ -239,15 +242,15 @@ def request_entry(text: str) -> dict[str, Any]:
 
 
 def crash_entry(text: str) -> dict[str, Any]:
-    """`w1@10s+30s`: the nodes, the moment, and how long; after an anchor the first plus belongs to the moment."""
-    nodes, at, moment = text.partition("@")
-    parts = [part.strip() for part in moment.split("+")]
-    takes = 1 if moment[:1].isdigit() else 2
-    if not nodes.strip() or not at or not all(parts) or len(parts) > takes + 1:
+    """Parse `NODES@AT[+FOR]` into a `crash` entry. In `w1@steady+5s+30s`, the first plus is part of AT."""
+    nodes, at, timing = text.partition("@")
+    parts = [part.strip() for part in timing.split("+")]
+    start_parts = 1 if timing[:1].isdigit() else 2
+    if not nodes.strip() or not at or not all(parts) or len(parts) > start_parts + 1:
         raise SwarmsimError(f"--crash: `{text}` is not NODES@AT+FOR; for example, write w1@10s+30s")
-    entry: dict[str, Any] = {"at": " + ".join(parts[:takes]), "crash": _nodes(nodes)}
-    if len(parts) > takes:
-        entry["for"] = parts[takes]
+    entry: dict[str, Any] = {"at": " + ".join(parts[:start_parts]), "crash": _nodes(nodes)}
+    if len(parts) > start_parts:
+        entry["for"] = parts[start_parts]
     return entry
 
 
@@ -268,21 +271,21 @@ def count_or_names(option: str, text: str | None) -> int | list[str] | None:
 
 
 def _label(labels: dict[str, str], label: str, value: str, where: str) -> None:
-    before = labels.setdefault(label, value)
-    if before != value:
-        raise SwarmsimError(f"{where} is given both {label}={before} and {label}={value}; keep only one")
+    previous = labels.setdefault(label, value)
+    if previous != value:
+        raise SwarmsimError(f"{where} is given both {label}={previous} and {label}={value}; keep only one")
 
 
 def _value(key: str, text: str) -> Any:
-    """A property of a node, as a scenario has it."""
+    """Parse the value of a node property that is given with `--node`."""
     from .schema import NodeWords
     from .words import did_you_mean, listed
 
     if key not in NodeWords.model_fields:
         known = [*NodeWords.model_fields, "labels.NAME", "engine_labels.NAME"]
         close = did_you_mean(key, NodeWords.model_fields)
-        instead = f"did you mean `{close}`?" if close else f"a node has {listed(known)}"
-        raise SwarmsimError(f"--node: unknown property `{key}`; {instead}")
+        hint = f"did you mean `{close}`?" if close else f"a node has {listed(known)}"
+        raise SwarmsimError(f"--node: unknown property `{key}`; {hint}")
     if key in ("generic_resources", "plugins", "images"):
         return [part.strip() for part in text.split(",")]
     if key == "cpus":

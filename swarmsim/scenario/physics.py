@@ -1,7 +1,7 @@
-"""The words of `cluster:` for what a run's physics are: `network:` (latency, loss, links that differ) and `raft:`.
+"""Defines the models for `cluster.network` and `cluster.raft` in a scenario (docs/scenarios.md#cluster).
 
-`raft:` is for experiments with Raft itself: whose rules the group follows, how its clocks run, how long its disks take,
-and whose logs are behind when it is handed over (docs/scenarios.md#cluster). Without it the group is SwarmKit's.
+`network:` sets latency and packet loss, for all links or for some. `raft:` is for experiments with Raft itself. It
+selects the Raft variant, the timers, the disk latency, and the logs that lag at 0s. Its defaults are SwarmKit's.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ from ..sim.links import Latency, Normal, Way
 from . import selectors
 from .selectors import Known
 
-CLOCK: Micros = 0  # `tick: clock`
+CLOCK: Micros = 0  # the value of `tick: clock`, which makes timers use exact times instead of ticks
 MAX_BEHIND = 1_000
 _NORMAL = re.compile(r"normal\s+(\S+)\s+(\S+)")
 
 
 class Physics(BaseModel):
-    """Base: nothing unknown passes in silence."""
+    """The base class of this module's models, which reject unknown keys."""
 
     model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True)
 
@@ -36,18 +36,18 @@ class Physics(BaseModel):
 
 
 def parse_latency(value: Any) -> Latency:
-    """TIMES, or `normal MEAN DEVIATION`."""
+    """Parse a duration, a range of durations, or `normal MEAN DEVIATION`."""
     if not isinstance(value, str) or not value.startswith("normal"):
-        if isinstance(value, tuple):  # a default, read already
+        if isinstance(value, tuple):  # a default value, already parsed
             return value
         times: tuple[Micros, Micros] = parse_times(value)
         return times
-    found = _NORMAL.fullmatch(value)
-    if found is None:
+    match = _NORMAL.fullmatch(value)
+    if match is None:
         raise ValueError(f"`{value}` is not a valid latency; write normal MEAN DEVIATION, such as normal 5ms 3ms")
-    mean, deviation = parse_duration(found[1]), parse_duration(found[2])
+    mean, deviation = parse_duration(match[1]), parse_duration(match[2])
     if deviation > 2 * mean:
-        # Below zero is drawn again: with a wider bell that would be most of the draws, and the mean none of theirs.
+        # Negative samples are discarded. A wider distribution would lose so much that its mean would be far off.
         raise ValueError(f"`{value}` would often be negative; the deviation must be at most twice the mean")
     return Normal(mean, deviation)
 
@@ -94,17 +94,17 @@ def parse_network(value: Any) -> Any:
 NetworkWord = Annotated[NetworkWords, BeforeValidator(parse_network)]
 
 
-def way(words: LinkWords, known: Known) -> Way:
-    """The link's nodes found; raises `ValueError` for what is known only while a run goes on."""
-    peers = None if words.peers is None else frozenset(_names(words.peers, known))
-    nodes = frozenset(_names(words.nodes, known))
+def way(link: LinkWords, known: Known) -> Way:
+    """Resolve the nodes of a link override. Raise `ValueError` for selectors that depend on the run."""
+    peers = None if link.peers is None else frozenset(_names(link.peers, known))
+    nodes = frozenset(_names(link.nodes, known))
     if peers is not None and not peers - nodes and not nodes - peers and len(nodes) == 1:
-        raise ValueError(f"`{words.nodes}` has no link to itself; write peers: nodes")
-    return Way(nodes, peers, words.direction, words.latency, words.loss)
+        raise ValueError(f"`{link.nodes}` has no link to itself; write peers: nodes")
+    return Way(nodes, peers, link.direction, link.latency, link.loss)
 
 
 def spare(value: Any, known: Known) -> tuple[str, ...]:
-    """The managers that are no members at 0s; raises `ValueError` where nobody would lead."""
+    """Resolve the managers that are not Raft members at 0s. Raise `ValueError` if they include the first leader."""
     names = tuple(dict.fromkeys(_names(value, known, "`spare` takes")))
     if known.managers[0] in names:
         raise ValueError(
@@ -113,12 +113,12 @@ def spare(value: Any, known: Known) -> tuple[str, ...]:
     return names
 
 
-def _names(value: Any, known: Known, who: str = "links take") -> Iterable[str]:
-    found = selectors.nodes(value, known)
-    parts = found.parts if isinstance(found, selectors.Many) else (found,)
+def _names(value: Any, known: Known, error_prefix: str = "links take") -> Iterable[str]:
+    selector = selectors.nodes(value, known)
+    parts = selector.parts if isinstance(selector, selectors.Many) else (selector,)
     for part in parts:
         if not isinstance(part, selectors.Names | selectors.Group) or getattr(part, "word", "") == "followers":
-            raise ValueError(f"`{value}` depends on the run; {who} names, ranges and groups")
+            raise ValueError(f"`{value}` depends on the run; {error_prefix} names, ranges and groups")
         yield from part.names
 
 
@@ -126,7 +126,7 @@ def _names(value: Any, known: Known, who: str = "links take") -> Iterable[str]:
 
 
 def parse_tick(value: Any) -> Micros:
-    """A DURATION, or `clock`."""
+    """Parse a positive duration, or `clock`."""
     if value == "clock":
         return CLOCK
     micros: Micros = parse_duration(value)
@@ -164,7 +164,7 @@ class RaftWords(Physics):
     check_quorum: StrictBool = True
     batch: StrictBool = True
     empty_probes: StrictBool = False
-    fsync: Times | None = None  # cluster.FSYNC
+    fsync: Times | None = None  # the default is cluster.FSYNC
     transport: Literal["streams", "datagrams"] = "streams"
     behind: Annotated[
         dict[str, int], BeforeValidator(_behind), WithJsonSchema({"type": "object", "description": "manager: entries"})
@@ -198,7 +198,7 @@ class RaftWords(Physics):
 
     @property
     def unit(self) -> Micros:
-        """A tick; by the clock a microsecond."""
+        """The length of a tick, which is one microsecond with `tick: clock`."""
         return self.tick or 1
 
     def ticks(self, times: tuple[Micros, Micros] | None) -> tuple[int, int] | None:
@@ -225,7 +225,7 @@ class RaftWords(Physics):
 
 
 def numbers(raft: RaftWords, heartbeat_tick: int, election_tick: int) -> tuple[int, int]:
-    """Heartbeat and shortest election timeout in ticks: what `raft` says, else what `swarm` says."""
-    beat = heartbeat_tick if raft.heartbeat is None else raft.heartbeat // raft.unit
+    """Return the heartbeat interval and the minimum election timeout in ticks. Values in `raft` take precedence."""
+    heartbeat = heartbeat_tick if raft.heartbeat is None else raft.heartbeat // raft.unit
     election = raft.ticks(raft.election)
-    return beat, election[0] if election else election_tick
+    return heartbeat, election[0] if election else election_tick

@@ -1,7 +1,7 @@
-"""What is wrong with a file, in words: `FILE:LINE: what is wrong; what to write` (docs/running.md#errors).
+"""Collects the mistakes in a file, formatted as `FILE:LINE: the mistake; the fix` (docs/running.md#errors).
 
-pydantic says where and what kind; the words are ours. Slips that YAML hides (no space after a colon, several without
-brackets, `>=6`) get words of their own.
+pydantic supplies the location and type of a validation error, and this module writes the message. Common YAML mistakes
+get messages of their own: a missing space after a colon, a list without brackets, and `>=6`.
 """
 
 from __future__ import annotations
@@ -20,10 +20,10 @@ from .words import KEYS_NOT_YET, did_you_mean, listed
 
 Path = tuple[Any, ...]
 
-#: At most so many problems of one file are shown.
+#: The maximum number of problems that are shown for a file.
 MAX_PROBLEMS = 10
 
-#: What to write for a key that is missing.
+#: The example to suggest when a key is missing.
 EXAMPLES = {
     "by": "by: 200ms",
     "is": "is: slow, or another state that docs/scenarios.md#faults lists",
@@ -35,7 +35,7 @@ EXAMPLES = {
 
 
 class Problems:
-    """Collects what is wrong in one file; `lines` knows the line of each path."""
+    """The problems found so far in one file. `lines` maps a key path to its line number."""
 
     def __init__(self, file: str, lines: Callable[[Path], int]) -> None:
         self.file = file
@@ -43,7 +43,7 @@ class Problems:
         self.found: list[Problem] = []
 
     def add(self, path: Path, text: str) -> None:
-        # Messages quote the wrong value, and a key without a value has Python's `None`.
+        # Messages quote the invalid value, and a key without a value would show up as Python's `None`.
         text = re.sub(r"`None` is not [^;]*|`\w+: None` is not [^;]*|unknown \w+ `None`", "the value is missing", text)
         problem = Problem(self.file, self.line(path), text)
         if problem not in self.found:
@@ -53,7 +53,7 @@ class Problems:
         self.found += [problem for problem in error.problems if problem not in self.found]
 
     def check(self, path: Path, check: Callable[[], Any]) -> Any:
-        """Run a check that raises `ValueError`; None where it does."""
+        """Return the result of `check`. If it raises `ValueError`, record a problem at `path` and return None."""
         try:
             return check()
         except ValueError as error:
@@ -61,7 +61,7 @@ class Problems:
             return None
 
     def model(self, kind: type[BaseModel], data: Any, path: Path, where: str) -> Any:
-        """Validate `data`; None, with the problems noted, where it is wrong. `where` is how the part is called."""
+        """Validate `data` as a model, or record its problems and return None. `where` names the section in messages."""
         if not isinstance(data, Mapping):
             self.add(path, f"{where} must be a mapping, not {said(data)}; write {_skeleton(kind)}")
             return None
@@ -74,7 +74,7 @@ class Problems:
     def explain(self, error: ValidationError, kind: type[BaseModel], data: Any, path: Path, where: str) -> None:
         seen: set[Path] = set()
         for item in error.errors(include_url=False):
-            # Where unions branch, pydantic adds steps that are not keys of the file.
+            # For unions, pydantic's location has extra parts that are not keys of the file.
             loc = _real(item["loc"], data)
             if loc in seen:
                 continue
@@ -84,13 +84,13 @@ class Problems:
                 self.add((*path, *loc), text)
 
     def stop(self) -> None:
-        """Raise if anything is wrong."""
+        """Raise `ScenarioError` if any problem was recorded."""
         if self.found:
-            raise ScenarioError([_explained(one) for one in sorted(self.found)[:MAX_PROBLEMS]])
+            raise ScenarioError([_explained(problem) for problem in sorted(self.found)[:MAX_PROBLEMS]])
 
 
 def keyed(key: str, check: Callable[[], Any]) -> Any:
-    """Run a check; what it raises gets the key before it."""
+    """Return the result of `check`. If it raises `ValueError`, prefix the message with the key."""
     try:
         return check()
     except ValueError as error:
@@ -125,7 +125,7 @@ def _at(data: Any, path: Path) -> Any:
 
 
 def words(item: Any, kind: type[BaseModel], data: Any, loc: Path, where: str) -> str:
-    """One of pydantic's errors in our words; "" where another says it already."""
+    """Return the message for a pydantic error, or "" if another error already covers it."""
     key = loc[-1] if loc else ""
     owner = _at(data, loc[:-1])
     if len(loc) > 1:
@@ -157,7 +157,7 @@ def words(item: Any, kind: type[BaseModel], data: Any, loc: Path, where: str) ->
 
 
 def _keys(kind: type[BaseModel], data: Any, path: Path) -> list[str]:
-    """The keys that the mapping at `path` may have."""
+    """Return the keys that are allowed in the mapping at `path`."""
     for step in path:
         known = {(f.alias or name): f for name, f in kind.model_fields.items()}
         if step not in known:
@@ -174,15 +174,15 @@ def _models(annotation: Any) -> list[type[BaseModel]]:
 
 
 def unknown_key(key: Any, owner: Any, known: Sequence[str], where: str) -> str:
-    """`unknown key ... in ...`, with what was probably meant."""
+    """Return the message for an unknown key of the mapping `owner`, with a suggestion."""
     text = f"unknown key `{key}` in {where}"
     if not isinstance(key, str):
         return f"{text}; valid keys are {listed(known)}"
     if ":" in key and key.split(":")[0] in known:
         return f"{text}; a space is missing after the colon"
-    several = _several(key, owner, known)
-    if several is not None:
-        return f"{text}; write multiple values as a list: [{', '.join(several)}]" if several else ""
+    items = _several(key, owner, known)
+    if items is not None:
+        return f"{text}; write multiple values as a list: [{', '.join(items)}]" if items else ""
     if key in KEYS_NOT_YET:
         return f"`{key}` is reserved but not supported yet; see docs/scenarios.md#reserved-words"
     close = did_you_mean(key, known)
@@ -192,7 +192,10 @@ def unknown_key(key: Any, owner: Any, known: Sequence[str], where: str) -> str:
 
 
 def _several(key: str, owner: Any, known: Sequence[str]) -> list[str] | None:
-    """`{crash: m1, m2}` is a mapping with a key `m2`: the list that was meant; empty for its third and later."""
+    """Detect a list without brackets: YAML reads `{crash: m1, m2}` as a mapping with the key `m2`.
+
+    Return the intended list if `key` is its second item, [] for later items, and None if this is a different mistake.
+    """
     if not isinstance(owner, Mapping) or owner.get(key) is not None or did_you_mean(key, known):
         return None
     keys = list(owner)
@@ -204,19 +207,19 @@ def _several(key: str, owner: Any, known: Sequence[str]) -> list[str] | None:
         return None
     if i - start > 1:
         return []
-    more = keys[start + 1 :]
-    end = next((n for n, k in enumerate(more) if k in known or owner[k] is not None), len(more))
-    return [str(first), *map(str, more[:end])]
+    following = keys[start + 1 :]
+    end = next((n for n, k in enumerate(following) if k in known or owner[k] is not None), len(following))
+    return [str(first), *map(str, following[:end])]
 
 
-# ---- slips that are no YAML ------------------------------------------------------------------------------
+# ---- hints for common YAML mistakes ----------------------------------------------------------------------
 
 
 def _explained(problem: Problem) -> Problem:
-    """With what the line itself shows to be wrong."""
+    """Add a hint to the problem if its source line shows a common mistake."""
     try:
         return explained(problem, read_text(problem.file)) if problem.line else problem
-    except ScenarioError:  # what was given in Python has no file
+    except ScenarioError:  # a scenario built in Python has no file
         return problem
 
 
@@ -225,12 +228,12 @@ _TAGGED = re.compile(r"(?:^|[\s\[{,:])!(\w+)")
 
 
 def yaml_slip(text: str) -> str:
-    """Better words for a line that is no YAML, or ""."""
+    """Return a helpful message for a line that is not valid YAML, or "" if the mistake is not a known one."""
     compared = _COMPARED.search(text)
     if compared:
         return f"invalid YAML at `{compared[0]}`; {comparison(compared[1], int(compared[2]))}"
     tagged = _TAGGED.search(text)
     if tagged:
-        instead = "followers" if tagged[1] == "leader" else "the nodes to include"
-        return f"invalid YAML at `!{tagged[1]}`; negation is not supported, so write {instead}"
+        hint = "followers" if tagged[1] == "leader" else "the nodes to include"
+        return f"invalid YAML at `!{tagged[1]}`; negation is not supported, so write {hint}"
     return ""

@@ -1,9 +1,9 @@
-"""The nodes of a real swarm, for `--nodes`: what `docker node inspect` says of them, or the words of `cluster:`.
+"""Reads the file given to `--nodes`, which has either a `cluster:` section or the output of this command:
 
     docker node inspect $(docker node ls -q) > nodes.json
 
-Of an entry that Docker lists as down only the name counts where another node has it, too: a host that left and joined
-again stands in the list twice. Any other node that is down gets no tasks: a worker is drained, a manager is left out.
+A host that left the swarm and joined again is listed twice, and its old entry, which is down, is ignored. Any other
+node that is down gets no tasks: a worker is drained, and a manager is omitted.
 """
 
 from __future__ import annotations
@@ -23,52 +23,54 @@ HOW = f"write `cluster:` as in a scenario, or: {COMMAND}"
 
 
 def read_nodes(file: str) -> dict[str, Any]:
-    """The words of `cluster:` that a file gives; raises `ScenarioError`."""
+    """Return the keys of `cluster:` that the file describes, or raise `ScenarioError`."""
     text = read_text(file, MAX_JSON_BYTES)
     inspected = inspected_nodes(text, file)
     data, lines = (None, {}) if inspected else parse_yaml(read_text(file), file=file)
     prefix: tuple[Any, ...] = ()
     if inspected:
-        words = _of_inspect(inspected)
+        cluster = _of_inspect(inspected)
     elif isinstance(data, Mapping) and isinstance(data.get("cluster"), Mapping):
-        words, prefix = dict(data["cluster"]), ("cluster",)
+        cluster, prefix = dict(data["cluster"]), ("cluster",)
     elif isinstance(data, Mapping) and "managers" in data:
-        words = dict(data)
+        cluster = dict(data)
     else:
         raise ScenarioError([Problem(file, 0, f"contains no nodes; {HOW}")])
     problems = Problems(file, line_in(lines) if not inspected else lambda path: 0)
-    problems.model(ClusterWords, words, prefix, "`cluster`")
+    problems.model(ClusterWords, cluster, prefix, "`cluster`")
     problems.stop()
-    return words
+    return cluster
 
 
 def down_warnings(file: str) -> list[str]:
-    """What is assumed about the nodes that the file lists as down."""
+    """Return warnings that explain how the nodes that are listed as down are simulated."""
     nodes = inspected_nodes(read_text(file, MAX_JSON_BYTES), file) or []
     down = _still_down(nodes)
     managers = [hostname(node) for node in down if is_manager(node)]
     workers = [hostname(node) for node in down if not is_manager(node)]
-    found = [f"listed as down, and simulated as drained: {', '.join(workers)}"] * bool(workers)
+    warnings = [f"listed as down, and simulated as drained: {', '.join(workers)}"] * bool(workers)
     if managers:
         members = sum(is_manager(node) for node in nodes if not is_down(node)) + len(managers)
         text = f"managers listed as down are left out: {', '.join(managers)}"
-        found.append(f"{text}; the real swarm needs {members // 2 + 1} of its {members} managers until you remove them")
-    return found
+        warnings.append(
+            f"{text}; the real swarm needs {members // 2 + 1} of its {members} managers until you remove them"
+        )
+    return warnings
 
 
 def _still_down(nodes: Sequence[Any]) -> list[Any]:
-    """Without the old entries of hosts that have joined again."""
+    """Return the nodes that are down, except for the old entries of hosts that have joined again."""
     names = {hostname(node) for node in nodes if not is_down(node)}
     return [node for node in nodes if is_down(node) and hostname(node) not in names]
 
 
 def _of_inspect(nodes: Sequence[Any]) -> dict[str, Any]:
-    """Each node under its hostname."""
+    """Convert inspected nodes to the keys of `cluster:`, naming each node by its hostname."""
     workers_down = [node for node in _still_down(nodes) if not is_manager(node)]
     kept = [node for node in nodes if not is_down(node) or node in workers_down]
-    leads = leader_first(kept)
+    ordered = leader_first(kept)
     return {
-        "managers": [hostname(node) for node in leads if is_manager(node)],
+        "managers": [hostname(node) for node in ordered if is_manager(node)],
         "workers": [hostname(node) for node in kept if not is_manager(node)],
         "nodes": {hostname(node): _words(node) for node in kept},
     }

@@ -1,7 +1,8 @@
 """Keeps credentials out of the text that `swarmsim import` copies from a real swarm.
 
-By default it copies only the labels that the simulation reads. In what the user asks to keep, it has to guess.
-A credential is recognised by its value, if an environment variable of the service has it too, or by the text around it.
+By default, only the labels that the simulation reads are copied. If the user asks to keep more, credentials are
+detected heuristically: by a value that is also in one of the service's environment variables, or by the surrounding
+text.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 REDACTED = "REDACTED"
 
-#: How the names of variables, options and labels end if their values are credentials.
+#: Matches the end of the name of a variable, option or label whose value is a credential.
 _NAME = (
     r"(?:passw(?:or)?d|passphrase|secret|token|credentials?|requirepass|masterauth|auth\.users|basic\.users"
     r"|(?:api|access|secret|private|master|auth|license|encryption)[-_]?key|(?<![a-z])(?:pass|pwd|auth))"
@@ -38,34 +39,34 @@ _PATTERNS = [
 ]
 
 
-#: Labels that are copied whole, and those of reverse proxies, which are copied with a value that is plainly harmless.
+#: swarmsim's and Docker's own labels are always copied. A reverse proxy's labels keep only harmless values.
 _OWN_LABEL = r"com\.docker\.stack\.(namespace|image)|x-sim(\..*)?"
 _PROXY_LABEL = r"traefik\..*(enable|swarm|\.rule|\.port)|caddy(_\d+)?|com\.df\.service(Domain|Path)(\.\d+)?"
 _HARMLESS = r"(?i:true|false)|\d{1,5}|Host\(`[a-z0-9.-]+`\)"
 
 
 def needed_labels(labels: Mapping[str, str]) -> dict[str, str]:
-    """Those that affect the simulation."""
+    """Return the labels that affect the simulation."""
     proxy = {name: text for name, text in labels.items() if re.fullmatch(_PROXY_LABEL, name)}
     own = {name: text for name, text in labels.items() if re.fullmatch(_OWN_LABEL, name)}
     return own | {name: text if re.fullmatch(_HARMLESS, text) else "" for name, text in proxy.items()}
 
 
 def is_plain(name: str, text: str) -> bool:
-    """Is the label's value a short word or number, under a name that suggests no credential?"""
+    """Return True if a label's value is a short word or number, and its name does not suggest a credential."""
     return bool(re.fullmatch(r"[a-z]{0,10}|\d{1,3}", text)) and not re.search(_SECRET_NAME, name, re.IGNORECASE)
 
 
 def needed_options(options: Mapping[str, str]) -> dict[str, str]:
-    """Of a network's driver: those of Docker's own drivers."""
+    """Return the network driver options that belong to Docker's own drivers."""
     return {name: text for name, text in options.items() if name.startswith(("encrypted", "com.docker.network."))}
 
 
 class Redactor:
-    """`env`: the service's variables as NAME=VALUE. `found` says whether anything has been replaced so far."""
+    """A filter that replaces likely credentials in text. `env` has the service's variables as NAME=VALUE."""
 
     def __init__(self, env: Iterable[str] = ()) -> None:
-        pairs = (one.partition("=") for one in env)
+        pairs = (variable.partition("=") for variable in env)
         self._values = sorted((value for name, _, value in pairs if _may_be_secret(name, value)), key=len, reverse=True)
         self.found = False
 
@@ -94,7 +95,7 @@ class Redactor:
 
 
 def _may_be_secret(name: str, value: str) -> bool:
-    """Short values and plain words are too likely to occur by chance, unless the name suggests a credential."""
+    """Guess whether a value is secret. Short or plain values match by chance, so they need a suspicious name."""
     if len(value) < 4 or value.startswith("/") or value.lower() in ("true", "false"):
         return False
     if re.search(_SECRET_NAME, name, re.IGNORECASE):

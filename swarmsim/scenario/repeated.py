@@ -1,7 +1,7 @@
-"""One entry that stands for several: `times` and `every` repeat it, `parallel` takes its nodes in turns.
+"""Expands a timeline entry into several: `times` and `every` repeat it, and `parallel` batches its nodes.
 
-Each is an entry of its own by the time that the run begins, so reports and figures know nothing of it.
-The first keeps the name that was written; the others are `NAME-2`, `NAME-3` … (docs/scenarios.md#repeated-entries).
+The expansion happens at load time, so reports and figures see ordinary entries. The first entry keeps the original
+name, and the others are called `NAME-2`, `NAME-3` and so on (docs/scenarios.md#repeated-entries).
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ MOST = 1_000
 
 
 class Repeat:
-    """What an entry says of it."""
+    """The values of an entry's `every`, `times` and `parallel` keys."""
 
     def __init__(self, every: Micros | None = None, times: int = 1, parallel: int | None = None) -> None:
         self.every = every
@@ -37,7 +37,7 @@ ONCE = Repeat()
 
 @dataclass
 class Draft:
-    """An entry whose words are right, its selectors not read yet."""
+    """A timeline entry whose keys are valid but whose selectors are not yet resolved."""
 
     index: int
     verb: str
@@ -46,11 +46,11 @@ class Draft:
     name: str | None
     at: Moment
     what: Any
-    when: Any = None  # the words of its condition
+    when: Any = None  # its condition, not yet parsed
     wait: tuple[Micros, Micros] = (0, 0)
     repeat: Repeat = ONCE
     live: bool = False
-    repeats: str = ""  # as in `Entry`
+    repeats: str = ""  # as in `TimelineEntry`
 
     @property
     def lasts(self) -> tuple[Micros, Micros] | None:
@@ -61,27 +61,27 @@ class Draft:
         return not isinstance(self.what, Fault) or self.what.lasts is not None
 
 
-def read(words: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> Repeat:
-    """`{every: 10s, times: 5}`, `{parallel: 1}` or `{every: 1m, parallel: 1}`."""
-    if not any(key in words for key in KEYS):
+def read(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> Repeat:
+    """Parse `{every: 10s, times: 5}`, `{parallel: 1}` or `{every: 1m, parallel: 1}`."""
+    if not any(key in data for key in KEYS):
         return ONCE
     every = None
-    if "every" in words:
-        every = problems.check((*path, "every"), partial(keyed, "every", partial(_period, words["every"])))
-    for key, least in (("times", 2), ("parallel", 1)):
-        value = words.get(key, least)
-        if isinstance(value, bool) or not isinstance(value, int) or not least <= value <= MOST:
-            text = f"{said(value)} is not valid; expected an integer from {least} to {MOST}"
+    if "every" in data:
+        every = problems.check((*path, "every"), partial(keyed, "every", partial(_period, data["every"])))
+    for key, minimum in (("times", 2), ("parallel", 1)):
+        value = data.get(key, minimum)
+        if isinstance(value, bool) or not isinstance(value, int) or not minimum <= value <= MOST:
+            text = f"{said(value)} is not valid; expected an integer from {minimum} to {MOST}"
             text = f"`{key}`: {quoted_number(value) or text}"
             problems.add((*path, key), text)
             return ONCE
-    if "times" in words and "parallel" in words:
+    if "times" in data and "parallel" in data:
         problems.add((*path, "parallel"), "`times` and `parallel` cannot be used in the same entry")
-    elif "times" in words and "every" not in words:
+    elif "times" in data and "every" not in data:
         problems.add((*path, "times"), "`times` requires `every`, the interval between starts; write every: 10s")
-    elif "every" in words and "times" not in words and "parallel" not in words:
+    elif "every" in data and "times" not in data and "parallel" not in data:
         problems.add((*path, "every"), "`every` requires `times`, the total number of repetitions; write times: 5")
-    return Repeat(every, words.get("times", 1), words.get("parallel"))
+    return Repeat(every, data.get("times", 1), data.get("parallel"))
 
 
 def _period(value: Any) -> Micros:
@@ -92,20 +92,20 @@ def _period(value: Any) -> Micros:
 
 
 def repeated(draft: Draft) -> list[Draft]:
-    """The entry as often as `times` says."""
+    """Return the entry and its repetitions, `times` entries in total."""
     every = draft.repeat.every or 0
     return [draft, *(_another(draft, n, _later(draft, n * every)) for n in range(1, draft.repeat.times))]
 
 
-def in_turns(found: list[Draft], known: Known, problems: Problems) -> list[Draft]:
-    """Entries with `parallel`, one for each turn."""
-    known.entries = Moments(found, None)
-    return [turn for draft in found for turn in _turns(draft, known, problems)]
+def in_turns(drafts: list[Draft], known: Known, problems: Problems) -> list[Draft]:
+    """Replace each entry that has `parallel` with one entry per batch."""
+    known.entries = Moments(drafts, None)
+    return [batch for draft in drafts for batch in _turns(draft, known, problems)]
 
 
 def _turns(draft: Draft, known: Known, problems: Problems) -> list[Draft]:
-    many, every = draft.repeat.parallel, draft.repeat.every
-    if many is None:
+    batch_size, every = draft.repeat.parallel, draft.repeat.every
+    if batch_size is None:
         return [draft]
     entry = ("timeline", draft.index)
     path = (*entry, "parallel")
@@ -117,8 +117,8 @@ def _turns(draft: Draft, known: Known, problems: Problems) -> list[Draft]:
     if every is None and not draft.ends:
         problems.add(path, f"`parallel`: the first batch of `{draft.verb}` never ends; write for: 30s, or every: 1m")
         return [draft]
-    aim = partial(selectors.nodes, getattr(draft.what, draft.verb), known)
-    selector = problems.check((*entry, draft.verb), partial(keyed, draft.verb, aim))
+    parse = partial(selectors.nodes, getattr(draft.what, draft.verb), known)
+    selector = problems.check((*entry, draft.verb), partial(keyed, draft.verb, parse))
     if selector is None:
         return [draft]
     parts = selectors.flat(selector)
@@ -126,30 +126,30 @@ def _turns(draft: Draft, known: Known, problems: Problems) -> list[Draft]:
         problems.add(path, "`parallel` needs nodes that do not depend on the run; write names, a range or a group")
         return [draft]
     names = list(dict.fromkeys(name for part in parts for name in part.names))
-    if len(names) > many * MOST:
+    if len(names) > batch_size * MOST:
         problems.add(path, f"`parallel`: {len(names)} nodes need more than {MOST} batches; write a larger number")
         return [draft]
-    turns: list[Draft] = []
-    for n, start in enumerate(range(0, len(names), many)):
-        what = draft.what.model_copy(update={draft.verb: names[start : start + many]})
-        if not turns:
-            turns.append(replace(draft, what=what))
+    batches: list[Draft] = []
+    for n, start in enumerate(range(0, len(names), batch_size)):
+        action = draft.what.model_copy(update={draft.verb: names[start : start + batch_size]})
+        if not batches:
+            batches.append(replace(draft, what=action))
         elif every is not None:
-            turns.append(_another(draft, n, _later(draft, n * every), what))
+            batches.append(_another(draft, n, _later(draft, n * every), action))
         else:
-            turns.append(_another(draft, n, Moment(f"{turns[-1].label}.end"), what))
-    return turns
+            batches.append(_another(draft, n, Moment(f"{batches[-1].label}.end"), action))
+    return batches
 
 
-def _another(draft: Draft, n: int, at: Moment, what: Any = None) -> Draft:
+def _another(draft: Draft, n: int, at: Moment, action: Any = None) -> Draft:
     name = f"{draft.label}-{n + 1}"
-    what = what or draft.what
-    return replace(draft, name=name, label=name, at=at, what=what, when=None, wait=(0, 0), repeats=draft.label)
+    action = action or draft.what
+    return replace(draft, name=name, label=name, at=at, what=action, when=None, wait=(0, 0), repeats=draft.label)
 
 
-def _later(draft: Draft, by: Micros) -> Moment:
-    """So long after the first one begins; that hangs on the first where it is not known before the run."""
+def _later(draft: Draft, delay: Micros) -> Moment:
+    """Return the time `delay` after the first entry starts, anchored to that entry if its start is not fixed."""
     at = draft.at
     if draft.when is None and at.low == at.high:
-        return Moment(at.anchor, at.low + by, at.high + by)
-    return Moment(draft.label, by, by)
+        return Moment(at.anchor, at.low + delay, at.high + delay)
+    return Moment(draft.label, delay, delay)

@@ -1,10 +1,10 @@
-"""One description of a run: what to load and with which options. Every front end loads its scenarios through it.
+"""Describes a run as a file plus options. Every front end loads its scenarios through `RunSpec`.
 
     spec = RunSpec("shop").adding(workers=5, crash="w1@10s")
     spec.load()         # the Scenario
     spec.command(7)     # swarmsim run shop --crash w1@10s --workers 5 --seed 7
 
-A spec is frozen and small, so it is what worker processes are sent. The options are declared in `overrides.py`.
+A spec is small and immutable, so it can be sent to worker processes. The options are declared in `overrides.py`.
 """
 
 from __future__ import annotations
@@ -35,10 +35,10 @@ Keys = Mapping[str, Any]
 
 @dataclass(frozen=True)
 class RunSpec:
-    """A scenario, a stack file or the name of a shipped one, and the options that change it.
+    """A scenario file, a stack file or the name of a shipped example, with the options that change it.
 
-    `keys` stand in for the content of the file, for a scenario that exists only in memory. `script` is the user's
-    command that acts on the swarm; it is empty if other clients of the Engine API do.
+    `keys` replaces the file's content for a scenario that exists only in memory. `script` is the user's command that
+    acts on the swarm, or () if other clients of the Engine API act on it.
     """
 
     file: str
@@ -48,23 +48,23 @@ class RunSpec:
 
     @classmethod
     def one_of_many(cls, file: str, overrides: Overrides, script: tuple[str, ...] | None = None) -> RunSpec:
-        """For a command that takes several files: the options for stack files do not apply to its scenarios."""
+        """Build a spec for a command that takes several files. Stack options are dropped if this file is a scenario."""
         is_scenario = overrides.stack_flags() and not is_stack_file(found(file, stack=True))
         return cls(file, overrides.dropping(*STACK_OPTIONS) if is_scenario else overrides, script=script)
 
     @classmethod
     def of(cls, scenario: Scenario) -> RunSpec:
-        """The spec that loads this scenario now: a file with options if there is one, and otherwise its keys.
+        """Return a spec that loads this scenario: a file with options if possible, and otherwise its keys.
 
-        Changes that were made in Python become `--set` options. A candidate counts only if loading it gives the same.
+        Changes made in Python become `--set` options, provided that loading with them gives the same scenario.
         """
         file, overrides, _ = scenario.origin
         original = cls(file, overrides)
         if file != IN_PYTHON:
             with suppress(SwarmsimError):
                 changes = _changes(original.load().words, scenario.words)
-                whole = {key: scenario.words.get(key) for key in changes}
-                for settings in (dict(_paths(changes, scenario.words)), whole):
+                top_level = {key: scenario.words.get(key) for key in changes}
+                for settings in (dict(_paths(changes, scenario.words)), top_level):
                     with suppress(SwarmsimError):
                         spec = original.adding(set=settings)
                         if _is_same(spec.load(), scenario):
@@ -72,16 +72,16 @@ class RunSpec:
         return cls(scenario.file, keys=scenario.words)
 
     def adding(self, **options: Any) -> RunSpec:
-        """A copy with more options; see `Overrides.adding`."""
+        """Return a copy with more options; see `Overrides.adding`."""
         return replace(self, overrides=self.overrides.adding(**options))
 
     @property
     def path(self) -> str:
-        """The file. Where a shipped scenario and its stack file have one name, the options decide which is meant."""
+        """The file's path. If a shipped scenario and its stack file have the same name, the options choose one."""
         return found(self.file, stack=bool(self.overrides.stack_flags() or self.overrides.failure))
 
     def load(self) -> Scenario:
-        """Raises `SwarmsimError`; for a mistake in a file, that is a `ScenarioError`."""
+        """Load the scenario and apply the options. Raise `SwarmsimError`, or `ScenarioError` for an invalid file."""
         if self.script is not None:
             return self._for_script()
         options = self.overrides
@@ -100,9 +100,9 @@ class RunSpec:
             if not is_stack_file(scenario.file):
                 check_starting_state(scenario)
             cases = chosen(scenario, options.failure)
-            scenario = scenario.then([entry for one in cases for entry in one.entries])
+            scenario = scenario.then([entry for case in cases for entry in case.entries])
             if len(cases) > 1:
-                scenario.warnings = [_all_at_once(scenario, [one.name for one in cases]), *scenario.warnings]
+                scenario.warnings = [_all_at_once(scenario, [case.name for case in cases]), *scenario.warnings]
         scenario.miss(options.missing)
         scenario.switch(options.without, options.with_)
         try:
@@ -113,7 +113,10 @@ class RunSpec:
         return scenario
 
     def _for_script(self) -> Scenario:
-        """Expectations may name services that are created later. A recorded run of the script is left out."""
+        """Load the scenario for a user's script, without any recorded run of that script.
+
+        Expectations may name services that the script creates later.
+        """
         plain = replace(self, overrides=self.overrides.dropping("missing"), script=None)
         try:
             scenario = plain.load()
@@ -123,19 +126,19 @@ class RunSpec:
             except SwarmsimError:
                 raise error from None
         changes: dict[str, Any] = {}
-        if self.overrides.missing:  # no service need have these images yet
+        if self.overrides.missing:  # the script may introduce these images later
             changes["cluster"] = {"images": dict.fromkeys(self.overrides.missing, "missing")}
         if scenario.command is not None:
             changes["command"] = {"run": None, "exit": None}
         if self.script and scenario.command is not None and scenario.command.exit is not None:
-            own = [entry for entry in scenario.words.get("timeline") or () if not entry.get("live")]
-            changes |= {"timeline": own, "duration": None, "stop_at": None}
+            file_entries = [entry for entry in scenario.words.get("timeline") or () if not entry.get("live")]
+            changes |= {"timeline": file_entries, "duration": None, "stop_at": None}
         warnings, scenario = scenario.warnings, scenario.but(**changes) if changes else scenario
         scenario.warnings, scenario.origin = warnings, Origin(self.file, self.overrides, self.keys is not None)
         return scenario
 
     def command(self, seed: int | None = None, *more: str, name: str = "run") -> str:
-        """The command line that repeats the run. `more` are further arguments, already quoted."""
+        """Return the command line that repeats the run. `more` has further arguments, already quoted."""
         assert self.keys is None, "no command names a scenario that exists only in memory"
         seeds = [] if seed is None else [f"--seed {seed}"]
         return " ".join(["swarmsim", name, shell_path(self.file), *self.overrides.arguments(), *more, *seeds]) + (
@@ -144,22 +147,22 @@ class RunSpec:
 
 
 def after_dashes(script: Sequence[str]) -> str:
-    """The end of a command line that runs a user's script."""
+    """Format the end of a command line that runs a user's script: ` -- SCRIPT`."""
     return " ".join(["", "--", *map(shell_word, script)]) if script else ""
 
 
 def load(path: str | os.PathLike[str], more: Sequence[Keys] = (), **options: Any) -> Scenario:
-    """Load a scenario, a stack file, or a shipped one by its name, such as `worker-crash`. Raises `SwarmsimError`.
+    """Load a scenario, a stack file, or a shipped example such as `worker-crash`. Raise `SwarmsimError` on errors.
 
     `options` are those of `swarmsim run`: `load("shop", workers=["a", "b"], env={"TAG": "1"}, crash="a@10s")`.
-    A stack file gets a cluster that satisfies its constraints. `more` are timeline entries to add.
+    A stack file gets a cluster that satisfies its constraints. `more` has timeline entries to add.
     """
     scenario = RunSpec(os.fspath(path)).adding(**options).load()
     return scenario.then(more) if more else scenario
 
 
 def repeat(scenario: Scenario, seed: int, strict: bool = False) -> str:
-    """The command that repeats a run of this scenario, or the Python call if no command can."""
+    """Return the command that repeats a run of this scenario, or a Python call if no command can express it."""
     from ..components.named import has_name
 
     file, overrides, is_changed = scenario.origin
@@ -177,8 +180,9 @@ def repeat(scenario: Scenario, seed: int, strict: bool = False) -> str:
 
 
 def _read(file: str, options: Overrides) -> Scenario:
-    """The one place that tells a scenario from a stack file."""
-    if options == Overrides():  # trying first saves reading a scenario twice; a stack file fails for lack of `cluster`
+    """Load the file as a scenario or as a stack file, whichever it is."""
+    # Try it as a scenario first, to avoid parsing it twice. A stack file fails because it has no `cluster`.
+    if options == Overrides():
         try:
             return loader.load(file)
         except ScenarioError:
@@ -201,34 +205,36 @@ def _all_at_once(scenario: Scenario, cases: Sequence[str]) -> str:
 
 
 def _blaming_variables(problems: Sequence[Problem], file: str, options: Overrides) -> list[Problem]:
-    """A problem that also occurs without the `--set` options names the variables of its line instead of them."""
-    anyway = () if options.set else problems
+    """Make each problem that also occurs without `--set` name its line's variables instead of those options."""
+    baseline = () if options.set else problems
     if options.set:
         with suppress(SwarmsimError):
             try:
                 _read(file, options.dropping("set"))
             except ScenarioError as error:
-                anyway = error.problems
-    variables, found = options.variable_sources(), []
-    for one in problems:
-        same = [plain for plain in anyway if replace(one, text=one.text[: len(plain.text)]) == plain]
-        found.append(_with_variables(max(same, key=lambda plain: len(plain.text)), variables) if same else one)
-    return found
+                baseline = error.problems
+    variables, annotated = options.variable_sources(), []
+    for problem in problems:
+        matches = [plain for plain in baseline if replace(problem, text=problem.text[: len(plain.text)]) == plain]
+        annotated.append(
+            _with_variables(max(matches, key=lambda plain: len(plain.text)), variables) if matches else problem
+        )
+    return annotated
 
 
 def _with_variables(problem: Problem, variables: Mapping[str, tuple[str, str]]) -> Problem:
-    """The mistake may be in `--env` or an env file, so name the variables that the problem's line takes from them."""
+    """Append the source of each variable on the problem's line, because the mistake may be in the variable."""
     with suppress(ScenarioError):
         line = "".join(read_text(problem.file).split("\n")[problem.line - 1 : problem.line])
         for name in dict.fromkeys(re.findall(r"\$\{?(\w+)", line)):
             if name in variables:
-                value, where = variables[name]
-                problem = replace(problem, text=f"{problem.text} ({where} sets {name} to {said(value)})")
+                value, source = variables[name]
+                problem = replace(problem, text=f"{problem.text} ({source} sets {name} to {said(value)})")
     return problem
 
 
 def _from_keys(keys: Keys, file: str, options: Overrides) -> Scenario:
-    """Of the options for stack files, only the numbers or names of the nodes and the private images apply."""
+    """Load a scenario from keys. The only stack options that apply are managers, workers and private images."""
     if unused := options.dropping("managers", "workers", "private_image").stack_flags():
         raise SwarmsimError(f"{unused[0]} is for a stack file, but no file is named")
     sizes = {role: count_or_names(role, getattr(options, role)) for role in ("managers", "workers")}
@@ -241,7 +247,7 @@ def _from_keys(keys: Keys, file: str, options: Overrides) -> Scenario:
 
 
 def _read_stack_file(file: str, options: Overrides) -> Scenario:
-    """The stack file, on the cluster that was described or that suits it."""
+    """Load a stack file on the cluster that the options describe, or on an assumed cluster."""
     if options.nodes is not None and (options.managers, options.workers) != (None, None):
         raise SwarmsimError("--nodes cannot be used with --managers or --workers")
     stacks = [_other_stack(options, text, file) for text in options.with_stack]
@@ -268,7 +274,7 @@ def _read_stack_file(file: str, options: Overrides) -> Scenario:
 
 
 def _other_stack(options: Overrides, text: str, first: str) -> dict[str, Any]:
-    """`proxy.yml` or `edge=proxy.yml`, as an item of `stacks:`."""
+    """Convert `proxy.yml` or `edge=proxy.yml` to an item of `stacks:`."""
     name, equals, file = ("", "", text) if Path(text).exists() or "=" not in text else text.partition("=")
     if not file or (equals and not name):
         raise SwarmsimError(f"--with-stack: `{text}` is not FILE or NAME=FILE; for example, write edge=proxy.yml")
@@ -279,25 +285,25 @@ def _other_stack(options: Overrides, text: str, first: str) -> dict[str, Any]:
 
 
 def _deploys(options: Overrides, first: str) -> list[dict[str, Any]]:
-    """Later versions of the stack; the files of `-c` lie over each of them, too."""
+    """Return a `deploy` entry for each `--deploy` option. The `-c` files are merged over each new version."""
     if options.prune and not options.deploy:
         raise SwarmsimError("--prune needs --deploy; for example, write --deploy shop.v2.yml@30s --prune")
-    found = []
+    entries = []
     for n, text in enumerate(options.deploy, 1):
         file, at, time = text.rpartition("@")
         if not file or not at or not time.strip():
             raise SwarmsimError(f"--deploy: `{text}` is not FILE@AT; for example, write shop.v2.yml@30s")
         flags = {flag: True for flag in ("prune", "with_registry_auth") if getattr(options, flag)}
-        files = [beside(one, first) for one in (file, *options.over)]
-        found.append({"at": time.strip(), "name": f"deploy-{n}", "deploy": files, **flags})
-    return found
+        files = [beside(path, first) for path in (file, *options.over)]
+        entries.append({"at": time.strip(), "name": f"deploy-{n}", "deploy": files, **flags})
+    return entries
 
 
 # ---- changes made in Python, as options ------------------------------------------------------------------
 
 
 def _changes(before: Keys, after: Keys) -> dict[str, Any]:
-    """What `but` needs to turn one into the other."""
+    """Return the changes with which `Scenario.but` turns `before` into `after`."""
     changes: dict[str, Any] = dict.fromkeys(key for key in before if key not in after)
     for key, value in after.items():
         if isinstance(value, Mapping) and isinstance(before.get(key), Mapping):
@@ -308,20 +314,22 @@ def _changes(before: Keys, after: Keys) -> dict[str, Any]:
 
 
 def _paths(changes: Keys, keys: Keys, prefix: str = "") -> Iterator[tuple[str, Any]]:
-    """The path and new value of each change. A mapping whose keys do not fit into a path is set as a whole."""
+    """Yield the path and new value of each change. A mapping is set whole if its keys cannot appear in a path."""
     for key, value in changes.items():
-        if isinstance(value, Mapping) and value and all(re.fullmatch(r"[A-Za-z_][\w-]*", str(one)) for one in value):
+        if isinstance(value, Mapping) and value and all(re.fullmatch(r"[A-Za-z_][\w-]*", str(name)) for name in value):
             yield from _paths(value, keys[key], f"{prefix}{key}.")
         else:
             yield prefix + key, keys.get(key)
 
 
 def _is_same(a: Scenario, b: Scenario) -> bool:
-    """Mappings are compared as text, because the order of services or labels can change a run."""
+    """Compare two scenarios. Mappings are compared as text, because the order of keys can change a run."""
 
-    def content(one: Scenario) -> tuple[object, ...]:
-        keys = {key: as_flow(value) for key, value in one.words.items() if key != "cluster" and value not in ([], {})}
-        return one.file, keys, repr(one.cluster), [entry.label for entry in one.timeline]
+    def content(scenario: Scenario) -> tuple[object, ...]:
+        keys = {
+            key: as_flow(value) for key, value in scenario.words.items() if key != "cluster" and value not in ([], {})
+        }
+        return scenario.file, keys, repr(scenario.cluster), [entry.label for entry in scenario.timeline]
 
     return content(a) == content(b)
 

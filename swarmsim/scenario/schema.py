@@ -1,8 +1,9 @@
-"""The shape of a scenario file: pydantic models for `cluster`, the entries of `timeline`, and `expect`.
+"""Defines the structure of a scenario file: pydantic models for `cluster`, `expect` and the other sections.
 
-What a model refuses, `scenario.problems` says in the words of docs/running.md#errors. What depends on more than one
-part (names, anchors, selectors) is judged by `scenario.loader`, which turns these words into `Entry` and `Expectation`.
-`json_schema` describes the same for editors. The verbs are in `swarmsim.faults` and `swarmsim.workload`.
+`scenario.problems` turns validation errors into messages (docs/running.md#errors). Checks that span sections, such as
+those of names and selectors, are done by `scenario.loader`, which builds the `TimelineEntry` and `Expectation` objects
+defined here. The models of faults and steps are in `swarmsim.faults` and `swarmsim.workload`. `json_schema` describes
+the whole format for editors.
 """
 
 from __future__ import annotations
@@ -59,27 +60,27 @@ MAX_SEED = 2**63 - 1
 
 
 def parse_counts(value: Any) -> Counts:
-    """COUNTS: `12`, `10..12`, `6..` (at least), `..6` (at most)."""
+    """Parse `12`, `10..12`, `6..` (at least) or `..6` (at most) into inclusive bounds."""
     if isinstance(value, int) and not isinstance(value, bool) and value >= 0:
         return value, value
-    found = re.fullmatch(r"(\d*)\.\.(\d*)", value) if isinstance(value, str) else None
-    if found is None or not (found[1] or found[2]):
+    match = re.fullmatch(r"(\d*)\.\.(\d*)", value) if isinstance(value, str) else None
+    if match is None or not (match[1] or match[2]):
         raise ValueError(_no_counts(value))
-    low, high = int(found[1] or 0), int(found[2]) if found[2] else None
+    low, high = int(match[1] or 0), int(match[2]) if match[2] else None
     if high is not None and high < low:
         raise ValueError(f"`{value}` is in descending order; write {high}..{low}")
     return low, high
 
 
 def _no_counts(value: Any) -> str:
-    compared = re.fullmatch(r"([<>]=?)\s*(\d+)", value) if isinstance(value, str) else None
-    if compared is None:
+    match = re.fullmatch(r"([<>]=?)\s*(\d+)", value) if isinstance(value, str) else None
+    if match is None:
         return quoted_number(value) or f"`{value}` is not a valid count; write 12, 10..12, 6.. or ..6"
-    return f"`{value}` is not a valid count; {comparison(compared[1], int(compared[2]))}"
+    return f"`{value}` is not a valid count; {comparison(match[1], int(match[2]))}"
 
 
 def comparison(sign: str, n: int) -> str:
-    """`at least six is written 6..`: a common slip."""
+    """Explain how to write a comparison such as `>=6`, which is a common mistake, as a range."""
     from .words import number_word
 
     if sign.startswith(">"):
@@ -126,27 +127,27 @@ def _cached(value: Any) -> tuple[str, ...]:
 
 
 def _private(value: Any) -> tuple[str, ...]:
-    """Images, or prefixes of their names, without the `docker.io` that the client leaves out."""
+    """Parse image names or prefixes, and strip `docker.io/` and `library/` as Docker's client does."""
     return tuple(name.rstrip("/").removeprefix("docker.io/").removeprefix("library/") for name in _image_names(value))
 
 
 def _images(value: Any) -> dict[str, tuple[Platform, ...] | None]:
-    """`{"web:2": missing, "redis:7": linux/x86_64}`: by the names that the client sends."""
+    """Parse `{"web:2": missing, "redis:7": linux/x86_64}` into platforms by normalized name; None means missing."""
     if not isinstance(value, dict):
         raise ValueError(f'{said(value)} is not valid; write images: {{"web:2": missing}}')
-    found: dict[str, tuple[Platform, ...] | None] = {}
-    for image, words in value.items():
-        found[sent(str(image))] = None if words == "missing" else read_platforms(words)
-    return found
+    images: dict[str, tuple[Platform, ...] | None] = {}
+    for image, platforms in value.items():
+        images[sent(str(image))] = None if platforms == "missing" else read_platforms(platforms)
+    return images
 
 
 def _generic(value: Any) -> tuple[GenericResource, ...]:
-    """As the engine's `node-generic-resources`: a kind with a number, or with each of its names."""
+    """Parse `[gpu=2]` or `[gpu=a, gpu=b]`, the syntax of the engine's `node-generic-resources`."""
     from ..manager.scheduler import generic_resources
 
-    words = value if isinstance(value, list | tuple) else [value]
+    items = value if isinstance(value, list | tuple) else [value]
     try:
-        return generic_resources.parse(",".join(map(str, words)))
+        return generic_resources.parse(",".join(map(str, items)))
     except generic_resources.ParseError:
         raise ValueError(f"{said(value)} is not valid; write [gpu=2] or [gpu=a, gpu=b]") from None
 
@@ -156,49 +157,51 @@ CSI = "Csi"
 
 
 def _plugins(value: Any) -> tuple[tuple[str, str], ...]:
-    """What `docker plugin install` adds to what every engine brings."""
-    found = []
+    """Parse the plugins that were added with `docker plugin install` into (kind, name) pairs."""
+    plugins = []
     for text in value if isinstance(value, list | tuple) else [value]:
         kind, colon, name = text.partition(":") if isinstance(text, str) else ("", "", "")
         if kind.lower() not in ("volume", "network", "log", "csi") or not colon or not name.strip():
             raise ValueError(
                 f"{said(text)} is not a valid plugin; write volume:NAME, network:NAME, log:NAME or csi:NAME"
             )
-        found.append((kind.capitalize(), name.strip()))
-    if sum(kind == CSI for kind, _ in found) > 1:
+        plugins.append((kind.capitalize(), name.strip()))
+    if sum(kind == CSI for kind, _ in plugins) > 1:
         raise ValueError("a node can have only one CSI plugin; remove the others")
-    return tuple(found)
+    return tuple(plugins)
 
 
-def _name_or_count(least: int, most: int, thing: str, letter: str) -> Any:
+def _name_or_count(minimum: int, maximum: int, noun: str, prefix: str) -> Any:
+    """Return a parser for a number of hosts, named `prefix` plus 1, 2 and so on, or for a list of their names."""
+
     def parse(value: Any) -> tuple[str, ...]:
         if isinstance(value, int) and not isinstance(value, bool):
-            if not least <= value <= most:
+            if not minimum <= value <= maximum:
                 raise ValueError(
-                    f"cannot have {value} {thing}; the allowed range is {least} to {most:,}".replace(",", " ")
+                    f"cannot have {value} {noun}; the allowed range is {minimum} to {maximum:,}".replace(",", " ")
                 )
-            return tuple(f"{letter}{i}" for i in range(1, value + 1))
+            return tuple(f"{prefix}{i}" for i in range(1, value + 1))
         if isinstance(value, str) and value.isdecimal():
             raise ValueError(quoted_number(value))
         if not isinstance(value, list | tuple):
             raise ValueError(
-                f"`{value}` is not a valid number of {thing}; write 3, or their names: [{letter}1, {letter}2]"
+                f"`{value}` is not a valid number of {noun}; write 3, or their names: [{prefix}1, {prefix}2]"
             )
         names = tuple(check_host(name) for name in value)
-        if not least <= len(names) <= most:
+        if not minimum <= len(names) <= maximum:
             raise ValueError(
-                f"cannot have {len(names)} {thing}; the allowed range is {least} to {most:,}".replace(",", " ")
+                f"cannot have {len(names)} {noun}; the allowed range is {minimum} to {maximum:,}".replace(",", " ")
             )
         return names
 
     return parse
 
 
-def _whole(least: int, most: int) -> Any:
+def _whole(minimum: int, maximum: int) -> Any:
     def parse(value: Any) -> int:
-        if isinstance(value, bool) or not isinstance(value, int) or not least <= value <= most:
+        if isinstance(value, bool) or not isinstance(value, int) or not minimum <= value <= maximum:
             raise ValueError(
-                quoted_number(value) or f"`{value}` is not valid here; expected an integer from {least} to {most}"
+                quoted_number(value) or f"`{value}` is not valid here; expected an integer from {minimum} to {maximum}"
             )
         return value
 
@@ -248,7 +251,7 @@ _HOSTS = {"anyOf": [{"type": "integer"}, {"type": "array", "items": {"type": "st
 
 
 class Words(BaseModel):
-    """Base: nothing unknown passes in silence."""
+    """The base class of the scenario's models, which reject unknown keys."""
 
     model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True)
 
@@ -268,7 +271,7 @@ class NodeWords(Words):
 
 
 def _cert_expiry(value: Any) -> int:
-    """SwarmKit refuses less (manager/controlapi/cluster.go)."""
+    """Parse a certificate lifetime, and enforce SwarmKit's minimum (manager/controlapi/cluster.go)."""
     from ..manager.controlapi.clusters import MIN_CERT_EXPIRY
 
     micros: int = parse_duration(value)
@@ -278,24 +281,24 @@ def _cert_expiry(value: Any) -> int:
 
 
 def _pools(value: Any) -> tuple[str, ...]:
-    """`docker swarm init --default-addr-pool`: one subnet, or several that do not overlap."""
-    found = []
+    """Parse one subnet, or several that do not overlap, like `docker swarm init --default-addr-pool`."""
+    pools = []
     for text in value if isinstance(value, list | tuple) else [value]:
         try:
-            found.append(IPv4Network(text, strict=False))
+            pools.append(IPv4Network(text, strict=False))
         except (ValueError, TypeError):
             raise ValueError(f"`{text}` is not a valid address pool; write a subnet such as 10.0.0.0/8") from None
-    for i, pool in enumerate(found):
-        other = next((other for other in found[:i] if pool.overlaps(other)), None)
+    for i, pool in enumerate(pools):
+        other = next((other for other in pools[:i] if pool.overlaps(other)), None)
         if other is not None:
             raise ValueError(f"the pools {other} and {pool} overlap")
-    if not found:
+    if not pools:
         raise ValueError("at least one address pool is required; write a subnet such as 10.0.0.0/8")
-    return tuple(map(str, found))
+    return tuple(map(str, pools))
 
 
 class SwarmWords(Words):
-    """`docker swarm init` and `update`, with their defaults. `ready: false`: there is no swarm at 0s."""
+    """The options of `docker swarm init` and `docker swarm update`. With `ready: false`, no swarm exists at 0s."""
 
     ready: bool = True
     dispatcher_heartbeat: DurationWord = 5_000_000
@@ -312,7 +315,7 @@ class SwarmWords(Words):
 
     @model_validator(mode="after")
     def _pools_have_room(self) -> Self:
-        """moby daemon/cluster/swarm.go refuses the same, in these words."""
+        """Apply the same checks, with the same messages, as moby's daemon/cluster/swarm.go."""
         size = self.default_addr_pool_mask_length
         if size > 29:
             raise ValueError(f"subnet size is out of range: {size}; write 29 or less")
@@ -323,12 +326,12 @@ class SwarmWords(Words):
 
 
 def _no_swarm(value: Any) -> Any:
-    """`swarm: none`, in short."""
+    """Expand the shorthand `swarm: none`."""
     return {"ready": False} if value == "none" else value
 
 
 class ClusterWords(Words):
-    """`cluster:` (docs/scenarios.md#cluster)."""
+    """The `cluster:` section of a scenario (docs/scenarios.md#cluster)."""
 
     managers: Annotated[
         tuple[str, ...], BeforeValidator(_name_or_count(1, MAX_MANAGERS, "managers", "m")), WithJsonSchema(_HOSTS)
@@ -342,31 +345,31 @@ class ClusterWords(Words):
     swarm: Annotated[SwarmWords, BeforeValidator(_no_swarm)] = SwarmWords()
     engine_start: Times | None = None  # how long an engine takes to start; the default is cluster.ENGINE_START
     raft: RaftWords = RaftWords()
-    only: Literal["raft"] | None = None  # the managers are a Raft group and nothing else
-    images: ImagesWord = Field(default_factory=dict)  # what the registry has, where that is not all
+    only: Literal["raft"] | None = None  # the managers run Raft without a swarm
+    images: ImagesWord = Field(default_factory=dict)  # missing or platform-specific images; all others exist
     private_images: PrivateWord = ()  # images, repositories or registries that need credentials
     digests: StrictBool = False  # resolve image tags to digests even if no entry of the timeline needs that
     probes: Literal["lazy", "exact"] = "lazy"  # whether gossip sends probes that cannot fail
 
     @model_validator(mode="after")
     def _said_once(self) -> Self:
-        """Ticks are `swarm`'s words and times are `raft`'s; what they come to must be possible."""
-        said = self.swarm.model_fields_set
+        """Check that each timer is set only once, in `swarm` (ticks) or in `raft` (time), and that the two fit."""
+        explicit_keys = self.swarm.model_fields_set
         for tick, time in (("election_tick", "election"), ("heartbeat_tick", "heartbeat")):
-            if tick in said and getattr(self.raft, time) is not None:
+            if tick in explicit_keys and getattr(self.raft, time) is not None:
                 raise ValueError(f"`swarm.{tick}` and `raft.{time}` set the same value; keep only one")
         if not (self.raft.elected or self.only):
             raise ValueError("`elected: false` requires a Raft-only cluster; write only: raft")
-        beat, election = numbers(self.raft, self.swarm.heartbeat_tick, self.swarm.election_tick)
-        if beat >= election:
-            times = [format_duration(ticks * self.raft.unit) for ticks in (beat, election)]
+        heartbeat, election = numbers(self.raft, self.swarm.heartbeat_tick, self.swarm.election_tick)
+        if heartbeat >= election:
+            times = [format_duration(ticks * self.raft.unit) for ticks in (heartbeat, election)]
             raise ValueError(f"a heartbeat interval of {times[0]} is too long for an election timeout of {times[1]}")
         return self
 
 
 @dataclass(frozen=True)
 class HostWords:
-    """One node of the cluster, all that is said of it put together."""
+    """The final properties of a node, after the defaults and all overrides are applied."""
 
     name: str
     role: Literal["manager", "worker"]
@@ -377,35 +380,35 @@ class HostWords:
     platform: Platform = LINUX
     generic_resources: tuple[GenericResource, ...] = ()
     engine_labels: dict[str, str] = field(default_factory=dict)
-    plugins: tuple[tuple[str, str], ...] = ()  # besides those that every engine brings
-    images: tuple[str, ...] = ()  # that it has at 0s
+    plugins: tuple[tuple[str, str], ...] = ()  # in addition to the built-in plugins
+    images: tuple[str, ...] = ()  # images that are already on the node at 0s
 
-    def under(self, words: NodeWords) -> HostWords:
-        """Later lines win, labels are merged."""
+    def under(self, config: NodeWords) -> HostWords:
+        """Return a copy with the properties that `config` sets. Labels are merged, and other values replaced."""
         return HostWords(
             self.name,
             self.role,
-            self.cpus if words.cpus is None else words.cpus,
-            self.memory if words.memory is None else words.memory,
-            {**self.labels, **(words.labels or {})},
-            words.availability or self.availability,
-            words.platform or self.platform,
-            self.generic_resources if words.generic_resources is None else words.generic_resources,
-            {**self.engine_labels, **(words.engine_labels or {})},
-            self.plugins if words.plugins is None else words.plugins,
-            self.images if words.images is None else words.images,
+            self.cpus if config.cpus is None else config.cpus,
+            self.memory if config.memory is None else config.memory,
+            {**self.labels, **(config.labels or {})},
+            config.availability or self.availability,
+            config.platform or self.platform,
+            self.generic_resources if config.generic_resources is None else config.generic_resources,
+            {**self.engine_labels, **(config.engine_labels or {})},
+            self.plugins if config.plugins is None else config.plugins,
+            self.images if config.images is None else config.images,
         )
 
 
 # ---- expectations ----------------------------------------------------------------------------------------
 
 
-def _one_of(values: tuple[str, ...], what: str) -> Any:
-    """A word of an enumeration; said here, for its list comes from the states themselves."""
+def _one_of(values: tuple[str, ...], noun: str) -> Any:
+    """Return a validator that accepts only `values`, for lists that are derived from an enum of states."""
 
     def check(value: Any) -> str:
         if value not in values:
-            raise ValueError(f"`{value}` is not a valid {what}; write {listed(values, 20)}")
+            raise ValueError(f"`{value}` is not a valid {noun}; write {listed(values, 20)}")
         return str(value)
 
     return BeforeValidator(check)
@@ -418,7 +421,7 @@ TaskStateWord = Annotated[str, _one_of(TASK_STATES, "state of a task"), WithJson
 
 
 class Period(Words):
-    """`from` and `until`, both optional (docs/scenarios.md#expectations)."""
+    """The optional `from` and `until` keys of an expectation (docs/scenarios.md#expectations)."""
 
     from_: MomentWord | None = Field(None, alias="from")
     until: MomentWord | None = None
@@ -426,7 +429,7 @@ class Period(Words):
 
 
 class When(Period):
-    """`within` or `reached_within` with `after`, or `from` and `until`, or neither."""
+    """The timing keys of an expectation: `within` or `reached_within` with `after`, or `from` and `until`."""
 
     within: Times | None = None
     reached_within: Times | None = None
@@ -451,7 +454,7 @@ ServiceWords = create_model("ServiceWords", __base__=_ServiceKeys, **_COUNTED)
 
 
 class AllServices(Period):
-    """`restored_within` without a subject, which covers all services."""
+    """An expectation with `restored_within` and no subject, which covers all services."""
 
     restored_within: DurationWord
 
@@ -501,14 +504,14 @@ SUBJECTS: dict[str, type[Words]] = {
 
 @dataclass(frozen=True)
 class Expectation:
-    """What must hold, with all names found (docs/scenarios.md#expectations). Judged by `swarmsim.checks`."""
+    """An item of `expect` with its names resolved (docs/scenarios.md#expectations). `swarmsim.checks` judges it."""
 
     index: int
     line: int
     text: str  # `web running 12 within 25s after crash`
     subject: str  # service, node, leader, leader_changes, convergence, violates
     target: Any = None  # a service's full name; a node selector; for `leader` a selector, "any" or "none"
-    aspect: str = ""  # a key of `PROPERTIES[subject]`; "" where the subject is all
+    aspect: str = ""  # the property to check, a key of `PROPERTIES[subject]`; "" if the subject needs none
     counts: Counts | None = None
     state: str = ""
     error: str = ""
@@ -516,17 +519,17 @@ class Expectation:
     after: Moment | None = None
     from_: Moment | None = None
     until: Moment | None = None
-    bound: Micros | None = None  # convergence: another bound
+    bound: Micros | None = None  # for `convergence`: replaces the default bound
     waived: bool = False
-    check: str = ""  # violates
-    nothing_happens: bool = False  # it documents that the condition is never disturbed
+    check: str = ""  # for `violates`: the check that must fail
+    nothing_happens: bool = False  # the author confirms that the condition is never disturbed
     must_last: bool = True  # False for `reached_within`, whose time is in `within`
     restored_within: Micros | None = None  # `target` is None if it covers all services
-    batches: tuple[Moment, ...] = ()  # if the anchor of `after` is repeated: that moment for each batch or repetition
+    batches: tuple[Moment, ...] = ()  # if `after` names a repeated entry: `after` for each batch or repetition
 
     @property
     def kind(self) -> Property | None:
-        """How it is judged; None for `convergence` and `violates`, which modify a check."""
+        """The object that judges this expectation; None for `convergence` and `violates`, which modify a check."""
         return PROPERTIES.get(self.subject, {}).get(self.aspect)
 
 
@@ -535,10 +538,10 @@ class Expectation:
 
 @dataclass(frozen=True)
 class EventAwaited:
-    """`when: {event: TaskPlaced, name: web.2, count: 3}`: the third event that says so, from `at` on."""
+    """A condition such as `when: {event: TaskPlaced, count: 3}`, which waits for the third match after `at`."""
 
     event: str
-    fields: tuple[tuple[str, str], ...]  # and what they must be, in the words of the trace
+    fields: tuple[tuple[str, str], ...]  # field names and their required values, formatted as in the trace
     count: int
 
     @property
@@ -549,27 +552,27 @@ class EventAwaited:
 
 @dataclass(frozen=True)
 class Entry:
-    """One entry of the timeline: when, and a fault or a step with its selectors read."""
+    """An entry of the timeline: a fault or a step, its start time, and its parsed selectors."""
 
     index: int
     line: int
     verb: str
-    ordinal: int  # the how-manieth of its verb, from 1: names its random stream where it has no name
-    label: str  # how it is spoken of: its name, or the verb, with the ordinal where there are several
+    ordinal: int  # its position, from 1, among the entries with the same verb
+    label: str  # its name; otherwise its verb, followed by the ordinal if the verb occurs more than once
     name: str | None
     at: Moment
     what: Fault | Step
-    aims: dict[str, Any]  # field -> selector, or a service's full name
+    aims: dict[str, Any]  # field name -> parsed selector, or a service's full name
     via: str | None = None
-    when: Expectation | EventAwaited | None = None  # what it waits for, from `at` on
-    wait: tuple[Micros, Micros] = (0, 0)  # and how much later it begins
+    when: Expectation | EventAwaited | None = None  # a condition to wait for, starting at `at`
+    wait: tuple[Micros, Micros] = (0, 0)  # the range of the delay after `when` becomes true
     live: bool = False  # recorded in a live simulation
-    stack: Any = None  # the compose.Stack that a live `deploy` or `create` brings
+    stack: Any = None  # the compose.Stack that a live `deploy` or `create` introduces
     repeats: str = ""  # for a later batch or repetition of an entry, the label of the first one
 
     @property
     def stream(self) -> str:
-        """Names the stream that it draws from: editing another entry moves no draw of this one."""
+        """The name of the entry's random stream. Each entry has its own, so editing others does not affect it."""
         return self.name or f"{self.verb} {self.ordinal}"
 
     @property
@@ -589,7 +592,7 @@ class Entry:
 
 
 def _most(value: Any) -> int | Share:
-    """How many may suffer at a time; `how_many` gives the number."""
+    """Parse a limit on the number of nodes that may be affected at the same time."""
     if isinstance(value, int) and not isinstance(value, bool) and value >= 0:
         return value
     if value in ("minority", "majority"):
@@ -632,19 +635,19 @@ class BudgetWords(Words):
     ] = ()
 
     def of(self, verbs: Iterable[V]) -> tuple[V, ...]:
-        """Those of them that may happen."""
+        """Return the fault and step classes that `only` allows."""
         return tuple(verb for verb in verbs if not self.only or verb.verb in self.only)
 
 
 class CommandWords(Words):
-    """How a user's command is tested (docs/scripts.md). `run` is only a record, and is never executed."""
+    """The settings for testing a user's command (docs/scripts.md). `run` is only a record, and is never executed."""
 
     time_limit: DurationWord | None = None
     images: dict[str, dict[str, Any]] = Field(default_factory=dict)  # `x-sim` settings by image
     deploys: dict[str, StrictStr] = Field(default_factory=dict)  # the image that each service runs after exit code 0
     run: tuple[StrictStr, ...] = ()
-    exit: StrictInt | None = None  # if it is set, the live entries of the timeline are that run's actions
-    # What the command does without faults: how often it changes each service, and which nodes it leaves unavailable.
+    exit: StrictInt | None = None  # if set, the timeline's live entries are the recorded actions of `run`
+    # The command's effect without faults: how often it changes each service, and the nodes it leaves unavailable.
     changes: dict[str, StrictInt] | None = None
     drains: tuple[StrictStr, ...] = ()
 
@@ -665,12 +668,12 @@ class CommandWords(Words):
 
 
 def json_schema() -> dict[str, Any]:
-    """JSON Schema of a scenario file, for editors; `swarmsim validate` knows more than it can say."""
+    """Return the JSON Schema of a scenario file, for editors. `swarmsim validate` checks more than it can express."""
     from ..ablation import RULES
 
     defs: dict[str, Any] = {}
 
-    def of(model: type[BaseModel]) -> dict[str, Any]:
+    def schema_of(model: type[BaseModel]) -> dict[str, Any]:
         schema = model.model_json_schema(by_alias=True, ref_template="#/$defs/{model}")
         defs.update(schema.pop("$defs", {}))
         return schema
@@ -683,16 +686,16 @@ def json_schema() -> dict[str, Any]:
         "additionalProperties": False,
         "patternProperties": {"^x-": {}},
         "properties": {
-            "cluster": of(ClusterWords),
+            "cluster": schema_of(ClusterWords),
             "stack": {"type": ["string", "object"], "description": "a stack file, deployed at 0s"},
             "stacks": {"type": "array", "items": {"type": ["string", "object"]}, "description": "more stack files"},
             "depends_on": {"enum": ["ignored", "needs"], "description": "needs: treat depends_on as x-sim needs"},
             "env": {"type": "object", "description": "variables for the stack file"},
             **{key: {"type": "object", "description": "Compose"} for key in COMPOSE_KEYS},
-            "timeline": {"type": "array", "items": {"oneOf": [_entry_schema(of, verb) for verb in VERBS]}},
+            "timeline": {"type": "array", "items": {"oneOf": [_entry_schema(schema_of, verb) for verb in VERBS]}},
             "expect": {
                 "type": "array",
-                "items": {"oneOf": [*map(of, SUBJECTS.values()), of(AllServices)]},
+                "items": {"oneOf": [*map(schema_of, SUBJECTS.values()), schema_of(AllServices)]},
             },
             "without": {"type": "array", "items": {"enum": list(RULES)}, "description": "rules to disable"},
             "components": {
@@ -704,8 +707,8 @@ def json_schema() -> dict[str, Any]:
                 "enum": list(CHECK_SETS),
                 "description": "invariants: also check the invariants that swarmsim explore checks",
             },
-            "budget": of(BudgetWords),
-            "command": of(CommandWords),
+            "budget": schema_of(BudgetWords),
+            "command": schema_of(CommandWords),
             "duration": _DURATION,
             "stop_at": _DURATION,
             "seed": {"type": "integer", "minimum": 0, "maximum": MAX_SEED},
@@ -715,8 +718,8 @@ def json_schema() -> dict[str, Any]:
     }
 
 
-def _entry_schema(of: Any, verb: str) -> dict[str, Any]:
-    schema: dict[str, Any] = of(VERBS[verb])
+def _entry_schema(schema_of: Any, verb: str) -> dict[str, Any]:
+    schema: dict[str, Any] = schema_of(VERBS[verb])
     schema["properties"] = {
         "at": {"type": "string", "description": "when: 10s, steady + 5s, crash.end + 1s..3s"},
         "when": {"type": "object", "description": "a condition, in the syntax of `expect`"},

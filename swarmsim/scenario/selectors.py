@@ -1,7 +1,7 @@
-"""Selectors: which nodes or tasks an entry means (docs/scenarios.md#selectors).
+"""Parses selectors, which name the nodes or tasks that a timeline entry affects (docs/scenarios.md#selectors).
 
-`nodes` and `tasks` read the words and refuse what can never match. `runner.targets` finds whom they mean once the
-entry fires.
+`parse_nodes` and `parse_tasks` parse text such as `one of workers` or `web.3`, and reject selectors that can never
+match. `runner.targets` finds the actual nodes and tasks when the entry fires.
 """
 
 from __future__ import annotations
@@ -18,14 +18,14 @@ from .words import GROUPS, VERBS, did_you_mean, listed
 
 @dataclass(frozen=True)
 class Names:
-    """Nodes by name: one, or a range."""
+    """Nodes selected by name or by a range of names."""
 
     names: tuple[str, ...]
 
 
 @dataclass(frozen=True)
 class Group:
-    """`followers`, or all nodes of a role or with a label: resolved at load except for `followers`."""
+    """All nodes with a role or a label. For `followers`, `names` has all managers and is filtered during the run."""
 
     word: str
     names: tuple[str, ...]
@@ -33,12 +33,12 @@ class Group:
 
 @dataclass(frozen=True)
 class Share:
-    """`minority`, `majority`, or so many percent: how many that is depends on how many there are."""
+    """A count that depends on the size of a group: `minority`, `majority` or a percentage."""
 
     word: str
 
     def of(self, n: int) -> int:
-        """A minority leaves a majority. Percentages are rounded down, but are never nobody."""
+        """Return the count for a group of `n`. Percentages are rounded down, but to no less than 1."""
         if self.word == "minority":
             return (n - 1) // 2
         if self.word == "majority":
@@ -48,25 +48,25 @@ class Share:
 
 @dataclass(frozen=True)
 class CountOf:
-    """So many, drawn among those of the group that are on."""
+    """A number of nodes, chosen at random among the group's hosts that are up."""
 
     count: int | Share
     group: Group
 
 
 def how_many(count: int | Share, n: int) -> int:
-    """So many out of `n`."""
+    """Return the absolute count for a group of `n`."""
     return count if isinstance(count, int) else count.of(n)
 
 
 @dataclass(frozen=True)
 class Leader:
-    """The manager that is up and leads in the highest term."""
+    """The manager that is up and is the leader in the highest term."""
 
 
 @dataclass(frozen=True)
 class NodesRunning:
-    """Where a task's newest container runs, or (`task` None) all nodes on which a service's containers run."""
+    """The node of a task's newest container or, if `task` is None, all nodes that run the service."""
 
     service: str
     task: str | None
@@ -75,7 +75,7 @@ class NodesRunning:
 
 @dataclass(frozen=True)
 class TargetOf:
-    """Whoever that entry hit."""
+    """The nodes that another entry affected, written `ENTRY.target`."""
 
     entry: str
 
@@ -87,7 +87,7 @@ class Many:
 
 @dataclass(frozen=True)
 class Tasks:
-    """Containers of a service: all that run, `count` of them drawn, or the newest of the task `name`."""
+    """Containers of a service: all that are running, `count` random ones, or the newest of the task `name`."""
 
     service: str
     count: int | Share | None = None
@@ -95,7 +95,7 @@ class Tasks:
     word: str = ""
 
 
-#: The node that the event names for which the entry waited.
+#: Selects the node that is named in the event for which the entry waited.
 NODE_OF_EVENT = "node of event"
 
 NodeSelector = Names | Group | CountOf | Leader | NodesRunning | TargetOf | Many
@@ -103,18 +103,18 @@ NodeSelector = Names | Group | CountOf | Leader | NodesRunning | TargetOf | Many
 
 @dataclass()
 class Known:
-    """What selectors may name: the cluster's nodes, the services, the entries."""
+    """The names that selectors can refer to: nodes, services, stacks, images and timeline entries."""
 
     managers: Sequence[str]
     workers: Sequence[str]
     labels: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
     services: Sequence[str] = ()  # full names
-    aliases: Mapping[str, str] = field(default_factory=dict)  # short name -> full name, "" where two share it
-    entries: Any = None  # moments.Moments
+    aliases: Mapping[str, str] = field(default_factory=dict)  # short name -> full name, or "" if it is ambiguous
+    entries: Any = None  # an `AnchorResolver`
     stacks: Sequence[str] = ()
-    images: Sequence[str] = ()  # of the services, by tag
+    images: Sequence[str] = ()  # the services' images that are named by tag
     bare: bool = False  # no host is in a swarm at 0s
-    open: bool = False  # a command may create any service
+    open: bool = False  # a user's command may create services, so any service name is accepted
 
     @property
     def names(self) -> list[str]:
@@ -122,7 +122,7 @@ class Known:
 
     # -- services --
     def add_services(self, names: Sequence[str]) -> None:
-        """More services, each with its short names: `web` for `shop_web`."""
+        """Add services and their short names, such as `web` for `shop_web`."""
         services = dict.fromkeys(self.services)
         new = [name for name in dict.fromkeys(names) if name not in services]
         services |= dict.fromkeys(new)
@@ -134,7 +134,7 @@ class Known:
         self.services, self.aliases = list(services), aliases
 
     def service(self, word: Any) -> str:
-        """The full name of a service; `web` will do for `shop_web` where one service ends so."""
+        """Return a service's full name. A short name is accepted if it is unambiguous."""
         if not isinstance(word, str):
             raise ValueError(f"`{word}` is not a service; {self._services()}")
         if word in self.services:
@@ -143,8 +143,8 @@ class Known:
         if full:
             return full
         if full == "":
-            both = [s for s in self.services if s.endswith(f"_{word}")]
-            raise ValueError(f"`{word}` could be {' or '.join(both)}; write the full name")
+            matches = [s for s in self.services if s.endswith(f"_{word}")]
+            raise ValueError(f"`{word}` could be {' or '.join(matches)}; write the full name")
         if self.open:
             return word
         close = did_you_mean(word, [*self.services, *self.aliases])
@@ -156,26 +156,26 @@ class Known:
         return f"the services are {listed(self.services)}" if self.services else "the file has no services"
 
     # -- images --
-    def image(self, word: Any) -> str:
-        """One that services have, as the client sends it; others would be pushed for nobody."""
-        name = sent(word) if isinstance(word, str) else word
+    def image(self, text: Any) -> str:
+        """Return the normalized name of an image. Reject images that no service uses, since they have no effect."""
+        name = sent(text) if isinstance(text, str) else text
         if name in self.images:
             return str(name)
         close = did_you_mean(str(name), self.images)
-        there = f"the images are {listed(self.images)}" if self.images else "no service has an image with a tag"
-        raise ValueError(f"no service has the image `{word}`; " + (f"did you mean `{close}`?" if close else there))
+        hint = f"the images are {listed(self.images)}" if self.images else "no service has an image with a tag"
+        raise ValueError(f"no service has the image `{text}`; " + (f"did you mean `{close}`?" if close else hint))
 
     # -- nodes --
-    def node(self, word: str) -> str:
-        if word in self.names:
-            return word
-        raise ValueError(self._unknown(word))
+    def node(self, text: str) -> str:
+        if text in self.names:
+            return text
+        raise ValueError(self._unknown(text))
 
-    def _unknown(self, word: str) -> str:
-        close = did_you_mean(word, [*GROUPS, "leader"])
-        if close and close not in self.names and word not in VERBS:
-            return f"unknown node `{word}`; did you mean `{close}`?"
-        return f"unknown node `{word}`; the cluster has {listed(self.names)}"
+    def _unknown(self, text: str) -> str:
+        close = did_you_mean(text, [*GROUPS, "leader"])
+        if close and close not in self.names and text not in VERBS:
+            return f"unknown node `{text}`; did you mean `{close}`?"
+        return f"unknown node `{text}`; the cluster has {listed(self.names)}"
 
     def range(self, text: str) -> Names:
         first, _, last = text.partition("..")
@@ -185,20 +185,20 @@ class Known:
             raise ValueError(f"`{text}` is in descending order; write {last}..{first}")
         return Names(tuple(names[start : stop + 1]))
 
-    def group(self, word: str) -> Group | None:
-        if word in GROUPS:
-            names = {"nodes": self.names, "workers": self.workers}.get(word, self.managers)
+    def group(self, text: str) -> Group | None:
+        if text in GROUPS:
+            names = {"nodes": self.names, "workers": self.workers}.get(text, self.managers)
             if not names:
-                raise ValueError(f"the cluster has no {word}")
-            return Group(word, tuple(names))
-        if "=" in word:
-            key, _, value = (part.strip() for part in word.partition("="))
+                raise ValueError(f"the cluster has no {text}")
+            return Group(text, tuple(names))
+        if "=" in text:
+            key, _, value = (part.strip() for part in text.partition("="))
             names = [n for n in self.names if self.labels.get(n, {}).get(key) == value]
             if not names:
                 labels = sorted({f"{k}={v}" for node in self.labels.values() for k, v in node.items()})
-                has = f"the labels are {listed(labels)}" if labels else "no node has a label"
-                raise ValueError(f"no node has the label `{word}`; {has}")
-            return Group(word, tuple(names))
+                hint = f"the labels are {listed(labels)}" if labels else "no node has a label"
+                raise ValueError(f"no node has the label `{text}`; {hint}")
+            return Group(text, tuple(names))
         return None
 
 
@@ -207,7 +207,7 @@ _OF = re.compile(r"(\S+) of (.+)")
 
 
 def nodes(value: Any, known: Known) -> NodeSelector:
-    """Read the words of a node selector."""
+    """Parse a node selector."""
     if isinstance(value, list | tuple):
         if not value:
             raise ValueError("the list of nodes is empty; name at least one node, or remove the key")
@@ -245,37 +245,37 @@ def _examples(known: Known) -> str:
 
 
 def _running(text: str, known: Known) -> NodesRunning:
-    what = text.split(" ", 2)[2]
+    name = text.split(" ", 2)[2]
     if text.startswith("nodes "):
-        return NodesRunning(known.service(what), None, text)
-    task = _task(what, known)
+        return NodesRunning(known.service(name), None, text)
+    task = _task(name, known)
     if task is None:
-        raise ValueError(f"`{text}` needs a task; write node running {what}.1, or nodes running {what}")
+        raise ValueError(f"`{text}` needs a task; write node running {name}.1, or nodes running {name}")
     return NodesRunning(task.service, task.name, text)
 
 
-def _number(word: str) -> int | Share:
-    if word == "one":
+def _number(text: str) -> int | Share:
+    if text == "one":
         return 1
-    if word.isdigit() and int(word) > 0:
-        return int(word)
-    if word in ("minority", "majority") or (word.endswith("%") and parse_share(word) > 0):
-        return Share(word)
-    raise ValueError(f"`{word} of`: `{word}` is not a valid count; write one, 2, 3 …, 30%, minority or majority")
+    if text.isdigit() and int(text) > 0:
+        return int(text)
+    if text in ("minority", "majority") or (text.endswith("%") and parse_share(text) > 0):
+        return Share(text)
+    raise ValueError(f"`{text} of`: `{text}` is not a valid count; write one, 2, 3 …, 30%, minority or majority")
 
 
 def _count(count: str, group: str, known: Known) -> CountOf:
     n = _number(count)
-    found = known.group(group)
-    if found is None:
+    selected = known.group(group)
+    if selected is None:
         close = did_you_mean(group, GROUPS)
         groups = "groups are nodes, managers, workers, followers, LABEL=VALUE"
         hint = f"did you mean `{count} of {close}`?" if close else groups
         raise ValueError(f"`{group}` is not a group; {hint}")
-    most = len(found.names) - (found.word == "followers")
-    if not 0 < how_many(n, most) <= most:
-        raise ValueError(f"`{count} of {group}` can never match; there {_are(most, group)}")
-    return CountOf(n, found)
+    size = len(selected.names) - (selected.word == "followers")
+    if not 0 < how_many(n, size) <= size:
+        raise ValueError(f"`{count} of {group}` can never match; there {_are(size, group)}")
+    return CountOf(n, selected)
 
 
 def _are(n: int, group: str) -> str:
@@ -284,14 +284,14 @@ def _are(n: int, group: str) -> str:
 
 def _target(entry: str, known: Known) -> TargetOf:
     assert known.entries is not None, "no timeline to look in"
-    found = known.entries.find(entry)
-    if found.what.aims[found.verb] not in ("nodes", "host", "tasks"):
+    referenced = known.entries.find(entry)
+    if referenced.what.aims[referenced.verb] not in ("nodes", "host", "tasks"):
         raise ValueError(f"`{entry}.target`: `{entry}` does not target nodes; refer to a fault or a drain")
-    return TargetOf(found.label)
+    return TargetOf(referenced.label)
 
 
 def tasks(value: Any, known: Known) -> Tasks | Many:
-    """Read the words of a task selector."""
+    """Parse a task selector."""
     if isinstance(value, list | tuple):
         if not value:
             raise ValueError("the list of tasks is empty; name at least one task, or remove the key")
@@ -315,26 +315,26 @@ def _any(known: Known) -> str:
 
 
 def _task(text: str, known: Known) -> Tasks | None:
-    """`web.3` or `agent.w1`; None when the words are a service's name alone."""
+    """Parse a task's name, such as `web.3` or `agent.w1`. Return None if the text is only a service's name."""
     if text in known.services or text in known.aliases or "." not in text:
         return None
-    # A node's name may have dots, and so may a service's: the longest service that fits wins.
+    # Both node names and service names may contain dots, so prefer the longest matching service.
     for i in sorted((i for i, c in enumerate(text) if c == "."), reverse=True):
-        word, rest = text[:i], text[i + 1 :]
-        if word in known.services or known.aliases.get(word):
+        prefix, rest = text[:i], text[i + 1 :]
+        if prefix in known.services or known.aliases.get(prefix):
             if (rest.isdigit() and int(rest) > 0) or rest in known.names:
-                service = known.service(word)
+                service = known.service(prefix)
                 return Tasks(service, name=f"{service}.{rest}", word=text)
             if rest == "0":
-                raise ValueError(f"`{text}`: slot numbers start at 1; write {word}.1")
-            raise ValueError(f"`{rest}` is neither a slot nor a node; write {word}.1")
+                raise ValueError(f"`{text}`: slot numbers start at 1; write {prefix}.1")
+            raise ValueError(f"`{rest}` is neither a slot nor a node; write {prefix}.1")
     service, _, rest = text.rpartition(".")
     known.service(service)
     raise ValueError(f"`{text}` could be several tasks; write the service's full name before .{rest}")
 
 
 def manager(value: Any, known: Known, refused: bool = False) -> str:
-    """`via:` one manager's name; a worker's too, if the step shall be `refused`, or if roles are not known yet."""
+    """Validate the manager named in `via:`. A worker is allowed if a refusal is expected or roles are unknown."""
     if isinstance(value, str) and value in (known.names if refused or known.bare else known.managers):
         return value
     if isinstance(value, str) and value in known.workers:
@@ -345,7 +345,7 @@ def manager(value: Any, known: Known, refused: bool = False) -> str:
 
 
 def candidates(selector: NodeSelector) -> tuple[str, ...]:
-    """Whom it may hit, as far as the file alone says; nobody where that depends on the run."""
+    """Return the nodes that the selector could select, or () if that cannot be known before the run."""
     if isinstance(selector, CountOf):
         selector = selector.group
     if isinstance(selector, Names | Group):
@@ -355,18 +355,18 @@ def candidates(selector: NodeSelector) -> tuple[str, ...]:
 
 
 def expected_nodes(value: Any, known: Known) -> NodeSelector:
-    """Nodes in an expectation: names, ranges, groups and `.target`, nothing that the world must answer."""
-    found = nodes(value, known)
-    for part in flat(found):
+    """Parse the nodes of an expectation. Reject selectors whose meaning changes during a run."""
+    selector = nodes(value, known)
+    for part in flat(selector):
         if isinstance(part, CountOf | NodesRunning | Leader) or (isinstance(part, Group) and part.word == "followers"):
             raise ValueError(
                 f"`{value}` can change during a run; `expect` accepts only names, ranges, groups and .target"
             )
-    return found
+    return selector
 
 
 def flat(selector: Any) -> list[Any]:
-    """The parts of a list, lists in lists unfolded."""
+    """Flatten a selector with nested lists into a list of simple selectors."""
     if isinstance(selector, Many):
         return [leaf for part in selector.parts for leaf in flat(part)]
     return [selector]

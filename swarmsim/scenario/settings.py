@@ -1,7 +1,7 @@
-"""`--set PATH=VALUE`: overrides of single keys, applied to a scenario's words before they are read.
+"""Applies `--set PATH=VALUE` options to a scenario's parsed YAML, before it is validated.
 
-A scenario with settings is therefore checked like any file, and its `words` include them. The Compose keys of a stack
-file are not among those words, so their settings are kept under `stack: {set: ...}` (see `compose/edits.py`).
+The result is validated like any file, and `Scenario.data` includes the settings. A stack file's Compose keys are not in
+that data, so their settings are stored under `stack: {set: ...}` (see `compose/edits.py`).
 """
 
 from __future__ import annotations
@@ -23,12 +23,12 @@ from .schema import COMPOSE_KEYS, ClusterWords
 from .words import did_you_mean
 from .writer import as_flow
 
-#: The user chooses the names of the keys or items of these, so they may begin with `x-`.
+#: Keys whose children are named by the user, and may therefore begin with `x-`.
 _NAMED = (
     *COMPOSE_KEYS, "depends_on", "driver_opts", "expect", "extra_hosts", "images", "missing", "needs", "nodes",
     "options", "paths", "stacks", "timeline",
 )  # fmt: skip
-#: Keys that are often set on the service itself, and their path under `deploy`.
+#: Keys that users often put directly on a service by mistake, and their correct path under `deploy`.
 _UNDER_DEPLOY = {
     **{key: key for key in ("replicas", "mode", "placement", "resources", "endpoint_mode", "restart_policy")},
     **{key: key for key in ("update_config", "rollback_config")},
@@ -52,7 +52,7 @@ class Setting(NamedTuple):
 
     @classmethod
     def of(cls, path: str, value: Any) -> Setting:
-        """From a Python value. Its text has no quotes where they are not needed."""
+        """Build a setting from a Python value, quoting the text only where necessary."""
         from ..components.named import name_of  # imports the simulation, which `validate` does not need
 
         value = value.item() if hasattr(value, "dtype") else name_of(value) if isinstance(value, type) else value
@@ -71,13 +71,13 @@ class Setting(NamedTuple):
 
     @property
     def value(self) -> Any:
-        """The text read as YAML on one line. None removes the key."""
+        """The text parsed as one line of YAML. None removes the key."""
         value: Any = self.text
-        *above, last = self.keys
+        *parents, last = self.keys
         # TAG=1.10 stays 1.10. Compose wants `cpus` in quotes, which a shell would remove.
-        is_text = any(key in TEXT_MAPS for key in above) or (last == "cpus" and "resources" in above)
-        is_word = self.text.replace(".", "").lstrip("+-").isalnum()
-        if self.text.startswith(("[", "{", '"', "'")) or self.text == "null" or (is_word and not is_text):
+        is_text = any(key in TEXT_MAPS for key in parents) or (last == "cpus" and "resources" in parents)
+        is_alphanumeric = self.text.replace(".", "").lstrip("+-").isalnum()
+        if self.text.startswith(("[", "{", '"', "'")) or self.text == "null" or (is_alphanumeric and not is_text):
             try:
                 value = parse_yaml(f"value: {self.text}", file="--set")[0]["value"]
             except ScenarioError as error:
@@ -87,37 +87,37 @@ class Setting(NamedTuple):
         return value
 
 
-def with_settings(words: Mapping[str, Any], settings: Sequence[Setting], keep: Sequence[Any] = ()) -> dict[str, Any]:
-    """The words after these settings, in their order. `keep`: entries of options, which stay in a new timeline."""
-    out = dict(words)
+def with_settings(data: Mapping[str, Any], settings: Sequence[Setting], keep: Sequence[Any] = ()) -> dict[str, Any]:
+    """Return `data` with the settings applied in order. A setting that replaces the timeline keeps `keep` in it."""
+    result = dict(data)
     for setting in settings:
         keys = setting.keys
         if keys[0] not in TOP_KEYS:
-            raise SwarmsimError(f"{setting}: {_unknown(keys, out)}")
+            raise SwarmsimError(f"{setting}: {_unknown(keys, result)}")
         _refuse_extension(setting)
         if keys[0] == "services" and len(keys) > 2 and keys[2] in _UNDER_DEPLOY and setting.value is not None:
-            meant = setting._replace(path=".".join([*keys[:2], "deploy", _UNDER_DEPLOY[keys[2]], *keys[3:]]))
-            raise SwarmsimError(f"{setting}: a service has no key `{keys[2]}`; write {meant}")
-        if isinstance(out.get("stack"), str) and keys[0] in ("stack", *COMPOSE_KEYS):
-            out["stack"] = {"file": out["stack"]}
+            suggestion = setting._replace(path=".".join([*keys[:2], "deploy", _UNDER_DEPLOY[keys[2]], *keys[3:]]))
+            raise SwarmsimError(f"{setting}: a service has no key `{keys[2]}`; write {suggestion}")
+        if isinstance(result.get("stack"), str) and keys[0] in ("stack", *COMPOSE_KEYS):
+            result["stack"] = {"file": result["stack"]}
         try:
-            if keys[0] in COMPOSE_KEYS and isinstance(out.get("stack"), Mapping):
-                edits = out["stack"].get("set") or {}
+            if keys[0] in COMPOSE_KEYS and isinstance(result.get("stack"), Mapping):
+                edits = result["stack"].get("set") or {}
                 if not isinstance(edits, Mapping):
                     raise ValueError("`stack.set` must be a mapping; write set: {services.web.deploy.replicas: 5}")
                 earlier = {k: v for k, v in edits.items() if k != setting.path}
-                out["stack"] = {**out["stack"], "set": {**earlier, setting.path: setting.value}}
+                result["stack"] = {**result["stack"], "set": {**earlier, setting.path: setting.value}}
             elif keys == ["timeline"] and isinstance(setting.value, list | None):
-                out["timeline"] = [*(setting.value or ()), *keep]
+                result["timeline"] = [*(setting.value or ()), *keep]
             else:
-                out = edited(out, keys, setting.value)
+                result = edited(result, keys, setting.value)
         except ValueError as error:
             raise SwarmsimError(f"{setting}: {error}") from None
-    return out
+    return result
 
 
 def _refuse_extension(setting: Setting) -> None:
-    """Files may have `x-` keys for other programs. A setting is only for swarmsim, which would ignore them."""
+    """Reject `x-` keys that swarmsim would ignore. They make sense in a file, but never in a setting."""
     for path in (setting.keys, *((*setting.keys, *inner) for inner in paths_in(setting.value))):
         keys = [str(key) for key in path]
         for n, key in enumerate(keys[1:], 1):
@@ -127,16 +127,16 @@ def _refuse_extension(setting: Setting) -> None:
             is_read = key == "x-cluster-spec" or (key == "x-sim" and keys[0] not in COMPOSE_KEYS[1:])
             if key.startswith("x-") and not (is_name or is_read):
                 close = ".".join([*keys[:n], "x-sim", *keys[n + 1 :]])
-                is_slip = is_near(key) and key != "x-sim"
-                instead = f"did you mean `{close}`?" if is_slip else "swarmsim reads `x-sim` in a service"
-                raise SwarmsimError(f"{setting}: `{key}` has no effect, because nothing reads it; {instead}")
+                is_typo = is_near(key) and key != "x-sim"
+                hint = f"did you mean `{close}`?" if is_typo else "swarmsim reads `x-sim` in a service"
+                raise SwarmsimError(f"{setting}: `{key}` has no effect, because nothing reads it; {hint}")
 
 
-def _unknown(keys: Sequence[str], words: Mapping[str, Any]) -> str:
-    """What to say of a path that does not begin with a key of scenarios."""
+def _unknown(keys: Sequence[str], data: Mapping[str, Any]) -> str:
+    """Return the message for a path that does not begin with a top-level key of a scenario."""
     if keys[0].startswith("x-"):
         return f"`{keys[0]}` has no effect, because anchors are resolved first; set the key where it is used"
-    known = [*paths_in(words), *(("cluster", key) for key in ClusterWords.model_fields)]
+    known = [*paths_in(data), *(("cluster", key) for key in ClusterWords.model_fields)]
     inner = next((path for path in known if path[-1] == keys[0]), None)
     close = ".".join(map(str, inner)) if inner else did_you_mean(keys[0], TOP_KEYS)
     if close:
@@ -145,14 +145,14 @@ def _unknown(keys: Sequence[str], words: Mapping[str, Any]) -> str:
 
 
 def is_size(setting: Setting) -> bool:
-    """Is it a valid number or list of managers or workers, as `--managers` and `--workers` take it?"""
+    """Return True if the setting gives a count or names for the managers or workers, like `--managers`."""
     value = setting.value
     is_names = isinstance(value, list) and all(isinstance(name, str) for name in value)
     return setting.path in ("cluster.managers", "cluster.workers") and (type(value) is int or is_names)
 
 
 def lines_beside(line: Line, changed: Sequence[Sequence[str]]) -> Line:
-    """The lines of the file, except under the paths whose values no longer come from it."""
+    """Wrap a line lookup so that it returns 0 under the `changed` paths, whose values are not from the file."""
     return partial(_line_beside, line, frozenset(map(tuple, changed)))
 
 
@@ -163,14 +163,16 @@ def _line_beside(line: Line, changed: frozenset[tuple[str, ...]], path: KeyPath)
 
 @contextmanager
 def naming(settings: Sequence[Setting]) -> Iterator[None]:
-    """Name the settings in the file's usual errors, because the wrong value may not be in the file."""
+    """Append the settings to each error message, because the invalid value may not be in the file."""
     try:
         yield
     except ScenarioError as error:
         if not settings:
             raise
-        given = " ".join(map(str, settings))
-        raise ScenarioError([replace(one, text=f"{one.text} (with {given})") for one in error.problems]) from None
+        options = " ".join(map(str, settings))
+        raise ScenarioError(
+            [replace(problem, text=f"{problem.text} (with {options})") for problem in error.problems]
+        ) from None
 
 
 __all__ = ["Setting", "is_size", "lines_beside", "naming", "with_settings"]

@@ -1,6 +1,6 @@
-"""The scenarios, notebooks and pages that come with swarmsim: `swarmsim run worker-crash`, `swarmsim docs scenarios`.
+"""Locates the scenarios, notebooks and manual pages that ship with swarmsim, as in `swarmsim run worker-crash`.
 
-In a clone they stand beside the program, else they are installed with it (pyproject.toml, force-include).
+In a git clone they are next to the package. An installation has them inside it (force-include in pyproject.toml).
 """
 
 from __future__ import annotations
@@ -16,14 +16,14 @@ INSTALLED = Path(__file__).parents[1] / "shipped"
 FOLDER = CLONE if (CLONE / "pyproject.toml").is_file() and (CLONE / "scenarios").is_dir() else INSTALLED
 
 
-#: What `swarmsim examples` copies: each folder, and the extensions of its files.
+#: The folders that `swarmsim examples` copies, and the extensions of their files.
 EXAMPLES = {"scenarios": (".yaml", ".yml", ".txt"), "notebooks": (".ipynb",), "examples": (".py", ".sh")}
 
 
 def scenarios(stack: bool = False) -> dict[str, Path]:
-    """By their file names without the extension. Stack files end with .yml, and scenarios with .yaml.
+    """Return the shipped files by name, without the extension: .yml for stack files and .yaml for scenarios.
 
-    Where a scenario and its stack file have the same name, the name means the scenario, unless `stack` is true.
+    If a scenario and its stack file have the same name, the scenario is returned, unless `stack` is true.
     """
     paths = sorted((FOLDER / "scenarios").rglob("*.y*ml"))
     preferred = [path for path in paths if (path.suffix == ".yml") is stack]
@@ -40,9 +40,9 @@ def example_files() -> list[Path]:
 
 
 def found(file: str, stack: bool = False) -> str:
-    """The path of the shipped file that a plain name means, if no file has that name; otherwise `file` itself.
+    """Return `file` if it exists, and otherwise the path of the shipped file with that name, if there is one.
 
-    Raises `ScenarioError`, with a hint, for a missing path that looks like one of the shipped files.
+    Raise `ScenarioError`, with a hint, for a missing path that resembles a shipped file.
     """
     if os.path.lexists(file):
         return file

@@ -1,8 +1,8 @@
-"""How much a run will take: what grows without measure is refused, what takes minutes is told before it begins.
+"""Estimates the cost of a run before it starts. Rejects runs that are too large, and warns about slow ones.
 
-A task costs about a millisecond and 11 KB (docs/performance.md#what-runs-cost); so does each that replaces one which
-has ended by itself. The limit is on what a file asks for; Docker itself has none. Quiet time costs nothing, but while a
-manager is away every heartbeat is simulated.
+Each task, including each replacement of a task that exited, costs about 1 ms and 11 KB
+(docs/performance.md#what-runs-cost). The task limit is swarmsim's own; Docker has none. Idle time is free, except while
+a manager is unavailable, because then every heartbeat is simulated.
 """
 
 from __future__ import annotations
@@ -30,20 +30,20 @@ if TYPE_CHECKING:
     from .problems import Problems
     from .schema import Entry, HostWords
 
-#: So many tasks at once are refused: a run would take a quarter of an hour and 11 GB.
+#: Larger runs are rejected. A run with this number of tasks takes about 15 minutes and 11 GB.
 MAX_TASKS = 1_000_000
-#: From so many on a run takes more than half a minute, and that is said.
+#: A run with this number of tasks takes more than half a minute, and gets a warning.
 MANY_TASKS = 30_000
 SECONDS, KILOBYTES = 0.001, 11
-#: To place a task and to tell its node of it takes as long at least, for both are done in batches.
+#: The minimum time to place a task and notify its node, because both are done in batches.
 PLACED: Micros = 100_000
-#: Of an hour in which a manager is away; so many seconds of a run are told before it begins.
+#: The real time that a simulated hour takes while a manager is unavailable, and the threshold for a warning.
 SECONDS_AN_HOUR, LONG = 0.4, 30
 HOUR: Micros = 3_600_000_000
 
 
 def _tasks(spec: ServiceSpec, nodes: int) -> int:
-    """How many it has at once."""
+    """Return the number of tasks that the service has at the same time."""
     match spec.mode:
         case Replicated(replicas=replicas):
             return replicas
@@ -54,12 +54,12 @@ def _tasks(spec: ServiceSpec, nodes: int) -> int:
 
 
 def _lives(spec: ServiceSpec, duration: Micros) -> int:
-    """How many containers each of its slots has in turn, because they end by themselves."""
+    """Return how many containers each slot runs during `duration`, because they exit and are restarted."""
     container, policy = spec.task.container.behaviour, spec.task.restart or RestartPolicy()
-    again = policy.condition is RestartCondition.ANY or (
+    restarts = policy.condition is RestartCondition.ANY or (
         policy.condition is RestartCondition.ON_FAILURE and container.exit
     )
-    if container.run is None or not again or policy.max_attempts or isinstance(spec.mode, ReplicatedJob | GlobalJob):
+    if container.run is None or not restarts or policy.max_attempts or isinstance(spec.mode, ReplicatedJob | GlobalJob):
         return 1
     delay = DEFAULT_RESTART_DELAY if policy.delay is None else policy.delay
     return 1 + duration // max(PLACED, container.run[0] + container.start[0] + delay)
@@ -72,39 +72,39 @@ def check_size(
     duration: Micros,
     problems: Problems,
 ) -> list[str]:
-    """Note what is too much as a problem; gives a warning where the run will take long. `duration` 0: as needed."""
-    found = {name: _tasks(spec, len(hosts)) for name, spec in services.items()}
-    if sum(found.values()) <= MAX_TASKS:
-        found = {name: number * _lives(services[name], duration) for name, number in found.items()}
-        if sum(found.values()) > MAX_TASKS:
-            name = max(found, key=lambda name: found[name])
+    """Record a problem if the run is too large, and return warnings if it is slow. `duration` is 0 if not set."""
+    task_counts = {name: _tasks(spec, len(hosts)) for name, spec in services.items()}
+    if sum(task_counts.values()) <= MAX_TASKS:
+        task_counts = {name: number * _lives(services[name], duration) for name, number in task_counts.items()}
+        if sum(task_counts.values()) > MAX_TASKS:
+            name = max(task_counts, key=lambda name: task_counts[name])
             problems.add(
                 ("duration",),
                 (
-                    f"{_too_many(name, found[name])}, or use a shorter duration, because these tasks keep "
+                    f"{_too_many(name, task_counts[name])}, or use a shorter duration, because these tasks keep "
                     "exiting and restarting"
                 ),
             )
             return []
-    at_most = dict(found)
+    peak_counts = dict(task_counts)
     for entry in timeline:
-        wanted = _later(entry)
-        if wanted > MAX_TASKS:
-            problems.add(("timeline", entry.index), _too_many(f"`{entry.verb}`", wanted))
+        replicas = _later(entry)
+        if replicas > MAX_TASKS:
+            problems.add(("timeline", entry.index), _too_many(f"`{entry.verb}`", replicas))
         service = entry.aims.get(entry.verb)
-        if isinstance(service, str) and service in at_most:
-            at_most[service] = max(at_most[service], min(wanted, MAX_TASKS))
-    total = sum(found.values())
+        if isinstance(service, str) and service in peak_counts:
+            peak_counts[service] = max(peak_counts[service], min(replicas, MAX_TASKS))
+    total = sum(task_counts.values())
     if total > MAX_TASKS:
-        name = max(found, key=lambda name: found[name])
+        name = max(task_counts, key=lambda name: task_counts[name])
         problems.add(("services", name, "deploy", "replicas"), _too_many(name, total))
         return []
-    total = sum(at_most.values())
+    total = sum(peak_counts.values())
     return [*([_cost(total)] if total >= MANY_TASKS else []), *_away(hosts, timeline, duration)]
 
 
 def _away(hosts: Sequence[HostWords], timeline: Sequence[Entry], duration: Micros) -> list[str]:
-    """For how long managers are away, as far as the file alone says, and what that takes."""
+    """Return a warning if the timeline keeps a manager unavailable for long enough to make the run slow."""
     managers = {host.name for host in hosts if host.role == "manager"}
     for entry in timeline:
         if entry.verb not in ("crash", "stop_engine", "partition", "freeze") or entry.aims.get(entry.verb) is None:
@@ -113,13 +113,13 @@ def _away(hosts: Sequence[HostWords], timeline: Sequence[Entry], duration: Micro
         seconds = length / HOUR * SECONDS_AN_HOUR
         names = [name for name in candidates(entry.aims[entry.verb]) if name in managers]
         if names and len(managers) > 1 and seconds > LONG:
-            away = f"{names[0]} is unavailable for {format_duration(length)}"
-            return [f"{away}, so every manager heartbeat is simulated: the run takes about {seconds / 60:.0f} min"]
+            cause = f"{names[0]} is unavailable for {format_duration(length)}"
+            return [f"{cause}, so every manager heartbeat is simulated: the run takes about {seconds / 60:.0f} min"]
     return []
 
 
 def _later(entry: Entry) -> int:
-    """How many tasks an entry wants of a service."""
+    """Return the replica count that an entry sets, or 0."""
     if isinstance(entry.what, Scale):
         return int(entry.what.replicas)
     deploy = entry.what.patch.get("deploy") if isinstance(entry.what, Update) else None
@@ -127,8 +127,10 @@ def _later(entry: Entry) -> int:
     return replicas if isinstance(replicas, int) else 0
 
 
-def _too_many(who: str, number: int) -> str:
-    return f"{who}: {number:,} tasks are too many to simulate; the limit is {MAX_TASKS:,} in total".replace(",", " ")
+def _too_many(subject: str, number: int) -> str:
+    return f"{subject}: {number:,} tasks are too many to simulate; the limit is {MAX_TASKS:,} in total".replace(
+        ",", " "
+    )
 
 
 def _cost(number: int) -> str:

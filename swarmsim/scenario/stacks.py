@@ -1,4 +1,4 @@
-"""Further stacks on the same cluster (`stacks:`), and what the services of all stacks need of one another."""
+"""Loads the additional stacks under `stacks:`, and checks the dependencies (`x-sim: {needs: …}`) between services."""
 
 from __future__ import annotations
 
@@ -18,70 +18,74 @@ from .words import did_you_mean, listed
 _KEYS = ("file", "name", "stand_in", "with_registry_auth", "set")
 
 
-def stack_words(words: Any, path: KeyPath, file: str, problems: Problems, more: Sequence[str] = ()) -> Any:
-    """`stack:`, or an item of `stacks:`, as arguments of `load_stack`; None if it is wrong. Paths start at `file`."""
+def stack_words(item: Any, path: KeyPath, file: str, problems: Problems, more: Sequence[str] = ()) -> Any:
+    """Convert `stack:` or an item of `stacks:` to arguments for `load_stack`. Return None if it is invalid."""
     key, before = path[0], len(problems.found)
-    if isinstance(words, str):
-        words = {"file": words}
-    if not isinstance(words, Mapping):
-        hint = "; several stacks go under stacks:" if isinstance(words, list) and key == "stack" else ""
-        problems.add(path, f"`{key}` must be a file, not {said(words)}; write stack: shop.yml{hint}")
+    if isinstance(item, str):
+        item = {"file": item}
+    if not isinstance(item, Mapping):
+        hint = "; several stacks go under stacks:" if isinstance(item, list) and key == "stack" else ""
+        problems.add(path, f"`{key}` must be a file, not {said(item)}; write stack: shop.yml{hint}")
         return None
-    for one in words:
-        if one not in (*_KEYS, *more):
-            problems.add((*path, one), unknown_key(one, words, (*_KEYS, *more), f"`{key}`"))
-    files = words.get("file")
+    for item_key in item:
+        if item_key not in (*_KEYS, *more):
+            problems.add((*path, item_key), unknown_key(item_key, item, (*_KEYS, *more), f"`{key}`"))
+    files = item.get("file")
     files = files if isinstance(files, list) else [files]
     if not files or not all(isinstance(f, str) and f for f in files):
         problems.add(path, f"`file` is missing in `{key}`; write stack: {{file: shop.yml}}")
         return None
     for flag in ("stand_in", "with_registry_auth"):
-        if not isinstance(words.get(flag, False), bool):
-            problems.add((*path, flag), f"`{flag}`: {said(words[flag])} is not a boolean; write true or false")
-    if not isinstance(words.get("set", {}), Mapping):
+        if not isinstance(item.get(flag, False), bool):
+            problems.add((*path, flag), f"`{flag}`: {said(item[flag])} is not a boolean; write true or false")
+    if not isinstance(item.get("set", {}), Mapping):
         problems.add((*path, "set"), "`set` must be a mapping; write set: {services.web.deploy.replicas: 5}")
-    name = words.get("name", stack_name(files[0]))
+    name = item.get("name", stack_name(files[0]))
     problems.check((*path, "name"), lambda: keyed("name", lambda: check_stack_name(name)))
     if len(problems.found) > before:
         return None
     base = Path(file).parent
     paths = [str(base / f) for f in files]
-    return {"files": paths, "name": name, "stand_in": words.get("stand_in", False), "edits": words.get("set")}
+    return {"files": paths, "name": name, "stand_in": item.get("stand_in", False), "edits": item.get("set")}
 
 
-def with_other_stacks(own: Any, data: Mapping[str, Any], file: str, env: Mapping[str, str], problems: Problems) -> Any:
-    """The scenario's own stack together with those of `stacks:`; None if one of them is wrong."""
+def with_other_stacks(
+    main_stack: Any, data: Mapping[str, Any], file: str, env: Mapping[str, str], problems: Problems
+) -> Any:
+    """Return the main stack combined with those under `stacks:`, or None if any of them is invalid."""
     items = data.get("stacks")
-    if own is None or items is None or own.others:
-        return own
+    if main_stack is None or items is None or main_stack.others:
+        return main_stack
     if not isinstance(items, list | tuple):
         problems.add(("stacks",), f"`stacks` must be a list, not {said(items)}; write stacks: [proxy.yml, shop.yml]")
         return None
     before = len(problems.found)
     others = [_read(item, ("stacks", i), file, env, problems) for i, item in enumerate(items)]
-    names, services = [own.name], {spec.name for spec in own.services}
+    names, services = [main_stack.name], {spec.name for spec in main_stack.services}
     for i, other in enumerate(others):
         if other is None:
             continue
-        twice = [spec.name for spec in other.services if spec.name in services]
+        duplicates = [spec.name for spec in other.services if spec.name in services]
         if other.name in names:
             problems.add(("stacks", i), f"two stacks are called `{other.name}`; give one of them another name")
-        elif twice:
-            problems.add(("stacks", i), f"two stacks have a service `{twice[0]}`; give one of them another name")
+        elif duplicates:
+            problems.add(("stacks", i), f"two stacks have a service `{duplicates[0]}`; give one of them another name")
         names.append(other.name)
         services |= {spec.name for spec in other.services}
-    return None if len(problems.found) > before else own.beside(others)
+    return None if len(problems.found) > before else main_stack.beside(others)
 
 
 def _read(item: Any, path: KeyPath, file: str, env: Mapping[str, str], problems: Problems) -> Any:
     from ..compose import load_stack
 
-    words = stack_words(item, path, file, problems, more=("services",))
-    if words is None:
+    arguments = stack_words(item, path, file, problems, more=("services",))
+    if arguments is None:
         return None
     overlay = {"services": item["services"]} if isinstance(item, Mapping) and "services" in item else None
     try:
-        return load_stack(**words, env=env, overlay=overlay, file=file, lines=lambda at: problems.line((*path, *at)))
+        return load_stack(
+            **arguments, env=env, overlay=overlay, file=file, lines=lambda at: problems.line((*path, *at))
+        )
     except ScenarioError as error:
         problems.adopt(error)
         return None
@@ -91,7 +95,7 @@ def _read(item: Any, path: KeyPath, file: str, env: Mapping[str, str], problems:
 
 
 def apply_depends_on(data: Mapping[str, Any], stacks: Sequence[Any], problems: Problems) -> None:
-    """`depends_on: needs` at the top of a scenario."""
+    """Treat Compose's `depends_on` as `needs` if the scenario has the top-level key `depends_on: needs`."""
     value = data.get("depends_on", "ignored")
     if value not in ("ignored", "needs"):
         problems.add(("depends_on",), f"`depends_on`: {said(value)} is not valid; write needs or ignored")
@@ -100,7 +104,7 @@ def apply_depends_on(data: Mapping[str, Any], stacks: Sequence[Any], problems: P
 
 
 def check_needs(stacks: Sequence[Any], problems: Problems) -> None:
-    """Every needed service must exist in some stack, and a service can need itself only if it has peers."""
+    """Check that every needed service exists, and that a service which needs itself has more than one replica."""
     known = [spec.name for stack in stacks for spec in stack.services]
     for stack in stacks:
         graph = {spec.name: [name for name, _ in _needs(spec)] for spec in stack.services}
@@ -126,32 +130,32 @@ def _instead(name: str, stack: Any, known: Sequence[str]) -> str:
 
 
 def needs_warnings(stacks: Sequence[Any], options: bool) -> list[str]:
-    """What a user may expect of `depends_on` and `needs` and will not get. `options`: suggest a flag, not a key."""
-    found = []
+    """Warn where `depends_on` and `needs` behave unexpectedly. With `options`, suggest a flag instead of a key."""
+    warnings = []
     ignored = dict.fromkeys(f"{a} on {b}" for stack in stacks for a, b in stack.ignored_depends_on())
     if ignored:
-        first = ", ".join(list(ignored)[:3]) + (f" and {len(ignored) - 3} more" if len(ignored) > 3 else "")
-        how = "add --depends-on-as-needs" if options else "write depends_on: needs at the top of the scenario"
-        found.append(
-            f"swarm ignores depends_on ({first}) and starts all services at once; if they exit without each other, "
-            f"{how}, or use x-sim: {{needs: SERVICE}}"
+        examples = ", ".join(list(ignored)[:3]) + (f" and {len(ignored) - 3} more" if len(ignored) > 3 else "")
+        hint = "add --depends-on-as-needs" if options else "write depends_on: needs at the top of the scenario"
+        warnings.append(
+            f"swarm ignores depends_on ({examples}) and starts all services at once; if they exit without each other, "
+            f"{hint}, or use x-sim: {{needs: SERVICE}}"
         )
     for stack in stacks:
         for spec in stack.services:
-            if health_check(spec.task.container) is None and any(how == "unhealthy" for _, how in _needs(spec)):
-                found.append(f"{spec.name} has no health check, so it fails requests instead of turning unhealthy")
+            if health_check(spec.task.container) is None and any(effect == "unhealthy" for _, effect in _needs(spec)):
+                warnings.append(f"{spec.name} has no health check, so it fails requests instead of turning unhealthy")
     for peers in deadlocked([spec for stack in stacks for spec in stack.services]):
-        found.append(
+        warnings.append(
             f"the health checks of {', '.join(peers)} wait for their peers, but a name resolves only once its task is "
             "healthy, so they never start; let the health check pass without the peers"
         )
-    return list(dict.fromkeys(found))
+    return list(dict.fromkeys(warnings))
 
 
 def deadlocked(specs: Sequence[ServiceSpec]) -> list[tuple[str, ...]]:
-    """The groups of services in which each becomes healthy only after another one has."""
+    """Return the groups of services that wait for each other in a cycle before they become healthy."""
     checked = (spec for spec in specs if health_check(spec.task.container) is not None)
-    return cycles({spec.name: [name for name, how in _needs(spec) if how != "fail"] for spec in checked})
+    return cycles({spec.name: [name for name, effect in _needs(spec) if effect != "fail"] for spec in checked})
 
 
 def _needs(spec: ServiceSpec) -> tuple[tuple[str, str], ...]:

@@ -1,8 +1,8 @@
-"""The comment in which a saved YAML file names its kind and release (docs/running.md#saved-files).
+"""Reads and writes the comment that records a saved file's kind and release (docs/running.md#saved-files).
 
     # Saved by swarmsim 0.2.0: session. Result PASS. Digest 670d90ba3a88.
 
-It is a comment and not a key, so Docker and earlier releases read the file as before.
+The stamp is a comment instead of a key, so that Docker and earlier releases can still read the file.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ SESSION = "session"
 
 _COMMENTS = re.compile(r"(\s*#.*\n|---\s*\n)*")
 _STAMP = re.compile(r"^# Saved by swarmsim (\S+): (\w+)\.(?: Result (\w+)\.)?", re.MULTILINE)
-#: The comments by which sessions are recognised that name no release.
+#: Matches the comments of older sessions, which do not name a release.
 _OLD_SESSION = re.compile(r"^# (Recorded by `swarmsim serve`|Recorded from a live|Played by hand)", re.MULTILINE)
 _DIGEST = re.compile(r"\. Digest ([0-9a-f]{12})\.")
 
@@ -33,7 +33,7 @@ class Stamp(NamedTuple):
 
     @property
     def comment(self) -> str:
-        """Without the `#`."""
+        """The text of the comment, without the `#`."""
         result = f" Result {self.state}. Digest {self.digest[:12]}." if self.digest else ""
         return f"Saved by swarmsim {self.release}: {self.kind}.{result}"
 
@@ -41,7 +41,7 @@ class Stamp(NamedTuple):
         return bool(self.digest) and digest.startswith(self.digest)
 
     def release_note(self, digest: str) -> str:
-        """What the report of a failed run with this digest says about the release. Empty if it is this release."""
+        """Return a note for a failed run's report if another release saved the file, and otherwise ""."""
         if self.release == __version__:
             return ""
         saved = f"swarmsim {self.release}" if self.release else "an earlier release, which it does not name"
@@ -51,11 +51,11 @@ class Stamp(NamedTuple):
 
 
 def read_stamp(text: str, has_live_entries: bool) -> Stamp | None:
-    """The stamp among the comments at the top of a file. None if nothing shows that swarmsim saved the file."""
-    top = found[0] if (found := _COMMENTS.match(text)) else ""
-    digest = found[1] if (found := _DIGEST.search(top)) else ""
-    if found := _STAMP.search(top):
-        return Stamp(found[2], found[1], found[3] or "", digest)
+    """Parse the stamp in the comments at the top of a file. Return None if swarmsim did not save the file."""
+    top = match[0] if (match := _COMMENTS.match(text)) else ""
+    digest = match[1] if (match := _DIGEST.search(top)) else ""
+    if match := _STAMP.search(top):
+        return Stamp(match[2], match[1], match[3] or "", digest)
     return Stamp(SESSION, "", "", digest) if has_live_entries or _OLD_SESSION.search(top) else None
 
 

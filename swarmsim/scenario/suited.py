@@ -1,13 +1,14 @@
-"""A cluster that suits a stack: made of what its services ask of their nodes, where the user has said nothing.
+"""Builds a default cluster on which a stack's services can be placed, for a stack file without a scenario.
 
-`names` finds the nodes: three managers and three workers, called as `node.hostname ==` asks. `suit` gives them labels,
-platforms, generic resources, plugins, cpus and memory, so that each service fits as many nodes as its replicas need,
-and one more that takes over when a node is lost; where services exclude each other, workers are added. What it assumed
-comes back as command-line options, to be copied and changed. What the user has said is never changed: a label that she
-gives to any node is hers on all of them.
+`name_nodes` starts with three managers and three workers, and names them to match `node.hostname ==` constraints.
+`fit_cluster` then adds labels, platforms, generic resources, plugins, CPUs and memory, until each service fits as many
+nodes as its replicas need, plus a spare. It adds workers if the services' constraints conflict. All assumptions are
+returned as command-line options, which the user can copy and edit.
 
-One replica with local data and a label constraint is how data is pinned to a node. Such a label is assumed on one node
-only, unless another service needs it on more nodes to place its replicas.
+The user's own settings are never changed. If the user puts a label on any node, it is not assumed for any other.
+
+A service with one replica, local data and a label constraint is *pinned* to the node that has its data. Its label is
+assumed on only one node, unless another service needs the label on more nodes to place its replicas.
 """
 
 from __future__ import annotations
@@ -25,11 +26,11 @@ from .placeable import ENGINE_LABEL, LABEL, constraints_of, eligible, satisfies,
 from .schema import MAX_MANAGERS, HostWords
 from .words import check_host
 
-#: How many nodes of each role a plain cluster has, and how many a service with many replicas is spread over.
+#: The default number of nodes of each role, and the number of nodes over which a large service is spread.
 PLAIN, SPREAD = 3, 3
-#: More workers than this are not added: a file that needs them is a description of a real cluster.
+#: No workers are added beyond this number. A stack that needs more should come with a description of its cluster.
 MAX_WORKERS = 50
-#: What engines say of their machine (`docker info`): no node is ever called amd64 or arm64.
+#: The platforms as engines report them in `docker info`. No engine reports amd64 or arm64.
 SYSTEMS = ("linux", "windows")
 MACHINES = ("x86_64", "aarch64", "armv7l", "armv6l", "i686", "ppc64le", "s390x", "riscv64")
 
@@ -38,7 +39,7 @@ _HOSTNAME, _ROLE, _OS, _ARCH = "node.hostname", "node.role", "node.platform.os",
 
 @dataclass(frozen=True)
 class Said:
-    """What the user has said: the names of managers and workers, or their number; None: nothing."""
+    """The managers and workers that the user specified, as a count or as names. None means unspecified."""
 
     managers: int | Sequence[str] | None = None
     workers: int | Sequence[str] | None = None
@@ -46,44 +47,46 @@ class Said:
 
 @dataclass
 class Assumed:
-    """Nodes that suit a stack, and what of it was assumed, as options of the command line."""
+    """The nodes on which a stack can be placed, and the assumptions about them as command-line options."""
 
     managers: list[str]
     workers: list[str]
-    nodes: dict[str, dict[str, Any]] = field(default_factory=dict)  # in the words of `cluster: {nodes: …}`
+    nodes: dict[str, dict[str, Any]] = field(default_factory=dict)  # in the format of `cluster: {nodes: …}`
     options: list[str] = field(default_factory=list)
 
 
-# ---- what services ask -----------------------------------------------------------------------------------
+# ---- requirements of services ----------------------------------------------------------------------------
 
 
 @dataclass(frozen=True)
 class Wish:
-    """What one service asks of its nodes. `spread`: so many shall fit; `least`: with fewer, tasks stay pending."""
+    """The requirements that a service places on the cluster's nodes."""
 
     spec: ServiceSpec
     constraints: tuple[Constraint, ...]
+    #: The number of nodes that should satisfy the constraints.
     spread: int
+    #: With fewer matching nodes than this, tasks stay pending.
     least: int
 
     def equal(self, key: str) -> str:
-        """The value that it asks of a property, or ""."""
+        """Return the value that an `==` constraint requires for this key, or ""."""
         return next((c.value for c in self.constraints if c.equal and c.key.lower() == key), "")
 
     @property
     def movable(self) -> bool:
-        """Could a task of it go on elsewhere?"""
+        """True if the service's tasks can move to another node."""
         return not isinstance(self.spec.mode, Global) and not self.equal(_HOSTNAME) and not self.pins
 
     @property
     def labels(self) -> frozenset[tuple[str, str]]:
-        """The node labels and engine labels that it requires."""
+        """The node labels and engine labels that the service requires."""
         required = (c for c in self.constraints if c.equal and c.key.lower().startswith((LABEL, ENGINE_LABEL)))
         return frozenset((c.key, c.value.lower()) for c in required)
 
     @property
     def pins(self) -> bool:
-        """Do its labels tie its only replica to the node that has its data?"""
+        """True if labels tie the service's only replica to the node that has its data."""
         return self.spec.mode == Replicated(1) and bool(self.labels) and bool(local_data(self.spec.task.container))
 
     @property
@@ -92,9 +95,9 @@ class Wish:
 
 
 def wishes(services: Sequence[ServiceSpec]) -> list[Wish]:
-    """Those that leave least choice first: a hostname, then a role, then more constraints."""
-    found = [_wish(spec, constraints) for spec in services if (constraints := constraints_of(spec)) is not None]
-    return sorted(found, key=lambda w: (not w.equal(_HOSTNAME), not w.for_managers, -len(w.constraints)))
+    """Return the services' requirements, most restrictive first: by hostname, role, and number of constraints."""
+    unsorted = [_wish(spec, constraints) for spec in services if (constraints := constraints_of(spec)) is not None]
+    return sorted(unsorted, key=lambda r: (not r.equal(_HOSTNAME), not r.for_managers, -len(r.constraints)))
 
 
 def _wish(spec: ServiceSpec, constraints: tuple[Constraint, ...]) -> Wish:
@@ -102,50 +105,54 @@ def _wish(spec: ServiceSpec, constraints: tuple[Constraint, ...]) -> Wish:
     per_node = tasks_per_node(spec)
     # A service that is scaled to zero needs no node only if it sets `max_replicas_per_node`.
     is_limited = bool(spec.task.placement and spec.task.placement.max_replicas)
-    least = max(-(-replicas // per_node) if per_node else 0, 0 if is_limited else 1)
-    spread = max(least, min(replicas, SPREAD))
+    min_nodes = max(-(-replicas // per_node) if per_node else 0, 0 if is_limited else 1)
+    desired_nodes = max(min_nodes, min(replicas, SPREAD))
     if isinstance(spec.mode, Global):
-        spread = 2
+        desired_nodes = 2
     if any(c.equal and c.key.lower() == _HOSTNAME for c in constraints):
-        spread = least = 1
-    return Wish(spec, constraints, spread, least)
+        desired_nodes = min_nodes = 1
+    return Wish(spec, constraints, desired_nodes, min_nodes)
 
 
 # ---- names -----------------------------------------------------------------------------------------------
 
 
-def names(services: Sequence[ServiceSpec], said: Said) -> Assumed:
-    """The nodes: as the user says; else three of each role, some of them called as the stack asks."""
-    wanted: dict[str, bool] = {}
-    for wish in wishes(services):
-        name = wish.equal(_HOSTNAME)
-        if name and _can_name(name) and name.lower() not in [known.lower() for known in wanted]:
-            wanted[name] = wish.for_managers
-    managers, workers = _plain(said.managers, "m"), _plain(said.workers, "w")
-    free = {"m": not isinstance(said.managers, Sequence), "w": not isinstance(said.workers, Sequence)}
-    there = {name.lower() for name in (*managers, *workers)}
-    for letter, names, given in (("m", managers, said.managers), ("w", workers, said.workers)):
-        missing = [name for name, leads in wanted.items() if leads == (letter == "m") and name.lower() not in there]
-        if free[letter]:
-            _call(names, missing, fixed=given is not None)
+def names(services: Sequence[ServiceSpec], sizes: Said) -> Assumed:
+    """Name the nodes. Unless the user named them, some get the hostnames that constraints require."""
+    required_hosts: dict[str, bool] = {}
+    for requirement in wishes(services):
+        name = requirement.equal(_HOSTNAME)
+        if name and _can_name(name) and name.lower() not in [known.lower() for known in required_hosts]:
+            required_hosts[name] = requirement.for_managers
+    managers, workers = _plain(sizes.managers, "m"), _plain(sizes.workers, "w")
+    can_rename = {"m": not isinstance(sizes.managers, Sequence), "w": not isinstance(sizes.workers, Sequence)}
+    existing = {name.lower() for name in (*managers, *workers)}
+    for letter, names, specified in (("m", managers, sizes.managers), ("w", workers, sizes.workers)):
+        missing = [
+            name
+            for name, is_manager in required_hosts.items()
+            if is_manager == (letter == "m") and name.lower() not in existing
+        ]
+        if can_rename[letter]:
+            _call(names, missing, fixed=specified is not None)
     assumed = Assumed(managers, workers)
-    if free["m"] and managers != _plain(said.managers, "m"):
+    if can_rename["m"] and managers != _plain(sizes.managers, "m"):
         assumed.options.append(f"--managers {','.join(managers)}")
     return assumed
 
 
-def _plain(said: int | Sequence[str] | None, letter: str) -> list[str]:
-    if isinstance(said, Sequence):
-        return list(said)
-    return [f"{letter}{i + 1}" for i in range(PLAIN if said is None else said)]
+def _plain(size: int | Sequence[str] | None, letter: str) -> list[str]:
+    if isinstance(size, Sequence):
+        return list(size)
+    return [f"{letter}{i + 1}" for i in range(PLAIN if size is None else size)]
 
 
 def _call(names: list[str], missing: Sequence[str], *, fixed: bool) -> None:
-    """The last nodes get the names, so that w1 stays w1; where there are more names than nodes, nodes are added."""
-    room = len(names) if fixed else max(len(names), min(len(missing), MAX_MANAGERS))
-    for i, name in enumerate(missing[:room]):
-        at = len(names) - min(len(missing), len(names)) + i
-        names[at : at + 1] = [name]
+    """Give the `missing` names to the last nodes, so that w1 stays w1. Add nodes if needed, unless `fixed`."""
+    capacity = len(names) if fixed else max(len(names), min(len(missing), MAX_MANAGERS))
+    for i, name in enumerate(missing[:capacity]):
+        index = len(names) - min(len(missing), len(names)) + i
+        names[index : index + 1] = [name]
 
 
 def _can_name(name: str) -> bool:
@@ -155,58 +162,61 @@ def _can_name(name: str) -> bool:
         return False
 
 
-# ---- what nodes have -------------------------------------------------------------------------------------
+# ---- properties of nodes ---------------------------------------------------------------------------------
 
 
 class Suiting:
-    """One search: hosts change until each wish fits as many as it needs, or nothing can be changed any more."""
+    """A greedy search that changes hosts until each requirement matches enough of them, or no change helps."""
 
-    def __init__(self, hosts: Sequence[HostWords], given: Mapping[str, Any], grows: bool) -> None:
+    def __init__(self, hosts: Sequence[HostWords], user_keys: Mapping[str, Any], grows: bool) -> None:
         self.pinning: list[Wish] = []  # services whose labels mark the one node that has their data
         self.hosts = {host.name: host for host in hosts}
-        self.known = {host.name: host for host in hosts}  # as they were
-        self.given = given  # what the user has said: `labels` and `engine_labels` by key, other words by name
+        self.known = {host.name: host for host in hosts}  # the hosts before any change
+        # The properties that the user set: a set of keys for `labels` and `engine_labels`, and True for others.
+        self.given = user_keys
         self.grows = grows
+        # For each host, the constraints that it must continue to satisfy.
         self.relied: dict[str, list[tuple[Constraint, ...]]] = {name: [] for name in self.hosts}
 
-    def fits(self, wish: Wish) -> list[str]:
-        return [host.name for host in eligible(self.hosts.values(), wish.constraints)]
+    def fits(self, requirement: Wish) -> list[str]:
+        return [host.name for host in eligible(self.hosts.values(), requirement.constraints)]
 
-    def fulfil(self, wish: Wish) -> None:
-        fitting = self.fits(wish)
-        while len(fitting) < wish.spread:
-            changed = self._changed(wish, fitting)
-            if changed is None and self.grows and self._add(wish):
+    def fulfil(self, requirement: Wish) -> None:
+        """Change or add hosts until the desired number of them satisfies the requirement."""
+        fitting = self.fits(requirement)
+        while len(fitting) < requirement.spread:
+            changed = self._changed(requirement, fitting)
+            if changed is None and self.grows and self._add(requirement):
                 continue
             if changed is None:
                 break
             self.hosts[changed.name] = changed
             fitting.append(changed.name)
-        for name in fitting[: max(wish.spread, 1)]:
-            self.relied[name].append(wish.constraints)
+        for name in fitting[: max(requirement.spread, 1)]:
+            self.relied[name].append(requirement.constraints)
 
-    def spare(self, wish: Wish) -> None:
-        """One node more than it needs, if need be a manager: so the loss of one is no loss of the service."""
-        fitting = self.fits(wish)
-        beside_data = any(pinned.labels <= wish.labels for pinned in self.pinning)
-        if len(fitting) == wish.least and wish.movable and not beside_data:
-            changed = self._changed(wish, fitting, managers=True)
-            if changed is None and self.grows and self._add(wish):
-                changed = self._changed(wish, fitting)
+    def spare(self, requirement: Wish) -> None:
+        """Make one extra node fit, a manager if necessary, so that the service survives the loss of a node."""
+        fitting = self.fits(requirement)
+        follows_pinned_data = any(pinned.labels <= requirement.labels for pinned in self.pinning)
+        if len(fitting) == requirement.least and requirement.movable and not follows_pinned_data:
+            changed = self._changed(requirement, fitting, managers=True)
+            if changed is None and self.grows and self._add(requirement):
+                changed = self._changed(requirement, fitting)
             if changed is not None:
                 self.hosts[changed.name] = changed
-                self.relied[changed.name].append(wish.constraints)
+                self.relied[changed.name].append(requirement.constraints)
                 fitting.append(changed.name)
-        self._generic(wish, fitting)
+        self._generic(requirement, fitting)
 
-    def _changed(self, wish: Wish, fitting: Sequence[str], managers: bool = False) -> HostWords | None:
-        """The host that takes least to fit: a worker before a manager, one with few labels before one with many."""
+    def _changed(self, requirement: Wish, fitting: Sequence[str], managers: bool = False) -> HostWords | None:
+        """Return the host that is easiest to adapt, already adapted. Prefer workers, then hosts with few labels."""
         best: tuple[tuple[bool, int], HostWords] | None = None
         for name, host in self.hosts.items():
-            manager = host.role == "manager" and not wish.for_managers
+            manager = host.role == "manager" and not requirement.for_managers
             if name in fitting or not _takes(host) or (manager and self.grows and not managers):
                 continue
-            changed = self._extended(host, wish.constraints)
+            changed = self._extended(host, requirement.constraints)
             if changed is not None:
                 cost = (manager, len(host.labels) + len(host.engine_labels) + (host.platform != LINUX))
                 if best is None or cost < best[0]:
@@ -214,7 +224,7 @@ class Suiting:
         return best[1] if best else None
 
     def _extended(self, host: HostWords, constraints: Sequence[Constraint]) -> HostWords | None:
-        """With what these ask; None where the host cannot have it, or where it would fail those who rely on it."""
+        """Return the host changed to satisfy the constraints, or None if that is impossible or breaks earlier ones."""
         before = host
         for c in constraints:
             if satisfies(host, (c,)):
@@ -224,19 +234,19 @@ class Suiting:
                 return None
             host = changed
         others = self.relied[host.name]
-        fits = satisfies(host, constraints) and all(satisfies(host, one) for one in others)
+        fits = satisfies(host, constraints) and all(satisfies(host, earlier) for earlier in others)
         return host if fits else None
 
     def _with(self, host: HostWords, before: HostWords, c: Constraint) -> HostWords | None:
         key = c.key.lower()
         if key.startswith(LABEL):
             label = c.key[len(LABEL) :]
-            free = label not in host.labels and label not in self.given["labels"]
-            return replace(host, labels={**host.labels, label: c.value}) if free else None
+            is_free = label not in host.labels and label not in self.given["labels"]
+            return replace(host, labels={**host.labels, label: c.value}) if is_free else None
         if key.startswith(ENGINE_LABEL):
             label = c.key[len(ENGINE_LABEL) :]
-            free = label not in host.engine_labels and label not in self.given["engine_labels"]
-            return replace(host, engine_labels={**host.engine_labels, label: c.value}) if free else None
+            is_free = label not in host.engine_labels and label not in self.given["engine_labels"]
+            return replace(host, engine_labels={**host.engine_labels, label: c.value}) if is_free else None
         if key in (_OS, _ARCH) and "platform" not in self.given and before.platform == LINUX:
             platform = host.platform
             if key == _OS and c.value.lower() in SYSTEMS:
@@ -245,36 +255,36 @@ class Suiting:
                 return replace(host, platform=Platform(platform.os, c.value.lower()))
         return None
 
-    def _add(self, wish: Wish) -> bool:
-        """One more worker, if a new one could take the service."""
+    def _add(self, requirement: Wish) -> bool:
+        """Add a worker if a new one could run the service, and return True if one was added."""
         name = next(f"w{i}" for i in count(1) if f"w{i}" not in self.hosts)
         new = HostWords(name, "worker")
         workers = [host for host in self.hosts.values() if host.role == "worker"]
         self.relied[name] = []
-        if len(workers) >= MAX_WORKERS or self._extended(new, wish.constraints) is None:
+        if len(workers) >= MAX_WORKERS or self._extended(new, requirement.constraints) is None:
             return False
         self.hosts[name] = new
         return True
 
-    def _generic(self, wish: Wish, fitting: Sequence[str]) -> None:
-        resources = wish.spec.task.resources
+    def _generic(self, requirement: Wish, fitting: Sequence[str]) -> None:
+        resources = requirement.spec.task.resources
         kinds = resources.reservations.generic if resources else ()
         if not kinds or "generic_resources" in self.given:
             return
-        replicas = wish.spec.mode.replicas if isinstance(wish.spec.mode, Replicated) else 1
-        wanted = max(wish.spread, wish.least + wish.movable)
-        chosen = sorted(fitting, key=lambda name: self.hosts[name].role == "manager")[:wanted]
+        replicas = requirement.spec.mode.replicas if isinstance(requirement.spec.mode, Replicated) else 1
+        node_count = max(requirement.spread, requirement.least + requirement.movable)
+        chosen = sorted(fitting, key=lambda name: self.hosts[name].role == "manager")[:node_count]
         for name in chosen:
-            has = {one.kind: one.count for one in self.hosts[name].generic_resources}
+            counts = {resource.kind: resource.count for resource in self.hosts[name].generic_resources}
             for kind in kinds:
-                each = -(-replicas // max(1, len(chosen) - wish.movable))
-                has[kind.kind] = has.get(kind.kind, 0) + kind.count * each
-            generic = tuple(GenericResource(kind, number) for kind, number in has.items())
+                per_node = -(-replicas // max(1, len(chosen) - requirement.movable))
+                counts[kind.kind] = counts.get(kind.kind, 0) + kind.count * per_node
+            generic = tuple(GenericResource(kind, number) for kind, number in counts.items())
             self.hosts[name] = replace(self.hosts[name], generic_resources=generic)
 
-    # -- what all nodes get --
+    # -- properties that all nodes get --
     def zones(self, services: Sequence[ServiceSpec]) -> None:
-        """Labels over which tasks shall be spread, and that no node has: three values, over managers and workers."""
+        """Add each label that a placement preference uses and no node has, with three values in each role."""
         placements = [spec.task.placement for spec in services if spec.task.placement]
         for text in dict.fromkeys(text for placement in placements for text in placement.preferences):
             label = text[len(LABEL) :] if text.lower().startswith(LABEL) else ""
@@ -289,31 +299,33 @@ class Suiting:
     def plugins(self, services: Sequence[ServiceSpec], networks: Sequence[NetworkSpec]) -> None:
         if "plugins" in self.given:
             return
-        wanted = [("Network", network.driver) for network in networks]
+        required = [("Network", network.driver) for network in networks]
         for spec in services:
             mounts = spec.task.container.mounts
-            wanted += [("Volume", m.volume_driver) for m in mounts if m.type == "volume" and m.volume_driver]
+            required += [("Volume", m.volume_driver) for m in mounts if m.type == "volume" and m.volume_driver]
             log = spec.task.log_driver
-            wanted += [("Log", log.name)] if log is not None and log.name not in ("", "none") else []
-        new = tuple(dict.fromkeys(one for one in wanted if one not in BUILT_IN and one[1] not in ("", "default")))
+            required += [("Log", log.name)] if log is not None and log.name not in ("", "none") else []
+        new = tuple(
+            dict.fromkeys(plugin for plugin in required if plugin not in BUILT_IN and plugin[1] not in ("", "default"))
+        )
         for name, host in self.hosts.items() if new else ():
             self.hosts[name] = replace(host, plugins=new)
 
-    def room(self, found: Sequence[Wish]) -> None:
-        """As many cpus and as much memory as the reservations need, even with one node less and during an update."""
+    def room(self, requirements: Sequence[Wish]) -> None:
+        """Give the nodes enough CPUs and memory for the reservations, even during an update with one node lost."""
         limit = 0.0  # an engine rejects a limit of more CPUs than it has
         cpus, memory = dict.fromkeys(self.hosts, 0.0), dict.fromkeys(self.hosts, 0)
-        for wish in found:
-            resources = wish.spec.task.resources
-            fitting = self.fits(wish)
+        for requirement in requirements:
+            resources = requirement.spec.task.resources
+            fitting = self.fits(requirement)
             if resources is None or not fitting:
                 continue
             limit = max(limit, resources.limits.nano_cpus / 1e9)
-            replicas = wish.spec.mode.replicas if isinstance(wish.spec.mode, Replicated) else 1
-            each = -(-replicas // max(1, len(fitting) - 1)) + 1
+            replicas = requirement.spec.mode.replicas if isinstance(requirement.spec.mode, Replicated) else 1
+            per_node = -(-replicas // max(1, len(fitting) - 1)) + 1
             for name in fitting:
-                cpus[name] += each * resources.reservations.nano_cpus / 1e9
-                memory[name] += each * resources.reservations.memory_bytes
+                cpus[name] += per_node * resources.reservations.nano_cpus / 1e9
+                memory[name] += per_node * resources.reservations.memory_bytes
         for name, host in self.hosts.items():
             if "cpus" not in self.given:
                 host = replace(host, cpus=_doubled(host.cpus, max(limit, *cpus.values())))
@@ -335,71 +347,71 @@ def _takes(host: HostWords) -> bool:
 def suit(
     assumed: Assumed,
     hosts: Sequence[HostWords],
-    given: Mapping[str, Any],
-    said: Said,
+    user_keys: Mapping[str, Any],
+    sizes: Said,
     services: Sequence[ServiceSpec],
     networks: Sequence[NetworkSpec],
 ) -> Assumed:
-    """`hosts` are those of `assumed`, with what the user has said of them, `given`."""
-    search = Suiting(hosts, given, grows=said.workers is None)
-    found = wishes(services)
-    search.pinning = [wish for wish in found if wish.pins]
-    for wish in found:
-        search.fulfil(wish)
-    for wish in found:
-        search.spare(wish)
-    search.zones(services)
-    search.plugins(services, networks)
-    search.room(found)
-    workers = [host.name for host in search.hosts.values() if host.role == "worker"]
+    """Fit the cluster to the services. `hosts` are the nodes of `assumed`, with the user's settings applied."""
+    fitter = Suiting(hosts, user_keys, grows=sizes.workers is None)
+    all_requirements = wishes(services)
+    fitter.pinning = [requirement for requirement in all_requirements if requirement.pins]
+    for requirement in all_requirements:
+        fitter.fulfil(requirement)
+    for requirement in all_requirements:
+        fitter.spare(requirement)
+    fitter.zones(services)
+    fitter.plugins(services, networks)
+    fitter.room(all_requirements)
+    workers = [host.name for host in fitter.hosts.values() if host.role == "worker"]
     options = list(assumed.options)
-    if workers != _plain(said.workers, "w") and not isinstance(said.workers, Sequence):
+    if workers != _plain(sizes.workers, "w") and not isinstance(sizes.workers, Sequence):
         plain = workers == _plain(len(workers), "w")
         options.append(f"--workers {len(workers) if plain else ','.join(workers)}")
-    nodes = {name: _new(search.known.get(name, HostWords(name, "worker")), host) for name, host in search.hosts.items()}
+    nodes = {name: _new(fitter.known.get(name, HostWords(name, "worker")), host) for name, host in fitter.hosts.items()}
     return Assumed(assumed.managers, workers, {k: v for k, v in nodes.items() if v}, [*options, *_options(nodes)])
 
 
 def _new(before: HostWords, host: HostWords) -> dict[str, Any]:
-    """What of a host was not there before, in the words of `cluster: {nodes: …}`."""
-    words: dict[str, Any] = {}
+    """Return the properties in which `host` differs from `before`, in the format of `cluster: {nodes: …}`."""
+    keys: dict[str, Any] = {}
     for key in ("labels", "engine_labels"):
         old = getattr(before, key)
         new = {label: value for label, value in getattr(host, key).items() if label not in old}
-        words |= {key: new} if new else {}
+        keys |= {key: new} if new else {}
     if host.platform != before.platform:
-        words["platform"] = str(host.platform)
+        keys["platform"] = str(host.platform)
     if host.generic_resources != before.generic_resources:
-        words["generic_resources"] = [f"{one.kind}={one.count}" for one in host.generic_resources]
+        keys["generic_resources"] = [f"{resource.kind}={resource.count}" for resource in host.generic_resources]
     if host.plugins != before.plugins:
-        words["plugins"] = [f"{kind.lower()}:{name}" for kind, name in host.plugins]
+        keys["plugins"] = [f"{kind.lower()}:{name}" for kind, name in host.plugins]
     if host.cpus != before.cpus:
-        words["cpus"] = host.cpus
+        keys["cpus"] = host.cpus
     if host.memory != before.memory:
-        words["memory"] = f"{host.memory >> 30}GiB"
-    return words
+        keys["memory"] = f"{host.memory >> 30}GiB"
+    return keys
 
 
 # ---- as options ------------------------------------------------------------------------------------------
 
 
 def _options(nodes: Mapping[str, Mapping[str, Any]]) -> list[str]:
-    """Each property with the nodes that have it, as ranges."""
+    """Format node properties as `--label` and `--node` options, with adjacent nodes joined into ranges."""
     holders: dict[tuple[str, str], list[str]] = {}
-    for name, words in nodes.items():
-        for one in _pairs(words):
-            holders.setdefault(one, []).append(name)
+    for name, keys in nodes.items():
+        for pair in _pairs(keys):
+            holders.setdefault(pair, []).append(name)
     order = list(nodes)
     return [
-        f"--{option} {_quoted(f'{where}:{text}')}"
+        f"--{option} {_quoted(f'{selector}:{text}')}"
         for (option, text), names in holders.items()
-        for where in ranges(names, order)
+        for selector in ranges(names, order)
     ]
 
 
-def _pairs(words: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
-    """(option, KEY=VALUE) for each word of a node."""
-    for key, value in words.items():
+def _pairs(keys: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+    """Yield (option, KEY=VALUE) for each property of a node."""
+    for key, value in keys.items():
         if key == "labels":
             yield from (("label", f"{label}={text}") for label, text in value.items())
         elif key == "engine_labels":
@@ -417,7 +429,7 @@ def _quoted(text: str) -> str:
 
 
 def ranges(names: Sequence[str], order: Sequence[str]) -> list[str]:
-    """`w1..w3` for neighbours in the cluster's order."""
+    """Join names that are adjacent in `order` into ranges such as `w1..w3`."""
     runs: list[list[str]] = []
     for name in names:
         if runs and order.index(runs[-1][-1]) + 1 == order.index(name):

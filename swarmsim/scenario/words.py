@@ -1,7 +1,7 @@
-"""The words of the language, and how to speak of them: what a name may be, did you mean, lists for people.
+"""Defines the verbs and reserved names of the scenario language, validates names, and formats them for messages.
 
-Reserved words are refused with "not yet", so that later versions add words and change none
-(docs/scenarios.md#reserved-words).
+A verb is the key that names a timeline entry's fault or step, such as `crash` or `scale`. Keys that are planned for
+later versions are rejected now, so that adding them changes no existing file (docs/scenarios.md#reserved-words).
 """
 
 from __future__ import annotations
@@ -16,12 +16,12 @@ from .. import faults, workload
 
 VERBS: dict[str, type[BaseModel]] = {**workload.BY_VERB, **faults.BY_VERB}
 
-#: Of later versions; refused with "not yet" (docs/scenarios.md#reserved-words).
+#: Keys that are reserved for later versions, and rejected as "not supported yet".
 KEYS_NOT_YET = ("sometime",)
 GROUPS = ("nodes", "managers", "workers", "followers")
 
-#: What neither a host nor an entry may be called: words of selectors and times, and the verbs of the first release.
-#: Never add to it. A file may already use any other word as a name, including a verb that is added later.
+#: Names that no host or entry may have: the keywords of selectors and times, and the verbs of the first release.
+#: Never add to this set. An existing file may use any other name, including a verb that is added later.
 RESERVED = frozenset({
     "all", "any", "at", "end", "every", "followers", "for", "leader", "majority", "managers", "minority", "name",
     "node", "nodes", "none", "of", "one", "others", "parallel", "peers", "running", "sometime", "steady", "target",
@@ -38,7 +38,7 @@ _NUMBERS = ("no", "one", "two", "three", "four", "five", "six", "seven", "eight"
 
 
 def check_name(value: object) -> str:
-    """A `name:` of an entry: letters, digits, `-`, `_`, and no word of the language."""
+    """Validate and return the `name:` of a timeline entry."""
     if not isinstance(value, str) or not _NAME.fullmatch(value):
         raise ValueError(f"`{value}` is not a valid name; use letters, digits, - and _, starting with a letter")
     if value in RESERVED:
@@ -47,7 +47,7 @@ def check_name(value: object) -> str:
 
 
 def check_host(value: object) -> str:
-    """A node's name: a hostname, and no word of the language."""
+    """Validate and return a node's name, which must be a hostname and not a reserved name."""
     if not isinstance(value, str) or not _HOST.fullmatch(value) or ".." in value or len(value) > 253:
         raise ValueError(f"`{value}` is not a valid hostname; use letters, digits, -, _ and single dots")
     if value in RESERVED or value.isdigit() or value.endswith((".target", ".end")):
@@ -56,7 +56,7 @@ def check_host(value: object) -> str:
 
 
 def did_you_mean(word: str, known: Iterable[str]) -> str:
-    """The known word that is closest, or ""."""
+    """Return the item of `known` that is most similar to `word`, or "" if none is close."""
     known = list(known)
     folded = {k.lower(): k for k in reversed(known)}
     if word.lower() in folded:
@@ -65,18 +65,18 @@ def did_you_mean(word: str, known: Iterable[str]) -> str:
     return close[0] if close else ""
 
 
-def listed(names: Sequence[str], most: int = 12) -> str:
-    """`a, b, c`, cut where it would be long."""
-    if len(names) <= most:
+def listed(names: Sequence[str], limit: int = 12) -> str:
+    """Join the names with commas, and shorten a list of more than `limit` names with "and N more"."""
+    if len(names) <= limit:
         return ", ".join(names)
-    return ", ".join(names[: most - 2]) + f" and {len(names) - most + 2} more"
+    return ", ".join(names[: limit - 2]) + f" and {len(names) - limit + 2} more"
 
 
 def number_word(n: int) -> str:
-    """`six`; digits where the word is long."""
+    """Spell out a number up to twelve; return digits for a larger number."""
     return _NUMBERS[n] if n < len(_NUMBERS) else str(n)
 
 
-def count_of(n: int, thing: str) -> str:
-    """`1 node`, `2 nodes`."""
-    return f"{n} {thing}" + ("" if n == 1 else "s")
+def count_of(n: int, noun: str) -> str:
+    """Format a count with its noun: `1 node`, `2 nodes`."""
+    return f"{n} {noun}" + ("" if n == 1 else "s")

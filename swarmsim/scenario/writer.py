@@ -1,4 +1,4 @@
-"""Writes a scenario's `words` as a YAML file that loads as the same scenario."""
+"""Writes a scenario's `data` as a YAML file that loads as the same scenario."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ _NOT_PLAIN = frozenset(["true", "false", "null", "yes", "no", "on", "off", "y", 
 _ESCAPED = re.compile("[\x7f-\x9f\u2028\u2029\ud800-\udfff\ufeff\ufffe\uffff]")
 
 
-def as_file(words: Words, comments: Sequence[str], stamp: Stamp | None = None) -> str:
-    """The words as a scenario file: one line for each entry, expectation and service."""
+def as_file(data: Words, comments: Sequence[str], stamp: Stamp | None = None) -> str:
+    """Format the data as a scenario file, with one line for each entry, expectation and service."""
     comments = [*comments, (stamp or Stamp()).comment]
     lines = [f"# {line}" for comment in comments for line in printable(comment).split("\n")]
-    for key, value in words.items():
+    for key, value in data.items():
         if isinstance(value, list) and value and isinstance(value[0], dict):
             lines += [f"{key}:", *(f"  - {as_flow(item)}" for item in value)]
         elif key != "cluster" and isinstance(value, dict) and value:
@@ -37,13 +37,13 @@ def as_file(words: Words, comments: Sequence[str], stamp: Stamp | None = None) -
     return "\n".join(lines) + "\n"
 
 
-def recording(words: Words, command: Sequence[str] | None, **more: Any) -> Words:
-    """The keys of a scenario that failed with this command."""
-    return {**words, "command": {**words.get("command", {}), "run": list(command), **more}} if command else words
+def recording(data: Words, command: Sequence[str] | None, **more: Any) -> Words:
+    """Return the data with a record of the user's command under `command.run`, if there is a command."""
+    return {**data, "command": {**data.get("command", {}), "run": list(command), **more}} if command else data
 
 
 def as_flow(value: Any) -> str:
-    """One value on one line."""
+    """Format a value as one line of YAML."""
     if isinstance(value, Mapping):
         return "{" + ", ".join(f"{as_flow(k)}: {as_flow(v)}" for k, v in value.items()) + "}"
     if isinstance(value, list | tuple):
@@ -54,15 +54,15 @@ def as_flow(value: Any) -> str:
         value = name_of(value)
     if isinstance(value, str) and _PLAIN.fullmatch(value) and value.lower() not in _NOT_PLAIN:
         return value
-    return _ESCAPED.sub(lambda found: f"\\u{ord(found[0]):04x}", json.dumps(value, ensure_ascii=False))
+    return _ESCAPED.sub(lambda match: f"\\u{ord(match[0]):04x}", json.dumps(value, ensure_ascii=False))
 
 
-def moved(words: Words, source: str, target: str | None, same_digest: bool = False) -> Words:
-    """The words of the file `source` for saving as `target`: their relative paths lead to the same files from there.
+def moved(data: Words, source: str, target: str | None, same_digest: bool = False) -> Words:
+    """Rewrite the relative paths in the data of the file `source`, so that they work from the file `target`.
 
-    The trace, and so the digest, has the paths of stack files as they are written. With `same_digest`, they become
-    `FOLDER/./PATH`, of which the trace has only `PATH`. Without a `target` the paths become absolute, for a file that
-    may be saved anywhere.
+    The trace, and therefore the digest, contains the paths of stack files as written. With `same_digest`, these paths
+    become `FOLDER/./PATH`, of which the trace records only `PATH`. Without a `target`, paths become absolute, so that
+    the file can be saved anywhere.
     """
     folder = os.path.dirname(source)
 
@@ -71,37 +71,41 @@ def moved(words: Words, source: str, target: str | None, same_digest: bool = Fal
             return Path(os.path.abspath(path)).as_posix()
         return relative(path, os.path.realpath(Path(target).parent))
 
-    def paths(value: Any, in_trace: bool) -> Any:
+    def relocate(value: Any, in_trace: bool) -> Any:
         if isinstance(value, list):
-            return [paths(one, in_trace) for one in value]
+            return [relocate(item, in_trace) for item in value]
         if not isinstance(value, str) or value == STANDARD_INPUT or os.path.isabs(value) or value.startswith("$"):
             return value
         if not in_trace:
             return from_target(os.path.join(folder, value))
         before, _, written = value.partition(FOLDER_END) if FOLDER_END in value else ("", "", value)
-        way = from_target(os.path.realpath(os.path.join(folder, before)))
-        return written if way == "." and FOLDER_END not in written else f"{way}{FOLDER_END}{written}"
+        relative_folder = from_target(os.path.realpath(os.path.join(folder, before)))
+        return (
+            written
+            if relative_folder == "." and FOLDER_END not in written
+            else f"{relative_folder}{FOLDER_END}{written}"
+        )
 
-    def under(key: str, body: Any, in_trace: bool = False) -> Any:
-        return {**body, key: paths(body[key], in_trace)} if isinstance(body, Mapping) and key in body else body
+    def relocate_key(key: str, body: Any, in_trace: bool = False) -> Any:
+        return {**body, key: relocate(body[key], in_trace)} if isinstance(body, Mapping) and key in body else body
 
     def stack(item: Any) -> Any:
-        return under("file", paths(item, same_digest), same_digest)
+        return relocate_key("file", relocate(item, same_digest), same_digest)
 
     def entry(item: Any) -> Any:
-        item = under("deploy", item, same_digest)
-        return {**item, "service": under("env_file", item["service"])} if "service" in item else item
+        item = relocate_key("deploy", item, same_digest)
+        return {**item, "service": relocate_key("env_file", item["service"])} if "service" in item else item
 
-    out = dict(words)
-    if "stack" in out:
-        out["stack"] = stack(out["stack"])
-    for key, each in (("stacks", stack), ("timeline", entry)):
-        if out.get(key):
-            out[key] = [each(item) for item in out[key]]
+    result = dict(data)
+    if "stack" in result:
+        result["stack"] = stack(result["stack"])
+    for key, relocate_item in (("stacks", stack), ("timeline", entry)):
+        if result.get(key):
+            result[key] = [relocate_item(item) for item in result[key]]
     for section, key in (("services", "env_file"), ("secrets", "file"), ("configs", "file")):
-        if out.get(section):
-            out[section] = {name: under(key, body) for name, body in out[section].items()}
-    return out
+        if result.get(section):
+            result[section] = {name: relocate_key(key, body) for name, body in result[section].items()}
+    return result
 
 
 __all__ = ["as_file", "as_flow", "moved", "recording"]
