@@ -1,6 +1,9 @@
-"""From a scenario and a seed to a run. Read `live` first.
+"""Runs a scenario with a seed and returns a `Result`. Read `live.py` first.
 
-`live.Simulation` builds the cluster and starts the timeline. `run` runs it to its end and returns the `Result`;
-`swarmsim.Cluster` and `play` advance it step by step and add `actions`. `timeline` plays the entries, `triggers` lets
-entries wait for a condition, and `watch` knows when the swarm is steady and when a run without `duration` is over.
+`live.Simulation` builds the cluster and starts the timeline. `run.py` runs a simulation to its end, while
+`swarmsim.Cluster` and `play` advance it step by step and add to it through `actions.py`. `timeline.py` fires the
+entries, using `targets.py` for their selectors and `triggers.py` for their conditions. `watch.py` detects when the
+swarm is steady, and when a run without `duration` can end.
+
+The subpackage `batch` runs many simulations in worker processes, and `interactive` is the Python API for live runs.
 """

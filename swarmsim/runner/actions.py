@@ -1,4 +1,4 @@
-"""The actions of a live simulation: each is read as a timeline entry, begun, and kept for the exported scenario."""
+"""Handles the actions of a live simulation: parses each as a timeline entry, starts it, and records it for export."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ from .description import USE_DIGESTS
 from .targets import NoMatch, resolve_nodes
 from .timeline import Fate, Timeline
 
-#: Stands for the file name in error messages.
+#: The file name that error messages show for an action.
 HERE = "<action>"
 
 
 class Actions:
-    """`entries` is the exported timeline: the scenario's own entries, then the actions."""
+    """The actions taken so far. `entries` is the timeline to export: the scenario's entries, then the actions."""
 
     def __init__(self, scenario: Scenario, timeline: Timeline) -> None:
         self.start = scenario
@@ -37,7 +37,7 @@ class Actions:
         self.reader = live_entries_of(scenario)
 
     def known(self) -> Known:
-        """What selectors may name now, with the roles and labels that the nodes have now."""
+        """Return the names that selectors may use now, with the nodes' current roles and labels."""
         known, nodes = self.reader.known, self.cluster.store().nodes
         known.managers, known.workers = self.cluster.managers, self.cluster.workers
         known.labels = {name: node.spec.labels for name, node in nodes.items() if node.spec.labels}
@@ -48,38 +48,41 @@ class Actions:
             raise SwarmsimError(f'an action must be a mapping such as {{"crash": "w1"}}, not {said(action)}')
         if "at" in action:
             raise SwarmsimError("an action takes effect immediately; remove `at`, and advance the simulation first")
-        words = {"at": format_duration(self.cluster.env.now), **deepcopy(dict(action)), "live": True}
+        data = {"at": format_duration(self.cluster.env.now), **deepcopy(dict(action)), "live": True}
         self.known()
-        entry = self._read(words)
+        entry = self._read(data)
         if entry.verb in USE_DIGESTS and not self.cluster.spec.digests:
             raise SwarmsimError(
                 f"`{entry.verb}` needs image digests, which this simulation was started without; "
                 "start it with `digests: true` under `cluster:`"
             )
         try:
-            pinned = self._pinned(entry)
-            if pinned:
-                words |= pinned
-                entry = self._read(words)
-            fate = self.timeline.begin_now(entry)
+            resolved = self._pinned(entry)
+            if resolved:
+                data |= resolved
+                entry = self._read(data)
+            state = self.timeline.begin_now(entry)
         except NoMatch as reason:
             raise SwarmsimError(f"`{entry.verb}`: {reason}") from None
         self.reader.keep(entry)
-        self.entries.append(words)
+        self.entries.append(data)
         if isinstance(entry.what, ApiRequest) and entry.what.refused is None:
-            fate.ended.callbacks.append(lambda _: self._expect_refusal(fate))
-        return fate
+            state.ended.callbacks.append(lambda _: self._expect_refusal(state))
+        return state
 
-    def _expect_refusal(self, fate: Fate) -> None:
-        """A client of the API handles its own errors, so a refusal fails no check. A replay must be refused alike."""
-        if fate.error:
-            entry, refused = fate.entry, fate.error.removeprefix("Error response from daemon: ").strip()
+    def _expect_refusal(self, state: Fate) -> None:
+        """Record that a request was refused, so that no check fails and a replay expects the same refusal.
+
+        A refusal is not a failure here, because a client of the Engine API handles its own errors.
+        """
+        if state.error:
+            entry, refused = state.entry, state.error.removeprefix("Error response from daemon: ").strip()
             self.entries[entry.index] = {**self.entries[entry.index], "refused": refused}
-            fate.entry = replace(entry, what=entry.what.model_copy(update={"refused": refused}))
+            state.entry = replace(entry, what=entry.what.model_copy(update={"refused": refused}))
 
-    def _read(self, words: Mapping[str, Any]) -> Entry:
+    def _read(self, data: Mapping[str, Any]) -> Entry:
         problems = Problems(HERE, lambda path: 0)
-        entry = self.reader.read(len(self.entries), words, problems)
+        entry = self.reader.read(len(self.entries), data, problems)
         if entry is not None:
             check_live_entries(self.start, [entry], problems)
         problems.stop()
@@ -87,48 +90,50 @@ class Actions:
         return entry
 
     def _pinned(self, entry: Entry) -> dict[str, Any]:
-        """The names that groups and ranges stand for now. In a file, they would mean the roles and labels at 0s."""
-        dice = rng.stream(self.timeline.seed, "action", entry.stream)
-        found: dict[str, Any] = {}
-        for key, aim in entry.aims.items():
-            if not any(_depends_on_roles(part) for part in flat(aim)):
+        """Resolve groups and ranges to names now, because a file would resolve them by the roles and labels at 0s."""
+        random_source = rng.stream(self.timeline.seed, "action", entry.stream)
+        resolved: dict[str, Any] = {}
+        for key, selector in entry.aims.items():
+            if not any(_depends_on_roles(part) for part in flat(selector)):
                 continue
-            names, _ = resolve_nodes(aim, self.cluster, dice, {})
-            found[key.rstrip("_")] = names[0] if len(names) == 1 else list(names)
-        return found
+            names, _ = resolve_nodes(selector, self.cluster, random_source, {})
+            resolved[key.rstrip("_")] = names[0] if len(names) == 1 else list(names)
+        return resolved
 
     def limit(self, faults: Sequence[Fate], until: Micros) -> None:
-        """Give faults without a duration the one that ends them at `until`, in the export and in the trace."""
-        for fate in faults:
-            if not fate.entry.is_fault or fate.entry.lasts is not None or fate.begun_at is None or fate.ended_at:
-                raise SwarmsimError(f"`{fate.entry.label}` is not an active fault without a duration")
-            if any(key in self.entries[fate.entry.index] for key in REPEATS):
-                raise SwarmsimError(f"`{fate.entry.label}` is a repeated entry and cannot be ended; give it a `for`")
+        """Set the duration of open-ended faults so that they end at `until`, in both the export and the trace."""
+        for state in faults:
+            if not state.entry.is_fault or state.entry.lasts is not None or state.begun_at is None or state.ended_at:
+                raise SwarmsimError(f"`{state.entry.label}` is not an active fault without a duration")
+            if any(key in self.entries[state.entry.index] for key in REPEATS):
+                raise SwarmsimError(f"`{state.entry.label}` is a repeated entry and cannot be ended; give it a `for`")
         trace = self.cluster.trace
-        for fate in faults:
-            entry, lasts = fate.entry, until - (fate.begun_at or 0)
-            self.entries[entry.index] = {**self.entries[entry.index], "for": format_duration(lasts)}
-            fate.entry = replace(entry, what=entry.what.model_copy(update={"for_": (lasts, lasts)}))
-            trace.amend(fate.started, trace[fate.started].event._replace(duration=lasts))
+        for state in faults:
+            entry, duration = state.entry, until - (state.begun_at or 0)
+            self.entries[entry.index] = {**self.entries[entry.index], "for": format_duration(duration)}
+            state.entry = replace(entry, what=entry.what.model_copy(update={"for_": (duration, duration)}))
+            trace.amend(state.started, trace[state.started].event._replace(duration=duration))
 
     def scenario(self, seed: int, file: str) -> Scenario:
-        """The scenario that was started from, with the actions, ending now."""
-        start, now, lives = self.start, self.cluster.env.now, self.timeline.lives.values()
-        made = copy(start)
-        made.timeline = [life.entry for life in lives]
-        made.moments = Moments(made.timeline, None)
-        made.seed, made.duration = seed, now
-        # `duration` is refused if entries or expectations lie after it.
-        expects_more = bool(start.expect) and (start.stops_early or start.duration is None or now < start.duration)
-        made.stops_early = expects_more or any(life.begun_at is None for life in lives)
-        words = {key: value for key, value in start.words.items() if key not in _REWRITTEN}
-        words["timeline"] = list(self.entries)
-        if start.words.get("expect"):
-            words["expect"] = start.words["expect"]
-        words |= {"stop_at" if made.stops_early else "duration": format_duration(now), "seed": seed}
-        made.words = words if file == start.file else moved(words, start.file, file, same_digest=True)
-        made.file = file
-        return made.saved_as(file)
+        """Return the original scenario with the actions added, ending at the current time."""
+        original, now, states = self.start, self.cluster.env.now, self.timeline.lives.values()
+        exported = copy(original)
+        exported.timeline = [state.entry for state in states]
+        exported.moments = Moments(exported.timeline, None)
+        exported.seed, exported.duration = seed, now
+        # Use `stop_at` if entries or expectations are still to come, because `duration` would be rejected.
+        expects_more = bool(original.expect) and (
+            original.stops_early or original.duration is None or now < original.duration
+        )
+        exported.stops_early = expects_more or any(state.begun_at is None for state in states)
+        data = {key: value for key, value in original.words.items() if key not in _REWRITTEN}
+        data["timeline"] = list(self.entries)
+        if original.words.get("expect"):
+            data["expect"] = original.words["expect"]
+        data |= {"stop_at" if exported.stops_early else "duration": format_duration(now), "seed": seed}
+        exported.words = data if file == original.file else moved(data, original.file, file, same_digest=True)
+        exported.file = file
+        return exported.saved_as(file)
 
 
 _REWRITTEN = ("timeline", "expect", "duration", "stop_at", "seed")

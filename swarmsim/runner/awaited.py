@@ -1,6 +1,7 @@
-"""What a run without `duration` waits for although the managers see nothing wrong: engines and programs that
-are still starting, connections between managers that back off, and the first crash of a new version whose containers
-are known to fail later.
+"""Tracks pending work that the managers cannot see, so that a run without `duration` does not end too early.
+
+The run waits for engines and programs that are still starting, for connections between managers that are backing off,
+and for the first crash of a new version whose containers are known to fail later.
 """
 
 from __future__ import annotations
@@ -16,19 +17,22 @@ if TYPE_CHECKING:
     from ..checks import Bound
     from ..cluster import Cluster
 
-#: How long the run goes on after what it has waited for.
+#: How long the run continues after the last awaited event.
 AFTERWARDS: Micros = 1_000_001
 
 
 class Awaited:
-    """Only containers that start within the bound of convergence count, so a crash loop cannot hold a run forever."""
+    """The times of the awaited events, collected from the trace.
+
+    Only containers that start within the convergence bound count, so that a crash loop cannot prolong a run forever.
+    """
 
     def __init__(self, cluster: Cluster, bound: Bound) -> None:
-        self.listening: Micros = 0  # when the last program accepts connections
-        self._other: Micros = 0  # when the last of the other things happens
+        self.listening: Micros = 0  # when the last program starts to accept connections
+        self._other: Micros = 0  # the latest time of all other awaited events
         self._cluster = cluster
         self._bound = bound
-        self._long_running: set[str] = set()  # services that have had a version which does not exit by itself
+        self._long_running: set[str] = set()  # services that have had a version that never exits on its own
         self._watched: set[tuple[str, str]] = set()  # slots and images whose first crash is awaited
         self.handlers: dict[type, Callable[[Recorded], None]] = {
             ServiceChanged: self._service,
@@ -47,19 +51,19 @@ class Awaited:
         e: ServiceChanged = recorded.event
         if not e.ends_alone:
             self._long_running.add(e.service)
-        elif e.action == "CREATE":  # convergence does not wait for containers that exit by themselves
+        elif e.action == "CREATE":  # convergence does not wait for containers that exit on their own
             self._other = max(self._other, recorded.at + e.start_time)
 
     def _boots(self, recorded: Recorded) -> None:
-        listens = recorded.at + recorded.event.takes
-        if listens > self.listening and recorded.at <= self._bound.last + self._bound.total:
-            self.listening = listens
+        listens_at = recorded.at + recorded.event.takes
+        if listens_at > self.listening and recorded.at <= self._bound.last + self._bound.total:
+            self.listening = listens_at
 
     def _engine(self, recorded: Recorded) -> None:
         self._other = max(self._other, recorded.at + recorded.event.takes + self._bound.quiet - AFTERWARDS)
 
     def _connection(self, recorded: Recorded) -> None:
-        """Its first messages may depose the leader."""
+        """Wait for a delayed connection, because its first messages may depose the leader."""
         self._other = max(self._other, recorded.at + recorded.event.wait)
 
     def _started(self, recorded: Recorded) -> None:

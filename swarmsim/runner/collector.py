@@ -6,18 +6,20 @@ import gc
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-#: Objects made before the youngest are looked through, and how often that happens before older ones are (module gc).
+#: The thresholds for `gc.set_threshold`: allocations before a collection, then collections before each older one.
 COLLECT_AFTER = (500_000, 10, 10)
 
 
 @contextmanager
 def collecting_seldom() -> Iterator[None]:
-    """A run makes many objects that live to its end, and few cycles: looking for them at Python's pace takes a third
-    of a large run, and a sixth of a small one. What a run leaves is found all the same, some ten small runs later.
+    """Raise the garbage collector's thresholds within the block.
+
+    A run creates many long-lived objects and few cycles. With the default thresholds, collection takes a third of a
+    large run and a sixth of a small run. The garbage is still collected, about ten small runs later.
     """
-    before = gc.get_threshold()
+    previous = gc.get_threshold()
     gc.set_threshold(*COLLECT_AFTER)
     try:
         yield
     finally:
-        gc.set_threshold(*before)
+        gc.set_threshold(*previous)

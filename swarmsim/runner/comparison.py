@@ -1,4 +1,4 @@
-"""`checks: compare`: where a run does worse than unmodified SwarmKit, or ends differently (docs/checks.md#compare)."""
+"""Implements `checks: compare`: finds where a run differs from unmodified SwarmKit (docs/checks.md#compare)."""
 
 from __future__ import annotations
 
@@ -20,8 +20,9 @@ if TYPE_CHECKING:
 WORSE = "worse-than-swarmkit"
 #: A run is worse if it exceeds SwarmKit's figure by this fraction plus one second, or one second's requests.
 TOLERANCE = 0.1
-#: A change shifts timing and tie-breaks, so one seed can be worse by chance. It must be worse with this many seeds
-#: before it is better with any, which chance does once in 512 times at most. So many ties in a row end the attempt.
+#: A change shifts timing and tie-breaks, so a single seed can be worse by chance. It must be worse with `WORSE_SEEDS`
+#: seeds before it is better with any, which happens by chance at most once in 512 times. After `MAX_TIES` ties in a
+#: row, the suspicion is dropped.
 WORSE_SEEDS, MAX_TIES = 10, 6
 _seeds_needed = ContextVar("seeds_needed", default=WORSE_SEEDS)
 
@@ -36,6 +37,8 @@ Key = tuple[str, str]  # measure and service
 
 
 class Harm(NamedTuple):
+    """The value of a measure for one service, such as its downtime or its lost requests."""
+
     amount: float = 0
     per_second: float = 1  # how much one second of outage adds
 
@@ -44,7 +47,7 @@ class Harm(NamedTuple):
 
 
 def compared(result: Result, run: Callable[..., Result]) -> list[Violation]:
-    """Repeats the run for the same time with all rules and without components. Harm comes before mere differences."""
+    """Compare a run with an equally long run that has all rules and no components. List harm before differences."""
     changed = copy(result.scenario)
     changed.by_invariants, changed.compares, changed.duration = False, False, result.ended_at
     original = copy(changed)
@@ -54,8 +57,8 @@ def compared(result: Result, run: Callable[..., Result]) -> list[Violation]:
     def harms(seed: int) -> tuple[dict[Key, Harm], dict[Key, Harm]]:
         return _harm(run(changed, seed, gossip=False).history), _harm(run(original, seed, gossip=False).history)
 
-    ours, theirs = _harm(result.history), _harm(same_seed.history)
-    suspected = [key for key in ours if ours[key].exceeds(theirs.get(key, Harm()))]
+    modified, baseline = _harm(result.history), _harm(same_seed.history)
+    suspected = [key for key in modified if modified[key].exceeds(baseline.get(key, Harm()))]
     worse = [
         violation(
             WORSE,
@@ -63,8 +66,8 @@ def compared(result: Result, run: Callable[..., Result]) -> list[Violation]:
             service=service,
             variant=measure,
             at=result.ended_at,
-            ours=ours[measure, service].amount,
-            theirs=theirs.get((measure, service), Harm()).amount,
+            ours=modified[measure, service].amount,
+            theirs=baseline.get((measure, service), Harm()).amount,
         )
         for measure, service in _confirmed(suspected, harms, result.seed)
     ]
@@ -73,7 +76,7 @@ def compared(result: Result, run: Callable[..., Result]) -> list[Violation]:
 
 @contextmanager
 def provisionally() -> Iterator[None]:
-    """Within it, two seeds confirm that a run is worse. The caller must confirm what it reports outside of it."""
+    """Confirm a worse run with only two seeds. The caller must confirm its findings again outside the block."""
     token = _seeds_needed.set(2)
     try:
         yield
@@ -100,34 +103,39 @@ def _harm(history: History) -> dict[Key, Harm]:
 def _confirmed(
     suspected: list[Key], harms: Callable[[int], tuple[dict[Key, Harm], dict[Key, Harm]]], seed: int
 ) -> list[Key]:
-    """Those that are worse with the following seeds too. `harms` gives both runs' figures for a seed."""
+    """Return the suspected keys that are also worse with the following seeds. `harms` runs both variants."""
     worse, ties = dict.fromkeys(suspected, 1), dict.fromkeys(suspected, 0)
     while undecided := [key for key, count in worse.items() if count < _seeds_needed.get()]:
         seed += 1
         both = harms(seed)
         for key in undecided:
-            ours, theirs = (harm.get(key, Harm()) for harm in both)
-            worse[key] += ours.exceeds(theirs)
-            ties[key] = 0 if ours.exceeds(theirs) else ties[key] + 1
-            if theirs.exceeds(ours) or ties[key] == MAX_TIES:
+            modified, baseline = (harm.get(key, Harm()) for harm in both)
+            worse[key] += modified.exceeds(baseline)
+            ties[key] = 0 if modified.exceeds(baseline) else ties[key] + 1
+            if baseline.exceeds(modified) or ties[key] == MAX_TIES:
                 del worse[key]
     return list(worse)
 
 
 def differences(changed: Cluster, original: Cluster) -> Iterator[Violation]:
-    """Of two clusters after the same time."""
-    ours, theirs = _outcome(changed), _outcome(original)
-    for key in sorted({*ours, *theirs}, key=lambda key: (key[1] > 0, key)):
+    """Yield the differences in placement and container starts between two clusters that ran equally long."""
+    modified, baseline = _outcome(changed), _outcome(original)
+    for key in sorted({*modified, *baseline}, key=lambda key: (key[1] > 0, key)):
         service, load = key
-        if ours[key] != theirs[key]:
-            what = "nodes that run {load} × {service}" if load else "containers of {service} that started"
-            facts = {"load": load, "ours": ours[key], "theirs": theirs[key], "variant": "spread" if load else "starts"}
-            template = what + ": {ours}, and {theirs} with unmodified SwarmKit"
+        if modified[key] != baseline[key]:
+            subject = "nodes that run {load} × {service}" if load else "containers of {service} that started"
+            facts = {
+                "load": load,
+                "ours": modified[key],
+                "theirs": baseline[key],
+                "variant": "spread" if load else "starts",
+            }
+            template = subject + ": {ours}, and {theirs} with unmodified SwarmKit"
             yield violation("differs-from-swarmkit", template, service=service, at=changed.env.now, **facts)
 
 
 def _outcome(cluster: Cluster) -> Counter[tuple[str, int]]:
-    """By service and load: how many nodes run that many of its containers. Load 0 counts the containers started."""
+    """Count nodes by (service, number of its containers on the node). (service, 0) counts all container starts."""
     started = Counter((r.event.service, 0) for r in cluster.trace.of(ContainerStarted))
     loads = Counter((container.service, container.node) for container in cluster.containers())
     return started + Counter((service, load) for (service, _), load in loads.items())

@@ -1,4 +1,4 @@
-"""What a scenario says about its cluster, in the form that `swarmsim.cluster` takes."""
+"""Converts a scenario's `cluster:` section to the `ClusterDescription` from which a cluster is built."""
 
 from __future__ import annotations
 
@@ -15,69 +15,68 @@ from ..scenario.schema import CSI, EventAwaited, HostWords
 from ..trace.events import BY_GOSSIP
 from ..workload.request import Request
 
-#: The entries that need a registry which tells versions of an image apart by their digests.
+#: The verbs that need a registry that distinguishes versions of an image by digest.
 USE_DIGESTS = ("push", "registry")
 
 
 def needs_gossip(scenario: Scenario) -> bool:
-    """Can it be seen in the verdicts, or in anything but gossip itself?
+    """Return True if simulating gossip could change the verdicts, or any event that is not gossip itself.
 
-    Requests go where load balancers send them, an entry may wait for an event of gossip, and components of one's own
-    may look at all there is. Most faults befall each way and port for itself; others draw for each packet, or make all
-    that a host hears wait in one line, so that gossip moves the rest.
+    Gossip decides where load balancers send requests, an entry may wait for a gossip event, and a user's component may
+    inspect anything. Most faults treat each link and port independently. Others draw a random number per packet, or
+    queue all of a host's packets together, so that gossip traffic affects other traffic.
     """
     by_gossip = {kind.__name__ for kind in BY_GOSSIP}
     return (
         bool(scenario.components)
         or scenario.by_invariants
         or scenario.cluster.probes == "exact"
-        or any(isinstance(one.what, Request) for one in scenario.timeline)
-        or any(isinstance(one.what, Fault) and not one.what.independent_of_gossip for one in scenario.timeline)
-        or any(isinstance(one.when, EventAwaited) and one.when.event in by_gossip for one in scenario.timeline)
+        or any(isinstance(entry.what, Request) for entry in scenario.timeline)
+        or any(isinstance(entry.what, Fault) and not entry.what.independent_of_gossip for entry in scenario.timeline)
+        or any(isinstance(entry.when, EventAwaited) and entry.when.event in by_gossip for entry in scenario.timeline)
     )
 
 
 def describe(scenario: Scenario) -> ClusterDescription:
-    """`cluster:` as `swarmsim.cluster` takes it."""
-    words = scenario.cluster
-    beat, election = numbers(words.raft, words.swarm.heartbeat_tick, words.swarm.election_tick)
+    config = scenario.cluster
+    heartbeat, election = numbers(config.raft, config.swarm.heartbeat_tick, config.swarm.election_tick)
     swarm = ClusterSpec(
-        task_history_limit=words.swarm.task_history_limit,
-        heartbeat_period=words.swarm.dispatcher_heartbeat,
-        node_cert_expiry=words.swarm.cert_expiry,
-        default_addr_pool=words.swarm.default_addr_pool,
-        subnet_size=words.swarm.default_addr_pool_mask_length,
-        heartbeat_tick=beat,
+        task_history_limit=config.swarm.task_history_limit,
+        heartbeat_period=config.swarm.dispatcher_heartbeat,
+        node_cert_expiry=config.swarm.cert_expiry,
+        default_addr_pool=config.swarm.default_addr_pool,
+        subnet_size=config.swarm.default_addr_pool_mask_length,
+        heartbeat_tick=heartbeat,
         election_tick=election,
-        snapshot_interval=words.swarm.snapshot_interval,
-        keep_old_snapshots=words.swarm.keep_old_snapshots,
-        log_entries_for_slow_followers=words.swarm.log_entries_for_slow_followers,
-        autolock=words.swarm.autolock,
-        raft=words.raft.spec(scenario.behind, scenario.spare),
+        snapshot_interval=config.swarm.snapshot_interval,
+        keep_old_snapshots=config.swarm.keep_old_snapshots,
+        log_entries_for_slow_followers=config.swarm.log_entries_for_slow_followers,
+        autolock=config.swarm.autolock,
+        raft=config.raft.spec(scenario.behind, scenario.spare),
     )
-    like = HostWords("", "worker").under(words.defaults)
-    newcomer = replace(_host(replace(like, labels={})), availability=Availability.ACTIVE)
-    network = words.network
-    runs_docker = not words.only and words.raft.rules == "swarmkit"
+    template = HostWords("", "worker").under(config.defaults)
+    newcomer = replace(_host(replace(template, labels={})), availability=Availability.ACTIVE)
+    network = config.network
+    runs_docker = not config.only and config.raft.rules == "swarmkit"
     return ClusterDescription(
         tuple(map(_host, scenario.hosts)),
         network.latency,
         network.loss,
         swarm,
-        words.raft.fsync or FSYNC,
-        probes=words.probes,
+        config.raft.fsync or FSYNC,
+        probes=config.probes,
         newcomer=newcomer,
         without=scenario.without,
         components=scenario.components,
         ways=scenario.ways,
-        only=words.only or "",
-        images=words.images,
-        private_images=words.private_images,
-        digests=words.digests
-        or bool(words.images or words.private_images)
-        or any(one.verb in USE_DIGESTS for one in scenario.timeline),
-        bare=not words.swarm.ready,
-        engine_start=words.engine_start or (ENGINE_START if runs_docker else (0, 0)),
+        only=config.only or "",
+        images=config.images,
+        private_images=config.private_images,
+        digests=config.digests
+        or bool(config.images or config.private_images)
+        or any(entry.verb in USE_DIGESTS for entry in scenario.timeline),
+        bare=not config.swarm.ready,
+        engine_start=config.engine_start or (ENGINE_START if runs_docker else (0, 0)),
     )
 
 

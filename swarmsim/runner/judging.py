@@ -1,4 +1,4 @@
-"""What a run needs from the invariants before it starts. Most runs need nothing, and then they are not imported."""
+"""Sets up the invariants for a run. Most runs need none, so the `invariants` package is imported only on demand."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 
 def is_observed(scenario: Scenario) -> bool:
-    """Must invariants follow the run from its start?"""
+    """Return True if invariants must observe the run from its start."""
     return scenario.by_invariants or any(issubclass(kind, Invariant) for kind in scenario.components)
 
 

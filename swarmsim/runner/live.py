@@ -1,16 +1,16 @@
-"""One simulation of a scenario. `swarmsim.run` runs it to its end; `swarmsim.Cluster` and `play` drive it live.
+"""Simulates a scenario. `swarmsim.run` runs a `Simulation` to its end; `swarmsim.Cluster` and `play` drive it live.
 
     simulation = Simulation(scenario, seed=1)
     simulation.advance(10_000_000)                       # times are whole microseconds
-    fate = simulation.act({"crash": "leader"})           # any entry of a timeline, without `at`
+    crash = simulation.act({"crash": "leader"})          # any timeline entry, without `at`
     simulation.advance(30_000_000)
-    simulation.wait(simulation.end([fate]))
-    result = simulation.result()                         # at any time, and the simulation can go on
+    simulation.wait(simulation.end([crash]))
+    result = simulation.result()                         # at any time, and the simulation can continue
     swarmsim.run(result.scenario).digest == result.digest
 
-The last line holds because an action is taken exactly where an entry of a file would begin: after the entries of that
+The last line holds because an action is taken exactly where an entry of a file would start: after the entries of that
 microsecond and before all its other events. That point is called a *turn*. `advance` always stops at a turn. If other
-events of the current microsecond have run already, the next turn is one microsecond later.
+events of the current microsecond have already run, the next turn is one microsecond later.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ from .triggers import Triggers
 from .unused import find_unused
 from .watch import Watch
 
-#: Why a run ended that `until` has ended.
+#: The reason that is recorded when the `until` callback ends a run.
 ENOUGH = "enough was seen"
 
 # Priorities within a microsecond. A turn comes after the timeline's entries and before SimPy's own 0 and 1.
@@ -57,11 +57,11 @@ STOP, TURN, AFTER_TURN = ANCHOR - 1, -2, -1
 
 
 class Simulation:
-    """A cluster with the timeline of a scenario.
+    """A simulated cluster together with a scenario's timeline.
 
-    A live simulation has no end: it ignores the scenario's `duration`, and entries wait for their anchors for as long
-    as it goes on. With `live=False` only `run_to_end` may be called. `hear` is called with each event. `overrides`
-    replace fields of the `ClusterDescription`, and are not part of an exported scenario.
+    A live simulation has no end: it ignores the scenario's `duration`, and entries wait indefinitely for their start
+    times. With `live=False`, only `run_to_end` may be called. `hear` is called with each trace event. `overrides`
+    replaces fields of the `ClusterDescription`, and is not part of an exported scenario.
     """
 
     def __init__(
@@ -77,12 +77,12 @@ class Simulation:
     ) -> None:
         from ..checks import Bound, ConvergenceWatch
 
-        began = time.perf_counter()
+        start_time = time.perf_counter()
         self.scenario = scenario
         self.seed = scenario.seed if seed is None else seed
         self.live = live
         self._calls = counts(scenario.components)
-        self.stopped = ""  # why a live simulation cannot go on
+        self.stopped = ""  # the reason why a live simulation cannot continue, or ""
         self.trace = Trace(verbose=verbose)
         if hear is not None:
             self.trace.listeners.append(hear)
@@ -100,36 +100,36 @@ class Simulation:
         self.timeline.start()
         self._turn_at: Micros | None = None  # the microsecond whose turn is not over yet
         self._turn_ending = False
-        # At 0s the entries begin as their processes start, so the first turn comes behind those.
+        # Entries at 0s fire as their processes start, so the first turn must come after those.
         first_turn = self._turn(0, URGENT) if live else None
         self._watch.start()
         LoopWatch(self.env, self.trace)
-        self._took = time.perf_counter() - began
+        self._took = time.perf_counter() - start_time
         if first_turn is not None:
             self._actions = Actions(self.scenario, self.timeline)
             self.wait(first_turn)
 
-    # -- a run of a file --
+    # -- running a scenario to its end --
     def run_to_end(self, until: Callable[[Recorded], bool] | None = None) -> Result:
-        """Run until the scenario's duration is over, all is decided, or `until` returns True for an event."""
+        """Run until the scenario's duration ends, all verdicts are decided, or `until` returns True for an event."""
         assert not self.live, "a live simulation has no end"
-        began, scenario = time.perf_counter(), self.scenario
+        start_time, scenario = time.perf_counter(), self.scenario
         conditions = [] if until is None else [until]
         observer = observer_of(scenario, self.cluster)
         if observer is not None:
             conditions.append(observer.hear)
-        ended_at, why = self._run_until(conditions)
+        ended_at, reason = self._run_until(conditions)
         self.timeline.close(ended_at)
-        self.trace.record(RunEnded(why), ended_at, 0)
+        self.trace.record(RunEnded(reason), ended_at, 0)
         if observer is not None:
             observer.finish(ended_at)
-        took = self._took + time.perf_counter() - began
-        result = Result(scenario, self.seed, self.trace, ended_at, why, self.cluster, took, observer, _run)
+        elapsed = self._took + time.perf_counter() - start_time
+        result = Result(scenario, self.seed, self.trace, ended_at, reason, self.cluster, elapsed, observer, _run)
         result.unused_in_run = find_unused(scenario, self.timeline, self._calls)
         return result
 
     def run_until_steady(self) -> bool:
-        """Returns False if `steady` does not come within the bound of convergence."""
+        """Run until the swarm is steady. Return False if that does not happen within the convergence bound."""
         bound = self._watch.bound
         try:
             while self.timeline.steady_at is None and not self._watch.ended.triggered:
@@ -139,35 +139,35 @@ class Simulation:
         return self.timeline.steady_at is not None and self.now <= bound.last + bound.total
 
     def continue_as(self, scenario: Scenario) -> None:
-        """After `run_until_steady`: go on as if the run had been of `scenario`, which adds entries after `steady`."""
+        """After `run_until_steady`, switch to a scenario that differs only by entries that start after `steady`."""
         self.scenario = self._watch.scenario = scenario
         self.timeline.adopt(scenario)
 
     def _run_until(self, conditions: Sequence[Callable[[Recorded], bool]]) -> tuple[Micros, str]:
-        """Returns when the run ended, and why."""
+        """Run until the scenario ends or a condition holds for an event. Return the end time and the reason."""
         env, duration = self.env, self.scenario.duration
-        over, enough = self._watch.ended, simpy.Event(env)
+        finished, condition_met = self._watch.ended, simpy.Event(env)
         if duration is not None:
-            over = simpy.Event(env)
-            trigger(env, over, STOP, duration + 1 - env.now, "duration")  # the last microsecond is simulated whole
+            finished = simpy.Event(env)
+            trigger(env, finished, STOP, duration + 1 - env.now, "duration")  # simulate all of the last microsecond
 
-        def hear(recorded: Recorded) -> None:
+        def on_event(recorded: Recorded) -> None:
             for holds in conditions:
-                if not enough.triggered and holds(recorded):
-                    enough.succeed()
+                if not condition_met.triggered and holds(recorded):
+                    condition_met.succeed()
 
         if conditions:
-            for recorded in list(self.trace):  # what happened before anybody listened
-                hear(recorded)
-            self.trace.listeners.append(hear)
+            for recorded in list(self.trace):  # events from before the listener was added
+                on_event(recorded)
+            self.trace.listeners.append(on_event)
         if conditions and duration is not None:
-            over.callbacks.append(StopSimulation.callback)
-        why = env.run(until=simpy.AnyOf(env, [enough, over]) if conditions else over)
-        if why == "duration":
-            return env.now - 1, why
-        if isinstance(why, str):
-            return env.now, why
-        return env.now, ENOUGH if enough.triggered else str(over.value)
+            finished.callbacks.append(StopSimulation.callback)
+        reason = env.run(until=simpy.AnyOf(env, [condition_met, finished]) if conditions else finished)
+        if reason == "duration":
+            return env.now - 1, reason
+        if isinstance(reason, str):
+            return env.now, reason
+        return env.now, ENOUGH if condition_met.triggered else str(finished.value)
 
     # -- time --
     @property
@@ -175,7 +175,7 @@ class Simulation:
         return self.env.now
 
     def advance(self, by: Micros) -> None:
-        """Let that much time pass. Stops earlier if the swarm gets into an endless loop; see `stopped`."""
+        """Advance by this many microseconds. Stop early if the swarm enters an endless loop; see `stopped`."""
         self.advance_to(self.now + by)
 
     def advance_to(self, at: Micros) -> None:
@@ -187,7 +187,7 @@ class Simulation:
             self.wait(self._turn(at))
 
     def wait(self, event: simpy.Event) -> None:
-        """Let time pass until a SimPy event has happened, such as `Fate.ended` or a process."""
+        """Advance until a SimPy event has happened, such as `EntryState.ended` or the end of a process."""
         step = self.env.step
         with self._stepping():
             while not (event.processed or self.stopped):
@@ -197,7 +197,7 @@ class Simulation:
     def _stepping(self) -> Iterator[None]:
         if self.env.active_process is not None:
             raise SwarmsimError("a process cannot advance the simulation or take its result; use `yield` to wait")
-        began = time.perf_counter()
+        start_time = time.perf_counter()
         try:
             with collecting_seldom(), blaming(self.scenario.components):
                 try:
@@ -207,11 +207,11 @@ class Simulation:
                 except EmptySchedule:
                     raise SwarmsimError("the awaited event will never happen: nothing is left to simulate") from None
         finally:
-            self._took += time.perf_counter() - began
+            self._took += time.perf_counter() - start_time
 
     # -- turns --
     def next_turn(self) -> simpy.Event:
-        """The earliest point at which to act. A SimPy process yields this before it calls `act`."""
+        """Return an event for the earliest point at which to act. A SimPy process yields it before calling `act`."""
         return self._turn(self.now if self._turn_at == self.now else self.now + 1)
 
     def _turn(self, at: Micros, priority: int = TURN) -> simpy.Event:
@@ -230,15 +230,15 @@ class Simulation:
 
     def _end_turn(self, _: simpy.Event) -> None:
         self._turn_ending = False
-        if self.env.peek() == self.now:  # otherwise nothing else happens in this microsecond, and the turn goes on
+        if self.env.peek() == self.now:  # otherwise nothing else happens in this microsecond, so the turn continues
             self._turn_at = None
 
     # -- actions --
     def act(self, words: Mapping[str, Any]) -> Fate:
-        """Begin a fault or send a command, such as `{"crash": "w1", "for": "30s"}`, and record it for the export.
+        """Start a fault or send a command, such as `{"crash": "w1", "for": "30s"}`, and record it for the export.
 
-        It does not wait for a command's answer: that is in `Fate.error` once `Fate.ended` has happened. Raises
-        `SwarmsimError`, and records nothing, if the action is invalid or has no target.
+        This does not wait for a command's response. Its error is in `EntryState.error` once `EntryState.ended` has
+        happened. If the action is invalid or has no target, raise `SwarmsimError` and record nothing.
         """
         if self.env.active_process is None:
             self.wait(self.next_turn())
@@ -249,30 +249,32 @@ class Simulation:
             return self._actions.begin(words)
 
     def active(self, host: str | None = None) -> list[Fate]:
-        """The faults that are in force and have no duration: all of them, or those that affect one host."""
-        lives = [life for life in self.timeline.lives.values() if life.ended_at is None and life.begun_at is not None]
-        faults = [life for life in lives if life.entry.is_fault and life.entry.lasts is None]
-        return [one for one in faults if host is None or host in self.timeline.targets.get(one.entry.label, ())]
+        """Return the active faults that have no duration: all of them, or those that affect `host`."""
+        running = [
+            state for state in self.timeline.lives.values() if state.ended_at is None and state.begun_at is not None
+        ]
+        faults = [state for state in running if state.entry.is_fault and state.entry.lasts is None]
+        return [fault for fault in faults if host is None or host in self.timeline.targets.get(fault.entry.label, ())]
 
     def heal(self, host: str | None = None) -> simpy.Event:
-        """End the `active` faults, each for all of its hosts; returns the event to wait for."""
+        """End the `active` faults, each on all of its hosts. Return the event to wait for."""
         if host is not None and host not in self.cluster.names:
             raise SwarmsimError(f"there is no host `{host}`; the hosts are {listed(self.cluster.names)}")
         return self.end(self.active(host))
 
     def end(self, faults: Sequence[Fate]) -> simpy.Event:
-        """End some of the `active` faults; returns the event to wait for. In the export they get a `for`."""
+        """End some of the `active` faults, and return the event to wait for. In the export, they get a `for`."""
         self.check_running()
-        # In a file, the faults that end come first in their microsecond.
-        first = self._turn_at == self.now and self.trace.events[-1].at < self.now
-        at = self.now if first or not faults else self.now + 1
+        # In a file, faults end before anything else in their microsecond. If that point has passed, use the next one.
+        is_still_first = self._turn_at == self.now and self.trace.events[-1].at < self.now
+        at = self.now if is_still_first or not faults else self.now + 1
         self._actions.limit(faults, at)
-        for fate in faults:
-            trigger(self.env, fate.lifted, END + fate.entry.index, at - self.now)
+        for fault in faults:
+            trigger(self.env, fault.lifted, END + fault.entry.index, at - self.now)
         return self._turn(at) if faults else self.next_turn()
 
     def check_running(self) -> None:
-        """Raises `SwarmsimError` if the simulation cannot go on."""
+        """Raise `SwarmsimError` if the simulation cannot continue."""
         if self.stopped:
             raise SwarmsimError(f"the simulation stopped at {format_duration(self.now)} because of {self.stopped}")
 
@@ -282,31 +284,37 @@ class Simulation:
         return self._actions.known()
 
     def service_name(self, name: str) -> str:
-        """The full name of a service: `web` may stand for `shop_web`. Raises `ValueError` if there is none."""
+        """Return a service's full name, such as `shop_web` for `web`.
+
+        Raise `ValueError` if there is no such service.
+        """
         return self._actions.reader.known.service(name)
 
     # -- results --
     def export(self, file: str = "Scenario") -> Scenario:
-        """The scenario with all actions so far, ending now. A run of it has the digest of `result()`.
+        """Return the scenario with all actions so far, ending now. Running it gives the same digest as `result()`.
 
-        Its paths are relative to `file`. The default stands for a scenario that exists only in Python.
+        Its paths are relative to `file`. The default is for a scenario that exists only in Python.
         """
         if not self.now:
-            self.advance(1)  # a run lasts at least that long
+            self.advance(1)  # a run lasts at least one microsecond
         with self._stepping():
             while self.env.peek() == self.now and not self.stopped:
                 self.env.step()
         return self._actions.scenario(self.seed, file)
 
     def result(self, file: str = "Scenario") -> Result:
-        """The result of a run that ends now. Its trace is a copy, but its `cluster` is the live one."""
+        """Return the result of the run as if it ended now.
+
+        Its trace is a copy, but its `cluster` is the live object.
+        """
         scenario = self.export(file)
-        if is_observed(scenario):  # invariants follow a run from its start and end it at the first violation
+        if is_observed(scenario):  # invariants must observe a run from its start, and end it at the first violation
             return _run(scenario, self.seed)
-        trace, why = self.trace.copy(), self.stopped or "duration"
+        trace, reason = self.trace.copy(), self.stopped or "duration"
         self.timeline.close(self.now, trace)
-        trace.record(RunEnded(why), self.now, 0)
-        result = Result(scenario, self.seed, trace, self.now, why, self.cluster, self._took, runner=_run)
+        trace.record(RunEnded(reason), self.now, 0)
+        result = Result(scenario, self.seed, trace, self.now, reason, self.cluster, self._took, runner=_run)
         result.unused_in_run = find_unused(scenario, self.timeline, self._calls)
         return result
 
@@ -318,7 +326,7 @@ def _run(
     observe: Callable[[Cluster], None] | None = None,
     until: Callable[[Recorded], bool] | None = None,
 ) -> Result:
-    """`observe` gets the cluster before any time has passed."""
+    """Run a scenario to its end. `observe` is called with the cluster before any time has passed."""
     with collecting_seldom(), blaming(scenario.components):
         simulation = Simulation(scenario, seed, live=False, gossip=gossip or needs_gossip(scenario))
         if observe is not None:

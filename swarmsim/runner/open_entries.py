@@ -1,8 +1,8 @@
-"""Which entries of the timeline are not over: counted as things change, so that nobody asks each of them.
+"""Counts the timeline entries that are not finished, so that the end of a run can be decided without a scan.
 
-An open entry is *under way* when it has begun or is sure to begin. It is *waiting* while it hangs, in the end, on
-something that may never come: on `steady`, or on the condition of a `when`. An entry stops waiting once, and is over
-once, so all changes together cost as much as there are entries.
+An open entry is *under way* if it has started or is certain to start. It is *waiting* if it depends, directly or
+through other entries, on something that may never happen: `steady` (the swarm's first convergence) or a `when`
+condition. Each entry stops waiting once and finishes once, so the total cost is linear in the number of entries.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from ..scenario.schema import Entry
 
 
 class OpenEntries:
-    """`anchor` gives the label of the entry that a moment is counted from."""
+    """The counts of open entries. `anchor` returns the label of the entry that a start time is relative to."""
 
     def __init__(self, entries: Iterable[Entry], anchor: Callable[[Moment], str]) -> None:
         entries = list(entries)
@@ -22,7 +22,7 @@ class OpenEntries:
         self.waiting = 0
         self._open = {entry.label for entry in entries}
         self._waits: set[str] = set()
-        self._after: dict[str, list[str]] = {}  # an entry's label, or STEADY -> which entries hang on it
+        self._after: dict[str, list[str]] = {}  # an entry's label, or STEADY -> the entries that start relative to it
         conditions = []
         for entry in entries:
             if entry.when is not None:
@@ -40,16 +40,16 @@ class OpenEntries:
         self._change(self._after.get(STEADY, ()), waits=False)
 
     def over(self, label: str) -> None:
-        """May be told more than once."""
+        """Record that an entry is finished. Repeated calls are harmless."""
         if label in self._open:
             self._open.remove(label)
             self._count(label, -1)
 
     def _change(self, labels: Iterable[str], waits: bool) -> None:
-        """These entries wait from now on, or no longer, and with them all that hang on them."""
-        left = list(labels)
-        while left:
-            label = left.pop()
+        """Set whether these entries, and all entries that depend on them, are waiting."""
+        pending = list(labels)
+        while pending:
+            label = pending.pop()
             if (label in self._waits) is waits:
                 continue
             is_open = label in self._open
@@ -58,7 +58,7 @@ class OpenEntries:
             (self._waits.add if waits else self._waits.remove)(label)
             if is_open:
                 self._count(label, 1)
-            left += self._after.get(label, ())
+            pending += self._after.get(label, ())
 
     def _count(self, label: str, change: int) -> None:
         if label in self._waits:

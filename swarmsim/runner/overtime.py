@@ -1,8 +1,8 @@
 """Decides how much longer a run without `duration` must last for its expectations to be decided.
 
-`Watch` ends a run when the swarm has converged, or has had its time. That is too early for an outage that is still
-within its `restored_within`, and for a `within` whose containers have not had the time to exit. These questions need
-the run's `History`, so they are asked only when the run is about to end (docs/scenarios.md#time).
+`RunWatcher` ends a run when the swarm has converged or the convergence bound has passed. That is too early for an
+outage that is still within its `restored_within`, and for a `within` whose containers have not had time to exit. These
+cases need the run's `History`, so they are checked only when the run is about to end (docs/scenarios.md#time).
 """
 
 from __future__ import annotations
@@ -24,12 +24,12 @@ from .awaited import AFTERWARDS
 if TYPE_CHECKING:
     from ..scenario.loader import Scenario
 
-#: A service whose outages never stop could be in a new one at every check. Its verdict is then UNKNOWN.
+#: A service with endless outages could be in a new outage at every check. Its verdict is then UNKNOWN.
 MAX_EXTENSIONS = 20
 
 
 class Overtime:
-    """`until` is the earliest time at which the run may end."""
+    """The extension of a run. `until` is the earliest time at which the run may end."""
 
     def __init__(self, trace: Trace, bound: Bound) -> None:
         self.until: Micros = 0
@@ -55,16 +55,16 @@ class Overtime:
         return self.until > now
 
     def _may_need_more(self, scenario: Scenario, converged: bool) -> bool:
-        """Spare most runs the cost of building a second `History`."""
-        is_at_rest = converged and not any(service.ends_alone for service in self._bound.services.values())
-        return any(e.restored_within is not None or (e.within is not None and not is_at_rest) for e in scenario.expect)
+        """Return False if no expectation can need more time, which saves most runs from building a second `History`."""
+        is_settled = converged and not any(service.ends_alone for service in self._bound.services.values())
+        return any(e.restored_within is not None or (e.within is not None and not is_settled) for e in scenario.expect)
 
     def _for_recovery(self, e: Expectation, names: list[str], history: History, converged: bool) -> Iterator[Micros]:
-        """Wait for the outages that are not over, and for the first exit of each version that has a `run` time."""
+        """Yield the times to wait for: ongoing outages, and the first exit of each version that has a `run` time."""
         overlapping = recoveries(e, history)
         state = evaluate(e, history, history.end).state
         for recovery in (recovery for recovery in overlapping if recovery.until == FOREVER):
-            # An ordinary start counts as an outage if the run ends during it, so it gets the time to finish.
+            # A normal start counts as an outage if the run ends during it, so allow time for it to finish.
             yield self._bound.last + self._bound.total + 1
             if state is not FAIL:
                 yield deadline_of(recovery, e) + 1
@@ -77,7 +77,7 @@ class Overtime:
             yield deadline_of(overlapping[-1], e) + self._bound.total  # its containers may be between two crashes
 
     def _for_lasting(self, e: Expectation, names: list[str], history: History, converged: bool) -> Iterator[Micros]:
-        """Wait for the containers that were running at the deadline, if they have a `run` time or do not serve."""
+        """Yield the times to wait for: containers from before the deadline that will exit, or are not serving yet."""
         assert e.within is not None
         anchors = [batch.after for _, batch in e.batches] or [e.after]
         deadline = max(after or 0 for after in anchors) + e.within[1]
@@ -90,7 +90,7 @@ class Overtime:
 
 
 def _services(e: Expectation, scenario: Scenario, history: History) -> list[str]:
-    """Return the services whose containers can affect the expectation: its own, and those that it needs."""
+    """Return the services that can affect the expectation: its own service, and the services that it needs."""
     if e.subject != "service" or not e.names:
         return list(history.services.by_name)
     needs = {name: dict(spec.task.container.behaviour.needs) for name, spec in scenario.services.items()}

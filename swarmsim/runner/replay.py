@@ -1,12 +1,13 @@
-"""Replays a saved session by doing what its client meant (docs/serve.md#sessions-of-other-releases).
+"""Replays a saved session so that it does what its client intended (docs/serve.md#sessions-of-other-releases).
 
-A session first runs exactly as it is written. Only if that run departs from the recording, the session is adjusted:
+A session is a scenario that was recorded from a live simulation. It first runs exactly as written, and is adjusted only
+if that run differs from the recording:
 
-1. Its actions are taken again in a live simulation, by a client that uses the current versions and IDs, and that waits
-   until an action has its recorded outcome. A wait postpones all later actions, and the end.
-2. If the checks are undecided at the end, the run is made longer.
+1. Its actions are repeated in a live simulation, by a client that uses the current versions and IDs, and that waits
+   until each action has its recorded outcome. A wait postpones all later actions and the end of the run.
+2. If the checks are undecided at the end, the run is extended.
 
-Both steps only rewrite the scenario. The verdicts always come from an ordinary run of it, with every check in force.
+Both steps only rewrite the scenario. The verdicts always come from an ordinary run of it, with all checks enabled.
 """
 
 from __future__ import annotations
@@ -35,19 +36,19 @@ MAX_WAIT: Micros = 128 * SECOND
 #: How much longer than the recording a run may last.
 MAX_EXTENSION: Micros = 3600 * SECOND
 
-#: Refusals that depend on when a request arrives, and not on what it asks for.
+#: Errors that depend on when a request arrives, not on its content.
 _TRANSIENT = re.compile(
     "Cannot connect to the Docker daemon|error during connect|context deadline exceeded|does not have a leader"
     "|lost leader|not a swarm manager|needs to be unlocked|is not down|is in use by task|loss of quorum"
     f"|{OUT_OF_SEQUENCE}"
 )
 _TRANSLATED = "requests use the current versions and IDs"
-#: Requests that a host passes on to the leader.
+#: Requests that a host forwards to the leader.
 _TO_LEADER = re.compile(r"\w+ /(services|nodes|secrets|configs|swarm/update)")
 
 
 def replay(scenario: Scenario, run: Callable[[Scenario], Result]) -> Result:
-    """The result of a session. `run` runs a scenario as it is written. `Result.scenario` is the one that was judged."""
+    """Run a session, adjusting it if needed. `run` runs a scenario as written, and `Result.scenario` is the last."""
     exact = run(scenario)
     if scenario.stamp is not None and scenario.stamp.is_same_run(exact.digest):
         return exact
@@ -62,14 +63,14 @@ def replay(scenario: Scenario, run: Callable[[Scenario], Result]) -> Result:
 
 
 def up_to_date(scenario: Scenario, seed: int | None) -> Scenario:
-    """The scenario from which a live simulation starts: if it is a session, with the adjustments of `replay`."""
+    """Return the scenario from which to start a live simulation. A session gets the adjustments of `replay`."""
     if not any(entry.live for entry in scenario.timeline):
         return scenario
-    return replay(scenario, lambda one: Simulation(one, seed, live=False).run_to_end()).scenario
+    return replay(scenario, lambda variant: Simulation(variant, seed, live=False).run_to_end()).scenario
 
 
 def _recorded_error(scenario: Scenario, entry: Entry) -> str | None:
-    """The error that a recorded action got: "" if it succeeded, None if the file does not say.
+    """Return the error that a recorded action got: "" if it succeeded, and None if the file does not record it.
 
     Faults and API requests are saved with their outcome. Other steps are not, but a refusal fails the session.
     """
@@ -88,14 +89,14 @@ def _is_as_recorded(recorded: str | None, error: str) -> bool:
 
 
 def _errors(result: Result) -> dict[str, str]:
-    """By label, for each step that was answered."""
-    return {one.event.entry: one.event.error for one in result.trace.of(StepAnswered)}
+    """Return the error of each step that got a response, by label; "" means success."""
+    return {recorded.event.entry: recorded.event.error for recorded in result.trace.of(StepAnswered)}
 
 
 def _departs(result: Result) -> bool:
-    """Did a recorded action have another outcome than in the recording?"""
+    """Return True if a recorded action had a different outcome than in the recording."""
     errors = _errors(result)
-    not_fired = {one.event.entry for one in result.trace.of(EntryNotFired)}
+    not_fired = {event.event.entry for event in result.trace.of(EntryNotFired)}
     for entry in (entry for entry in result.scenario.timeline if entry.live):
         recorded = _recorded_error(result.scenario, entry)
         if entry.label in not_fired or (entry.label in errors and not _is_as_recorded(recorded, errors[entry.label])):
@@ -104,46 +105,50 @@ def _departs(result: Result) -> bool:
 
 
 def _has_failure_to_keep(result: Result) -> bool:
-    """Did a check fail that a refused request does not explain, and that postponed actions might let pass?"""
+    """Return True if postponing actions could hide a failed check that no refused request explains."""
     scenario, errors = result.scenario, _errors(result)
     unknown = (entry for entry in scenario.timeline if entry.live and _recorded_error(scenario, entry) is None)
     if any(errors.get(entry.label) for entry in unknown):  # it may have been refused in the recording too
         return True
     passed = _has_passed(scenario)
     explained = [Timeline.name, Convergence.name, Applications.name]
-    explained += [one.text for one in scenario.expect if passed or (one.until is None and one.within is None)]
-    return any(one.state is FAIL and one.name not in explained for one in result.standard_verdicts)
+    explained += [
+        expectation.text
+        for expectation in scenario.expect
+        if passed or (expectation.until is None and expectation.within is None)
+    ]
+    return any(verdict.state is FAIL and verdict.name not in explained for verdict in result.standard_verdicts)
 
 
 class _Client:
-    """Takes the recorded actions again. After a wrong outcome it starts over, because that may have had effects."""
+    """A client that repeats the recorded actions. After an unexpected outcome it starts over, to undo any effects."""
 
     def __init__(self, scenario: Scenario, seed: int) -> None:
         self.scenario, self.seed = scenario, seed
         self.entries = [entry for entry in scenario.timeline if entry.live]
-        #: The timeline as written, and as the last attempt has changed it.
+        #: The timeline as written, and as changed by the last attempt.
         self.written: list[Mapping[str, Any]] = list(scenario.words["timeline"])
         self.timeline = list(self.written)
         #: How much later than in the recording the last action was taken.
         self.shift: Micros = 0
         self.notes: list[str] = []
-        #: By the entry's index: how long it waits before it is tried, and the requests that are not sent.
+        #: By entry index: how long each action is postponed, and which requests are skipped.
         self.delays: dict[int, Micros] = {}
         self.not_sent: set[int] = set()
-        #: Actions wait only before this index. Saved actions come last, so an entry after them was added by the
+        #: Only actions before this index may wait. Saved actions come last, so an entry after them was added by the
         #: user, who wants to see its effect.
         self.waits_before = len(self.written) if all(map(is_live, self.written[self.entries[0].index :])) else 0
 
     @property
     def can_replay(self) -> bool:
-        """Only if the actions have fixed times in ascending order, as recorded ones do."""
+        """True if the actions have fixed times in ascending order, as recorded actions do."""
         times = [entry.at.low for entry in self.entries]
         is_fixed = all(entry.at.anchor is None and entry.at.low == entry.at.high for entry in self.entries)
         return is_fixed and times == sorted(times)
 
     def adjusted(self) -> Scenario:
-        own = [words for words in self.written if not is_live(words)]
-        start = self.scenario.but(timeline=own, expect=None, duration=None, stop_at=None)
+        file_entries = [data for data in self.written if not is_live(data)]
+        start = self.scenario.but(timeline=file_entries, expect=None, duration=None, stop_at=None)
         while (entry := self._attempt(start)) is not None:
             delay = self.delays.pop(entry.index, 0)
             if isinstance(entry.what, ApiRequest) and _TRANSIENT.search(entry.what.refused or ""):
@@ -155,13 +160,13 @@ class _Client:
         return self.scenario.adjusted(self.timeline, self.shift, self.notes)
 
     def _attempt(self, start: Scenario) -> Entry | None:
-        """Take all actions. Returns the first one that has a wrong outcome and may yet get the right one."""
+        """Take all actions. Return the first one with an unexpected outcome that another attempt might fix."""
         simulation = Simulation(start, self.seed)
         references = References([entry.what for entry in self.entries if isinstance(entry.what, ApiRequest)])
         self.timeline, self.shift, self.notes = list(self.written), 0, []
         for entry in self.entries:
             due, may_wait = entry.at.low + self.shift, entry.index < self.waits_before
-            words = {key: value for key, value in self.written[entry.index].items() if key not in ("at", "live")}
+            data = {key: value for key, value in self.written[entry.index].items() if key not in ("at", "live")}
             recorded = _recorded_error(self.scenario, entry)
             simulation.advance_to(max(simulation.now, due + self.delays.get(entry.index, 0)))
             via = entry.via or simulation.cluster.first_manager()
@@ -169,15 +174,15 @@ class _Client:
                 daemon = Daemon(simulation.cluster, via)
                 if may_wait and not recorded:
                     _wait_until_ready(simulation, daemon, entry.what, due + MAX_WAIT)
-                written, words = words, references.translated(daemon, entry.what, words)
-                recorded = words.get("refused") or ""
-                if words != written and _TRANSLATED not in self.notes:
+                written, data = data, references.translated(daemon, entry.what, data)
+                recorded = data.get("refused") or ""
+                if data != written and _TRANSLATED not in self.notes:
                     self.notes.insert(0, _TRANSLATED)
             if entry.index in self.not_sent:
-                words["not_sent"] = True
+                data["not_sent"] = True
                 self.notes.append(f"`{entry.label}` is not sent, because its refusal depended on the timing")
-            at, error = _act(simulation, words, awaits_answer=recorded is not None and not entry.is_fault)
-            self.timeline[entry.index] = {"at": format_duration(at), **words, "live": True}
+            at, error = _act(simulation, data, awaits_answer=recorded is not None and not entry.is_fault)
+            self.timeline[entry.index] = {"at": format_duration(at), **data, "live": True}
             self.shift = at - entry.at.low
             if at - due >= SECOND // 10:
                 self.notes.append(f"`{entry.label}` waits {seconds(at - due)} for the swarm")
@@ -188,7 +193,7 @@ class _Client:
 
 
 def _wait_until_ready(simulation: Simulation, daemon: Daemon, request: ApiRequest, limit: Micros) -> None:
-    """Until the engine is up and, if the request needs one, has a leader. This saves most new attempts."""
+    """Advance until the engine is up and, if the request needs it, has a leader. This avoids most retries."""
     while simulation.now < limit and not simulation.stopped:
         try:
             if daemon.view() if _TO_LEADER.match(request.api) else daemon.host.up:
@@ -198,27 +203,29 @@ def _wait_until_ready(simulation: Simulation, daemon: Daemon, request: ApiReques
         simulation.advance(SECOND // 10)
 
 
-def _act(simulation: Simulation, words: Mapping[str, Any], awaits_answer: bool) -> tuple[Micros, str]:
-    """Returns when the action was taken, and its error."""
+def _act(simulation: Simulation, data: Mapping[str, Any], awaits_answer: bool) -> tuple[Micros, str]:
+    """Take an action, and return its time and its error."""
     try:
-        fate = simulation.act(words)
+        state = simulation.act(data)
     except SwarmsimError as error:  # it has no target, such as `crash: leader` during an election
         return simulation.now, str(error)
     at = simulation.now
     if awaits_answer:
-        simulation.wait(fate.ended)
-    return at, fate.error
+        simulation.wait(state.ended)
+    return at, state.error
 
 
 def _decided(result: Result, run: Callable[[Scenario], Result]) -> Result:
-    """The first longer run whose checks are decided, or `result` if there is none.
+    """Return the first extended run whose checks are decided, or `result` if there is none.
 
-    No entry may begin and no fault may end in the added time, because that could hide a failure.
+    No entry may start and no fault may end in the added time, because that could hide a failure.
     """
     if not _is_undecided(result) or any(result.trace.of(EntryNotFired)):
         return result
     scenario, end = result.scenario, result.ended_at
-    fault_ends = (one.at + one.event.duration for one in result.trace.of(FaultStarted) if one.event.duration)
+    fault_ends = (
+        recorded.at + recorded.event.duration for recorded in result.trace.of(FaultStarted) if recorded.event.duration
+    )
     limit = min([MAX_EXTENSION, *(at - end - 1 for at in fault_ends if at > end)])
     added: Micros = 0
     while added < limit:
@@ -231,7 +238,7 @@ def _decided(result: Result, run: Callable[[Scenario], Result]) -> Result:
 
 
 def _is_undecided(result: Result) -> bool:
-    states = {one.state for one in result.standard_verdicts if one.name != COMMAND}
+    states = {verdict.state for verdict in result.standard_verdicts if verdict.name != COMMAND}
     return UNKNOWN in states and FAIL not in states and result.why_ended == "duration"
 
 

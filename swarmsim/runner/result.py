@@ -1,4 +1,4 @@
-"""A finished run: its trace, its verdicts, and the reports that can be made of it."""
+"""Defines `Result`: a finished run's trace and verdicts, and the reports that can be made from them."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ if TYPE_CHECKING:
     from ..web import Page
     from ..web.recording import Recording
 
-#: A run with more SimPy events or trace events than these takes seconds, so its page does without messages and timers.
+#: Repeating a run with more events than these takes seconds, so its HTML report omits messages and timers.
 MAX_SIM_EVENTS, MAX_TRACE_EVENTS = 300_000, 20_000
 #: The name of the verdict on a user's command.
 COMMAND = "command"
@@ -43,7 +43,7 @@ COMMAND = "command"
 
 @dataclass
 class Result:
-    """What a run gave: the trace, and what the checks say of it."""
+    """A finished run, with its trace and the verdicts of its checks."""
 
     scenario: Scenario
     seed: int
@@ -52,30 +52,36 @@ class Result:
     why_ended: str
     cluster: Cluster
     took: float = 0.0  # seconds of real time
-    observer: Observer | None = None  # with `checks: invariants`, or with invariants of the user's
-    runner: Callable[..., Result] | None = None  # `run`, to repeat it with unmodified SwarmKit or an observer
-    strict: bool = False  # a SwarmKit limitation, or a run that was not judged, fails too
-    unused_in_run: tuple[Unused, ...] = ()  # found when the run ended, because a live simulation goes on
-    command: tuple[str, ...] = ()  # the user's command that acted on the swarm, and the verdict on it
+    observer: Observer | None = None  # set with `checks: invariants`, or if the user added invariants
+    runner: Callable[..., Result] | None = None  # repeats the run, with unmodified SwarmKit or with an observer
+    strict: bool = False  # if set, a SwarmKit limitation or a run that was not judged also fails
+    unused_in_run: tuple[Unused, ...] = ()  # computed when the run ended, because a live simulation continues
+    command: tuple[str, ...] = ()  # the user's command that acted on the swarm
     command_verdict: Verdict | None = None
+    #: The swarmsim subcommand that repeats the run.
     repeated_by: str = "run"
     excused: tuple[str, ...] = ()  # checks that need not pass, because the command has reported its failure
 
     @cached_property
     def unused(self) -> tuple[Unused, ...]:
-        """What had no effect or was not tested: `.kind`, `.subject`, `.reason`, `.line`, `.text`."""
-        found = {one.subject: one for one in (*unused_settings(self.scenario, self.cluster), *self.unused_in_run)}
-        held = (v for v in self.standard_verdicts if v.undisturbed)
-        return (*found.values(), *(Unused(EXPECTATION, v.name, "its condition held throughout", v.line) for v in held))
+        """Warnings about what had no effect or was not tested: `.kind`, `.subject`, `.reason`, `.line`, `.text`."""
+        by_subject = {
+            warning.subject: warning for warning in (*unused_settings(self.scenario, self.cluster), *self.unused_in_run)
+        }
+        undisturbed = (v for v in self.standard_verdicts if v.undisturbed)
+        return (
+            *by_subject.values(),
+            *(Unused(EXPECTATION, v.name, "its condition held throughout", v.line) for v in undisturbed),
+        )
 
     @cached_property
     def sim_events(self) -> int:
-        """How many SimPy events the run took: its cost, exact on every machine."""
+        """The number of SimPy events in the run: a measure of its cost that is the same on every computer."""
         return self.cluster.env.scheduled()
 
     @cached_property
     def history(self) -> History:
-        """What was so when, read from the trace once for all who ask."""
+        """The state of the swarm over time, built once from the trace."""
         from ..history import History
 
         with collecting_seldom():
@@ -83,17 +89,17 @@ class Result:
 
     @cached_property
     def verdicts(self) -> list[Any]:
-        """One for each check and expectation: `.name`, `.state` (PASS, FAIL, UNKNOWN), `.seen`, `.line`."""
+        """A verdict for each check and expectation: `.name`, `.state` (PASS, FAIL, UNKNOWN), `.seen`, `.line`."""
         verdicts = self.standard_verdicts
         if self.scenario.by_invariants or self.scenario.components or self.strict:
             from ..invariants import verdicts_of
 
             verdicts = verdicts_of(self, self.strict)
-        return [one for one in verdicts if not self._is_excused(one)] if self.excused else verdicts
+        return [verdict for verdict in verdicts if not self._is_excused(verdict)] if self.excused else verdicts
 
     def _is_excused(self, verdict: Verdict) -> bool:
-        """Expectations, too, say what a successful command must have achieved."""
-        is_expected = any(verdict.name == one.text for one in self.scenario.expect)
+        """Return True if a failure is excused. That includes expectations, since they describe a successful command."""
+        is_expected = any(verdict.name == expectation.text for expectation in self.scenario.expect)
         return not verdict.passed and (verdict.name in self.excused or is_expected)
 
     def _of_command(self) -> list[Verdict]:
@@ -107,33 +113,33 @@ class Result:
 
     @cached_property
     def standard_verdicts(self) -> list[Any]:
-        """As without `checks: invariants`."""
+        """The verdicts that the run would have without `checks: invariants`."""
         from ..checks import judge
 
         with collecting_seldom():
-            own = [] if self.observer is None else self.observer.verdicts()
-            return [*judge(self.scenario, self.trace, self.history, self.limits), *own, *self._of_command()]
+            observed = [] if self.observer is None else self.observer.verdicts()
+            return [*judge(self.scenario, self.trace, self.history, self.limits), *observed, *self._of_command()]
 
     @cached_property
     def judgement(self) -> Judgement:
-        """Everything that was found wrong, each with its explanation, and the invariants that were disabled."""
+        """All problems that were found, with their explanations, and the invariants that were disabled."""
         from ..invariants import judge
 
         with collecting_seldom():
-            found = judge(self)
+            judgement = judge(self)
         if not self.excused:
-            return found
+            return judgement
         from ..checks.outcome import Finding, Outcome
 
         kept = [verdict for verdict in self.standard_verdicts if not self._is_excused(verdict)]
-        kinds = {one.kind for verdict in kept for one in verdict.violations}
+        kinds = {violation.kind for verdict in kept for violation in verdict.violations}
         findings = (
-            Finding(one.problem, Outcome.UNSATISFIABLE, "reported", "the command has reported a failure")
-            if one.outcome is Outcome.VIOLATION and one.name not in kinds
-            else one
-            for one in found.findings
+            Finding(finding.problem, Outcome.UNSATISFIABLE, "reported", "the command has reported a failure")
+            if finding.outcome is Outcome.VIOLATION and finding.name not in kinds
+            else finding
+            for finding in judgement.findings
         )
-        return found.of(findings, found.disabled)
+        return judgement.of(findings, judgement.disabled)
 
     @property
     def outcome(self) -> Outcome:
@@ -146,7 +152,7 @@ class Result:
 
     @property
     def misconduct(self) -> tuple[str, ...]:
-        """The text of the violations that ended the run early."""
+        """The messages of the violations that ended the run early."""
         return () if self.observer is None else tuple(problem.text for problem in self.observer.violations)
 
     @cached_property
@@ -155,18 +161,18 @@ class Result:
 
     @cached_property
     def differences(self) -> tuple[str, ...]:
-        """The text of what `compared` finds."""
+        """The messages of the violations that `compared` returns."""
         return tuple(difference.text for difference in self.compared())
 
     def compared(self) -> list[Violation]:
-        """With `checks: compare`: where the run does worse than unmodified SwarmKit, or differs from it."""
+        """Return where the run is worse than, or differs from, unmodified SwarmKit. Needs `checks: compare`."""
         if not self.scenario.compares or self.scenario.cluster.only:
             return []
         assert self.runner is not None, "only `run` compares"
         return compared(self, self.runner)
 
     def without_components(self, seed: int) -> Result:
-        """A run of the same scenario without the user's components."""
+        """Run the same scenario without the user's components."""
         assert self.runner is not None, "only `run` compares"
         original = copy(self.scenario)
         original.components, original.compares = (), False
@@ -174,7 +180,7 @@ class Result:
 
     @property
     def state(self) -> str:
-        """FAIL if any verdict is, else UNKNOWN if any is, else PASS (docs/running.md#exit-codes)."""
+        """FAIL if any verdict fails, else UNKNOWN if any is unknown, else PASS (docs/running.md#exit-codes)."""
         states = {str(v.state) for v in self.verdicts}
         return next((s for s in ("FAIL", "UNKNOWN") if s in states), "PASS")
 
@@ -183,7 +189,7 @@ class Result:
         return self.state == "PASS"
 
     def __bool__(self) -> bool:
-        """So that `assert result` fails unless the run passed."""
+        """Return True if the run passed, so that `assert result` works as a test."""
         return self.passed
 
     @property
@@ -197,7 +203,7 @@ class Result:
 
     @property
     def stamp(self) -> Stamp:
-        """For saving this run as a session."""
+        """The header comment for saving this run as a session."""
         return Stamp(SESSION, state=self.state, digest=self.digest)
 
     @property
@@ -209,7 +215,7 @@ class Result:
         return f"swarmsim {self.repeated_by} {command.removeprefix('swarmsim run ')}{after_dashes(self.command)}"
 
     def to_dataframe(self) -> Any:
-        """The trace as a pandas DataFrame, a row for each event (needs the `pandas` extra)."""
+        """Return the trace as a pandas DataFrame with a row for each event. Needs the `pandas` extra."""
         from ..errors import import_pandas
         from ..trace.recorder import plain
 
@@ -221,16 +227,16 @@ class Result:
         return import_pandas().DataFrame(rows)
 
     def plot(self, path: str | Path | None = None) -> Any:
-        """The figure of the run, saved to `path` where one is given."""
+        """Draw the run's figure, and save it to `path` if one is given."""
         from .. import plots
 
         with collecting_seldom():
             return plots.save_run_figure(self, path)
 
     def graph(self, at: float | str | None = None, port: int | str = 2377) -> networkx.DiGraph[str]:
-        """Who can reach whom at a time of the run: an edge from `a` to `b` means that `a` can reach `port` on `b`.
+        """Return the reachability graph, in which an edge from `a` to `b` means that `a` can reach `port` on `b`.
 
-        `at` is a number of seconds or a duration such as "30s"; the default is the end of the run.
+        `at` is a number of seconds or a duration such as "30s". The default is the end of the run.
         """
         try:
             time = self.ended_at if at is None else parse_duration(at) if isinstance(at, str) else round(at * 1e6)
@@ -241,27 +247,27 @@ class Result:
         return self.history.reachability.graph(time, port)
 
     def html(self) -> Page:
-        """The run as a page to click through, in one file; a notebook shows it."""
+        """Return the run's interactive report as a self-contained HTML page, which a notebook can display."""
         from ..web import page
 
         with collecting_seldom():
             return page(self, self.cluster.spec, self._recording())
 
     def _recording(self) -> Recording | None:
-        """The run's messages and timers, for which it is repeated. None if that takes too long or gives another run."""
+        """Repeat the run to record its messages and timers. Return None if it is too large or the digest differs."""
         from ..web.recording import MAX_REPORT_ROWS, Recording
 
         if self.runner is None or self.sim_events > MAX_SIM_EVENTS or len(self.trace) > MAX_TRACE_EVENTS:
             return None
-        made: list[Recording] = []
-        again = self.runner(
+        recordings: list[Recording] = []
+        repetition = self.runner(
             self.scenario,
             self.seed,
             gossip=self.cluster.spec.gossip,
-            observe=lambda cluster: made.append(Recording(cluster, MAX_REPORT_ROWS)),
+            observe=lambda cluster: recordings.append(Recording(cluster, MAX_REPORT_ROWS)),
             until=lambda recorded: recorded.seq > len(self.trace),
         )
-        return made[0] if again.digest == self.digest else None
+        return recordings[0] if repetition.digest == self.digest else None
 
     def __repr__(self) -> str:
         return f"Result({self.scenario.name!r}, seed {self.seed}, {self.state}, digest {self.digest[:12]})"

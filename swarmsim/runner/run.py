@@ -1,6 +1,7 @@
-"""From a `Scenario` and a seed to a `Result`: builds the cluster, starts the timeline, runs, judges the trace.
+"""Runs a scenario to its end with a given seed, and returns the `Result`.
 
-File and seed decide everything. A run ends at its `duration`, or when all is decided (docs/scenarios.md#time).
+The file and the seed determine the whole run. It ends at the scenario's `duration`, or when all verdicts are decided
+(docs/scenarios.md#time).
 """
 
 from __future__ import annotations
@@ -28,15 +29,15 @@ def run(
     components: Sequence[type | str] = (),
     gossip: bool = True,
 ) -> Result:
-    """Run a scenario, or whatever `load` takes, under a seed: its own unless another is given.
+    """Run a `Scenario`, or a file or example name that `load` accepts. `seed` defaults to the scenario's seed.
 
-    `components` are classes of one's own, in the place of SwarmKit's or beside it (`swarmsim.components`).
+    `components` are your own classes, which replace or extend SwarmKit's (see `swarmsim.components`).
 
-    `until` is told of each event, and ends the run by giving True: for who measures, and has seen enough. `hear` is
-    only told of each event: for who shows how far the run is.
+    `until` is called with each event, and ends the run by returning True, for example when a measurement is complete.
+    `hear` is also called with each event but cannot end the run, which is useful for showing progress.
 
-    `gossip=False` is for many runs: what nodes tell one another about their health and endpoints is left out unless the
-    scenario depends on it. That takes a third less time, and changes neither verdicts nor digest.
+    `gossip=False` skips the gossip about node health and endpoints unless the scenario depends on it. This saves a
+    third of the time, and changes neither the verdicts nor the digest.
     """
     if not isinstance(scenario, Scenario):
         scenario = load(scenario)
@@ -47,7 +48,7 @@ def run(
         if scenario.is_session:
             from .replay import replay
 
-            result = replay(scenario, lambda one: Simulation(one, seed, live=False, gossip=gossip).run_to_end())
+            result = replay(scenario, lambda variant: Simulation(variant, seed, live=False, gossip=gossip).run_to_end())
             if not (verbose or until or hear):
                 return result
             scenario = result.scenario

@@ -1,7 +1,7 @@
-"""Whom an entry hits: the nodes and tasks that its selectors mean when it fires (docs/scenarios.md#selectors).
+"""Resolves an entry's selectors to actual nodes and tasks when the entry fires (docs/scenarios.md#selectors).
 
-Both functions look at the world, not at anyone's opinion of it, and raise `NoMatch` where too few are there: the entry
-then does not fire, and never hits another target in its stead.
+Resolution uses the true state of the simulation, not any manager's view of it. If too few targets exist, `NoMatch` is
+raised and the entry does not fire. It never falls back to a different target.
 """
 
 from __future__ import annotations
@@ -31,24 +31,24 @@ if TYPE_CHECKING:
 
 
 class NoMatch(Exception):
-    """Nothing, or too little, is there to be hit; the text says what."""
+    """An error whose message says why a selector has too few targets."""
 
 
 def resolve_nodes(
-    selector: NodeSelector, cluster: Cluster, dice: Random, targets: Mapping[str, tuple[str, ...]]
+    selector: NodeSelector, cluster: Cluster, rng: Random, targets: Mapping[str, tuple[str, ...]]
 ) -> tuple[tuple[str, ...], bool]:
-    """The nodes in the cluster's order, and whether dice were thrown for them."""
-    found: dict[str, None] = {}
-    drawn = False
+    """Return the selected nodes in the cluster's order, and whether the choice was random."""
+    selected: dict[str, None] = {}
+    is_random = False
     for part in flat(selector):
-        names, thrown = _resolve(part, cluster, dice, targets)
-        found.update(dict.fromkeys(names))
-        drawn = drawn or thrown
-    return tuple(name for name in cluster.names if name in found), drawn
+        names, part_is_random = _resolve(part, cluster, rng, targets)
+        selected.update(dict.fromkeys(names))
+        is_random = is_random or part_is_random
+    return tuple(name for name in cluster.names if name in selected), is_random
 
 
 def _resolve(
-    part: Any, cluster: Cluster, dice: Random, targets: Mapping[str, tuple[str, ...]]
+    part: Any, cluster: Cluster, rng: Random, targets: Mapping[str, tuple[str, ...]]
 ) -> tuple[Sequence[str], bool]:
     match part:
         case Names(names):
@@ -56,15 +56,15 @@ def _resolve(
             return names, False
         case Group():
             return _group(part, cluster), False
-        case CountOf(wanted, group):
-            there = _group(group, cluster, must=False)
-            on = [name for name in there if cluster.hosts[name].up]
-            count = how_many(wanted, len(there))
-            if len(on) < count or not count:
-                raise NoMatch(f"{count} of {group.word} wanted, {len(on)} of them on")
-            if len(on) == count:
-                return on, False
-            return dice.sample(on, count), True
+        case CountOf(requested, group):
+            members = _group(group, cluster, must=False)
+            up_hosts = [name for name in members if cluster.hosts[name].up]
+            count = how_many(requested, len(members))
+            if len(up_hosts) < count or not count:
+                raise NoMatch(f"{count} of {group.word} wanted, {len(up_hosts)} of them on")
+            if len(up_hosts) == count:
+                return up_hosts, False
+            return rng.sample(up_hosts, count), True
         case Leader():
             return [_leader(cluster)], False
         case NodesRunning():
@@ -84,14 +84,14 @@ def _leader(cluster: Cluster) -> str:
 
 
 def check_joined(names: Sequence[str], cluster: Cluster) -> None:
-    """A host that a `join` entry brings does not exist before it."""
+    """Raise `NoMatch` for a host that does not exist yet, because its `join` entry has not fired."""
     missing = [name for name in names if name not in cluster.hosts]
     if missing:
         raise NoMatch(f"{missing[0]} has not joined yet")
 
 
 def _group(group: Group, cluster: Cluster, must: bool = True) -> list[str]:
-    """Its hosts that exist by now: some may join later."""
+    """Return the group's hosts that exist now. If `must_match`, raise `NoMatch` instead of returning none."""
     names = [name for name in group.names if name in cluster.hosts]
     if must and not names:
         raise NoMatch(f"none of {group.word} has joined yet")
@@ -114,17 +114,17 @@ def _where(part: NodesRunning, cluster: Cluster) -> list[str]:
 
 
 def newest(containers: Sequence[Any], task: str) -> list[Any]:
-    """The container of that slot which started last, if any runs: a slot may have several after a partition."""
-    same = [c for c in containers if c.name == task]
-    return [max(same, key=lambda c: (c.started_at, c.task))] if same else []
+    """Return the slot's newest container as a list of at most one. A slot can have several after a partition."""
+    in_slot = [c for c in containers if c.name == task]
+    return [max(in_slot, key=lambda c: (c.started_at, c.task))] if in_slot else []
 
 
 def resolve_tasks(
-    selector: Tasks | Many, cluster: Cluster, dice: Random
+    selector: Tasks | Many, cluster: Cluster, rng: Random
 ) -> tuple[tuple[tuple[str, str, str], ...], bool]:
-    """(node, task id, name) of each container that is hit, and whether dice were thrown."""
-    found: dict[str, tuple[str, str, str]] = {}
-    drawn = False
+    """Return (node, task ID, task name) for each selected container, and whether the choice was random."""
+    selected: dict[str, tuple[str, str, str]] = {}
+    is_random = False
     for part in flat(selector):
         running = cluster.containers(part.service)
         if part.name is not None:
@@ -133,6 +133,6 @@ def resolve_tasks(
         if not running or not 0 < count <= len(running):
             raise NoMatch(f"{part.word} wanted, {count_of(len(running), 'container')} of it running")
         if count < len(running):
-            running, drawn = dice.sample(running, count), True
-        found.update({c.task: (c.node, c.task, c.name) for c in running})
-    return tuple(found.values()), drawn
+            running, is_random = rng.sample(running, count), True
+        selected.update({c.task: (c.node, c.task, c.name) for c in running})
+    return tuple(selected.values()), is_random

@@ -1,14 +1,15 @@
-"""The timeline of a run: a SimPy process for each entry, and the client that creates the services at 0s.
+"""Plays a run's timeline, with a SimPy process for each entry and one that creates the services at 0s.
 
-That client sends one request after the other and awaits each answer, as `docker` does. A stack file is deployed by the
-same step as a `deploy` entry, so the first refusal ends it; services that the scenario writes in place are commands of
-their own, so the next one is sent all the same.
+The services are created one request at a time, as `docker` does. A stack file is deployed like a `deploy` entry, so the
+first refusal aborts it. Each service that the scenario defines inline is a separate command, so a refusal does not
+affect the next.
 
-An entry waits for its anchor and its moment, finds its targets *then*, and begins: a fault is active while its `for`
-lasts, a step is over when it was answered. What cannot begin is told by `EntryNotFired`, never passed over in silence.
+An entry waits for its start time, which may be relative to an *anchor*: `steady` (the swarm's first convergence) or
+another entry. Only then does it resolve its targets and fire. A fault is active for its `for` duration, and a step ends
+when it gets a response. An entry that cannot fire is always recorded as `EntryNotFired`.
 
-Order within a microsecond (docs/scenarios.md#time): entries that end, entries that begin, both in file order, then all
-else. SimPy sorts events of one time by priority, then by order of scheduling; entries get priorities below SimPy's own.
+Within a microsecond, entries end first, then entries start, both in file order, and then everything else happens
+(docs/scenarios.md#time). SimPy orders simultaneous events by priority, so entries get priorities below SimPy's own.
 """
 
 from __future__ import annotations
@@ -43,13 +44,13 @@ if TYPE_CHECKING:
 
 Life = Generator[simpy.Event, Any, None]
 
-# Priorities within a microsecond; SimPy's are 0 and 1. An anchor that came wakes those who wait for it at once.
+# Priorities within a microsecond; SimPy's own are 0 and 1. Entries that wait for an anchor are woken first.
 ANCHOR, END, BEGIN = -3_000_000, -2_000_000, -1_000_000
-LATE = 9  # after all else of the microsecond
+LATE = 9  # after everything else in the microsecond
 
 
 class Fate:
-    """What became of one entry in this run."""
+    """The progress and outcome of a timeline entry in a run."""
 
     __slots__ = (
         "answer",
@@ -67,28 +68,28 @@ class Fate:
 
     def __init__(self, env: Clock, entry: Entry) -> None:
         self.entry = entry
-        self.answer: Any = None  # of a step: `Order.answer`
+        self.answer: Any = None  # for a step: the daemon's response
         self.begun = simpy.Event(env)
         self.ended = simpy.Event(env)
-        self.lifted = simpy.Event(env)  # ends a fault without `for`; only a live simulation does so
+        self.lifted = simpy.Event(env)  # ends a fault without `for`; only a live simulation triggers it
         self.begun_at: Micros | None = None
         self.ended_at: Micros | None = None
-        self.reason = ""  # why it did not fire
-        self.error = ""  # of a step that was refused
-        self.hit: Hit | None = None  # of a fault that has begun
-        self.started = 0  # of a fault: the seq of its FaultStarted
+        self.reason = ""  # the reason why the entry did not fire, or ""
+        self.error = ""  # for a step: Docker's error if it was refused
+        self.hit: Hit | None = None  # for a fault that has started
+        self.started = 0  # for a fault: the seq of its FaultStarted event
 
     @property
     def over(self) -> bool:
-        """Ended, not fired, or a fault that lasts to the end of the run."""
+        """True if the entry has ended, did not fire, or is a fault that lasts until the end of the run."""
         return bool(self.reason) or self.ended_at is not None or (self.begun_at is not None and not self.entry.ends)
 
 
 class Waiting(Protocol):
-    """Who looks whether conditions hold (`scenario.triggers`)."""
+    """The interface of `triggers.Triggers`, which evaluates the `when` conditions of entries."""
 
-    nodes: dict[str, str]  # entry's label -> the node of the event for which it waited
-    since: Micros  # when the last of them began to wait
+    nodes: dict[str, str]  # entry label -> the node named in the event that it waited for
+    since: Micros  # when an entry most recently started to wait
 
     def wait(self, entry: Entry) -> simpy.Event: ...
 
@@ -96,7 +97,7 @@ class Waiting(Protocol):
 
 
 class Timeline:
-    """All entries of one run."""
+    """The entries of a run, with their processes and states."""
 
     def __init__(self, scenario: Scenario, cluster: Cluster, seed: int) -> None:
         self.scenario = scenario
@@ -107,27 +108,28 @@ class Timeline:
         self.book = Book(dict(scenario.services), scenario.stack, deploys=dict(scenario.deploys))
         self.lives = {entry.label: Fate(self.env, entry) for entry in scenario.timeline}
         self.open = OpenEntries(scenario.timeline, self._anchored_to)
+        # Entry label -> the nodes that the entry affected.
         self.targets: dict[str, tuple[str, ...]] = {}
         self.steady = simpy.Event(self.env)
         self.steady_at: Micros | None = None
-        self.created = False  # all that is created at 0s was answered
+        self.created = False  # every command at 0s has had its response
         self.created_at: Micros = 0
-        self.changed: list[Callable[[], None]] = []  # told whenever an entry begins, ends or is given up
+        self.changed: list[Callable[[], None]] = []  # called whenever an entry starts, ends or is abandoned
         self.triggers: Waiting | None = None
         self._holds: dict[str, int] = {}
 
-    def _anchored_to(self, moment: Moment) -> str:
-        assert moment.entry is not None
-        return self.scenario.moments.find(moment.entry).label
+    def _anchored_to(self, time_ref: Moment) -> str:
+        assert time_ref.entry is not None
+        return self.scenario.moments.find(time_ref.entry).label
 
     def start(self) -> None:
-        """At 0s: the first request is sent before any entry begins; processes start in the order of their making."""
+        """Start all processes. They run in the order of creation, so the first request precedes every entry."""
         self.env.process(self._create())
         for entry in self.scenario.timeline:
             self.env.process(self._live(entry))
 
     def adopt(self, scenario: Scenario) -> None:
-        """At `steady`, an empty timeline takes the entries of a scenario that is otherwise the same."""
+        """Add entries to an empty timeline at `steady`, from a scenario that is otherwise the same."""
         assert not self.lives, "the timeline has entries of its own"
         assert self.steady_at == self.env.now, "entries can be added only at steady"
         self.scenario = scenario
@@ -138,10 +140,10 @@ class Timeline:
         for entry in scenario.timeline:
             self.env.process(self._live(entry))
 
-    # -- what is created at 0s --
+    # -- creation at 0s --
     def _create(self) -> Life:
-        begins = any(isinstance(entry.what, InitSwarm) for entry in self.scenario.timeline)
-        if begins and not self.cluster.founder:
+        has_init_step = any(isinstance(entry.what, InitSwarm) for entry in self.scenario.timeline)
+        if has_init_step and not self.cluster.founder:
             yield self.cluster.begun
         yield from self._external()
         for step, name in self._first_steps():
@@ -151,61 +153,63 @@ class Timeline:
         self._tell()
 
     def _external(self) -> Life:
-        """What is taken to be there is made by nobody's command. If it cannot be, the client misses it."""
+        """Create the external objects that the stacks assume. If that fails, the deploy reports them as missing."""
         for spec in taken_to_be_there(self.scenario.stack, self.scenario.deploys):
             with suppress(ApiError):
                 yield from CreateObject(create=spec).ask(self.cluster, Order("", (spec.name,), book=self.book))
 
     def _first_steps(self) -> Iterator[tuple[Step, str]]:
-        """The commands that the scenario begins with, and what each is about."""
-        items, later = stack_items(self.scenario.words, self.scenario.stack), self.scenario.later
+        """Yield the commands that run at 0s, each with the name of its object."""
+        items, deferred = stack_items(self.scenario.words, self.scenario.stack), self.scenario.later
         for stack in self.scenario.stack.parts:
             if stack.name:
-                self.book.deploys[""] = stack.without(later)  # the client reads it when the command is sent
+                self.book.deploys[""] = stack.without(deferred)  # the step reads this when it runs
                 yield first_deploy(items[stack.name]), stack.name
             else:
                 yield from ((CreateObject(create=spec), spec.name) for spec in own_objects(stack))
-                yield from ((Create(create=spec.name), spec.name) for spec in stack.services if spec.name not in later)
+                yield from (
+                    (Create(create=spec.name), spec.name) for spec in stack.services if spec.name not in deferred
+                )
 
-    # -- one entry --
+    # -- running an entry --
     def _live(self, entry: Entry) -> Life:
-        life = self.lives[entry.label]
-        dice = rng.stream(self.seed, "entry", entry.stream)
+        state = self.lives[entry.label]
+        random_source = rng.stream(self.seed, "entry", entry.stream)
         draws: list[tuple[str, str]] = []
-        offset = self._draw(dice, "at", entry.at.low, entry.at.high, draws)
-        since = yield from self._anchor(entry.at)
-        if isinstance(since, str):
-            self._not_fired(life, since)
+        offset = self._draw(random_source, "at", entry.at.low, entry.at.high, draws)
+        anchor_time = yield from self._anchor(entry.at)
+        if isinstance(anchor_time, str):
+            self._not_fired(state, anchor_time)
             return
-        offset += since
+        offset += anchor_time
         if entry.when is not None:
             reason = yield from self._condition(entry, offset)
             if reason:
-                self._not_fired(life, reason)
+                self._not_fired(state, reason)
                 return
-            offset = self.env.now + self._draw(dice, "wait", *entry.wait, draws)
-        when, last = offset, self.scenario.duration
-        if last is not None and when > last and not self.scenario.stops_early:
-            self._not_fired(life, f"its moment, {format_duration(when)}, is after the end of the run")
+            offset = self.env.now + self._draw(random_source, "wait", *entry.wait, draws)
+        start_time, run_end = offset, self.scenario.duration
+        if run_end is not None and start_time > run_end and not self.scenario.stops_early:
+            self._not_fired(state, f"its moment, {format_duration(start_time)}, is after the end of the run")
             return
-        yield self._at(when, BEGIN + entry.index)
-        if life.reason:
+        yield self._at(start_time, BEGIN + entry.index)
+        if state.reason:
             return
         node = self.triggers.nodes.get(entry.label) if self.triggers is not None else None
         self.targets.pop(NODE_OF_EVENT, None)
         if node:
             self.targets[NODE_OF_EVENT] = (node,)
         try:
-            begin = self._aim(entry, dice, draws)
+            launch = self._aim(entry, random_source, draws)
         except NoMatch as reason:
             self._tell_draws(entry, draws)
-            self._not_fired(life, f"{reason} at {format_duration(self.env.now)}")
+            self._not_fired(state, f"{reason} at {format_duration(self.env.now)}")
             return
         self._tell_draws(entry, draws)
-        yield from begin(life)
+        yield from launch(state)
 
     def _condition(self, entry: Entry, since: Micros) -> Generator[simpy.Event, Any, str]:
-        """Wait until what `when` says is so; "" then, else why it never will be."""
+        """Wait for the entry's `when` condition. Return "" when it holds, or the reason why it never will."""
         if since > self.env.now:
             yield self._at(since, BEGIN + entry.index)
         assert self.triggers is not None, f"{entry.label} has a condition, and nobody looks"
@@ -213,26 +217,26 @@ class Timeline:
         self._tell()
         return str((yield awaited) or "")
 
-    def _anchor(self, moment: Moment) -> Generator[simpy.Event, Any, Micros | str]:
-        """When the anchor came, or why it never will."""
-        if moment.anchor is None:
+    def _anchor(self, time_ref: Moment) -> Generator[simpy.Event, Any, Micros | str]:
+        """Wait for the anchor and return its time, or return the reason why it will never happen."""
+        if time_ref.anchor is None:
             return 0
-        if moment.anchor == STEADY:
+        if time_ref.anchor == STEADY:
             if self.steady_at is None:
                 reason = yield self.steady
                 if reason:
                     return str(reason)
             assert self.steady_at is not None, "steady came without a time"
             return self.steady_at
-        assert moment.entry is not None
-        life = self.lives[self.scenario.moments.find(moment.entry).label]
-        event = life.ended if moment.at_end else life.begun
+        assert time_ref.entry is not None
+        state = self.lives[self.scenario.moments.find(time_ref.entry).label]
+        event = state.ended if time_ref.at_end else state.begun
         if event.callbacks is not None:
             yield event
-        if life.reason:
-            return f"`{life.entry.label}` did not fire"
-        at = life.ended_at if moment.at_end else life.begun_at
-        assert at is not None, f"{moment} came without a time"
+        if state.reason:
+            return f"`{state.entry.label}` did not fire"
+        at = state.ended_at if time_ref.at_end else state.begun_at
+        assert at is not None, f"{time_ref} came without a time"
         return at
 
     def _at(self, when: Micros, priority: int) -> simpy.Event:
@@ -240,106 +244,107 @@ class Timeline:
         trigger(self.env, event, priority, when - self.env.now)
         return event
 
-    def _draw(self, dice: Random, what: str, low: Micros, high: Micros, draws: list[tuple[str, str]]) -> Micros:
+    def _draw(self, random_source: Random, key: str, low: Micros, high: Micros, draws: list[tuple[str, str]]) -> Micros:
         if low == high:
             return low
-        drawn = dice.randint(low, high)
-        draws.append((what, format_duration(drawn)))
-        return drawn
+        value = random_source.randint(low, high)
+        draws.append((key, format_duration(value)))
+        return value
 
     def _tell_draws(self, entry: Entry, draws: list[tuple[str, str]]) -> None:
-        for what, value in draws:
-            self.trace.record(DrawMade(entry.label, what, value), self.env.now, 0)
+        for key, value in draws:
+            self.trace.record(DrawMade(entry.label, key, value), self.env.now, 0)
 
     def begin_now(self, entry: Entry) -> Fate:
-        """A live entry begins at once, within the current event. Raises `NoMatch` where it cannot."""
+        """Fire a live entry immediately, within the current SimPy event. Raise `NoMatch` if it has no target."""
         draws: list[tuple[str, str]] = []
-        begin = self._aim(entry, rng.stream(self.seed, "entry", entry.stream), draws)
+        launch = self._aim(entry, rng.stream(self.seed, "entry", entry.stream), draws)
         self._tell_draws(entry, draws)
-        life = self.lives[entry.label] = Fate(self.env, entry)
-        ImmediateProcess(self.env, begin(life), entry.label).start()
-        return life
+        state = self.lives[entry.label] = Fate(self.env, entry)
+        ImmediateProcess(self.env, launch(state), entry.label).start()
+        return state
 
-    # -- targets, then the act --
-    def _aim(self, entry: Entry, dice: Random, draws: list[tuple[str, str]]) -> Callable[[Fate], Life]:
+    # -- resolving targets and firing --
+    def _aim(self, entry: Entry, random_source: Random, draws: list[tuple[str, str]]) -> Callable[[Fate], Life]:
+        """Resolve the entry's targets, and return a function that starts it. Raise `NoMatch` if it cannot fire."""
         if isinstance(entry.what, Fault):
-            hit = self._hit(entry, entry.what, dice, draws)
-            unfit = entry.what.unfit(self.cluster, hit)
-            if unfit:
-                raise NoMatch(unfit)
-            return lambda life: self._fault(life, hit)
+            injection = self._hit(entry, entry.what, random_source, draws)
+            reason = entry.what.unfit(self.cluster, injection)
+            if reason:
+                raise NoMatch(reason)
+            return lambda state: self._fault(state, injection)
         if entry.via is not None:
             check_joined((entry.via,), self.cluster)
-        aim = entry.aims[entry.verb]
+        selector = entry.aims[entry.verb]
         kind = entry.what.aims[entry.verb]
         if kind in ("nodes", "host"):
-            aimed = aim.names if kind == "host" else self._nodes(aim, dice, draws)
-            self.targets[entry.label] = aimed
+            names = selector.names if kind == "host" else self._nodes(selector, random_source, draws)
+            self.targets[entry.label] = names
         else:
-            aimed = (aim,)
+            names = (selector,)
         others = {
-            key: (aim,) if entry.what.aims[key] == "service" else self._nodes(aim, dice, draws)
-            for key, aim in entry.aims.items()
+            key: (other,) if entry.what.aims[key] == "service" else self._nodes(other, random_source, draws)
+            for key, other in entry.aims.items()
             if key != entry.verb
         }
-        order = Order(entry.label, aimed, entry.via, self.book, others=others)
-        return lambda life: self._step(life, order)
+        context = Order(entry.label, names, entry.via, self.book, others=others)
+        return lambda state: self._step(state, context)
 
-    def _nodes(self, selector: Any, dice: Random, draws: list[tuple[str, str]]) -> tuple[str, ...]:
-        names, drawn = resolve_nodes(selector, self.cluster, dice, self.targets)
-        if drawn:
+    def _nodes(self, selector: Any, random_source: Random, draws: list[tuple[str, str]]) -> tuple[str, ...]:
+        names, is_random = resolve_nodes(selector, self.cluster, random_source, self.targets)
+        if is_random:
             draws.append(("target", ", ".join(names)))
         return names
 
-    def _hit(self, entry: Entry, fault: Fault, dice: Random, draws: list[tuple[str, str]]) -> Hit:
-        hit = Hit(entry.label, self.seed, holds=self._holds)
+    def _hit(self, entry: Entry, fault: Fault, random_source: Random, draws: list[tuple[str, str]]) -> Hit:
+        injection = Hit(entry.label, self.seed, holds=self._holds)
         if fault.aims[entry.verb] == "tasks":
-            hit.tasks, drawn = resolve_tasks(entry.aims[entry.verb], self.cluster, dice)
-            if drawn:
-                draws.append(("target", ", ".join(name for _, _, name in hit.tasks)))
-            self.targets[entry.label] = tuple(dict.fromkeys(node for node, _, _ in hit.tasks))
+            injection.tasks, is_random = resolve_tasks(entry.aims[entry.verb], self.cluster, random_source)
+            if is_random:
+                draws.append(("target", ", ".join(name for _, _, name in injection.tasks)))
+            self.targets[entry.label] = tuple(dict.fromkeys(node for node, _, _ in injection.tasks))
         else:
-            hit.nodes = self.targets[entry.label] = self._nodes(entry.aims[entry.verb], dice, draws)
+            injection.nodes = self.targets[entry.label] = self._nodes(entry.aims[entry.verb], random_source, draws)
         if "peers" in fault.aims:
-            hit.peers = self._peers(entry, fault, hit.nodes, dice, draws)
+            injection.peers = self._peers(entry, fault, injection.nodes, random_source, draws)
         if fault.lasts is not None:
-            hit.duration = self._draw(dice, "for", *fault.lasts, draws)
-        return hit
+            injection.duration = self._draw(random_source, "for", *fault.lasts, draws)
+        return injection
 
     def _peers(
-        self, entry: Entry, fault: Fault, nodes: tuple[str, ...], dice: Random, draws: list[tuple[str, str]]
+        self, entry: Entry, fault: Fault, nodes: tuple[str, ...], random_source: Random, draws: list[tuple[str, str]]
     ) -> tuple[str, ...]:
-        given = entry.aims.get("peers")
-        peers = self._nodes(given, dice, draws) if given is not None else tuple(self.cluster.names)
+        selector = entry.aims.get("peers")
+        peers = self._nodes(selector, random_source, draws) if selector is not None else tuple(self.cluster.names)
         peers = tuple(name for name in peers if name not in nodes or (fault.among and nodes != (name,)))
         if not peers:
             raise NoMatch("no node is on the other side")
         return peers
 
-    def _fault(self, life: Fate, hit: Hit) -> Life:
-        fault = life.entry.what
+    def _fault(self, state: Fate, injection: Hit) -> Life:
+        fault = state.entry.what
         assert isinstance(fault, Fault)
-        with fault.active(self.cluster, hit):
-            life.hit, life.started = hit, hit.started
-            self._begun(life)
+        with fault.active(self.cluster, injection):
+            state.hit, state.started = injection, injection.started
+            self._begun(state)
             if not fault.instant:
-                if hit.duration is None:
-                    yield life.lifted
+                if injection.duration is None:
+                    yield state.lifted
                 else:
-                    yield self._at(self.env.now + hit.duration, END + life.entry.index)
-        self._ended(life)
+                    yield self._at(self.env.now + injection.duration, END + state.entry.index)
+        self._ended(state)
 
-    def _step(self, life: Fate, order: Order) -> Life:
-        step = life.entry.what
+    def _step(self, state: Fate, context: Order) -> Life:
+        step = state.entry.what
         assert isinstance(step, Step)
-        self._bring(life.entry)
-        self._begun(life)
-        yield from step.carry_out(self.cluster, order)
-        life.error, life.answer = order.error, order.answer
-        self._ended(life)
+        self._bring(state.entry)
+        self._begun(state)
+        yield from step.carry_out(self.cluster, context)
+        state.error, state.answer = context.error, context.answer
+        self._ended(state)
 
     def _bring(self, entry: Entry) -> None:
-        """The stack or service of a live entry is unknown to the entries before it."""
+        """Register the stack or service that a live entry introduces, which earlier entries must not see."""
         if entry.stack is None:
             return
         if entry.stack.name:
@@ -349,33 +354,33 @@ class Timeline:
             self.book.services[spec.name] = spec
             self.book.note(spec, entry.stack, {})
 
-    # -- what became of it --
-    def _begun(self, life: Fate) -> None:
-        life.begun_at = self.env.now
-        self.open.begun(life.entry.label)
-        if life.over:
-            self.open.over(life.entry.label)
-        trigger(self.env, life.begun, ANCHOR)
+    # -- state changes --
+    def _begun(self, state: Fate) -> None:
+        state.begun_at = self.env.now
+        self.open.begun(state.entry.label)
+        if state.over:
+            self.open.over(state.entry.label)
+        trigger(self.env, state.begun, ANCHOR)
         self._tell()
 
-    def _ended(self, life: Fate) -> None:
-        life.ended_at = self.env.now
-        self.open.over(life.entry.label)
-        trigger(self.env, life.ended, ANCHOR)
+    def _ended(self, state: Fate) -> None:
+        state.ended_at = self.env.now
+        self.open.over(state.entry.label)
+        trigger(self.env, state.ended, ANCHOR)
         self._tell()
 
-    def _not_fired(self, life: Fate, reason: str) -> None:
-        life.reason = reason
-        self.open.over(life.entry.label)
-        self.trace.record(EntryNotFired(life.entry.label, reason), self.env.now, 0)
-        if not life.begun.triggered:
-            trigger(self.env, life.begun, ANCHOR)
-            trigger(self.env, life.ended, ANCHOR)
+    def _not_fired(self, state: Fate, reason: str) -> None:
+        state.reason = reason
+        self.open.over(state.entry.label)
+        self.trace.record(EntryNotFired(state.entry.label, reason), self.env.now, 0)
+        if not state.begun.triggered:
+            trigger(self.env, state.begun, ANCHOR)
+            trigger(self.env, state.ended, ANCHOR)
         self._tell()
 
     def _tell(self) -> None:
-        for told in self.changed:
-            told()
+        for callback in self.changed:
+            callback()
 
     def reach_steady(self) -> None:
         self.steady_at = self.env.now
@@ -384,17 +389,17 @@ class Timeline:
         self._tell()
 
     def give_up_steady(self, reason: str) -> None:
-        """The bound of convergence is over: who waits for `steady` waits in vain."""
+        """Wake the entries that wait for `steady` with the reason why it will not happen."""
         if not self.steady.triggered:
             trigger(self.env, self.steady, ANCHOR, value=reason)
 
     def close(self, at: Micros, copy: Trace | None = None) -> None:
-        """Record which entries have not begun when the run ends: in its trace, or in a `copy` of it."""
+        """Record the entries that have not fired by the end of the run, in the trace or in a `copy` of it."""
         trace = self.trace if copy is None else copy
-        for life in self.lives.values():
-            if life.begun_at is None and not life.reason:
-                anchor = life.entry.at.anchor
-                when = life.entry.when
+        for state in self.lives.values():
+            if state.begun_at is None and not state.reason:
+                anchor = state.entry.at.anchor
+                when = state.entry.when
                 reason = (
                     f"`when: {when.text}` never came"
                     if when is not None
@@ -402,16 +407,16 @@ class Timeline:
                     if anchor
                     else "the run ended before it"
                 )
-                trace.record(EntryNotFired(life.entry.label, reason), at, 0)
+                trace.record(EntryNotFired(state.entry.label, reason), at, 0)
 
-    # -- for the end of the run --
-    def when(self, moment: Moment) -> Micros | None:
-        """The time of a moment of an expectation, once its anchor has come."""
-        if moment.anchor is None:
-            return moment.low
-        if moment.anchor == STEADY:
-            return None if self.steady_at is None else self.steady_at + moment.low
-        assert moment.entry is not None
-        life = self.lives[self.scenario.moments.find(moment.entry).label]
-        at = life.ended_at if moment.at_end else life.begun_at
-        return None if at is None else at + moment.low
+    # -- deciding the end of the run --
+    def when(self, time_ref: Moment) -> Micros | None:
+        """Return the time that a reference stands for, or None if its anchor has not happened yet."""
+        if time_ref.anchor is None:
+            return time_ref.low
+        if time_ref.anchor == STEADY:
+            return None if self.steady_at is None else self.steady_at + time_ref.low
+        assert time_ref.entry is not None
+        state = self.lives[self.scenario.moments.find(time_ref.entry).label]
+        at = state.ended_at if time_ref.at_end else state.begun_at
+        return None if at is None else at + time_ref.low

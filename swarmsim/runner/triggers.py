@@ -1,7 +1,8 @@
-"""Entries that wait for a state of things: `when:` in the timeline (docs/scenarios.md#timeline).
+"""Evaluates the `when:` conditions for which timeline entries wait (docs/scenarios.md#timeline).
 
-A condition has the words of an expectation. It is looked at after each whole microsecond in which something happened,
-from the moment on that `at` names, and the entry begins right then, or its `wait` later.
+A condition is an event, or a state that is written like an expectation. Starting at the entry's `at` time, it is
+checked at the end of every microsecond in which something happened. The entry fires as soon as the condition holds, or
+after its `wait` delay.
 """
 
 from __future__ import annotations
@@ -24,16 +25,16 @@ if TYPE_CHECKING:
 
 
 class Triggers:
-    """Hears the trace, and tells entries when what they wait for is so."""
+    """A trace listener that wakes entries when their conditions hold."""
 
     def __init__(self, scenario: Scenario, cluster: Cluster) -> None:
         self.env = cluster.env
         self.history = History(cluster.trace)
         self.binding = Binding(scenario, self.history)
-        self.waiting: dict[str, tuple[Entry, simpy.Event]] = {}  # entry's label -> what wakes it
+        self.waiting: dict[str, tuple[Entry, simpy.Event]] = {}  # entry label -> the entry and the event that wakes it
         self.nodes: dict[str, str] = {}
         self.since: Micros = 0
-        self._counts: dict[str, int] = {}  # entry's label -> events to come before it begins
+        self._counts: dict[str, int] = {}  # entry label -> the number of matching events still needed
         self._asked = False
         cluster.trace.listeners.append(self.hear)
 
@@ -54,7 +55,7 @@ class Triggers:
             self.nodes[label] = getattr(event, "node", "")
 
     def wait(self, entry: Entry) -> simpy.Event:
-        """Fires with None when the condition holds, or with why it never will."""
+        """Return an event whose value is None when the condition holds, or the reason why it never will."""
         event = simpy.Event(self.env)
         self.since = self.env.now
         self.waiting[entry.label] = (entry, event)
@@ -72,12 +73,12 @@ class Triggers:
 
     def _look(self, event: Any) -> None:
         self._asked = False
-        for label, (entry, waits) in list(self.waiting.items()):
+        for label, (entry, wakeup) in list(self.waiting.items()):
             assert entry.when is not None, f"{label} waits for nothing"
             if self._is_so(label, entry.when):
                 del self.waiting[label]
                 self._counts.pop(label, None)
-                waits.succeed(None)
+                wakeup.succeed(None)
 
     def _is_so(self, label: str, when: Expectation | EventAwaited) -> bool:
         if isinstance(when, EventAwaited):
@@ -85,9 +86,9 @@ class Triggers:
         return holds_now(self.binding.condition(when), self.history)
 
     def give_up(self, bound: str) -> None:
-        """What has not come by now will not."""
-        for entry, waits in self.waiting.values():
+        """Wake all waiting entries with the reason that their conditions did not hold within the `bound`."""
+        for entry, wakeup in self.waiting.values():
             assert entry.when is not None, f"{entry.label} waits for nothing"
-            waits.succeed(f"`when: {entry.when.text}` did not come within the bound of convergence, {bound}")
+            wakeup.succeed(f"`when: {entry.when.text}` did not come within the bound of convergence, {bound}")
         self.waiting.clear()
         self._counts.clear()

@@ -1,7 +1,8 @@
-"""Finds what had no effect on a run: faults, `x-sim` values and methods of components (docs/checks.md#warnings).
+"""Finds the faults, `x-sim` values and component methods that had no effect on a run (docs/checks.md#warnings).
 
-Each fault decides for itself whether it hit anything (`Fault.missed`). Engines note what they do with each service's
-containers (`Engine.acts`), and an `x-sim` value is used if the act that reads it took place.
+Each fault decides whether it had an effect (`Fault.missed`). `x-sim` values describe how a service's containers behave.
+Engines record each *act* on a container, such as a pull or a stop (`Engine.acts`), and an `x-sim` value counts as used
+if an act that reads it took place.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ if TYPE_CHECKING:
 _NOT_STARTED, _NOT_STOPPED = "no container of the service started", "no container of the service was stopped"
 _NO_MOUNT = "no container of the service mounts such a path"
 
-#: For each key of `x-sim`: the acts of an engine that read it, and what it means that none took place.
+#: For each `x-sim` key: the acts that read it, and the message to show if none of them took place.
 READ_BY: dict[str, tuple[tuple[str, ...], str]] = {
     "pull": (("pull",), "no node pulled the image for this service"),
     "start": (("start",), _NOT_STARTED),
@@ -53,10 +54,12 @@ Acts = dict[str, list[tuple[str, ContainerSpec]]]
 
 
 def find_unused(scenario: Scenario, timeline: Timeline, calls: Counts) -> tuple[Unused, ...]:
-    """`calls` are the counts of the components' methods at the start of the run."""
+    """Return all warnings. `calls` has the call counts of the components' methods at the start of the run."""
     has_requests = any(isinstance(entry.what, Request) for entry in scenario.timeline)
     acts = acts_of(timeline.cluster)
-    has_traffic = has_requests or any(spec.behaviour.needs for some in acts.values() for _, spec in some)
+    has_traffic = has_requests or any(
+        spec.behaviour.needs for service_acts in acts.values() for _, spec in service_acts
+    )
     methods = (Unused(METHOD, name, hint) for name, hint in never_called(calls))
     return (*_faults(scenario, timeline, has_traffic), *_values(scenario, timeline, acts, has_requests), *methods)
 
@@ -70,40 +73,43 @@ def acts_of(cluster: Cluster) -> Acts:
 
 
 def _faults(scenario: Scenario, timeline: Timeline, has_traffic: bool) -> Iterator[Unused]:
-    for fate in timeline.lives.values():
-        entry, fault = fate.entry, fate.entry.what
+    for state in timeline.lives.values():
+        entry, fault = state.entry, state.entry.what
         if not isinstance(fault, Fault):
             continue
-        if fate.hit is None:
-            reason = fate.reason or ("" if scenario.stops_early else "the run ended before it began")
-        elif (has_traffic and fault.stops_traffic) or (fate.ended_at is None and fault.lasts and scenario.stops_early):
-            reason = ""  # traffic between containers has no packets; a fault that `stop_at` cut short may yet hit
+        if state.hit is None:
+            reason = state.reason or ("" if scenario.stops_early else "the run ended before it began")
+        elif (has_traffic and fault.stops_traffic) or (state.ended_at is None and fault.lasts and scenario.stops_early):
+            # Container traffic is not simulated as packets, and a fault cut short by `stop_at` might still matter.
+            reason = ""
         else:
-            reason = fault.missed(timeline.cluster, fate.hit)
+            reason = fault.missed(timeline.cluster, state.hit)
         if reason:
             yield Unused(FAULT, entry.label, reason, entry.line)
 
 
 def _values(scenario: Scenario, timeline: Timeline, acts: Acts, has_requests: bool) -> Iterator[Unused]:
-    """Updates bring new values. A key is reported if any of its values was not used."""
+    """Yield a warning for each `x-sim` key that has an unused value, including the values from updates."""
     specs = [*scenario.services.values(), *timeline.book.services.values()]
     specs += [spec for stack in scenario.deploys.values() for spec in stack.services]
-    given = [(spec.name, spec.task.container) for spec in specs]
-    given += [(service, spec) for service, some in acts.items() for _, spec in some]
-    behaviours = dict.fromkeys((name, spec.behaviour) for name, spec in given if spec.behaviour != DEFAULT_BEHAVIOUR)
+    containers = [(spec.name, spec.task.container) for spec in specs]
+    containers += [(service, spec) for service, service_acts in acts.items() for _, spec in service_acts]
+    behaviours = dict.fromkeys(
+        (name, spec.behaviour) for name, spec in containers if spec.behaviour != DEFAULT_BEHAVIOUR
+    )
     jobs = {spec.name for spec in specs if isinstance(spec.mode, ReplicatedJob | GlobalJob)}
-    found: dict[tuple[str, str], None] = {}
+    unused_keys: dict[tuple[str, str], None] = {}
     for name, behaviour in behaviours:
         for key in _KEYS:
             value = getattr(behaviour, key)
             if value == getattr(DEFAULT_BEHAVIOUR, key) or (key, value) == ("run", (JOB_RUN, JOB_RUN)):
-                continue  # nobody need have written it
+                continue  # the user may not have written this value
             if key == "run" and name in jobs and name in acts:
                 continue  # a job needs a run time, and a long one is how a scenario keeps it running
             is_read = any(_reads(act, spec, key, value) for act, spec in acts.get(name, ()))
             if not is_read or (key == "proxy_refresh" and not has_requests):
-                found[name, key] = None
-    for name, key in found:
+                unused_keys[name, key] = None
+    for name, key in unused_keys:
         yield Unused(X_SIM, f"services.{scenario.stack.short(name)}.x-sim.{key}", READ_BY[key][1])
 
 
@@ -111,14 +117,17 @@ def _reads(act: str, spec: ContainerSpec, key: str, value: Any) -> bool:
     if act not in READ_BY[key][0] or getattr(spec.behaviour, key) != value:
         return False
     if key in ("paths", "missing", "shared"):
-        paths = value if key == "shared" else [path for _, some in value for path in some]
+        paths = value if key == "shared" else [path for _, node_paths in value for path in node_paths]
         return any(is_within(mount.source, paths) for mount in spec.mounts)
     return key != "fail" or act == value
 
 
 def unused_images(images: Mapping[str, Mapping[str, Any]], cluster: Cluster) -> Iterator[Unused]:
-    """The patterns of `serve --x-sim` whose settings no container got. Missing `ANSWERS` are refused instead."""
-    specs = [spec for some in acts_of(cluster).values() for act, spec in some if act == "prepare"]
+    """Yield a warning for each `serve --x-sim` pattern whose settings no container got.
+
+    Patterns with `ANSWERS` keys are skipped, because a missing answer is refused instead.
+    """
+    specs = [spec for service_acts in acts_of(cluster).values() for act, spec in service_acts if act == "prepare"]
     for pattern, settings in images.items():
         if settings.keys() & ANSWERS:
             continue

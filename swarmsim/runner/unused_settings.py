@@ -1,8 +1,8 @@
 """Finds the `--set` options that had no effect on a run (docs/checks.md#warnings).
 
-A setting changes nothing if the scenario that is loaded without it is the same. That covers a value that the file has
-already, a default, a variable that nothing refers to, and a Compose key that a swarm ignores. Other settings matter
-only in a situation that the run may never reach, such as an update.
+A setting has no effect if the scenario is the same without it. That covers a value that the file already has, a
+default, an unused variable, and a Compose key that a swarm ignores. Other settings matter only in a situation that the
+run may never reach, such as an update.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from ..cluster import Cluster
     from ..scenario.loader import Scenario
 
-#: Keys of a service that apply only in one situation, and what it means that the situation did not arise.
+#: Keys of a service that apply only in one situation, and the message to show if that situation did not arise.
 CONDITIONAL = {
     "deploy.update_config": "the service had no rolling update",
     "deploy.rollback_config": "the service was not rolled back",
@@ -56,7 +56,8 @@ def _applied(key: str, scenario: Scenario, service: str, cluster: Cluster) -> bo
         return "stop" in acts
     if key == "healthcheck":
         check = scenario.services[service].task.container.healthcheck
-        return "health" in acts or check is None or check.test[:1] == ("NONE",)  # to remove a check is an effect, too
+        # Removing a check also counts as an effect.
+        return "health" in acts or check is None or check.test[:1] == ("NONE",)
     if key == "deploy.restart_policy":
         restarts = (event for event in events if isinstance(event, RestartScheduled | RestartRefused))
         return any(event.name.startswith(f"{service}.") for event in restarts)
@@ -66,36 +67,36 @@ def _applied(key: str, scenario: Scenario, service: str, cluster: Cluster) -> bo
 
 @lru_cache(maxsize=1)  # a sweep runs one scenario with many seeds
 def _without_effect(scenario: Scenario) -> frozenset[int]:
-    """The positions of the settings that change nothing."""
+    """Return the indexes of the settings without which the scenario is the same."""
     file, overrides, is_changed = scenario.origin
     if is_changed:
         return frozenset()  # loading the file again would not give this scenario
-    found, content = set(), _content(scenario)
+    indexes, content = set(), _content(scenario)
     for n, setting in enumerate(overrides.settings()):
         if setting.keys[0] == "env" and setting.keys[-1] in repr(scenario.words.get("timeline")):
             continue  # an entry may use the variable when it begins
         others = replace(overrides, set=overrides.set[:n] + overrides.set[n + 1 :])
         try:
             if _content(RunSpec(file, others).load()) == content:
-                found.add(n)
+                indexes.add(n)
         except SwarmsimError:
-            pass  # the setting is what makes the scenario valid
-    return frozenset(found)
+            pass  # the scenario is invalid without this setting
+    return frozenset(indexes)
 
 
 def _content(scenario: Scenario) -> Any:
-    """What a run reads of a scenario. Defaults are filled in for the cluster and the services."""
+    """Return the parts of a scenario that affect a run, with defaults filled in for the cluster and the services."""
     stacks = [scenario.stack, *scenario.deploys.values()]
     objects = [(stack.services, stack.networks, stack.secrets, stack.configs) for stack in stacks]
-    read = ("cluster", "env", "stack", "depends_on", "seed", *COMPOSE_KEYS)
-    rest = {key: value for key, value in scenario.words.items() if key not in read and value not in (None, [])}
+    resolved_keys = ("cluster", "env", "stack", "depends_on", "seed", *COMPOSE_KEYS)
+    rest = {key: value for key, value in scenario.words.items() if key not in resolved_keys and value not in (None, [])}
     stack = scenario.words.get("stack")
     options = {k: v for k, v in stack.items() if k not in ("file", "set")} if isinstance(stack, Mapping) else {}
     return _plain([scenario.cluster, scenario.hosts, scenario.seed, objects, rest, options])
 
 
 def _plain(value: Any) -> Any:
-    """With every field, because the `==` of specs leaves out some, such as `x-sim`."""
+    """Convert a value to plain data with every field, because `==` on specs ignores some, such as `x-sim`."""
     if is_dataclass(value):
         return type(value), [_plain(getattr(value, field.name)) for field in fields(value)]
     if isinstance(value, BaseModel):

@@ -1,7 +1,10 @@
-"""Watches a run as it goes: when it is `steady`, and when a run without `duration` may end (docs/scenarios.md#time).
+"""Detects when a swarm is `steady`, and when a run without `duration` can end (docs/scenarios.md#time).
 
-Convergence is judged by `swarmsim.checks.convergence`, fed with each event of the trace; this file only asks it, after
-the whole microsecond, and adds what the trace alone does not tell: whether all that shall be created at 0s has been.
+A swarm has *converged* when it has a leader and every service matches its spec. It is *steady* the first time that it
+has converged with all nodes READY. The *convergence bound* is the time allowed for converging after a disturbance.
+
+`swarmsim.checks.convergence` judges convergence from the trace. This module queries it at the end of a microsecond, and
+adds one fact that is not in the trace: whether all commands at 0s have completed.
 """
 
 from __future__ import annotations
@@ -30,7 +33,7 @@ UNDER_WAY = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
 
 
 class Watch:
-    """Listens to the trace, tells the timeline when the swarm is steady, and ends a run that has no duration."""
+    """A trace listener that notifies the timeline of `steady`, and ends a run that has no duration."""
 
     def __init__(
         self,
@@ -60,7 +63,7 @@ class Watch:
         self._changed = simpy.Event(self.env)
 
     def start(self) -> None:
-        for recorded in self.cluster.trace:  # what happened before anybody listened: the swarm was handed over
+        for recorded in self.cluster.trace:  # events from building the swarm, before any listener was added
             self._feed(recorded)
         self.cluster.trace.listeners.append(self.hear)
         self.timeline.changed.append(self._ask)
@@ -68,12 +71,12 @@ class Watch:
             self.env.process(self._end())
         self._ask()
 
-    # -- what happens --
+    # -- events --
     def hear(self, recorded: Recorded) -> None:
         event = recorded.event
         kind = type(event)
         if kind not in self._heeds:
-            return  # most are of this sort where many nodes learn of many endpoints
+            return  # true for most events in a large cluster, where many nodes learn of many endpoints
         if kind is NodeChanged:
             self._node(event)
         elif kind is ServiceChanged:
@@ -85,23 +88,23 @@ class Watch:
             self._ask()
 
     def _node(self, event: NodeChanged) -> None:
-        was = self.states.get(event.id, NodeState.READY)
+        previous = self.states.get(event.id, NodeState.READY)
         self.states[event.id] = event.state
-        self.not_ready += (event.state is not NodeState.READY) - (was is not NodeState.READY)
+        self.not_ready += (event.state is not NodeState.READY) - (previous is not NodeState.READY)
         self._ask()
 
     def _service(self, event: ServiceChanged) -> None:
-        """A rolling update goes on after its last task runs: it is monitored, and may be rolled back."""
+        """Track rolling updates, which continue after their last task runs because they may still be rolled back."""
         if event.update in UNDER_WAY and event.action != "REMOVE":
             self._updating[event.service] = None
         elif self._updating.pop(event.service, True) is None:
             self._ask()
 
     def _container(self, recorded: Recorded) -> None:
-        """The swarm is not steady while a container fails its requests, whatever the managers believe."""
-        before = bool(self._failing.by_task)
+        """Track containers that fail their requests. They prevent `steady`, even if the managers see no problem."""
+        was_failing = bool(self._failing.by_task)
         self._failing.handlers[type(recorded.event)](recorded)
-        if before != bool(self._failing.by_task):
+        if was_failing != bool(self._failing.by_task):
             self._ask()
 
     def _feed(self, recorded: Recorded) -> None:
@@ -114,7 +117,7 @@ class Watch:
         self.convergence.feed(recorded)
 
     def _ask(self) -> None:
-        """Look again after the whole microsecond."""
+        """Schedule a check for the end of the current microsecond."""
         if not self._asked:
             self._asked = True
             event = simpy.Event(self.env)
@@ -131,7 +134,7 @@ class Watch:
         if converged and not self.not_ready and self.timeline.steady_at is None and not self.timeline.steady.triggered:
             self.cluster.trace.record(SteadyReached(), self.env.now, 0)
             self.timeline.reach_steady()
-            if self.scenario.duration is not None:  # when the run ends is settled: nothing is left to watch for
+            if self.scenario.duration is not None:  # the end of the run is fixed, so stop watching
                 self.cluster.trace.listeners.remove(self.hear)
         if not self._changed.triggered:
             self._changed.succeed()
@@ -142,49 +145,49 @@ class Watch:
             if self._changed.triggered:
                 self._changed = simpy.Event(self.env)
             now = self.env.now
-            due, stop = self._due(), self._stop()
-            why = ""
-            if due is not None and due <= now:
-                why = "all entries are over and all is decided"
-            elif stop is not None and stop <= now and not self._give_up():
-                why = "convergence was not reached within its bound"
-            if why and self._overtime.extend(self.scenario, now, self.converged_since is not None):
+            success_time, timeout = self._due(), self._stop()
+            reason = ""
+            if success_time is not None and success_time <= now:
+                reason = "all entries are over and all is decided"
+            elif timeout is not None and timeout <= now and not self._give_up():
+                reason = "convergence was not reached within its bound"
+            if reason and self._overtime.extend(self.scenario, now, self.converged_since is not None):
                 continue
-            if why:
-                self.ended.succeed(why)
+            if reason:
+                self.ended.succeed(reason)
                 return
-            waits = [self._changed]
-            nexts = [t for t in (due, stop) if t is not None and t > now]
-            if nexts:
-                waits.append(simpy.Timeout(self.env, min(nexts) - now))
-            yield simpy.AnyOf(self.env, waits)
+            wakeups = [self._changed]
+            deadlines = [t for t in (success_time, timeout) if t is not None and t > now]
+            if deadlines:
+                wakeups.append(simpy.Timeout(self.env, min(deadlines) - now))
+            yield simpy.AnyOf(self.env, wakeups)
 
     def _due(self) -> Micros | None:
-        """When all is decided if nothing more happens; None while that cannot be foreseen."""
+        """Return when all verdicts will be decided if nothing else happens, or None if that is not yet known."""
         if self._under_way() or self._waiting() or self.converged_since is None:
             return None
-        kept = max(self.converged_since, self.bound.last) + self.bound.quiet
-        if self._updating:  # some never end: a job's that was rolled back, one that waits for a node that is gone
-            kept = max(kept, self.bound.last + self.bound.total)
-        return max(kept, self._decided())
+        quiet_until = max(self.converged_since, self.bound.last) + self.bound.quiet
+        if self._updating:  # some updates never end, such as a job's rollback or an update on a lost node
+            quiet_until = max(quiet_until, self.bound.last + self.bound.total)
+        return max(quiet_until, self._decided())
 
     def _stop(self) -> Micros | None:
-        """When to wait no longer for convergence; None while it holds, and while entries are under way."""
+        """Return when to stop waiting for convergence, or None while entries are under way or nothing is awaited."""
         if self._under_way() or (self.converged_since is not None and not self._waiting()):
             return None
-        over = self.bound.last + self.bound.total + 1
+        deadline = self.bound.last + self.bound.total + 1
         if self._awaited.listening > self.bound.last and self._restarts_for_a_need():
-            over = max(over, self._awaited.listening + self.bound.total + 1)
-        if self.timeline.triggers is not None and self.timeline.triggers.since >= over:
-            over = self.timeline.triggers.since + self.bound.total + 1  # it began to wait when the bound was over
-        return max(over, self._overtime.until if self._waiting() else self._decided())
+            deadline = max(deadline, self._awaited.listening + self.bound.total + 1)
+        if self.timeline.triggers is not None and self.timeline.triggers.since >= deadline:
+            deadline = self.timeline.triggers.since + self.bound.total + 1  # it started to wait after the bound
+        return max(deadline, self._overtime.until if self._waiting() else self._decided())
 
     def _restarts_for_a_need(self) -> bool:
-        """May a service be restarting because one that it needs did not listen yet?"""
+        """Return True if a service might be restarting because a service that it needs was not yet listening."""
         return any(spec.task.container.behaviour.needs for spec in self.scenario.services.values())
 
     def _give_up(self) -> bool:
-        """Tell entries whose anchor is `steady` that it will not come; False where none waits."""
+        """Abandon the entries that wait for `steady` or for a condition. Return False if there are none."""
         if not self._waiting():
             return False
         bound = format_duration(self.bound.total)
@@ -196,14 +199,14 @@ class Watch:
         return True
 
     def _under_way(self) -> bool:
-        """Is an entry under way, or sure to begin? (What waits for `steady`, or for what waits for it, is neither.)"""
+        """Return True if an entry is running or certain to start. An entry that depends on `steady` is neither."""
         return not self.timeline.created or self.timeline.open.under_way > 0
 
     def _waiting(self) -> bool:
         return self.timeline.open.waiting > 0
 
     def _decided(self) -> Micros:
-        """The time at which the last expectation is decided, as far as anchors have come, and nothing is awaited."""
+        """Return the earliest end that leaves time for the pending work and the expectations' known deadlines."""
         latest = max(self._awaited.until, self._overtime.until)
         for expectation in self.scenario.expect:
             for after in expectation.batches or [expectation.after]:
