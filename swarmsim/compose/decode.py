@@ -1,8 +1,8 @@
-"""From checked words to one form for each thing: lists, short forms and texts with units become plain values.
+"""Normalizes a validated stack file: short forms, lists of pairs and strings with units become one plain form.
 
-docker/cli cli/compose/loader/loader.go, `LoadService` and its kin. What comes out is the form in which files are
-merged: a dict for each service, with Compose's keys, only those that were written; `env_file` is part of
-`environment` by then.
+Follows `LoadService` and related functions in docker/cli cli/compose/loader/loader.go. The result is the form in which
+files are merged: a dict for each service with only the Compose keys that were written, and with `env_file` folded into
+`environment`.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ SECTIONS = ("services", "networks", "volumes", "secrets", "configs")
 
 @dataclass
 class Config:
-    """One file, or several merged: each section's names and their bodies."""
+    """One decoded file, or several merged files. Each section maps names to their keys."""
 
     services: dict[str, Body] = field(default_factory=dict)
     networks: dict[str, Body] = field(default_factory=dict)
@@ -34,7 +34,7 @@ class Config:
 
 
 class Decoder:
-    """Decodes one source, whose words the schema has let pass."""
+    """A decoder for one source that has passed the schema check."""
 
     def __init__(self, source: Source, env: Mapping[str, str], stand_in: bool) -> None:
         self.source = source
@@ -43,37 +43,37 @@ class Decoder:
         self.warnings: list[str] = []
 
     def config(self, data: Mapping[str, Any]) -> Config:
-        """The whole file."""
+        """Decode the whole file."""
         config = Config()
         for name, body in (data.get("services") or {}).items():
             config.services[name] = self.service(body, ("services", name))
         for section in SECTIONS[1:]:
-            made = getattr(config, section)
+            decoded = getattr(config, section)
             for name, body in (data.get(section) or {}).items():
-                made[name] = self.declared(section, name, body or {})
+                decoded[name] = self.declared(section, name, body or {})
         return config
 
     def tell(self, path: KeyPath, text: str) -> None:
         self.source.wrong(path, text)
 
     # -- services --
-    def service(self, words: Mapping[str, Any], path: KeyPath) -> Body:
-        found: Body = {}
-        for key, value in words.items():
+    def service(self, data: Mapping[str, Any], path: KeyPath) -> Body:
+        body: Body = {}
+        for key, value in data.items():
             decode = _SERVICE.get(key)
             if decode is not None:
                 decoded = self.one(decode, value, (*path, key))
                 if decoded is not None:
-                    found[key] = decoded
+                    body[key] = decoded
             elif key == "x-sim":
-                found[key] = behaviour.settings(value, (*path, key), self.tell, **READERS)
+                body[key] = behaviour.settings(value, (*path, key), self.tell, **READERS)
             elif not key.startswith("x-"):
-                found[key] = value
-        self.environment(words, found, path)
-        return found
+                body[key] = value
+        self.environment(data, body, path)
+        return body
 
     def one(self, decode: Callable[[Decoder, Any, KeyPath], Any], value: Any, path: KeyPath) -> Any:
-        """None, with the problem told at its key, where it is wrong."""
+        """Return the decoded value. If it is invalid, report the problem at `path` and return None."""
         try:
             return decode(self, value, path)
         except ValueError as error:
@@ -81,7 +81,7 @@ class Decoder:
             return None
 
     def whole(self, value: Any, path: KeyPath) -> int:
-        """A number that Docker decodes into an unsigned one."""
+        """Decode a number that Docker stores as an unsigned integer."""
         if value < 0:
             raise ValueError(
                 f"cannot parse '{_field(path)}', {units.plain(value)} overflows uint; write a number that "
@@ -89,21 +89,24 @@ class Decoder:
             )
         return int(value)
 
-    def environment(self, words: Mapping[str, Any], found: Body, path: KeyPath) -> None:
-        """`env_file`, then `environment` over it (loader.go, `resolveEnvironment`)."""
-        if "env_file" not in words and "environment" not in words:
+    def environment(self, data: Mapping[str, Any], body: Body, path: KeyPath) -> None:
+        """Set `environment` in `body` to the variables of `env_file`, overridden by those of `environment`.
+
+        Follows `resolveEnvironment` in loader.go.
+        """
+        if "env_file" not in data and "environment" not in data:
             return
         variables: dict[str, str | None] = {}
-        files = words.get("env_file", [])
+        files = data.get("env_file", [])
         for index, name in enumerate([files] if isinstance(files, str) else files):
-            where = (*path, "env_file") if isinstance(files, str) else (*path, "env_file", index)
-            variables |= self.from_env(self.env_file(name, where))
-        variables |= self.from_env(found.get("environment") or {})
-        found.pop("env_file", None)
-        found["environment"] = variables
+            file_path = (*path, "env_file") if isinstance(files, str) else (*path, "env_file", index)
+            variables |= self.from_env(self.env_file(name, file_path))
+        variables |= self.from_env(body.get("environment") or {})
+        body.pop("env_file", None)
+        body["environment"] = variables
 
     def from_env(self, variables: Mapping[str, str | None]) -> dict[str, str | None]:
-        """A name without a value, or with an empty one, takes that of the client's environment, where there is one."""
+        """Fill in missing and empty values from the client's environment, if it has them."""
         return {name: value or self.env.get(name, value) for name, value in variables.items()}
 
     def env_file(self, name: str, path: KeyPath) -> dict[str, str | None]:
@@ -118,9 +121,9 @@ class Decoder:
         return {}
 
     # -- networks, volumes, secrets, configs --
-    def declared(self, section: str, name: str, words: Mapping[str, Any]) -> Body:
+    def declared(self, section: str, name: str, data: Mapping[str, Any]) -> Body:
         path = (section, name)
-        body: Body = {key: value for key, value in words.items() if not key.startswith("x-")}
+        body: Body = {key: value for key, value in data.items() if not key.startswith("x-")}
         body["base"] = self.source.base
         for key in ("labels", "driver_opts"):
             if key in body:
@@ -135,7 +138,7 @@ class Decoder:
         return body
 
     def external(self, section: str, name: str, external: Any, body: Body) -> None:
-        """What is external has its own name; where it is given, and what may not stand beside it."""
+        """Set the name of an external object, and report the keys that conflict with `external`."""
         noun, path = section.removesuffix("s"), (section, name)
         if section == "volumes":
             for key in ("driver", "driver_opts", "labels"):
@@ -152,12 +155,12 @@ class Decoder:
 
 
 def _two_parts(text: str) -> str:
-    """Every problem says what to write; Docker's decoder says it does not decode."""
+    """Append a generic hint to a message that has none, because every problem must suggest a fix."""
     return text if ";" in text else f"{text}; compare it with Docker's reference"
 
 
 def _field(path: KeyPath) -> str:
-    """A key of a service as Docker's decoder calls it: `Deploy.restart_policy.max_attempts`, `Ports[0].Target`."""
+    """Format a path as Docker's decoder does, such as `Deploy.restart_policy.max_attempts` or `Ports[0].Target`."""
     text = ""
     for step in path[2:]:
         if isinstance(step, int):
@@ -182,18 +185,18 @@ def _command(decoder: Decoder, value: Any, path: KeyPath) -> list[str]:
         return units.words(value)
     except ValueError as error:
         name = "Command" if path[-1] == "command" else "Entrypoint"
-        instead = "close the quotation mark" if "quote" in str(error) else "write \\\\ for a backslash"
-        raise ValueError(f"error decoding '{name}': {error}; {instead}, or write a list") from None
+        hint = "close the quotation mark" if "quote" in str(error) else "write \\\\ for a backslash"
+        raise ValueError(f"error decoding '{name}': {error}; {hint}, or write a list") from None
 
 
-def _pairs(nothing: str | None) -> Callable[[Decoder, Any, KeyPath], dict[str, str | None]]:
-    """NAME=VALUE, as list or mapping; `nothing` is what a name without a value has."""
+def _pairs(default: str | None) -> Callable[[Decoder, Any, KeyPath], dict[str, str | None]]:
+    """Return a decoder for a mapping or a list of NAME=VALUE. A name without a value gets `default`."""
 
     def decode(decoder: Decoder, value: Any, path: KeyPath) -> dict[str, str | None]:
         if isinstance(value, Mapping):
-            return {key: nothing if item is None else units.plain(item) for key, item in value.items()}
+            return {key: default if item is None else units.plain(item) for key, item in value.items()}
         split = [item.partition("=") for item in value]
-        return {name: rest if equals else nothing for name, equals, rest in split}
+        return {name: rest if equals else default for name, equals, rest in split}
 
     return decode
 
@@ -213,9 +216,9 @@ def _texts(decoder: Decoder, value: Any, path: KeyPath) -> list[str]:
 
 
 def _hosts(decoder: Decoder, value: Any, path: KeyPath) -> list[str]:
-    """`name:address`, also written with `=`; a mapping's are sorted.
+    """Decode `extra_hosts` to a list of `name:address`. `=` may replace the colon, and a mapping is sorted.
 
-    Quirk: the address of a mapping is printed as a text, whatever it is (Go's `%s` of a number).
+    Quirk: an address in a mapping is formatted with Go's `%s`, even if it is a number.
     """
     if not isinstance(value, Mapping):
         return [item.replace("=", ":", 1) for item in value]
@@ -243,7 +246,7 @@ def _size(decoder: Decoder, value: Any, path: KeyPath) -> int:
 
 
 def _shared_memory(decoder: Decoder, value: Any, path: KeyPath) -> Any:
-    """Quirk: the schema takes a number, which the client then cannot put into its text."""
+    """Reject a number for `shm_size`. Quirk: the schema allows it, but the client cannot decode it as a string."""
     if isinstance(value, str):
         return value
     kind = "float64" if isinstance(value, float) else "int"
@@ -255,29 +258,29 @@ def _whole(decoder: Decoder, value: Any, path: KeyPath) -> int:
     return decoder.whole(value, path)
 
 
-#: A host has no more.
+#: A host has no more ports than this.
 _MAX_PORTS = 65_535
 
 
 def _ports(decoder: Decoder, value: Any, path: KeyPath) -> list[Body]:
-    found: list[Body] = []
+    all_ports: list[Body] = []
     for index, item in enumerate(value):
-        where = (*path, index)
-        ports = decoder.one(_port, item, where) or []
-        found += [{**port, "at": (decoder.source, where)} for port in ports]
-        if len(found) > _MAX_PORTS:
+        item_path = (*path, index)
+        ports = decoder.one(_port, item, item_path) or []
+        all_ports += [{**port, "at": (decoder.source, item_path)} for port in ports]
+        if len(all_ports) > _MAX_PORTS:
             raise ValueError(f"a service has more than {_MAX_PORTS} ports, which is the limit")
-    return found
+    return all_ports
 
 
-def _port(decoder: Decoder, words: Any, path: KeyPath) -> list[Body]:
-    if isinstance(words, Mapping):
-        given = [key for key in ("target", "published") if key in words]
-        numbers = {key: decoder.whole(words[key], (*path, key)) & 0xFFFF_FFFF for key in given}
-        return [{"protocol": "", "mode": "", "published": 0, "target": 0, **words, **numbers}]
-    if isinstance(words, float):
+def _port(decoder: Decoder, data: Any, path: KeyPath) -> list[Body]:
+    if isinstance(data, Mapping):
+        present = [key for key in ("target", "published") if key in data]
+        numbers = {key: decoder.whole(data[key], (*path, key)) & 0xFFFF_FFFF for key in present}
+        return [{"protocol": "", "mode": "", "published": 0, "target": 0, **data, **numbers}]
+    if isinstance(data, float):
         raise ValueError("error decoding 'Ports': invalid type float64 for port; write an integer")
-    text = units.plain(words)
+    text = units.plain(data)
     decoder.warnings += short_forms.ignored_ips(text)
     return short_forms.ports(text)
 
@@ -287,25 +290,25 @@ def _volumes(decoder: Decoder, value: Any, path: KeyPath) -> list[Body]:
 
 
 def _each(decoder: Decoder, decode: Callable[[Decoder, Any, KeyPath], Body], value: Any, path: KeyPath) -> list[Body]:
-    """Each item of a list by itself; `at` is where it stands, for whoever finds more wrong with it."""
-    found: list[Body] = []
+    """Decode each item of a list. Each result gets the key `at`, its source and path, for later error messages."""
+    items: list[Body] = []
     for index, item in enumerate(value):
-        where = (*path, index)
-        body = decoder.one(decode, item, where)
+        item_path = (*path, index)
+        body = decoder.one(decode, item, item_path)
         if body is not None:
-            found.append({**body, "at": (decoder.source, where)})
-    return found
+            items.append({**body, "at": (decoder.source, item_path)})
+    return items
 
 
-def _volume(decoder: Decoder, words: Any, path: KeyPath) -> Body:
-    if isinstance(words, Mapping):
-        volume = dict(words)
+def _volume(decoder: Decoder, data: Any, path: KeyPath) -> Body:
+    if isinstance(data, Mapping):
+        volume = dict(data)
     else:
         try:
-            volume = short_forms.volume(words)
+            volume = short_forms.volume(data)
         except ValueError as error:
-            where = f"error decoding 'Volumes[{path[-1]}]': {error}"
-            raise ValueError(f"{where}; write data:/var/lib/data or ./folder:/etc/folder:ro") from None
+            message = f"error decoding 'Volumes[{path[-1]}]': {error}"
+            raise ValueError(f"{message}; write data:/var/lib/data or ./folder:/etc/folder:ro") from None
     if volume["type"] != "bind":
         return volume
     if not volume.get("source"):
@@ -315,8 +318,11 @@ def _volume(decoder: Decoder, words: Any, path: KeyPath) -> Body:
 
 
 def _bind_path(text: str, env: Mapping[str, str]) -> str:
-    """The host's side of a bind. Docker makes it absolute; here what is relative stays so, for a run must not depend on
-    the folder that a file lies in (docs/scenarios.md)."""
+    """Normalize the host path of a bind mount.
+
+    Docker makes it absolute. We keep it relative, so that a run does not depend on the file's folder
+    (docs/scenarios.md).
+    """
     if text.startswith("~") and "HOME" in env:
         text = text.replace("~", env["HOME"], 1)
     if text.startswith(("/", "~", "\\\\")) or re.match(r"[a-zA-Z]:[\\/]", text):
@@ -326,85 +332,85 @@ def _bind_path(text: str, env: Mapping[str, str]) -> str:
 
 
 def _networks(decoder: Decoder, value: Any, path: KeyPath) -> dict[str, Body | None]:
-    """None: nothing was said of the attachment, which is not the same as an empty mapping once files are merged."""
+    """Decode a service's networks. None means an attachment without settings, which merges differently from {}."""
     if isinstance(value, list):
         return dict.fromkeys(value)
     return {k: None if body is None else _attachment(decoder, body, (*path, k)) for k, body in value.items()}
 
 
-def _attachment(decoder: Decoder, words: Mapping[str, Any], path: KeyPath) -> Body:
-    """The addresses of `ipv4_address` and `ipv6_address` are dropped in silence, as Docker drops them."""
-    found: Body = {}
-    if "aliases" in words:
-        found["aliases"] = list(words["aliases"])
-    if "driver_opts" in words:
-        found["driver_opts"] = _options(decoder, words["driver_opts"], path)
-    return found
+def _attachment(decoder: Decoder, data: Mapping[str, Any], path: KeyPath) -> Body:
+    """Decode a network attachment. Like Docker, silently drop `ipv4_address` and `ipv6_address`."""
+    attachment: Body = {}
+    if "aliases" in data:
+        attachment["aliases"] = list(data["aliases"])
+    if "driver_opts" in data:
+        attachment["driver_opts"] = _options(decoder, data["driver_opts"], path)
+    return attachment
 
 
 def _references(decoder: Decoder, value: Any, path: KeyPath) -> list[Body]:
-    """Secrets and configs of a service."""
+    """Decode a service's `secrets` or `configs`."""
     return _each(decoder, _reference, value, path)
 
 
-def _reference(decoder: Decoder, words: Any, path: KeyPath) -> Body:
-    if isinstance(words, str):
-        return {"source": words}
-    found = {key: words[key] for key in ("source", "target", "uid", "gid") if key in words}
-    if "mode" in words:
-        found["mode"] = decoder.whole(words["mode"], (*path, "mode")) & 0xFFFF_FFFF
-    return found
+def _reference(decoder: Decoder, data: Any, path: KeyPath) -> Body:
+    if isinstance(data, str):
+        return {"source": data}
+    reference = {key: data[key] for key in ("source", "target", "uid", "gid") if key in data}
+    if "mode" in data:
+        reference["mode"] = decoder.whole(data["mode"], (*path, "mode")) & 0xFFFF_FFFF
+    return reference
 
 
 def _healthcheck(decoder: Decoder, value: Any, path: KeyPath) -> Body:
-    found: Body = dict(value)
-    if "test" in found:
-        found["test"] = ["CMD-SHELL", found["test"]] if isinstance(found["test"], str) else list(found["test"])
+    check: Body = dict(value)
+    if "test" in check:
+        check["test"] = ["CMD-SHELL", check["test"]] if isinstance(check["test"], str) else list(check["test"])
     for key in ("interval", "timeout", "start_period", "start_interval"):
-        if key in found:
-            found[key] = decoder.one(_duration, found[key], (*path, key))
-    if "retries" in found:
-        found["retries"] = decoder.one(_whole, found["retries"], (*path, "retries"))
-    return found
+        if key in check:
+            check[key] = decoder.one(_duration, check[key], (*path, key))
+    if "retries" in check:
+        check["retries"] = decoder.one(_whole, check["retries"], (*path, "retries"))
+    return check
 
 
 def _logging(decoder: Decoder, value: Any, path: KeyPath) -> Body:
-    found: Body = dict(value)
-    if "options" in found:
-        found["options"] = _options(decoder, found["options"], path)
-    return found
+    logging: Body = dict(value)
+    if "options" in logging:
+        logging["options"] = _options(decoder, logging["options"], path)
+    return logging
 
 
 def _ulimits(decoder: Decoder, value: Any, path: KeyPath) -> dict[str, Body]:
-    found = {}
+    limits = {}
     for name, body in value.items():
         if isinstance(body, float):
             raise ValueError(f"error decoding 'Ulimits[{name}]': invalid type float64 for ulimits; write {int(body)}")
         both = body if isinstance(body, Mapping) else {"soft": body, "hard": body}
-        found[name] = {"hard": int(both["hard"]), "soft": int(both["soft"])}
-    return found
+        limits[name] = {"hard": int(both["hard"]), "soft": int(both["soft"])}
+    return limits
 
 
 def _deploy(decoder: Decoder, value: Any, path: KeyPath) -> Body:
     return _nested(decoder, value or {}, path, _DEPLOY)
 
 
-def _nested(decoder: Decoder, words: Mapping[str, Any], path: KeyPath, table: Mapping[str, Any]) -> Body:
-    """A mapping by a table of its keys: a decoder, or the table of a mapping below."""
-    found: Body = {}
-    for key, value in words.items():
+def _nested(decoder: Decoder, data: Mapping[str, Any], path: KeyPath, table: Mapping[str, Any]) -> Body:
+    """Decode a mapping. `table` has a decoder for each key, or another table for a nested mapping."""
+    body: Body = {}
+    for key, value in data.items():
         rule = table.get(key)
         if rule is None:
-            found[key] = value
+            body[key] = value
         elif isinstance(rule, Mapping):
-            found[key] = _nested(decoder, value, (*path, key), rule)
+            body[key] = _nested(decoder, value, (*path, key), rule)
         else:
-            found[key] = decoder.one(rule, value, (*path, key))
-    return found
+            body[key] = decoder.one(rule, value, (*path, key))
+    return body
 
 
 def _generic(decoder: Decoder, value: Any, path: KeyPath) -> list[Body]:
-    """Kinds and how many of each; an empty item is none."""
+    """Decode generic resources to kinds and counts, dropping empty items."""
     specs = [item.get("discrete_resource_spec") or {} for item in value]
     counts = [{"kind": spec.get("kind", ""), "value": int(spec.get("value", 0))} for spec in specs]
     return [count for count in counts if count["kind"] or count["value"]]
@@ -432,7 +438,7 @@ _DEPLOY: dict[str, Any] = {
     },
 }
 
-#: Keys of a service that are not kept as they are written.
+#: The decoder for each key of a service that is not kept as written.
 _SERVICE: dict[str, Callable[[Decoder, Any, KeyPath], Any]] = {
     "cap_add": _texts,
     "cap_drop": _texts,

@@ -1,7 +1,7 @@
-"""Changes to YAML data by path, such as `services.web.deploy.replicas`: what `--set` does (docs/sweeps.md#set).
+"""Edits YAML data at a path such as `services.web.deploy.replicas`, for `--set` (docs/sweeps.md#set).
 
-An edit has the effect of changing the file. Docker's merge of a second file would not: it appends to lists, and it
-ignores `false` and empty values.
+An edit acts like a change to the file itself. Merging a second file, as Docker does, would not: a merge appends to
+lists, and ignores `false` and empty values.
 """
 
 from __future__ import annotations
@@ -16,80 +16,80 @@ from .source import KeyPath, Source
 #: One key of a path: quoted, an index in brackets, or plain.
 _KEY = re.compile(r'"([^"]+)"|\[(\d+)\]|([^."\[\]]+)')
 _PATH = re.compile(rf"(?:{_KEY.pattern})(?:\.(?:\"[^\"]+\"|[^.\"\[\]]+)|\[\d+\])*")
-#: Mappings of text, which Compose also accepts as a list of `NAME=VALUE`. Their keys may contain dots.
+#: Mappings of strings, which Compose also accepts as a list of `NAME=VALUE`. Their keys may contain dots.
 TEXT_MAPS = ("env", "environment", "labels", "engine_labels", "sysctls")
 
 
 def keys_of(path: str) -> list[str]:
-    """`timeline[0].for` and `timeline.0.for` are both `timeline`, `0`, `for`."""
+    """Split a path into keys. Both `timeline[0].for` and `timeline.0.for` give `timeline`, `0`, `for`."""
     if not _PATH.fullmatch(path):
         raise ValueError(f"`{path}` is not a valid path; write keys separated by dots, such as cluster.managers")
-    return [found[found.lastindex or 0] for found in _KEY.finditer(path)]
+    return [match[match.lastindex or 0] for match in _KEY.finditer(path)]
 
 
-def edited(data: Any, keys: Sequence[str], value: Any, above: tuple[str, ...] = ()) -> Any:
-    """A copy of `data` with `value` at this path; None removes the key. Raises `ValueError` for a wrong path.
+def edited(data: Any, keys: Sequence[str], value: Any, parents: tuple[str, ...] = ()) -> Any:
+    """Return a copy of `data` with `value` at the path. None removes the key, and a bad path raises `ValueError`.
 
     Only the containers along the path are copied, so other users of a YAML anchor keep their values.
     """
     if not keys:
         return value
-    data = _as_container(data, keys, above)
+    data = _as_container(data, keys, parents)
     if isinstance(data, list):
-        index = _index(data, keys[0], above)
-        item = edited(data[index], keys[1:], value, (*above, keys[0]))
+        index = _index(data, keys[0], parents)
+        item = edited(data[index], keys[1:], value, (*parents, keys[0]))
         return [*data[:index], *([] if item is None else [item]), *data[index + 1 :]]
-    key, rest = _key(data, keys, above)
+    key, rest = _key(data, keys, parents)
     if key not in data:
         close = get_close_matches(key, list(map(str, data)), n=1, cutoff=0.6 if rest else 0.8)
-        if rest and above == ("services",):
+        if rest and parents == ("services",):
             hint = f"did you mean `{close[0]}`?" if close else f"the services are {', '.join(map(str, data)) or 'none'}"
             raise ValueError(f"there is no service `{key}`; {hint}")
-        if value is None:  # the file's own checks never see a key that is removed
+        if value is None:  # validation never sees a removed key, so check for a typo here
             if close and not rest:
                 raise ValueError(f"there is no key `{key}`; did you mean `{close[0]}`?")
             return data
-    item = edited(data.get(key), rest, value, (*above, str(key)))
+    item = edited(data.get(key), rest, value, (*parents, str(key)))
     return {k: v for k, v in {**data, key: item}.items() if k != key or item is not None}
 
 
-def _as_container(data: Any, keys: Sequence[str], above: tuple[str, ...]) -> list[Any] | dict[Any, Any]:
+def _as_container(data: Any, keys: Sequence[str], parents: tuple[str, ...]) -> list[Any] | dict[Any, Any]:
     if isinstance(data, list | tuple):
-        if above[-1] in TEXT_MAPS and not keys[0].isdigit():
+        if parents[-1] in TEXT_MAPS and not keys[0].isdigit():
             pairs = (str(item).partition("=") for item in data)
             return {name: text if equals else None for name, equals, text in pairs}
         return list(data)
     if data is not None and not isinstance(data, Mapping):
-        raise ValueError(f"`{'.'.join(above)}` is `{data}` and has no keys; set it as a whole")
+        raise ValueError(f"`{'.'.join(parents)}` is `{data}` and has no keys; set it as a whole")
     return dict(data or {})
 
 
-def _key(data: Mapping[Any, Any], keys: Sequence[str], above: tuple[str, ...]) -> tuple[Any, Sequence[str]]:
-    """The first key and the rest of the path. A key that exists may contain dots."""
+def _key(data: Mapping[Any, Any], keys: Sequence[str], parents: tuple[str, ...]) -> tuple[Any, Sequence[str]]:
+    """Split the path into its first key and the rest. A key that already exists may contain dots."""
     known = {str(key): key for key in data}
     for length in range(len(keys), 0, -1):
         if (name := ".".join(keys[:length])) in known:
             return known[name], keys[length:]
     return (
         (".".join(keys), [])
-        if above[-1:] and above[-1] in TEXT_MAPS and above[-2:-1] != ("services",)
+        if parents[-1:] and parents[-1] in TEXT_MAPS and parents[-2:-1] != ("services",)
         else (keys[0], keys[1:])
     )
 
 
-def _index(items: Sequence[Any], key: str, above: tuple[str, ...]) -> int:
-    """An item goes by its position from 0, by its `name`, or by a key that only it has, such as a verb."""
+def _index(items: Sequence[Any], key: str, parents: tuple[str, ...]) -> int:
+    """Find a list item by its index, by its `name`, or by a key that only this item has, such as a verb."""
     if key.isdecimal() and int(key) < len(items):
         return int(key)
     mappings = {index: item for index, item in enumerate(items) if isinstance(item, Mapping)}
-    found = [index for index, item in mappings.items() if item.get("name") == key]
-    found = found or [index for index, item in mappings.items() if key in item]
-    if len(found) == 1:
-        return found[0]
-    where = ".".join(above)
-    if found:
+    matches = [index for index, item in mappings.items() if item.get("name") == key]
+    matches = matches or [index for index, item in mappings.items() if key in item]
+    if len(matches) == 1:
+        return matches[0]
+    where = ".".join(parents)
+    if matches:
         raise ValueError(
-            f"{len(found)} items of `{where}` have `{key}`; write its position, such as {where}.{found[0]}"
+            f"{len(matches)} items of `{where}` have `{key}`; write its position, such as {where}.{matches[0]}"
         )
     names = [str(name) for item in mappings.values() for name in (*item, item.get("name", ""))]
     close = get_close_matches(key, names, n=1)
@@ -97,23 +97,23 @@ def _index(items: Sequence[Any], key: str, above: tuple[str, ...]) -> int:
     raise ValueError(f"`{where}` has no item `{key}`; {hint if items else 'it is empty'}")
 
 
-def paths_in(data: Any, above: KeyPath = ()) -> Iterator[KeyPath]:
-    """The path of every key of nested mappings."""
+def paths_in(data: Any, parents: KeyPath = ()) -> Iterator[KeyPath]:
+    """Yield the path of every key in nested mappings."""
     for key, value in data.items() if isinstance(data, Mapping) else ():
-        yield (*above, key)
-        yield from paths_in(value, (*above, key))
+        yield (*parents, key)
+        yield from paths_in(value, (*parents, key))
 
 
-def edit_sources(sources: Sequence[Source], edits: Mapping[str, Any], again: bool) -> None:
-    """Edit the files of a stack: the value goes into the file that has most of its path, and leaves the others.
+def edit_sources(sources: Sequence[Source], edits: Mapping[str, Any], is_redeploy: bool) -> None:
+    """Apply each edit to the file that has the longest part of its path, and remove the key from the others.
 
-    `again`: these files are a later version of the stack, which may have dropped a service.
+    With `is_redeploy`, the files are a later version of the stack, so edits of services that it dropped are skipped.
     """
     for path, value in edits.items():
         try:
             keys = keys_of(str(path))
             depths = [_depth(source.data, keys) for source in sources]
-            if again and keys[0] == "services" and len(keys) > 2 and max(depths) < 2:
+            if is_redeploy and keys[0] == "services" and len(keys) > 2 and max(depths) < 2:
                 continue
             chosen = max(range(len(sources)), key=lambda i: (depths[i], i))
             for i, source in enumerate(sources):
@@ -124,12 +124,12 @@ def edit_sources(sources: Sequence[Source], edits: Mapping[str, Any], again: boo
             sources[0].wrong((), f"{path}: {error}")
 
 
-def _depth(data: Any, keys: Sequence[str], above: tuple[str, ...] = ()) -> int:
-    """How many keys of the path exist."""
+def _depth(data: Any, keys: Sequence[str], parents: tuple[str, ...] = ()) -> int:
+    """Return how many leading keys of the path exist in the data."""
     try:
-        data = _as_container(data, keys, above) if keys else {}
-        key, rest = (_index(data, keys[0], above), keys[1:]) if isinstance(data, list) else _key(data, keys, above)
-        return len(keys) - len(rest) + _depth(data[key], rest, (*above, str(key)))
+        data = _as_container(data, keys, parents) if keys else {}
+        key, rest = (_index(data, keys[0], parents), keys[1:]) if isinstance(data, list) else _key(data, keys, parents)
+        return len(keys) - len(rest) + _depth(data[key], rest, (*parents, str(key)))
     except (ValueError, LookupError):
         return 0
 

@@ -1,7 +1,7 @@
-"""Files of variables, `env_file:` (docker/cli opts `ParseEnvFile`), and side files in general.
+"""Reads `env_file:` files (docker/cli opts `ParseEnvFile`) and other side files, which are files that a stack names.
 
-A line is NAME=VALUE, kept raw (quotes and all); `#` begins a comment; a bare NAME takes the value of `env:`, and is
-dropped where there is none. Side files are read with a limit, so that no device is read for ever.
+Each line is NAME=VALUE, and quotes are part of the value. `#` starts a comment. A NAME without a value takes its value
+from the scenario's `env:`, and is dropped if it has none. A size limit prevents reading from a device forever.
 """
 
 from __future__ import annotations
@@ -13,14 +13,14 @@ from pathlib import Path
 from ..errors import Problem, ScenarioError, said
 from ..files import encoding_of, note_input
 
-#: More than this neither the client nor the manager would take.
+#: Neither Docker's client nor a manager accepts a larger file.
 MAX_BYTES = 1 << 20
-#: Where a file that a stack names is missing.
+#: The hint for a missing side file.
 WRITE_INSTEAD = "check the path, or treat missing files as empty with --stand-in or stack: {stand_in: true}"
 
 
 def read_side_file(path: Path) -> bytes:
-    """The bytes of a file that a stack names; raises `ValueError` in Docker's words."""
+    """Return the content of a side file. Raise `FileNotFoundError` or `ValueError` with Docker's message."""
     note_input(path)
     try:
         if path.is_dir():
@@ -39,12 +39,12 @@ def read_side_file(path: Path) -> bytes:
 
 
 def parse(data: bytes, env: Mapping[str, str]) -> dict[str, str | None]:
-    """The variables of a file, in its order; raises `ValueError` in Docker's words."""
+    """Return the variables of an env file, in order. Raise `ValueError` with Docker's message."""
     return {name: value for _, name, value in _variables(data, env)}
 
 
 def _variables(data: bytes, env: Mapping[str, str]) -> Iterator[tuple[int, str, str]]:
-    """The line, name and value of each variable."""
+    """Yield the line number, name and value of each variable."""
     for number, raw in enumerate(data.removeprefix(b"\xef\xbb\xbf").split(b"\n"), 1):
         try:
             line = raw.removesuffix(b"\r").decode("utf-8").lstrip()
@@ -67,9 +67,9 @@ def _variables(data: bytes, env: Mapping[str, str]) -> Iterator[tuple[int, str, 
 
 
 def shell_variables(file: str) -> dict[str, tuple[str, str]]:
-    """The value and the `FILE:LINE` of each variable in a file that people source before they deploy, `.env`.
+    """Read a file that a shell would source, such as `.env`. Return each variable's value and its `FILE:LINE`.
 
-    Quotes around a value are the shell's.
+    As in a shell, `export` and the quotes around a value are removed.
     """
     try:
         data = read_side_file(Path(file))

@@ -1,7 +1,7 @@
-"""Writes specs as Compose keys: the opposite of `convert`, for `swarmsim import`.
+"""Converts specs to Compose keys for `swarmsim import`. This is the inverse of `convert.py`.
 
-Values that equal Docker's defaults are left out. So are the values of environment variables and most options of
-log drivers and volume drivers, because they often hold credentials.
+Values that equal Docker's defaults are omitted. The values of environment variables and most options of log drivers and
+volume drivers are also omitted, because they often contain credentials.
 """
 
 from __future__ import annotations
@@ -44,10 +44,11 @@ _LOG_OPTIONS = ("max-size", "max-file", "compress", "mode", "max-buffer-size", "
 
 
 def service_keys(spec: ServiceSpec) -> Keys:
-    """The body of a service that is created under its own name. Dollar signs are not yet escaped."""
+    """Return the Compose keys of a service. Dollar signs are not yet escaped."""
     task, container = spec.task, spec.task.container
     networks = {
-        one.target: given(aliases=_unique(one.aliases), driver_opts=dict(one.driver_opts)) for one in task.networks
+        network.target: given(aliases=_unique(network.aliases), driver_opts=dict(network.driver_opts))
+        for network in task.networks
     }
     resources = task.resources or ResourceRequirements()
     deploy = given(
@@ -72,7 +73,7 @@ def service_keys(spec: ServiceSpec) -> Keys:
 
 
 def volume_keys(mount: Mount) -> Keys:
-    """The entry under the top-level `volumes` for a named volume."""
+    """Return the item of the top-level `volumes` section for a named volume."""
     kind = dict(mount.options.get("driver_opts", {})).get("type")
     return given(driver=mount.volume_driver, driver_opts=given(type=kind), labels=mount.options.get("labels"))
 
@@ -89,7 +90,7 @@ def network_keys(spec: NetworkSpec) -> Keys:
 
 
 def escaped(value: Any) -> Any:
-    """With every dollar sign doubled, so that the Compose reader does not take it for a variable."""
+    """Return the value with every dollar sign doubled, so that it is not read as a variable."""
     if isinstance(value, Mapping):
         return {key: escaped(item) for key, item in value.items()}
     if isinstance(value, list | tuple):
@@ -98,18 +99,18 @@ def escaped(value: Any) -> Any:
 
 
 def size(count: int) -> str:
-    """Exact, in the largest unit that divides it."""
+    """Format a number of bytes exactly, in the largest unit that divides it."""
     power = next(power for power in (4, 3, 2, 1, 0) if count % 1024**power == 0)
     return f"{count // 1024**power}{('B', 'KiB', 'MiB', 'GiB', 'TiB')[power]}"
 
 
 def _unique(texts: Iterable[str]) -> list[str]:
-    """The engine accepts an item twice in lists where Compose does not."""
+    """Remove duplicates, which the engine accepts in some lists but Compose does not."""
     return list(dict.fromkeys(texts))
 
 
 def _duration(time: Micros | None, default: Micros | None = None) -> str | None:
-    """Go's durations have no unit for days."""
+    """Format a duration for Go, which has no unit for days. Return None if it is the default."""
     if time is None or time == default:
         return None
     text = format_duration(time)
@@ -125,12 +126,12 @@ def _container(spec: ContainerSpec) -> Keys:
             entrypoint=list(spec.command),
             command=list(spec.args),
             hostname=spec.hostname,
-            environment=_unique(filter(None, (one.partition("=")[0] for one in spec.env))),
+            environment=_unique(filter(None, (variable.partition("=")[0] for variable in spec.env))),
             working_dir=spec.dir,
             user=spec.user,
             volumes=[_mount(mount) for mount in spec.mounts],
-            secrets=[_reference(one) for one in spec.secrets],
-            configs=[_reference(one) for one in spec.configs],
+            secrets=[_reference(secret) for secret in spec.secrets],
+            configs=[_reference(config) for config in spec.configs],
             healthcheck=spec.healthcheck and _health(spec.healthcheck),
             stop_grace_period=_duration(spec.stop_grace_period, _DEFAULT_GRACE_PERIOD),
             stop_signal=spec.stop_signal,
@@ -156,16 +157,20 @@ def _health(check: HealthConfig) -> Keys:
 
 def _mount(mount: Mount) -> Keys | str:
     options = mount.options
-    more = given(
+    extra_keys = given(
         consistency=mount.consistency,
         bind=given(propagation=options.get("propagation")),
         volume=given(nocopy=options.get("nocopy"), subpath=options.get("subpath")),
         tmpfs=given(size=options.get("size")),
     )
     source = {"bind": r"/[^:]*", "volume": r"\w[\w.-]+"}.get(mount.type)
-    if source and not more and re.fullmatch(source, mount.source) and re.fullmatch(r"/[^:]*", mount.target):
+    if source and not extra_keys and re.fullmatch(source, mount.source) and re.fullmatch(r"/[^:]*", mount.target):
         return f"{mount.source}:{mount.target}{':ro' * mount.read_only}"
-    return {"type": mount.type, **given(source=mount.source, target=mount.target, read_only=mount.read_only), **more}
+    return {
+        "type": mount.type,
+        **given(source=mount.source, target=mount.target, read_only=mount.read_only),
+        **extra_keys,
+    }
 
 
 def _reference(file: FileReference) -> Keys | str:
@@ -195,18 +200,18 @@ def _mode(mode: ServiceMode) -> Keys:
 def _placement(placement: Placement) -> Keys:
     return given(
         constraints=list(placement.constraints),
-        preferences=[{"spread": one} for one in placement.preferences],
+        preferences=[{"spread": descriptor} for descriptor in placement.preferences],
         max_replicas_per_node=placement.max_replicas,
     )
 
 
 def _amounts(amounts: Resources) -> Keys:
-    generic = [{"kind": one.kind, "value": one.count or len(one.names)} for one in amounts.generic]
+    generic = [{"kind": resource.kind, "value": resource.count or len(resource.names)} for resource in amounts.generic]
     return given(
         cpus=amounts.nano_cpus and f"{amounts.nano_cpus / 1e9:.9f}".rstrip("0").rstrip("."),
         memory=amounts.memory_bytes and size(amounts.memory_bytes),
         pids=amounts.pids,
-        generic_resources=[{"discrete_resource_spec": one} for one in generic],
+        generic_resources=[{"discrete_resource_spec": resource} for resource in generic],
     )
 
 

@@ -1,4 +1,4 @@
-"""The causes of the findings of `survive`, and the roles of services: what `accept` and `role` in `x-sim` can name."""
+"""Lists the causes of `survive`'s findings and the roles of services, which `accept` and `role` in `x-sim` can name."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ class Category(StrEnum):
 
 
 class Cause(StrEnum):
-    """The value is the key; `category` and `summary` come with it."""
+    """The cause of a finding. Its string value is the name that `accept` uses."""
 
     category: Category
     summary: str
@@ -74,19 +74,19 @@ class Cause(StrEnum):
 
 
 def read_accepted(value: Any) -> tuple[str, ...]:
-    """`x-sim: {accept: ...}`: the categories or causes of findings that the service can live with."""
+    """Parse `x-sim: {accept: ...}`: the categories or causes of the findings that a service tolerates."""
     names = value if isinstance(value, list | tuple) else [value]
     known = [*map(str, Category), *map(str, Cause)]
     for name in names:
         if name not in known:
             close = difflib.get_close_matches(str(name), known, n=1)
-            instead = f"did you mean `{close[0]}`?" if close else "write outage, data, release, or a cause from --all"
-            raise ValueError(f"{said(name)} is not a category or cause of findings; {instead}")
+            hint = f"did you mean `{close[0]}`?" if close else "write outage, data, release, or a cause from --all"
+            raise ValueError(f"{said(name)} is not a category or cause of findings; {hint}")
     return tuple(names)
 
 
 def read_role(value: Any) -> Role:
-    """`x-sim: {role: ...}`."""
+    """Parse `x-sim: {role: ...}`."""
     if value not in list(Role):
         raise ValueError(f"{said(value)} is not a role; write one of {', '.join(Role)}")
     return Role(value)

@@ -1,4 +1,4 @@
-"""Image references, as the client sends them."""
+"""Re-exports the function that normalizes an image reference as Docker's client does."""
 
 from ..api.image_names import sent
 

@@ -1,12 +1,14 @@
-"""Variables in a stack file: `$NAME`, `${NAME}`, `${NAME:-default}`, `${NAME?error}`, `$$`.
+"""Substitutes the variables in a stack file: `$NAME`, `${NAME}`, `${NAME:-default}`, `${NAME?error}` and `$$`.
 
-docker/cli cli/compose/template and interpolation. All texts are looked through, `x-…` included, never keys. Quirks that
-are kept: of `:-`, `-`, `:?`, `?` the first in this order wins, wherever it stands in the braces; a default ends at the
-first `}`, and may stand without braces (`$NAME-x` is NAME, or else `x`; `${NAME}-x` is what it looks like); and what is
-wrong in a text is forgiven when a later variable of the same text succeeds.
+Follows cli/compose/template and cli/compose/interpolation in docker/cli. All string values are processed, including
+those under `x-…`, but never keys. These quirks are kept:
 
-Variables come from the scenario's `env:` alone, so a run depends on nothing else; Docker takes them from the shell.
-A variable without a value is empty, as in Docker; that this is said (`unset`) is ours.
+- The operator is the first of `:-`, `-`, `:?` and `?`, in this order, that occurs anywhere in the braces.
+- A default ends at the first `}`, and works without braces: `$NAME-x` defaults to `x`, while `${NAME}-x` appends it.
+- An error in a string is ignored if a later variable in the same string succeeds.
+
+Unlike in Docker, variables come only from the scenario's `env:`, so that a run does not depend on the shell. An unset
+variable is empty, as in Docker, but we also warn about it.
 """
 
 from __future__ import annotations
@@ -20,65 +22,65 @@ from .source import KeyPath
 
 Tell = Callable[[KeyPath, str], None]
 
-# Go's (?i) folds two more letters into k and s.
+# Go's (?i) also matches two non-ASCII letters that fold to k and s.
 _NAME = "[_a-zA-Z\u017f\u212a][_a-zA-Z0-9\u017f\u212a]*"
 _WORDS = rf"{_NAME}(?::?[-?][^}}]*)?"
 _VARIABLE = re.compile(rf"\$(?:(\$)|({_WORDS})|\{{({_WORDS})\}}|())")
-#: The same where no brace is closed any more: looking for one from every $ on would take for ever in a long text.
+#: The same pattern for text after the last `}`. Searching for a brace from every `$` would take quadratic time.
 _UNBRACED = re.compile(rf"\$(?:(\$)|({_WORDS})|((?!))|())")
 _TRUE, _FALSE = ("y", "yes", "true", "on"), ("n", "no", "false", "off")
 
 
 def substitute(text: str, env: Mapping[str, str], unset: Callable[[str], None]) -> str:
-    """The text with its variables; raises `ValueError` with what Docker calls the template."""
-    wrong: list[str] = []
+    """Return the text with its variables substituted. Raise `ValueError` with the "template" for Docker's message."""
+    errors: list[str] = []
 
-    def replaced(found: re.Match[str]) -> str:
-        escaped, named, braced, _ = found.groups()
+    def replace_match(match: re.Match[str]) -> str:
+        escaped, named, braced, _ = match.groups()
         if escaped:
             return "$"
-        wrong.clear()  # forgiven, if this one succeeds
+        errors.clear()  # the quirk: a later success discards earlier errors
         value, missing = _value(named or braced, env, unset) if named or braced else ("", text)
         if missing:
-            wrong.append(missing)
+            errors.append(missing)
         return value
 
     end = text.rfind("}") + 1
-    result = _VARIABLE.sub(replaced, text[:end]) + _UNBRACED.sub(replaced, text[end:])
-    if wrong:
-        raise ValueError(wrong[0])
+    result = _VARIABLE.sub(replace_match, text[:end]) + _UNBRACED.sub(replace_match, text[end:])
+    if errors:
+        raise ValueError(errors[0])
     return result
 
 
-def _value(words: str, env: Mapping[str, str], unset: Callable[[str], None]) -> tuple[str, str]:
-    """What stands in the braces: a value, and what is missing."""
+def _value(expression: str, env: Mapping[str, str], unset: Callable[[str], None]) -> tuple[str, str]:
+    """Evaluate an expression such as `NAME:-default`. Return its value and an error message, or ""."""
     for operator in (":-", "-", ":?", "?"):
-        if operator not in words:
+        if operator not in expression:
             continue
-        name, _, rest = words.partition(operator)
+        name, _, rest = expression.partition(operator)
         value = env.get(name)
         if value or (value is not None and not operator.startswith(":")):
             return value, ""
         return (rest, "") if operator.endswith("-") else ("", f"required variable {name} is missing a value: {rest}")
-    if words not in env:
-        unset(words)
-    return env.get(words, ""), ""
+    if expression not in env:
+        unset(expression)
+    return env.get(expression, ""), ""
 
 
 def interpolate(
-    data: Mapping[Any, Any], env: Mapping[str, str], tell: Tell, unset: Callable[[KeyPath, str], None]
+    data: Mapping[Any, Any], env: Mapping[str, str], report: Tell, unset: Callable[[KeyPath, str], None]
 ) -> dict[Any, Any]:
-    """A file's data with its variables in place, and the casts done; `version` is left as it is."""
-    work = _Interpolation(env, tell, unset)
-    return {key: value if key == "version" else work.value(value, (key,)) for key, value in data.items()}
+    """Return a file's data with variables substituted and cast to their types. `version` is not changed."""
+    interpolator = _Interpolation(env, report, unset)
+    return {key: value if key == "version" else interpolator.value(value, (key,)) for key, value in data.items()}
 
 
 class _Interpolation:
-    """One source's data."""
+    """A recursive substitution of variables in one file's data."""
 
-    def __init__(self, env: Mapping[str, str], tell: Tell, unset: Callable[[KeyPath, str], None]) -> None:
+    def __init__(self, env: Mapping[str, str], report: Tell, unset: Callable[[KeyPath, str], None]) -> None:
         self.env = env
-        self.tell = tell
+        self.tell = report
         self.unset = unset
 
     def value(self, value: Any, path: KeyPath) -> Any:
@@ -92,7 +94,7 @@ class _Interpolation:
         return self.text(value, path) if isinstance(value, str) and "$" in value else value
 
     def check_text(self, value: Any, path: KeyPath) -> None:
-        """A YAML escape can make half a character, which no request could carry."""
+        """Reject an unpaired surrogate, which a YAML escape can produce but no request could carry."""
         if isinstance(value, str) and not value.isascii() and any("\ud800" <= letter <= "\udfff" for letter in value):
             self.tell(path, "an unpaired surrogate is not a valid character; write the character itself")
 
@@ -108,8 +110,10 @@ class _Interpolation:
         try:
             return cast(result)
         except ValueError as error:
-            where = f"error while interpolating {_dotted(path)}: failed to cast to expected type: {error}"
-            self.tell(path, f"{where}; set the variable to a valid value with --env NAME=…, or with env: in a scenario")
+            message = f"error while interpolating {_dotted(path)}: failed to cast to expected type: {error}"
+            self.tell(
+                path, f"{message}; set the variable to a valid value with --env NAME=…, or with env: in a scenario"
+            )
             return text
 
 
@@ -121,12 +125,12 @@ def _invalid(path: KeyPath, template: str) -> str:
 
 
 def set_with(name: str) -> str:
-    """How a variable gets its value."""
+    """Return a hint on how to set a variable."""
     return f"--env {name}=…, or in a scenario env: {{{name}: …}}"
 
 
 def _dotted(path: KeyPath) -> str:
-    """List items show as `[]`."""
+    """Format a path as Docker does here, with `[]` for each list index."""
     return ".".join("[]" if isinstance(step, int) else str(step) for step in path)
 
 
@@ -165,7 +169,7 @@ _SERVICE_CASTS: dict[str, Callable[[str], Any]] = {
     "volumes.[].read_only": _boolean,
     "volumes.[].volume.nocopy": _boolean,
 }
-#: Where a text becomes a number or a boolean once a variable was put into it (cli/compose/loader/interpolate.go).
+#: The paths at which a string becomes a number or a boolean after substitution (cli/compose/loader/interpolate.go).
 _CASTS: dict[tuple[str, ...], Callable[[str], Any]] = {
     **{tuple(f"services.*.{path}".split(".")): cast for path, cast in _SERVICE_CASTS.items()},
     **{(section, "*", "external"): _boolean for section in ("networks", "volumes", "secrets", "configs")},

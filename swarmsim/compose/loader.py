@@ -1,8 +1,8 @@
-"""From stack files, or the Compose sections of a scenario, to a `Stack`: what is created, and what should be said.
+"""Loads stack files, or the Compose sections of a scenario, into a `Stack` of specs and warnings.
 
-The order of work is Docker's (docker/cli cli/compose/loader): read each file; its version; forbidden keys, on the words
-as written; variables; the schema; then decode, merge the files, convert. Docker stops at the first error, and which one
-that is may change from run to run. Here all are told that one of two steps finds: the words, then what they mean.
+The steps follow docker/cli cli/compose/loader: read each file, check its version and forbidden keys, substitute
+variables, check the schema, then decode, merge and convert. Docker stops at the first error, which can differ from run
+to run. We report all errors up to the schema check together, and then all errors of the remaining steps.
 """
 
 from __future__ import annotations
@@ -29,13 +29,13 @@ from .source import KeyPath, Line, Source, stop
 
 
 class Stack:
-    """What `docker stack deploy` would create, each list in the order of creation; `warnings` are lines of text.
+    """The specs that `docker stack deploy` would create, each list in the order of creation.
 
-    `external` are the names, by kind, of what some service uses and the stack does not make: it is in the lists all the
-    same, for it is taken to be there. The stack keeps its words, so that `update` can tell what a service becomes with
-    more of them.
+    `external` has the names, by kind, of the objects that a service uses but the stack does not create. They are in the
+    lists too, because the simulation assumes that they exist. A stack keeps its Compose keys, so that `update` can
+    merge more keys over a service.
 
-    After `beside` it stands for several stacks: the lists hold the objects of all, and `parts` are the stacks.
+    `combined_with` returns a `Stack` that represents several. Its lists have the objects of all its `parts`.
     """
 
     def __init__(self, loaded: Loaded, naming: Naming) -> None:
@@ -43,10 +43,10 @@ class Stack:
         self._naming = naming
         self.name = naming.stack
         self.others: tuple[Stack, ...] = ()
-        self._alone: Stack | None = None  # this stack without the others
+        self._alone: Stack | None = None  # for a combined stack: the first stack without the others
         self._depends_on_as_needs = False
         if naming.stack:
-            # `docker stack deploy` reads it and does not send it, as recorded; `docker service create` and `update` do.
+            # As recorded, `docker stack deploy` does not send this key, unlike `docker service create` and `update`.
             for body in loaded.config.services.values():
                 body.pop("oom_score_adj", None)
         self.warnings: list[str] = loaded.warnings()
@@ -59,48 +59,48 @@ class Stack:
         stop(loaded.sources)
 
     def beside(self, others: Sequence[Stack]) -> Stack:
-        """This stack and others on one cluster. What one of them creates is not external to the whole."""
+        """Combine this stack with others on the same cluster. An object that any of them creates is not external."""
         if not others:
             return self
-        whole = copy.copy(self)
-        whole._alone, whole.others = self, tuple(others)
+        combined = copy.copy(self)
+        combined._alone, combined.others = self, tuple(others)
         parts = (self, *others)
-        whole.services = tuple(spec for part in parts for spec in part.services)
-        whole.external, shared = {}, set()
+        combined.services = tuple(spec for part in parts for spec in part.services)
+        combined.external, shared = {}, set()
         for kind in self.external:
-            made = {spec.name: spec for part in parts for spec in part._objects(kind, external=False)}
-            wanted = {spec.name: spec for part in parts for spec in part._objects(kind, external=True)}
-            setattr(whole, f"{kind}s", tuple((wanted | made).values()))
-            whole.external[kind] = tuple(name for name in wanted if name not in made)
-            shared |= {external_warning(kind, name) for name in wanted if name in made}
-        whole.warnings = list(dict.fromkeys(text for part in parts for text in part.warnings if text not in shared))
-        return whole
+            created = {spec.name: spec for part in parts for spec in part._objects(kind, external=False)}
+            external = {spec.name: spec for part in parts for spec in part._objects(kind, external=True)}
+            setattr(combined, f"{kind}s", tuple((external | created).values()))
+            combined.external[kind] = tuple(name for name in external if name not in created)
+            shared |= {external_warning(kind, name) for name in external if name in created}
+        combined.warnings = list(dict.fromkeys(text for part in parts for text in part.warnings if text not in shared))
+        return combined
 
     def _objects(self, kind: str, external: bool) -> list[Any]:
         return [spec for spec in getattr(self, f"{kind}s") if (spec.name in self.external[kind]) == external]
 
     @property
     def parts(self) -> list[Stack]:
-        """The single stacks in the order of their deployment: each after those that create what it calls external."""
+        """The individual stacks in deployment order: each after the stacks that create its external objects."""
         waiting = [self._alone or self, *self.others]
         ordered = []
         while waiting:
-            ready = (one for one in waiting if not any(one._uses(other) for other in waiting))
+            ready = (stack for stack in waiting if not any(stack._uses(other) for other in waiting))
             ordered.append(next(ready, waiting[0]))
             waiting.remove(ordered[-1])
         return ordered
 
     def _uses(self, other: Stack) -> bool:
-        made = ((kind, spec.name) for kind in self.external for spec in other._objects(kind, external=False))
-        return any(name in self.external[kind] for kind, name in made)
+        created = ((kind, spec.name) for kind in self.external for spec in other._objects(kind, external=False))
+        return any(name in self.external[kind] for kind, name in created)
 
     def of(self, service: str) -> Stack:
-        """The single stack that defines a service, given by its full name."""
-        found = (other for other in self.others if any(spec.name == service for spec in other.services))
-        return next(found, self._alone or self)
+        """Return the individual stack that defines the service with this full name."""
+        matches = (other for other in self.others if any(spec.name == service for spec in other.services))
+        return next(matches, self._alone or self)
 
     def treat_depends_on_as_needs(self) -> None:
-        """A service then exits while one that it `depends_on` is not serving, unless its `needs` say otherwise."""
+        """Make a service exit while a service that it `depends_on` is not serving, unless its `needs` override that."""
         if self._alone is not None:
             for part in self.parts:
                 part.treat_depends_on_as_needs()
@@ -110,7 +110,7 @@ class Stack:
             self.services = self._converter(self._loaded).services()
 
     def ignored_depends_on(self) -> list[tuple[str, str]]:
-        """Pairs of a service and one that it `depends_on`, where that has no effect on the run."""
+        """Return the (service, dependency) pairs from `depends_on` that have no effect on the run."""
         return [
             (name, needed)
             for part in self.parts
@@ -121,32 +121,32 @@ class Stack:
         ]
 
     def declares_needs(self, service: str) -> bool:
-        """Does the service have `x-sim: {needs: ...}`, even an empty one, as a key or as a label?"""
+        """Return True if the service has `x-sim: {needs: ...}` as a key or as a label, even if it is empty."""
         part = self.of(service)
         body = part._loaded.config.services.get(part.short(service), {})
         labels = {**((body.get("deploy") or {}).get("labels") or {}), **(body.get("labels") or {})}
         return "needs" in (body.get("x-sim") or {}) or "needs" in of_labels(labels)
 
     def problem_with_needs(self, service: str, text: str) -> Problem:
-        """A problem at the line that says what the service needs."""
+        """Return a problem that points at the service's `needs` or `depends_on`."""
         part = self.of(service)
         name = part.short(service)
-        written = "needs" in (part._loaded.config.services[name].get("x-sim") or {})
-        return part.problem_at(("services", name, *(("x-sim", "needs") if written else ("depends_on",))), text)
+        has_needs = "needs" in (part._loaded.config.services[name].get("x-sim") or {})
+        return part.problem_at(("services", name, *(("x-sim", "needs") if has_needs else ("depends_on",))), text)
 
     def problem_at(self, path: KeyPath, text: str) -> Problem:
         source = max(reversed(self._loaded.sources), key=lambda source: source.depth(path))
         return Problem(source.file, source.line(path), text)
 
     def without(self, services: Iterable[str]) -> Stack:
-        """The same stack, without these services (by their full names)."""
-        left_out = set(services)
+        """Return a copy without the services that have these full names."""
+        excluded = set(services)
         rest = copy.copy(self)
-        rest.services = tuple(spec for spec in self.services if spec.name not in left_out)
+        rest.services = tuple(spec for spec in self.services if spec.name not in excluded)
         return rest
 
     def with_specs(self, change: Callable[[ServiceSpec], ServiceSpec]) -> Stack:
-        """The same stacks, with `change` applied to the spec of every service."""
+        """Return a copy with `change` applied to the spec of every service."""
         changed = copy.copy(self)
         changed.services = tuple(map(change, self.services))
         changed.others = tuple(other.with_specs(change) for other in self.others)
@@ -154,35 +154,41 @@ class Stack:
         return changed
 
     def short(self, name: str) -> str:
-        """What the file calls a service. Services of the `others` keep their full names."""
+        """Return a service's name in the file, without the stack prefix. Services of `others` keep their full names."""
         return next((n for n in self._loaded.config.services if self._naming.scope(n) == name), name)
 
     def update(self, name: str, patch: Mapping[str, Any], earlier: Sequence[Mapping[str, Any]] = ()) -> ServiceSpec:
-        """The service `name`, as it was created, with the keys of `patch` merged over it as a second `-c` would be.
+        """Return the spec of the service `name` with `patch` merged over its original keys, like a second `-c` file.
 
-        Unlike in a second file, a zero, false or empty value replaces the old one, as in `docker service update`.
-        `earlier`: the updates that `patch` sums up. A list or mapping that one of them emptied starts empty.
-        Problems have no line: the caller knows where the patch stands.
+        Unlike in a second file, a zero, false or empty value replaces the old value, as in `docker service update`.
+        `earlier` has the individual updates that `patch` accumulates. A list or mapping that one of them emptied starts
+        empty. Problems have no line number, because only the caller knows where the patch is.
         """
         if self._alone is not None:
             return self.of(name).update(name, patch, earlier)
-        before = self._loaded
-        short = self.short(name)
-        if short not in before.config.services:
+        original = self._loaded
+        short_name = self.short(name)
+        if short_name not in original.config.services:
             raise ScenarioError(
-                [Problem(before.sources[0].file, 0, f"unknown service `{name}`; name a service that the file defines")]
+                [
+                    Problem(
+                        original.sources[0].file, 0, f"unknown service `{name}`; name a service that the file defines"
+                    )
+                ]
             )
-        words = Source.of_sections({"services": {short: patch}}, before.sources[0].file, None, before.sources[0].base)
-        loaded = _load([words], before.env, before.stand_in)
-        base = reduce(cleared, earlier, before.config.services[short])
-        config = replace(before.config, services={**before.config.services, short: base})
-        loaded.config = _merge_update(config, loaded.config, words.data)
-        loaded.sources = [*before.sources, words]
+        patch_source = Source.of_sections(
+            {"services": {short_name: patch}}, original.sources[0].file, None, original.sources[0].base
+        )
+        loaded = _load([patch_source], original.env, original.stand_in)
+        base = reduce(cleared, earlier, original.config.services[short_name])
+        config = replace(original.config, services={**original.config.services, short_name: base})
+        loaded.config = _merge_update(config, loaded.config, patch_source.data)
+        loaded.sources = [*original.sources, patch_source]
         try:
-            spec = self._converter(loaded).service(short)
+            spec = self._converter(loaded).service(short_name)
             stop(loaded.sources)
         finally:
-            for source in before.sources:
+            for source in original.sources:
                 source.forget()
         self._say(*loaded.warnings())
         return spec
@@ -198,22 +204,21 @@ class Stack:
 
 @dataclass
 class Loaded:
-    """Sources, and the one configuration that they make.
-
-    `keys` are those of all services; `said` is what the client prints on the way; `unset` are variables, and what is
-    said.
-    """
+    """The sources of a stack, and the configuration that results from merging them."""
 
     sources: list[Source]
     env: Mapping[str, str]
     stand_in: bool
     config: Config = field(default_factory=Config)
+    #: The keys that occur in any service.
     keys: list[str] = field(default_factory=list)
+    #: The warnings that Docker's client prints while decoding.
     said: list[str] = field(default_factory=list)
+    #: The name of each unset variable, and its warning.
     unset: dict[str, str] = field(default_factory=dict)
 
     def tell(self, path: KeyPath, text: str) -> None:
-        """A problem of the whole stands in the last source that has its key, else where most of the path is."""
+        """Record a problem in the last source that has the longest part of its path."""
         best = self.sources[0]
         for source in self.sources:
             if source.depth(path) >= best.depth(path):
@@ -221,46 +226,46 @@ class Loaded:
         best.wrong(path, text)
 
     def warnings(self) -> list[str]:
-        """The client's lines, then of variables, of which the client says nothing."""
-        found = list(dict.fromkeys(self.said))
+        """Return the warnings of Docker's client, followed by our own about unset variables."""
+        warnings = list(dict.fromkeys(self.said))
         unsupported = sorted({*schema.UNSUPPORTED} & {*self.keys})
         if unsupported:
-            found.append(f"Ignoring unsupported options: {', '.join(unsupported)}")
+            warnings.append(f"Ignoring unsupported options: {', '.join(unsupported)}")
         for key in sorted({*schema.DEPRECATED} & {*self.keys}):
-            found.append(f"Ignoring deprecated options: {key}: {schema.DEPRECATED[key]}")
-        return found + list(self.unset.values())
+            warnings.append(f"Ignoring deprecated options: {key}: {schema.DEPRECATED[key]}")
+        return warnings + list(self.unset.values())
 
 
 # ---- the steps -------------------------------------------------------------------------------------------
 
 
 def _load(sources: list[Source], env: Mapping[str, str], stand_in: bool) -> Loaded:
-    """The words of all sources, checked, decoded and merged; the caller stops at what decoding finds."""
+    """Validate, decode and merge the sources. The caller must raise any problems from decoding."""
     stop(sources)
     loaded = Loaded(sources, env, stand_in)
     _versions(sources)
-    words = [_words(source, loaded) for source in sources]
+    validated = [_words(source, loaded) for source in sources]
     stop(sources)
-    for source, data in zip(sources, words, strict=True):
+    for source, data in zip(sources, validated, strict=True):
         decoder = Decoder(source, env, stand_in)
         loaded.config = merge(loaded.config, decoder.config(data))
         loaded.said += decoder.warnings
     return loaded
 
 
-def _merge_update(base: Config, over: Config, data: Mapping[str, Any]) -> Config:
-    """Merge the Compose keys of an update, including their empty values. `data`: the keys before they were decoded."""
+def _merge_update(base: Config, override: Config, data: Mapping[str, Any]) -> Config:
+    """Merge the Compose keys of an update, including empty values. `data` has the keys before decoding."""
     services = dict(base.services)
-    for name, body in over.services.items():
+    for name, body in override.services.items():
         if name in services:
             # Only the decoded form shows that `0s` is zero. But an empty `env_file` decodes to an empty `environment`.
             decoded = {key: value for key, value in body.items() if value or key != "environment"}
             services[name] = cleared(cleared(services[name], data["services"][name]), decoded)
-    return merge(replace(base, services=services), over)
+    return merge(replace(base, services=services), override)
 
 
 def _versions(sources: list[Source]) -> None:
-    """All files have the same; what a scenario writes has none, and is of the newest."""
+    """Check that all files have the same version. A scenario's inline sections always use the newest version."""
     files = [source for source in sources if not source.inline]
     for source in files:
         source.minor = schema.minor_version(source.data, source.wrong)
@@ -270,35 +275,35 @@ def _versions(sources: list[Source]) -> None:
 
 
 def _words(source: Source, loaded: Loaded) -> Mapping[str, Any]:
-    """A source's data with its variables in place, checked against its version's schema."""
+    """Return a source's data with variables substituted, after checking it against its version's schema."""
     schema.check_forbidden(source.data, source.wrong)
 
-    def unset(path: KeyPath, name: str) -> None:
+    def on_unset(path: KeyPath, name: str) -> None:
         line = source.line(path)
-        where = f" ({Path(source.file).name}:{line})" if line else ""
+        location = f" ({Path(source.file).name}:{line})" if line else ""
         text = (
-            f"variable {name} is not set and defaults to an empty string, as in docker stack deploy{where}; "
+            f"variable {name} is not set and defaults to an empty string, as in docker stack deploy{location}; "
             f"write {set_with(name)}"
         )
         loaded.unset.setdefault(name, text)
         source.unset.setdefault(path, f"{name} is not set, write {set_with(name)}")
 
-    data = interpolate(source.data, loaded.env, source.wrong, unset)
-    told = set(source.troubled)
+    data = interpolate(source.data, loaded.env, source.wrong, on_unset)
+    reported = set(source.troubled)
 
-    def tell(path: KeyPath, text: str) -> None:
-        if not any(path[:steps] in told for steps in range(len(path) + 1)):
+    def report(path: KeyPath, text: str) -> None:
+        if not any(path[:steps] in reported for steps in range(len(path) + 1)):
             source.wrong(path, text)
 
     if source.minor is not None:
-        schema.check(data, source.minor, tell)
+        schema.check(data, source.minor, report)
     services = data.get("services")
     for body in services.values() if isinstance(services, Mapping) else ():
         loaded.keys += [key for key in body if isinstance(key, str)] if isinstance(body, Mapping) else []
     return data
 
 
-# ---- doors -----------------------------------------------------------------------------------------------
+# ---- entry points ----------------------------------------------------------------------------------------
 
 
 def load_stack(
@@ -313,12 +318,15 @@ def load_stack(
     again: bool = False,
     edits: Mapping[str, Any] | None = None,
 ) -> Stack:
-    """Stack files, deployed as `docker stack deploy -c … NAME` would; raises `ScenarioError`.
+    """Load stack files as `docker stack deploy -c … NAME` would, or raise `ScenarioError`.
 
-    `stand_in`: side files that are missing are taken as empty. `overlay`: Compose sections of the scenario `file`,
-    merged as a last `-c`; `lines` knows the line of each of their paths, and their side files are looked for beside
-    the scenario. `again`: they were written over other files; what they add to services that these have no more is left
-    out. `edits`: values by their path, which replace those in the files.
+    With `stand_in`, missing env, secret and config files are treated as empty. `edits` maps paths to values that
+    replace those in the files.
+
+    `overlay` has the Compose sections of the scenario `file`, which are merged like a last `-c` file. `lines` maps
+    their paths to line numbers, and the files that they name are relative to the scenario. With `is_redeploy`, the
+    overlay and edits were written for an earlier version of the stack, so they are skipped for services that it no
+    longer has.
     """
     assert files, "a stack has at least one file"
     if not name.strip(" \t\n'\""):
@@ -335,16 +343,16 @@ def load_stack(
 
 
 def _still_there(overlay: Mapping[str, Any], sources: list[Source]) -> dict[str, Any]:
-    """Without what it says of services that are in no file and that it does not make by itself."""
+    """Return the overlay without the services that are in no file, unless the overlay gives them an image."""
     sections = [source.data.get("services") for source in sources if isinstance(source.data, Mapping)]
-    there = {name for section in sections if isinstance(section, Mapping) for name in section}
+    defined = {name for section in sections if isinstance(section, Mapping) for name in section}
     services = overlay.get("services")
     if not isinstance(services, Mapping):
         return dict(overlay)
     kept = {
         name: body
         for name, body in services.items()
-        if name in there or (isinstance(body, Mapping) and body.get("image"))
+        if name in defined or (isinstance(body, Mapping) and body.get("image"))
     }
     return {**overlay, "services": kept}
 
@@ -358,13 +366,13 @@ def load_inline(
     lines: Line | None = None,
     stand_in: bool = False,
 ) -> Stack:
-    """Compose sections that a scenario writes in place: each thing is called as written, without a stack's labels."""
+    """Load the Compose sections that a scenario defines inline. Names get no stack prefix or stack labels."""
     source = Source.of_sections(sections, file, lines, Path(base))
     return Stack(_load([source], env, stand_in), Naming())
 
 
 def _read(files: Sequence[str]) -> list[Source]:
-    """All files, with side files beside the first; what is no YAML is told of all together."""
+    """Read all files, and report their YAML errors together. Files that they name are relative to the first."""
     sources, problems = [], []
     for file in files:
         try:

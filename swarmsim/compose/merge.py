@@ -1,11 +1,12 @@
-"""Several files as one: `docker stack deploy -c base.yml -c more.yml` (docker/cli cli/compose/loader/merge.go).
+"""Merges stack files like `docker stack deploy -c base.yml -c more.yml` (docker/cli cli/compose/loader/merge.go).
 
-Later files win: mappings are merged, texts and commands replaced, ports replaced by published port, volumes by
-target, secrets and configs by source; other lists are appended, the words of a health check among them. An empty
-value never replaces one (`read_only: false` does not undo `true`), but for the numbers of which Docker knows whether
-they were given. Networks, volumes, secrets and configs are replaced whole. Quirk that is kept: once a service stands
-in two files, its base's ports are one for each published port, even where the later file names none: `443/tcp` and
-`443/udp` become one.
+Later files win. Mappings are merged, and strings and commands are replaced. Ports are replaced by published port,
+volumes by target, and secrets and configs by source. Other lists are concatenated, even a health check's `test`. An
+empty value does not override (`read_only: false` does not undo `true`), except for the numbers in `_POINTER_KEYS`.
+Top-level networks, volumes, secrets and configs are replaced whole.
+
+A quirk is kept: a service that is in two files keeps only one port per published number, even if the later file has no
+ports. For example, `443/tcp` and `443/udp` become one port.
 """
 
 from __future__ import annotations
@@ -16,93 +17,93 @@ from typing import Any
 from .decode import Body, Config
 
 
-def merge(base: Config, over: Config) -> Config:
-    """Neither is changed."""
+def merge(base: Config, override: Config) -> Config:
+    """Return the merged configuration, without changing the arguments."""
     services = dict(base.services)
-    for name, body in over.services.items():
+    for name, body in override.services.items():
         services[name] = service(services[name], body) if name in services else body
     return Config(
         services,
-        base.networks | over.networks,
-        base.volumes | over.volumes,
-        base.secrets | over.secrets,
-        base.configs | over.configs,
+        base.networks | override.networks,
+        base.volumes | override.volumes,
+        base.secrets | override.secrets,
+        base.configs | override.configs,
     )
 
 
-def service(base: Body, over: Body) -> Body:
-    """One service of two files."""
-    both = {}
-    for key in [*base, *(key for key in over if key not in base)]:
+def service(base: Body, override: Body) -> Body:
+    """Merge two definitions of a service."""
+    result = {}
+    for key in [*base, *(key for key in override if key not in base)]:
         special = _SPECIAL.get(key)
         if special is not None and key in base:
-            both[key] = special(base[key], over.get(key))
-        elif key not in over:
-            both[key] = base[key]
+            result[key] = special(base[key], override.get(key))
+        elif key not in override:
+            result[key] = base[key]
         else:
-            both[key] = _merged(key, base.get(key), over[key])
-    return both
+            result[key] = _merged(key, base.get(key), override[key])
+    return result
 
 
-def _merged(key: str, base: Any, over: Any) -> Any:
-    """Go's zero values do not override (mergo, `WithOverride` and `WithAppendSlice`)."""
-    if isinstance(base, Mapping) and isinstance(over, Mapping):
+def _merged(key: str, base: Any, override: Any) -> Any:
+    """Merge two values like mergo with `WithOverride` and `WithAppendSlice`: Go's zero values do not override."""
+    if isinstance(base, Mapping) and isinstance(override, Mapping):
         if key in _PLAIN_MAPS:
-            return {**base, **over}
-        return {**base, **{k: _merged(k, base.get(k), value) for k, value in over.items()}}
-    if isinstance(base, list) and isinstance(over, list):
-        return base + over
-    if over is None or (key not in _POINTERS and not over and base is not None):
+            return {**base, **override}
+        return {**base, **{k: _merged(k, base.get(k), value) for k, value in override.items()}}
+    if isinstance(base, list) and isinstance(override, list):
+        return base + override
+    if override is None or (key not in _POINTERS and not override and base is not None):
         return base
-    return over
+    return override
 
 
-#: Maps of texts: a key that is given replaces, be it empty.
+#: Plain maps, in which a key overrides even if its value is empty.
 _PLAIN_MAPS = ("labels", "sysctls", "options", "driver_opts", "ulimits", "x-sim")
-#: Numbers of which Docker knows whether they were given.
+#: Numbers that Docker stores as pointers, so that an explicit zero overrides.
 _POINTERS = ("replicas", "parallelism", "max_attempts", "retries")
 
 
 def _by(key: str) -> Callable[[list[Body], list[Body] | None], list[Body]]:
-    """One item for each value of the key, the later one; sorted by it."""
+    """Return a merge function for lists that keeps the last item for each value of `key`, sorted by that value."""
 
-    def merged(base: list[Body], over: list[Body] | None) -> list[Body]:
-        found = {item.get(key, ""): item for item in [*base, *(over or [])]}
-        return [found[value] for value in sorted(found)]
+    def merged(base: list[Body], override: list[Body] | None) -> list[Body]:
+        by_key = {item.get(key, ""): item for item in [*base, *(override or [])]}
+        return [by_key[value] for value in sorted(by_key)]
 
     return merged
 
 
-def _replaced(base: Any, over: Any) -> Any:
-    return over or base
+def _replaced(base: Any, override: Any) -> Any:
+    return override or base
 
 
-def _variables(base: dict[str, Any], over: dict[str, Any] | None) -> dict[str, Any]:
-    """A variable without a value leaves the one that there is."""
-    return {**base, **{name: value or base.get(name, value) for name, value in (over or {}).items()}}
+def _variables(base: dict[str, Any], override: dict[str, Any] | None) -> dict[str, Any]:
+    """Merge environment variables. A variable without a value keeps its earlier value."""
+    return {**base, **{name: value or base.get(name, value) for name, value in (override or {}).items()}}
 
 
-def _logging(base: Body, over: Body | None) -> Body:
-    """Options of another driver are replaced. Quirk: where there were none, the later's are lost."""
-    if over is None:
+def _logging(base: Body, override: Body | None) -> Body:
+    """Merge `logging`. A new driver replaces all options. Quirk: if the base has no options, later ones are lost."""
+    if override is None:
         return base
-    drivers = base.get("driver"), over.get("driver")
+    drivers = base.get("driver"), override.get("driver")
     if all(drivers) and drivers[0] != drivers[1]:
-        return over
+        return override
     options = base.get("options")
-    merged = None if options is None else {**options, **(over.get("options") or {})}
+    merged = None if options is None else {**options, **(override.get("options") or {})}
     return {"driver": drivers[1] or drivers[0], "options": merged}
 
 
-def _networks(base: dict[str, Body | None], over: dict[str, Body | None] | None) -> dict[str, Body | None]:
-    """Quirk: of an attachment that stands in both, only the aliases are taken from the later."""
-    found = dict(base)
-    for name, body in (over or {}).items():
-        before = found.get(name)
-        if body is None and name in found:
+def _networks(base: dict[str, Body | None], override: dict[str, Body | None] | None) -> dict[str, Body | None]:
+    """Merge network attachments. Quirk: if both files have an attachment, only the later aliases are taken."""
+    result = dict(base)
+    for name, body in (override or {}).items():
+        existing = result.get(name)
+        if body is None and name in result:
             continue
-        found[name] = body if before is None or body is None else {**before, "aliases": body.get("aliases")}
-    return found
+        result[name] = body if existing is None or body is None else {**existing, "aliases": body.get("aliases")}
+    return result
 
 
 _SPECIAL: dict[str, Callable[[Any, Any], Any]] = {

@@ -1,4 +1,4 @@
-"""What the files of a stack say and where, for tools that point at a line or write an override for `-c`."""
+"""Looks up a stack's keys and their locations in its files, for tools that cite a line or write an override file."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ from .source import KeyPath
 class Location(NamedTuple):
     file: str
     line: int
-    name: str  # the file without its folder, unless another file of the stack has the same name
+    name: str  # the file's base name, or its path if another file of the stack has the same name
 
     def __str__(self) -> str:
         return f"{self.name}:{self.line}" if self.line else self.name
 
 
 def locate(stack: Stack, path: KeyPath) -> Location:
-    """The line of a key in the last file that sets it; if none does, the line of the closest key above it."""
+    """Return a key's location in the last file that sets it, or else the location of its closest parent."""
     sources = stack._loaded.sources
     exact = [source for source in sources if source.depth(path) == len(path)]
     source = exact[-1] if exact else max(sources, key=lambda source: source.depth(path))
@@ -37,47 +37,47 @@ def locate(stack: Stack, path: KeyPath) -> Location:
 
 
 def version(stack: Stack) -> str | None:
-    """The `version` that another file needs to be merged with the stack's files; None if it must have none."""
-    found: str | None = stack._loaded.sources[0].data.get("version")
-    return found
+    """Return the `version` that an override file must have, or None if it must have none."""
+    declared: str | None = stack._loaded.sources[0].data.get("version")
+    return declared
 
 
 def required_version(stack: Stack, data: Mapping[str, Any]) -> str:
-    """The lowest file version that allows these keys, if that of the stack is too old for them; otherwise ""."""
-    own = stack._loaded.sources[0].minor or 0
-    for minor in range(own, schema.NEWEST + 1):
+    """Return the lowest file version that allows these keys if the stack's version is too old, and otherwise ""."""
+    current = stack._loaded.sources[0].minor or 0
+    for minor in range(current, schema.NEWEST + 1):
         problems: list[str] = []
         schema.check(data, minor, lambda path, text, problems=problems: problems.append(text))  # type: ignore[misc]
         if not problems:
-            return "" if minor == own else f"3.{minor}"
+            return "" if minor == current else f"3.{minor}"
     raise AssertionError(f"no file version allows {data}")
 
 
 def network_keys(stack: Stack, full_name: str) -> tuple[str, dict[str, Any]] | None:
-    """The name under `networks:` and the keys as written, variables included; None if the stack does not create it."""
+    """Return a network's name under `networks:` and its raw keys, or None if the stack does not create it."""
     declared = stack._loaded.config.networks
     for key in [*declared, "default"]:
         body = declared.get(key, {})
         if not body.get("external") and (body.get("name") or stack._naming.scope(key)) == full_name:
             written = [(source.data.get("networks") or {}) for source in stack._loaded.sources]
-            return key, next((dict(one[key] or {}) for one in reversed(written) if key in one), {})
+            return key, next((dict(section[key] or {}) for section in reversed(written) if key in section), {})
     return None
 
 
 def service_keys(stack: Stack, service: str) -> Mapping[str, Any]:
-    """The keys that the files give for a service, without defaults."""
+    """Return the keys that the files set for a service, without defaults."""
     return stack._loaded.config.services.get(stack.short(service), {})
 
 
 def simulated(stack: Stack, service: str) -> dict[str, Any]:
-    """`x-sim`, and over it the labels that stand for it."""
+    """Return a service's `x-sim` settings. Settings given as labels take precedence."""
     body = service_keys(stack, service)
     labels = {**((body.get("deploy") or {}).get("labels") or {}), **(body.get("labels") or {})}
     return {**(body.get("x-sim") or {}), **of_labels(labels, **READERS)}
 
 
 def accepted(stack: Stack, service: str) -> tuple[str, ...]:
-    """The findings of `survive` that a service accepts with `x-sim: {accept: ...}`."""
+    """Return the findings of `survive` that a service accepts with `x-sim: {accept: ...}`."""
     return tuple(simulated(stack, service).get("accept", ()))
 
 
@@ -86,5 +86,5 @@ def declared_role(stack: Stack, service: str) -> Role | None:
 
 
 def external_volumes(stack: Stack) -> set[str]:
-    """The names of the volumes that the stack does not create, so that their driver is unknown."""
+    """Return the names of the volumes that the stack does not create. Their driver is unknown."""
     return {body.get("name") or key for key, body in stack._loaded.config.volumes.items() if body.get("external")}

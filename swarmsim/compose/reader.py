@@ -1,15 +1,14 @@
-"""YAML with line numbers, for stack files and scenario files: plain data, and the line of every key path.
+"""Parses stack files and scenario files into plain data, and records the line of every key path.
 
-Scanning and parsing are ruamel.yaml's; what a text means is ours, for it must be what Docker's YAML makes of it
-(gopkg.in/yaml.v3 `resolve`): only true and false are booleans, `0440` and `0o440` are octal,
-`22:22` is a text, `1_000` a number. Scenario files (version "1.2") are read by the same table, because Compose's words
-stand in them too; they differ in two things: more than one document is an error, where Docker reads the first and
-drops the rest, and a date stays a text, where Docker makes a moment of it. A file is UTF-8, or UTF-16 that says so in
-its first bytes (Windows PowerShell's `>` writes it); `-` is the standard input.
+ruamel.yaml scans and parses, but we resolve scalars ourselves to match Docker (gopkg.in/yaml.v3 `resolve`): only true
+and false are booleans, `0440` and `0o440` are octal, `22:22` is a string, and `1_000` is a number. Scenario files
+contain Compose keys, so they follow the same rules, with two exceptions. A second document is an error, whereas Docker
+ignores it, and a date stays a string, whereas Docker makes it a timestamp.
 
-Everything that can be wrong with a file ends as one `Problem` with its line: tabs, open brackets, duplicate keys,
-tags, alias bombs, depth, size, bytes that are no text. Nodes are built from the parser's events without recursion, and
-aliases are expanded under a limit.
+A file is UTF-8, or UTF-16 with a byte order mark, which `>` in Windows PowerShell writes. `-` is the standard input.
+
+Every defect in a file becomes a `Problem` with a line number, including duplicate keys, alias bombs, excessive depth or
+size, and invalid bytes. Nodes are built from the parser's events without recursion.
 """
 
 from __future__ import annotations
@@ -50,11 +49,11 @@ KeyPath = tuple[Any, ...]
 Lines = dict[KeyPath, int]
 
 MAX_BYTES = 1 << 20
-#: The name of the standard input, as Docker's client takes it.
+#: The file name that means the standard input, as in Docker's client.
 STANDARD_INPUT = "-"
-#: How deep lists and mappings may stand in each other, aliases included.
+#: The maximum nesting depth of lists and mappings, after expanding aliases.
 MAX_DEPTH = 64
-#: How many nodes may come from aliases.
+#: The maximum number of nodes that aliases may add.
 MAX_ALIASED = 50_000
 
 _TEXT, _LIST, _MAP = range(3)
@@ -63,7 +62,7 @@ _MERGE = object()
 
 
 class _Node:
-    """A part of the document. `value`: a scalar, a list of nodes, or a list of (key, line of the key, node)."""
+    """A node of the document. `value` is a scalar, a list of (line, node), or a list of (key, line, node)."""
 
     __slots__ = ("kind", "line", "seen", "value")
 
@@ -71,25 +70,26 @@ class _Node:
         self.kind = kind
         self.line = line
         self.value = value
+        # For a mapping: the line of each key so far, to detect duplicates.
         self.seen: dict[Any, int] | None = None
 
 
 def read_yaml(path: str | os.PathLike[str], *, version: str = "1.2") -> tuple[Any, Lines]:
-    """The data of a file, and the line of each key path; `()` is the first line that says something.
+    """Return a file's data and the line of each key path, or raise `ScenarioError`.
 
-    `version` "1.1": a stack file, as Docker reads it; "1.2": a scenario. Raises `ScenarioError`.
+    `version` is "1.1" for a stack file and "1.2" for a scenario. The path `()` has the first line with content.
     """
     file = os.fspath(path)
     return parse_yaml(read_text(file), file=file, version=version)
 
 
 def parse_yaml(text: str, *, file: str, version: str = "1.2") -> tuple[Any, Lines]:
-    """The same for a text at hand; `file` is its name in errors."""
+    """Parse a string like `read_yaml`. `file` is the name to show in errors."""
     return _Reader(text, file, version).data(_document(text, file, version))
 
 
 def line_in(lines: Lines) -> Callable[[KeyPath], int]:
-    """Gives the line of a path, or of the innermost thing there is that it would stand in."""
+    """Return a function that gives the line of a path or, if the path does not exist, of its closest parent."""
 
     return partial(_line_in, lines)
 
@@ -102,12 +102,12 @@ def _line_in(lines: Lines, path: KeyPath) -> int:
 
 @lru_cache(maxsize=8)
 def _document(text: str, file: str, version: str) -> _Node | None:
-    """Scanned once, and kept: a file is read to see what it is, then for its words, and again for each seed."""
+    """Parse a text, with caching, because a file is read to find its kind, to load it, and again for each seed."""
     return _Reader(text, file, version).document()
 
 
 class _Reader:
-    """One reading of one text."""
+    """A single-use parser for one text."""
 
     def __init__(self, text: str, file: str, version: str) -> None:
         assert version in ("1.1", "1.2"), version
@@ -119,7 +119,7 @@ class _Reader:
         self.aliased = 0
 
     def document(self) -> _Node | None:
-        """Its root; None where there is nothing."""
+        """Return the document's root node, or None if it is empty."""
         try:
             yaml = YAML(typ="safe", pure=True)
             yaml.Scanner = _Scanner
@@ -127,14 +127,14 @@ class _Reader:
         except MarkedYAMLError as error:
             self._explain(error)
         except (YAMLError, ValueError, OverflowError, AssertionError, IndexError, AttributeError) as error:
-            # ruamel's reader tells a character it cannot take by its position; rubbish may trip its scanner.
+            # ruamel reports an invalid character by its position. Garbage input can also crash its scanner.
             position = getattr(error, "position", None)
             line = self.text.count("\n", 0, position) + 1 if isinstance(position, int) else 0
-            what = "control characters are not allowed" if line else "this cannot be read as YAML"
-            self._fail(line, f"{'yaml' if self.docker else 'invalid YAML'}: {what}; write plain UTF-8 text")
+            message = "control characters are not allowed" if line else "this cannot be read as YAML"
+            self._fail(line, f"{'yaml' if self.docker else 'invalid YAML'}: {message}; write plain UTF-8 text")
 
     def data(self, root: _Node | None) -> tuple[Any, Lines]:
-        """What the document says, new each time: whoever has it may change it."""
+        """Convert the nodes to fresh data that the caller may modify, and return it with the lines."""
         if root is None:
             self.lines[()] = 1
             return None, self.lines
@@ -143,24 +143,24 @@ class _Reader:
 
     # -- events to nodes --
     def _build(self, events: Iterator[Any]) -> _Node | None:
-        """The first document's root; None where there is none."""
+        """Build the nodes of the first document and return its root, or None if there is none."""
         anchors: dict[str, _Node] = {}
         open_nodes: list[_Node] = []
-        keys: list[Any] = []  # for each open mapping, the key that waits for its value, or _NO_KEY
+        keys: list[Any] = []  # for each open mapping, the key whose value comes next, or _NO_KEY
         root: _Node | None = None
         for event in events:
             kind = type(event)
             if kind is ScalarEvent:
                 node = self._scalar(event)
             elif kind is AliasEvent:
-                found = anchors.get(event.anchor)
-                if found is None:
-                    what = f"unknown anchor '{event.anchor}' referenced"
-                    self._fail(event.start_mark.line + 1, f"yaml: {what}; write &{event.anchor} before it")
-                if any(found is node for node in open_nodes):
-                    what = f"anchor '{event.anchor}' value contains itself"
-                    self._fail(event.start_mark.line + 1, f"yaml: {what}; write the value without the alias")
-                node = found
+                target = anchors.get(event.anchor)
+                if target is None:
+                    message = f"unknown anchor '{event.anchor}' referenced"
+                    self._fail(event.start_mark.line + 1, f"yaml: {message}; write &{event.anchor} before it")
+                if any(target is node for node in open_nodes):
+                    message = f"anchor '{event.anchor}' value contains itself"
+                    self._fail(event.start_mark.line + 1, f"yaml: {message}; write the value without the alias")
+                node = target
             elif kind is MappingStartEvent or kind is SequenceStartEvent:
                 self._check_tag(event, ("map",) if kind is MappingStartEvent else ("seq",))
                 node = _Node(_MAP if kind is MappingStartEvent else _LIST, event.start_mark.line + 1, [])
@@ -190,13 +190,13 @@ class _Reader:
         return root
 
     def _check_version(self, event: Any) -> None:
-        """`%YAML 1.1` is what Docker's parser takes."""
+        """Reject any `%YAML` directive other than 1.1, as Docker's parser does."""
         if self.docker and event.version not in (None, (1, 1)):
             text = "yaml: found incompatible YAML document; remove the %YAML line"
             self._fail(event.start_mark.line + 1, text)
 
     def _put(self, parent: _Node, keys: list[Any], node: _Node, event: Any) -> None:
-        """Hang a finished or just begun node under its parent: an item, a key, or a key's value."""
+        """Attach a node to its parent as a list item, a key, or a key's value."""
         if parent.kind == _LIST:
             parent.value.append((event.start_mark.line + 1, node))
         elif keys[-1] is _NO_KEY:
@@ -209,7 +209,7 @@ class _Reader:
     def _key(self, parent: _Node, node: _Node, event: Any) -> tuple[Any, int]:
         line = event.start_mark.line + 1
         if node.kind != _TEXT:
-            self._no_key = node  # told when it has been read to its end
+            self._no_key = node  # reported once the whole node has been read
             if isinstance(event, AliasEvent):
                 self._check_key(node)
             return None, line
@@ -219,25 +219,25 @@ class _Reader:
             parent.seen = {}
         # 1, 1.0 and True are one key to Python, three to YAML.
         identity = key if isinstance(key, str) or key is _MERGE else (type(key), key)
-        before = parent.seen.setdefault(identity, line)
-        if before != line or len(parent.seen) == len(parent.value):
-            self._duplicate("<<" if key is _MERGE else key, line, before)
+        first_line = parent.seen.setdefault(identity, line)
+        if first_line != line or len(parent.seen) == len(parent.value):
+            self._duplicate("<<" if key is _MERGE else key, line, first_line)
         return key, line
 
     def _check_key(self, node: _Node) -> None:
-        """A list or a mapping cannot be a key; `hostname: {{.Node.Hostname}}` without quotes has one."""
+        """Reject a list or mapping that is used as a key, as in an unquoted `hostname: {{.Node.Hostname}}`."""
         if node is self._no_key:
             shown = _in_go(node) if self.docker else "a list or a mapping"
-            instead = "use a string as the key, or quote values that start with {{"
-            self._fail(node.line, f"{'yaml' if self.docker else 'invalid YAML'}: invalid map key: {shown}; {instead}")
+            hint = "use a string as the key, or quote values that start with {{"
+            self._fail(node.line, f"{'yaml' if self.docker else 'invalid YAML'}: invalid map key: {shown}; {hint}")
 
-    def _duplicate(self, key: Any, line: int, before: int) -> NoReturn:
+    def _duplicate(self, key: Any, line: int, first_line: int) -> NoReturn:
         shown = f'"{key}"' if isinstance(key, str) else key
-        text = f"line {line}: mapping key {shown} already defined at line {before}"
+        text = f"line {line}: mapping key {shown} already defined at line {first_line}"
         self._fail(line, f"{'yaml: unmarshal errors' if self.docker else 'invalid YAML'}: {text}; write it once")
 
     def _end(self, events: Iterator[Any]) -> None:
-        """After the first document: Docker never reads on; in a scenario nothing may follow."""
+        """Reject a second document in a scenario. Docker never reads past the first document."""
         if self.docker:
             return
         line = 0
@@ -274,12 +274,12 @@ class _Reader:
         self._fail(event.start_mark.line + 1, text)
 
     def _ignores(self, tag: str) -> bool:
-        """Docker's parser knows no tag of Compose's, `!reset` or `!override`: it reads what stands after it."""
+        """Return True for a local tag such as `!reset` or `!override`, which Docker's parser skips."""
         return self.docker and tag.startswith("!") and len(tag) > 1
 
     # -- nodes to data --
     def _expand(self, node: _Node, path: KeyPath, depth: int, aliased: bool) -> Any:
-        """Plain data; aliases become copies, merge keys are resolved, and `lines` is filled."""
+        """Convert a node to plain data, copying aliases, resolving merge keys and filling `lines`."""
         if depth > MAX_DEPTH:
             self._fail(node.line, f"nested more than {MAX_DEPTH} levels deep; reduce the nesting")
         if node.seen is not None and _MERGE in node.seen:
@@ -290,21 +290,21 @@ class _Reader:
         if node.kind == _MAP:
             data = {}
             for key, line, child in node.value:
-                below = (*path, key)
-                lines[below] = line
-                data[key] = child.value if child.kind == _TEXT else expand(child, below, depth + 1, aliased)
+                child_path = (*path, key)
+                lines[child_path] = line
+                data[key] = child.value if child.kind == _TEXT else expand(child, child_path, depth + 1, aliased)
             self._count(len(data))
             return data
         items = []
         for index, (line, child) in enumerate(node.value):
-            below = (*path, index)
-            lines[below] = line
-            items.append(child.value if child.kind == _TEXT else expand(child, below, depth + 1, aliased))
+            child_path = (*path, index)
+            lines[child_path] = line
+            items.append(child.value if child.kind == _TEXT else expand(child, child_path, depth + 1, aliased))
         self._count(len(items))
         return items
 
     def _merged(self, node: _Node, path: KeyPath, depth: int, aliased: bool) -> dict[Any, Any]:
-        """`<<`: a shallow merge; own keys win, then the first of several sources (yaml.v3 decode.go, `merge`)."""
+        """Expand a mapping with `<<`. Its own keys win, then those of earlier sources (yaml.v3 decode.go, `merge`)."""
         pairs: dict[Any, tuple[int, _Node]] = {k: (line, child) for k, line, child in node.value if k is not _MERGE}
         for key, line, child in node.value:
             if key is _MERGE:
@@ -312,14 +312,14 @@ class _Reader:
                     pairs.setdefault(source_key, (source_line, source))
         data = {}
         for key, (line, child) in pairs.items():
-            below = (*path, key)
-            self.lines[below] = line
-            data[key] = self._expand(child, below, depth + 1, aliased)
+            child_path = (*path, key)
+            self.lines[child_path] = line
+            data[key] = self._expand(child, child_path, depth + 1, aliased)
         self._count(len(data))
         return data
 
     def _sources(self, node: _Node, line: int, depth: int) -> Iterator[tuple[Any, int, _Node]]:
-        """The pairs that `<<` brings in, in the order in which they count."""
+        """Yield the pairs that `<<` merges in, from the highest precedence to the lowest."""
         if depth > MAX_DEPTH:
             self._fail(line, f"nested more than {MAX_DEPTH} levels deep; reduce the nesting")
         maps = [node] if node.kind == _MAP else [n for _, n in node.value] if node.kind == _LIST else [node]
@@ -333,7 +333,7 @@ class _Reader:
                     yield from self._sources(child, at, depth + 1)
 
     def _count(self, nodes: int) -> None:
-        """All nodes are counted, which is cheap; only aliases can make more of them than the text has characters."""
+        """Count expanded nodes to detect alias bombs. Only aliases can make more nodes than the text has characters."""
         self.aliased += nodes
         if self.aliased > MAX_ALIASED + len(self.text):
             self._fail(0, "yaml: document contains excessive aliasing; use fewer aliases")
@@ -343,31 +343,33 @@ class _Reader:
         raise ScenarioError([explained(Problem(self.file, line, text), self.text)])
 
     def _explain(self, error: MarkedYAMLError) -> NoReturn:
-        """Words for what the scanner or parser stumbled over: libyaml's, as Docker shows them, and what to write."""
+        """Raise a ruamel syntax error with libyaml's message, which Docker shows, and a suggested fix."""
         problem, context = error.problem or "", error.context or ""
         mark = error.problem_mark or error.context_mark
         line = min(mark.line, max(self.text.count("\n") - self.text.endswith("\n"), 0)) + 1 if mark else 0
         start = error.context_mark.line + 1 if error.context_mark else line
-        what, instead = next(
+        message, hint = next(
             ((w, i) for pattern, w, i in _SLIPS if re.search(pattern, f"{context}: {problem}")), (problem, "")
         )
         if "'\\t'" in problem and _ends_plainly(self.text.splitlines()[: line - 1]):
-            what = "found a tab character that violates indentation"
-        if not what:
-            what = "could not find what should be here"
-        title = _title(self.text)
-        if title and title < line:
-            where = f"yaml: line {line}" if self.docker else "invalid YAML"
-            self._fail(title, f"{where}: {what}; line {title} is text without a key, so comment it out with #")
-        instead = instead.format(start=start) if instead else "compare this line with the one before it"
-        self._fail(line, f"{f'yaml: line {line}' if self.docker else 'invalid YAML'}: {what}; {instead}")
+            message = "found a tab character that violates indentation"
+        if not message:
+            message = "could not find what should be here"
+        text_line = _title(self.text)
+        if text_line and text_line < line:
+            prefix = f"yaml: line {line}" if self.docker else "invalid YAML"
+            self._fail(
+                text_line, f"{prefix}: {message}; line {text_line} is text without a key, so comment it out with #"
+            )
+        hint = hint.format(start=start) if hint else "compare this line with the one before it"
+        self._fail(line, f"{f'yaml: line {line}' if self.docker else 'invalid YAML'}: {message}; {hint}")
 
 
 _NO_KEY = object()
 
 
 class _Scanner(Scanner):
-    """ruamel's, but for tabs: libyaml takes them for spaces where no key may begin, as before a comment (scanner.c)."""
+    """A ruamel scanner that, like libyaml's scanner.c, treats tabs as spaces wherever no key can start."""
 
     def scan_to_next_token(self) -> Any:
         while True:
@@ -393,22 +395,22 @@ def _is_empty(event: Any) -> bool:
 
 
 def _title(text: str) -> int:
-    """The line of a text that somebody wrote above the YAML, or 0."""
+    """Return the line number of prose that was written above the YAML, or 0."""
     for number, line in enumerate(text.splitlines(), 1):
-        said = line.strip()
-        if said and said[0] not in "#%" and said != "---":
-            return 0 if ":" in said or said[0] in "-{[\"'&!|>?" else number
+        content = line.strip()
+        if content and content[0] not in "#%" and content != "---":
+            return 0 if ":" in content or content[0] in "-{[\"'&!|>?" else number
     return 0
 
 
 def _in_go(node: _Node) -> str:
-    """As Go's %#v prints the data."""
+    """Format a node like Go's %#v."""
     if node.kind == _LIST:
         return f"[]interface {{}}{{{', '.join(_in_go(item) for _, item in node.value)}}}"
     if node.kind == _MAP:
-        texts = all(isinstance(key, str) for key, _, _ in node.value)
+        has_string_keys = all(isinstance(key, str) for key, _, _ in node.value)
         pairs = sorted(f"{_scalar_in_go(key)}:{_in_go(child)}" for key, _, child in node.value)
-        return f"map[{'string' if texts else 'interface {}'}]interface {{}}{{{', '.join(pairs)}}}"
+        return f"map[{'string' if has_string_keys else 'interface {}'}]interface {{}}{{{', '.join(pairs)}}}"
     return _scalar_in_go(node.value)
 
 
@@ -421,12 +423,12 @@ def _scalar_in_go(value: Any) -> str:
 
 
 def _ends_plainly(lines: list[str]) -> bool:
-    """Does the last of them that says something end with a text that could go on in the next line?"""
+    """Return True if the last non-empty line ends with a plain scalar, which could continue on the next line."""
     last = next((line.strip() for line in reversed(lines) if line.strip()), "")
     return bool(last) and "#" not in last and last[-1] not in ":\"'>|-]},[{"
 
 
-#: ruamel's context and problem; libyaml's words for it; what to write.
+#: A pattern for ruamel's context and problem, libyaml's message for the same error, and the suggested fix.
 _SLIPS = [
     (r"found character '\\t'", "found character that cannot start any token", "indent with spaces, not with tabs"),
     (r"found character '%'", "found character that cannot start any token", "quote values that start with %"),
@@ -471,7 +473,7 @@ _SLIPS = [
 ]
 
 
-# ---- what a plain scalar means ---------------------------------------------------------------------------
+# ---- resolving plain scalars -----------------------------------------------------------------------------
 
 _WORDS: dict[str, Any] = {
     **dict.fromkeys(("", "~", "null", "Null", "NULL")),
@@ -485,12 +487,12 @@ _NUMBERISH = frozenset("0123456789+-.")
 _INT = re.compile(r"[-+]?(?:0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO]?[0-7]+|[1-9][0-9]*|0)")
 _FLOAT = re.compile(r"[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?")
 _DATE = re.compile(r"\d{4}-\d{1,2}-\d{1,2}")
-#: Longer numbers are no 64-bit integers, and Python refuses to read very long ones.
+#: Longer numbers cannot be 64-bit integers, and Python refuses to parse very long ones.
 _MAX_DIGITS = 80
 
 
 def resolve(text: str) -> Any:
-    """What a scalar without quotes means: a text, a number, a boolean or None (yaml.v3 resolve.go)."""
+    """Resolve an unquoted scalar to a string, a number, a boolean or None (yaml.v3 resolve.go)."""
     if text in _WORDS:
         return _WORDS[text]
     if text[0] not in _NUMBERISH:
@@ -510,13 +512,13 @@ def resolve(text: str) -> Any:
 
 
 class Real(float):
-    """A number that remembers how it was written: `3.10` is 3.1, and may have been meant as a text."""
+    """A float that remembers its spelling, because `3.10` parses as 3.1 but may have been meant as a string."""
 
     written: str
 
 
 def _integer(text: str) -> int:
-    """Go's strconv.ParseInt with base 0: a leading 0 is octal."""
+    """Parse an integer like Go's strconv.ParseInt with base 0, where a leading 0 means octal."""
     sign = -1 if text[0] == "-" else 1
     digits = text.lstrip("+-").lower()
     if digits[:2] in ("0x", "0b", "0o"):
@@ -525,7 +527,7 @@ def _integer(text: str) -> int:
 
 
 def _moment(text: str) -> str:
-    """A date becomes a Go time.Time, and that prints so."""
+    """Format a date as Go prints a time.Time, which is what Docker's parser makes of it."""
     try:
         day = datetime.date(*map(int, text.split("-")))
     except ValueError:
@@ -536,24 +538,24 @@ def _moment(text: str) -> str:
 # ---- bytes -----------------------------------------------------------------------------------------------
 
 
-#: The standard input, once this process or the one that started it has read it.
+#: The content of the standard input, once this process or its parent has read it.
 _PIPED: list[bytes] = []
 
 
 def standard_input(limit: int = MAX_BYTES) -> bytes:
-    """All of it: read once, for a file is read more than once."""
+    """Return the whole standard input. It is cached, because a file is read more than once."""
     if not _PIPED:
         _PIPED.append(sys.stdin.buffer.read(limit + 1))
     return _PIPED[0]
 
 
 def take_standard_input(data: bytes) -> None:
-    """For a worker process, whose own standard input is another."""
+    """Set the cached standard input in a worker process, which cannot read its parent's."""
     _PIPED[:] = [data]
 
 
 def read_text(file: str, limit: int = MAX_BYTES) -> str:
-    """The text of a file; every way in which there is none is a problem of the user's."""
+    """Return the text of a file. Raise `ScenarioError` for every reason why it cannot be read."""
 
     def fail(text: str, line: int = 0) -> NoReturn:
         raise ScenarioError([Problem(file, line, text)])
@@ -577,8 +579,8 @@ def read_text(file: str, limit: int = MAX_BYTES) -> str:
     encoding = encoding_of(data)
     kind = output_kind(_beginning(data))
     if kind is not None:
-        instead = "open it with `swarmsim replay` or `swarmsim why`" if kind == "trace" else "name a YAML file instead"
-        fail(f"this is {KINDS[kind]}, not a scenario or a stack file; {instead}")
+        hint = "open it with `swarmsim replay` or `swarmsim why`" if kind == "trace" else "name a YAML file instead"
+        fail(f"this is {KINDS[kind]}, not a scenario or a stack file; {hint}")
     if len(data) > limit:
         fail(f"larger than the limit of {limit >> 20} MiB; shorten or split it")
     try:
@@ -588,7 +590,7 @@ def read_text(file: str, limit: int = MAX_BYTES) -> str:
 
 
 def _beginning(data: bytes) -> str:
-    """The first text of a file, which may be compressed with gzip, as traces often are."""
+    """Return the start of a file as text, decompressing it if it is gzipped, as traces often are."""
     with suppress(zlib.error):
         data = zlib.decompressobj(16 + zlib.MAX_WBITS).decompress(data, 8192) or data
     return data[:8192].decode(encoding_of(data), "ignore")

@@ -1,10 +1,10 @@
-"""What a stack file may contain: the keys of each version, the types of their values, and the words where they differ.
+"""Validates the keys and types in a stack file, for Compose file versions 3.0 to 3.13.
 
-Docker checks each file against a JSON schema of its `version` (docker/cli cli/compose/schema). The table at the end
-says the same for 3.0 to 3.13 at once: `Since` marks a key that came later and is refused as unknown before. The
-messages are Docker's, with what to write after them; where Docker stops at one, all are told.
+Docker checks each file against the JSON schema of its `version` (docker/cli cli/compose/schema). The table at the end
+of this module covers all versions, with `Since` marking the keys that were added later. The messages are Docker's,
+followed by a suggested fix. Docker stops at the first error, but we report them all.
 
-Here also: which versions there are, and which keys Docker forbids, ignores with a word, or ignores in silence.
+This module also lists the keys that Docker forbids, and those that it ignores with a warning.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from ..api.behaviour import resembles
 from . import short_forms, units
 from .source import KeyPath
 
-#: Told of what is wrong: the path of the key, and the words.
+#: A callback that gets the key path and the message of each problem.
 Tell = Callable[[KeyPath, str], None]
 
 NEWEST = 13
@@ -28,26 +28,26 @@ NEWEST = 13
 # ---- versions --------------------------------------------------------------------------------------------
 
 
-def minor_version(data: Mapping[Any, Any], tell: Tell) -> int | None:
-    """The minor version of a file; absent, empty and "3" are the newest (docker/cli schema.go, `normalizeVersion`).
+def minor_version(data: Mapping[Any, Any], report: Tell) -> int | None:
+    """Return N of a file's version 3.N, or None if it is not supported, in which case no schema applies.
 
-    None: there is no schema for it, and there is no use in telling what else is wrong.
+    A missing or empty version, or "3", means the newest (docker/cli schema.go, `normalizeVersion`).
     """
     if "version" not in data:
         return NEWEST
-    said = data["version"]
-    text = units.printed(said)
+    declared = data["version"]
+    text = units.printed(declared)
     if text in ("", "3") or text in [f"3.{minor}" for minor in range(NEWEST + 1)]:
-        if not isinstance(said, str):
-            written = getattr(said, "written", text)  # 3.10 is the number 3.1
-            tell(("version",), f'version must be a string; write version: "{written}"')
+        if not isinstance(declared, str):
+            written = getattr(declared, "written", text)  # 3.10 is the number 3.1
+            report(("version",), f'version must be a string; write version: "{written}"')
         return NEWEST if text in ("", "3") else int(text[2:])
-    instead = f'write version: "3.0" to "3.{NEWEST}", or remove it'
-    tell(("version",), f"unsupported Compose file version: {text[:40]}; {instead}")
+    hint = f'write version: "3.0" to "3.{NEWEST}", or remove it'
+    report(("version",), f"unsupported Compose file version: {text[:40]}; {hint}")
     return None
 
 
-# ---- what Docker does not do ----------------------------------------------------------------------------------
+# ---- keys that Docker forbids or ignores -----------------------------------------------------------------
 
 _LIMITS = "Set resource limits using deploy.resources"
 FORBIDDEN = {
@@ -99,14 +99,14 @@ DEPRECATED = {
 }
 
 
-def check_forbidden(data: Mapping[Any, Any], tell: Tell) -> None:
-    """Before all else, on the words as written (loader.go, `validateForbidden`)."""
+def check_forbidden(data: Mapping[Any, Any], report: Tell) -> None:
+    """Report forbidden keys. This runs first, before variables are substituted (loader.go, `validateForbidden`)."""
     services = data.get("services")
     for name, service in services.items() if isinstance(services, Mapping) else ():
         for key in service if isinstance(service, Mapping) else ():
             if key in FORBIDDEN:
                 text = f"Compose file contains unsupported options: {key}: {FORBIDDEN[key]}"
-                tell(("services", name, key), f"{text.removesuffix('.')}; {_INSTEAD_OF_FORBIDDEN[key]}")
+                report(("services", name, key), f"{text.removesuffix('.')}; {_INSTEAD_OF_FORBIDDEN[key]}")
 
 
 # ---- rules -----------------------------------------------------------------------------------------------
@@ -114,7 +114,7 @@ def check_forbidden(data: Mapping[Any, Any], tell: Tell) -> None:
 
 @dataclass(frozen=True)
 class Scalar:
-    """A text, number, boolean or null. `check` raises `ValueError` with what is wrong with a text or number."""
+    """A rule for a string, number, boolean or null. `check` raises `ValueError` for an invalid value."""
 
     types: tuple[str, ...]
     check: Callable[[Any], None] | None = None
@@ -129,18 +129,20 @@ class ListOf:
 
 @dataclass(frozen=True)
 class Fields:
-    """A mapping. `keys` may stand in it, and names that match `pattern`, with a value after `named`.
+    """A rule for a mapping. Keys that no field below allows are rejected."""
 
-    `extensions`: the version that allows `x-…`. Other keys are refused, unless `open` lets them pass, or `others` says
-    what they may be. `before` and `also`: types that may stand in place of the mapping.
-    """
-
+    #: The fixed keys and their rules.
     keys: Mapping[str, Rule] = field(default_factory=dict)
+    #: The rule for user-chosen keys, which must match `pattern`.
     named: Rule | None = None
     pattern: str = r"[a-zA-Z0-9._-]+"
+    #: The first minor version that allows `x-…` keys.
     extensions: int | None = None
+    #: Accept any other key without checking it.
     open: bool = False
+    #: The rule for all other keys.
     others: Rule | None = None
+    #: `also` and `before` are types allowed instead of a mapping. Messages list them after and before "mapping".
     also: tuple[str, ...] = ()
     before: tuple[str, ...] = ()
     required: tuple[str, ...] = ()
@@ -152,7 +154,7 @@ class Fields:
 
 @dataclass(frozen=True)
 class Either:
-    """The first of several forms that takes the value's type; where none does, the first is asked for."""
+    """A choice of rules. The first that accepts the value's type applies; if none does, the first is reported."""
 
     forms: tuple[Rule, ...]
 
@@ -163,7 +165,7 @@ class Either:
 
 @dataclass(frozen=True)
 class Since:
-    """A key that came with version 3.`minor`; before it, `old` holds, or the key is unknown."""
+    """A rule that applies since version 3.`minor`. In earlier versions, `old` applies, or the key is unknown."""
 
     minor: int
     rule: Rule
@@ -177,32 +179,32 @@ class Since:
 Rule = Scalar | ListOf | Fields | Either | Since
 
 
-def check(data: Any, minor: int, tell: Tell) -> None:
-    """Tell all that is wrong with a file of version 3.`minor`."""
-    _Check(minor, tell).value(FILE, data, ())
+def check(data: Any, minor: int, report: Tell) -> None:
+    """Report every schema violation in a file of version 3.`minor`."""
+    _Check(minor, report).value(FILE, data, ())
 
 
 class _Check:
-    """One file's check."""
+    """A recursive schema check of one file."""
 
-    def __init__(self, minor: int, tell: Tell) -> None:
+    def __init__(self, minor: int, report: Tell) -> None:
         self.minor = minor
-        self.tell = tell
+        self.tell = report
 
     def value(self, rule: Rule, value: Any, path: KeyPath) -> None:
-        found = self.at_version(rule)
-        assert found is not None, "an unknown key is told by its mapping"
-        if isinstance(found, Either):
-            found = next((form for form in found.forms if _takes(form, value)), found.forms[0])
-        if not _takes(found, value):
-            instead = _as_pair(path, value) or _instead(found, value)
-            self.tell(path, f"{dotted(path)} must be a {_or(found.types)}; {instead}")
-        elif isinstance(found, Fields) and isinstance(value, Mapping):
-            self.fields(found, value, path)
-        elif isinstance(found, ListOf):
-            self.items(found, value, path)
-        elif isinstance(found, Scalar):
-            self.scalar(found, value, path)
+        active = self.at_version(rule)
+        assert active is not None, "an unknown key is told by its mapping"
+        if isinstance(active, Either):
+            active = next((form for form in active.forms if _takes(form, value)), active.forms[0])
+        if not _takes(active, value):
+            hint = _as_pair(path, value) or _instead(active, value)
+            self.tell(path, f"{dotted(path)} must be a {_or(active.types)}; {hint}")
+        elif isinstance(active, Fields) and isinstance(value, Mapping):
+            self.fields(active, value, path)
+        elif isinstance(active, ListOf):
+            self.items(active, value, path)
+        elif isinstance(active, Scalar):
+            self.scalar(active, value, path)
 
     def at_version(self, rule: Rule) -> Rule | None:
         while isinstance(rule, Since):
@@ -252,8 +254,8 @@ class _Check:
             elif not rule.open and not self.extension(rule, key):
                 self.unknown(rule, key, child, path)
             elif not rule.open and _is_ignored_x_sim(key, child, path):
-                instead = "did you mean `x-sim`?" if path[0] == "services" else "write `x-sim` in a service"
-                self.tell((*path, key), f"{dotted(path)}: nothing reads `{key}`; {instead}")
+                hint = "did you mean `x-sim`?" if path[0] == "services" else "write `x-sim` in a service"
+                self.tell((*path, key), f"{dotted(path)}: nothing reads `{key}`; {hint}")
             else:
                 self.plain_data(child, (*path, key))
         for key in rule.required:
@@ -264,7 +266,7 @@ class _Check:
         return rule.extensions is not None and self.minor >= rule.extensions and key.startswith("x-")
 
     def plain_data(self, value: Any, path: KeyPath) -> None:
-        """What is not looked at must still be something that JSON can say."""
+        """Check that a value without a rule can still be encoded as JSON."""
         if isinstance(value, Mapping):
             self.fields(_ANYTHING, value, path)
         elif isinstance(value, list):
@@ -302,12 +304,12 @@ class _Check:
 
 
 def dotted(path: KeyPath) -> str:
-    """`services.web.ports.0`, as Docker names a place; the whole file is `(root)`."""
+    """Format a path as Docker does, such as `services.web.ports.0`, or `(root)` for the whole file."""
     return ".".join(str(step) for step in path) or "(root)"
 
 
 def _kind(value: Any) -> tuple[str, ...]:
-    """The types of JSON that a value has."""
+    """Return the JSON Schema types that a value has."""
     if value is None:
         return ("null",)
     if isinstance(value, bool):
@@ -324,12 +326,12 @@ def _takes(rule: Rule, value: Any) -> bool:
 
 
 def _is_ignored_x_sim(key: str, value: Any, path: KeyPath) -> bool:
-    """A misspelt or misplaced `x-sim`. At the top of a file, any extension may hold an anchor."""
+    """Return True for a misspelled or misplaced `x-sim`. Top-level extensions are exempt, as they hold anchors."""
     return bool(path) and (key, path[0], len(path)) != ("x-sim", "services", 2) and resembles(key, value)
 
 
 def _frozen(value: Any) -> Any:
-    """Equal for what is equal in JSON."""
+    """Return a hashable form of a value, which is equal for values that are equal in JSON."""
     if isinstance(value, Mapping):
         return "mapping", tuple(sorted((repr(key), repr(_frozen(item))) for key, item in value.items()))
     return ("list", tuple(map(_frozen, value))) if isinstance(value, list) else (_kind(value), value)
@@ -340,7 +342,7 @@ def _or(types: tuple[str, ...]) -> str:
 
 
 def _as_pair(path: KeyPath, value: Any) -> str:
-    """`- TZ: UTC`: an item of a list of `NAME=value`, written as a key."""
+    """Return a hint if a list item was written as `- TZ: UTC` instead of `- TZ=UTC`, and otherwise ""."""
     if len(path) < 2 or path[-2] not in ("environment", "labels", "args") or not isinstance(path[-1], int):
         return ""
     pairs = list(value.items()) if isinstance(value, Mapping) else []
@@ -348,22 +350,22 @@ def _as_pair(path: KeyPath, value: Any) -> str:
 
 
 def _instead(rule: Rule, value: Any) -> str:
-    """What to write in place of a value of a wrong type."""
-    wanted = rule.types[0]
+    """Return a hint for a value of the wrong type."""
+    expected = rule.types[0]
     if value is None and "mapping" not in rule.types and "list" not in rule.types:
         return "write a value, or remove the key"
-    if wanted == "string":
+    if expected == "string":
         if not isinstance(value, int | float):
             return "write a text"
         if rule is _DURATION and not isinstance(value, bool):
             return f"write {units.plain(value)}s"
         return f'write "{getattr(value, "written", units.plain(value))}"'
-    if wanted in ("integer", "number"):
+    if expected in ("integer", "number"):
         number = isinstance(value, str) and re.fullmatch(r"-?\d{1,18}", value, re.ASCII)
         return f"write {value} without quotes" if number else "write a number"
-    if wanted == "boolean":
+    if expected == "boolean":
         return "write true or false"
-    if wanted == "list":
+    if expected == "list":
         names = list(value) if isinstance(value, Mapping) else [value] if isinstance(value, str) else ["…"]
         return f"write [{', '.join(str(n)[:40] for n in names[:5])}]"
     if isinstance(value, str) and re.match(r"[\w.-]+:\S", value):
@@ -412,7 +414,7 @@ _COMMAND = Either((_TEXT, ListOf(_TEXT)))
 _PAIRS = Either((Fields(named=_ANY_SCALAR, pattern=r"(?s).+"), _TEXTS))
 _OPTIONS = Fields(named=_TEXT_OR_NUMBER, pattern=r"(?s).*")
 _ANYTHING = Fields(open=True)
-#: A network whose name no pattern matches is let pass, as long as it is a mapping.
+#: A network whose name does not match the pattern is accepted, as long as it is a mapping or null.
 _ANY_BODY = Fields(open=True, also=("null",))
 
 _BUILD_KEYS: dict[str, Rule] = {
@@ -677,7 +679,7 @@ _CONFIG = Fields(
 
 FILE = Fields(
     {
-        "version": Scalar(("string", "number", "boolean", "null", "mapping", "list")),  # `minor_version` has judged it
+        "version": Scalar(("string", "number", "boolean", "null", "mapping", "list")),  # checked by `minor_version`
         "services": Fields(named=SERVICE),
         "networks": Fields(named=_NETWORK, others=_ANY_BODY),
         "volumes": Fields(named=_NAMED_VOLUME),
@@ -687,7 +689,7 @@ FILE = Fields(
     extensions=4,
 )
 
-#: Keys of `docker compose` that `docker stack` refuses, and what stands in their place.
+#: Hints for keys that `docker stack` rejects, at the top level and in a service. Most come from `docker compose`.
 _AT_TOP = {
     "name": "remove this line, which `docker compose config` adds; set the stack's name with --stack NAME",
     "include": "remove it, and pass each file with -c FILE",

@@ -1,7 +1,7 @@
-"""Ports and volumes in their short forms: `8080:80/udp`, `data:/var/lib:ro`.
+"""Parses the short forms of ports and volumes, such as `8080:80/udp` and `data:/var/lib:ro`.
 
-Ports after github.com/docker/go-connections nat `ParsePortSpec` and docker/cli opts `ConvertPortToPortConfig`; volumes
-after docker/cli cli/compose/loader/volume.go, with its quirk: a name of one letter is taken for a Windows drive.
+Ports follow `ParsePortSpec` in github.com/docker/go-connections/nat and `ConvertPortToPortConfig` in docker/cli opts.
+Volumes follow docker/cli cli/compose/loader/volume.go, with its quirk that a one-letter name is a Windows drive.
 """
 
 from __future__ import annotations
@@ -18,18 +18,18 @@ _PROPAGATIONS = ("rprivate", "private", "rshared", "shared", "rslave", "slave")
 
 
 def ports(text: str) -> list[dict[str, Any]]:
-    """`[IP:][PUBLISHED:]TARGET[/PROTOCOL]`, each end perhaps a range; in the order in which Docker sends them."""
+    """Expand `[IP:][PUBLISHED:]TARGET[/PROTOCOL]`, which may have ranges, to long-form ports in Docker's order."""
     published, protocol, (first, last), (low, high) = check_ports(text)
     if first == last:
-        found = [(first, port) for port in range(low, high + 1)]
+        pairs = [(first, port) for port in range(low, high + 1)]
     else:
-        found = [(first + i, low + i if published else 0) for i in range(last - first + 1)]
-        found.sort(key=lambda pair: f"{pair[0]}/{protocol}")  # Docker sorts them as texts
-    return [{"protocol": protocol, "target": t, "published": p, "mode": "ingress"} for t, p in found]
+        pairs = [(first + i, low + i if published else 0) for i in range(last - first + 1)]
+        pairs.sort(key=lambda pair: f"{pair[0]}/{protocol}")  # Docker sorts them as strings
+    return [{"protocol": protocol, "target": t, "published": p, "mode": "ingress"} for t, p in pairs]
 
 
 def check_ports(text: str) -> tuple[str, str, tuple[int, int], tuple[int, int]]:
-    """The published part, the protocol, and both ranges; raises `ValueError` where it is no port."""
+    """Return the published text, the protocol, and the target and published ranges, or raise `ValueError`."""
     ip, published, target, protocol = _parts(text)
     _check_ip(ip)
     inside = _range(target, "containerPort")
@@ -40,7 +40,7 @@ def check_ports(text: str) -> tuple[str, str, tuple[int, int], tuple[int, int]]:
 
 
 def ignored_ips(text: str) -> list[str]:
-    """What Docker says of a port with an address: one line for each port that it makes of it."""
+    """Return Docker's warnings for a port that has an IP address, one for each port of a range."""
     ip, published, target, protocol = _parts(text)
     address = _check_ip(ip)
     if address is None or address.is_unspecified:
@@ -52,12 +52,12 @@ def ignored_ips(text: str) -> list[str]:
         pairs = [(binding, first)]
     else:
         pairs = [(str(low + i) if published else "", first + i) for i in range(last - first + 1)]
-    said = "ignoring IP-address ({}:{}:{}/{}) service will listen on '0.0.0.0'"
-    return [said.format(shown, binding, port, protocol) for binding, port in pairs]
+    template = "ignoring IP-address ({}:{}:{}/{}) service will listen on '0.0.0.0'"
+    return [template.format(shown, binding, port, protocol) for binding, port in pairs]
 
 
 def _parts(text: str) -> tuple[str, str, str, str]:
-    """Address, published, target, protocol."""
+    """Split a port into its address, published part, target and protocol."""
     *before, last = text.split(":")
     ip = ":".join(before[:-1])
     published = before[-1] if before else ""
@@ -70,14 +70,14 @@ def _parts(text: str) -> tuple[str, str, str, str]:
     return ip, published, target, protocol
 
 
-def _range(text: str, what: str) -> tuple[int, int]:
+def _range(text: str, field_name: str) -> tuple[int, int]:
     first, dash, last = text.partition("-")
     numbers = [first, last] if dash else [first, first]
     if not all(re.fullmatch(r"[0-9]{1,20}", n) and int(n) <= _MAX_PORT for n in numbers):
-        raise ValueError(f"invalid {what}: {text}")
+        raise ValueError(f"invalid {field_name}: {text}")
     low, high = int(numbers[0]), int(numbers[1])
     if high < low:
-        raise ValueError(f"invalid {what}: {text}")
+        raise ValueError(f"invalid {field_name}: {text}")
     return low, high
 
 
@@ -97,7 +97,7 @@ def _check_ip(text: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None
 
 
 def volume(text: str) -> dict[str, Any]:
-    """`[SOURCE:]TARGET[:OPTIONS]`, in the words of the long form."""
+    """Convert `[SOURCE:]TARGET[:OPTIONS]` to the long form."""
     if not text:
         raise ValueError("invalid empty volume spec")
     if len(text.encode()) <= 2:
@@ -110,12 +110,12 @@ def volume(text: str) -> dict[str, Any]:
     if len(fields) == 1:
         return {"type": "volume", "target": fields[0]}
     source, target = fields[:2]
-    found = {"type": "bind" if _is_path(source) else "volume", "source": source, "target": target}
-    return found | (_options(fields[2]) if len(fields) == 3 else {})
+    mount = {"type": "bind" if _is_path(source) else "volume", "source": source, "target": target}
+    return mount | (_options(fields[2]) if len(fields) == 3 else {})
 
 
 def _fields(text: str) -> list[str]:
-    """Split at colons, but not after a Windows drive."""
+    """Split at colons, except for the colon of a Windows drive."""
     fields = [""]
     for letter in text:
         if letter == ":" and not _is_drive(fields[-1]):
@@ -134,13 +134,13 @@ def _is_path(source: str) -> bool:
 
 
 def _options(text: str) -> dict[str, Any]:
-    """`ro`, `rw`, `nocopy` and the propagation of a bind; what is unknown is dropped in silence."""
-    found: dict[str, Any] = {}
+    """Parse `ro`, `rw`, `nocopy` and a bind propagation. Unknown options are silently ignored."""
+    options: dict[str, Any] = {}
     for option in text.split(","):
         if option in ("ro", "rw"):
-            found["read_only"] = option == "ro"
+            options["read_only"] = option == "ro"
         elif option == "nocopy":
-            found["volume"] = {"nocopy": True}
+            options["volume"] = {"nocopy": True}
         elif option in _PROPAGATIONS:
-            found["bind"] = {"propagation": option}
-    return found
+            options["bind"] = {"propagation": option}
+    return options

@@ -1,7 +1,7 @@
-"""One source of Compose's words: a stack file, or what a scenario writes in place; and what is wrong in it.
+"""Represents one input of a stack, either a stack file or a scenario's inline sections, and collects its problems.
 
-Everything after the reader works on plain data with paths (`("services", "web", "image")`); a source knows which line a
-path stands in, which folder its paths start at, and which version's schema holds for it.
+After parsing, all code works on plain data and key paths such as `("services", "web", "image")`. A `Source` knows the
+line of each path, the folder that its file names are relative to, and its schema version.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ _NEWEST = 13
 
 
 class Source:
-    """`data` as it was read; `base` is the folder of its side files. `minor`: of version 3; None: unsupported."""
+    """The parsed data of one input. `base` is the folder against which the file names in it are resolved."""
 
     def __init__(self, file: str, data: Any, line: Line, base: Path, *, inline: bool = False) -> None:
         self.file = file
@@ -30,15 +30,17 @@ class Source:
         self.line = line
         self.base = base
         self.inline = inline
+        # N of version 3.N, or None if the version is not supported.
         self.minor: int | None = _NEWEST
         self.problems: list[Problem] = []
+        # The paths of `problems`.
         self.troubled: list[KeyPath] = []
-        self.unset: dict[KeyPath, str] = {}  # where a variable is empty: how to set it
+        self.unset: dict[KeyPath, str] = {}  # path of a value with an unset variable -> hint on how to set it
         self._noted: set[Problem] = set()
 
     @classmethod
     def of_file(cls, file: str, base: Path) -> Source:
-        """A stack file, by the rules of Docker's YAML."""
+        """Read a stack file with Docker's YAML rules."""
         data, lines = read_yaml(file, version="1.1")
         source = cls(file, data, line_in(lines), base)
         if not isinstance(data, Mapping):
@@ -47,13 +49,13 @@ class Source:
 
     @classmethod
     def of_sections(cls, sections: Mapping[str, Any], file: str, line: Line | None, base: Path) -> Source:
-        """Sections that were read with a scenario, or made in Python."""
+        """Build a source from sections that come from a scenario file or from Python."""
         source = cls(file, {}, line or (lambda path: 0), base, inline=True)
         source.data = {key: source._plain(value, (key,)) for key, value in sections.items()}
         return source
 
     def _plain(self, value: Any, path: KeyPath) -> Any:
-        """What Python's words may be in place of YAML's, as YAML's."""
+        """Convert Python values, such as tuples and paths, to the types that parsing YAML would give."""
         if value is None or isinstance(value, str | bool | int | float):
             return value
         if len(path) > MAX_DEPTH:
@@ -73,7 +75,7 @@ class Source:
         return None
 
     def wrong(self, path: KeyPath, text: str) -> None:
-        """Something is wrong at `path`: noted, once, on one line."""
+        """Record a problem at `path`, as a single line. Duplicates are ignored."""
         if path in self.unset and "required variable" not in text:  # that error already names the variable to set
             text = f"{text.rpartition('; ')[0] or text}; {self.unset[path]}"
         problem = Problem(self.file, self.line(path), _one_line(text))
@@ -83,11 +85,11 @@ class Source:
             self.troubled.append(path)
 
     def forget(self) -> None:
-        """What was wrong has been told."""
+        """Discard the problems, after they have been reported."""
         self.problems, self.troubled, self._noted = [], [], set()
 
     def depth(self, path: KeyPath) -> int:
-        """How many steps of `path` there are in the data."""
+        """Return how many leading keys of `path` exist in the data."""
         data = self.data
         for taken, step in enumerate(path):
             in_list = isinstance(data, list) and isinstance(step, int) and 0 <= step < len(data)
@@ -97,17 +99,17 @@ class Source:
         return len(path)
 
 
-#: Words that are longer are cut: nobody reads them, and a name may be as long as a file.
+#: Longer runs of non-space characters are shortened in messages, because a name can be as long as the whole file.
 _LONG = re.compile(r"\S{160,}")
 
 
 def _one_line(text: str) -> str:
     text = printable(text).replace("\n", "\\n").replace("\t", "\\t")
-    return _LONG.sub(lambda found: f"{found[0][:100]}...", text)
+    return _LONG.sub(lambda match: f"{match[0][:100]}...", text)
 
 
 def stop(sources: Sequence[Source]) -> None:
-    """Raise if anything is wrong in any of them."""
+    """Raise `ScenarioError` if any of the sources has a problem."""
     problems = [problem for source in sources for problem in source.problems]
     if problems:
         raise ScenarioError(problems)

@@ -1,8 +1,8 @@
-"""Durations, sizes, CPUs and numbers as Go and Docker's client read them; mistakes are `ValueError`s in their words.
+"""Parses durations, sizes, CPUs and numbers as Go and Docker's client do, with the same error messages.
 
-Durations are Go's (time.ParseDuration): `1m30s`, `1.5h`, also negative ones and a bare `0`; no days. Sizes are those
-of go-units (`RAMInBytes`): powers of 1024, be it `M`, `MB` or `MiB`. CPUs are rational numbers (docker/cli opts
-`ParseCPUs`). Where we differ: durations are kept in whole microseconds, so what is finer is cut off.
+Durations follow Go's time.ParseDuration: `1m30s`, `1.5h`, negative values and a bare `0` are valid, but days are not.
+Sizes follow `RAMInBytes` in go-units, where `M`, `MB` and `MiB` are all powers of 1024. CPUs are rational numbers
+(docker/cli opts `ParseCPUs`). Unlike Go, we truncate durations to whole microseconds. All errors are `ValueError`s.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ _PREFIXED = re.compile(r"([-+]?)(0[xX][0-9a-fA-F_]+|0[bB][01_]+|0[oO][0-7_]+)")
 
 
 def duration(text: str) -> Micros:
-    """Go's time.ParseDuration, in microseconds."""
+    """Parse a duration like Go's time.ParseDuration, and return microseconds."""
     if text in ("0", "+0", "-0"):
         return 0
     if not _DURATION.fullmatch(text):
@@ -46,10 +46,10 @@ def duration(text: str) -> Micros:
 
 
 def _no_duration(text: str) -> str:
-    """What is wrong with it: the first number that has no unit, or one that there is not."""
+    """Return Go's message for an invalid duration, based on the first missing or unknown unit."""
     rest = text.removeprefix("-") if text.startswith("-") else text.removeprefix("+")
-    while found := _NUMBER.match(rest):
-        unit = _UNIT.match(rest, found.end())
+    while match := _NUMBER.match(rest):
+        unit = _UNIT.match(rest, match.end())
         if unit is None:
             return f'time: missing unit in duration "{_short(text)}"'
         if unit[0] not in _NANOS:
@@ -59,12 +59,12 @@ def _no_duration(text: str) -> str:
 
 
 def _point(number: str) -> str:
-    """`.5` and `5.` as Python's `Fraction` takes them."""
+    """Rewrite `.5` and `5.` in a form that `Fraction` accepts."""
     return f"0{number}" if number.startswith(".") else number.rstrip(".") if number.endswith(".") else number
 
 
 def size(text: str) -> int:
-    """github.com/docker/go-units `RAMInBytes`."""
+    """Parse a size like `RAMInBytes` in github.com/docker/go-units."""
     split = max(text.rfind(letter) for letter in "0123456789. ")
     if split < 0:
         raise ValueError(f"invalid size: '{_short(text)}'")
@@ -72,26 +72,26 @@ def size(text: str) -> int:
     amount = parse_float(number)
     if amount < 0:
         raise ValueError(f"invalid size: '{_short(text)}'")
-    small = suffix.lower()
-    if small in ("", "b"):
+    lowercase = suffix.lower()
+    if lowercase in ("", "b"):
         return _int64(amount)
-    if small[0] not in _SUFFIXES or small[1:] not in ("", "b", "ib"):
-        raise ValueError(f"invalid suffix: '{_short(small if len(suffix) <= 3 else suffix)}'")
-    return _int64(amount * float(1024 ** (_SUFFIXES.index(small[0]) + 1)))
+    if lowercase[0] not in _SUFFIXES or lowercase[1:] not in ("", "b", "ib"):
+        raise ValueError(f"invalid suffix: '{_short(lowercase if len(suffix) <= 3 else suffix)}'")
+    return _int64(amount * float(1024 ** (_SUFFIXES.index(lowercase[0]) + 1)))
 
 
 def _int64(amount: float) -> int:
-    """What Go makes of a float that is too large (on amd64); the manager refuses it then."""
+    """Convert to int64 like Go on amd64, where an overflow gives the minimum. The manager then rejects it."""
     return int(amount) if amount < _INT64 else -_INT64
 
 
 def parse_float(text: str) -> float:
-    """Go's strconv.ParseFloat, for decimal numbers."""
+    """Parse a decimal number like Go's strconv.ParseFloat."""
     if not _FLOAT.fullmatch(text) or len(text) > _MAX_LETTERS:
         raise ValueError(f'strconv.ParseFloat: parsing "{_short(text)}": invalid syntax')
     try:
         amount = float(text)
-    except ValueError:  # underscores at the wrong place
+    except ValueError:  # misplaced underscores
         raise ValueError(f'strconv.ParseFloat: parsing "{_short(text)}": invalid syntax') from None
     if math.isinf(amount):
         raise ValueError(f'strconv.ParseFloat: parsing "{_short(text)}": value out of range')
@@ -99,7 +99,7 @@ def parse_float(text: str) -> float:
 
 
 def parse_int(text: str) -> int:
-    """Go's strconv.Atoi."""
+    """Parse an integer like Go's strconv.Atoi."""
     if not re.fullmatch(r"[-+]?[0-9]+", text, re.ASCII):
         raise ValueError(f'strconv.Atoi: parsing "{_short(text)}": invalid syntax')
     digits = text.lstrip("+-").lstrip("0") or "0"
@@ -111,7 +111,7 @@ def parse_int(text: str) -> int:
 
 
 def nano_cpus(text: str) -> int:
-    """docker/cli opts `ParseCPUs`: a rational number that is whole in billionths."""
+    """Parse a rational number of CPUs into whole billionths, like `ParseCPUs` in docker/cli opts."""
     cpus = _rational(text)
     if cpus is None:
         raise ValueError(f"failed to parse {_short(text)} as a rational number")
@@ -122,35 +122,35 @@ def nano_cpus(text: str) -> int:
 
 
 def _rational(text: str) -> Fraction | None:
-    """Go's big.Rat SetString, in its decimal, fractional and prefixed forms."""
+    """Parse the decimal, fractional and prefixed forms of Go's big.Rat SetString. Return None if invalid."""
     if len(text) > _MAX_LETTERS:
         return None
     try:
-        if found := _FRACTION.fullmatch(text):
-            value = Fraction(_integer(found[2]), _integer(found[3]))
-            return -value if found[1] == "-" else value
-        if found := _PREFIXED.fullmatch(text):
-            return Fraction(int(found[1] + found[2], 0))
+        if match := _FRACTION.fullmatch(text):
+            value = Fraction(_integer(match[2]), _integer(match[3]))
+            return -value if match[1] == "-" else value
+        if match := _PREFIXED.fullmatch(text):
+            return Fraction(int(match[1] + match[2], 0))
         return Fraction(Decimal(text)) if _DECIMAL.fullmatch(text) else None
     except (ValueError, ArithmeticError):
         return None
 
 
 def _integer(text: str) -> int:
-    """With a prefix, or octal by a leading zero."""
+    """Parse an integer that may have a base prefix, or a leading zero for octal."""
     octal = text.startswith("0") and text.strip("_0123456789") == "" and len(text) > 1
     return int(text, 8 if octal else 0)
 
 
 def plain(value: Any) -> str:
-    """A scalar as Go's fmt.Sprint prints it: how numbers become labels and variables."""
+    """Format a scalar like Go's fmt.Sprint, which is how numbers become labels and variables."""
     if isinstance(value, bool):
         return "true" if value else "false"
     return _shortest(value) if isinstance(value, float) else str(value)
 
 
 def printed(value: Any) -> str:
-    """Anything as Go's fmt.Sprint prints it: `[a b]`, `map[a:1]`, `<nil>`."""
+    """Format any value like Go's fmt.Sprint: `[a b]`, `map[a:1]`, `<nil>`."""
     if isinstance(value, dict):
         return f"map[{' '.join(sorted(f'{printed(key)}:{printed(item)}' for key, item in value.items()))}]"
     if isinstance(value, list):
@@ -159,7 +159,7 @@ def printed(value: Any) -> str:
 
 
 def _shortest(value: float) -> str:
-    """Go's %v: the shortest digits that mean the number, with an exponent below 0.0001 and from a million on."""
+    """Format a float like Go's %v: with the fewest digits, and an exponent below 0.0001 and from a million up."""
     if not math.isfinite(value):
         return "NaN" if math.isnan(value) else "+Inf" if value > 0 else "-Inf"
     sign, figures, exponent = Decimal(repr(value)).as_tuple()
@@ -182,8 +182,8 @@ def _decimal(digits: str, power: int) -> str:
 
 
 def words(text: str) -> list[str]:
-    """A command line split as a shell would (github.com/google/shlex): quotes, backslashes, `#` comments."""
-    found: list[str] = []
+    """Split a command line like github.com/google/shlex, handling quotes, backslashes and `#` comments."""
+    arguments: list[str] = []
     i = 0
     while i < len(text):
         if text[i] in _SPACE:
@@ -193,8 +193,8 @@ def words(text: str) -> list[str]:
             i = len(text) if end < 0 else end
         else:
             word, i = _word(text, i)
-            found.append(word)
-    return found
+            arguments.append(word)
+    return arguments
 
 
 _SPACE = " \t\r\n"
