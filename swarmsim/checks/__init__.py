@@ -115,10 +115,7 @@ def _verdicts(
             results = [_excused(v) if v is verdict else v for v in results]
         elif e.subject != "convergence":
             verdicts.append(evaluate(e, history, end))
-    return [
-        *verdicts,
-        *(v for v, check in zip(results, checks, strict=True) if getattr(check, "concerned", True)),
-    ]
+    return [*verdicts, *(v for v, check in zip(results, checks, strict=True) if getattr(check, "concerned", True))]
 
 
 def _violates(e: Expectation, verdict: Verdict) -> Verdict:

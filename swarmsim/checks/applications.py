@@ -206,7 +206,8 @@ class Applications:
         release = self._release_of.get(e.task)
         if release is not None and e.task in release.started and e.why == "exited":
             release.exits += 1
-            release.crashes += [recorded] if e.code else []
+            if e.code:
+                release.crashes.append(recorded)
 
     # -- the verdict --
     def _crashing(self) -> list[Release]:
@@ -221,7 +222,8 @@ class Applications:
         problems = [*certain, *failing]
         if problems:
             first, *more = (problem.message for problem in problems[:MAX_REASONS])
-            more += [f"and {len(problems) - MAX_REASONS} more"] * (len(problems) > MAX_REASONS)
+            if len(problems) > MAX_REASONS:
+                more.append(f"and {len(problems) - MAX_REASONS} more")
             if not certain and end < self._bound.last + self._bound.total:
                 early = f"the run ended before the convergence bound of {seconds(self._bound.total)}: {first}"
                 return Verdict(self.name, UNKNOWN, early, details=tuple(more), always=True)

@@ -174,9 +174,9 @@ class ConvergenceWatch:
                 notes.append(f"{service.name} is not required to keep running: its containers exit by themselves")
             elif service.counts[EXCUSED]:
                 empty = [s for s in service.slots.values() if s.state == EXCUSED]
-                names = ", ".join(f"{service.name}.{s.key}" for s in empty[:MAX_REASONS]) + (
-                    ", ..." if len(empty) > MAX_REASONS else ""
-                )
+                names = ", ".join(f"{service.name}.{s.key}" for s in empty[:MAX_REASONS])
+                if len(empty) > MAX_REASONS:
+                    names += ", ..."
                 notes.append(f"{names} left empty: {self._problems.refusal(empty[0])}")
             if service.fine and (awaited := self._problems.awaited(service)):
                 notes.append(f"{service.name}: its update {awaited}")
@@ -527,8 +527,10 @@ class Convergence:
         """Record whether the swarm is converged at the end of the current microsecond."""
         if self.wanted is not None and self.wanted.bound is not None:
             for name, is_converged in self.watch.fine_services().items():
-                before = self._fine_since.get(name)
-                self._fine_since[name] = None if not is_converged else self._at if before is None else before
+                if not is_converged:
+                    self._fine_since[name] = None
+                elif self._fine_since.get(name) is None:
+                    self._fine_since[name] = self._at
         if not self.watch.converged:
             self.since = None
         elif self.since is None:

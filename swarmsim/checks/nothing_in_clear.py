@@ -46,7 +46,7 @@ class NothingInClear:
 
 
 def _requests(count: int) -> str:
-    return f"{count} request" + "s" * (count != 1)
+    return f"{count} request" + ("" if count == 1 else "s")
 
 
 def _where(intercepted: Overheard) -> str:

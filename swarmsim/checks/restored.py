@@ -71,10 +71,7 @@ def recoveries(e: Expectation, history: History) -> list[Recovery]:
     else:
         periods = [recovery for name in _services(e, history) for recovery in _of_service(name, history)]
     until = FOREVER if e.until is None else e.until
-    return sorted(
-        (r for r in periods if e.from_ < r.until and r.since < until),
-        key=lambda r: r.since,
-    )
+    return sorted((r for r in periods if e.from_ < r.until and r.since < until), key=lambda r: r.since)
 
 
 def deadline_of(recovery: Recovery, e: Expectation) -> Micros:

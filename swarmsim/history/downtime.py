@@ -330,8 +330,8 @@ def _finished(history: History, end: Micros) -> Iterator[tuple[str, Correction]]
         if type(e) is ContainerStarted and e.name in idle_slots:
             service, _, due = idle_slots.pop(e.name)
             serving_periods = history.services.served.get(e.task)
-            until = due if due < recorded.at else serving_periods[0].since if serving_periods else recorded.at
-            yield service, Correction(until, recorded.seq, -1)
+            replaced_at = serving_periods[0].since if serving_periods else recorded.at
+            yield service, Correction(due if due < recorded.at else replaced_at, recorded.seq, -1)
         elif type(e) is ContainerExited and e.why == "exited" and not e.code and e.name not in idle_slots:
             spec = history.services.by_name[e.service].spec_at(recorded.seq)
             if spec is not None and spec.ends_alone:

@@ -76,9 +76,8 @@ class Entries:
     def _begin(self, recorded: Recorded) -> None:
         e: FaultStarted | StepSent = recorded.event
         if e.entry:
-            action = self._open[recorded.seq if type(e) is StepSent else e.entry] = Act(
-                recorded.at, e, seq=recorded.seq
-            )
+            key = recorded.seq if type(e) is StepSent else e.entry
+            action = self._open[key] = Act(recorded.at, e, seq=recorded.seq)
             self.acts.append(action)
             self.began.setdefault(e.entry, recorded.at)
             self.hit[e.entry] = e.nodes

@@ -73,9 +73,7 @@ def _false_downs(history: History, services: Sequence[str]) -> Reading:
 METRICS = {
     "down": Metric("total time down", "s", _outage(lambda downtime: (downtime.total_down, downtime.ends_down))),
     "degraded": Metric(
-        "total time degraded",
-        "s",
-        _outage(lambda d: (d.total_degraded, not (d.recovered or d.ends_down))),
+        "total time degraded", "s", _outage(lambda d: (d.total_degraded, not (d.recovered or d.ends_down)))
     ),
     "recovery": Metric("longest recovery time", "s", _outage(lambda d: (d.longest, not d.recovered))),
     "leaderless": Metric("total time without a leader", "s", _leaderless),

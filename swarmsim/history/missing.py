@@ -88,7 +88,8 @@ def describe_missing(history: History, name: str, at: Micros) -> str:
     counts: Counter[str] = Counter()
     for reason, recorded, names in missing.groups:
         detail = _detail(history, recorded.event, at)
-        counts[f"{reason}: {detail}" if detail else reason if names else "without a task"] += len(names) or without_task
+        label = reason if names else "without a task"
+        counts[f"{reason}: {detail}" if detail else label] += len(names) or without_task
     parts = [f"{count} {reason}" for reason, count in counts.most_common(MAX_REASONS)]
     if len(counts) > MAX_REASONS:
         parts.append("and others")

@@ -60,14 +60,16 @@ class Pipeline:
             steps = self.steps.get(e.task)
             if steps is None:
                 steps = self.steps[e.task] = [specs[e.service]] if e.service in specs else []
-                steps += [restart.seq] if restart is not None else []
+                if restart is not None:
+                    steps.append(restart.seq)
             steps.append(recorded.seq)
             released = change is Change.DESIRED_STATE and e.desired in (TaskState.RUNNING, TaskState.COMPLETE)
             if released and restart is not None and restart.cause == recorded.cause and restart.seq < recorded.seq:
                 self.via[recorded.seq] = restart.seq
             if change in (Change.ASSIGNED, Change.DESIRED_STATE) and TaskState.ASSIGNED <= e.now <= TaskState.RUNNING:
                 sent = self._first_message(e.node, recorded.seq)
-                steps += [sent.seq] if sent is not None else []
+                if sent is not None:
+                    steps.append(sent.seq)
 
     def _read_event(self, recorded: Recorded) -> None:
         e = recorded.event

@@ -113,10 +113,7 @@ class Service:
     def pending(self, error: str = "") -> StepFunction[int]:
         """Return the number of tasks over time that should run, have no node, and have `error` in their status."""
         changes: dict[Micros, int] = {}
-        for start, end, text in (
-            *self._pending,
-            *(Pending(since, None, e) for since, e in self._waiting.values()),
-        ):
+        for start, end, text in (*self._pending, *(Pending(since, None, e) for since, e in self._waiting.values())):
             if error in text:
                 changes[start] = changes.get(start, 0) + 1
                 if end is not None:

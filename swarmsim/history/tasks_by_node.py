@@ -120,7 +120,9 @@ def place(task: TaskChanged | None, container: str | None, unproven: bool = Fals
     """
     should_continue = is_wanted(task)
     if container is not None:
-        return container, Doing.STOPPING if not should_continue else Doing.STARTING if unproven else Doing.RUNNING
+        if not should_continue:
+            return container, Doing.STOPPING
+        return container, Doing.STARTING if unproven else Doing.RUNNING
     if task is None or task.action == "REMOVE":
         return None
     if task.now is task_state.RUNNING:

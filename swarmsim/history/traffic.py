@@ -261,15 +261,13 @@ class Traffic:
             return []
         unreachable_at = self._silent_from(node, container.node, sent, CARRIERS[client.encrypted])
         end = min(sent + client.takes, container.ended, unreachable_at)
-        return (
-            [tap for tap in matching if max(sent, tap.since) < tap.until and tap.since <= end]
-            if sent < unreachable_at
-            else []
-        )
+        if sent >= unreachable_at:
+            return []
+        return [tap for tap in matching if max(sent, tap.since) < tap.until and tap.since <= end]
 
     def _silent_from(self, a: str, b: str, sent: Micros, port: str) -> Micros:
         """Return the start of the current or next period in which either host is off or their link is blocked."""
-        closed = [period for name in {a: 0, b: 0} for period in self._off.get(name, ())]
+        closed = [period for name in dict.fromkeys((a, b)) for period in self._off.get(name, ())]
         if a != b:
             cuts = (period for periods in self._cuts.values() for period in periods if period.port in ("", port))
             closed += [period for period in cuts if period.between(a, b)]
@@ -289,11 +287,7 @@ class Traffic:
         Each change also affects the requests in flight, so its time minus the duration of a request is included.
         """
         containers = [self.containers[task] for task in self.tasks.get(client.service, ())]
-        tables: list[list[Closed] | list[Tapped]] = [
-            *self._off.values(),
-            *self._cuts.values(),
-            *self._taps.values(),
-        ]
+        tables: list[list[Closed] | list[Tapped]] = [*self._off.values(), *self._cuts.values(), *self._taps.values()]
         all_periods = [period for periods in tables for period in periods]
         times = [at for container in containers for at in (container.listens, container.ended, *container.failing)]
         times += [at for period in all_periods for at in (period.since, period.until)]

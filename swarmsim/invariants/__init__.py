@@ -63,11 +63,8 @@ def verdicts_of(result: Result, strict: bool) -> list[Verdict]:
     elif skipped := [f.problem.text for f in judgement.findings if f.name == STOPPED_EARLY]:
         verdicts.append(Verdict(NAME, UNKNOWN, skipped[0], 0, tuple(skipped[1:])))
     elif by_invariants:
-        verdicts.append(
-            Verdict(
-                NAME, PASS, "no invariant was violated" if all(v.passed for v in verdicts) else "no other violation"
-            )
-        )
+        seen = "no invariant was violated" if all(v.passed for v in verdicts) else "no other violation"
+        verdicts.append(Verdict(NAME, PASS, seen))
     if strict and judgement.outcome.fails_if_strict:
         problem = replace(judgement.findings[0].problem, kind=judgement.name, variant="")
         verdicts.append(Verdict(STRICT, FAIL, judgement.summary, at=result.ended_at, violations=(problem,)))

@@ -67,9 +67,8 @@ def _denied(finding: Finding) -> Finding:
 def _blamed(problem: Violation, components: Sequence[type], result: Result) -> Violation:
     """Name the component with the latest decision about the problem's slot or node, or all if none made one."""
     if problem.decision:  # a node was changed, which only an orchestrator can do
-        return replace(
-            problem, component=", ".join(name_of(kind) for kind in components if issubclass(kind, Orchestrator))
-        )
+        orchestrators = (kind for kind in components if issubclass(kind, Orchestrator))
+        return replace(problem, component=", ".join(map(name_of, orchestrators)))
     decisions = [
         (recorded.seq, text, kind) for kind in components for recorded, text in _last_decision(kind, problem, result)
     ]

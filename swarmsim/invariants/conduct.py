@@ -236,9 +236,8 @@ class Conduct(Monitor):
         self.reach(EXPIRY)
         self.reach(UNKNOWN_EXPIRY, when=is_new)
         periods = 5 if is_new and recorded.at - e.silent > self._since[e.node] - MOMENT else 2
-        minimum = min(
-            periods * self._period, (periods + 1) * (self._period - JITTER)
-        )  # jitter matters for short periods
+        # Jitter matters for short periods.
+        minimum = min(periods * self._period, (periods + 1) * (self._period - JITTER))
         if e.silent < (minimum if self._limits.grace is None else min(e.grace, minimum)):
             template = "{node} was marked DOWN after only {seconds:.1f} s without a heartbeat"
             self.report("node-down-too-soon", template, node=e.node, seconds=e.silent / 1e6)

@@ -119,8 +119,10 @@ class Elections(Monitor):
     def _fault(self, recorded: Recorded) -> None:
         self._looks(recorded)
         self._contact.begins(recorded)
-        self._faults += not recorded.event.at_once
-        self._cuts += not (recorded.event.at_once or recorded.event.off)
+        if not recorded.event.at_once:
+            self._faults += 1
+            if not recorded.event.off:
+                self._cuts += 1
         self._disturbed = recorded.at
         self._listen(recorded.at)
 
@@ -129,8 +131,9 @@ class Elections(Monitor):
         self._looks(recorded)
         self._contact.ends(recorded)
         self._faults -= 1
-        self._cuts -= not e.off
-        self._whole = self._whole if e.off else recorded.at
+        if not e.off:
+            self._cuts -= 1
+            self._whole = recorded.at
         self._disturbed = recorded.at
         self._candidates.clear()
         self._listen(recorded.at)

@@ -118,8 +118,8 @@ def _of_the_end(convergence: Verdict, result: Result) -> Iterator[Finding]:
     # Without `checks: invariants`, a tolerated problem fails the run only if a component may have caused it.
     is_required = by_invariants or bool(changes_of(result.scenario))
     for problem in convergence.tolerated:
-        is_final = problem.kind == slots.LEFT_EMPTY
-        yield _explained(problem, end, _NOT_REQUIRED if not is_required else None if is_final else early)
+        too_early = None if problem.kind == slots.LEFT_EMPTY else early  # an empty slot is final
+        yield _explained(problem, end, too_early if is_required else _NOT_REQUIRED)
     if convergence.state is UNKNOWN and not convergence.violations and early is not None:
         yield Finding(violation("undecided", "{seen}", seen=convergence.seen), Outcome.NOT_JUDGED, *early)
     for problem in (*absent, *(kept_failures(end) if has_leader else ())):

@@ -48,7 +48,8 @@ class Restless(Monitor):
             del self._stopped[e.service]
         elif e.task in self._created and e.now is TaskState.RUNNING and e.desired >= TaskState.SHUTDOWN:
             self._created.remove(e.task)
-            self._stopped[e.service] += e.iteration is None and not self._troubles.cuts
+            if e.iteration is None and not self._troubles.cuts:
+                self._stopped[e.service] += 1
             if self._stopped[e.service] > 2 + self._slots(e.service):
                 template = "{service} never stabilizes: {count} running tasks were replaced again without a disturbance"
                 self.report(NEVER_RESTS, template, e, count=self._stopped[e.service])

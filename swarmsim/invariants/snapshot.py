@@ -154,7 +154,10 @@ class Snapshot:
         leader, faults, last = self.result.history.nodes.leader, 0, None
         for start, stop in pairwise(marks):
             event = start.event
-            faults += (isinstance(event, FaultStarted) and not event.at_once) - isinstance(event, FaultEnded)
+            if isinstance(event, FaultStarted) and not event.at_once:
+                faults += 1
+            elif isinstance(event, FaultEnded):
+                faults -= 1
             if not faults and stop.at - start.at >= UNDISTURBED and leader.at(stop.at - 1):
                 last = stop
         earlier = [] if last is None else Snapshot(self.result, last).watch.problems()

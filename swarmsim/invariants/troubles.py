@@ -25,10 +25,12 @@ class Troubles:
         }
 
     def _began(self, recorded: Recorded) -> None:
-        self.cuts += not (recorded.event.at_once or recorded.event.off)
+        if not (recorded.event.at_once or recorded.event.off):
+            self.cuts += 1
 
     def _ended(self, recorded: Recorded) -> None:
-        self.cuts -= not recorded.event.off
+        if not recorded.event.off:
+            self.cuts -= 1
 
     def _crashed(self, recorded: Recorded) -> None:
         self.off[recorded.event.node] = recorded.at
