@@ -39,10 +39,8 @@ class Bound(NamedTuple):
 
     def holds(self, disruptions: list[Harm]) -> bool:
         disrupted = {name for disruption in disruptions for name in disruption.nodes}
-        return (
-            len(self.names & disrupted) + sum(bool(disruption.nodes & self.words) for disruption in disruptions)
-            <= self.most
-        )
+        by_selector = sum(bool(disruption.nodes & self.words) for disruption in disruptions)
+        return len(self.names & disrupted) + by_selector <= self.most
 
 
 class Budget:

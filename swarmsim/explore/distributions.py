@@ -32,7 +32,7 @@ def distance_at(values: Sequence[float], published: Mapping[float, float], n: in
     """Return the distance between sorted `values` and a sample of size `n` of which only quantiles were published.
 
     The result is the largest difference between the two distribution functions that those quantiles prove. It is a
-    lower bound of the Kolmogorov-Smirnov statistic. Published values are whole milliseconds, so many are equal, and any
+    lower bound of the Kolmogorov-Smirnov statistic. Many published values are equal, being whole milliseconds, and any
     position among equal values counts as a match.
     """
     furthest = 0.0

@@ -167,11 +167,8 @@ class Rollouts(Outage):
         return self.dice.choice((image, setting, {**image, **setting}))
 
     def _some(self, choices: Choices) -> Words:
-        return reduce(
-            merged,
-            [self.dice.choice(values) for probability, values in choices if self.dice.random() < probability],
-            {},
-        )
+        picked = [self.dice.choice(values) for probability, values in choices if self.dice.random() < probability]
+        return reduce(merged, picked, {})
 
     def node(self) -> object:
         return "leader" if self.dice.random() < LEADER else super().node()

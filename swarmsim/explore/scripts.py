@@ -113,11 +113,9 @@ def first_run(base: Scenario, seed: int, command: Sequence[str]) -> tuple[Scenar
     tasks = sorted(f"{name}.{slot}" for name, slot in running if name in base.services)
     changed = [task for task in tasks if task.rpartition(".")[0] in command_run.intent["changes"]]
     script = Script(tuple(command), "steady + " if origin else "", requests, tuple(changed or tasks))
-    return (
-        base if any(entry.is_fault for entry in base.timeline) else with_intent(base, command_run),
-        script,
-        command_run,
-    )
+    if not any(entry.is_fault for entry in base.timeline):
+        base = with_intent(base, command_run)
+    return base, script, command_run
 
 
 @dataclass

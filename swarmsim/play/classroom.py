@@ -113,7 +113,8 @@ class Classroom(Session):
     def resume(self, branch: Branch) -> None:
         self._permit([], branch.now)
         for taken in branch.done:
-            self._permit(_verbs(taken.words) + ["end"] * (taken.ended is not None), taken.at)
+            verbs = _verbs(taken.words)
+            self._permit(verbs if taken.ended is None else [*verbs, "end"], taken.at)
         for at, _ in branch.lifted:
             self._permit(["end"], at)
         super().resume(branch)

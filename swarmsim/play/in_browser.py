@@ -88,7 +88,7 @@ def _summary(report: Report) -> dict[str, Any]:
             findings.append([state, finding.cause.summary, report.what(symptom), "".join(remedies)])
     tables = [findings, report.service_table(), report.entry_table()]
     remarks = [report.title, *report.why_not_up, *(f"Warning: {text}" for text in report.survey.scenario.warnings)]
-    remarks += [f"Runs that could not be judged: {len(report.not_judged)}"] * bool(report.not_judged)
+    remarks += [f"Runs that could not be judged: {len(report.not_judged)}"] if report.not_judged else []
     shown = [table for table in tables if len(table) > 1]
     return {"verdict": report.verdict, "fails": bool(report.exit_code), "remarks": remarks, "tables": shown}
 

@@ -224,8 +224,8 @@ class Session(Viewer):
     def _lift(self, label: str, at: Micros) -> Micros:
         """End an active fault without simulating again. Return the exact time at which it ended."""
         self.simulation.advance_to(at)
-        entry_state = active_fault(self.simulation, label)
-        self.simulation.wait(self.simulation.end([entry_state]))
+        state = active_fault(self.simulation, label)
+        self.simulation.wait(self.simulation.end([state]))
         self.revision += 1
         return self.simulation.now
 
@@ -290,13 +290,8 @@ class Session(Viewer):
         """Take an action, and wait briefly for a command's answer so that a paused page shows its effect."""
         self.act(self._time(request), action_of(request))
         simulation = self.simulation
-        entry_state, latest = simulation.timeline.lives[self.done[-1].label], simulation.now + ANSWER_WAIT
-        while (
-            not entry_state.entry.is_fault
-            and not entry_state.over
-            and simulation.now < latest
-            and not simulation.stopped
-        ):
+        state, latest = simulation.timeline.lives[self.done[-1].label], simulation.now + ANSWER_WAIT
+        while not state.entry.is_fault and not state.over and simulation.now < latest and not simulation.stopped:
             simulation.advance_to(int(min(simulation.env.peek() + 1, latest)))
 
     def op_end(self, request: Request) -> None:

@@ -135,14 +135,10 @@ def _runtime(work: Path, lessons: Mapping[str, str], report: Callable[[str], Non
     package_files = dict(_files_in(packages))
     swarmsim_files = dict(_files_in(Path(__file__).parents[1], "swarmsim/"))
     native = {name: package_files.pop(name) for name in list(package_files) if name.startswith("pydantic_core/")}
-    modules = {
-        name: data
-        for name, data in (package_files | swarmsim_files).items()
-        if name.endswith(".py") and _is_needed(name)
-    }
-    modules |= {
-        name: data for name, data in swarmsim_files.items() if name.startswith("swarmsim/web/static/")
-    }  # for reports
+    sources = package_files | swarmsim_files
+    modules = {name: data for name, data in sources.items() if name.endswith(".py") and _is_needed(name)}
+    # HTML reports need the viewer's files.
+    modules |= {name: data for name, data in swarmsim_files.items() if name.startswith("swarmsim/web/static/")}
     native |= {f"lessons/{name}.yaml": read_text(file).encode() for name, file in lessons.items()}
     _zip(work / "sources.zip", modules)
     _zip(work / "files.zip", native)

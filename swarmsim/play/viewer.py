@@ -166,17 +166,12 @@ def action_of(request: Request) -> dict[str, Any]:
 
 
 def active_fault(simulation: Simulation, label: str) -> Fate:
-    entry_state = simulation.timeline.lives.get(label)
-    if (
-        entry_state is None
-        or not entry_state.entry.is_fault
-        or entry_state.begun_at is None
-        or entry_state.ended_at is not None
-    ):
+    state = simulation.timeline.lives.get(label)
+    if state is None or not state.entry.is_fault or state.begun_at is None or state.ended_at is not None:
         raise SwarmsimError(f"the fault {said(label)} is not active at this time")
-    if entry_state.entry.lasts is not None:
+    if state.entry.lasts is not None:
         raise SwarmsimError(f"`{label}` has a duration and ends by itself")
-    return entry_state
+    return state
 
 
 def error_text(error: SwarmsimError) -> str:

@@ -44,12 +44,10 @@ def _with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool) -> 
     script_run = run_command(scenario, seed, spec.script or ())
     record = _record(spec, replace(script_run.result, strict=strict), mutates=False)
     if record.state != "PASS":
-        second_result = replace(run_command(scenario, seed, script_run.command).result, strict=strict)
+        rerun = replace(run_command(scenario, seed, script_run.command).result, strict=strict)
         record.lines += [*script_run.notes, *script_run.last_lines]
-        if second_result.digest != record.digest:
-            record.lines.append(
-                f"the command is not deterministic: a second run differed, and was {second_result.state}"
-            )
+        if rerun.digest != record.digest:
+            record.lines.append(f"the command is not deterministic: a second run differed, and was {rerun.state}")
     return record
 
 

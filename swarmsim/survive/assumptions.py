@@ -28,27 +28,19 @@ def assumptions(paths: Paths, limit: int) -> list[str]:
 
 def _dependencies(paths: Paths, limit: int) -> Iterator[str]:
     short = paths.scenario.stack.short
-    assumed = {
-        name: [dependency for dependency in dependencies if dependency.evidence]
-        for name, dependencies in paths.dependencies.items()
-    }
+    assumed = {name: [dep for dep in deps if dep.evidence] for name, deps in paths.dependencies.items()}
     is_short = sum(map(len, assumed.values())) <= limit
     users: dict[str, list[str]] = {}
-    for name, dependencies in assumed.items():
-        if needed := [
-            "|".join(map(short, dependency.services)) + f" ({dependency.evidence})" * is_short
-            for dependency in dependencies
-        ]:
+    for name, deps in assumed.items():
+        needed = ["|".join(map(short, dep.services)) + (f" ({dep.evidence})" if is_short else "") for dep in deps]
+        if needed:
             users.setdefault(both(needed, limit + 1), []).append(short(name))
     texts = [f"{both(names, limit)} need{'s' * (len(names) == 1)} {needed}" for needed, names in users.items()]
     if texts:
-        singles = (
-            [short(dependency.services[0]) for dependency in dependencies if len(dependency.services) == 1]
-            for dependencies in assumed.values()
-        )
+        singles = ([short(dep.services[0]) for dep in deps if len(dep.services) == 1] for deps in assumed.values())
         names = next(filter(None, singles), ["SERVICE"])
         first = names[0] if len(names) == 1 else f"[{', '.join(names)}]"
-        listed = "; ".join(texts[:limit] + [f"{len(texts) - limit} more"] * (len(texts) > limit))
+        listed = "; ".join(texts[:limit]) + (f"; {len(texts) - limit} more" if len(texts) > limit else "")
         yield f"assumed (*): {listed}; confirm with x-sim: {{needs: {first}}}, or deny with needs: []"
 
 
@@ -106,7 +98,7 @@ def _has_peers(paths: Paths, name: str) -> bool:
     looks_up = re.search(
         rf"\btasks\.({own_names})(?![\w-])", " ".join((*container.env, *container.command, *container.args))
     )
-    others = (other for dependency in paths.dependencies[name] for other in dependency.services)
+    others = (other for dep in paths.dependencies[name] for other in dep.services)
     is_mutual = any(
         name in back.services and health_check(paths.scenario.services[other].task.container)
         for other in others

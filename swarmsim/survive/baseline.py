@@ -78,9 +78,10 @@ def compare(report: Report, baseline: Baseline) -> None:
     for (cause, service), symptom in survey.hits.items():
         key = cause, report.short_name(service)
         previous = baseline.get(key)
-        symptom.baseline = (
-            "new" if previous is None else "worse" if current[key].is_worse_than(previous) else "unchanged"
-        )
+        if previous is None:
+            symptom.baseline = "new"
+        else:
+            symptom.baseline = "worse" if current[key].is_worse_than(previous) else "unchanged"
         symptom.fails = symptom.fails and symptom.baseline != "unchanged"
     _pass_known_failures(survey)
 

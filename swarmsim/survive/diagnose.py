@@ -50,23 +50,12 @@ def diagnose(
     `within` is the longest acceptable recovery time, from `--within`.
     """
     diagnosis = _Diagnosis(result, failure, impacts, within)
-    problems = [
-        *diagnosis.services(),
-        *diagnosis.clusters(),
-        *diagnosis.zone_risks(),
-        *diagnosis.data(),
-        *diagnosis.killed(),
-    ]
-    problems += [*diagnosis.second_instances(), *diagnosis.moved_ports(), *diagnosis.quorum()]
-    stack = result.scenario.stack
-    return [
-        problem._replace(
-            accepted=not {problem.cause, problem.cause.category}.isdisjoint(
-                accepted(stack.of(problem.service), problem.service)
-            )
-        )
-        for problem in problems
-    ]
+    problems = [*diagnosis.services(), *diagnosis.clusters(), *diagnosis.zone_risks(), *diagnosis.data()]
+    problems += [*diagnosis.killed(), *diagnosis.second_instances(), *diagnosis.moved_ports(), *diagnosis.quorum()]
+    for i, problem in enumerate(problems):
+        names = accepted(result.scenario.stack.of(problem.service), problem.service)
+        problems[i] = problem._replace(accepted=problem.cause in names or problem.cause.category in names)
+    return problems
 
 
 class _Diagnosis:
@@ -94,8 +83,10 @@ class _Diagnosis:
             if is_permanent or impact.paused:
                 causes = [self._lasting(facts, impact)]
             elif matters and self._missed_service(name) and self.kind.group is not Group.RELEASE:
-                causes = [Cause.DEPENDENCY] * (too_long or self.kind.word not in _UNAVOIDABLE)
-                causes += [self._temporary(facts, impact, too_long)] * self._lost_its_only_task(facts)
+                if too_long or self.kind.word not in _UNAVOIDABLE:
+                    causes.append(Cause.DEPENDENCY)
+                if self._lost_its_only_task(facts):
+                    causes.append(self._temporary(facts, impact, too_long))
             elif matters:
                 causes = [self._temporary(facts, impact, too_long)]
             effect = "update paused" if impact.paused and not is_permanent else str(impact)
@@ -132,9 +123,8 @@ class _Diagnosis:
         for group in dict.fromkeys(role.group for role in self.roles.values() if role.group):
             impact = self._of_cluster(group)
             severe = impact.ends_down or self._is_too_long(impact)
-            affects_all = (
-                self.kind.word in ("unhealthy", "oom", "clean-exit") and len(group) > 1
-            )  # these failures affect all services together
+            # These failures affect all services together.
+            affects_all = self.kind.word in ("unhealthy", "oom", "clean-exit") and len(group) > 1
             if impact and not affects_all and (severe or (self.within is None and self.kind.word not in _UNAVOIDABLE)):
                 names = both([self.scenario.stack.short(name) for name in group])
                 by_update = self.kind.group is Group.UPDATE
@@ -403,7 +393,8 @@ class _Diagnosis:
                 }
                 if data_nodes and task_nodes - data_nodes:
                     effect = f"does not see the data of {self.scenario.stack.short(other.name)}"
-                    effect += f" unless {source} is shared" * (source not in facts.local_volumes)
+                    if source not in facts.local_volumes:
+                        effect += f" unless {source} is shared"
                     detail = f"it runs on {min(task_nodes - data_nodes)}, and {source} is on {both(sorted(data_nodes))}"
                     yield ServiceProblem(Cause.EMPTY_VOLUME, facts.name, effect, (), detail=detail)
 

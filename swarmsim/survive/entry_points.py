@@ -120,9 +120,8 @@ def path_impact(path: Sequence[Step], impacts: Mapping[str, Impact]) -> Impact:
         fatal_count = len(step_impacts) - step.needed + 1
         periods += _overlaps([period for impact in step_impacts for period in _down_periods(impact)], fatal_count)
         crashing = crashing or sum(impact.crashing for impact in step_impacts) >= fatal_count
-        longest = max(
-            longest, step_impacts[0].down * (len(step_impacts) == 1)
-        )  # includes a restart delay that outlasted the run
+        if len(step_impacts) == 1:  # this includes a restart delay that outlasted the run
+            longest = max(longest, step_impacts[0].down)
     merged = _overlaps(periods, 1)
     if merged and merged[-1][1] == FOREVER:
         return Impact(down=longest, recovered=False, ends_down=True)

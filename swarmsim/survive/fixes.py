@@ -645,7 +645,7 @@ def _free_subnet(scenario: Scenario, network: NetworkSpec) -> str:
 def _more_managers(problem: ServiceProblem, scenario: Scenario, template: str = "") -> Iterator[Fix]:
     """Propose the next odd number of managers. An even number tolerates no more failures than one fewer."""
     template = template or scenario.managers[-1]
-    count = max(3, len(scenario.managers) + 1 | 1)
+    count = max(3, (len(scenario.managers) + 1) | 1)
     experiment = Experiment(more_nodes=((template, "manager"),) * (count - len(scenario.managers)))
     yield Fix(f"run {count} managers instead of {len(scenario.managers)}", None, (), experiment)
 
@@ -653,7 +653,8 @@ def _more_managers(problem: ServiceProblem, scenario: Scenario, template: str = 
 def _spread_managers(problem: ServiceProblem, scenario: Scenario) -> Iterator[Fix]:
     label = problem.subject
     values = list(dict.fromkeys(host.labels[label] for host in scenario.hosts if label in host.labels))
-    values += ["new"] * (len(values) < 3)
+    if len(values) < 3:
+        values.append("new")
     labels = tuple((name, label, values[i % len(values)]) for i, name in enumerate(scenario.managers))
     yield Fix(f"spread the managers over at least three values of {label}", None, (), Experiment(labels=labels))
 

@@ -76,9 +76,10 @@ class Impact:
         """A description of all effects, not only the worst."""
         parts = [str(self)]
         if self.recovered and not self.crashing:
-            parts += [f"down {seconds(self.down)}"] * bool(self.down)
-            parts += [f"degraded {seconds(self.degraded)}"] * bool(self.degraded)
-        parts += ["update paused"] * (self.paused and self.recovered)  # otherwise `why` mentions it
+            parts += [f"down {seconds(self.down)}"] if self.down else []
+            parts += [f"degraded {seconds(self.degraded)}"] if self.degraded else []
+        if self.paused and self.recovered:  # otherwise `why` mentions it
+            parts.append("update paused")
         if parts[0] == "update paused":
             parts[0] = parts[-1] = "old tasks keep serving, update paused until somebody acts"
         return ", ".join(dict.fromkeys(parts))

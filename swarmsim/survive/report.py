@@ -61,7 +61,7 @@ class Report:
         title = f"{scenario.stack.name or scenario.name}: {count_of(len(scenario.services), 'service')} on {nodes}"
         if self.survey.ready_after is None:
             return title
-        up_to = "up to " * any(len(row.trials) < len(self.seeds) for row in self.survey.rows)
+        up_to = "up to " if any(len(row.trials) < len(self.seeds) for row in self.survey.rows) else ""
         seeds = f"{up_to}{count_of(len(self.seeds), 'seed')}"
         tried = f"{count_of(len(self.survey.rows), 'failure case')} with {seeds} each"
         return f"{title}; {tried}"
@@ -72,14 +72,16 @@ class Report:
         state = "PASS" if not self.exit_code else "FAIL"
         failing = sum(finding.fails for finding in self.survey.findings)
         warnings = len(self.survey.findings) - failing
-        notes = [f"{failing} failing"] * bool(failing) + [count_of(warnings, "warning")] * bool(warnings)
-        known = sum(
-            all(symptom.baseline == "unchanged" for symptom in finding.hits) for finding in self.survey.findings
+        known = sum(all(s.baseline == "unchanged" for s in finding.hits) for finding in self.survey.findings)
+        candidates = (
+            (failing, f"{failing} failing"),
+            (warnings, count_of(warnings, "warning")),
+            (known, f"{known} in the baseline"),
+            (self.survey.accepted, f"{len(self.survey.accepted)} accepted"),
+            (self.not_judged, f"{count_of(len(self.not_judged), 'run')} not judged"),
+            (self.jobs and self.survey.rows, f"{count_of(len(self.jobs), 'job')} not judged"),
         )
-        notes += [f"{known} in the baseline"] * bool(known)
-        notes += [f"{len(self.survey.accepted)} accepted"] * bool(self.survey.accepted)
-        notes += [f"{count_of(len(self.not_judged), 'run')} not judged"] * bool(self.not_judged)
-        notes += [f"{count_of(len(self.jobs), 'job')} not judged"] * bool(self.jobs and self.survey.rows)
+        notes = [text for applies, text in candidates if applies]
         if self.survey.ready_after is None and not self.survey.findings:
             notes.insert(0, "the stack does not come up")
         return f"{state}: {counts(self.survey)} ({', '.join(notes) or 'no findings'})"
@@ -108,7 +110,7 @@ class Report:
     def case(self, symptom: Hit, count_cases: bool = True) -> str:
         """Name the worst failure and count the others with the same cause, such as `gone:w1 and 3 more`."""
         more = f" and {len(symptom.failures) - 1} more" if count_cases and len(symptom.failures) > 1 else ""
-        more += f", {symptom.baseline}" * (symptom.baseline in ("new", "worse"))
+        more += f", {symptom.baseline}" if symptom.baseline in ("new", "worse") else ""
         return f"{symptom.trial.failure}{more}" if symptom.trial.failure else "at the first deployment"
 
     def subject(self, symptom: Hit) -> str:
@@ -139,7 +141,7 @@ class Report:
         if best is None:
             return ""
         manual = sum(not remedy.is_written for remedy in firsts) if best.is_written else 0
-        return f"{verb(best)} {best.fixes[0].change}" + f", {manual} manual" * bool(manual)
+        return f"{verb(best)} {best.fixes[0].change}" + (f", {manual} manual" if manual else "")
 
     def remedies(self, symptom: Hit) -> list[Remedy]:
         return self.repair.remedies.get(symptom.key, [])
@@ -231,7 +233,7 @@ class Report:
 
     def through(self, entry: EntryPoint) -> list[str]:
         steps = ("|".join(map(self.short_name, step.services)) for step in entry.path)
-        return [*["(proxy)"] * entry.has_outside_proxy, *steps]
+        return ["(proxy)", *steps] if entry.has_outside_proxy else list(steps)
 
     def entry_table(self) -> list[list[str]]:
         """Return a header row and the entry points that depend on more than one service, worst first."""
@@ -252,14 +254,14 @@ class Report:
 
     def notes(self, limit: int = 99) -> list[str]:
         """Return notes on what the table of services omits or assumes. Each lists at most `limit` names."""
-        notes = [f"the fixes could not be tested: {self.repair.error}"] * bool(self.repair.error)
+        notes = [f"the fixes could not be tested: {self.repair.error}"] if self.repair.error else []
         notes += assumptions(self.paths, limit) if self.survey.rows else []
         if self.alternatives:
             shown = list(self.alternatives.items())[: limit if limit > 9 else 1]
             cases = "; ".join(f"{self.short_name(name)} {times}" for name, times in shown)
             notes.append(f"assumed: a quick stop and start (x-sim: stop, listen); an update leaves {cases}")
         rolled_back = [self.short_name(fix.service) for fix in self.repair.written if KEEPS_NEW_DATA in fix.trade_off]
-        notes += [f"{both(rolled_back, limit)}: {KEEPS_NEW_DATA}"] * bool(rolled_back)
+        notes += [f"{both(rolled_back, limit)}: {KEEPS_NEW_DATA}"] if rolled_back else []
         for row in self.survey.rows:
             impacts = [row.worst_for(name)[0] for name in self.services]
             if row.failure.name == "power" and any(impacts) and all(impact.recovered for impact in impacts):
@@ -295,7 +297,8 @@ class Report:
         """
         stack = self.survey.scenario.stack
         comments = [f"Deploy with: {deploy_command(files, path, name or 'STACK')}"]
-        comments += ["Replace STACK with the name in `docker stack ls`; another name gets new volumes."] * (not name)
+        if not name:
+            comments.append("Replace STACK with the name in `docker stack ls`; another name gets new volumes.")
         labels = {fix.label[1]: fix.owner for fix in self.repair.written if fix.label is not None}
         if labels:
             comments += ["", "First label the node that has each service's data, or the service will not be scheduled:"]
@@ -309,7 +312,7 @@ class Report:
         for fix in self.repair.written:
             if fix.trade_off:
                 trade_offs.setdefault(fix.trade_off, []).append(self.short_name(fix.service))
-        comments += ["", "Trade-offs:"] * bool(trade_offs)
+        comments += ["", "Trade-offs:"] if trade_offs else []
         comments += [f"  {both(names, 10)}: {text}" for text, names in trade_offs.items()]
         settings = (setting for fix in self.repair.written for setting in fix.settings)
         return as_text([*settings, *self._acceptances()], origin.version(stack), comments)

@@ -149,7 +149,7 @@ class _Evidence(Facts):
             (Role.STATEFUL, self.store and f"a {self.store}"),
             (Role.SINGLETON, self.scheduler),
             (Role.STATEFUL, self.data),
-            (Role.STATEFUL, "keeps its own database" * self.embeds_database),
+            (Role.STATEFUL, "keeps its own database" if self.embeds_database else ""),
             (Role.SINGLETON, self.fixed_id if self.replicas == 1 else ""),
             (Role.STATELESS, self.runs_twice),
             (Role.SINGLETON, self.only_one),
@@ -397,9 +397,8 @@ def _why_one_cluster(members: Sequence[_Evidence]) -> str:
         return ""
     if len(referring) >= len(members) - 1 or all(member.has_peers for member in members):
         return "they are configured as one cluster"
-    if len({tuple(v for k, v in member.env.items() if _ID_VARIABLE.fullmatch(k)) for member in members}) == len(
-        members
-    ):
+    ids = {tuple(value for key, value in member.env.items() if _ID_VARIABLE.fullmatch(key)) for member in members}
+    if len(ids) == len(members):
         return f"one image, each with {members[0].fixed_id or 'its own ID'}"
     image = members[0].image
     return f"{image} is always a cluster" if re.search("patroni|spilo|galera|sentinel", image) else ""

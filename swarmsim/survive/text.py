@@ -36,25 +36,17 @@ def lines(report: Report, elapsed: float, *, everything: bool = False, table: bo
     head = _head(report, everything)
     first = min(report.survey.findings, key=lambda finding: not finding.fails, default=None)
     worst = report.survey.start if first is None else first.hits[0].trial
-    again = [f"see the worst run: {worst.command}"] * bool(report.survey.findings or report.survey.ready_after is None)
-    again += worst.spec.overrides.input_note(worst.file) if again else []
+    again = []
+    if report.survey.findings or report.survey.ready_after is None:
+        again = [f"see the worst run: {worst.command}", *worst.spec.overrides.input_note(worst.file)]
     runs = len(report.survey.trials) + report.repair.runs
     last = f"{report.verdict} · {count_of(runs, 'run')} in {elapsed:.1f} s · exit {report.exit_code}"
     room = (SMALL_SCREEN if len(report.services) <= 10 else SCREEN) - len(head) - len(again) - 3
     finding_lines, tail = _fitted(report, None if everything else room)
-    failure_lines = _failures(report) if (everything or table) and report.survey.rows else []
-    return [
-        *head,
-        *([""] * bool(finding_lines)),
-        *finding_lines,
-        *failure_lines,
-        *tail,
-        *_not_judged(report),
-        *_after(report),
-        "",
-        *again,
-        last,
-    ]
+    out = [*head, "", *finding_lines] if finding_lines else head
+    if (everything or table) and report.survey.rows:
+        out += _failures(report)
+    return [*out, *tail, *_not_judged(report), *_after(report), "", *again, last]
 
 
 def _head(report: Report, everything: bool) -> list[str]:
@@ -68,7 +60,8 @@ def _head(report: Report, everything: bool) -> list[str]:
             *_assumed(scenario.assumed),
             *(line for lines in warnings[:MAX_WARNINGS] for line in lines),
         ]
-        out += [f"  and {len(warnings) - MAX_WARNINGS} more; --all shows them"] * (len(warnings) > MAX_WARNINGS)
+        if len(warnings) > MAX_WARNINGS:
+            out.append(f"  and {len(warnings) - MAX_WARNINGS} more; --all shows them")
     if report.survey.ready_after is None:
         first, *reasons = report.why_not_up
         out += wrap(f"FAIL: {first}", WIDTH, then="  ")
@@ -79,7 +72,7 @@ def _head(report: Report, everything: bool) -> list[str]:
 def _assumed(options: Sequence[str]) -> list[str]:
     """List the assumed nodes, shortened to one line. `--all` shows all of them."""
     for count in range(len(options), 0, -1):
-        shown = " ".join([*options[:count], *["…"] * (count < len(options))])
+        shown = " ".join(options[:count]) + (" …" if count < len(options) else "")
         line = f"assumed nodes (--nodes FILE gives the real ones): {shown}"
         if len(line) <= WIDTH or count == 1:
             return [line]
@@ -117,7 +110,8 @@ def _fitted(report: Report, room: int | None) -> tuple[list[str], list[str]]:
     if report.repair.written:
         writes = "--fix FILE writes them, " if report.survey.scenario.stack.name and not report.override else ""
         hint = f"the fixes were tested together; {writes}{hint}"
-    return [*(line for block in blocks for line in block), *[hint] * bool(findings)], [*roles, *tail]
+    finding_lines = [line for block in blocks for line in block]
+    return [*finding_lines, hint] if findings else [], [*roles, *tail]
 
 
 def _has_written_fix(report: Report, finding: SurveyFinding) -> bool:
@@ -171,7 +165,7 @@ def _headline(report: Report, finding: SurveyFinding, start: str, may_wrap: bool
     fitting = next((text for text in choices if len(text) <= WIDTH), "")
     if fitting or may_wrap:
         return wrap(fitting or choices[0], WIDTH, then="    ")
-    return [short + f"; {len(others)} more" * bool(others)]
+    return [f"{short}; {len(others)} more" if others else short]
 
 
 def _needs_detail(report: Report, symptom: Hit) -> bool:
@@ -204,7 +198,7 @@ def _services(report: Report, everything: bool, limit: int | None = None) -> lis
     if any(len(line) > WIDTH for line in table):
         table = aligned(report.service_table(name_kinds=False, most=limit))
     scope = f"; the worst {limit} of {len(report.services)} services" if limit and limit < len(report.services) else ""
-    head = [f"longest time down or degraded, over all seeds{scope}:"] * bool(table)
+    head = [f"longest time down or degraded, over all seeds{scope}:"] if table else []
     table += _entry_points(report, everything)
     notes = [line for note in report.notes(99 if everything else MAX_ASSUMED) for line in wrap(note, WIDTH, then="  ")]
     return ["", *head, *table, *notes] if table or notes else []
@@ -216,7 +210,7 @@ def _entry_points(report: Report, everything: bool) -> list[str]:
         return aligned(table)
     lines = [line if len(line) <= WIDTH else f"{line[: WIDTH - 1]}…" for line in aligned(table[: MAX_ENTRIES + 1])]
     more = len(table) - len(lines)
-    return lines + [f"and {more} more; --all shows them"] * bool(more)
+    return [*lines, f"and {more} more; --all shows them"] if more else lines
 
 
 def _failures(report: Report) -> list[str]:
@@ -239,8 +233,8 @@ def _failures(report: Report) -> list[str]:
         others = row.problems
         below += [f"{p.cause.summary}: {p.detail or p.effect}" for p in others if p.cause.category == "quorum"]
         below += [f"two writers: {p.detail}" for p in others if p.cause in (Cause.TWO_WRITERS, Cause.STALE_WRITER)]
-        below += [f"data left behind: {comma(row.left, MAX_DATA)}"] * bool(row.left)
-        below += [requests(row.lossy)] * bool(row.lossy.lost or row.lossy.misdirected)
+        below += [f"data left behind: {comma(row.left, MAX_DATA)}"] if row.left else []
+        below += [requests(row.lossy)] if row.lossy.lost or row.lossy.misdirected else []
         out += [line, *(part for text in below for part in wrap(text, WIDTH, "    ", "      "))]
     return out
 
@@ -278,9 +272,8 @@ def _after(report: Report) -> list[str]:
         for symptom in report.distinct(finding.hits):
             by_status.setdefault(report.status_after(symptom), []).append(symptom)
         for status, symptoms in by_status.items():
-            also = f"; also {both([report.short_name(symptom.problem.service) for symptom in symptoms[1:]])}" * (
-                len(symptoms) > 1
-            )
+            others = [report.short_name(symptom.problem.service) for symptom in symptoms[1:]]
+            also = f"; also {both(others)}" if others else ""
             text = f"{status}: {finding.cause.category}: {finding.cause.summary}: {report.what(symptoms[0])}{also}"
             out += wrap(text, WIDTH, "  ", "    ")
     out += [f"  {trial.headline}" for trial in after.trials if not trial.is_judged]

@@ -23,9 +23,8 @@ class ServiceProblem(NamedTuple):
     weight: tuple[Micros, ...]  # orders the problems of one cause; greater is worse
     severe: bool = False  # never recovered, stuck, or beyond `--within`
     detail: str = ""
-    subject: str = (
-        ""  # what a fix must change if the spec does not show it: a network, a label or a phase of the outage
-    )
+    #: What a fix must change, if the spec does not show it: a network, a label or a phase of the outage.
+    subject: str = ""
     accepted: bool = False
 
 

@@ -68,7 +68,8 @@ class GossipFormation(Experiment):
             sigmas = (measured - published) / hypot(
                 *(deviation_of_share(published, n) for n in (PUBLISHED_RUNS, len(missed)))
             )
-            outliers += [n] * (abs(sigmas) > SIGMAS)
+            if abs(sigmas) > SIGMAS:
+                outliers.append(n)
             rows.append((f"{n} nodes", str(len(missed)), f"{measured:.1%}", f"{published:.1%}", f"{sigmas:+.1f}"))
         joins_all = samples["14 nodes, each joins all"]
         rows.append(("14 nodes, each joins all", str(len(joins_all)), f"{mean(joins_all):.1%}", "0.0%", ""))

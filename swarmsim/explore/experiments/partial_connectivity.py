@@ -105,7 +105,8 @@ class Liveness:
         elif kind is BecameLeader:
             self.follows.pop(event.node, None)
             self.leads[event.node] = None
-            self.elected += [recorded.at] * (recorded.at > self.cut)
+            if recorded.at > self.cut:
+                self.elected.append(recorded.at)
         return False
 
     def value(self) -> Fate:
@@ -149,7 +150,8 @@ class PartialConnectivity(Experiment):
             for variant, verdict in zip(VARIANTS, expected, strict=True):
                 results: Sequence[Fate] = samples[f"{topology}, {variant}"]
                 cells.append(_cell(results, verdict))
-                mismatches += [f"{topology}, {variant}"] * any(result.verdict != verdict for result in results)
+                if any(result.verdict != verdict for result in results):
+                    mismatches.append(f"{topology}, {variant}")
             rows.append((topology, *cells))
         counts = [_near(samples, *key, published) for key, published in ELECTIONS.items()]
         return Table(
