@@ -140,19 +140,17 @@ class Converter:
         return str(self.config.networks.get(name, {}).get("name") or self.naming.scope(name))
 
     def network(self, name: str, keys: Body) -> NetworkSpec | None:
-        full_name, path = self.network_name(name), ("networks", name)
+        scoped, path = self.network_name(name), ("networks", name)
         if keys.get("external"):
-            return self.external_network(name, full_name)
+            return self.external_network(name, scoped)
         driver = keys.get("driver") or "overlay"
         if driver in _LOCAL_DRIVERS:
-            text = (
-                f"The network {full_name} cannot be used with services. Only networks scoped to the swarm can be used"
-            )
+            text = f"The network {scoped} cannot be used with services. Only networks scoped to the swarm can be used"
             rest = "such as those created with the overlay driver; write driver: overlay"
             self.tell((*path, "driver"), f"{text}, {rest}")
         ipam = keys.get("ipam") or {}
         return NetworkSpec(
-            full_name,
+            scoped,
             self.naming.labels(keys.get("labels")),
             driver,
             _sorted(keys.get("driver_opts")),
@@ -287,13 +285,12 @@ class _Service:
 
     def needs(self) -> tuple[tuple[str, str], ...]:
         """Return the dependencies by full name. A name that is not in this file must be another stack's service."""
-        local_services = self.all.config.services
+        local = self.all.config.services
         implied = self.words.get("depends_on") or () if self.all.depends_on_as_needs else ()
-        effects = {name: "exit" for name in implied if name in local_services}
+        effects = {name: "exit" for name in implied if name in local}
         effects |= dict(self.simulated.get("needs", ()))
         return tuple(
-            (self.all.naming.scope(name) if name in local_services else name, effect)
-            for name, effect in effects.items()
+            (self.all.naming.scope(name) if name in local else name, effect) for name, effect in effects.items()
         )
 
     def spec(self) -> ServiceSpec:

@@ -70,11 +70,9 @@ def _key(data: Mapping[Any, Any], keys: Sequence[str], parents: tuple[str, ...])
     for length in range(len(keys), 0, -1):
         if (name := ".".join(keys[:length])) in known:
             return known[name], keys[length:]
-    return (
-        (".".join(keys), [])
-        if parents[-1:] and parents[-1] in TEXT_MAPS and parents[-2:-1] != ("services",)
-        else (keys[0], keys[1:])
-    )
+    if parents and parents[-1] in TEXT_MAPS and parents[-2:-1] != ("services",):
+        return ".".join(keys), []
+    return keys[0], keys[1:]
 
 
 def _index(items: Sequence[Any], key: str, parents: tuple[str, ...]) -> int:

@@ -49,10 +49,8 @@ def _variables(data: bytes, env: Mapping[str, str]) -> Iterator[tuple[int, str, 
         try:
             line = raw.removesuffix(b"\r").decode("utf-8").lstrip()
         except UnicodeDecodeError:
-            is_utf16 = encoding_of(data) == "utf-16"
-            raise ValueError(
-                f"invalid utf8 bytes at line {number}{' (the file is UTF-16; save it as UTF-8)' * is_utf16}"
-            ) from None
+            hint = " (the file is UTF-16; save it as UTF-8)" if encoding_of(data) == "utf-16" else ""
+            raise ValueError(f"invalid utf8 bytes at line {number}{hint}") from None
         if not line or line.startswith("#"):
             continue
         name, equals, value = line.partition("=")

@@ -157,20 +157,16 @@ def _health(check: HealthConfig) -> Keys:
 
 def _mount(mount: Mount) -> Keys | str:
     options = mount.options
-    extra_keys = given(
+    extra = given(
         consistency=mount.consistency,
         bind=given(propagation=options.get("propagation")),
         volume=given(nocopy=options.get("nocopy"), subpath=options.get("subpath")),
         tmpfs=given(size=options.get("size")),
     )
     source = {"bind": r"/[^:]*", "volume": r"\w[\w.-]+"}.get(mount.type)
-    if source and not extra_keys and re.fullmatch(source, mount.source) and re.fullmatch(r"/[^:]*", mount.target):
-        return f"{mount.source}:{mount.target}{':ro' * mount.read_only}"
-    return {
-        "type": mount.type,
-        **given(source=mount.source, target=mount.target, read_only=mount.read_only),
-        **extra_keys,
-    }
+    if source and not extra and re.fullmatch(source, mount.source) and re.fullmatch(r"/[^:]*", mount.target):
+        return f"{mount.source}:{mount.target}{':ro' if mount.read_only else ''}"
+    return {"type": mount.type, **given(source=mount.source, target=mount.target, read_only=mount.read_only), **extra}
 
 
 def _reference(file: FileReference) -> Keys | str:
@@ -184,7 +180,7 @@ def _reference(file: FileReference) -> Keys | str:
 def _port(port: PortConfig) -> Keys | str:
     protocol = "" if port.protocol == "tcp" else port.protocol
     if port.publish_mode is PublishMode.INGRESS and port.published_port and port.target_port:
-        return f"{port.published_port}:{port.target_port}{'/' * bool(protocol)}{protocol}"
+        return f"{port.published_port}:{port.target_port}" + (f"/{protocol}" if protocol else "")
     mode = port.publish_mode and word(port.publish_mode)
     return {"target": port.target_port, **given(published=port.published_port, protocol=protocol, mode=mode)}
 

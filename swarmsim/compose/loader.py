@@ -167,18 +167,12 @@ class Stack:
         if self._alone is not None:
             return self.of(name).update(name, patch, earlier)
         original = self._loaded
+        first = original.sources[0]
         short_name = self.short(name)
         if short_name not in original.config.services:
-            raise ScenarioError(
-                [
-                    Problem(
-                        original.sources[0].file, 0, f"unknown service `{name}`; name a service that the file defines"
-                    )
-                ]
-            )
-        patch_source = Source.of_sections(
-            {"services": {short_name: patch}}, original.sources[0].file, None, original.sources[0].base
-        )
+            message = f"unknown service `{name}`; name a service that the file defines"
+            raise ScenarioError([Problem(first.file, 0, message)])
+        patch_source = Source.of_sections({"services": {short_name: patch}}, first.file, None, first.base)
         loaded = _load([patch_source], original.env, original.stand_in)
         base = reduce(cleared, earlier, original.config.services[short_name])
         config = replace(original.config, services={**original.config.services, short_name: base})

@@ -322,7 +322,7 @@ class _Reader:
         """Yield the pairs that `<<` merges in, from the highest precedence to the lowest."""
         if depth > MAX_DEPTH:
             self._fail(line, f"nested more than {MAX_DEPTH} levels deep; reduce the nesting")
-        maps = [node] if node.kind == _MAP else [n for _, n in node.value] if node.kind == _LIST else [node]
+        maps = [item for _, item in node.value] if node.kind == _LIST else [node]
         for source in maps:
             if source.kind != _MAP:
                 self._fail(line, "map merge requires map or sequence of maps as the value; write <<: *name")
@@ -348,19 +348,16 @@ class _Reader:
         mark = error.problem_mark or error.context_mark
         line = min(mark.line, max(self.text.count("\n") - self.text.endswith("\n"), 0)) + 1 if mark else 0
         start = error.context_mark.line + 1 if error.context_mark else line
-        message, hint = next(
-            ((w, i) for pattern, w, i in _SLIPS if re.search(pattern, f"{context}: {problem}")), (problem, "")
-        )
+        known = (row[1:] for row in _SLIPS if re.search(row[0], f"{context}: {problem}"))
+        message, hint = next(known, (problem, ""))
         if "'\\t'" in problem and _ends_plainly(self.text.splitlines()[: line - 1]):
             message = "found a tab character that violates indentation"
         if not message:
             message = "could not find what should be here"
-        text_line = _title(self.text)
-        if text_line and text_line < line:
+        prose = _title(self.text)
+        if prose and prose < line:
             prefix = f"yaml: line {line}" if self.docker else "invalid YAML"
-            self._fail(
-                text_line, f"{prefix}: {message}; line {text_line} is text without a key, so comment it out with #"
-            )
+            self._fail(prose, f"{prefix}: {message}; line {prose} is text without a key, so comment it out with #")
         hint = hint.format(start=start) if hint else "compare this line with the one before it"
         self._fail(line, f"{f'yaml: line {line}' if self.docker else 'invalid YAML'}: {message}; {hint}")
 

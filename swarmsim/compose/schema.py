@@ -318,7 +318,9 @@ def _kind(value: Any) -> tuple[str, ...]:
         return ("integer", "number")
     if isinstance(value, float):
         return ("integer", "number") if value.is_integer() else ("number",)
-    return ("mapping",) if isinstance(value, Mapping) else ("list",) if isinstance(value, list) else ("string",)
+    if isinstance(value, Mapping):
+        return ("mapping",)
+    return ("list",) if isinstance(value, list) else ("string",)
 
 
 def _takes(rule: Rule, value: Any) -> bool:

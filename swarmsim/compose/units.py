@@ -60,7 +60,7 @@ def _no_duration(text: str) -> str:
 
 def _point(number: str) -> str:
     """Rewrite `.5` and `5.` in a form that `Fraction` accepts."""
-    return f"0{number}" if number.startswith(".") else number.rstrip(".") if number.endswith(".") else number
+    return f"0{number}" if number.startswith(".") else number.rstrip(".")
 
 
 def size(text: str) -> int:

@@ -45,7 +45,7 @@ class Awaited:
     @property
     def until(self) -> Micros:
         latest = max(self.listening, self._other)
-        return latest and latest + AFTERWARDS
+        return latest + AFTERWARDS if latest else 0
 
     def _service(self, recorded: Recorded) -> None:
         e: ServiceChanged = recorded.event

@@ -110,8 +110,11 @@ def _confirmed(
         both = harms(seed)
         for key in undecided:
             modified, baseline = (harm.get(key, Harm()) for harm in both)
-            worse[key] += modified.exceeds(baseline)
-            ties[key] = 0 if modified.exceeds(baseline) else ties[key] + 1
+            if modified.exceeds(baseline):
+                worse[key] += 1
+                ties[key] = 0
+            else:
+                ties[key] += 1
             if baseline.exceeds(modified) or ties[key] == MAX_TIES:
                 del worse[key]
     return list(worse)
@@ -124,12 +127,8 @@ def differences(changed: Cluster, original: Cluster) -> Iterator[Violation]:
         service, load = key
         if modified[key] != baseline[key]:
             subject = "nodes that run {load} × {service}" if load else "containers of {service} that started"
-            facts = {
-                "load": load,
-                "ours": modified[key],
-                "theirs": baseline[key],
-                "variant": "spread" if load else "starts",
-            }
+            variant = "spread" if load else "starts"
+            facts = {"load": load, "ours": modified[key], "theirs": baseline[key], "variant": variant}
             template = subject + ": {ours}, and {theirs} with unmodified SwarmKit"
             yield violation("differs-from-swarmkit", template, service=service, at=changed.env.now, **facts)
 

@@ -250,9 +250,7 @@ class Simulation:
 
     def active(self, host: str | None = None) -> list[Fate]:
         """Return the active faults that have no duration: all of them, or those that affect `host`."""
-        running = [
-            state for state in self.timeline.lives.values() if state.ended_at is None and state.begun_at is not None
-        ]
+        running = [s for s in self.timeline.lives.values() if s.ended_at is None and s.begun_at is not None]
         faults = [state for state in running if state.entry.is_fault and state.entry.lasts is None]
         return [fault for fault in faults if host is None or host in self.timeline.targets.get(fault.entry.label, ())]
 

@@ -112,11 +112,7 @@ def _has_failure_to_keep(result: Result) -> bool:
         return True
     passed = _has_passed(scenario)
     explained = [Timeline.name, Convergence.name, Applications.name]
-    explained += [
-        expectation.text
-        for expectation in scenario.expect
-        if passed or (expectation.until is None and expectation.within is None)
-    ]
+    explained += [e.text for e in scenario.expect if passed or (e.until is None and e.within is None)]
     return any(verdict.state is FAIL and verdict.name not in explained for verdict in result.standard_verdicts)
 
 
@@ -223,9 +219,7 @@ def _decided(result: Result, run: Callable[[Scenario], Result]) -> Result:
     if not _is_undecided(result) or any(result.trace.of(EntryNotFired)):
         return result
     scenario, end = result.scenario, result.ended_at
-    fault_ends = (
-        recorded.at + recorded.event.duration for recorded in result.trace.of(FaultStarted) if recorded.event.duration
-    )
+    fault_ends = (start.at + start.event.duration for start in result.trace.of(FaultStarted) if start.event.duration)
     limit = min([MAX_EXTENSION, *(at - end - 1 for at in fault_ends if at > end)])
     added: Micros = 0
     while added < limit:

@@ -65,14 +65,10 @@ class Result:
     @cached_property
     def unused(self) -> tuple[Unused, ...]:
         """Warnings about what had no effect or was not tested: `.kind`, `.subject`, `.reason`, `.line`, `.text`."""
-        by_subject = {
-            warning.subject: warning for warning in (*unused_settings(self.scenario, self.cluster), *self.unused_in_run)
-        }
+        by_subject = {w.subject: w for w in (*unused_settings(self.scenario, self.cluster), *self.unused_in_run)}
         undisturbed = (v for v in self.standard_verdicts if v.undisturbed)
-        return (
-            *by_subject.values(),
-            *(Unused(EXPECTATION, v.name, "its condition held throughout", v.line) for v in undisturbed),
-        )
+        untested = (Unused(EXPECTATION, v.name, "its condition held throughout", v.line) for v in undisturbed)
+        return (*by_subject.values(), *untested)
 
     @cached_property
     def sim_events(self) -> int:
@@ -239,7 +235,10 @@ class Result:
         `at` is a number of seconds or a duration such as "30s". The default is the end of the run.
         """
         try:
-            time = self.ended_at if at is None else parse_duration(at) if isinstance(at, str) else round(at * 1e6)
+            if isinstance(at, str):
+                time = parse_duration(at)
+            else:
+                time = self.ended_at if at is None else round(at * 1e6)
         except ValueError as error:
             raise SwarmsimError(f"at: {error}") from None
         if not 0 <= time <= self.ended_at:

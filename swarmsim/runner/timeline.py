@@ -400,13 +400,12 @@ class Timeline:
             if state.begun_at is None and not state.reason:
                 anchor = state.entry.at.anchor
                 when = state.entry.when
-                reason = (
-                    f"`when: {when.text}` never came"
-                    if when is not None
-                    else f"`{anchor}` never came"
-                    if anchor
-                    else "the run ended before it"
-                )
+                if when is not None:
+                    reason = f"`when: {when.text}` never came"
+                elif anchor:
+                    reason = f"`{anchor}` never came"
+                else:
+                    reason = "the run ended before it"
                 trace.record(EntryNotFired(state.entry.label, reason), at, 0)
 
     # -- deciding the end of the run --

@@ -57,9 +57,7 @@ def find_unused(scenario: Scenario, timeline: Timeline, calls: Counts) -> tuple[
     """Return all warnings. `calls` has the call counts of the components' methods at the start of the run."""
     has_requests = any(isinstance(entry.what, Request) for entry in scenario.timeline)
     acts = acts_of(timeline.cluster)
-    has_traffic = has_requests or any(
-        spec.behaviour.needs for service_acts in acts.values() for _, spec in service_acts
-    )
+    has_traffic = has_requests or any(spec.behaviour.needs for pairs in acts.values() for _, spec in pairs)
     methods = (Unused(METHOD, name, hint) for name, hint in never_called(calls))
     return (*_faults(scenario, timeline, has_traffic), *_values(scenario, timeline, acts, has_requests), *methods)
 
@@ -92,11 +90,9 @@ def _values(scenario: Scenario, timeline: Timeline, acts: Acts, has_requests: bo
     """Yield a warning for each `x-sim` key that has an unused value, including the values from updates."""
     specs = [*scenario.services.values(), *timeline.book.services.values()]
     specs += [spec for stack in scenario.deploys.values() for spec in stack.services]
-    containers = [(spec.name, spec.task.container) for spec in specs]
-    containers += [(service, spec) for service, service_acts in acts.items() for _, spec in service_acts]
-    behaviours = dict.fromkeys(
-        (name, spec.behaviour) for name, spec in containers if spec.behaviour != DEFAULT_BEHAVIOUR
-    )
+    declared = [(spec.name, spec.task.container) for spec in specs]
+    declared += [(service, spec) for service, pairs in acts.items() for _, spec in pairs]
+    behaviours = dict.fromkeys((name, spec.behaviour) for name, spec in declared if spec.behaviour != DEFAULT_BEHAVIOUR)
     jobs = {spec.name for spec in specs if isinstance(spec.mode, ReplicatedJob | GlobalJob)}
     unused_keys: dict[tuple[str, str], None] = {}
     for name, behaviour in behaviours:

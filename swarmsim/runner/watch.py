@@ -53,7 +53,7 @@ class Watch:
         self.not_ready = 0
         self.converged_since: Micros | None = None
         self.ended = simpy.Event(self.env)
-        self._updating: dict[str, None] = {}
+        self._updating: set[str] = set()  # the services with an update in progress
         self._failing = FailingContainers()
         self._heeds = {NodeChanged, ServiceChanged, *self._failing.handlers, *bound.handlers, *convergence.heeds}
         self._awaited = Awaited(cluster, bound)
@@ -90,14 +90,18 @@ class Watch:
     def _node(self, event: NodeChanged) -> None:
         previous = self.states.get(event.id, NodeState.READY)
         self.states[event.id] = event.state
-        self.not_ready += (event.state is not NodeState.READY) - (previous is not NodeState.READY)
+        if previous is not NodeState.READY:
+            self.not_ready -= 1
+        if event.state is not NodeState.READY:
+            self.not_ready += 1
         self._ask()
 
     def _service(self, event: ServiceChanged) -> None:
         """Track rolling updates, which continue after their last task runs because they may still be rolled back."""
         if event.update in UNDER_WAY and event.action != "REMOVE":
-            self._updating[event.service] = None
-        elif self._updating.pop(event.service, True) is None:
+            self._updating.add(event.service)
+        elif event.service in self._updating:
+            self._updating.remove(event.service)
             self._ask()
 
     def _container(self, recorded: Recorded) -> None:

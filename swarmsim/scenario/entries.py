@@ -87,13 +87,10 @@ def read_draft(index: int, data: Any, problems: Problems) -> Draft | None:
     before = len(problems.found)
     at = moments.parse("0s", times=True) if "when" in data and "at" not in data else None
     wait = _wait(data, path, problems)
-    if at is not None:
-        pass
-    elif "at" not in data:
-        if not any(did_you_mean(str(k), ["at"]) or str(k).startswith("at:") for k in data):
-            problems.add(path, f"`at` is missing in `{verb}`; write at: 10s, or at: steady + 5s")
-    else:
+    if "at" in data:
         at = problems.check((*path, "at"), lambda: keyed("at", lambda: moments.parse(data["at"], times=True)))
+    elif at is None and not any(did_you_mean(str(k), ["at"]) or str(k).startswith("at:") for k in data):
+        problems.add(path, f"`at` is missing in `{verb}`; write at: 10s, or at: steady + 5s")
     name = data.get("name")
     if isinstance(name, str) and name.rstrip(" 0123456789") == f"--{verb}":  # an option's entry, saved in a file
         name = moments.ByOption(name)

@@ -135,7 +135,7 @@ def _expectation(
         target=target,
         aspect=aspect,
         counts=value if isinstance(value, tuple) and subject != "leader" else None,
-        state=getattr(model, "state", None) or (aspect == "update" and model.update) or "",
+        state=getattr(model, "state", None) or (model.update if aspect == "update" else ""),
         error=getattr(model, "error", None) or "",
         within=_span(getattr(model, "within", None) or reached_within),
         after=after,

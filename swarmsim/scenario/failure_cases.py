@@ -30,8 +30,7 @@ from .words import did_you_mean, listed
 AT, FOR, FOR_SAID = "steady + 5s", "30s", "30 s"
 #: How long the containers of `late-crash` run before they exit, in seconds.
 LATE_CRASH = 60
-#: The number of nodes that are crashed, one at a time, in a large cluster. Essential nodes (see `_rank_nodes`) are
-#: added to these.
+#: In a large cluster, this many nodes are crashed one at a time, in addition to the essential nodes of `_rank_nodes`.
 MAX_TRIED = 20
 #: The same limit for the kinds that only matter on a node with tasks.
 MAX_BUSY = 3
@@ -192,13 +191,10 @@ def _credentials(scenario: Scenario) -> Iterator[Failure]:
     yield from _without_registry(scenario, "credentials", "unauthorized", "pulls refused")
 
 
-def _without_registry(scenario: Scenario, prefix: str, registry_state: str, description: str) -> Iterator[Failure]:
+def _without_registry(scenario: Scenario, prefix: str, state: str, description: str) -> Iterator[Failure]:
     at = start(scenario)
     for node in scenario.nodes:
-        entries = (
-            {"at": at, "registry": "nodes", "is": registry_state, "for": "2m"},
-            {"at": at, "crash": node, "for": FOR},
-        )
+        entries = ({"at": at, "registry": "nodes", "is": state, "for": "2m"}, {"at": at, "crash": node, "for": FOR})
         yield Failure(f"{prefix}:{node}", f"{node} off for {FOR_SAID}, {description} for 2 min", entries)
 
 
@@ -301,10 +297,8 @@ def _new_images(scenario: Scenario, name: str, description: str, tag: str, behav
         if isinstance(spec.mode, ReplicatedJob | GlobalJob):
             continue
         image = f"{repository(spec.task.container.image)}:{tag}"
-        extra_keys = {"x-sim": behaviour} if behaviour else {}
-        entries.append(
-            {"at": at, "name": f"update-{len(entries) + 1}", "update": service, "image": image, **extra_keys}
-        )
+        x_sim = {"x-sim": behaviour} if behaviour else {}
+        entries.append({"at": at, "name": f"update-{len(entries) + 1}", "update": service, "image": image, **x_sim})
     if entries:
         yield Failure(name, description, tuple(entries))
 

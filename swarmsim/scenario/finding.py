@@ -72,6 +72,5 @@ def choose(paths: list[str]) -> Chosen:
     known = {path for file in scenarios for path in files_deployed(file)} if stacks else set()
     deployed = [file for file in stacks if Path(file).resolve() in known]
     standalone = [file for file in stacks if file not in deployed]
-    return Chosen(
-        [*scenarios, *standalone], deployed, frozenset(standalone).difference(paths) if scenarios else frozenset()
-    )
+    parts = frozenset(standalone).difference(paths) if scenarios else frozenset()
+    return Chosen([*scenarios, *standalone], deployed, parts)

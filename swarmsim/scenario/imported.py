@@ -72,7 +72,7 @@ class _Import:
         for task in self.objects["task"]:
             self.tasks.setdefault(task["ServiceID"], []).append(task)
         self.placed = 0
-        self.timeline: list[Json] = [{"at": "0s", "name": "down", "crash": self.nodes.down}] * bool(self.nodes.down)
+        self.timeline: list[Json] = [{"at": "0s", "name": "down", "crash": self.nodes.down}] if self.nodes.down else []
         self.services = list(self._services())
         if not keep_text:
             self._leave_out_text()
@@ -140,9 +140,7 @@ class _Import:
     # -- networks --
     def _networks(self) -> dict[str, NetworkSpec]:
         """Return the networks by ID. If a network was not saved, use its description in a task's attachment."""
-        attached = (
-            attachment["Network"] for task in self.objects["task"] for attachment in task.get("NetworksAttachments", ())
-        )
+        attached = (item["Network"] for task in self.objects["task"] for item in task.get("NetworksAttachments", ()))
         described = {network["ID"]: _as_inspected(network) for network in attached}
         described |= {network["Id"]: network for network in self.objects["network"] if network["Scope"] != "local"}
         specs = {}
@@ -214,11 +212,8 @@ class _Import:
                 self.notes.append(f"service {name} is left out: {error}")
                 continue
             self.notes += [f"service {name}: {note}" for note in service.notes]
-            state, tasks, mode = (
-                data["UpdateStatus"].get("State", ""),
-                self.tasks.get(data["ID"], []),
-                service.spec.mode,
-            )
+            state = data["UpdateStatus"].get("State", "")
+            tasks, mode = self.tasks.get(data["ID"], []), service.spec.mode
             if state not in ("", "completed", "rollback_completed"):
                 self.notes.append(f"service {name}: its update is unfinished ({state}); all tasks get the current spec")
             if isinstance(mode, ReplicatedJob) and mode.max_concurrent != mode.total_completions:
@@ -262,11 +257,7 @@ class _Import:
             return task["Slot"] or task["NodeID"]
 
         working = {slot_key(task) for task in tasks if task["Status"]["State"] in ("running", "complete")}
-        failed = [
-            task
-            for task in tasks
-            if task["Status"]["State"] in ("failed", "rejected") and slot_key(task) not in working
-        ]
+        failed = [t for t in tasks if t["Status"]["State"] in ("failed", "rejected") and slot_key(t) not in working]
         if failed:
             nodes = listed(sorted({self.nodes.names.get(task["NodeID"], "a removed node") for task in failed}))
             error = Redactor(spec.task.container.env).text(failed[-1]["Status"].get("Err", "no message"))[:200]
@@ -277,7 +268,7 @@ class _Import:
     def _section(self, key: str) -> Json:
         return dict(sorted((name, body) for service in self.services for name, body in service.sections[key].items()))
 
-    def _note_what_is_missing(self, ignored_count: int) -> None:
+    def _note_what_is_missing(self, ignored: int) -> None:
         if any(service.spec.task.container.env for service in self.services):
             self.notes.append("the values of environment variables are left out")
         if self._section("secrets") or self._section("configs"):
@@ -295,10 +286,8 @@ class _Import:
             self.notes.append(f"no tasks were found, so the scheduler places them; to add them: {COMMANDS['task']}")
         if not self.objects["swarm"]:
             self.notes.append(f"the swarm's settings are the defaults; to add them: {COMMANDS['swarm']}")
-        if ignored_count:
-            self.notes.append(
-                f"ignored: {count_of(ignored_count, 'object')} other than nodes, services, tasks and networks"
-            )
+        if ignored:
+            self.notes.append(f"ignored: {count_of(ignored, 'object')} other than nodes, services, tasks and networks")
 
 
 def _as_inspected(network: Json) -> Json:

@@ -120,16 +120,14 @@ class Nodes:
 
     def cluster(self) -> Json:
         """Return the keys of `cluster:`. The most common hardware goes into `defaults`."""
-        keys_by_name = {self.names[id]: node_keys(node) for id, node in self._nodes.items()}
+        by_name = {self.names[id]: node_keys(node) for id, node in self._nodes.items()}
         defaults = {}
         for key in ("cpus", "memory", "platform", "plugins"):
-            if all(key in keys for keys in keys_by_name.values()):
+            if all(key in keys for keys in by_name.values()):
                 defaults[key] = json.loads(
-                    Counter(json.dumps(keys[key]) for keys in keys_by_name.values()).most_common(1)[0][0]
+                    Counter(json.dumps(keys[key]) for keys in by_name.values()).most_common(1)[0][0]
                 )
-        overrides = {
-            name: {k: v for k, v in keys.items() if v != defaults.get(k)} for name, keys in keys_by_name.items()
-        }
+        overrides = {name: {k: v for k, v in keys.items() if v != defaults.get(k)} for name, keys in by_name.items()}
         return given(
             managers=[self.names[id] for id, node in self._nodes.items() if is_manager(node)],
             workers=[self.names[id] for id, node in self._nodes.items() if not is_manager(node)],
@@ -144,22 +142,19 @@ class Nodes:
             constraint = parse_constraint(text)
             key, equivalent = constraint.key.lower(), [text]
             if key in ("node.id", "node.ip", "node.hostname"):
-                matching = [
+                hosts = [
                     self.names[id] for id, node in self._nodes.items() if matches([constraint], _subject(id, node))
                 ]
-                if key == "node.ip" or matching != [name for name in self.names.values() if constraint.matches(name)]:
-                    others = [f"node.hostname != {name}" for name in self.names.values() if name not in matching]
-                    equivalent = [f"node.hostname == {matching[0]}"] if len(matching) == 1 else others
+                if key == "node.ip" or hosts != [name for name in self.names.values() if constraint.matches(name)]:
+                    others = [f"node.hostname != {name}" for name in self.names.values() if name not in hosts]
+                    equivalent = [f"node.hostname == {hosts[0]}"] if len(hosts) == 1 else others
                     note(f"the constraint `{text}` is replaced by constraints on host names")
             rewritten += equivalent
         return tuple(rewritten)
 
     def excluded_by(self, platforms: Sequence[Platform]) -> bool:
         """Return True if some node cannot run an image that was built for these platforms."""
-        supported = {
-            (image_platform.os, _ARCHITECTURES.get(image_platform.architecture, image_platform.architecture))
-            for image_platform in platforms
-        }
+        supported = {(p.os, _ARCHITECTURES.get(p.architecture, p.architecture)) for p in platforms}
         for node in self._nodes.values() if platforms else ():
             platform = node["Description"].get("Platform", {})
             os, architecture = platform.get("OS", "linux"), platform.get("Architecture", "x86_64")

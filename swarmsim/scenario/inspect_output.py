@@ -221,7 +221,7 @@ def _complaint(kind: str, mismatch: Mismatch) -> str:
     if isinstance(shape, set):
         return f"is {actual}; expected one of {', '.join(sorted(shape))}"
     if isinstance(shape, Whole):
-        return f"is {actual}; expected a whole number{' from 0' * (shape.low == 0)} without quotes"
+        return f"is {actual}; expected a whole number{' from 0' if shape.low == 0 else ''} without quotes"
     if isinstance(shape, dict | Map | list):
         return f"is {actual}; expected {'a list' if isinstance(shape, list) else 'an object'}"
     return f"is {actual}; expected {_EXPECTED[shape]}"

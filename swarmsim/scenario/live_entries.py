@@ -69,10 +69,8 @@ class LiveEntries:
         for key in ("when", *REPEATS):
             if key in data:
                 problems.add((*path, key), f"`{key}` is not possible in a live action; use a loop or a process")
-        defines_service = "create" in data and "service" in data
-        rest = {
-            key: value for key, value in data.items() if key != "live" and not (defines_service and key == "service")
-        }
+        is_inline = "create" in data and "service" in data
+        rest = {key: value for key, value in data.items() if key != "live" and not (is_inline and key == "service")}
         draft = entries.read_draft(index, rest, problems) if len(problems.found) == before else None
         if draft is None:
             return None
@@ -84,7 +82,7 @@ class LiveEntries:
         if draft.label in self._labels:
             problems.add((*path, "name"), f"two entries are called `{draft.label}`; names must be unique")
         stack = None
-        if defines_service:
+        if is_inline:
             stack = self._define(data["create"], data["service"], path, problems)
         elif isinstance(draft.what, Deploy):
             deploys = [Wanted(index, draft.label, draft.what)]
@@ -98,7 +96,7 @@ class LiveEntries:
         if stack is not None:
             known.add_services([spec.name for spec in stack.services])
             stacks = {**stacks, draft.label: stack}
-        defining_stack = stack if defines_service else self._created.get(str(data.get("create")), self.stack)
+        defining_stack = stack if is_inline else self._created.get(str(data.get("create")), self.stack)
         (entry,) = entries.entries([draft], known, None, problems, defining_stack, True, stacks)
         return replace(entry, live=True, stack=stack) if len(problems.found) == before else None
 

@@ -166,16 +166,10 @@ class Scenario:
             if key in keys:
                 keys[key] = format_duration(min(parse_duration(keys[key]) + extra_time, TEN_YEARS))
         scenario = self._derived(keys, [])
-        scenario.origin, scenario.warnings, scenario.adjustments = (
-            self.origin,
-            self.warnings,
-            (*self.adjustments, *notes),
-        )
-        scenario.by_invariants, scenario.compares, scenario.components = (
-            self.by_invariants,
-            self.compares,
-            self.components,
-        )
+        scenario.origin, scenario.warnings = self.origin, self.warnings
+        scenario.adjustments = (*self.adjustments, *notes)
+        scenario.by_invariants, scenario.compares = self.by_invariants, self.compares
+        scenario.components = self.components
         return scenario
 
     def saved_as(self, file: str) -> Scenario:
@@ -307,9 +301,8 @@ def load(
         data = {**data, "timeline": [*timeline, *_by_option(more, verbs)]}
     if settings and isinstance(data, Mapping):
         timeline = data.get("timeline")
-        data = with_settings(
-            data, settings, keep=timeline[len(timeline) - len(more) :] if isinstance(timeline, list) else ()
-        )
+        added = timeline[len(timeline) - len(more) :] if isinstance(timeline, list) else ()
+        data = with_settings(data, settings, keep=added)
         line = lines_beside(line, [setting.keys for setting in settings])
     with naming(settings):
         scenario = Scenario._of(data, file, line, text)
@@ -364,9 +357,8 @@ def load_stack_file(
         data["stack"]["with_registry_auth"] = True
     # Apply most settings first, so that the assumed cluster fits the changed stack.
     late_settings = [setting for setting in settings if setting.keys[0] in ("cluster", "stack")]
-    data = with_settings(
-        data, [setting for setting in settings if setting not in late_settings], keep=changes.get("timeline", ())
-    )
+    early_settings = [setting for setting in settings if setting not in late_settings]
+    data = with_settings(data, early_settings, keep=changes.get("timeline", ()))
     env = data["env"] if isinstance(data.get("env"), Mapping) else {}
     sizes = {setting.path: setting.value for setting in late_settings if is_size(setting)}
     managers, workers = sizes.get("cluster.managers", managers), sizes.get("cluster.workers", workers)
@@ -380,20 +372,13 @@ def load_stack_file(
         redeploys = [entry["deploy"] for entry in changes.get("timeline", ()) if "deploy" in entry]
         paths = [[str(Path(path).parent / file) for file in files] for files in redeploys]
         stacks = [main_stack, *(_read_stack(path, group, stack_label, env, stand_in, edits) for group in paths)]
-        data["cluster"], assumed = _suited(
-            [loaded for loaded in stacks if loaded], Said(managers, workers), nodes or {}, path
-        )
+        data["cluster"], assumed = _suited(list(filter(None, stacks)), Said(managers, workers), nodes or {}, path)
     if private_images:
         data["cluster"] = {**data["cluster"], "private_images": list(private_images)}
     data = with_settings(data, late_settings)
+    must_reload = any(setting.keys[0] == "stack" for setting in late_settings)
     with naming(settings):
-        scenario = Scenario._of(
-            data,
-            path,
-            _no_line,
-            "",
-            None if any(setting.keys[0] == "stack" for setting in late_settings) else main_stack,
-        )
+        scenario = Scenario._of(data, path, _no_line, "", None if must_reload else main_stack)
     scenario.assumed = assumed
     scenario.warnings += unmet(scenario.stack.services, scenario.hosts)
     return scenario
@@ -435,9 +420,8 @@ def _suited(
                 user_keys[key] = True
     assumed = suit(assumed, hosts, user_keys, sizes, services, networks)
     # The user's own node settings come first, and no assumption contradicts them.
-    return {"managers": assumed.managers, "workers": assumed.workers, "nodes": merged(nodes, assumed.nodes)}, tuple(
-        assumed.options
-    )
+    data = {"managers": assumed.managers, "workers": assumed.workers, "nodes": merged(nodes, assumed.nodes)}
+    return data, tuple(assumed.options)
 
 
 def _said_twice(cluster: ClusterWords, known: Known) -> None:
@@ -601,13 +585,9 @@ def _build(
     scenario.expectation = header.get("expect", "")
     scenario.source = header.get("source", "")
     # Collect the stacks' warnings last, because checking `update` entries may have added some.
-    scenario.warnings = [
-        *size_warnings,
-        *dict.fromkeys(text for loaded in stacks(stack, deploys) for text in loaded.warnings),
-    ]
-    scenario.warnings[len(size_warnings) : len(size_warnings)] = needs_warnings(
-        stacks(stack, deploys), options=preloaded is not None
-    )
+    stack_warnings = dict.fromkeys(text for loaded in stacks(stack, deploys) for text in loaded.warnings)
+    dependency_warnings = needs_warnings(stacks(stack, deploys), options=preloaded is not None)
+    scenario.warnings = [*size_warnings, *dependency_warnings, *stack_warnings]
     if preloaded is None and not any(entry.verb in _CHANGES_NODES for entry in all_entries):
         scenario.warnings += unmet(_global(scenario.services), hosts, options=False)
     scenario.words = dict(data)

@@ -1,8 +1,7 @@
 """Declares the command-line options that change a run (docs/running.md, docs/stacks.md).
 
 Each option is a field of `Overrides`, which defines it for every command, for `swarmsim.load`, and for the printed
-command that repeats a run. `run_spec.py` applies the options. `swarmsim --help` imports this module, so slow imports
-are deferred.
+command that repeats a run. `run_spec.py` applies the options. `swarmsim --help` imports this module, so keep it light.
 """
 
 from __future__ import annotations

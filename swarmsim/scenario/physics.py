@@ -117,7 +117,8 @@ def _names(value: Any, known: Known, error_prefix: str = "links take") -> Iterab
     selector = selectors.nodes(value, known)
     parts = selector.parts if isinstance(selector, selectors.Many) else (selector,)
     for part in parts:
-        if not isinstance(part, selectors.Names | selectors.Group) or getattr(part, "word", "") == "followers":
+        is_followers = isinstance(part, selectors.Group) and part.word == "followers"
+        if is_followers or not isinstance(part, selectors.Names | selectors.Group):
             raise ValueError(f"`{value}` depends on the run; {error_prefix} names, ranges and groups")
         yield from part.names
 
@@ -189,9 +190,9 @@ class RaftWords(Physics):
 
     def _whole_ticks(self, key: str) -> None:
         value = getattr(self, key)
-        times = value if isinstance(value, tuple) else (value,) * 2
         if value is None:
             return
+        times = value if isinstance(value, tuple) else (value, value)
         if any(not time or time % self.unit for time in times):
             tick = format_duration(self.unit)
             raise ValueError(f"`{key}`: {format_times(times)} is not a multiple of the tick, {tick}; write tick: clock")

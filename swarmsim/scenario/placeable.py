@@ -60,7 +60,9 @@ def has_host_port(spec: ServiceSpec) -> bool:
 
 def tasks_per_node(spec: ServiceSpec) -> int:
     """Return how many tasks fit on a node, given host ports and `max_replicas_per_node`; 0 means unlimited."""
-    return 1 if has_host_port(spec) else spec.task.placement.max_replicas if spec.task.placement else 0
+    if has_host_port(spec):
+        return 1
+    return spec.task.placement.max_replicas if spec.task.placement else 0
 
 
 def subject_of(host: HostWords) -> Subject:
@@ -87,12 +89,9 @@ def _never(constraint: Constraint) -> str:
 def _opposed(constraints: Sequence[Constraint]) -> list[str]:
     """Return a message for the first pair of constraints that contradict each other, if there is one."""
     required: dict[str, str] = {}
-    for constraint in constraints:
-        if (
-            constraint.equal
-            and required.setdefault(constraint.key.lower(), constraint.value).lower() != constraint.value.lower()
-        ):
-            return [f"a node cannot have two values for {constraint.key}, so remove one of these constraints"]
+    for c in constraints:
+        if c.equal and required.setdefault(c.key.lower(), c.value).lower() != c.value.lower():
+            return [f"a node cannot have two values for {c.key}, so remove one of these constraints"]
     conflicts = [c for c in constraints if not c.equal and required.get(c.key.lower(), "").lower() == c.value.lower()]
     return [f"these two constraints on {c.key} contradict each other, so remove one of them" for c in conflicts[:1]]
 

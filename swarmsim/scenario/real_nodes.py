@@ -48,7 +48,7 @@ def down_warnings(file: str) -> list[str]:
     down = _still_down(nodes)
     managers = [hostname(node) for node in down if is_manager(node)]
     workers = [hostname(node) for node in down if not is_manager(node)]
-    warnings = [f"listed as down, and simulated as drained: {', '.join(workers)}"] * bool(workers)
+    warnings = [f"listed as down, and simulated as drained: {', '.join(workers)}"] if workers else []
     if managers:
         members = sum(is_manager(node) for node in nodes if not is_down(node)) + len(managers)
         text = f"managers listed as down are left out: {', '.join(managers)}"

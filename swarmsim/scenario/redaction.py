@@ -1,8 +1,7 @@
 """Keeps credentials out of the text that `swarmsim import` copies from a real swarm.
 
 By default, only the labels that the simulation reads are copied. If the user asks to keep more, credentials are
-detected heuristically: by a value that is also in one of the service's environment variables, or by the surrounding
-text.
+detected heuristically: by a value that is also in one of the service's environment variables, or by their context.
 """
 
 from __future__ import annotations

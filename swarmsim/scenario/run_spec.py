@@ -170,7 +170,7 @@ def repeat(scenario: Scenario, seed: int, strict: bool = False) -> str:
     if file != IN_PYTHON and all(map(has_name, scenario.components)):
         spec = RunSpec.of(scenario) if is_changed else RunSpec(file, overrides)
         if spec.keys is None:
-            return spec.command(seed, *["--strict"] * strict)
+            return spec.command(seed, "--strict") if strict else spec.command(seed)
     is_plain_file = file != IN_PYTHON and not is_changed and overrides == Overrides(with_component=tuple(classes))
     components = f", components=[{', '.join(kind.__name__ for kind in classes)}]" if classes else ""
     return f"swarmsim.run({repr(file) if is_plain_file else 'scenario'}, seed={seed}{components})"
@@ -326,9 +326,7 @@ def _is_same(a: Scenario, b: Scenario) -> bool:
     """Compare two scenarios. Mappings are compared as text, because the order of keys can change a run."""
 
     def content(scenario: Scenario) -> tuple[object, ...]:
-        keys = {
-            key: as_flow(value) for key, value in scenario.words.items() if key != "cluster" and value not in ([], {})
-        }
+        keys = {key: as_flow(item) for key, item in scenario.words.items() if key != "cluster" and item not in ([], {})}
         return scenario.file, keys, repr(scenario.cluster), [entry.label for entry in scenario.timeline]
 
     return content(a) == content(b)

@@ -84,10 +84,10 @@ def comparison(sign: str, n: int) -> str:
     from .words import number_word
 
     if sign.startswith(">"):
-        n += sign == ">"
-        return f"at least {number_word(n)} is written {n}.."
-    n = max(n - (sign == "<"), 0)
-    return f"at most {number_word(n)} is written ..{n}"
+        low = n + 1 if sign == ">" else n
+        return f"at least {number_word(low)} is written {low}.."
+    high = max(n - 1, 0) if sign == "<" else n
+    return f"at most {number_word(high)} is written ..{high}"
 
 
 def format_counts(counts: Counts) -> str:

@@ -272,7 +272,7 @@ def _count(count: str, group: str, known: Known) -> CountOf:
         groups = "groups are nodes, managers, workers, followers, LABEL=VALUE"
         hint = f"did you mean `{count} of {close}`?" if close else groups
         raise ValueError(f"`{group}` is not a group; {hint}")
-    size = len(selected.names) - (selected.word == "followers")
+    size = len(selected.names) - 1 if selected.word == "followers" else len(selected.names)
     if not 0 < how_many(n, size) <= size:
         raise ValueError(f"`{count} of {group}` can never match; there {_are(size, group)}")
     return CountOf(n, selected)

@@ -55,7 +55,10 @@ class Setting(NamedTuple):
         """Build a setting from a Python value, quoting the text only where necessary."""
         from ..components.named import name_of  # imports the simulation, which `validate` does not need
 
-        value = value.item() if hasattr(value, "dtype") else name_of(value) if isinstance(value, type) else value
+        if hasattr(value, "dtype"):  # a NumPy scalar
+            value = value.item()
+        elif isinstance(value, type):
+            value = name_of(value)
         is_plain = isinstance(value, str) and re.fullmatch(r"[\w%.:/+-]+", value)
         return cls(path, value if is_plain and cls(path, value).value in (value, [value], None) else as_flow(value))
 

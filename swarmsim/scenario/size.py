@@ -127,10 +127,8 @@ def _later(entry: Entry) -> int:
     return replicas if isinstance(replicas, int) else 0
 
 
-def _too_many(subject: str, number: int) -> str:
-    return f"{subject}: {number:,} tasks are too many to simulate; the limit is {MAX_TASKS:,} in total".replace(
-        ",", " "
-    )
+def _too_many(name: str, number: int) -> str:
+    return f"{name}: {number:,} tasks are too many to simulate; the limit is {MAX_TASKS:,} in total".replace(",", " ")
 
 
 def _cost(number: int) -> str:

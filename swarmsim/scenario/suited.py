@@ -13,6 +13,7 @@ assumed on only one node, unless another service needs the label on more nodes t
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import count
@@ -128,11 +129,8 @@ def names(services: Sequence[ServiceSpec], sizes: Said) -> Assumed:
     can_rename = {"m": not isinstance(sizes.managers, Sequence), "w": not isinstance(sizes.workers, Sequence)}
     existing = {name.lower() for name in (*managers, *workers)}
     for letter, names, specified in (("m", managers, sizes.managers), ("w", workers, sizes.workers)):
-        missing = [
-            name
-            for name, is_manager in required_hosts.items()
-            if is_manager == (letter == "m") and name.lower() not in existing
-        ]
+        same_role = [name for name, is_manager in required_hosts.items() if is_manager == (letter == "m")]
+        missing = [name for name in same_role if name.lower() not in existing]
         if can_rename[letter]:
             _call(names, missing, fixed=specified is not None)
     assumed = Assumed(managers, workers)
@@ -272,12 +270,13 @@ class Suiting:
         if not kinds or "generic_resources" in self.given:
             return
         replicas = requirement.spec.mode.replicas if isinstance(requirement.spec.mode, Replicated) else 1
-        node_count = max(requirement.spread, requirement.least + requirement.movable)
+        spares = 1 if requirement.movable else 0
+        node_count = max(requirement.spread, requirement.least + spares)
         chosen = sorted(fitting, key=lambda name: self.hosts[name].role == "manager")[:node_count]
         for name in chosen:
             counts = {resource.kind: resource.count for resource in self.hosts[name].generic_resources}
             for kind in kinds:
-                per_node = -(-replicas // max(1, len(chosen) - requirement.movable))
+                per_node = -(-replicas // max(1, len(chosen) - spares))
                 counts[kind.kind] = counts.get(kind.kind, 0) + kind.count * per_node
             generic = tuple(GenericResource(kind, number) for kind, number in counts.items())
             self.hosts[name] = replace(self.hosts[name], generic_resources=generic)
@@ -403,7 +402,7 @@ def _options(nodes: Mapping[str, Mapping[str, Any]]) -> list[str]:
             holders.setdefault(pair, []).append(name)
     order = list(nodes)
     return [
-        f"--{option} {_quoted(f'{selector}:{text}')}"
+        f"--{option} {shlex.quote(f'{selector}:{text}')}"
         for (option, text), names in holders.items()
         for selector in ranges(names, order)
     ]
@@ -420,12 +419,6 @@ def _pairs(keys: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
             yield "node", f"{key}={','.join(value)}"
         else:
             yield "node", f"{key}={value:g}" if isinstance(value, float) else f"{key}={value}"
-
-
-def _quoted(text: str) -> str:
-    import shlex
-
-    return shlex.quote(text)
 
 
 def ranges(names: Sequence[str], order: Sequence[str]) -> list[str]:

@@ -79,12 +79,8 @@ def moved(data: Words, source: str, target: str | None, same_digest: bool = Fals
         if not in_trace:
             return from_target(os.path.join(folder, value))
         before, _, written = value.partition(FOLDER_END) if FOLDER_END in value else ("", "", value)
-        relative_folder = from_target(os.path.realpath(os.path.join(folder, before)))
-        return (
-            written
-            if relative_folder == "." and FOLDER_END not in written
-            else f"{relative_folder}{FOLDER_END}{written}"
-        )
+        prefix = from_target(os.path.realpath(os.path.join(folder, before)))
+        return written if prefix == "." and FOLDER_END not in written else f"{prefix}{FOLDER_END}{written}"
 
     def relocate_key(key: str, body: Any, in_trace: bool = False) -> Any:
         return {**body, key: relocate(body[key], in_trace)} if isinstance(body, Mapping) and key in body else body
