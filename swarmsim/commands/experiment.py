@@ -27,9 +27,7 @@ def experiment(
     from ..explore.experiments import EXPERIMENTS
 
     requested = name.lower()
-    chosen = [
-        candidate for id, candidate in EXPERIMENTS.items() if id.lower() == requested or id.startswith(f"{requested}-")
-    ]
+    chosen = [item for id, item in EXPERIMENTS.items() if id.lower() == requested or id.startswith(f"{requested}-")]
     if not chosen:
         raise SwarmsimError(f"unknown experiment `{name}`; choose from {', '.join(EXPERIMENTS)}")
     all_match = True

@@ -82,11 +82,9 @@ def explore(
     command = script_of(ctx)
     overrides = with_images(overrides, x_sim, command)
     if command:
-        incompatible = {"--matrix": matrix, "--log": log, "--dask": dask, "--compare": compare, "--strict": strict}
-        if any(incompatible.values()):
-            raise SwarmsimError(
-                f"{next(name for name in incompatible if incompatible[name])} cannot be used with a command"
-            )
+        flags = {"--matrix": matrix, "--log": log, "--dask": dask, "--compare": compare, "--strict": strict}
+        if any(flags.values()):
+            raise SwarmsimError(f"{next(name for name in flags if flags[name])} cannot be used with a command")
     base = _base_for(command, file, overrides) if command else _base(file, overrides)
     outputs = Outputs({"log": log, "explore json": json_}, force)
     room_in(out)
@@ -96,11 +94,9 @@ def explore(
         seed_list = seed_list if script.requests else seed_list[:1]
     elif file is not None and base is not None:
         _report_ignored(file, base)
-    not_for_matrix = {"--json": json_, "--log": log, "--strict": strict}
-    if matrix and any(not_for_matrix.values()):
-        raise SwarmsimError(
-            f"{next(name for name in not_for_matrix if not_for_matrix[name])} cannot be used with --matrix"
-        )
+    options = {"--json": json_, "--log": log, "--strict": strict}
+    if matrix and any(options.values()):
+        raise SwarmsimError(f"{next(name for name in options if options[name])} cannot be used with --matrix")
     if matrix:
         with runs_on(dask, jobs):
             return _matrix(base or _example(overrides), seed_list, jobs, out, started)
@@ -133,13 +129,8 @@ def explore(
     for records in sorted(causes.values(), key=len, reverse=True):
         if records[0].worker_died:  # minimizing this failure would kill the main process too
             for failure in records:
-                say(
-                    "\n".join(
-                        failure.report(
-                            f"{_command(file, overrides)} --seeds {failure.seed}{after_dashes(command or ())}"
-                        )
-                    )
-                )
+                again = f"{_command(file, overrides)} --seeds {failure.seed}{after_dashes(command or ())}"
+                say("\n".join(failure.report(again)))
         elif script is not None and base is not None:
             _report_script(records, base, script, out)
         else:
@@ -228,7 +219,9 @@ def _end(verdict: str, code: int, runs: int, started: float) -> int:
 
 
 def _outcome(cell: MatrixRun) -> str:
-    return cell.state if cell.worker_died else "-" if cell.recovery is None else cell.recovery.name.lower()
+    if cell.worker_died:
+        return cell.state
+    return "-" if cell.recovery is None else cell.recovery.name.lower()
 
 
 def _base(file: str | None, overrides: Overrides) -> Scenario | None:
@@ -306,11 +299,10 @@ def _report_script(failures: list[GeneratedRun], base: Scenario, script: Script,
     generated = [script.drawn(failure.seed, base) for failure in failures]
     minimal = confirmed(script, min(generated, key=lambda data: len(data["timeline"])), base.file, failures[0].cause)
     run, seed = next(iter(minimal.failed), None), minimal.words["seed"]
-    text = (
-        next(violations_of(run)).text
-        if run is not None
-        else next(failure for failure in failures if failure.seed == seed).lines[0]
-    )
+    if run is not None:
+        text = next(violations_of(run)).text
+    else:
+        text = next(failure for failure in failures if failure.seed == seed).lines[0]
     say(f"{count_of(len(failures), 'time')}: {text}")
     for line in (
         *(() if run is None else (f"also: {violation.text}" for violation in list(violations_of(run))[1:])),

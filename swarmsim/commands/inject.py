@@ -157,7 +157,7 @@ def _fault(verb: str, arguments: list[str]) -> dict[str, Any]:
     switches = [field.alias or name for name, field in fields.items() if bool in get_args(field.annotation)]
     for key in (field.alias or name for name, field in fields.items()):
         if parts.get(key) == [] and key not in switches:
-            raise SwarmsimError(f"--{key.replace('_', '-')} needs a value" + ", such as 30s" * (key == "for"))
+            raise SwarmsimError(f"--{key.replace('_', '-')} needs a value" + (", such as 30s" if key == "for" else ""))
     return {key: _value(" ".join(values)) if values else True for key, values in parts.items()}
 
 

@@ -103,7 +103,8 @@ def grade(
     from ..lab.check import check as check_file
     from ..lab.grades import as_csv, submissions, summary
 
-    files, stages, numbers = submissions(folder, name), _stages(name, stage), parse_seeds(seeds) if seeds else None
+    files, stages = submissions(folder, name), _stages(name, stage)
+    numbers = parse_seeds(seeds) if seeds else None
     for file in files.values():
         note_input(file)
     outputs = Outputs({"grades": csv, "junit": junit}, force)

@@ -45,7 +45,11 @@ def with_overrides(*names: str) -> Callable[[Command], Command]:
 
 def _parameter(name: str) -> inspect.Parameter:
     field = OPTIONS[name]
-    kind: Any = bool if field.default is False else list[str] | None if field.default == () else str | None
+    kind: Any = str | None
+    if field.default is False:
+        kind = bool
+    elif field.default == ():
+        kind = list[str] | None
     heading = STACK_HEADING if name in STACK_OPTIONS else None
     option = typer.Option(
         *flags(name), metavar=field.metadata["metavar"], help=field.metadata["help"], rich_help_panel=heading

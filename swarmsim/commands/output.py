@@ -134,14 +134,14 @@ class Outputs:
             except (FileNotFoundError, NotADirectoryError):
                 return
             if source is not None:
-                is_same_path = source == "-" or os.path.abspath(source) == os.path.abspath(path)
+                is_same = source == "-" or os.path.abspath(source) == os.path.abspath(path)
                 description = (
-                    "an input of this command" if is_same_path else f"the same file as the input {from_here(source)}"
+                    "an input of this command" if is_same else f"the same file as the input {from_here(source)}"
                 )
                 raise Refused(f"{path}: is {description} and is not overwritten; choose another name for the output")
             reason = None if self.force and kind not in _UPDATED else reason_to_keep(path, kind, self.measures)
             if reason is not None:
-                advice = "; choose another name" + ", or replace it with --force" * (kind not in _UPDATED)
+                advice = "; choose another name" + ("" if kind in _UPDATED else ", or replace it with --force")
                 raise Refused(f"{path}: {reason}{'' if reason.endswith('?') else advice}")
             if not os.access(path, os.W_OK):
                 raise PermissionError(errno.EACCES, "Permission denied")

@@ -63,7 +63,7 @@ class Command(TyperCommand):
         return self.name == "serve" or (has_file and not any(map(is_yaml, args[separator + 1 : separator + 2])))
 
     def collect_usage_pieces(self, ctx: Any) -> list[str]:
-        return [*super().collect_usage_pieces(ctx), *["[-- COMMAND...]"] * (self.name in TAKE_A_COMMAND)]
+        return [*super().collect_usage_pieces(ctx), *(["[-- COMMAND...]"] if self.name in TAKE_A_COMMAND else [])]
 
     def _repeated(self, ctx: Any, args: list[str], options: list[Any]) -> list[tuple[Any, list[str]]]:
         """Return each single-value option that was given several different values, together with those values."""

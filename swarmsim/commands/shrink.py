@@ -89,5 +89,5 @@ def shrink(
         if not verdict.passed:
             say(verdict)
     print(f"{path} written after {minimal.runs} runs: {summary}")
-    print(f"again: {RunSpec(path).command(seed)}{' --strict' * strict}{after_dashes(script or ())}")
+    print(f"again: {RunSpec(path).command(seed)}{' --strict' if strict else ''}{after_dashes(script or ())}")
     return 0

@@ -137,7 +137,9 @@ def survive(
 
     def spec_of(failure: str) -> RunSpec:
         """Return the run for a failure. Without one, avoid a name that `run` would take for a shipped scenario."""
-        return typed.adding(failure=failure) if failure else typed if typed.path == spec.file else spec
+        if failure:
+            return typed.adding(failure=failure)
+        return typed if typed.path == spec.file else spec
 
     with progress_bar() as progress:
         all_seeds = seeds is not None or bool(failure) or bool(policy.fail_on)

@@ -140,15 +140,8 @@ def _report(grid: Grid, has_clients: bool) -> Iterator[str]:
     zero = [measure for measure in grid.measures if grid.is_zero(measure)]
     for measure, rows in grid.rows.items():
         if measure not in zero:
-            headings = [
-                "median",
-                "95th percentile",
-                "worst",
-                "not recovered",
-                "not measured",
-                "difference",
-                "higher/lower",
-            ]
+            headings = ["median", "95th percentile", "worst", "not recovered", "not measured"]
+            headings += ["difference", "higher/lower"]
             cells = [
                 [
                     _shown(row.median),
@@ -208,10 +201,8 @@ def _table(grid: Grid, title: str, headings: list[str], cells: list[list[str]], 
 
     short_names = [path.rpartition(".")[2] for path in grid.axes]
     names = short_names if len(set(short_names)) == len(short_names) else list(grid.axes)
-    rows = [
-        [*names, *headings],
-        *([*grid.labels(variant), *row] for variant, row in zip(grid.variants, cells, strict=True)),
-    ]
+    rows = [[*names, *headings]]
+    rows += [[*grid.labels(variant), *row] for variant, row in zip(grid.variants, cells, strict=True)]
     columns = [column for column in zip(*rows, strict=True) if any(column[1:])]
     yield title
     yield from (f"  {line}" for line in aligned(list(zip(*columns, strict=True))))

@@ -82,35 +82,32 @@ def test(
 
     script = script_of(ctx)
     overrides = with_images(overrides, x_sim, script)
-    if script and (twice or mutate or dask):
-        raise SwarmsimError(
-            f"{'--twice' if twice else '--mutate' if mutate else '--dask'} cannot be used with a command"
-        )
+    flags = {"--twice": twice, "--mutate": mutate, "--dask": dask}
+    if script and any(flags.values()):
+        raise SwarmsimError(f"{next(name for name in flags if flags[name])} cannot be used with a command")
     seed_list = parse_seeds(seeds) if seeds is not None else None
     check = _Kept.of(baseline, seed_list, tolerance, update_baseline)
     updated = baseline if check.writes else None
     if baseline is not None and not check.writes:
         note_input(baseline)
-    selection = choose([found(path) for path in paths])
-    if not selection.files:
+    chosen = choose([found(path) for path in paths])
+    if not chosen.files:
         raise SwarmsimError(f"nothing to run: no scenario and no stack file in {', '.join(paths)}")
-    if not any(map(is_stack_file, selection.files)):
+    if not any(map(is_stack_file, chosen.files)):
         overrides.check_no_stack_options()
     started = time.perf_counter()
     if any(path is not None and Path(path).is_file() for path in (junit, json_, updated)):
-        _note_inputs(selection.files, overrides)
+        _note_inputs(chosen.files, overrides)
     outputs = Outputs({"baseline": updated, "junit": junit, "test json": json_}, force)
-    width = max(map(len, selection.files)) + 2
+    width = max(map(len, chosen.files)) + 2
     reports = []
     with runs_on(dask, jobs), progress_bar() as progress:
-        runs = run_all(
-            selection.files, seed_list, twice, progress, overrides, jobs, selection.parts, strict, mutate, script
-        )
+        runs = run_all(chosen.files, seed_list, twice, progress, overrides, jobs, chosen.parts, strict, mutate, script)
         for report in runs:
             check.judge(report)
             _tell(report, width)
             reports.append(report)
-    for file in selection.deployed:
+    for file in chosen.deployed:
         say(f"skipped because a scenario deploys it: {file}")
     check.end(reports, outputs)
     records = [record for report in reports for record in report.runs]

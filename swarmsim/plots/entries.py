@@ -83,12 +83,11 @@ def windows(history: History, end: Micros) -> list[Window]:
 def _window(act: Act, end: Micros, names: Mapping[str, str]) -> Window:
     event, until = act.event, min(end if act.over_at is None else act.over_at, end)
     if isinstance(event, StepSent):
-        return Window(act.at, None, "step", asked(event) + " (refused)" * bool(act.error))
+        return Window(act.at, None, "step", asked(event) + (" (refused)" if act.error else ""))
     if isinstance(event, HostCrashed):
         verb = "stop_engine" if event.how == "stopped" else "crash"
-        return Window(
-            act.at, until, "fault", f"{verb} {names.get(event.node, event.node)}: {_HOW[event.how]}", (event.node,)
-        )
+        label = f"{verb} {names.get(event.node, event.node)}: {_HOW[event.how]}"
+        return Window(act.at, until, "fault", label, (event.node,))
     parts = [event.kind, listed(event.tasks or event.nodes, names)]
     if event.peers:
         peers = "all others" if len(event.nodes) + len(event.peers) == len(names) else listed(event.peers, names)
@@ -237,15 +236,12 @@ def draw(axes: Axes, spans: Sequence[Window], end: Micros) -> None:
         axes.text(0, count - 0.5, f"and {left_out} more, not shown", size=LABEL, va="center", style="italic")
 
 
-def _draw_one(axes: Axes, label: Place, seconds_per_inch: float) -> None:
-    start, middle = label.window.start / 1e6, label.row + 0.5
-    if label.window.until is not None:
-        length = max(label.window.until / 1e6 - start, 0.02 * seconds_per_inch)
-        axes.broken_barh(
-            [(start, length)], (label.row + 0.08, 0.84), facecolor=BAR, edgecolor=VERMILLION, linewidth=0.7
-        )
+def _draw_one(axes: Axes, label: Place, secs_per_inch: float) -> None:
+    window, middle = label.window, label.row + 0.5
+    start = window.start / 1e6
+    if window.until is not None:
+        bar = (start, max(window.until / 1e6 - start, 0.02 * secs_per_inch))
+        axes.broken_barh([bar], (label.row + 0.08, 0.84), facecolor=BAR, edgecolor=VERMILLION, linewidth=0.7)
     else:
-        axes.plot([start], [middle], linestyle="", clip_on=False, zorder=3, **mark(SIGNS[label.window.kind]))
-    axes.text(
-        label.x * seconds_per_inch, middle, label.text, size=LABEL, va="center", color=INK, weight=_weight(label.window)
-    )
+        axes.plot([start], [middle], linestyle="", clip_on=False, zorder=3, **mark(SIGNS[window.kind]))
+    axes.text(label.x * secs_per_inch, middle, label.text, size=LABEL, va="center", color=INK, weight=_weight(window))

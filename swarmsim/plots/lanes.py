@@ -85,19 +85,14 @@ def stretches(node: Node, end: Micros) -> list[Stretch]:
     """Split a node's history into one period for each bar. A candidate's repeated elections form one period."""
     periods: list[Stretch] = []
     for start, until, (on, role, term) in together(0, end, node.on, node.role, node.term):
-        shown_role = role if on else None
-        if shown_role is Role.NONE:
+        bar_role = role if on else None
+        if bar_role is Role.NONE:
             continue
         previous = periods[-1] if periods else None
-        if (
-            previous is not None
-            and previous.until == start
-            and previous.role is shown_role
-            and _goes_on(previous, term)
-        ):
+        if previous is not None and previous.until == start and previous.role is bar_role and _goes_on(previous, term):
             periods[-1] = previous._replace(until=until, last=term)
         else:
-            periods.append(Stretch(start, until, shown_role, term, term))
+            periods.append(Stretch(start, until, bar_role, term, term))
     return periods
 
 
@@ -126,7 +121,8 @@ def lanes(trace: Trace | History, axes: Axes | None = None, end: float | None = 
     if not managers:
         nothing(axes, "no managers in this trace")
     shade(axes, spans)
-    rows(axes, [names.get(node.name, node.name) for node in managers]) if managers else None
+    if managers:
+        rows(axes, [names.get(node.name, node.name) for node in managers])
     row_lines(axes, len(managers))
     bars = {node.name: stretches(node, until) for node in managers}
     for row, (name, lane) in enumerate(bars.items()):
@@ -134,7 +130,9 @@ def lanes(trace: Trace | History, axes: Axes | None = None, end: float | None = 
         cuts(axes, row, name, spans)
     roles = {bar.role for lane in bars.values() for bar in lane}
     has_link_fault = any(w.of_links and name in w.nodes for name in bars for w in spans)
-    keys = [k for k in KEYS if k.label in roles] + [OFF_KEY] * (None in roles) + [CUT_KEY] * has_link_fault
+    keys = [key for key in KEYS if key.label in roles]
+    keys += [OFF_KEY] if None in roles else []
+    keys += [CUT_KEY] if has_link_fault else []
     head(axes, "Managers: Raft role and term", keys)
     return axes
 
@@ -178,14 +176,8 @@ def _numbers(axes: Axes, row: int, lane: list[Stretch], end: Micros) -> None:
     for period in lane:
         if period.role is None:
             continue
-        text = next(
-            (
-                t
-                for t in _texts(period)
-                if text_width(t, SMALL) * us_per_inch <= period.until - period.start - 0.08 * us_per_inch
-            ),
-            None,
-        )
+        room = period.until - period.start - 0.08 * us_per_inch
+        text = next((choice for choice in _texts(period) if text_width(choice, SMALL) * us_per_inch <= room), None)
         start = period.start + 0.04 * us_per_inch
         if text is None or start < free_from:
             continue

@@ -185,10 +185,8 @@ def shown(history: History, end: Micros) -> Shown:
         return Shown({name: [] for name in spans}, [], [], 1, {})
     limit = max(4, round(_most_of_a_row(len(spans)) / THINNEST))
     ends = levels(list(spans.values()), lowest, limit)
-    server_bars = {name: bars(server_spans, ends, lowest) for name, server_spans in spans.items()}
-    terms = {
-        name: {span.term for span in server_spans if span.last >= lowest} - {0} for name, server_spans in spans.items()
-    }
+    server_bars = {name: bars(log_spans, ends, lowest) for name, log_spans in spans.items()}
+    terms = {name: {span.term for span in log_spans if span.last >= lowest} - {0} for name, log_spans in spans.items()}
     return Shown(server_bars, reader.marks, ends, lowest, terms)
 
 
@@ -346,7 +344,10 @@ def _grouped(row_bars: Sequence[Bar], level_height: float, min_duration: Micros)
     stacks: list[Bar] = []
     for bar in sorted(row_bars, key=lambda bar: (bar.life.term, bar.low, bar.life.start)):
         stacked = _both(stacks[-1], bar, min_duration) if stacks else None
-        stacks[-1:] = [stacked] if stacked is not None else [*stacks[-1:], bar]
+        if stacked is None:
+            stacks.append(bar)
+        else:
+            stacks[-1] = stacked
     return [bar for bar in stacks if (bar.high - bar.low + 1) * level_height >= READABLE]
 
 
@@ -357,12 +358,8 @@ def _both(a: Bar, b: Bar, min_duration: Micros) -> Bar | None:
     """
     lower, upper = a.life, b.life
     start, until = max(lower.start, upper.start), min(lower.until, upper.until)
-    similar = (
-        lower.term == upper.term
-        and not lower.snapshot
-        and not upper.snapshot
-        and (lower.applied is None) == (upper.applied is None)
-    )
+    same_state = (lower.applied is None) == (upper.applied is None)
+    similar = lower.term == upper.term and same_state and not lower.snapshot and not upper.snapshot
     long_enough = until - start >= max(min_duration, (lower.until - lower.start) / 2, (upper.until - upper.start) / 2)
     if not similar or not long_enough or b.low != a.high + 1:
         return None
@@ -370,9 +367,7 @@ def _both(a: Bar, b: Bar, min_duration: Micros) -> Bar | None:
     return Bar(a.low, b.high, Life(lower.first, upper.last, lower.term, start, until, applied))
 
 
-def _label(
-    axes: Axes, row: int, layout: Shown, bar: Bar, off: Sequence[Span], marker_times: Collection[Micros]
-) -> bool:
+def _label(axes: Axes, row: int, layout: Shown, bar: Bar, off: Sequence[Span], markers_at: Collection[Micros]) -> bool:
     """Label the unapplied and the applied part of a bar, and return whether any label fit.
 
     The bare term number is used only if no longer label fits.
@@ -381,7 +376,7 @@ def _label(
     for texts in (_texts(bar.life), [str(bar.life.term)] if bar.life.term else []):
         labeled = False
         for solid, start, until in bar.life.parts:
-            spot = _spot(axes, texts, (start, until), off, marker_times)
+            spot = _spot(axes, texts, (start, until), off, markers_at)
             if spot is not None:
                 labeled = True
                 axes.text(spot.x, middle, spot.text, **_type(bar.life, solid, spot.on))
@@ -418,7 +413,7 @@ class Spot(NamedTuple):
 
 
 def _spot(
-    axes: Axes, texts: Sequence[str], span: Span, off: Sequence[Span], marker_times: Collection[Micros]
+    axes: Axes, texts: Sequence[str], span: Span, off: Sequence[Span], markers_at: Collection[Micros]
 ) -> Spot | None:
     """Return the longest label that fits, at its earliest position. Prefer the periods in which the host is on."""
     inch = _inch(axes)
@@ -426,7 +421,7 @@ def _spot(
     for parts in (on_parts, off_parts):
         for text in texts:
             for start, until in parts:
-                left, right = ((0.1 if edge in marker_times else 0.04) * inch for edge in (start, until))
+                left, right = ((0.1 if edge in markers_at else 0.04) * inch for edge in (start, until))
                 if until - start >= left + text_width(text, SMALL) * inch + right:
                     return Spot((start + left) / 1e6, text, parts is on_parts)
     return None

@@ -76,10 +76,7 @@ Height = Callable[[float], float]  # maps a count to its y position in the servi
 
 def levels(service: Service, unreachable: StepFunction[int], end: Micros) -> list[Span]:
     spans = together(0, end, service.serving, service.wanted, service.listed, unreachable)
-    return [
-        (a, b, Numbers(serving - cut_off, desired, listed, cut_off))
-        for a, b, (serving, desired, listed, cut_off) in spans
-    ]
+    return [(a, b, Numbers(serving - cut, desired, listed, cut)) for a, b, (serving, desired, listed, cut) in spans]
 
 
 def label(outage: Outage) -> str:

@@ -108,7 +108,7 @@ def run_figure(trace: Trace | History, heading: Heading | None = None, end: floa
     panels = _panels(history, until)
     top = _heading_height(heading)
     partitioned = any(blocks for _, _, blocks in history.reachability.blocks.spans(0, until))
-    total = top + sum(HEAD + p.height for p in panels) + FOOT + partitioned * (HEAD + TOPOLOGY_HEIGHT)
+    total = top + sum(HEAD + p.height for p in panels) + FOOT + (HEAD + TOPOLOGY_HEIGHT if partitioned else 0)
     figure = Picture(figsize=(WIDTH, total), dpi=100)
     figure.said = _in_words(heading, until)
     _draw_heading(figure, heading, total)
@@ -124,10 +124,10 @@ def run_figure(trace: Trace | History, heading: Heading | None = None, end: floa
 
 
 def _panels(history: History, until: Micros) -> list[Panel]:
-    entry_windows = windows(history, until)
-    faults = Panel(entries, strip_height(entry_windows, until, WIDTH - LEFT - RIGHT))
+    spans = windows(history, until)
+    faults = Panel(entries, strip_height(spans, until, WIDTH - LEFT - RIGHT))
     managers = Panel(lanes, lanes_height(len(shown_lanes(history))))
-    upper = [faults, managers] if entry_windows else [managers]
+    upper = [faults, managers] if spans else [managers]
     if history.only_raft:
         return [*upper, Panel(logs, logs_height(shown_logs(history, until)))]
     return [
@@ -141,7 +141,7 @@ def _panels(history: History, until: Micros) -> list[Panel]:
 
 
 def _heading_height(heading: Heading) -> float:
-    lines = len(_question(heading)) * 0.23 + bool(heading.facts) * 0.19 + len(_reasons(heading)) * 0.16
+    lines = len(_question(heading)) * 0.23 + (0.19 if heading.facts else 0) + len(_reasons(heading)) * 0.16
     return EDGE + lines
 
 
@@ -168,7 +168,7 @@ def _draw_heading(figure: Picture, heading: Heading, total: float) -> None:
         text = fitted(fact, WIDTH / 2, NORMAL, weight)
         figure.text(x / WIDTH, y / total, text, size=NORMAL, weight=weight, color=color, va="top")
         x += text_width(text, NORMAL, weight) + 0.2
-    y -= bool(heading.facts) * 0.19
+    y -= 0.19 if heading.facts else 0
     for reason in _reasons(heading):
         figure.text(EDGE / WIDTH, y / total, reason, size=SMALL + 0.5, color=INK, va="top")
         y -= 0.16

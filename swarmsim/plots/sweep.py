@@ -171,10 +171,8 @@ def _heat_map(axes: Axes, dimensions: Sequence[Dimension], panel: Panel) -> None
             props["size"] = NORMAL if width <= 4 and not lines[1] else SMALL
             axes.text(n % width, n // width, "\n".join(filter(None, lines)), ha="center", va="center", **props)
     else:
-        never = any(map(_never, panel.samples))
-        axes.figure.colorbar(
-            image, ax=axes, label="median" + " (orange: never, or not measured; ×: some runs never)" * never
-        )
+        note = " (orange: never, or not measured; ×: some runs never)" if any(map(_never, panel.samples)) else ""
+        axes.figure.colorbar(image, ax=axes, label=f"median{note}")
         marked = [n for n, sample in enumerate(panel.samples) if inf in sample]
         axes.plot([n % width for n in marked], [n // width for n in marked], "x", color=VERMILLION, markersize=3)
     step = ceil(width / 10)
@@ -201,7 +199,9 @@ def _finite(value: float | None) -> float:
 def _number(value: float) -> str:
     if isnan(value):
         return ""
-    return "never" if value == inf else f"{value:.0f}" if abs(value) >= 100 else f"{value:.3g}"
+    if value == inf:
+        return "never"
+    return f"{value:.0f}" if abs(value) >= 100 else f"{value:.3g}"
 
 
 def _never(sample: Sequence[float], space: str = " ") -> str:

@@ -124,9 +124,8 @@ def together(sources: Sequence[Row]) -> Row:
     row = Row(f"mean of {len(sources)}")
     updates: list[tuple[Micros, int, Counts]] = []
     for i, source in enumerate(sources):
-        updates += [
-            (at, i, counts) for at, counts in zip(source.tasks.counts.times, source.tasks.counts.values, strict=True)
-        ]
+        totals = source.tasks.counts
+        updates += [(at, i, counts) for at, counts in zip(totals.times, totals.values, strict=True)]
         row.tasks.failed += source.tasks.failed
         row.tasks.completed += source.tasks.completed
     latest: list[Counts] = [NONE] * len(sources)
@@ -263,9 +262,8 @@ def _words(axes: Axes, i: int, labels: Sequence[Mark], end: Micros) -> None:
     inches_per_us = width_of(axes) / end
     size = SMALL if row_height(axes) > 0.14 else SMALL - 1.5
     taken: list[tuple[float, float]] = []
-    for label in sorted(
-        _lasting(labels, (text_width("UNKNOWN", size) + 0.1) / inches_per_us), key=lambda m: (m.rank, m.at)
-    ):
+    lasting = _lasting(labels, (text_width("UNKNOWN", size) + 0.1) / inches_per_us)
+    for label in sorted(lasting, key=lambda label: (label.rank, label.at)):
         needed = text_width(label.word, size) + 0.08
         left = min(label.at * inches_per_us, width_of(axes) - needed)
         if label.at > end or any(left < b and a < left + needed for a, b in taken):

@@ -84,11 +84,9 @@ def topology(
     axes.set(xlim=(0, width), ylim=(HEIGHT, 0))
     axes.set_axis_off()
     graph_width = width / len(shown)
-    used = [
-        key
-        for i, choice in enumerate(shown)
-        for key in _graph(axes, history, choice, (i + 0.5) * graph_width, graph_width)
-    ]
+    used: list[Key] = []
+    for i, choice in enumerate(shown):
+        used += _graph(axes, history, choice, (i + 0.5) * graph_width, graph_width)
     more = f" (first {len(shown)} of {len(choices)})" if len(choices) > len(shown) else ""
     keys = [key for key in (QUORUM, NO_QUORUM, CONNECTED, CUT_OFF, DOWN) if key in used]
     head(axes, f"Reachability{more}", [*keys, LINK])

@@ -169,8 +169,8 @@ def _unknown(history: History, verdicts: Iterable[Verdict], subject: str, at: Mi
     tasks = [task.last.name for task in history.tasks.by_id.values()]
     known = ["leader", *history.nodes.by_name, *history.services.by_name, *dict.fromkeys(tasks)]
     if subject in known or subject in history.tasks.by_id:
-        return f"nothing has happened to `{subject}` by {seconds(at)}" + "; ask about a later time" * (at < history.end)
+        hint = "; ask about a later time" if at < history.end else ""
+        return f"nothing has happened to `{subject}` by {seconds(at)}{hint}"
     suggestion = did_you_mean(subject, known)
-    return f"`{subject}` is not in this run; " + (
-        f"did you mean `{suggestion}`?" if suggestion else f"choose from {listed(known)}"
-    )
+    hint = f"did you mean `{suggestion}`?" if suggestion else f"choose from {listed(known)}"
+    return f"`{subject}` is not in this run; {hint}"

@@ -161,9 +161,12 @@ def cell(history: History, name: str, at: Micros) -> str:
     role = node.role.at(at)
     letter = role[0].upper() if role is not Role.NONE else ""
     if history.only_raft:
-        return (f"{letter}{node.term.at(at)}" if letter else GAP) if node.on.at(at) else OFF
+        if not node.on.at(at):
+            return OFF
+        return f"{letter}{node.term.at(at)}" if letter else GAP
     state = node.state.at(at)
-    mark, number = _MARKS.get(state, "") if state is not None else "", node.running.at(at)
+    mark = "" if state is None else _MARKS.get(state, "")
+    number = node.running.at(at)
     if not node.on.at(at):
         return (DOWN if mark == DOWN else OFF) + (str(number) if number else "")  # containers outlive a stopped engine
     return f"{mark}{letter}{number}" if letter else f"{mark or ' '}{number}"

@@ -157,7 +157,8 @@ def _outcome(run: Side) -> dict[str, str]:
 def _reading(reading: Reading, unit: str) -> str:
     if isnan(reading.value):
         return "not measured"
-    return (f"{reading.value:.1f} {unit}" if unit else f"{reading.value:.0f}") + ", not recovered" * reading.open_ended
+    text = f"{reading.value:.1f} {unit}" if unit else f"{reading.value:.0f}"
+    return f"{text}, not recovered" if reading.open_ended else text
 
 
 def _table(rows: Sequence[tuple[str, str, str]]) -> list[str]:

@@ -24,17 +24,16 @@ def levels(history: History, service: Service) -> Iterator[Note[Any]]:
     """Yield the service's notes, except for updates and the initial startup, which have their own lines."""
     if service.is_job:
         return
-    since, origin, previous, reported_peak, own_exit = 0, 0, Level(0, 0, 0, 0), 0, False
+    previous = Level(0, 0, 0, 0)
+    # The current deviation from the desired count: its start, its root, and the highest count reported during it.
+    since = origin = reported_peak = 0
+    own_exit = False  # the deviation began with a container that exited on its own
     for level, required in owed(service.levels):
         root = history.roots[level.seq]
-        was_at_desired = previous.serving == previous.wanted
-        if (was_at_desired or not previous.wanted) and level.serving != level.wanted:
-            since, origin, reported_peak, own_exit = (
-                level.at,
-                _origin(history, root),
-                level.wanted,
-                _alone(history, level.seq),
-            )
+        was_equal = previous.serving == previous.wanted
+        if (was_equal or not previous.wanted) and level.serving != level.wanted:
+            since, origin = level.at, _origin(history, root)
+            reported_peak, own_exit = level.wanted, _alone(history, level.seq)
         if _updating(history, service, level.seq):
             pass
         elif level.serving < previous.serving and level.serving < required:
@@ -42,9 +41,7 @@ def levels(history: History, service: Service) -> Iterator[Note[Any]]:
         elif level.serving > max(level.wanted, previous.serving, reported_peak):
             reported_peak = level.serving
             yield Note(level.at, level.seq, Above(service.name, level), root, service.name)
-        elif (
-            level.serving == level.wanted and not was_at_desired and (own_exit or not _first(history, origin, level.at))
-        ):
+        elif level.serving == level.wanted and not was_equal and (own_exit or not _first(history, origin, level.at)):
             yield from _settled(history, service, (previous, level), since, 0 if own_exit else origin)
         previous = level
 
@@ -66,7 +63,9 @@ def _settled(
     if type(event) is ContainerExited and event.why != "stopped":
         return  # the count matches, but the remaining containers are not the desired ones
     vacated_node = event.node if type(event) is TaskChanged and level.wanted < previous.wanted else ""
-    key = "gone" if vacated_node else service.name if not origin else ""
+    key = "" if origin else service.name
+    if vacated_node:
+        key = "gone"
     yield Note(level.at, level.seq, Settled(service.name, since, vacated_node), origin, key)
 
 

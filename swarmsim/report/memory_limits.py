@@ -30,9 +30,8 @@ def overcommitted(scenario: Any, trace: Trace) -> list[str]:
     for recorded in trace.of(StepSent, ContainerStarted, ContainerExited):
         event = recorded.event
         if type(event) is StepSent:
-            limits |= {
-                spec.name: _limit(spec) for spec in _specs_sent(scenario, entries.get(event.entry), event.target)
-            }
+            specs = _specs_sent(scenario, entries.get(event.entry), event.target)
+            limits |= {spec.name: _limit(spec) for spec in specs}
         elif type(event) is ContainerExited:
             sums[event.node] -= running.pop(event.task, 0)
         elif event.node in memory:

@@ -104,7 +104,7 @@ def _unused(result: Result) -> list[Line]:
 def replay_notes(result: Result) -> list[str]:
     """Return notes on how a replay adjusted a session, and on a non-passing file saved by another release."""
     stamp, changes = result.scenario.stamp, result.scenario.adjustments
-    more = [f"{len(changes) - MAX_WARNINGS} more adjustments"] * (len(changes) > MAX_WARNINGS)
+    more = [f"{len(changes) - MAX_WARNINGS} more adjustments"] if len(changes) > MAX_WARNINGS else []
     notes = [f"the replay differs from the recording: {'; '.join([*changes[:MAX_WARNINGS], *more])}"] if changes else []
     if stamp is not None and result.state != "PASS":
         notes.append(stamp.release_note(result.digest))
@@ -265,7 +265,8 @@ def legend(grid: Grid) -> list[Line]:
     raft_only = grid.history.only_raft
     items = ["number: term" if raft_only else "number: running containers"]
     items += ["L leader  F follower  C candidate", "× off", *([] if raft_only else ["D marked DOWN"])]
-    items += ["? UNKNOWN"] * (UNKNOWN in grid.marks) + [f"{CUT} network fault"] * (CUT in grid.marks)
+    items += ["? UNKNOWN"] if UNKNOWN in grid.marks else []
+    items += [f"{CUT} network fault"] if CUT in grid.marks else []
     out = [items[0]]
     for item in items[1:]:
         if len(out[-1]) + 3 + len(item) <= WIDTH:

@@ -38,9 +38,8 @@ def task_table(history: History, task: Task, until: Micros) -> list[str]:
         stage = action.stage if action else ""
         index = recorded.event.index if type(recorded.event) in WRITES else ""
         text = with_short_digests(describe(recorded.event, action)).removeprefix(f"the {stage} " if action else "")
-        lines += wrap(
-            text, WIDTH, f"{recorded.at / 1e6:{time_width}.3f}  {stage:<12}  {index:>10}  ", " " * (len(heading) + 2)
-        )
+        columns = f"{recorded.at / 1e6:{time_width}.3f}  {stage:<12}  {index:>10}  "
+        lines += wrap(text, WIDTH, columns, " " * (len(heading) + 2))
     return lines
 
 

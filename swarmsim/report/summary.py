@@ -45,15 +45,12 @@ def services(history: History, specs: Mapping[str, ServiceSpec] | None = None) -
     unaffected = [name for name in others if not history.outages[name] and name not in at_end]
     shown = sorted(affected, key=lambda name: -affected[name].longest)[:MAX_SHORT]
     rows = [_short_row(history, name, downtime) for name, downtime in affected.items() if name in shown]
-    headings = [
-        ("", "", "", *["longest"] * 3, ""),
-        ("service", "desired", "lowest", "down", "degraded", "recovery", ""),
-    ]
+    columns = ("service", "desired", "lowest", "down", "degraded", "recovery", "")
+    headings = [("", "", "", "longest", "longest", "longest", ""), columns]
     out = with_remarks([*headings, *rows]) if rows else []
     if len(affected) > len(shown):
-        low, high = (
-            seconds(pick(affected[name].longest for name in affected if name not in shown)) for pick in (min, max)
-        )
+        times = [affected[name].longest for name in affected if name not in shown]
+        low, high = seconds(min(times)), seconds(max(times))
         out.append(f"and {count_of(len(affected) - len(shown), 'more service')}, recovered after {low} to {high}")
     if uncounted:
         names = comma(uncounted, MAX_DATA)
@@ -113,7 +110,7 @@ def _short_row(history: History, name: str, downtime: Downtime) -> tuple[str, ..
     total = seconds(downtime.total_down + downtime.total_degraded)
     times = f"{len(outages)} outages, {total} in total" if len(outages) > 1 else ""
     why = "" if last.is_over else why_still(history, history.services.by_name[name])
-    unresolved = "at the end: " * longest.is_over + why if why else ""
+    unresolved = f"at the end: {why}" if why and longest.is_over else why
     return (
         name,
         str(worst.wanted),

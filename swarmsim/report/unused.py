@@ -31,7 +31,7 @@ class Unused(NamedTuple):
     def text(self) -> str:
         where = f"line {self.line}: " if self.line else ""
         reason = f": {self.reason}" if self.reason else ""
-        return f"{where}{'--set ' * (self.kind == SETTING)}`{self.subject}` {_WHAT[self.kind]}{reason}"
+        return f"{where}{'--set ' if self.kind == SETTING else ''}`{self.subject}` {_WHAT[self.kind]}{reason}"
 
     @property
     def warning(self) -> str:

@@ -130,12 +130,9 @@ def _old_tasks(group: Group[NodeReady], history: History) -> list[tuple[str, str
     old_tasks = []
     for task in history.tasks.by_id.values():
         status = task.at(group.at)
-        if (
-            status is None
-            or status.node not in nodes
-            or status.desired < TaskState.SHUTDOWN
-            or status.now > TaskState.RUNNING
-        ):
+        if status is None or status.node not in nodes:
+            continue
+        if status.desired < TaskState.SHUTDOWN or status.now > TaskState.RUNNING:
             continue
         ended = next((r for r in task.events if r.at > group.at and r.event.now > TaskState.RUNNING), None)
         if ended is not None and ended.at <= group.at + CLEANING:
@@ -210,7 +207,8 @@ def _refusals(group: Group[BecameCandidate], history: History) -> list[str]:
     for why, nodes in reasons.items():
         single = len(nodes) == 1
         nodes.sort(key=natural)
-        texts.append(f"{both(nodes, 5)} refuse{'s' * single}: {why if single else why.replace('itself', 'themselves')}")
+        verb, reason = ("refuses", why) if single else ("refuse", why.replace("itself", "themselves"))
+        texts.append(f"{both(nodes, 5)} {verb}: {reason}")
     return ["; ".join(texts)] if texts else []
 
 
@@ -234,7 +232,7 @@ def overwritten(group: Group[Overwritten], history: History) -> list[str]:
     single = len(group.notes) == 1
     new_last = f"index {event.first + len(event.terms) - 1} of term {event.terms[-1]}"
     logs = "its log" if single else "their logs"
-    text = f"{_nodes(group)} overwrite{'s' * single} {logs} from index {event.first}"
+    text = f"{_nodes(group)} {'overwrites' if single else 'overwrite'} {logs} from index {event.first}"
     return [f"{text}: the last entry was index {event.before} and is now {new_last}"]
 
 
@@ -258,11 +256,9 @@ def members(group: Group[MembershipChanged], history: History) -> list[str]:
 
 def wedged(group: Group[StoreWedged], history: History) -> list[str]:
     event = group.first
-    action = (
-        f"transfers leadership to {event.to}"
-        if event.to
-        else "cannot transfer leadership because no other manager is active"
-    )
+    action = "cannot transfer leadership because no other manager is active"
+    if event.to:
+        action = f"transfers leadership to {event.to}"
     return [f"{event.node}'s store was locked by one transaction for more than 30 s: {event.node} {action}"]
 
 
@@ -304,9 +300,8 @@ def manager_stopped(group: Group[ManagerStopped], history: History) -> list[str]
     event = group.first
     restarts = len(group.notes) - 1
     text = f"{event.node}'s manager stops: {event.why.removeprefix('manager stopped: ')}"
-    return [text] + (
-        [f"restarted {times(restarts)} until {seconds(group.last)}, with the same error"] if restarts else []
-    )
+    repeated = f"restarted {times(restarts)} until {seconds(group.last)}, with the same error"
+    return [text, repeated] if restarts else [text]
 
 
 def node_stopped(group: Group[NodeStopped], history: History) -> list[str]:

@@ -301,7 +301,7 @@ def fault_end(group: Group[FaultEnded], history: History) -> list[str]:
     off = [n for n in e.nodes if n not in on]
     texts = [f"{both(on)} {'restarts' if len(on) == 1 else 'restart'}"] if on else []
     if takes := [starting[n] for n in on if n in starting]:
-        texts.append(f"which takes {'up to ' * (len(takes) > 1)}{seconds(max(takes))}")
+        texts.append(f"which takes {'up to ' if len(takes) > 1 else ''}{seconds(max(takes))}")
     if off:
         texts.append(f"{both(off)} {'stays' if len(off) == 1 else 'stay'} off because of another fault")
     return [f"{name} ends: {', '.join(texts)}", *network]

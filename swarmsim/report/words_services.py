@@ -123,12 +123,9 @@ def _stale(group: Group[Settled], history: History) -> list[str]:
 
 def _is_stale(event: TaskChanged | None, service: str) -> bool:
     """Return whether the store has the task as RUNNING although it should have been shut down."""
-    return (
-        event is not None
-        and event.service == service
-        and event.now is TaskState.RUNNING
-        and event.desired >= TaskState.SHUTDOWN
-    )
+    if event is None or event.service != service:
+        return False
+    return event.now is TaskState.RUNNING and event.desired >= TaskState.SHUTDOWN
 
 
 def _until_back(stale: list[Task], end: Micros) -> str:
@@ -159,12 +156,9 @@ def update(group: Group[UpdateChanged], history: History) -> list[str]:
     step = _last_step(history, event.service, group.at)
     took = f", {seconds(group.last - step.at)} after {after(history, step.seq)}" if step else ""
     state = event.update.name.lower().replace("_", " ")
-    finished = event.update in (UpdateState.COMPLETED, UpdateState.ROLLBACK_COMPLETED)
-    return [
-        f"update of {event.service} {state}{took}"
-        if finished
-        else f"update of {event.service} {state}: {event.message}"
-    ]
+    if event.update in (UpdateState.COMPLETED, UpdateState.ROLLBACK_COMPLETED):
+        return [f"update of {event.service} {state}{took}"]
+    return [f"update of {event.service} {state}: {event.message}"]
 
 
 def _last_step(history: History, service: str, until: Micros) -> Recorded | None:

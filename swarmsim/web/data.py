@@ -182,8 +182,10 @@ def store_nodes(trace: Trace) -> dict[str, StepFunction[Any]]:
     for recorded in trace.of(*nodes.handlers):
         e = recorded.event
         nodes.handlers[type(e)](recorded)
-        affects_all = type(e) in (SwarmReady, MembershipChanged, NewClusterForced)
-        for name in list(by_host) if affects_all else (e.node, e.id) if type(e) is NodeChanged else ():
+        hosts = [e.node, e.id] if type(e) is NodeChanged else []
+        if type(e) in (SwarmReady, MembershipChanged, NewClusterForced):
+            hosts = list(by_host)
+        for name in hosts:
             rows = _objects(nodes, name)
             if rows or name in by_host:
                 by_host.setdefault(name, StepFunction([])).put(recorded.at, rows)
@@ -226,9 +228,7 @@ def links_data(reachability: Reachability, since: int = 0) -> Plain:
 
     return {
         "blocks": steps(reachability.blocks, lambda blocks: list(map(block_data, blocks)), since),
-        "members": steps(
-            reachability.membership, lambda membership: sorted({*membership.members, *membership.outgoing}), since
-        ),
+        "members": steps(reachability.membership, lambda raft: sorted({*raft.members, *raft.outgoing}), since),
     }
 
 

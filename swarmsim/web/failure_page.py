@@ -16,7 +16,6 @@ def page_of_failure(trace: Trace, rule: str, observation: str, remarks: Sequence
     history, last = History(trace), trace.events[-1]
     violation = Broken(last.at, last.seq, rule, observation)
     verdicts = [Verdict(rule, FAIL, violation.said(rule), broken=(violation,))]
-    data = run_data(history, verdicts) | {
-        "picture": picture | {"failed": True, "mistake": f"The mistake: {observation}."}
-    }
+    failure = {"failed": True, "mistake": f"The mistake: {observation}."}
+    data = run_data(history, verdicts) | {"picture": picture | failure}
     return _written(data, history, rule, [FAIL], verdicts, remarks, {})

@@ -214,13 +214,8 @@ def _legend(raft: bool) -> str:
 def _gathered(verdicts: Sequence[Plain]) -> list[Plain]:
     """Combine the standard checks that passed into one line."""
     quiet = [v for v in verdicts if v["quiet"]]
-    combined = {
-        "state": "PASS",
-        "name": ", ".join(v["name"] for v in quiet),
-        "seen": NOTHING_SEEN,
-        "more": [],
-        "link": "",
-    }
+    names = ", ".join(v["name"] for v in quiet)
+    combined = {"state": "PASS", "name": names, "seen": NOTHING_SEEN, "more": [], "link": ""}
     return [v for v in verdicts if v not in quiet] + ([combined] if quiet else [])
 
 

@@ -159,11 +159,8 @@ class Recording:
         self._endpoints.add(endpoint)
         drivers = {name: host.drivers.get("gossip") for name, host in self._cluster.hosts.items()}
         machines = {name: driver.machine for name, driver in drivers.items() if driver}
-        members = [
-            name
-            for name, machine in machines.items()
-            if isinstance(machine, Gossip) and network in machine.state.db.own
-        ]
+        gossips = {name: machine for name, machine in machines.items() if isinstance(machine, Gossip)}
+        members = [name for name, machine in gossips.items() if network in machine.state.db.own]
         self._add("audience", endpoint, members)
 
     def _look_at_dispatchers(self) -> None:
@@ -288,7 +285,9 @@ def _raft_fields(rpc: Any) -> dict[str, Any]:
 
 def _statement(part: gossip.Statement) -> str:
     if isinstance(part, gossip.TableEvent):
-        return f"{part.value.name} is {'gone' if part.deleting else 'stopping' if part.value.disabled else 'reachable'}"
+        if part.deleting:
+            return f"{part.value.name} is gone"
+        return f"{part.value.name} is {'stopping' if part.value.disabled else 'reachable'}"
     if isinstance(part, gossip.NetworkEvent):
         return f"{part.node} {'leaves' if part.leaving else 'joins'} a network"
     return f"{part.node} is {type(part).__name__.lower()}"

@@ -72,9 +72,7 @@ class Updates:
             "tasks": [task_data(history.tasks.by_id[id], strings) for id in touched if id in history.tasks.by_id],
             "acts": [act_data(act, history) for act in acts],
             "events": events_data(events, self._actions.found, strings),
-            "timeouts": {
-                event_seq: strings[timeout_text(timeout)] for event_seq, timeout in timeouts.items() if event_seq > seq
-            },
+            "timeouts": {key: strings[timeout_text(timeout)] for key, timeout in timeouts.items() if key > seq},
             **({} if kinds.isdisjoint(_LINKS) else links_data(Reachability(trace, history.nodes), since)),
             "strings": list(strings),
         }
