@@ -1,5 +1,5 @@
-// Runs under Node while the site is built: compiles Python files to bytecode with the Python that the browser will use.
-// Arguments: the folder of Pyodide, then pairs of a zip file with sources and the zip file to write.
+// Compiles Python files to bytecode with the Python version that the browser will use. Runs under Node while the site
+// is built. The arguments are Pyodide's folder, followed by pairs of an input zip file and an output zip file.
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,35 +1,36 @@
 // @ts-check
-// The lessons: a panel beside the picture that plays a story step by step, and ends with a challenge.
+// The lesson panel next to the picture. A lesson plays a scenario in steps, may ask the student to predict each result,
+// and may end with a challenge. An `address` is a URL hash.
 
 import { blockMarkup, find, h, inlineMarkup, patch, prefersReducedMotion } from "../../web/static/dom.js";
 import { openLive } from "../../web/static/live.js";
 import { Playground } from "./playground.js";
-import { StepProgress, keepRun, passedLessons, resumeRun, showAddress } from "./progress.js";
+import { StepProgress, saveRun, passedLessons, resumeRun, showAddress } from "./progress.js";
 
-/** The scene of a lesson's challenge, in `setup.place`. */
+/** The value of `setup.place.scene` during a lesson's challenge. */
 const CHALLENGE_SCENE = -1;
 
 /**
- * Start the page at the lesson or the scenario that its address names.
+ * Open the page at the lesson or scenario that the URL specifies.
  * @param {any[]} lessons
  * @param {import("../../web/static/live.js").Transport} transport
- * @param {any[]} links more items for the page's header
+ * @param {any[]} links additional items for the page's header
  */
 export async function openClassroom(lessons, transport, links = []) {
   const classroom = new Classroom(await openLive(transport), lessons, links);
-  window.addEventListener("hashchange", () => classroom.followAddress());
-  classroom.followAddress();
+  window.addEventListener("hashchange", () => classroom.openFromUrl());
+  classroom.openFromUrl();
   return classroom;
 }
 
-/** The steps of a lesson, and its challenge if it has one. */
+/** Return the steps of a lesson, followed by its challenge if it has one. */
 function partsOf(lesson) {
   return lesson.challenge ? [...lesson.steps, lesson.challenge] : lesson.steps;
 }
 
-/** `verdict` is the answer to the latest check, until the student acts again. */
+/** Return the initial state of a challenge. `verdict` holds the latest check's result until the student acts again. */
 function newAttempt() {
-  return { verdict: /** @type {any} */ (null), failures: 0, isChecking: false, isSolved: false };
+  return { verdict: /** @type {any} */ (null), failures: 0, isChecking: false, showsSolution: false };
 }
 
 class Classroom {
@@ -41,20 +42,20 @@ class Classroom {
     /** @type {any} null in the playground */
     this.lesson = null;
     this.index = 0;
-    /** Whether the simulation shows the step that the panel shows. */
+    /** True once the simulation has caught up with the step that the panel shows. */
     this.isReady = false;
     this.progress = new StepProgress();
     this.challenge = newAttempt();
-    /** The address under which the actions of the current run are kept; "" while none are. */
-    this.keptAs = "";
-    this.visits = 0;
-    this.playground = new Playground(page, (address) => this.leave(address));
+    /** The address under which the current run's actions are saved, or "" if they are not saved. */
+    this.savedAs = "";
+    this.navigationCount = 0; // lets async code detect that the student has moved on
+    this.playground = new Playground(page, (address) => this.enterPlayground(address));
     this.menu = find("top").insertBefore(document.createElement("nav"), find("top").querySelector(".tools"));
     this.menu.id = "classroom";
-    page.addEventListener("time", () => this.keepToStep());
-    page.addEventListener("action", (event) => this.acted(/** @type {CustomEvent} */ (event).detail));
-    page.addEventListener("stop", () => this.keep());
-    window.addEventListener("pagehide", () => this.keep());
+    page.addEventListener("time", () => this.clampCursor());
+    page.addEventListener("action", (event) => this.onAction(/** @type {CustomEvent} */ (event).detail));
+    page.addEventListener("stop", () => this.saveProgress());
+    window.addEventListener("pagehide", () => this.saveProgress());
   }
 
   get step() {
@@ -65,31 +66,31 @@ class Classroom {
     return `${this.lesson.name} ${this.index}`;
   }
 
-  /** The student's choice in this step, and whether it was watched to its end. */
+  /** The student's choice in this step, and whether the step was watched to the end. */
   get state() {
-    return this.progress.of(this.lesson, this.step);
+    return this.progress.get(this.lesson, this.step);
   }
 
-  /** A solution that was only shown is not kept. */
-  keep() {
-    const { keptAs, lesson, page } = this;
+  /** Save the current run's actions, unless they come from “Show a solution”. */
+  saveProgress() {
+    const { savedAs, lesson, page } = this;
     const isCurrent = (page.setup.place?.lesson ?? null) === (lesson?.name ?? null);
-    if (keptAs && isCurrent && !(lesson && this.challenge.isSolved)) keepRun(page, keptAs);
+    if (savedAs && isCurrent && !(lesson && this.challenge.showsSolution)) saveRun(page, savedAs);
   }
 
   // ---- moving between steps ----
 
-  async followAddress() {
-    const asked = new URLSearchParams(window.location.hash.slice(1));
-    const name = asked.get("lesson") ?? this.page.setup.place?.lesson;
-    if (asked.has("scenario") || asked.has("play") || !name) {
-      this.keep();
-      this.keptAs = "";
-      if (!this.lesson) this.leave();
-      return this.playground.follow(asked);
+  async openFromUrl() {
+    const params = new URLSearchParams(window.location.hash.slice(1));
+    const name = params.get("lesson") ?? this.page.setup.place?.lesson;
+    if (params.has("scenario") || params.has("play") || !name) {
+      this.saveProgress();
+      this.savedAs = "";
+      if (!this.lesson) this.enterPlayground();
+      return this.playground.openFromUrl(params);
     }
-    const lesson = this.lessons.find((one) => one.name === name);
-    const step = asked.get("step") === "challenge" ? Infinity : Math.floor(Number(asked.get("step"))) || 0;
+    const lesson = this.lessons.find((candidate) => candidate.name === name);
+    const step = params.get("step") === "challenge" ? Infinity : Math.floor(Number(params.get("step"))) || 0;
     const index = lesson && Math.max(0, Math.min(step - lesson.steps[0].number, partsOf(lesson).length - 1));
     this.page.actions.leaveDialog();
     if (lesson) return this.open(lesson, index, true);
@@ -100,18 +101,18 @@ class Classroom {
     );
   }
 
-  /** With `follows`, the address names this place already. A challenge continues with the actions taken in this tab. */
-  async open(lesson, index, follows = false) {
+  /** Open a step, or resume the challenge with this tab's saved actions. With `fromUrl`, add no history entry. */
+  async open(lesson, index, fromUrl = false) {
     const { page } = this;
-    const visit = ++this.visits;
+    const navigation = ++this.navigationCount;
     const step = lesson.steps[index];
     const { start, view, hide, highlight = [] } = step ?? lesson.challenge;
     const { place } = page.setup;
-    const isThere =
+    const isLoaded =
       place?.lesson === lesson.name && place.scene === (step?.scene ?? CHALLENGE_SCENE) && page.model.end >= start;
     const address = `#${new URLSearchParams({ lesson: lesson.name, step: step?.number ?? "challenge" })}`;
-    this.keep();
-    this.keptAs = "";
+    this.saveProgress();
+    this.savedAs = "";
     this.isReady = false;
     this.lesson = lesson;
     this.index = index;
@@ -121,35 +122,34 @@ class Classroom {
     page.allow([]);
     page.hideFuture(true);
     page.setFocus({ hide, highlight, start });
-    showAddress(address, follows);
+    showAddress(address, fromUrl);
     this.render();
     if (window.scrollY > 0) window.scrollTo(0, 0);
-    if (!(isThere && step)) {
-      const answer = await page.request({ op: "lesson", name: lesson.name, step: index });
-      if (visit !== this.visits) return;
-      if (!answer.ok) return page.notify(answer.error, true);
+    if (!(isLoaded && step)) {
+      const response = await page.request({ op: "lesson", name: lesson.name, step: index });
+      if (navigation !== this.navigationCount) return;
+      if (!response.ok) return page.notify(response.error, true);
     }
     if (!step) await resumeRun(page, address);
-    if (visit !== this.visits) return;
-    page.actions.resumes = false;
+    if (navigation !== this.navigationCount) return;
+    page.actions.resumeOnClose = false;
     page.dismiss();
     page.setView(view);
     page.go(step ? start : page.model.end);
     page.setSpeed(step ? (step.until - start) / 1e6 / step.seconds : page.setup.pace.speed);
-    const length = step && lesson.steps.findLast((one) => one.scene === step.scene).until * 1.05;
+    const length = step && lesson.steps.findLast((other) => other.scene === step.scene).until * 1.05;
     page.lanes.show(0, Math.min(length || Infinity, page.setup.pace.window));
     if (step?.select) page.select({ kind: "node", name: step.select });
     if (!step) page.allow([...lesson.challenge.allow, "reset", "undo"]);
-    this.keptAs = step ? "" : address;
+    this.savedAs = step ? "" : address;
     this.isReady = true;
     this.render();
-    if (step && this.state.isWatched) await this.skip(visit);
+    if (step && this.state.isWatched) await this.skip(navigation);
   }
 
-  /** The playground takes over. */
-  leave(address = "") {
-    this.visits++;
-    this.keptAs = address;
+  enterPlayground(address = "") {
+    this.navigationCount++;
+    this.savedAs = address;
     this.page.setFocus();
     this.lesson = null;
     this.page.allow(null);
@@ -157,119 +157,119 @@ class Classroom {
     this.render();
   }
 
-  // ---- the story ----
+  // ---- playing a step ----
 
-  /** The cursor stays at the start of a step until a prediction is made, and never passes the step's end. */
-  keepToStep() {
+  /** Hold the cursor at the start of a step until the student makes a prediction, and stop it at the step's end. */
+  clampCursor() {
     const { page, step } = this;
     if (!step || !this.isReady) return;
-    const isOpen = step.ask && this.state.choice === undefined;
-    const limit = isOpen ? step.start : step.until;
+    const needsPrediction = step.ask && this.state.choice === undefined;
+    const limit = needsPrediction ? step.start : step.until;
     if (page.time > limit) {
       page.go(limit);
       page.stop();
-      if (isOpen) page.notify("Make a prediction first. Then the simulation goes on.");
+      if (needsPrediction) page.notify("Make a prediction first. Then the simulation goes on.");
     } else if (page.time === step.until && !this.state.isWatched) {
       this.progress.set(this.lesson, step, this.state.choice ?? 0, true);
       this.render();
-      this.reveal();
+      this.scrollToResult();
     }
   }
 
   async watch(choice = 0) {
-    const { page, step, visits } = this;
+    const { page, step, navigationCount } = this;
     if (this.state.choice === undefined) this.progress.set(this.lesson, step, choice, false);
     page.notify("");
     page.stop();
     page.go(step.start);
     this.render();
     if (!this.page.panel.contains(document.activeElement)) find("lesson-next")?.focus({ preventScroll: true });
-    this.showPicture();
+    this.scrollToPicture();
     if (!prefersReducedMotion()) return page.playUntil(step.until);
-    await this.skip(visits);
+    await this.skip(navigationCount);
   }
 
   /** Jump to the end of the step. */
-  async skip(visit = this.visits) {
+  async skip(navigation = this.navigationCount) {
     const { page, step } = this;
     page.stop();
-    while (page.model.end < step.until && visit === this.visits) {
+    while (page.model.end < step.until && navigation === this.navigationCount) {
       const { ok, stopped } = await page.request({ op: "advance", to: step.until });
       if (!ok || stopped) return;
     }
-    if (visit === this.visits) page.go(step.until);
+    if (navigation === this.navigationCount) page.go(step.until);
   }
 
-  /** On a phone, the picture and the panel do not fit on the screen together. */
-  showPicture() {
+  /** Scroll to the picture. On a phone, the picture and the panel do not fit on the screen together. */
+  scrollToPicture() {
     find("stage").scrollIntoView({ block: "nearest" });
   }
 
-  reveal() {
+  scrollToResult() {
     this.page.panel.querySelector(".result-text")?.scrollIntoView({ block: "nearest" });
   }
 
   // ---- the challenge ----
 
-  acted({ op }) {
+  onAction({ op }) {
     this.challenge.verdict = null;
-    if (op === "reset") this.challenge.isSolved = false;
-    this.keep();
+    if (op === "reset") this.challenge.showsSolution = false;
+    this.saveProgress();
     this.render();
   }
 
-  /** The simulator lets the last action take effect and judges the run. The picture catches up before the verdict appears. */
+  /** Have the simulator apply the last action and judge the run. Play up to that time, then show the verdict. */
   async check() {
-    const { page, challenge, visits } = this;
+    const { page, challenge, navigationCount } = this;
     page.stop();
     page.notify("");
     challenge.verdict = null;
     challenge.isChecking = true;
     this.render();
-    const answer = await page.request({ op: "check" });
-    if (visits !== this.visits) return;
+    const response = await page.request({ op: "check" });
+    if (navigationCount !== this.navigationCount) return;
     const { speed, revision } = page;
-    if (answer.ok && !prefersReducedMotion()) {
-      page.setSpeed(Math.max(speed, (answer.now - page.time) / 1e6 / (challenge.isSolved ? 10 : 3)));
-      await page.playUntil(answer.now);
-      if (visits !== this.visits) return;
+    if (response.ok && !prefersReducedMotion()) {
+      page.setSpeed(Math.max(speed, (response.now - page.time) / 1e6 / (challenge.showsSolution ? 10 : 3)));
+      await page.playUntil(response.now);
+      if (navigationCount !== this.navigationCount) return;
       page.setSpeed(speed);
-    } else if (answer.ok) page.go(answer.now);
-    else page.notify(answer.error, true);
+    } else if (response.ok) page.go(response.now);
+    else page.notify(response.error, true);
     challenge.isChecking = false;
-    if (answer.ok && revision === page.revision) {
-      challenge.verdict = answer;
-      if (!answer.passed) challenge.failures++;
-      else if (!challenge.isSolved) passedLessons(this.lesson.name);
+    if (response.ok && revision === page.revision) {
+      challenge.verdict = response;
+      if (!response.passed) challenge.failures++;
+      else if (!challenge.showsSolution) passedLessons(this.lesson.name);
     }
     this.render();
-    this.reveal();
+    this.scrollToResult();
   }
 
-  async solve() {
-    const { page, lesson, challenge, visits } = this;
+  async showSolution() {
+    const { page, lesson, challenge, navigationCount } = this;
     page.stop();
     const { ok, error } = await page.request({ op: "solve" });
-    if (visits !== this.visits) return;
+    if (navigationCount !== this.navigationCount) return;
     if (!ok) return page.notify(error, true);
-    challenge.isSolved = true;
+    challenge.showsSolution = true;
     page.go(lesson.challenge.start);
-    this.showPicture();
+    this.scrollToPicture();
     await this.check();
   }
 
-  // ---- showing ----
+  // ---- rendering ----
 
   render() {
     const { lesson, page } = this;
     const button = (label, onclick) => h("button", { key: label, onclick }, label);
-    const own = lesson
+    const playgroundButtons = lesson
       ? []
-      : [button("Scenario…", () => this.playground.edit()), button("Share…", () => this.playground.share())];
+      : [button("Scenario…", () => this.playground.openEditor()), button("Share…", () => this.playground.share())];
     patch(this.menu, [
-      button("Lessons", () => this.list()),
-      lesson && button("Playground", () => this.playground.choose()),
-      own,
+      button("Lessons", () => this.openLessonList()),
+      lesson && button("Playground", () => this.playground.openChooser()),
+      playgroundButtons,
       this.links,
     ]);
     document.body.classList.toggle("in-challenge", Boolean(lesson && !this.step));
@@ -285,7 +285,7 @@ class Classroom {
       const { title, number } = part;
       const isChallenge = i === lesson.steps.length;
       const label = isChallenge ? `Challenge: ${title}` : `Step ${number}: ${title}`;
-      const done = isChallenge ? passedLessons().has(lesson.name) : this.progress.of(lesson, part).isWatched;
+      const done = isChallenge ? passedLessons().has(lesson.name) : this.progress.get(lesson, part).isWatched;
       const attributes = {
         class: done ? "done" : "",
         title: label,
@@ -298,7 +298,7 @@ class Classroom {
       "nav.steps",
       { "aria-label": "Steps" },
       partsOf(lesson).map(dot),
-      lesson.terms.length > 0 && h("button.terms", { onclick: () => this.terms() }, "Terms"),
+      lesson.terms.length > 0 && h("button.terms", { onclick: () => this.openTerms() }, "Terms"),
     );
   }
 
@@ -307,16 +307,16 @@ class Classroom {
     const { choice, isWatched } = this.state;
     const option = (text, i) =>
       h("button.choice", { disabled: !isReady, onclick: () => this.watch(i + 1) }, inlineMarkup(text));
-    const isRight = choice === step.answer;
-    const [mine, right] = [step.choices[(choice ?? 0) - 1], step.choices[step.answer - 1]];
+    const isCorrect = choice === step.answer;
+    const [predicted, correct] = [step.choices[(choice ?? 0) - 1], step.choices[step.answer - 1]];
     const line = (state, label, text) => h("p", null, h("b", { class: state }, `${label}: `), inlineMarkup(text));
     const verdict = () => {
-      if (!isWatched) return line("", "You predict", mine);
-      const own = step.feedback[choice ?? 0];
-      const feedback = own && h("p.feedback", null, inlineMarkup(own));
-      return isRight
-        ? [line("good", "✓ Right", right), feedback]
-        : [line("bad", "✗ You predicted", mine), feedback, line("good", "The answer", right)];
+      if (!isWatched) return line("", "You predict", predicted);
+      const feedbackText = step.feedback[choice ?? 0];
+      const feedback = feedbackText && h("p.feedback", null, inlineMarkup(feedbackText));
+      return isCorrect
+        ? [line("good", "✓ Right", correct), feedback]
+        : [line("bad", "✗ You predicted", predicted), feedback, line("good", "The answer", correct)];
     };
     const question =
       step.ask &&
@@ -333,7 +333,7 @@ class Classroom {
         label,
       );
     const next = isWatched
-      ? forward(...this.onward())
+      ? forward(...this.nextButton())
       : choice !== undefined
         ? forward("Skip to the result", () => this.skip(), false)
         : !step.ask && forward("Watch", () => this.watch());
@@ -357,39 +357,36 @@ class Classroom {
   }
 
   /**
-   * The label and the action of the button that leads on from here.
+   * Return the label and the handler of the button that continues from the current step.
    * @returns {[string, () => void]}
    */
-  onward() {
+  nextButton() {
     const { lesson, lessons, index } = this;
     if (index + 1 < partsOf(lesson).length)
       return [index + 1 < lesson.steps.length ? "Next" : "To the challenge", () => this.open(lesson, index + 1)];
-    const following = lessons[lessons.indexOf(lesson) + 1];
-    return following
-      ? ["Next lesson", () => this.open(following, 0)]
-      : ["To the playground", () => this.playground.choose()];
+    const nextLesson = lessons[lessons.indexOf(lesson) + 1];
+    return nextLesson
+      ? ["Next lesson", () => this.open(nextLesson, 0)]
+      : ["To the playground", () => this.playground.openChooser()];
   }
 
   challengeBody() {
     const { lesson, isReady } = this;
     const { title, text, goals: texts, hint, explanation } = lesson.challenge;
-    const { verdict, failures, isChecking, isSolved } = this.challenge;
+    const { verdict, failures, isChecking, showsSolution } = this.challenge;
     const { goals, seen = [], limitations = [] } = verdict ?? {};
     const isPassed = goals?.every(Boolean);
-    const goal = (words, i) => {
-      const [state, mark, label] = !goals
-        ? ["", "○", "not checked"]
-        : goals[i]
-          ? ["good", "✓", "met"]
-          : ["bad", "✗", "not met"];
+    const goal = (description, i) => {
+      const result = goals?.[i] ? ["good", "✓", "met"] : ["bad", "✗", "not met"];
+      const [state, mark, label] = goals ? result : ["", "○", "not checked"];
       return h(
         "li",
         null,
         h("span", { class: state, role: "img", "aria-label": label }, mark),
-        h("span", null, inlineMarkup(words), seen[i] && h("small.seen", null, `Seen: ${seen[i]}`)),
+        h("span", null, inlineMarkup(description), seen[i] && h("small.seen", null, `Seen: ${seen[i]}`)),
       );
     };
-    const outcome = isSolved
+    const outcome = showsSolution
       ? [h("p", null, h("b", null, "One solution")), blockMarkup(explanation)]
       : isPassed
         ? [h("p.good", null, h("b", null, "Challenge passed")), blockMarkup(explanation)]
@@ -400,7 +397,7 @@ class Classroom {
             ),
           ];
     const [label, onclick] = isPassed
-      ? this.onward()
+      ? this.nextButton()
       : [isChecking ? "Checking…" : "Check", () => isChecking || this.check()];
     return [
       h(
@@ -409,7 +406,7 @@ class Classroom {
         h("h2", null, `Challenge: ${title}`),
         h("div.text", null, blockMarkup(text)),
         h("ul.goals", null, texts.map(goal)),
-        !isPassed && !isSolved && h("details", null, h("summary", null, "Hint"), blockMarkup(hint)),
+        !isPassed && !showsSolution && h("details", null, h("summary", null, "Hint"), blockMarkup(hint)),
         h("div.result-text", { role: "status" }, outcome),
       ),
       h(
@@ -418,20 +415,20 @@ class Classroom {
         failures > 0 &&
           !isPassed &&
           !isChecking &&
-          h("button", { key: "solve", onclick: () => this.solve() }, "Show a solution"),
+          h("button", { key: "solve", onclick: () => this.showSolution() }, "Show a solution"),
         h("button.primary", { key: "forward", id: "lesson-next", disabled: !isReady, onclick }, label),
       ),
     ];
   }
 
-  list() {
+  openLessonList() {
     const passed = passedLessons();
     const item = (lesson, i) => {
       const onclick = () => {
         this.page.actions.leaveDialog();
         this.open(lesson, 0);
       };
-      const isWatched = lesson.steps.every((step) => this.progress.of(lesson, step).isWatched);
+      const isWatched = lesson.steps.every((step) => this.progress.get(lesson, step).isWatched);
       const mark = (lesson.challenge ? passed.has(lesson.name) : isWatched)
         ? h("span.number.done", { role: "img", "aria-label": "passed" }, "✓")
         : h("span.number", null, i + 1);
@@ -443,7 +440,7 @@ class Classroom {
       );
     };
     const forget = () => {
-      this.progress.forget();
+      this.progress.clear();
       this.page.actions.leaveDialog();
       if (this.step) this.open(this.lesson, this.index);
     };
@@ -453,7 +450,7 @@ class Classroom {
     ]);
   }
 
-  terms() {
+  openTerms() {
     const rows = this.lesson.terms.map(([term, meaning]) => [
       h("dt", null, term),
       h("dd", null, inlineMarkup(meaning)),

@@ -1,10 +1,10 @@
 // @ts-check
-// Free play beside the lessons: a scenario editor, and links that carry a scenario.
-// A link holds the text of a scenario file. It is only ever sent to the session, which accepts data and no code.
+// The playground: free play outside the lessons, with a scenario editor and shareable links. A link contains the text
+// of a scenario file. That text is only ever sent to the session, which accepts data and never runs code from it.
 
 import { find, h, prefersReducedMotion } from "../../web/static/dom.js";
 import { resumeRun, showAddress } from "./progress.js";
-import { keepTypedTexts, typedTexts } from "./typed.js";
+import { saveTypedTexts, loadTypedTexts } from "./typed.js";
 
 const PLAYGROUND_EXAMPLES = [
   { example: "raft", title: "Raft", text: "Five servers, slowed down so that you can follow every message." },
@@ -16,7 +16,10 @@ function encodeScenario(text) {
   return btoa(binary).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 }
 
-/** The length in a link tells whether a mail program has cut it off, which could leave a valid but different scenario. */
+/**
+ * Decode the scenario in a link, or return null. `length` detects a link that a mail program has truncated, which could
+ * otherwise decode to a valid but different scenario.
+ */
 function decodeScenario(encoded, length) {
   if (Number(length) !== encoded.length) return null;
   try {
@@ -35,79 +38,81 @@ function scenarioHash(text) {
 export class Playground {
   /**
    * @param {import("../../web/static/live.js").LivePage} page
-   * @param {(address: string) => void} entered is called when a scenario has been loaded
+   * @param {(address: string) => void} onLoad is called when a scenario has been loaded
    */
-  constructor(page, entered) {
+  constructor(page, onLoad) {
     this.page = page;
-    this.entered = entered;
-    /** The text in the editor. It is kept when the dialog is closed or the text is refused. */
+    this.onLoad = onLoad;
+    /** The text in the editor. It is kept when the dialog closes or the text is rejected. */
     this.draft = "";
-    /** Every text that was edited in this tab. An example or a link takes over the editor, but leaves these alone. */
-    this.typed = typedTexts("scenarios");
-    /** Which of them is in the editor; -1 if none is. */
-    this.editing = -1;
+    /** Every text that was edited in this tab. Opening an example or a link replaces the draft, but not these. */
+    this.typedTexts = loadTypedTexts("scenarios");
+    /** The index of the typed text that is in the editor, or -1. */
+    this.editedIndex = -1;
   }
 
   setDraft(text) {
     this.draft = text;
-    this.editing = this.typed.indexOf(text);
+    this.editedIndex = this.typedTexts.indexOf(text);
   }
 
-  type(text) {
-    if (this.editing < 0) this.editing = this.typed.length;
-    this.draft = this.typed[this.editing] = text;
-    keepTypedTexts("scenarios", this.typed);
+  onInput(text) {
+    if (this.editedIndex < 0) this.editedIndex = this.typedTexts.length;
+    this.draft = this.typedTexts[this.editedIndex] = text;
+    saveTypedTexts("scenarios", this.typedTexts);
   }
 
-  /** Open what the address names: `#play=raft`, `#play=swarm` or a shared scenario. */
-  async follow(asked) {
+  /** Open the scenario that the URL specifies: `#play=raft`, `#play=swarm` or a shared scenario. */
+  async openFromUrl(params) {
     this.page.actions.leaveDialog();
-    if (!asked.has("scenario")) return this.replace({ example: asked.get("play") ?? "raft" }, "follows");
-    const text = decodeScenario(asked.get("scenario"), asked.get("length"));
-    const answer = text === null ? null : await this.replace({ text }, "follows");
-    if (answer?.ok) return;
+    if (!params.has("scenario")) return this.replace({ example: params.get("play") ?? "raft" }, "url");
+    const text = decodeScenario(params.get("scenario"), params.get("length"));
+    const response = text === null ? null : await this.replace({ text }, "url");
+    if (response?.ok) return;
     const { hash } = window.location;
-    await this.replace({ example: "raft" }, "stands in");
+    await this.replace({ example: "raft" }, "fallback");
     window.history.replaceState(null, "", hash);
     if (text === null)
       return this.page.notify("This link is incomplete or damaged. Copy all of it, or ask for it again.", true);
     this.setDraft(text);
-    this.edit();
-    find("dialog").querySelector(".error").textContent = `The scenario in this link cannot be run.\n${answer.error}`;
+    this.openEditor();
+    find("dialog").querySelector(".error").textContent = `The scenario in this link cannot be run.\n${response.error}`;
   }
 
   /** Play an example or the scenario of a link, and put it into the editor. */
   async replace(request, reason = "chosen") {
-    const answer = await this.run(request, reason);
-    const isOpen = document.querySelector("dialog[open] #scenario"); // Python may have taken a while to start
-    const wasTyped = this.editing >= 0;
-    if (!answer.ok || (isOpen && wasTyped)) return answer;
-    this.setDraft(answer.text);
-    if (isOpen) this.edit();
-    if (wasTyped && this.editing < 0) this.page.notify("What you typed is kept. You can find it under “Scenario…”.");
-    return answer;
+    const response = await this.run(request, reason);
+    // The user may have opened the editor while Python was starting.
+    const isOpen = document.querySelector("dialog[open] #scenario");
+    const wasTyped = this.editedIndex >= 0;
+    if (!response.ok || (isOpen && wasTyped)) return response;
+    this.setDraft(response.text);
+    if (isOpen) this.openEditor();
+    if (wasTyped && this.editedIndex < 0)
+      this.page.notify("What you typed is kept. You can find it under “Scenario…”.");
+    return response;
   }
 
-  /** `reason`: it was "chosen" here, it "follows" the address, or it "stands in" for a link that cannot be played. */
+  /** Run a scenario. `reason` is "chosen" by the user, taken from the "url", or a "fallback" for a broken link. */
   async run(request, reason = "chosen") {
     const { page } = this;
     page.stop();
-    const answer = await page.request({ op: "playground", ...request });
-    if (!answer.ok) return answer;
-    const address = request.example ? `#play=${request.example}` : scenarioHash(answer.text);
+    const response = await page.request({ op: "playground", ...request });
+    if (!response.ok) return response;
+    const address = request.example ? `#play=${request.example}` : scenarioHash(response.text);
     showAddress(address, reason !== "chosen");
     page.notify("");
-    const isResumed = reason === "follows" && (await resumeRun(page, address));
-    this.entered(address);
+    const isResumed = reason === "url" && (await resumeRun(page, address));
+    this.onLoad(address);
     page.setView("cluster");
     page.setSpeed(page.setup.pace.speed);
     page.go(isResumed ? page.model.end : 0);
-    if (reason !== "stands in" && !isResumed && !prefersReducedMotion()) page.play();
-    return answer;
+    if (reason !== "fallback" && !isResumed && !prefersReducedMotion()) page.play();
+    return response;
   }
 
-  /** Buttons for the examples, and for the typed texts other than the one with that index. */
-  choices(except = -1) {
+  /** Return buttons for the examples, and for all typed texts except the one at index `except`. */
+  choiceButtons(except = -1) {
     const item = (title, text, onclick) =>
       h("button.item", { type: "button", onclick }, h("span", null, h("b", null, title), h("small", null, text)));
     const examples = PLAYGROUND_EXAMPLES.map(({ example, title, text }) =>
@@ -116,25 +121,25 @@ export class Playground {
         this.replace({ example });
       }),
     );
-    const typed = this.typed.map((text, i) => {
+    const typed = this.typedTexts.map((text, i) => {
       if (i === except || !text.trim()) return null;
       return item(`Your text ${i + 1}`, text.trim().slice(0, 70), () => {
         this.setDraft(text);
-        this.edit();
+        this.openEditor();
       });
     });
     return [...examples, ...typed];
   }
 
-  choose() {
-    this.page.actions.openList("Playground", this.choices());
+  openChooser() {
+    this.page.actions.openList("Playground", this.choiceButtons());
   }
 
-  edit() {
-    const oninput = (event) => this.type(event.target.value);
+  openEditor() {
+    const oninput = (event) => this.onInput(event.target.value);
     const field = { id: "scenario", "aria-label": "Scenario", rows: 14, spellcheck: "false", autofocus: true, oninput };
     const body = [
-      h("div.examples", null, this.choices(this.editing)),
+      h("div.examples", null, this.choiceButtons(this.editedIndex)),
       h("p.hint", null, "Or edit the scenario. Add a line such as “seed: 7” for other random choices."),
       h("textarea", field, this.draft),
     ];

@@ -1,10 +1,10 @@
 // @ts-check
-// What outlasts a reload. The browser keeps a student's answers, and the tab keeps the actions of each run.
+// Saves progress across reloads: a student's answers in localStorage, and each run's actions in sessionStorage.
 
 const [PASSED_KEY, STEPS_KEY, RUN_KEY] = ["swarmsim-passed-lessons", "swarmsim-watched-steps", "swarmsim-run"];
 
 /** @param {"localStorage" | "sessionStorage"} storage */
-function stored(storage, key) {
+function readStorage(storage, key) {
   try {
     return JSON.parse(window[storage].getItem(key) ?? "null");
   } catch {
@@ -13,7 +13,7 @@ function stored(storage, key) {
 }
 
 /** @param {"localStorage" | "sessionStorage"} storage */
-function store(storage, key, value) {
+function writeStorage(storage, key, value) {
   try {
     window[storage].setItem(key, JSON.stringify(value));
   } catch {
@@ -21,62 +21,63 @@ function store(storage, key, value) {
   }
 }
 
-/** The names of the lessons whose challenge was passed in this browser; `add` is one more. */
+/** Return the names of the lessons whose challenge was passed in this browser, after adding `add` if it is given. */
 export function passedLessons(add = "") {
-  const found = stored("localStorage", PASSED_KEY);
-  const names = new Set(Array.isArray(found) ? found : []);
-  if (add) store("localStorage", PASSED_KEY, [...names.add(add)]);
+  const saved = readStorage("localStorage", PASSED_KEY);
+  const names = new Set(Array.isArray(saved) ? saved : []);
+  if (add) writeStorage("localStorage", PASSED_KEY, [...names.add(add)]);
   return names;
 }
 
-/** Steps and choices are stored by their texts, so that a lesson that is edited does not inherit other answers. */
+/** A student's progress in each step. Steps and choices are keyed by text, so edited lessons do not get old answers. */
 export class StepProgress {
   constructor() {
-    this.steps = { ...stored("localStorage", STEPS_KEY) };
+    this.steps = { ...readStorage("localStorage", STEPS_KEY) };
   }
 
-  /** `choice` counts from 1. It is 0 where there is no question, and undefined before the step was started. */
-  of(lesson, step) {
+  /** Return a step's progress. `choice` starts at 1; it is 0 without a question, and undefined if not started. */
+  get(lesson, step) {
     const { text, isWatched } = this.steps[`${lesson.name} ${step.number} ${step.title}`] ?? {};
     const choice = step.ask ? step.choices.indexOf(text) + 1 || undefined : text === "" ? 0 : undefined;
     return { choice, isWatched: Boolean(isWatched) && (choice !== undefined || !step.ask) };
   }
 
   set(lesson, step, choice, isWatched) {
-    const own = {
+    const update = {
       [`${lesson.name} ${step.number} ${step.title}`]: { text: step.choices[choice - 1] ?? "", isWatched },
     };
-    this.steps = { ...this.steps, ...stored("localStorage", STEPS_KEY), ...own }; // another tab may have added some
-    store("localStorage", STEPS_KEY, this.steps);
+    // Merge with the stored steps, because another tab may have added some.
+    this.steps = { ...this.steps, ...readStorage("localStorage", STEPS_KEY), ...update };
+    writeStorage("localStorage", STEPS_KEY, this.steps);
   }
 
-  forget() {
+  clear() {
     this.steps = {};
-    store("localStorage", STEPS_KEY, this.steps);
+    writeStorage("localStorage", STEPS_KEY, this.steps);
   }
 }
 
-/** The settings of a run, as the operation `configure` takes them; null in a lesson. */
+/** Return a run's settings in the format of the `configure` operation, or null in a lesson. */
 function runSettings({ rules, without, unset, heartbeats }) {
-  const ticked = rules.map(([name]) => name).filter((name) => ![...without, ...unset].includes(name));
-  return rules.length ? { rules: ticked, heartbeats } : null;
+  const enabled = rules.map(([name]) => name).filter((name) => ![...without, ...unset].includes(name));
+  return rules.length ? { rules: enabled, heartbeats } : null;
 }
 
 /**
- * Keep the actions of the run at this address, and its rules if they can be changed.
+ * Save the run's actions under `address`, a URL hash, along with its rules if they can be changed.
  * @param {import("../../web/static/live.js").LivePage} page
  */
-export function keepRun(page, address) {
+export function saveRun(page, address) {
   const settings = runSettings(page.setup);
-  store("sessionStorage", `${RUN_KEY} ${address}`, { ...page.journal, now: page.model.end, settings });
+  writeStorage("sessionStorage", `${RUN_KEY} ${address}`, { ...page.journal, now: page.model.end, settings });
 }
 
 /**
- * Repeat the actions that were kept for this address. Returns whether there were any.
+ * Replay the actions that were saved under `address`. Return whether any were replayed.
  * @param {import("../../web/static/live.js").LivePage} page
  */
 export async function resumeRun(page, address) {
-  const { settings, ...run } = stored("sessionStorage", `${RUN_KEY} ${address}`) ?? {};
+  const { settings, ...run } = readStorage("sessionStorage", `${RUN_KEY} ${address}`) ?? {};
   if (settings && JSON.stringify(settings) !== JSON.stringify(runSettings(page.setup)))
     await page.request({ op: "configure", ...settings });
   if (!run.done?.length && !run.lifted?.length) return false;
@@ -85,7 +86,7 @@ export async function resumeRun(page, address) {
   return ok;
 }
 
-/** Change the page's address. Unless it `replaces` the present one, the Back button returns to that. */
+/** Change the URL's hash. Unless `replaces` is true, the Back button returns to the previous hash. */
 export function showAddress(hash, replaces) {
   if (replaces || hash === window.location.hash) window.history.replaceState(null, "", hash);
   else window.history.pushState(null, "", hash);

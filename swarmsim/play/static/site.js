@@ -1,9 +1,9 @@
 // @ts-check
-// Starts the static site. A lesson's first picture is precomputed, so it appears while Python is still loading.
+// Starts the static site. Each lesson's first response is precomputed, so the page appears while Python is loading.
 
 import { find, h, patch } from "../../web/static/dom.js";
 import { openClassroom } from "./lessons.js";
-import { NEEDS_SERVER, PythonWorker } from "./python.js";
+import { NEEDS_SERVER_MESSAGE, PythonWorker } from "./python.js";
 
 export async function openSite(lessons) {
   const status = find("top").insertBefore(document.createElement("span"), find("violation"));
@@ -11,22 +11,22 @@ export async function openSite(lessons) {
   status.className = "hint";
   status.setAttribute("role", "status");
   try {
-    if (window.location.protocol === "file:") throw new Error(NEEDS_SERVER);
+    if (window.location.protocol === "file:") throw new Error(NEEDS_SERVER_MESSAGE);
     patch(status, "Starting the simulator…");
     const python = new PythonWorker();
-    const asked = new URLSearchParams(window.location.hash.slice(1)).get("lesson");
+    const lessonName = new URLSearchParams(window.location.hash.slice(1)).get("lesson");
     const index = Math.max(
       0,
-      lessons.findIndex((lesson) => lesson.name === asked),
+      lessons.findIndex((lesson) => lesson.name === lessonName),
     );
     const started = python.call("start", lessons[index].name);
     /** @type {Promise<any> | null} */
-    let opening = fetch(`opening-${index + 1}.json`).then((response) => response.json());
+    let firstResponse = fetch(`opening-${index + 1}.json`).then((response) => response.json());
     const transport = {
       request(request) {
-        const answer = opening ?? python.call("handle", JSON.stringify(request));
-        opening = null;
-        return answer;
+        const response = firstResponse ?? python.call("handle", JSON.stringify(request));
+        firstResponse = null;
+        return response;
       },
     };
     await Promise.all([

@@ -1,28 +1,28 @@
 // @ts-check
-// The static site's page for `swarmsim survive`. The stack file goes to a web worker and nowhere else.
+// The static site's page for `swarmsim survive`. The stack file is sent only to a web worker in the same browser.
 
 import { find, h, patch } from "../../web/static/dom.js";
-import { NEEDS_SERVER, PythonWorker } from "./python.js";
-import { keepTypedTexts, typedTexts } from "./typed.js";
+import { NEEDS_SERVER_MESSAGE, PythonWorker } from "./python.js";
+import { saveTypedTexts, loadTypedTexts } from "./typed.js";
 
 const FIELDS = ["stack", "variables", "managers", "workers"];
 
 function surviveReport({ summary, run, lines, html }) {
-  const address = (page) => URL.createObjectURL(new Blob([page], { type: "text/html" }));
+  const blobUrl = (page) => URL.createObjectURL(new Blob([page], { type: "text/html" }));
   const row = (tag, cells) =>
     h(
       "tr",
       null,
       cells.map((text) => h(tag, { class: text === "FAIL" ? "bad" : "" }, text)),
     );
-  const table = ([head, ...rows]) =>
+  const table = ([header, ...rows]) =>
     h(
       "div.scroll",
       { tabindex: 0 },
       h(
         "table",
         null,
-        h("thead", null, row("th", head)),
+        h("thead", null, row("th", header)),
         h(
           "tbody",
           null,
@@ -35,11 +35,11 @@ function surviveReport({ summary, run, lines, html }) {
     summary.remarks.map((text) => h("p.hint", null, text)),
     summary.tables.map(table),
     run &&
-      h("p", null, h("a", { href: address(run.html), target: "_blank" }, "Play the worst run"), ` (${run.failure})`),
+      h("p", null, h("a", { href: blobUrl(run.html), target: "_blank" }, "Play the worst run"), ` (${run.failure})`),
     h(
       "p",
       null,
-      h("a", { href: address(html), download: "survive.html" }, "Download the full report"),
+      h("a", { href: blobUrl(html), download: "survive.html" }, "Download the full report"),
       ", with every assumption, finding and failure case.",
     ),
     h(
@@ -54,13 +54,13 @@ function surviveReport({ summary, run, lines, html }) {
 export function openSurvive(example) {
   if (window.location.protocol === "file:") {
     find("run").disabled = true;
-    return patch(find("error"), NEEDS_SERVER);
+    return patch(find("error"), NEEDS_SERVER_MESSAGE);
   }
   const values = () => FIELDS.map((name) => find(name).value);
-  for (const [i, text] of typedTexts("stack").entries()) find(FIELDS[i]).value = text;
-  find("form").oninput = () => keepTypedTexts("stack", values());
+  for (const [i, text] of loadTypedTexts("stack").entries()) find(FIELDS[i]).value = text;
+  find("form").oninput = () => saveTypedTexts("stack", values());
   let python = new PythonWorker();
-  const show = (status, error = "") => {
+  const setStatus = (status, error = "") => {
     patch(find("status"), status);
     patch(find("error"), error);
     find("run").disabled = Boolean(status);
@@ -68,24 +68,24 @@ export function openSurvive(example) {
   };
   find("example").onclick = () => {
     if (find("stack").value.trim() && find("stack").value !== example)
-      show("", "Empty the field first. The example would replace your text.");
+      setStatus("", "Empty the field first. The example would replace your text.");
     else find("stack").value = example;
   };
-  find("cancel").onclick = () => python.end(new Error("you cancelled it"));
+  find("cancel").onclick = () => python.terminate(new Error("you cancelled it"));
   find("form").onsubmit = async (event) => {
     event.preventDefault();
     if (python.failure) python = new PythonWorker();
     python.onprogress = (done, total) => patch(find("status"), `Simulating: run ${done} of ${total} in this round`);
     patch(find("report"), null);
-    show("Starting the simulator…");
+    setStatus("Starting the simulator…");
     try {
-      const answer = await python.call("survive", ...values());
-      show("", answer.error);
-      if (answer.error) return;
-      patch(find("report"), surviveReport(answer));
+      const result = await python.call("survive", ...values());
+      setStatus("", result.error);
+      if (result.error) return;
+      patch(find("report"), surviveReport(result));
       find("report").scrollIntoView({ block: "nearest" });
     } catch (error) {
-      show("", `The simulation did not finish: ${error instanceof Error ? error.message : error}`);
+      setStatus("", `The simulation did not finish: ${error instanceof Error ? error.message : error}`);
     }
   };
 }

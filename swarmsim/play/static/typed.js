@@ -1,8 +1,8 @@
 // @ts-check
-// Keeps typed text for as long as the browser's tab is open, so that a reload or a link does not lose it.
+// Saves typed text for as long as the browser tab is open, so that reloading or following a link does not lose it.
 
 /** @returns {string[]} */
-export function typedTexts(name) {
+export function loadTypedTexts(name) {
   try {
     return JSON.parse(sessionStorage.getItem(`swarmsim-${name}`) ?? "[]");
   } catch {
@@ -11,7 +11,7 @@ export function typedTexts(name) {
 }
 
 /** @param {string[]} texts */
-export function keepTypedTexts(name, texts) {
+export function saveTypedTexts(name, texts) {
   try {
     sessionStorage.setItem(`swarmsim-${name}`, JSON.stringify(texts));
   } catch {

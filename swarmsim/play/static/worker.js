@@ -1,4 +1,4 @@
-// The static site's simulator: this same Python package, in Pyodide. `swarmsim.play.in_browser` answers the messages.
+// The web worker of the static site. It runs swarmsim in Pyodide and forwards calls to `swarmsim.play.in_browser`.
 
 import { loadPyodide } from "./pyodide/pyodide.mjs";
 

@@ -1,10 +1,11 @@
 // @ts-check
-// The controls that change a live run: menus in the picture, forms, and the lists of actions and branches.
+// The controls that change a live run: context menus in the picture, forms, and the lists of actions and branches. A
+// "verb" is the keyword of a kind of action, such as `crash` or `scale`.
 
 import { plainVerb } from "./captions.js";
 import { find, h, inlineMarkup, patch } from "./dom.js";
-import { clock } from "./model.js";
-import { concerns } from "./ring.js";
+import { formatTime } from "./model.js";
+import { affectsLink } from "./ring.js";
 
 const NAMED_TARGETS = ["nodes", "host", "service", "tasks"];
 const FORM_HELP = {
@@ -16,18 +17,18 @@ export class Actions {
   /** @param {import("./live.js").LivePage} page */
   constructor(page) {
     this.page = page;
-    /** Whether to play again once the menu or dialog is closed. */
-    this.resumes = false;
+    /** True if playback should resume when the menu or dialog closes. */
+    this.resumeOnClose = false;
     /** @type {any} */
     this.opener = null;
     this.branchCount = 0;
-    this.proposals = 0;
-    this.dialogs = 0;
-    /** The text of each form's fields, kept until its action succeeds. */
+    this.proposalCount = 0;
+    this.dialogCount = 0;
+    /** The text entered in each form, which is kept until its action succeeds. */
     this.drafts = new Map();
-    /** The verb whose form “More…” opens, if the page offers it. */
+    /** The verb whose form the “More…” button opens, if that verb is allowed. */
     this.lastVerb = "";
-    const on = (id, heard, type = "click") => find(id).addEventListener(type, heard);
+    const on = (id, listener, type = "click") => find(id).addEventListener(type, listener);
     on("more", () =>
       this.openForm([this.lastVerb, ...page.setup.verbs.map(({ verb }) => verb)].find((verb) => page.can(verb))),
     );
@@ -39,19 +40,19 @@ export class Actions {
       event.preventDefault();
       this.proposeToLeader();
     };
-    // This event comes a frame late, when a menu or another dialog may be open already.
+    // The `close` event arrives one frame late, when a menu or another dialog may already be open.
     on("dialog", () => find("menu").hidden && !find("dialog").open && this.closeMenu(true), "close");
     on("menu", (event) => this.moveFocus(event), "keydown");
     on("picture", () => !find("menu").hidden && !this.isOpening && page.dismiss());
     this.isOpening = false;
-    // A message opens its menu when the pointer goes down, and the click that follows must not close it.
+    // Pressing a message opens its menu on `pointerdown`. The click that follows must not close the menu.
     find("picture").addEventListener("pointerdown", () => (this.isOpening = false), true);
   }
 
-  /** Show the tools that this simulation offers. */
-  start() {
+  /** Show only the controls whose actions this simulation allows. */
+  updateTools() {
     const { page } = this;
-    const needs = {
+    const verbsByControl = {
       create: "create",
       propose: "propose",
       rules: "configure",
@@ -59,13 +60,13 @@ export class Actions {
       reset: "reset",
       timers: "set_timer",
     };
-    for (const [id, verb] of Object.entries(needs)) find(id).hidden = !page.can(verb);
+    for (const [id, verb] of Object.entries(verbsByControl)) find(id).hidden = !page.can(verb);
     find("more").hidden = !page.setup.verbs.some(({ verb }) => page.can(verb));
     find("asked").hidden = !page.setup.verbs.some(({ verb, via }) => via && page.can(verb));
     find("done-box").hidden = !page.can("undo");
-    const off = page.setup.without ?? [];
-    find("rules").textContent = off.length ? `Rules: ${off.length} off` : "Rules";
-    find("rules").classList.toggle("warning", off.length > 0);
+    const disabledRules = page.setup.without ?? [];
+    find("rules").textContent = disabledRules.length ? `Rules: ${disabledRules.length} off` : "Rules";
+    find("rules").classList.toggle("warning", disabledRules.length > 0);
     find("via").onfocus = () => this.listManagers();
     find("via").onpointerdown = () => this.listManagers();
     this.listManagers();
@@ -78,34 +79,35 @@ export class Actions {
     patch(find("via"), [h("option", { value: "" }, "the leader"), managers]);
   }
 
-  /** The manager that gets commands. Without a leader, the simulator asks the first one that is up. */
-  via() {
+  /** Return the `via` setting: the manager that receives commands. Without it, the first running manager is used. */
+  viaSetting() {
     const via = find("via").value || this.page.model.leader.at(this.page.time);
     return via ? { via } : {};
   }
 
-  refused(act) {
+  reportRejection(act) {
     const { model } = this.page;
-    const [asked, leader] = [model.field(act.seq, "via"), model.leader.at(model.end)];
-    const hint = leader && asked && asked !== leader ? ` ${asked} was asked, but ${leader} is the leader now.` : "";
+    const [recipient, leader] = [model.field(act.seq, "via"), model.leader.at(model.end)];
+    const hint =
+      leader && recipient && recipient !== leader ? ` ${recipient} was asked, but ${leader} is the leader now.` : "";
     this.page.notify(`“${act.text}” was refused: ${act.error.replace(/\.?$/, ".")}${hint}`, true);
   }
 
   // ---- menus ----
 
-  /** What can be done to something in the picture, as [verb, label, function]. */
-  choices(selection) {
+  /** Return the menu items for an object in the picture, as [verb, label, handler]. */
+  menuItems(selection) {
     const { page } = this;
     const { model, time } = page;
-    const action = (label, words) => [Object.keys(words)[0], label, () => page.act(words)];
-    const command = (label, words) => action(label, { ...words, ...this.via() });
+    const action = (label, entry) => [Object.keys(entry)[0], label, () => page.act(entry)];
+    const command = (label, entry) => action(label, { ...entry, ...this.viaSetting() });
     const form = (verb, label, texts) => [verb, label, () => this.openForm(verb, texts)];
     const active = model.faults(time);
-    const end = (label) => (act) => ["end", label(act), () => page.change({ op: "end", entry: act.entry })];
+    const endFaultItem = (label) => (act) => ["end", label(act), () => page.change({ op: "end", entry: act.entry })];
     const { kind, name, a, b, id } = selection;
     if (kind === "link") {
-      const faults = active.filter((act) => act.peers && concerns(act, a, b));
-      if (faults.length) return faults.map(end((act) => `Repair: end “${act.text}”`));
+      const faults = active.filter((act) => act.peers && affectsLink(act, a, b));
+      if (faults.length) return faults.map(endFaultItem((act) => `Repair: end “${act.text}”`));
       return [
         action("Cut this link", { partition: a, peers: b }),
         action(`Cut only ${a} → ${b}`, { partition: a, peers: b, direction: "out" }),
@@ -115,17 +117,21 @@ export class Actions {
     }
     if (kind === "message") {
       const { src, dst, protocol } = page.recording.messages[id];
-      const same = page.recording.inFlight(protocol, time + 1).filter((one) => one.src === src && one.dst === dst);
-      const position = same.findIndex((one) => one.id === id) + 1;
+      const onSameLink = page.recording
+        .inFlight(protocol, time + 1)
+        .filter((message) => message.src === src && message.dst === dst);
+      const position = onSameLink.findIndex((message) => message.id === id) + 1;
       const settings = { ...(protocol === "raft" ? {} : { protocol }), ...(position > 1 ? { position } : {}) };
       return position ? [action("Drop this message", { drop_message: src, peers: dst, ...settings })] : [];
     }
     if (kind === "task") {
       const task = model.tasksById.get(id);
-      return task.container.at(time) ? [action("Kill its container", { kill: model.held(task, time)?.name })] : [];
+      return task.container.at(time)
+        ? [action("Kill its container", { kill: model.storedTask(task, time)?.name })]
+        : [];
     }
     if (kind === "service") {
-      const [, , , , , image] = model.services.find((one) => one.name === name).held.at(time);
+      const [, , , , , image] = model.services.find((service) => service.name === name).held.at(time);
       return [
         form("update", "Update…", { update: name, image: image.split("@")[0] }),
         form("scale", "Scale…", { scale: name }),
@@ -136,18 +142,15 @@ export class Actions {
     if (kind !== "node") return [];
     const { on, role, state, availability } = model.node(model.byName.get(name), time);
     const leader = model.leader.at(time);
-    const own = active.filter((act) => act.nodes.includes(name));
-    const isIsolated = own.some((act) => act.kind === "partition" && act.peers.length > 1);
-    const ending = (act) => {
+    const nodeFaults = active.filter((act) => act.nodes.includes(name));
+    const isIsolated = nodeFaults.some((act) => act.kind === "partition" && act.peers.length > 1);
+    const endLabel = (act) => {
       const others = act.nodes.length > 1 ? ` ${act.nodes.join(", ")}` : "";
-      return act.off
-        ? `Restart${others}`
-        : act.kind === "partition" && isIsolated
-          ? `Reconnect${others}`
-          : `End “${act.text}”`;
+      if (act.off) return `Restart${others}`;
+      return act.kind === "partition" && isIsolated ? `Reconnect${others}` : `End “${act.text}”`;
     };
     return [
-      ...own.map(end(ending)),
+      ...nodeFaults.map(endFaultItem(endLabel)),
       on && action("Crash", { crash: name }),
       on && role && role !== "L" && action("Time out now", { campaign: name }),
       on && role === "L" && ["propose", "Propose a value", () => this.propose(name)],
@@ -171,10 +174,10 @@ export class Actions {
 
   openMenu(selection, event, wasPlaying) {
     const menu = find("menu");
-    const choices = this.choices(selection).filter(([verb]) => this.page.can(verb));
-    this.resumes ||= wasPlaying;
+    const items = this.menuItems(selection).filter(([verb]) => this.page.can(verb));
+    this.resumeOnClose ||= wasPlaying;
     this.isOpening = true;
-    menu.hidden = !choices.length || !event;
+    menu.hidden = !items.length || !event;
     if (menu.hidden) return;
     this.opener = event.currentTarget;
     const item = ([, label, run]) => {
@@ -186,7 +189,7 @@ export class Actions {
       };
       return h("button", { key: label, role: "menuitem", onclick }, label);
     };
-    patch(menu, choices.map(item));
+    patch(menu, items.map(item));
     const frame = menu.offsetParent.getBoundingClientRect();
     const target = event.target.getBoundingClientRect();
     const [x, y] = event.clientX
@@ -203,8 +206,8 @@ export class Actions {
     if (focused === document.body || find("menu").contains(focused)) this.opener?.focus?.({ preventScroll: true });
     this.opener = null;
     find("menu").hidden = true;
-    if (mayResume && this.resumes) this.page.play();
-    if (mayResume || this.page.playing) this.resumes = false;
+    if (mayResume && this.resumeOnClose) this.page.play();
+    if (mayResume || this.page.playing) this.resumeOnClose = false;
   }
 
   moveFocus(event) {
@@ -223,7 +226,7 @@ export class Actions {
     const input = find("value");
     const typed = input.value;
     const value = typed.trim() || input.placeholder;
-    if (!typed.trim()) input.placeholder = `x=${++this.proposals + 1}`;
+    if (!typed.trim()) input.placeholder = `x=${++this.proposalCount + 1}`;
     const { ok } = await this.page.act({ propose: server, value });
     if (ok && input.value === typed) input.value = "";
   }
@@ -237,52 +240,52 @@ export class Actions {
 
   // ---- dialogs ----
 
-  /** `submit` gets the form and returns the session's answer. After an error the dialog stays as it was filled in. */
+  /** Open a form. `submit` receives the form and returns the session's response. An error leaves the form open. */
   openDialog(title, body, label, submit) {
     const onsubmit = async (event) => {
       event.preventDefault();
       const form = event.target;
       const button = form.querySelector(".primary");
-      button.disabled = true; // a slow answer must not invite a second submission
-      const answer = await submit(form);
+      button.disabled = true; // prevents a second submission while the response is pending
+      const response = await submit(form);
       button.disabled = false;
-      if (!answer.ok) form.querySelector(".error").textContent = answer.error;
+      if (!response.ok) form.querySelector(".error").textContent = response.error;
       else if (form.isConnected) find("dialog").close();
     };
     this.showDialog({ onsubmit }, title, [body, h("p.error", { role: "alert" })], h("button.primary", null, label));
   }
 
-  /** A dialog with nothing to submit. */
+  /** Open a dialog that has nothing to submit. */
   openList(title, body) {
     this.showDialog({ class: "list" }, title, body, null);
   }
 
-  /** The page pauses until the dialog is closed. */
+  /** Show a dialog, and pause playback until it closes. */
   showDialog(attributes, title, body, button) {
     const dialog = find("dialog");
-    this.resumes ||= this.page.playing && this.page.goal === Infinity;
+    this.resumeOnClose ||= this.page.playing && this.page.stopAt === Infinity;
     this.page.stop();
     const close = h("button", { type: "button", onclick: () => dialog.close() }, "Close");
     const parts = [h("h2", { id: "dialog-title" }, title), body, h("footer", null, close, button)];
-    patch(dialog, h("form", { key: ++this.dialogs, ...attributes }, ...parts));
+    patch(dialog, h("form", { key: ++this.dialogCount, ...attributes }, ...parts));
     if (!dialog.open) dialog.showModal();
   }
 
-  /** Close the dialog without playing on, because another simulation is about to be shown. */
+  /** Close the dialog without resuming playback, because another simulation is about to be shown. */
   leaveDialog() {
-    this.resumes = false;
+    this.resumeOnClose = false;
     find("dialog").close();
   }
 
-  /** A form with a field for each setting of a verb. `given` fills it in, unless something was typed there before. */
-  openForm(verb, given = {}) {
+  /** Open a form with a field for each setting of a verb. Text typed there earlier takes priority over `defaults`. */
+  openForm(verb, defaults = {}) {
     const { page } = this;
-    const offered = page.setup.verbs.filter((one) => page.can(one.verb));
-    const { help, target, fields, via } = offered.find((one) => one.verb === verb);
-    const draft = JSON.stringify([verb, given]);
-    const texts = this.drafts.get(draft) ?? given;
+    const offered = page.setup.verbs.filter((option) => page.can(option.verb));
+    const { help, target, fields, via } = offered.find((option) => option.verb === verb);
+    const draftKey = JSON.stringify([verb, defaults]);
+    const texts = this.drafts.get(draftKey) ?? defaults;
     const textsOf = (form) => Object.fromEntries(new FormData(form));
-    const oninput = (event) => this.drafts.set(draft, textsOf(event.target.form));
+    const oninput = (event) => this.drafts.set(draftKey, textsOf(event.target.form));
     const field = ({ name, label = name, required, choices = [], example = "", list = undefined }) => {
       const options = ["", ...choices].map((choice) =>
         h(
@@ -309,8 +312,8 @@ export class Actions {
         "optgroup",
         { label },
         offered
-          .filter((one) => one.fault === isFault)
-          .map((one) => h("option", { value: one.verb, selected: one.verb === verb }, plainVerb(one.verb))),
+          .filter((option) => option.fault === isFault)
+          .map((option) => h("option", { value: option.verb, selected: option.verb === verb }, plainVerb(option.verb))),
       );
     const onchange = (event) => {
       this.lastVerb = event.target.value;
@@ -339,22 +342,22 @@ export class Actions {
         { id: "names" },
         names.map((name) => h("option", null, name)),
       ),
-      fields.map((one) => field({ ...one, required: one.required || (isNew && one.name === "image") })),
+      fields.map((setting) => field({ ...setting, required: setting.required || (isNew && setting.name === "image") })),
     ];
-    this.openDialog(`Act at ${clock(page.time)} s`, body, isNew ? "Create" : "Apply", async (form) => {
-      const answer = await page.change(
-        { op: "act", verb, texts: { ...textsOf(form), ...(via ? this.via() : {}) } },
+    this.openDialog(`Act at ${formatTime(page.time)} s`, body, isNew ? "Create" : "Apply", async (form) => {
+      const response = await page.change(
+        { op: "act", verb, texts: { ...textsOf(form), ...(via ? this.viaSetting() : {}) } },
         false,
       );
-      if (answer.ok) this.drafts.delete(draft);
-      return answer;
+      if (response.ok) this.drafts.delete(draftKey);
+      return response;
     });
   }
 
   openRules() {
     const { page } = this;
     const { rules, without, unset, heartbeats } = page.setup;
-    const box = (name, value, checked, title, text) =>
+    const checkbox = (name, value, checked, title, text) =>
       h(
         "label.rule",
         null,
@@ -370,9 +373,9 @@ export class Actions {
       h(
         "div.rules",
         null,
-        rules.map(([name, text]) => box("rule", name, ![...without, ...unset].includes(name), name, text)),
+        rules.map(([name, text]) => checkbox("rule", name, ![...without, ...unset].includes(name), name, text)),
       ),
-      box(
+      checkbox(
         "heartbeats",
         "on",
         heartbeats,
@@ -381,9 +384,9 @@ export class Actions {
       ),
     ];
     this.openDialog("Rules", body, "Apply", (form) => {
-      const filled = new FormData(form);
+      const formData = new FormData(form);
       return page.change(
-        { op: "configure", rules: filled.getAll("rule"), heartbeats: filled.has("heartbeats") },
+        { op: "configure", rules: formData.getAll("rule"), heartbeats: formData.has("heartbeats") },
         false,
       );
     });
@@ -391,7 +394,7 @@ export class Actions {
 
   async save() {
     const { page } = this;
-    this.resumes ||= page.playing;
+    this.resumeOnClose ||= page.playing;
     page.stop();
     const { ok, error, file, name, command, digest } = await page.request({ op: "save" });
     page.show();
@@ -418,21 +421,21 @@ export class Actions {
 
   // ---- lists ----
 
-  list(actions, branches) {
+  renderHistory(actions, branches) {
     const { page } = this;
-    const { revision } = page; // of the list as it is shown
+    const { revision } = page; // the buttons must refer to the revision that is shown now
     const button = (label, op, index) => h("button", { onclick: () => page.change({ op, index, revision }) }, label);
-    const done = actions.map(({ at, text }, index) =>
+    const actionItems = actions.map(({ at, text }, index) =>
       h(
         "li",
         { key: `action ${index}` },
-        h("a.when", { href: `#t=${at / 1e6}` }, clock(at)),
+        h("a.when", { href: `#t=${at / 1e6}` }, formatTime(at)),
         h("span", { title: text }, text),
         button("Undo", "undo", index),
       ),
     );
-    const left = branches.map(({ count, now, last }, index) => {
-      const text = `${count} ${count === 1 ? "action" : "actions"}, up to ${clock(now)} s; last ${last}`;
+    const branchItems = branches.map(({ count, now, last }, index) => {
+      const text = `${count} ${count === 1 ? "action" : "actions"}, up to ${formatTime(now)} s; last ${last}`;
       return h(
         "li.branch",
         { key: `branch ${index}` },
@@ -446,7 +449,12 @@ export class Actions {
       null,
       "Click a node, a link or a message to act on it. To try something else, go back in time and act there.",
     );
-    patch(find("done"), done.length + left.length ? [left.reverse().slice(0, 1), done.reverse(), left.slice(1)] : hint);
+    patch(
+      find("done"),
+      actionItems.length + branchItems.length
+        ? [branchItems.reverse().slice(0, 1), actionItems.reverse(), branchItems.slice(1)]
+        : hint,
+    );
     if (branches.length > this.branchCount && page.position)
       page.notify("The previous run is kept as a branch. You can restore it under “Your actions”.");
     this.branchCount = branches.length;

@@ -1,8 +1,9 @@
 // @ts-check
-// Captions: the latest things that happened in a view, in the words of the lessons.
+// Builds the captions below the picture: the latest events of a view, in the plain language that the lessons use. An
+// "act" is a timeline entry, which is a fault or a command.
 
 import { h } from "./dom.js";
-import { after, clock, fill } from "./model.js";
+import { bisectRight, formatTime, fillTemplate } from "./model.js";
 
 const [MAX_CAPTIONS, MAX_CAPTION_SEARCH] = [2, 500];
 const PLAIN_VERBS = {
@@ -12,15 +13,15 @@ const PLAIN_VERBS = {
   change_members: "change members through",
   join_token: "get the join token for a",
 };
-/** The kinds of events that get a caption in each view. */
-const CAPTIONED = {
+/** The kinds of event that get a caption in each view. */
+const CAPTIONED_EVENTS = {
   raft: /^(Became(Candidate|Leader)|SteppedDown|Vote|SnapshotInstalled|HostStarted)/,
   cluster:
     /^(BecameLeader|SteppedDown|HeartbeatExpired|RestartScheduled|Container(Started|Exited)|RoleTaken|HostStarted)$/,
   pipeline: /^(ServiceChanged|TaskChanged|TaskNot|AssignmentsSent|ImagePulled|ContainerStarted)/,
   gossip: /^(Peer|HeartbeatExpired|ContainerStarted|HostStarted)/,
 };
-const CAPTIONS = {
+const CAPTION_TEMPLATES = {
   BecameCandidate: "{node} becomes a candidate[ in term {term}] and asks for votes",
   BecameLeader: "{node} has a majority and becomes the leader[ of term {term}]",
   VoteGranted: "{node} votes for {candidate}",
@@ -28,12 +29,12 @@ const CAPTIONS = {
   RestartScheduled: "the leader creates a new task for {name}",
 };
 
-/** A scenario's verb as a menu names it. */
+/** Return the menu label for a scenario's keyword, such as "time out" for `campaign`. */
 export function plainVerb(verb) {
   return (PLAIN_VERBS[verb] ?? verb).replace(/ (of|on|through|for a)$/, "").replaceAll("_", " ");
 }
 
-/** A fault or a command without the keywords of scenario files. */
+/** Describe a fault or command in plain language instead of scenario keywords. */
 export function plainAct({ text }) {
   return text
     .replace(/^\w+/, (verb) => PLAIN_VERBS[verb] ?? verb.replaceAll("_", " "))
@@ -42,18 +43,20 @@ export function plainAct({ text }) {
 
 /** @param {import("./picture.js").Scene} scene */
 function eventCaptions({ model, time, hides }, view) {
-  const found = [];
-  const last = model.last(time);
-  for (let seq = last; seq > Math.max(0, last - MAX_CAPTION_SEARCH) && found.length < MAX_CAPTIONS; seq--) {
+  const captions = [];
+  const last = model.lastSeq(time);
+  for (let seq = last; seq > Math.max(0, last - MAX_CAPTION_SEARCH) && captions.length < MAX_CAPTIONS; seq--) {
     const kind = model.kindOf(seq);
-    if (!CAPTIONED[view].test(kind) || !model.time(seq)) continue;
+    if (!CAPTIONED_EVENTS[view].test(kind) || !model.time(seq)) continue;
     if (kind === "ContainerExited" && !model.byName.get(model.host(seq))?.on.at(model.time(seq))) continue;
     /** @type {Record<string, any>} */
     const fields = { ...model.fields(seq), ...(hides("terms") ? { term: "" } : {}) };
-    const text = CAPTIONS[kind] ? fill(CAPTIONS[kind], fields) : model.said(seq).replace(/@sha256:\w+/g, "");
-    if (fields.candidate !== fields.node || !fields.node) found.unshift({ at: model.time(seq), text });
+    const text = CAPTION_TEMPLATES[kind]
+      ? fillTemplate(CAPTION_TEMPLATES[kind], fields)
+      : model.describe(seq).replace(/@sha256:\w+/g, "");
+    if (fields.candidate !== fields.node || !fields.node) captions.unshift({ at: model.time(seq), text });
   }
-  return found;
+  return captions;
 }
 
 /** @param {import("./picture.js").Scene} scene */
@@ -61,18 +64,18 @@ function actCaptions({ model, time }) {
   return model.acts.flatMap((act) => {
     if (act.at > time || act.kind === "set_timer") return [];
     const value = act.kind === "propose" && (model.field(act.seq, "detail") || "an entry");
-    const asks = value ? `proposes ${value} to` : act.kind === "read" && "asks to read from";
-    const text = asks ? `a client ${asks} ${act.nodes.join(", ")}` : plainAct(act);
-    const isOver = (act.until ?? Infinity) <= time;
-    const end = act.error ? `refused: ${text}` : act.peers && `repaired: ${text}`;
-    return [{ at: act.at, text }, ...(isOver && end ? [{ at: act.until, text: end }] : [])];
+    const request = value ? `proposes ${value} to` : act.kind === "read" && "asks to read from";
+    const text = request ? `a client ${request} ${act.nodes.join(", ")}` : plainAct(act);
+    const hasEnded = (act.until ?? Infinity) <= time;
+    const endText = act.error ? `refused: ${text}` : act.peers && `repaired: ${text}`;
+    return [{ at: act.at, text }, ...(hasEnded && endText ? [{ at: act.until, text: endText }] : [])];
   });
 }
 
 /** @param {import("./picture.js").Scene} scene */
 function logCaptions({ model, recording, time }) {
   const latest = ({ times, values }, describe) => {
-    const last = after(times, time) - 1;
+    const last = bisectRight(times, time) - 1;
     const text = model.raft && values[last] && describe(values[last]);
     return text ? [{ at: times[last], text }] : [];
   };
@@ -86,13 +89,15 @@ function logCaptions({ model, recording, time }) {
 }
 
 /**
- * The last captions of a step or a run, oldest first.
+ * Render the latest captions of the run, or of the current lesson step, oldest first.
  * @param {import("./picture.js").Scene} scene
  */
-export function captions(scene, view) {
+export function renderCaptions(scene, view) {
   return [...actCaptions(scene), ...eventCaptions(scene, view), ...logCaptions(scene)]
     .filter(({ at }) => at >= scene.since)
     .sort((a, b) => a.at - b.at)
     .slice(-MAX_CAPTIONS)
-    .map(({ at, text }) => h("p", { key: `${at} ${text}`, title: text }, h("span.when", null, `${clock(at)} s`), text));
+    .map(({ at, text }) =>
+      h("p", { key: `${at} ${text}`, title: text }, h("span.when", null, `${formatTime(at)} s`), text),
+    );
 }

@@ -1,20 +1,21 @@
 // @ts-check
-// The causes of the selected event, and all that stands below the picture: timeline, Docker's tables, search, comparison.
+// Shows the causes of the selected event, and the sections below the picture: the timeline, Docker's tables, the event
+// search, and the comparison with another run.
 
 import { nodeLs, serviceLs, servicePs } from "./docker.js";
 import { find, h, patch } from "./dom.js";
 import { Lanes } from "./lanes.js";
-import { Model, after, clock } from "./model.js";
+import { Model, bisectRight, formatTime } from "./model.js";
 import { Picture } from "./picture.js";
 import { Recording } from "./recording.js";
 import { pipelineTable } from "./state.js";
 
 const MAX_EVENT_ROWS = 60;
-/** The least time between two updates of the tables while time passes, in milliseconds. */
-const TABLES_PAUSE = 200;
+/** The minimum interval between updates of the tables during playback. */
+const TABLE_UPDATE_MS = 200;
 
-/** The run in the text of a report's data element; null if the text is something else, or is cut off. */
-function reportDataIn(text) {
+/** Parse the run data that is embedded in a report. Return null if it is truncated or is not run data. */
+function parseReportData(text) {
   try {
     const data = JSON.parse(text);
     return data.events ? data : null;
@@ -29,17 +30,17 @@ export class Details {
     this.page = page;
     this.query = "";
     /** @type {number[]} */
-    this.found = [];
+    this.matches = [];
     /** @type {string[]} */
-    this.texts = [];
+    this.searchTexts = [];
     /** @type {any} */
     this.task = null;
     /** @type {{ picture: Picture, recording: Recording, lanes: Lanes } | null} */
     this.other = null;
-    this.due = 0;
-    this.explained = -1;
+    this.nextUpdateAt = 0;
+    this.explainedSeq = -1;
     this.isVisible = false;
-    /** Whether the tables are updated only while they are in sight. */
+    /** If true, the tables are updated only while they are visible. */
     this.isLazy = false;
     new IntersectionObserver(
       (changes) => {
@@ -50,91 +51,91 @@ export class Details {
     ).observe(find("details"));
     const search = find("search");
     search.addEventListener("input", () => this.search(search.value));
-    search.addEventListener("keydown", (event) => event.key === "Enter" && this.match(event.shiftKey ? -1 : 1));
-    find("service").addEventListener("change", () => this.docker());
+    search.addEventListener("keydown", (event) => event.key === "Enter" && this.goToMatch(event.shiftKey ? -1 : 1));
+    find("service").addEventListener("change", () => this.showDockerTables());
     find("file").addEventListener("change", () => this.compare(find("file").files[0]));
   }
 
   redraw() {
-    this.explained = -1;
-    this.texts = [];
+    this.explainedSeq = -1;
+    this.searchTexts = [];
     if (!this.other) return;
     this.other.picture.measure();
     this.other.lanes.kinds = this.page.lanes.kinds;
     this.other.lanes.arrange();
-    this.other.lanes.drawn = false;
+    this.other.lanes.isDrawn = false;
   }
 
   show() {
     const { page, other } = this;
     other?.picture.draw(other.recording);
     other?.lanes.move(page.time);
-    this.why();
-    const began = performance.now();
-    if (this.isVisible ? page.playing && began < this.due : page.playing || this.isLazy) return;
-    this.lines();
-    this.events();
+    this.showCauses();
+    const startedAt = performance.now();
+    if (this.isVisible ? page.playing && startedAt < this.nextUpdateAt : page.playing || this.isLazy) return;
+    this.markTimeline();
+    this.showEvents();
     if (!page.model.raft) {
-      this.docker();
-      this.pipeline();
+      this.showDockerTables();
+      this.showPipeline();
     }
-    this.due = began + Math.max(TABLES_PAUSE, 5 * (performance.now() - began));
+    this.nextUpdateAt = startedAt + Math.max(TABLE_UPDATE_MS, 5 * (performance.now() - startedAt));
   }
 
-  /** The chain of causes of the selected event. */
-  why() {
+  /** Show the chain of causes of the selected event. */
+  showCauses() {
     const { model, seq } = this.page;
-    if (seq === this.explained) return;
-    this.explained = seq;
+    if (seq === this.explainedSeq) return;
+    this.explainedSeq = seq;
     find("why-box").hidden = !seq;
     if (!seq) return;
-    const words = model.story.filter((line) => line.seq === seq).flatMap((line) => line.words);
+    const timelineTexts = model.story.filter((line) => line.seq === seq).flatMap((line) => line.words);
     const chain = model.chain(seq);
     const row = (link, i) =>
       h(
         "li",
         null,
-        h("span.when", null, clock(model.time(link.seq))),
+        h("span.when", null, formatTime(model.time(link.seq))),
         h(
           "span",
           null,
           h("a", { href: `#e=${link.seq}` }, link.text),
-          !i && words.map((text) => h("small", null, text)),
+          !i && timelineTexts.map((text) => h("small", null, text)),
         ),
       );
     patch(find("why"), chain.map(row));
     find("why-end").textContent = chain.length === 1 ? "The trace records no earlier cause." : "";
-    find("said").textContent = `${clock(model.time(seq))} seconds: ${model.said(seq)}`;
+    find("said").textContent = `${formatTime(model.time(seq))} seconds: ${model.describe(seq)}`;
   }
 
-  docker() {
+  showDockerTables() {
     const { model, time } = this.page;
-    const choice = find("service");
+    const dropdown = find("service");
     const first = model.services.find((service) => service.short.length) ?? model.services[0];
-    const name = choice.value || first?.name;
+    const name = dropdown.value || first?.name;
     patch(
-      choice,
+      dropdown,
       model.services.map((service) => h("option", null, service.name)),
     );
-    choice.value = name;
+    dropdown.value = name;
     find("node-ls").textContent = nodeLs(model, time);
     find("service-ls").textContent = serviceLs(model, time);
-    if (choice.value) find("service-ps").textContent = servicePs(model, choice.value, time);
+    if (dropdown.value) find("service-ps").textContent = servicePs(model, dropdown.value, time);
   }
 
-  /** Mark the latest line of the timeline, and scroll to it. */
-  lines() {
+  /** Highlight the latest line of the timeline, and scroll to it. */
+  markTimeline() {
     const { time, seq } = this.page;
     const box = find("story");
     /** @type {any} */
     let latest = null;
-    let asked = false; // the line of the selected event wins over later ones
+    let passedSelected = false; // the selected event's line takes priority over later lines
     for (const row of box.querySelectorAll("tr[data-at]")) {
-      const past = Number(row.dataset.at) <= time;
-      if (row.classList.contains("later") === past) row.classList.toggle("later", !past);
-      const same = Number(row.dataset.seq) === seq;
-      if (past && (same || !asked)) latest = row;
-      asked ||= same;
+      const isPast = Number(row.dataset.at) <= time;
+      if (row.classList.contains("later") === isPast) row.classList.toggle("later", !isPast);
+      const isSelected = Number(row.dataset.seq) === seq;
+      if (isPast && (isSelected || !passedSelected)) latest = row;
+      passedSelected ||= isSelected;
     }
     const marked = box.querySelector("[aria-current]");
     if (latest === marked) return;
@@ -147,19 +148,21 @@ export class Details {
     }
   }
 
-  /** All steps of the task that the selected event belongs to. If it belongs to none, the last task stays. */
-  pipeline() {
+  /**
+   * Show all steps of the task that the selected event belongs to. If there is none, keep showing the previous task.
+   */
+  showPipeline() {
     const { model, time, seq } = this.page;
-    const known = this.task && model.tasksById.get(this.task.id);
-    const keep = known && (!seq || model.pipeline(known).includes(seq));
-    const related = keep
-      ? known
+    const previous = this.task && model.tasksById.get(this.task.id);
+    const keepsPrevious = previous && (!seq || model.pipeline(previous).includes(seq));
+    const related = keepsPrevious
+      ? previous
       : seq &&
         model
           .chain(seq)
           .map((link) => model.taskOf(link.seq))
           .find(Boolean);
-    this.task = related || known || model.tasks[0];
+    this.task = related || previous || model.tasks[0];
     find("pipeline").replaceChildren(
       ...(this.task ? pipelineTable(model, this.task, time, seq) : ["This run has no tasks."]),
     );
@@ -170,59 +173,64 @@ export class Details {
   search(query) {
     const { model, lanes } = this.page;
     this.query = query.trim().toLowerCase();
-    const words = this.query.split(/\s+/).filter(Boolean);
-    for (let seq = this.texts.length + 1; words.length && seq <= model.count; seq++) {
-      this.texts.push(`${model.said(seq)} ${model.kindOf(seq)}`.toLowerCase());
+    const terms = this.query.split(/\s+/).filter(Boolean);
+    for (let seq = this.searchTexts.length + 1; terms.length && seq <= model.count; seq++) {
+      this.searchTexts.push(`${model.describe(seq)} ${model.kindOf(seq)}`.toLowerCase());
     }
-    this.found = words.length
-      ? this.texts.flatMap((text, i) => (words.every((word) => text.includes(word)) ? [i + 1] : []))
+    this.matches = terms.length
+      ? this.searchTexts.flatMap((text, i) => (terms.every((term) => text.includes(term)) ? [i + 1] : []))
       : [];
-    lanes.matches = this.found.map((seq) => model.time(seq));
+    lanes.matches = this.matches.map((seq) => model.time(seq));
     lanes.draw();
-    this.events();
+    this.showEvents();
   }
 
-  match(by) {
-    const { page, found } = this;
-    if (!found.length) return;
-    const here = page.seq || page.model.last(page.time);
-    const place = after(found, here);
+  goToMatch(direction) {
+    const { page, matches } = this;
+    if (!matches.length) return;
+    const currentSeq = page.seq || page.model.lastSeq(page.time);
+    const index = bisectRight(matches, currentSeq);
     const seq =
-      by > 0 ? (found[place] ?? found[0]) : (found[place - (found[place - 1] === here ? 2 : 1)] ?? found.at(-1));
+      direction > 0
+        ? (matches[index] ?? matches[0])
+        : (matches[index - (matches[index - 1] === currentSeq ? 2 : 1)] ?? matches.at(-1));
     page.stop();
     page.go(page.model.time(seq), seq);
   }
 
-  /** The events around the cursor, or those that were searched for. */
-  events() {
+  /** List the events around the cursor, or the search results. */
+  showEvents() {
     const { model, seq: selected, time, horizon } = this.page;
-    const here = selected || model.last(time);
-    const total = model.last(horizon);
-    const all = this.query ? this.found : null;
-    const count = all ? after(all, total) : total;
-    const start = Math.max(0, Math.min((all ? after(all, here) : here) - MAX_EVENT_ROWS / 2, count - MAX_EVENT_ROWS));
+    const currentSeq = selected || model.lastSeq(time);
+    const total = model.lastSeq(horizon);
+    const matches = this.query ? this.matches : null;
+    const count = matches ? bisectRight(matches, total) : total;
+    const start = Math.max(
+      0,
+      Math.min((matches ? bisectRight(matches, currentSeq) : currentSeq) - MAX_EVENT_ROWS / 2, count - MAX_EVENT_ROWS),
+    );
     const rows = Array.from({ length: Math.min(count - start, MAX_EVENT_ROWS) }, (_, i) => {
-      const seq = all ? all[start + i] : start + i + 1;
+      const seq = matches ? matches[start + i] : start + i + 1;
       const cells = [
-        h("td.when", null, clock(model.time(seq))),
-        h("td", null, h("a", { href: `#e=${seq}` }, model.said(seq))),
+        h("td.when", null, formatTime(model.time(seq))),
+        h("td", null, h("a", { href: `#e=${seq}` }, model.describe(seq))),
       ];
-      return h("tr", { key: seq, "aria-current": seq === here && "true" }, cells);
+      return h("tr", { key: seq, "aria-current": seq === currentSeq && "true" }, cells);
     });
     patch(find("events"), rows);
-    find("count").textContent = all ? `${count} of ${total} events` : `${total} events`;
+    find("count").textContent = matches ? `${count} of ${total} events` : `${total} events`;
     const current = this.isVisible && find("events").querySelector("[aria-current]");
     if (current) find("events-box").scrollTop = current.offsetTop - find("events-box").clientHeight / 2;
   }
 
-  /** Show another run's report below, under the same cursor. */
+  /** Show another run's HTML report below this one, with a shared cursor. */
   async compare(file) {
     if (!file) return;
     const { page } = this;
     const report = new DOMParser().parseFromString(await file.text(), "text/html");
     const text = (selector) => report.querySelector(selector)?.textContent ?? "";
     find("other").hidden = false;
-    const data = reportDataIn(text("#data"));
+    const data = parseReportData(text("#data"));
     if (!data) {
       find("other-title").textContent =
         `${file.name} is not a swarmsim HTML report; create one with swarmsim run --html`;
@@ -231,23 +239,23 @@ export class Details {
     find("other-title").textContent = `${text("h1")} · ${text(".facts")}`;
     patch(
       find("other-remarks"),
-      [...report.querySelectorAll(".remark")].map((one) => h("p.hint", null, one.textContent)),
+      [...report.querySelectorAll(".remark")].map((remark) => h("p.hint", null, remark.textContent)),
     );
     const recording = new Recording(new Model(data));
     recording.extend(data.picture?.recording);
     const canvas = document.createElement("canvas");
     find("other-lanes").replaceChildren(canvas);
-    const lanes = new Lanes(canvas, recording.model, (time, what) => page.pointed(time, what === null ? null : {}));
+    const lanes = new Lanes(canvas, recording.model, (time, target) => page.onSeek(time, target === null ? null : {}));
     lanes.recording = recording;
     this.other = { picture: new Picture(find("other-picture"), page), recording, lanes };
     const end = Math.max(recording.model.end, page.model.end);
-    for (const [one, two] of [
+    for (const [source, mirror] of [
       [page.lanes, lanes],
       [lanes, page.lanes],
     ]) {
-      one.end = end;
-      one.moved = (from, length) => {
-        if (two.from !== from || two.until !== from + length) two.show(from, length);
+      source.end = end;
+      source.onViewportChange = (from, length) => {
+        if (mirror.from !== from || mirror.until !== from + length) mirror.show(from, length);
       };
     }
     page.lanes.show(0, end);

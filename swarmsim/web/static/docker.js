@@ -1,49 +1,49 @@
-// Docker's tables at a moment: `docker node ls`, `docker service ls`, `docker service ps`, in its columns and words.
+// Formats the output of `docker node ls`, `docker service ls` and `docker service ps` at a given time of a run.
 
-const ERROR_LENGTH = 30;
+const MAX_ERROR_LENGTH = 30;
 
-/** Why docker has no answer; "" where it has one. */
-export function refusal(model, time) {
-  if (!askedManager(model, time)) return model.refusals.daemon;
+/** Return the error that the docker CLI would print, or "" if it would succeed. */
+export function dockerError(model, time) {
+  if (!queriedManager(model, time)) return model.refusals.daemon;
   return model.leader.at(time) ? "" : model.refusals.leader;
 }
 
-/** The first manager that is up, in the order of the store's nodes; with `member`, the first that is in the Raft group. */
-function askedManager(model, time, member = false) {
+/** Return the first running manager in the store's order. With `mustBeMember`, it must be in the Raft configuration. */
+function queriedManager(model, time, mustBeMember = false) {
   for (const { name, rows } of model.listed) {
-    const [present] = rows.at(time);
-    const node = model.nodes.find((one) => one.name === name);
-    if (present && present[4] && (!member || present[6]) && node && node.on.at(time)) return name;
+    const [current] = rows.at(time);
+    const node = model.nodes.find((candidate) => candidate.name === name);
+    if (current && current[4] && (!mustBeMember || current[6]) && node && node.on.at(time)) return name;
   }
   return "";
 }
 
 export function nodeLs(model, time) {
-  const said = refusal(model, time);
-  if (said) return said;
-  const asked = askedManager(model, time, true);
+  const cliError = dockerError(model, time);
+  if (cliError) return cliError;
+  const queried = queriedManager(model, time, true);
   const rows = [];
-  for (const { name, rows: listed } of [...model.listed].sort((a, b) => natural(a.name, b.name))) {
+  for (const { name, rows: listed } of [...model.listed].sort((a, b) => compareNatural(a.name, b.name))) {
     listed.at(time).forEach(([id, hostname, state, availability, , engine, member], i) => {
       const status = !member ? "" : i ? "Unreachable" : managerStatus(model, name, time);
-      const star = !i && name === asked ? "*" : " ";
-      rows.push([`${id} ${star}`, hostname, capital(state), capital(availability), status, engine]);
+      const star = !i && name === queried ? "*" : " ";
+      rows.push([`${id} ${star}`, hostname, capitalize(state), capitalize(availability), status, engine]);
     });
   }
-  return table(["ID", "HOSTNAME", "STATUS", "AVAILABILITY", "MANAGER STATUS", "ENGINE VERSION"], rows);
+  return formatTable(["ID", "HOSTNAME", "STATUS", "AVAILABILITY", "MANAGER STATUS", "ENGINE VERSION"], rows);
 }
 
 export function managerStatus(model, name, time) {
   const leader = model.leader.at(time);
   if (name === leader) return "Leader";
-  const node = model.nodes.find((one) => one.name === name);
-  if (!node) return "Unreachable"; // a newcomer that has not told its host's name yet
-  const listens = node.role.at(time) || node.emptyLog.at(time);
-  return !node.on.at(time) || !listens || cutOff(model, leader, name, time) ? "Unreachable" : "Reachable";
+  const node = model.nodes.find((candidate) => candidate.name === name);
+  if (!node) return "Unreachable"; // a new member that has not reported its host name yet
+  const isListening = node.role.at(time) || node.emptyLog.at(time);
+  return !node.on.at(time) || !isListening || isCutOff(model, leader, name, time) ? "Unreachable" : "Reachable";
 }
 
-/** Is the leader's connection to the member still backing off, or blocked for longer than a stream is kept? */
-function cutOff(model, leader, member, time) {
+/** Return whether the leader's connection to a member is backing off, or has been blocked long enough to break. */
+function isCutOff(model, leader, member, time) {
   for (const seq of model.ofKind("ConnectionDelayed", time)) {
     const { node, peer, wait } = model.fields(seq);
     if (node === leader && peer === member && model.time(seq) + wait > time) return true;
@@ -54,84 +54,87 @@ function cutOff(model, leader, member, time) {
 }
 
 export function serviceLs(model, time) {
-  const said = refusal(model, time);
-  if (said) return said;
-  const kept = model.services.filter((service) => service.held.at(time));
-  const rows = kept
-    .sort((a, b) => natural(a.name, b.name))
+  const cliError = dockerError(model, time);
+  if (cliError) return cliError;
+  const existing = model.services.filter((service) => service.held.at(time));
+  const rows = existing
+    .sort((a, b) => compareNatural(a.name, b.name))
     .map((service) => {
       const [id, mode, , , , image, ports] = service.held.at(time);
-      return [id.slice(0, 12), service.name, mode.replace("-", " "), replicas(model, service, time), withoutDigest(image), ports];
+      const replicas = formatReplicas(model, service, time);
+      return [id.slice(0, 12), service.name, mode.replace("-", " "), replicas, withoutDigest(image), ports];
     });
-  return table(["ID", "NAME", "MODE", "REPLICAS", "IMAGE", "PORTS"], rows);
+  return formatTable(["ID", "NAME", "MODE", "REPLICAS", "IMAGE", "PORTS"], rows);
 }
 
-/** `12/12`; of jobs `2/2 (3/5 completed)`. */
-export function replicas(model, service, time) {
-  const [, mode, wanted, completions, iteration] = service.held.at(time);
-  if (mode === "replicated") return `${service.listed.at(time)}/${wanted}`;
-  const held = tasksOf(model, service.name, time);
-  if (mode === "global") return `${service.listed.at(time)}/${held.filter((one) => one.desired === "RUNNING").length}`;
-  const present = held.filter((one) => one.task.iteration === iteration);
-  const done = present.filter((one) => one.state === "COMPLETE").length;
-  const running = present.filter((one) => one.state === "RUNNING").length;
-  const open = present.filter((one) => one.desired === "COMPLETE" && one.state !== "COMPLETE").length;
-  const [now, total] = mode === "replicated-job" ? [wanted, completions] : [open, done + open];
-  return `${running}/${now} (${done}/${total} completed)`;
+/** Return the REPLICAS column, such as `12/12`, or `2/2 (3/5 completed)` for a job. */
+export function formatReplicas(model, service, time) {
+  const [, mode, desired, completions, iteration] = service.held.at(time);
+  if (mode === "replicated") return `${service.listed.at(time)}/${desired}`;
+  const tasks = tasksOf(model, service.name, time);
+  if (mode === "global")
+    return `${service.listed.at(time)}/${tasks.filter((entry) => entry.desired === "RUNNING").length}`;
+  const currentIteration = tasks.filter((entry) => entry.task.iteration === iteration);
+  const done = currentIteration.filter((entry) => entry.state === "COMPLETE").length;
+  const running = currentIteration.filter((entry) => entry.state === "RUNNING").length;
+  const unfinished = currentIteration.filter((entry) => entry.desired === "COMPLETE" && entry.state !== "COMPLETE").length;
+  const [concurrent, total] = mode === "replicated-job" ? [desired, completions] : [unfinished, done + unfinished];
+  return `${running}/${concurrent} (${done}/${total} completed)`;
 }
 
-/** The service's tasks in the store, as docker sorts them: by name, the newest first. */
+/** Return the service's stored tasks in docker's order: by name, and then newest first. */
 export function tasksOf(model, service, time) {
-  const found = [];
+  const tasks = [];
   for (const task of model.tasks) {
     if (task.service !== service) continue;
-    const held = model.held(task, time);
-    if (held) found.push({ task, ...held });
+    const stored = model.storedTask(task, time);
+    if (stored) tasks.push({ task, ...stored });
   }
-  return found.sort(
+  return tasks.sort(
     (a, b) =>
-      natural(a.name, b.name) || b.task.created - a.task.created || b.task.generation - a.task.generation,
+      compareNatural(a.name, b.name) || b.task.created - a.task.created || b.task.generation - a.task.generation,
   );
 }
 
-/** Docker shows no digest where there is a tag. */
+/** Remove the digest from an image name that has a tag, as docker does. */
 function withoutDigest(image) {
   const name = image.split("@")[0];
   return name.split("/").at(-1).includes(":") ? name : image;
 }
 
 export function servicePs(model, service, time) {
-  const said = refusal(model, time);
-  if (said) return said;
-  const known = model.services.find((one) => one.name === service);
-  if (!known || !known.held.at(time)) return `no such service: ${service}`;
-  let before = "";
+  const cliError = dockerError(model, time);
+  if (cliError) return cliError;
+  const match = model.services.find((candidate) => candidate.name === service);
+  if (!match || !match.held.at(time)) return `no such service: ${service}`;
+  let previousName = "";
   const rows = tasksOf(model, service, time).map(({ task, name, state, desired, node, error, since }) => {
-    const shown = name === before ? ` \\_ ${name}` : name;
-    before = name;
+    const displayName = name === previousName ? ` \\_ ${name}` : name;
+    previousName = name;
     const age = humanDuration(time - since).toLowerCase();
-    return [task.id.slice(0, 12), shown, withoutDigest(task.image), node, capital(desired), `${capital(state)} ${age} ago`, cut(error), ""];
+    const states = [capitalize(desired), `${capitalize(state)} ${age} ago`];
+    return [task.id.slice(0, 12), displayName, withoutDigest(task.image), node, ...states, formatError(error), ""];
   });
-  return table(["ID", "NAME", "IMAGE", "NODE", "DESIRED STATE", "CURRENT STATE", "ERROR", "PORTS"], rows);
+  return formatTable(["ID", "NAME", "IMAGE", "NODE", "DESIRED STATE", "CURRENT STATE", "ERROR", "PORTS"], rows);
 }
 
-function cut(error) {
+function formatError(error) {
   if (!error) return "";
-  return `"${error.length <= ERROR_LENGTH ? error : `${error.slice(0, ERROR_LENGTH - 1)}…`}"`;
+  return `"${error.length <= MAX_ERROR_LENGTH ? error : `${error.slice(0, MAX_ERROR_LENGTH - 1)}…`}"`;
 }
 
-/** Cells at least 10 wide, three blanks apart. */
-function table(heads, rows) {
-  const all = [heads, ...rows];
-  const widths = heads.map((_, i) => Math.max(10, ...all.map((row) => row[i].length + 3)));
+/** Align the columns. Each is at least 10 characters wide, including at least three spaces of padding. */
+function formatTable(headers, rows) {
+  const all = [headers, ...rows];
+  const widths = headers.map((_, i) => Math.max(10, ...all.map((row) => row[i].length + 3)));
   return all.map((row) => row.map((cell, i) => cell.padEnd(widths[i])).join("").trimEnd()).join("\n");
 }
 
-function capital(word) {
+function capitalize(word) {
   return word.charAt(0) + word.slice(1).toLowerCase();
 }
 
-/** github.com/docker/go-units `HumanDuration`. */
+/** Format microseconds like `HumanDuration` in github.com/docker/go-units. */
 export function humanDuration(us) {
   const seconds = Math.floor(us / 1e6);
   const minutes = Math.floor(seconds / 60);
@@ -149,13 +152,13 @@ export function humanDuration(us) {
   return `${Math.floor(us / 3.6e9 / 8760)} years`;
 }
 
-/** `web.2` before `web.10`. */
-export function natural(a, b) {
+/** Compare strings so that `web.2` sorts before `web.10`. */
+export function compareNatural(a, b) {
   const x = a.match(/\d+|\D+/g) ?? [];
   const y = b.match(/\d+|\D+/g) ?? [];
   for (let i = 0; i < Math.min(x.length, y.length); i++) {
-    const numbers = /^\d/.test(x[i]) && /^\d/.test(y[i]);
-    const order = numbers ? Number(x[i]) - Number(y[i]) : x[i] < y[i] ? -1 : x[i] > y[i] ? 1 : 0;
+    const areNumbers = /^\d/.test(x[i]) && /^\d/.test(y[i]);
+    const order = areNumbers ? Number(x[i]) - Number(y[i]) : x[i] < y[i] ? -1 : x[i] > y[i] ? 1 : 0;
     if (order) return order;
   }
   return x.length - y.length;

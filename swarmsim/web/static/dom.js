@@ -1,39 +1,40 @@
 // @ts-check
-// Describes elements as plain objects, and updates the page to match. Text is never parsed as markup.
+// A small virtual DOM: describes elements as objects, and updates the page to match. Text is never parsed as HTML.
 
 const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
-const MARKUP =
+const INLINE_MARKUP =
   /(\*\*[^*]+\*\*|`[^`]+`|(?<![\w*])\*[^\s*](?:[^*`]*[^\s*])?\*(?![\w*])|\[[^[\]]+\]\(https?:\/\/[^\s)]+\))/;
 
 /**
- * @typedef {{ tag: string, attributes: Record<string, any>, children: Child[] }} Described
- * @typedef {Described | string} Child
+ * @typedef {{ tag: string, attributes: Record<string, any>, children: Child[] }} VirtualNode
+ * @typedef {VirtualNode | string} Child
  */
 
 /** @type {WeakMap<Node, Child>} */
-const shownAs = new WeakMap();
+const renderedFrom = new WeakMap();
 
 /**
- * An element: `h("p.hint", { title: "x" }, "text")`. Attributes that begin with `on` are event handlers, `style` is an
- * object, and `key` identifies the element among its siblings. Children that are false, null or "" are left out.
+ * Describe an element, as in `h("p.hint", { title: "x" }, "text")`. Attributes that start with `on` are event handlers,
+ * `style` is an object, and `key` identifies the element among its siblings. Children that are false, null or "" are
+ * omitted.
  * @param {string} selector
  * @param {Record<string, any> | null} attributes
  * @param {...any} children
- * @returns {Described}
+ * @returns {VirtualNode}
  */
 export function h(selector, attributes = null, ...children) {
   const [tag, ...classes] = selector.split(".");
-  const all = [...classes, attributes?.class].filter(Boolean).join(" ");
-  const kept = children.flat(3).filter((child) => child || child === 0);
+  const className = [...classes, attributes?.class].filter(Boolean).join(" ");
+  const nonEmpty = children.flat(3).filter((child) => child || child === 0);
   return {
     tag,
-    attributes: { ...attributes, class: all || undefined },
-    children: kept.map((child) => (typeof child === "object" ? child : String(child))),
+    attributes: { ...attributes, class: className || undefined },
+    children: nonEmpty.map((child) => (typeof child === "object" ? child : String(child))),
   };
 }
 
 /**
- * Make the children of `parent` match the description. Existing elements are kept, and with them focus and scrolling.
+ * Update the children of `parent` to match `children`. Existing elements are reused, which keeps focus and scrolling.
  * @param {Element} parent
  * @param {any} children
  */
@@ -47,9 +48,9 @@ export function patch(parent, children) {
  */
 function patchChildren(parent, children) {
   const existing = new Map();
-  const oldIdentity = identities();
-  for (const node of parent.childNodes) existing.set(oldIdentity(shownAs.get(node)), node);
-  const newIdentity = identities();
+  const oldIdentity = siblingIdGenerator();
+  for (const node of parent.childNodes) existing.set(oldIdentity(renderedFrom.get(node)), node);
+  const newIdentity = siblingIdGenerator();
   const nodes = children.map((child) => {
     const identity = newIdentity(child);
     const node = existing.get(identity) ?? createNode(parent, child);
@@ -65,8 +66,8 @@ function patchChildren(parent, children) {
   }
 }
 
-/** Names siblings by their key, or else by their tag and how many of that tag came before. */
-function identities() {
+/** Return a function that gives each sibling an ID, made of its tag, its key and a count of earlier duplicates. */
+function siblingIdGenerator() {
   const counts = new Map();
   /** @param {Child | undefined} child */
   return (child) => {
@@ -91,14 +92,14 @@ function createNode(parent, child) {
  * @param {Child} child
  */
 function updateNode(node, child) {
-  const before = shownAs.get(node);
-  if (before === child) return;
-  shownAs.set(node, child);
+  const previous = renderedFrom.get(node);
+  if (previous === child) return;
+  renderedFrom.set(node, child);
   if (typeof child === "string") {
     node.data = child;
     return;
   }
-  const old = typeof before === "object" ? before.attributes : {};
+  const old = typeof previous === "object" ? previous.attributes : {};
   for (const name of Object.keys({ ...old, ...child.attributes })) {
     const value = child.attributes[name];
     if (value === old[name] || name === "key") continue;
@@ -112,7 +113,7 @@ function updateNode(node, child) {
 }
 
 /**
- * An element that the page's template is known to have.
+ * Return an element that is known to exist in the page's template.
  * @param {string} id
  * @returns {any}
  */
@@ -120,9 +121,9 @@ export function find(id) {
   return document.getElementById(id);
 }
 
-/** `**bold**`, `*italic*`, `` `code` `` and links. All else stays text, and a number stays on one line with its unit. */
+/** Render `**bold**`, `*italic*`, `` `code` `` and links, and keep each number on one line with its unit. */
 export function inlineMarkup(text) {
-  const part = (piece, i) => {
+  const renderPiece = (piece, i) => {
     if (i % 2 === 0) return piece.replace(/(\d)\s(m?s|[MG]iB)\b/g, "$1\u00a0$2");
     if (piece.startsWith("**")) return h("b", null, piece.slice(2, -2));
     if (piece[0] === "*") return h("em", null, piece.slice(1, -1));
@@ -130,17 +131,17 @@ export function inlineMarkup(text) {
       const [label, href] = piece.slice(1, -1).split("](");
       return h("a", { href, target: "_blank", rel: "noopener noreferrer" }, label);
     }
-    const words = piece.slice(1, -1).split(/(\s+)/); // an option must not break at its hyphens
+    const tokens = piece.slice(1, -1).split(/(\s+)/); // prevents line breaks at the hyphens of an option
     return h(
       "code",
       null,
-      words.map((word, place) => (place % 2 ? word : h("span.word", null, word))),
+      tokens.map((token, index) => (index % 2 ? token : h("span.word", null, token))),
     );
   };
-  return text.split(MARKUP).map(part);
+  return text.split(INLINE_MARKUP).map(renderPiece);
 }
 
-/** Paragraphs between empty lines, and lists whose items begin with `-`, `*` or `1.`. */
+/** Render paragraphs separated by blank lines, and lists whose items start with `-`, `*` or `1.`. */
 export function blockMarkup(text) {
   return text.split(/\n\s*\n/).flatMap((block) => {
     const [first, ...rest] = block.split(/^[ \t]*([-*]|\d{1,2}\.) /m);

@@ -1,15 +1,15 @@
 // @ts-check
-// The side panel: the fields of whatever is selected in the picture, and the latest events.
+// The side panel: shows the fields of the object that is selected in the picture, and the latest events.
 
 import { h } from "./dom.js";
-import { clock } from "./model.js";
-import { concerns } from "./ring.js";
+import { formatTime } from "./model.js";
+import { affectsLink } from "./ring.js";
 import { majorityOf } from "./view_raft.js";
 
 /** @typedef {import("./picture.js").Scene} Scene */
 
 const ALWAYS_NOTABLE = /^(FaultStarted|FaultEnded|StepSent|HostStarted|SwarmReady)$/;
-const [MAX_RECENT, MAX_SEARCHED] = [14, 3000];
+const [MAX_RECENT_EVENTS, MAX_SEARCHED_EVENTS] = [14, 3000];
 const MESSAGE_PURPOSES = {
   RequestVote:
     "A candidate asks for a vote. It says where its log ends, because voters refuse a log that is behind theirs.",
@@ -32,26 +32,29 @@ const MESSAGE_PURPOSES = {
   Packet: "News that the sender passes on to a few random nodes.",
 };
 
-/** `12.3 ms` or `4.2 s`. */
-export function duration(us) {
+/** Format microseconds like `12.3 ms` or `4.2 s`. */
+export function formatDuration(us) {
   return us < 1e6 ? `${(us / 1000).toFixed(1)} ms` : `${(us / 1e6).toFixed(1)} s`;
 }
 
-/** A sentence without image digests and network ids, which the list of all events keeps. */
+/** Remove image digests and network IDs from a sentence. The list of all events still shows them. */
 function withoutIds(sentence) {
   return sentence.replace(/@sha256:\w+| on network \w{25}$/g, "");
 }
 
 function factList(facts) {
-  const given = facts.filter((fact) => fact && fact[1] !== "" && fact[1] !== undefined);
+  const nonEmpty = facts.filter((fact) => fact && fact[1] !== "" && fact[1] !== undefined);
   return h(
     "dl.facts-list",
     null,
-    given.map(([name, value]) => [h("dt", null, name), h("dd", null, String(value))]),
+    nonEmpty.map(([name, value]) => [h("dt", null, name), h("dd", null, String(value))]),
   );
 }
 
-/** @type {Record<string, (scene: Scene, selected: any) => any[] | null>} */
+/**
+ * For each kind of selection, a function that returns [title, ...body], or null if the object does not exist.
+ * @type {Record<string, (scene: Scene, selected: any) => any[] | null>}
+ */
 const INSPECTORS = {
   node({ model, recording, time }, { name }) {
     const node = model.byName.get(name);
@@ -75,7 +78,7 @@ const INSPECTORS = {
           `${votes.join(", ")} (needs ${majorityOf(server.voters.length)})`,
         ],
         server && ["log", `ends at ${server.last}, committed to ${server.commit}`],
-        timer && ["election timer", `${duration(timer.left)} of ${duration(timer.length)} left`],
+        timer && ["election timer", `${formatDuration(timer.left)} of ${formatDuration(timer.length)} left`],
         ...peers.map(([peer, [match, next]]) => [peer, `match index ${match}, next index ${next}`]),
       ]),
     ];
@@ -85,19 +88,20 @@ const INSPECTORS = {
     const message = recording.messages[id];
     if (!message) return null;
     const { kind, src, dst, sent, due, lost, discarded, fields } = message;
-    const { count: _count, call: _call, entries, news, ...plain } = fields;
-    const arrival = due > time ? ["arrives", `in ${duration(due - time)}`] : ["arrived", `${duration(time - due)} ago`];
+    const { count: _count, call: _call, entries, news: updates, ...simpleFields } = fields;
+    const arrival =
+      due > time ? ["arrives", `in ${formatDuration(due - time)}`] : ["arrived", `${formatDuration(time - due)} ago`];
     return [
       `${kind}: ${src} → ${dst}`,
       h("p.hint", null, MESSAGE_PURPOSES[kind]),
       factList([
-        ...Object.entries(plain).map(([name, value]) => [name.replaceAll("_", " "), value]),
+        ...Object.entries(simpleFields).map(([name, value]) => [name.replaceAll("_", " "), value]),
         entries && [
           "entries",
           entries.map(([term, content]) => `${content || "no-op"} (T${term})`).join(", ") || "none",
         ],
-        news && ["news", news.join("; ")],
-        ["sent", `at ${clock(sent)} s`],
+        updates && ["news", updates.join("; ")],
+        ["sent", `at ${formatTime(sent)} s`],
         lost ? ["lost", "in the network"] : (discarded ?? Infinity) <= time ? ["lost", "dropped by hand"] : arrival,
       ]),
     ];
@@ -129,13 +133,13 @@ const INSPECTORS = {
       h(
         "ul",
         null,
-        writes.slice(0, 8).map((seq) => h("li", null, h("a", { href: `#e=${seq}` }, model.said(seq)))),
+        writes.slice(0, 8).map((seq) => h("li", null, h("a", { href: `#e=${seq}` }, model.describe(seq)))),
       ),
     ];
   },
 
   link({ model, time }, { a, b }) {
-    const faults = model.linkFaults(time).filter((act) => concerns(act, a, b));
+    const faults = model.linkFaults(time).filter((act) => affectsLink(act, a, b));
     return [
       `Link ${a} – ${b}`,
       h("p", null, faults.map((act) => act.text).join("; ") || "No fault affects this link."),
@@ -144,28 +148,28 @@ const INSPECTORS = {
 
   task({ model, time }, { id }) {
     const task = model.tasksById.get(id);
-    const held = task && model.held(task, time);
-    if (!held) return null;
+    const stored = task && model.storedTask(task, time);
+    if (!stored) return null;
     const container = task.container.at(time);
     return [
-      `Task ${held.name}`,
+      `Task ${stored.name}`,
       factList([
         ["image", `${task.image.split("@")[0]} (version ${model.version(task)})`],
-        ["desired state", held.desired],
-        ["stored state", held.state],
-        ["node", held.node || "none yet"],
+        ["desired state", stored.desired],
+        ["stored state", stored.state],
+        ["node", stored.node || "none yet"],
         ["container", container ? `runs on ${container}` : "does not run"],
-        ["error", held.error],
+        ["error", stored.error],
       ]),
     ];
   },
 
   service({ model, time }, { name }) {
-    const service = model.services.find((one) => one.name === name);
+    const service = model.services.find((candidate) => candidate.name === name);
     if (!service?.held.at(time)) return null;
     const [, mode, , , , image, ports, update] = service.held.at(time);
-    const cut = service.unreachable.at(time);
-    const serving = `${service.serving.at(time) - cut} of ${service.wanted.at(time)}${cut ? `, and ${cut} unreachable` : ""}`;
+    const unreachable = service.unreachable.at(time);
+    const serving = `${service.serving.at(time) - unreachable} of ${service.wanted.at(time)}${unreachable ? `, and ${unreachable} unreachable` : ""}`;
     return [
       `Service ${name}`,
       factList([
@@ -180,7 +184,7 @@ const INSPECTORS = {
 };
 
 /**
- * The title and fields of what is selected; null if it does not exist at this time.
+ * Return the title and body for the selected object, or null if it does not exist at this time.
  * @param {Scene} scene
  */
 export function inspect(scene) {
@@ -188,11 +192,11 @@ export function inspect(scene) {
   return title ? { title, body } : null;
 }
 
-/** The latest events that matter for a view, newest first. `current` is listed in any case. */
+/** Render the latest events that are notable in a view, newest first. The event `current` counts as notable. */
 export function recentEvents(model, time, notable, current) {
   const rows = [];
-  const last = model.last(time);
-  for (let seq = last; seq > Math.max(0, last - MAX_SEARCHED) && rows.length < MAX_RECENT; seq--) {
+  const last = model.lastSeq(time);
+  for (let seq = last; seq > Math.max(0, last - MAX_SEARCHED_EVENTS) && rows.length < MAX_RECENT_EVENTS; seq--) {
     const kind = model.kindOf(seq);
     const isSetup = !model.time(seq) && !model.cause(seq) && kind !== "SwarmReady";
     const isRefusal = kind === "StepAnswered" && model.field(seq, "error");
@@ -203,11 +207,11 @@ export function recentEvents(model, time, notable, current) {
       h(
         "li",
         { key: seq, class: /^Fault/.test(kind) || isRefusal ? "fault" : "", "aria-current": seq === current && "true" },
-        h("span.when", null, clock(model.time(seq))),
+        h("span.when", null, formatTime(model.time(seq))),
         h(
           "span",
           null,
-          h("a", { href: `#e=${seq}` }, withoutIds(model.said(seq))),
+          h("a", { href: `#e=${seq}` }, withoutIds(model.describe(seq))),
           model.timeouts[seq] && h("small", null, model.timeouts[seq]),
         ),
       ),

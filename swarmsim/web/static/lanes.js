@@ -1,96 +1,101 @@
-// The lanes, on a canvas: faults and steps, managers, nodes, services, over one axis of time.
+// Draws the lanes: a chart on a canvas with one horizontal band for each manager, service, client and node, along a
+// shared time axis. The top rows show the "acts", which are the timeline's faults and commands.
 
 import { plainAct } from "./captions.js";
-import { after } from "./model.js";
+import { bisectRight } from "./model.js";
 import { make } from "./state.js";
 
-const [ROW, GAP, HEAD, RIGHT] = [16, 2, 18, 12]; // HEAD: the axis
-const TITLE = 20;
+const [ROW_HEIGHT, LANE_GAP, AXIS_HEIGHT, RIGHT_MARGIN] = [16, 2, 18, 12]; // in pixels
+const TITLE_HEIGHT = 20;
 const FONT = "12px system-ui, sans-serif";
-const [MAX_ACT_ROWS, FEW_ACT_ROWS] = [8, 2];
-const MAX_LANES = 20; // of one kind
+const [MAX_ACT_ROWS, MAX_COMPACT_ACT_ROWS] = [8, 2];
+const MAX_LANES = 20; // per kind of lane
 const MAX_ARROWS = 300;
-const LEAST_WAY = 25; // pixels that most messages take, for them to be drawn
-const LEAST_WORDS = 30; // pixels that the words of a fault or command need, for them to be drawn
-const MAX_SPANS = 1500; // of a lane that are drawn one by one
+const MIN_ARROW_WIDTH = 25; // message arrows are drawn only if their median width is at least this many pixels
+const MIN_LABEL_WIDTH = 30; // the label of a fault or command is drawn only if it has more pixels than this
+const MAX_SPANS = 1500; // a lane with more spans than this is sampled once per pixel
 
 export class Lanes {
-  /** `hear`: told of a moment that was pointed at, and of the lane and whether it was a click. */
-  constructor(canvas, model, hear) {
+  /** `onSeek(time, target)` reports the pointer. `target` describes what was clicked, and is null during a drag. */
+  constructor(canvas, model, onSeek) {
     this.canvas = canvas;
-    this.line = make("div", "cursor");
+    this.cursor = make("div", "cursor");
     this.titles = make("div", "titles");
     const box = make("div", "over-time");
     canvas.replaceWith(box);
-    box.append(canvas, this.line, this.titles);
+    box.append(canvas, this.cursor, this.titles);
     this.model = model;
-    this.from = 0;
-    this.end = Math.max(1, model.end); // of the axis
+    this.from = 0; // the visible range is `from` to `until`
+    this.end = Math.max(1, model.end); // the end of the whole axis
     this.until = this.end;
     this.time = 0;
     this.filter = "";
-    /** @type {string[] | null} The kinds of lanes to show, without titles; null shows all, with titles. */
+    /** @type {string[] | null} The kinds of lane to show, without titles. If null, all are shown with titles. */
     this.kinds = null;
     this.limit = Infinity; // nothing after this time is drawn
-    /** @type {any} Has the messages between managers. */
+    /** @type {any} The source of the messages between managers. */
     this.recording = null;
     /** @type {((from: number, length: number) => void) | null} */
-    this.moved = null;
-    this.matches = [];
-    this.hear = hear;
+    this.onViewportChange = null;
+    this.matches = []; // the times of search results
+    this.onSeek = onSeek;
     this.context = canvas.getContext("2d");
     this.arrange();
-    canvas.addEventListener("pointerdown", (event) => this.press(event));
-    canvas.addEventListener("pointermove", (event) => event.buttons & 1 && this.scrub(event));
-    canvas.addEventListener("wheel", (event) => this.wheel(event), { passive: false });
+    canvas.addEventListener("pointerdown", (event) => this.onPointerDown(event));
+    canvas.addEventListener("pointermove", (event) => event.buttons & 1 && this.onPointerMove(event));
+    canvas.addEventListener("wheel", (event) => this.onWheel(event), { passive: false });
   }
 
-  // ---- what there is to draw ----
+  // ---- layout ----
 
+  /** Choose the lanes to show. Call this after the data, `filter` or `kinds` have changed. */
   arrange() {
     const { model } = this;
-    const wanted = (name) => !this.filter || this.filter.split(/\s+/).some((word) => name.includes(word));
-    const managers = model.nodes.filter((node) => node.manager && wanted(node.name));
-    const nodes = model.raft ? [] : model.nodes.filter((node) => wanted(node.name));
-    const services = model.services.filter((service) => wanted(service.name));
-    const clients = model.clients.filter((client) => wanted(client.name));
-    this.most = Math.max(1, ...nodes.map((node) => Math.max(...node.running.values)));
-    const shown = (things, lane) => things.slice(0, MAX_LANES).map((thing) => ({ thing, ...lane }));
+    const matchesFilter = (name) => !this.filter || this.filter.split(/\s+/).some((term) => name.includes(term));
+    const managers = model.nodes.filter((node) => node.manager && matchesFilter(node.name));
+    const nodes = model.raft ? [] : model.nodes.filter((node) => matchesFilter(node.name));
+    const services = model.services.filter((service) => matchesFilter(service.name));
+    const clients = model.clients.filter((client) => matchesFilter(client.name));
+    this.maxRunning = Math.max(1, ...nodes.map((node) => Math.max(...node.running.values)));
+    const group = (title, kind, subjects, draw, rows) => ({
+      title,
+      lanes: subjects.slice(0, MAX_LANES).map((thing) => ({ thing, draw, kind, height: ROW_HEIGHT * rows })),
+    });
     this.groups = [
-      { title: "Managers: role and term", lanes: shown(managers, { draw: this.manager, kind: "manager", height: ROW }) },
-      { title: "Services: serving / desired tasks", lanes: shown(services, { draw: this.service, kind: "service", height: ROW * 1.5 }) },
-      { title: "Requests: hatched while some are lost", lanes: shown(clients, { draw: this.client, kind: "client", height: ROW * 2 }) },
-      { title: "Nodes: running containers", lanes: shown(nodes, { draw: this.node, kind: "node", height: ROW }) },
-    ].filter((group) => group.lanes.length && (this.kinds?.includes(group.lanes[0].kind) ?? true));
+      group("Managers: role and term", "manager", managers, this.drawManager, 1),
+      group("Services: serving / desired tasks", "service", services, this.drawService, 1.5),
+      group("Requests: hatched while some are lost", "client", clients, this.drawClient, 2),
+      group("Nodes: running containers", "node", nodes, this.drawNode, 1),
+    ].filter(({ lanes }) => lanes.length && (this.kinds?.includes(lanes[0].kind) ?? true));
     const all = { manager: managers, node: nodes, service: services, client: clients };
-    this.hidden = this.groups.reduce((sum, { lanes }) => sum + all[lanes[0].kind].length - lanes.length, 0);
+    this.hiddenCount = this.groups.reduce((sum, { lanes }) => sum + all[lanes[0].kind].length - lanes.length, 0);
   }
 
-  /** Height and places for the present width. */
+  /** Compute the position of each lane and the total height, for the current width. */
   layout() {
-    const c = this.context;
+    const ctx = this.context;
     this.width = this.canvas.clientWidth || 600;
-    c.font = FONT;
-    const names = this.groups.flatMap((group) => group.lanes.map((lane) => c.measureText(this.label(lane)).width));
-    this.left = Math.min(150, Math.max(30, ...names) + 12);
+    ctx.font = FONT;
+    const labelWidths = this.groups.flatMap((group) => group.lanes.map((lane) => ctx.measureText(this.label(lane)).width));
+    this.left = Math.min(150, Math.max(30, ...labelWidths) + 12);
     this.packActs();
-    const title = this.kinds ? 0 : TITLE;
-    let y = HEAD + title;
+    const titleHeight = this.kinds ? 0 : TITLE_HEIGHT;
+    let y = AXIS_HEIGHT + titleHeight;
     this.actsAt = y;
-    y += this.actRows * ROW + GAP;
+    y += this.actRows * ROW_HEIGHT + LANE_GAP;
     for (const group of this.groups) {
       group.y = y;
-      y += title;
+      y += titleHeight;
       for (const lane of group.lanes) {
         lane.y = y;
-        y += lane.height + GAP;
+        y += lane.height + LANE_GAP;
       }
     }
-    this.height = y + (this.hidden ? ROW : 0);
+    this.height = y + (this.hiddenCount ? ROW_HEIGHT : 0);
   }
 
-  /** The last time that is drawn. */
-  get last() {
+  /** The latest time that is drawn. */
+  get lastTime() {
     return Math.min(this.until, this.limit);
   }
 
@@ -99,76 +104,80 @@ export class Lanes {
   }
 
   x(time) {
-    return this.left + ((time - this.from) / (this.until - this.from)) * (this.width - this.left - RIGHT);
+    return this.left + ((time - this.from) / (this.until - this.from)) * (this.width - this.left - RIGHT_MARGIN);
   }
 
   timeAt(x) {
-    const share = (x - this.left) / (this.width - this.left - RIGHT);
-    const time = this.from + Math.min(1, Math.max(0, share)) * (this.until - this.from);
+    const fraction = (x - this.left) / (this.width - this.left - RIGHT_MARGIN);
+    const time = this.from + Math.min(1, Math.max(0, fraction)) * (this.until - this.from);
     return Math.round(time);
   }
 
-  /** Each entry in the first row in which nothing is in its way. If all are taken, it shortens the words before it. */
+  /** Put each act in the first row that has room. If all rows are full, shorten the label of an earlier act. */
   packActs() {
-    const latest = []; // the last entry of each row
-    this.placed = [];
-    const most = this.kinds ? FEW_ACT_ROWS : MAX_ACT_ROWS;
+    const latest = []; // the last act in each row
+    this.placedActs = [];
+    const maxRows = this.kinds ? MAX_COMPACT_ACT_ROWS : MAX_ACT_ROWS;
     for (const act of this.model.acts) {
       const until = Math.min(this.limit, act.step || act.once ? act.at : act.until ?? this.model.end);
-      if (until < this.from || act.at > this.last) continue;
+      if (until < this.from || act.at > this.lastTime) continue;
       const start = Math.max(this.left, this.x(act.at));
-      const end = Math.min(this.width - RIGHT, this.x(until));
-      const said = plainAct(act) + (act.error && act.until <= this.limit ? " (refused)" : "");
-      const [behind, ahead] = [this.width - RIGHT - start, start - this.left];
-      const words = this.context.measureText(said).width + 20;
-      let before = words > behind && ahead > behind; // its words stand before it
-      let row = latest.findIndex((one) => one.right + 6 <= (before ? Math.max(this.left, start - words) : start));
+      const end = Math.min(this.width - RIGHT_MARGIN, this.x(until));
+      const label = plainAct(act) + (act.error && act.until <= this.limit ? " (refused)" : "");
+      const [spaceRight, spaceLeft] = [this.width - RIGHT_MARGIN - start, start - this.left];
+      const fullWidth = this.context.measureText(label).width + 20;
+      let labelIsLeft = fullWidth > spaceRight && spaceLeft > spaceRight;
+      let row = latest.findIndex((last) => last.right + 6 <= (labelIsLeft ? Math.max(this.left, start - fullWidth) : start));
       if (row < 0) row = latest.length;
-      if (row === most) {
+      if (row === maxRows) {
         row = latest.indexOf(latest.reduce((a, b) => (b.left < a.left ? b : a)));
         const other = latest[row];
         other.right = Math.min(other.right, start);
-        if (!other.before) other.room = start - other.start - 14;
-        before = false;
+        if (!other.labelIsLeft) other.labelWidth = start - other.start - 14;
+        labelIsLeft = false;
       }
-      const room = (before ? ahead : behind) - 20;
-      const width = Math.min(words, room + 20);
-      const left = before ? start - width : start;
-      latest[row] = { act, said, room, start, end, before, left, right: Math.max(end, left + width), row };
-      this.placed.push(latest[row]);
+      const labelWidth = (labelIsLeft ? spaceLeft : spaceRight) - 20;
+      const width = Math.min(fullWidth, labelWidth + 20);
+      const left = labelIsLeft ? start - width : start;
+      latest[row] = { act, label, labelWidth, start, end, labelIsLeft, left, right: Math.max(end, left + width), row };
+      this.placedActs.push(latest[row]);
     }
-    this.actRows = Math.min(most, Math.max(this.actRows ?? 0, latest.length, 1));
+    this.actRows = Math.min(maxRows, Math.max(this.actRows ?? 0, latest.length, 1));
   }
 
   // ---- drawing ----
 
-  /** All lanes anew: for another stretch of time, another width or other lanes. */
+  /** Redraw all lanes. Call this after the visible range, the width or the set of lanes has changed. */
   draw() {
     this.layout();
     const scale = window.devicePixelRatio || 1;
     const [width, height] = [Math.round(this.width * scale), Math.round(this.height * scale)];
     if (width !== this.canvas.width || height !== this.canvas.height) Object.assign(this.canvas, { width, height });
     this.canvas.style.height = `${this.height}px`;
-    this.ink = inks();
-    const c = this.context;
-    c.setTransform(scale, 0, 0, scale, 0, 0);
-    c.clearRect(0, 0, this.width, this.height);
-    c.font = FONT;
-    c.textBaseline = "middle";
-    this.axis();
-    for (const place of this.placed) this.act(place);
+    this.colors = readColors();
+    const ctx = this.context;
+    ctx.setTransform(scale, 0, 0, scale, 0, 0);
+    ctx.clearRect(0, 0, this.width, this.height);
+    ctx.font = FONT;
+    ctx.textBaseline = "middle";
+    this.drawAxis();
+    for (const placement of this.placedActs) this.drawAct(placement);
     for (const group of this.groups) {
       for (const lane of group.lanes) {
-        this.text(this.fit(lane.thing.name, this.left - 8), 4, lane.y + lane.height / 2, this.ink.text);
+        this.text(this.truncate(lane.thing.name, this.left - 8), 4, lane.y + lane.height / 2, this.colors.text);
         lane.draw.call(this, lane.thing, lane.y, lane.height);
       }
     }
-    this.messages();
-    if (this.hidden) this.text(`${this.hidden} more lanes: enter their names in the filter`, 4, this.height - ROW / 2, this.ink.soft);
-    const sent = this.sent.length ? "; arrows are messages other than heartbeats" : "";
-    const titles = this.groups.map((group) => [group.title + (group.lanes[0].kind === "manager" ? sent : ""), group.y]);
+    this.drawMessages();
+    const note = `${this.hiddenCount} more lanes: enter their names in the filter`;
+    if (this.hiddenCount) this.text(note, 4, this.height - ROW_HEIGHT / 2, this.colors.soft);
+    const arrowNote = this.arrows.length ? "; arrows are messages other than heartbeats" : "";
+    const titles = [
+      [`Faults and commands${this.model.acts.length ? "" : ": none"}`, AXIS_HEIGHT],
+      ...this.groups.map(({ title, lanes, y }) => [title + (lanes[0].kind === "manager" ? arrowNote : ""), y]),
+    ];
     this.titles.replaceChildren(
-      ...(this.kinds ? [] : [[`Faults and commands${this.model.acts.length ? "" : ": none"}`, HEAD], ...titles]).map(([text, y]) => {
+      ...(this.kinds ? [] : titles).map(([text, y]) => {
         const title = make("div", "", text);
         title.style.top = `${y}px`;
         return title;
@@ -179,339 +188,358 @@ export class Lanes {
         return tick;
       }),
     );
-    this.drawn = true;
-    this.point();
+    this.isDrawn = true;
+    this.positionCursor();
   }
 
-  /** Put the cursor where it is now: a line over the canvas, which stays as it was drawn. */
-  point() {
+  /** Move the cursor. It is a separate element on top of the canvas, so the canvas need not be redrawn. */
+  positionCursor() {
     const x = this.x(this.time);
-    const seen = this.time >= this.from && this.time <= this.until;
-    this.line.hidden = !seen;
-    if (!seen) return;
-    this.line.style.transform = `translateX(${x}px)`;
+    const isVisible = this.time >= this.from && this.time <= this.until;
+    this.cursor.hidden = !isVisible;
+    if (!isVisible) return;
+    this.cursor.style.transform = `translateX(${x}px)`;
   }
 
-  /** As much of a text as there is room for: of a name its end, of other words their beginning. */
-  fit(text, width, name = true) {
-    const long = (words) => this.context.measureText(words).width > width;
-    if (!long(text)) return text;
-    let kept = text;
-    while (kept.length > 1 && long(`…${kept}`)) kept = name ? kept.slice(1) : kept.slice(0, -1);
-    return name ? `…${kept}` : `${kept}…`;
+  /** Shorten a text to fit `width`. A name keeps its end, and any other text keeps its beginning. */
+  truncate(text, width, isName = true) {
+    const isTooWide = (candidate) => this.context.measureText(candidate).width > width;
+    if (!isTooWide(text)) return text;
+    let shortened = text;
+    while (shortened.length > 1 && isTooWide(`…${shortened}`))
+      shortened = isName ? shortened.slice(1) : shortened.slice(0, -1);
+    return isName ? `…${shortened}` : `${shortened}…`;
   }
 
-  text(text, x, y, colour, align = "left") {
-    const c = this.context;
-    c.fillStyle = colour;
-    c.textAlign = align;
-    c.fillText(text, x, y);
+  text(text, x, y, color, align = "left") {
+    const ctx = this.context;
+    ctx.fillStyle = color;
+    ctx.textAlign = align;
+    ctx.fillText(text, x, y);
   }
 
-  /** The moments on the axis: round numbers, at least 80 pixels apart. */
+  /** Yield [x, label] for each tick on the axis. Ticks are at round times, at least 80 pixels apart. */
   *ticks() {
-    const room = (this.until - this.from) / ((this.width - this.left) / 80);
-    const power = 10 ** Math.floor(Math.log10(room));
-    const step = [1, 2, 5, 10].map((n) => n * power).find((n) => n >= room);
+    const minStep = (this.until - this.from) / ((this.width - this.left) / 80);
+    const power = 10 ** Math.floor(Math.log10(minStep));
+    const step = [1, 2, 5, 10].map((n) => n * power).find((n) => n >= minStep);
     const digits = Math.min(6, Math.max(0, 6 - Math.floor(Math.log10(step) + 1e-9)));
     for (let at = Math.ceil(this.from / step) * step; at <= this.until; at += step) {
       yield [this.x(at), `${(at / 1e6).toFixed(digits)} s`];
     }
   }
 
-  axis() {
-    const c = this.context;
-    c.fillStyle = this.ink.line;
-    for (const [x] of this.ticks()) c.fillRect(x, HEAD - 3, 1, this.height - HEAD);
-    c.fillStyle = this.ink.mark;
-    for (const time of this.matches) if (time >= this.from && time <= this.until) c.fillRect(this.x(time) - 1, HEAD - 6, 2, 7);
+  drawAxis() {
+    const ctx = this.context;
+    ctx.fillStyle = this.colors.line;
+    for (const [x] of this.ticks()) ctx.fillRect(x, AXIS_HEIGHT - 3, 1, this.height - AXIS_HEIGHT);
+    ctx.fillStyle = this.colors.mark;
+    for (const time of this.matches)
+      if (time >= this.from && time <= this.until) ctx.fillRect(this.x(time) - 1, AXIS_HEIGHT - 6, 2, 7);
   }
 
-  act({ act, said, room, start, end, before, left, row }) {
-    const c = this.context;
-    const y = this.actsAt + row * ROW;
-    const colour = act.step ? this.ink.step : this.ink.fault;
+  drawAct({ act, label, labelWidth, start, end, labelIsLeft, left, row }) {
+    const ctx = this.context;
+    const y = this.actsAt + row * ROW_HEIGHT;
+    const color = act.step ? this.colors.step : this.colors.fault;
     if (!act.step && !act.once) {
-      c.fillStyle = this.ink.faultSoft;
-      c.fillRect(start, y + 1, Math.max(2, end - start), ROW - 3);
+      ctx.fillStyle = this.colors.faultSoft;
+      ctx.fillRect(start, y + 1, Math.max(2, end - start), ROW_HEIGHT - 3);
     }
-    c.fillStyle = colour;
+    ctx.fillStyle = color;
     if (act.step) {
-      c.beginPath();
-      c.moveTo(start, y + 3);
-      c.lineTo(start + 8, y + ROW / 2);
-      c.lineTo(start, y + ROW - 3);
-      c.fill();
-    } else c.fillRect(start, y + 1, 3, ROW - 3);
-    if (room > LEAST_WORDS) this.text(this.fit(said, room, false), left + (before ? 6 : 11), y + ROW / 2, this.ink.text);
+      ctx.beginPath();
+      ctx.moveTo(start, y + 3);
+      ctx.lineTo(start + 8, y + ROW_HEIGHT / 2);
+      ctx.lineTo(start, y + ROW_HEIGHT - 3);
+      ctx.fill();
+    } else ctx.fillRect(start, y + 1, 3, ROW_HEIGHT - 3);
+    if (labelWidth > MIN_LABEL_WIDTH)
+      this.text(this.truncate(label, labelWidth, false), left + (labelIsLeft ? 6 : 11), y + ROW_HEIGHT / 2, this.colors.text);
   }
 
-  /** The stretches in which none of the values changes, as (from, until, values), of what is there since `since`; where
-   *  many are thinner than a pixel, one for each pixel. */
+  /**
+   * Yield [from, until, values] for each visible interval after `since` in which none of the step functions changes. If
+   * there are too many intervals, yield about one per pixel.
+   */
   *spans(since, ...steps) {
     const start = Math.max(this.from, since);
-    if (start >= this.last) return;
+    if (start >= this.lastTime) return;
     const times = new Set([start]);
-    for (const one of steps) {
-      for (let i = after(one.times, start); i < one.times.length && one.times[i] < this.last; i++) times.add(one.times[i]);
+    for (const series of steps) {
+      for (let i = bisectRight(series.times, start); i < series.times.length && series.times[i] < this.lastTime; i++)
+        times.add(series.times[i]);
     }
-    let all = [...times].sort((a, b) => a - b);
-    if (all.length > MAX_SPANS) {
+    let changes = [...times].sort((a, b) => a - b);
+    if (changes.length > MAX_SPANS) {
       const pixel = (this.until - this.from) / (this.width - this.left);
       let last = -Infinity;
-      // The last change of a burst stays, too: its value is the one that lasts.
-      const lasts = (time, i) => (all[i + 1] ?? Infinity) - time >= pixel;
-      all = all.filter((time, i) => (time - last >= pixel || lasts(time, i)) && ((last = time), true));
+      // Also keep the last change of a burst, because its value stays in effect.
+      const endsBurst = (time, i) => (changes[i + 1] ?? Infinity) - time >= pixel;
+      changes = changes.filter((time, i) => {
+        const isKept = time - last >= pixel || endsBurst(time, i);
+        if (isKept) last = time;
+        return isKept;
+      });
     }
-    for (let i = 0; i < all.length; i++) {
-      yield [all[i], all[i + 1] ?? this.last, steps.map((one) => one.at(all[i]))];
+    for (let i = 0; i < changes.length; i++) {
+      yield [changes[i], changes[i + 1] ?? this.lastTime, steps.map((series) => series.at(changes[i]))];
     }
   }
 
-  hatch(x, y, width, height, colour) {
-    const c = this.context;
-    c.save();
-    c.beginPath();
-    c.rect(x, y, width, height);
-    c.clip();
-    c.strokeStyle = colour;
-    c.lineWidth = 1.2;
-    c.beginPath();
+  drawHatching(x, y, width, height, color) {
+    const ctx = this.context;
+    ctx.save();
+    ctx.beginPath();
+    ctx.rect(x, y, width, height);
+    ctx.clip();
+    ctx.strokeStyle = color;
+    ctx.lineWidth = 1.2;
+    ctx.beginPath();
     for (let at = x - (x % 6) - height; at < x + width; at += 6) {
-      c.moveTo(at, y + height);
-      c.lineTo(at + height, y);
+      ctx.moveTo(at, y + height);
+      ctx.lineTo(at + height, y);
     }
-    c.stroke();
-    c.restore();
+    ctx.stroke();
+    ctx.restore();
   }
 
-  /** A text in a band, where there is room for it; on a patch, so that hatches and lines do not cross it. */
-  inside(text, x, width, y, height, colour, patch = "") {
-    const c = this.context;
-    const need = c.measureText(text).width;
-    if (need + 6 > width) return false;
-    if (patch) {
-      c.fillStyle = patch;
-      c.fillRect(x + 2, y + 2, need + 4, height - 4);
+  /** Draw a text in a band if it fits, and return whether it did. `background` hides any hatching behind it. */
+  drawTextIfFits(text, x, width, y, height, color, background = "") {
+    const ctx = this.context;
+    const textWidth = ctx.measureText(text).width;
+    if (textWidth + 6 > width) return false;
+    if (background) {
+      ctx.fillStyle = background;
+      ctx.fillRect(x + 2, y + 2, textWidth + 4, height - 4);
     }
-    this.text(text, x + 4, y + height / 2 + 0.5, colour);
+    this.text(text, x + 4, y + height / 2 + 0.5, color);
     return true;
   }
 
-  manager(node, y, height) {
-    const c = this.context;
+  drawManager(node, y, height) {
+    const ctx = this.context;
     for (const [from, until, [on, role, term]] of this.spans(node.since, node.on, node.role, node.term)) {
       const x = this.x(from);
       const width = Math.max(role === "F" ? 0.5 : 2, this.x(until) - x);
       if (!on) {
-        this.off(x, width, y, height);
+        this.drawPoweredOff(x, width, y, height);
       } else if (role) {
-        c.fillStyle = this.ink.terms[term % 6];
-        c.globalAlpha = role === "L" ? 1 : 0.3;
-        c.fillRect(x, y, width, height);
-        c.globalAlpha = 1;
-        c.fillStyle = role === "C" ? this.ink.candidate : this.ink.dark;
-        if (role === "C") this.hatch(x, y, width, height, this.ink.candidate);
-        if (role !== "F") c.fillRect(x, y, 2, height); // where a campaign or a leadership begins
+        ctx.fillStyle = this.colors.terms[term % 6];
+        ctx.globalAlpha = role === "L" ? 1 : 0.3;
+        ctx.fillRect(x, y, width, height);
+        ctx.globalAlpha = 1;
+        ctx.fillStyle = role === "C" ? this.colors.candidate : this.colors.dark;
+        if (role === "C") this.drawHatching(x, y, width, height, this.colors.candidate);
+        if (role !== "F") ctx.fillRect(x, y, 2, height); // marks the start of a candidacy or leadership
         const labels = [`${{ L: "leader", C: "candidate", F: "follower" }[role]}, term ${term}`, `term ${term}`, `T${term}`];
-        const ink = role === "L" ? this.ink.dark : this.ink.text;
-        labels.some((label) => this.inside(label, x, width, y, height, ink, role === "C" ? this.ink.paper : ""));
+        const textColor = role === "L" ? this.colors.dark : this.colors.text;
+        labels.some((label) => this.drawTextIfFits(label, x, width, y, height, textColor, role === "C" ? this.colors.paper : ""));
       }
     }
   }
 
-  /** Raft's messages other than heartbeats, where so few are in sight that each can be told apart. */
-  messages() {
-    this.sent = [];
+  /** Draw Raft's messages, except heartbeats, as arrows if few enough are visible to tell them apart. */
+  drawMessages() {
+    this.arrows = [];
     const managers = this.groups.flatMap((group) => group.lanes).filter((lane) => lane.kind === "manager");
     if (!this.recording || !managers.length) return;
     const middles = new Map(managers.map((lane) => [lane.thing.name, lane.y + lane.height / 2]));
-    for (const message of this.recording.around("raft", this.last, this.last - this.from)) {
+    for (const message of this.recording.recentMessages("raft", this.lastTime, this.lastTime - this.from)) {
       const { src, dst, sent, due, kind, fields } = message;
-      const arrives = !message.lost && message.discarded === null && due <= this.last;
-      if (!arrives || sent < this.from || kind.startsWith("Heartbeat") || fields.call || !middles.has(src) || !middles.has(dst)) continue;
-      const answer = fields.vote_granted ?? fields.success;
-      const ink = answer === false ? "fault" : fields.vote_granted ? "good" : /Vote$/.test(kind) ? "candidate" : "step";
-      this.sent.push([this.x(sent), middles.get(src), this.x(due), middles.get(dst), ink, kind.endsWith("Response")]);
+      const arrives = !message.lost && message.discarded === null && due <= this.lastTime;
+      if (!arrives || sent < this.from || kind.startsWith("Heartbeat") || fields.call || !middles.has(src) || !middles.has(dst))
+        continue;
+      const accepted = fields.vote_granted ?? fields.success;
+      let colorName = /Vote$/.test(kind) ? "candidate" : "step";
+      if (accepted === false) colorName = "fault";
+      else if (fields.vote_granted) colorName = "good";
+      this.arrows.push([this.x(sent), middles.get(src), this.x(due), middles.get(dst), colorName, kind.endsWith("Response")]);
     }
-    const ways = this.sent.map(([x1, , x2]) => x2 - x1).sort((a, b) => a - b);
-    if (ways.length > MAX_ARROWS || ways[ways.length >> 1] < LEAST_WAY) this.sent = [];
-    for (const way of this.sent) this.arrow(way);
+    const widths = this.arrows.map(([x1, , x2]) => x2 - x1).sort((a, b) => a - b);
+    if (widths.length > MAX_ARROWS || widths[widths.length >> 1] < MIN_ARROW_WIDTH) this.arrows = [];
+    for (const arrow of this.arrows) this.drawArrow(arrow);
   }
 
-  /** Replies are dashed. */
-  arrow([x1, y1, x2, y2, colour, isReply]) {
-    const c = this.context;
+  /** Draw one message. Replies are dashed. */
+  drawArrow([x1, y1, x2, y2, colorName, isReply]) {
+    const ctx = this.context;
     const angle = Math.atan2(y2 - y1, x2 - x1);
-    for (const [ink, width] of [[this.ink.paper, 3], [this.ink[colour], 1.5]]) {
-      c.setLineDash(isReply && width < 3 ? [5, 2] : []);
-      c.strokeStyle = ink;
-      c.lineWidth = width;
-      c.beginPath();
-      c.moveTo(x1, y1);
-      c.lineTo(x2, y2);
+    for (const [color, width] of [[this.colors.paper, 3], [this.colors[colorName], 1.5]]) {
+      ctx.setLineDash(isReply && width < 3 ? [5, 2] : []);
+      ctx.strokeStyle = color;
+      ctx.lineWidth = width;
+      ctx.beginPath();
+      ctx.moveTo(x1, y1);
+      ctx.lineTo(x2, y2);
       for (const side of [-0.45, 0.45]) {
-        c.moveTo(x2 - 8 * Math.cos(angle + side), y2 - 8 * Math.sin(angle + side));
-        c.lineTo(x2, y2);
+        ctx.moveTo(x2 - 8 * Math.cos(angle + side), y2 - 8 * Math.sin(angle + side));
+        ctx.lineTo(x2, y2);
       }
-      c.stroke();
+      ctx.stroke();
     }
-    c.setLineDash([]);
+    ctx.setLineDash([]);
   }
 
-  /** The host is off: a thin line, with as many of the words as there is room for. */
-  off(x, width, y, height, more = []) {
-    const c = this.context;
-    c.fillStyle = this.ink.fault;
-    c.fillRect(x, y + height / 2 - 0.5, width, 1);
-    const words = ["× off", ...more].filter(Boolean);
-    while (words.length && !this.inside(words.join(" "), x, width, y, height, this.ink.fault, this.ink.paper)) words.pop();
-    if (!words.length) this.inside("×", x, width, y, height, this.ink.fault, this.ink.paper);
+  /** Draw a thin line for a host that is off, with as many labels as fit. */
+  drawPoweredOff(x, width, y, height, extraLabels = []) {
+    const ctx = this.context;
+    ctx.fillStyle = this.colors.fault;
+    ctx.fillRect(x, y + height / 2 - 0.5, width, 1);
+    const labels = ["× off", ...extraLabels].filter(Boolean);
+    while (labels.length && !this.drawTextIfFits(labels.join(" "), x, width, y, height, this.colors.fault, this.colors.paper))
+      labels.pop();
+    if (!labels.length) this.drawTextIfFits("×", x, width, y, height, this.colors.fault, this.colors.paper);
   }
 
-  node(node, y, height) {
-    const c = this.context;
+  drawNode(node, y, height) {
+    const ctx = this.context;
     for (const [from, until, [on, state, availability, running]] of this.spans(
       node.since, node.on, node.state, node.availability, node.running,
     )) {
       const x = this.x(from);
       const width = Math.max(0.5, this.x(until) - x);
-      const tall = (running / this.most) * (height - 2);
-      c.fillStyle = this.ink.run;
-      c.fillRect(x, y + height - tall, width, tall);
-      const said = [state === "READY" || !state ? "" : state, availability === "ACTIVE" ? "" : availability, running || ""];
-      if (state === "DOWN") this.hatch(x, y, width, height, this.ink.faultSoft);
+      const barHeight = (running / this.maxRunning) * (height - 2);
+      ctx.fillStyle = this.colors.run;
+      ctx.fillRect(x, y + height - barHeight, width, barHeight);
+      const statusParts = [state === "READY" || !state ? "" : state, availability === "ACTIVE" ? "" : availability, running || ""];
+      if (state === "DOWN") this.drawHatching(x, y, width, height, this.colors.faultSoft);
       if (!on) {
-        this.off(x, width, y, height, said);
+        this.drawPoweredOff(x, width, y, height, statusParts);
       } else {
-        const words = said.filter(Boolean).join(" ") || "0";
-        const patch = state === "DOWN" ? this.ink.paper : "";
-        [running ? `${words} running` : words, words].some((one) => this.inside(one, x, width, y, height, this.ink.text, patch));
+        const status = statusParts.filter(Boolean).join(" ") || "0";
+        const background = state === "DOWN" ? this.colors.paper : "";
+        const labels = [running ? `${status} running` : status, status];
+        labels.some((label) => this.drawTextIfFits(label, x, width, y, height, this.colors.text, background));
       }
     }
-    c.fillStyle = this.ink.line;
-    c.fillRect(this.x(Math.max(this.from, node.since)), y + height, this.x(this.until) - this.x(Math.max(this.from, node.since)), 1);
+    ctx.fillStyle = this.colors.line;
+    const startX = this.x(Math.max(this.from, node.since));
+    ctx.fillRect(startX, y + height, this.x(this.until) - startX, 1);
   }
 
-  service(service, y, height) {
-    const c = this.context;
-    const most = Math.max(1, ...service.serving.values, ...service.wanted.values);
-    const tall = (n) => (n / most) * (height - 3);
+  drawService(service, y, height) {
+    const ctx = this.context;
+    const maxCount = Math.max(1, ...service.serving.values, ...service.wanted.values);
+    const barHeight = (n) => (n / maxCount) * (height - 3);
     for (const [since, until] of service.short) {
-      if (until < this.from || since > this.last) continue;
+      if (until < this.from || since > this.lastTime) continue;
       const x = this.x(Math.max(since, this.from));
-      this.hatch(x, y, Math.max(2, this.x(Math.min(until, this.last)) - x), height, this.ink.fault);
+      this.drawHatching(x, y, Math.max(2, this.x(Math.min(until, this.lastTime)) - x), height, this.colors.fault);
     }
-    let free = 0;
-    for (const [from, until, [all, wanted, cut]] of this.spans(0, service.serving, service.wanted, service.unreachable)) {
-      const serving = all - cut;
+    let nextLabelX = 0;
+    const spans = this.spans(0, service.serving, service.wanted, service.unreachable);
+    for (const [from, until, [total, desired, unreachable]] of spans) {
+      const serving = total - unreachable;
       const x = this.x(from);
       const width = this.x(until) - x;
-      c.fillStyle = this.ink.run;
-      c.fillRect(x, y + height - tall(serving), Math.max(0.5, width), tall(serving));
-      c.fillStyle = this.ink.text;
-      if (wanted) c.fillRect(x, y + height - tall(wanted) - 1, Math.max(0.5, width), 1.5);
-      const count = `${serving}/${wanted}`;
-      const texts = cut ? [`${count} serving, ${cut} unreachable`, `${count}, ${cut} unreachable`] : width > 100 ? [`${count} serving`] : [];
-      const text = texts.find((one) => width > c.measureText(one).width + 8) ?? count;
-      if (x >= free && (serving || wanted) && width > c.measureText(text).width + 8) {
-        this.inside(text, x, width, y + height / 2 - 9, 18, this.ink.text, this.ink.paper);
-        free = x + c.measureText(text).width + 8;
+      ctx.fillStyle = this.colors.run;
+      ctx.fillRect(x, y + height - barHeight(serving), Math.max(0.5, width), barHeight(serving));
+      ctx.fillStyle = this.colors.text;
+      if (desired) ctx.fillRect(x, y + height - barHeight(desired) - 1, Math.max(0.5, width), 1.5);
+      const count = `${serving}/${desired}`;
+      let texts = width > 100 ? [`${count} serving`] : [];
+      if (unreachable) texts = [`${count} serving, ${unreachable} unreachable`, `${count}, ${unreachable} unreachable`];
+      const text = texts.find((label) => width > ctx.measureText(label).width + 8) ?? count;
+      if (x >= nextLabelX && (serving || desired) && width > ctx.measureText(text).width + 8) {
+        this.drawTextIfFits(text, x, width, y + height / 2 - 9, 18, this.colors.text, this.colors.paper);
+        nextLabelX = x + ctx.measureText(text).width + 8;
       }
     }
-    c.fillStyle = this.ink.line;
-    c.fillRect(this.left, y + height, this.width - this.left - RIGHT, 1);
+    ctx.fillStyle = this.colors.line;
+    ctx.fillRect(this.left, y + height, this.width - this.left - RIGHT_MARGIN, 1);
   }
 
-  /** From its first request to its last: hatched where some were lost, under the numbers. */
-  client(client, y, height) {
-    const c = this.context;
-    const band = (since, until, least) => {
+  /** Draw a band from a client's first request to its last, hatched where requests were lost, with the counts above. */
+  drawClient(client, y, height) {
+    const ctx = this.context;
+    const band = (since, until, minWidth) => {
       const x = this.x(Math.max(this.from, since));
-      return [x, y + height / 2 + 2, Math.max(least, this.x(Math.min(this.last, until)) - x), height / 2 - 3];
+      return [x, y + height / 2 + 2, Math.max(minWidth, this.x(Math.min(this.lastTime, until)) - x), height / 2 - 3];
     };
-    const inSight = ([since, until]) => since <= this.last && until >= this.from;
-    if (!inSight([client.since, client.until])) return;
-    const place = band(client.since, client.until, 1);
-    c.fillStyle = this.ink.run;
-    c.fillRect(...place);
-    for (const [since, until] of client.lost.filter(inSight)) {
+    const isVisible = ([since, until]) => since <= this.lastTime && until >= this.from;
+    if (!isVisible([client.since, client.until])) return;
+    const rect = band(client.since, client.until, 1);
+    ctx.fillStyle = this.colors.run;
+    ctx.fillRect(...rect);
+    for (const [since, until] of client.lost.filter(isVisible)) {
       const lost = band(since, until, 2);
-      c.fillStyle = this.ink.paper;
-      c.fillRect(...lost);
-      this.hatch(...lost, this.ink.fault);
+      ctx.fillStyle = this.colors.paper;
+      ctx.fillRect(...lost);
+      this.drawHatching(...lost, this.colors.fault);
     }
     const lost = client.sent - client.served;
     const outcome = lost ? `${lost} of ${client.sent} lost` : `all ${client.sent} served`;
     const text = client.until > this.limit ? client.asked : `${client.asked}: ${outcome}`;
-    const most = this.width - RIGHT - c.measureText(text).width;
-    this.text(text, Math.max(this.left, Math.min(place[0], most)), y + height / 4 + 1, this.ink.text);
+    const maxX = this.width - RIGHT_MARGIN - ctx.measureText(text).width;
+    this.text(text, Math.max(this.left, Math.min(rect[0], maxX)), y + height / 4 + 1, this.colors.text);
   }
 
-  // ---- pointing and zooming ----
+  // ---- pointer input and zooming ----
 
-  place(event) {
+  pointerPosition(event) {
     const box = this.canvas.getBoundingClientRect();
     return [event.clientX - box.left, event.clientY - box.top];
   }
 
-  press(event) {
-    const [x, y] = this.place(event);
+  onPointerDown(event) {
+    const [x, y] = this.pointerPosition(event);
     if (event.button) return;
-    const hit = this.placed.find(
-      (one) => y >= this.actsAt + one.row * ROW && y < this.actsAt + (one.row + 1) * ROW && x >= one.left - 3 && x <= one.right,
-    );
-    if (hit) {
-      this.hear(hit.act.at, { seq: hit.act.seq });
+    const row = Math.floor((y - this.actsAt) / ROW_HEIGHT);
+    const clicked = this.placedActs.find((placed) => placed.row === row && x >= placed.left - 3 && x <= placed.right);
+    if (clicked) {
+      this.onSeek(clicked.act.at, { seq: clicked.act.seq });
       return;
     }
     this.canvas.setPointerCapture(event.pointerId);
-    const lane = this.groups.flatMap((group) => group.lanes).find((one) => y >= one.y && y < one.y + one.height + GAP);
-    this.hear(this.timeAt(x), lane ? { lane: lane.kind, name: lane.thing.name } : {});
+    const lanes = this.groups.flatMap((group) => group.lanes);
+    const lane = lanes.find((candidate) => y >= candidate.y && y < candidate.y + candidate.height + LANE_GAP);
+    this.onSeek(this.timeAt(x), lane ? { lane: lane.kind, name: lane.thing.name } : {});
   }
 
-  scrub(event) {
-    if (this.canvas.hasPointerCapture(event.pointerId)) this.hear(this.timeAt(this.place(event)[0]), null);
+  onPointerMove(event) {
+    if (this.canvas.hasPointerCapture(event.pointerId)) this.onSeek(this.timeAt(this.pointerPosition(event)[0]), null);
   }
 
-  wheel(event) {
-    if (!event.ctrlKey && !event.shiftKey) return; // the page scrolls
+  onWheel(event) {
+    if (!event.ctrlKey && !event.shiftKey) return; // let the page scroll
     event.preventDefault();
-    const turned = event.deltaY || event.deltaX;
-    this.zoom(turned < 0 ? 0.8 : 1.25, this.timeAt(this.place(event)[0]));
+    const delta = event.deltaY || event.deltaX;
+    this.zoom(delta < 0 ? 0.8 : 1.25, this.timeAt(this.pointerPosition(event)[0]));
   }
 
-  /** Show `factor` of what is shown; the time `about` stays where it is. */
-  zoom(factor, about = this.time) {
+  /** Multiply the length of the visible range by `factor`, keeping the time `anchor` at the same position. */
+  zoom(factor, anchor = this.time) {
     const length = Math.min(this.end, Math.max(1000, (this.until - this.from) * factor));
-    const share = Math.min(1, Math.max(0, (about - this.from) / (this.until - this.from)));
-    this.actRows = 0; // as many as are needed now; they stay while time goes on
-    this.show(about - share * length, length);
+    const fraction = Math.min(1, Math.max(0, (anchor - this.from) / (this.until - this.from)));
+    this.actRows = 0; // the number of rows only grows during playback, so recompute it now
+    this.show(anchor - fraction * length, length);
   }
 
   show(from, length) {
     this.from = Math.max(0, Math.min(from, this.end - length));
     this.until = this.from + length;
     this.draw();
-    this.moved?.(this.from, length);
+    this.onViewportChange?.(this.from, length);
   }
 
-  /** Put the cursor there, and move what is shown along with it. */
+  /** Move the cursor to `time`, and scroll if that is outside the visible range. */
   move(time) {
     this.time = Math.min(time, this.model.end);
     const length = this.until - this.from;
     if (time < this.from || time > this.until) this.show(time - length / 2, length);
-    else if (!this.drawn) this.draw();
-    else this.point();
+    else if (!this.isDrawn) this.draw();
+    else this.positionCursor();
   }
 }
 
-function inks() {
+function readColors() {
   const style = getComputedStyle(document.documentElement);
-  const of = (name) => style.getPropertyValue(`--${name}`).trim();
+  const color = (name) => style.getPropertyValue(`--${name}`).trim();
   return {
-    paper: of("paper"), text: of("text"), soft: of("soft"), line: of("line"), mark: of("mark"), step: of("step"),
-    fault: of("fault"), faultSoft: of("fault-soft"), run: of("run"), good: of("good"), dark: of("ink"), candidate: of("vote"),
-    terms: [0, 1, 2, 3, 4, 5].map((term) => of(`term-${term}`)),
+    paper: color("paper"), text: color("text"), soft: color("soft"), line: color("line"), mark: color("mark"),
+    step: color("step"), fault: color("fault"), faultSoft: color("fault-soft"), run: color("run"), good: color("good"),
+    dark: color("ink"), candidate: color("vote"),
+    terms: [0, 1, 2, 3, 4, 5].map((term) => color(`term-${term}`)),
   };
 }

@@ -1,5 +1,5 @@
 // @ts-check
-// Starts the page of a finished run.
+// The entry point of an HTML report: opens the run whose data is embedded in the page.
 
 import { find } from "./dom.js";
 import { Model } from "./model.js";

@@ -1,25 +1,26 @@
 // @ts-check
-// One cursor for everything: the picture, the side panel, the lanes and the details all show the same moment.
+// The viewer's main controller. It owns the time cursor, playback and the keyboard. The picture, the side panel, the
+// lanes (the chart over time) and the details all show the cursor's time, in simulated microseconds.
 
-import { captions } from "./captions.js";
+import { renderCaptions } from "./captions.js";
 import { Details } from "./details.js";
 import { find, h, patch } from "./dom.js";
 import { inspect, recentEvents } from "./inspector.js";
 import { Lanes } from "./lanes.js";
-import { after, clock } from "./model.js";
+import { bisectRight, formatTime } from "./model.js";
 import { Picture, VIEWS } from "./picture.js";
 import { Recording } from "./recording.js";
 
 const SPEEDS = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50, 100, 500, 1000];
-/** Milliseconds on the wall: how long playing waits at a stage, and between two updates of the clock and lanes. */
-const [STAGE_WAIT, CLOCK_PAUSE] = [800, 100];
+/** In real time: how long playback pauses at a pipeline stage, and the interval between updates of the clock. */
+const [STAGE_PAUSE_MS, CLOCK_UPDATE_MS] = [800, 100];
 
 const PRESENTING_KEY = "swarmsim-presenting";
-/** What a lesson leaves out of the picture and points at, and when its captions begin. */
+/** A lesson's focus: the parts of the picture to hide and to highlight, and the time at which captions start. */
 const NO_FOCUS = { hide: /** @type {string[]} */ ([]), highlight: /** @type {any[]} */ ([]), start: 0 };
 
-/** Which events make a lane, or a thing in the picture, what it is. */
-const OF_LANE = {
+/** For each kind of lane, the kinds of event that can explain its state. */
+const LANE_EVENTS = {
   manager:
     /^(Became|SteppedDown|HostCrashed|HostStarted|RaftRestarted|ManagerStopped|MembershipChanged|NodeLeft|NodeStopped|ConnectionRefused)/,
   node: /^(HostCrashed|HostStarted|NodeChanged|GossipKeys|Container)/,
@@ -27,7 +28,7 @@ const OF_LANE = {
   client: /^(ServiceChanged|ContainerStarted|ContainerExited|Endpoint)/,
 };
 
-/** The page of a finished run. It fires the events `time`, `view` and `select`. */
+/** The page of a finished run. It dispatches the events `time`, `view`, `select` and `stop`. */
 export class Page extends EventTarget {
   /** @param {import("./model.js").Model} model */
   constructor(model) {
@@ -36,7 +37,7 @@ export class Page extends EventTarget {
     this.model = model;
     this.recording = new Recording(model);
     this.time = 0;
-    /** The event whose causes are shown. */
+    /** The sequence number of the event whose causes are shown, or 0. */
     this.seq = 0;
     this.view = "raft";
     /** @type {any} */
@@ -44,32 +45,34 @@ export class Page extends EventTarget {
     this.speed = 1;
     this.playing = false;
     this.hidesFuture = false;
-    /** In a lab, the mistake at which the run was stopped. */
+    /** In a lab, the description of the mistake that stopped the run. */
     this.mistake = "";
     this.sendsHeartbeats = false;
     this.focus = NO_FOCUS;
     /** Playing stops at this time. */
-    this.goal = Infinity;
+    this.stopAt = Infinity;
     this.frame = 0;
-    this.waitUntil = 0;
-    this.waited = new Map();
-    this.clockShown = 0;
-    /** A place in the side column for extensions. */
+    this.pausedUntil = 0;
+    this.lastStagePauses = new Map();
+    this.clockUpdatedAt = 0;
+    /** An element in the side column that extensions can fill. */
     this.panel = find("panel");
     this.picture = new Picture(find("picture"), this);
-    this.lanes = new Lanes(find("lanes"), model, (time, what) => this.pointed(time, what));
+    this.lanes = new Lanes(find("lanes"), model, (time, target) => this.onSeek(time, target));
     this.lanes.recording = this.recording;
     this.details = new Details(this);
-    this.controls();
-    /** What each key does. A live page adds its own. */
+    this.bindControls();
+    /** The handler of each key. A live page adds its own. */
     this.keyBindings = this.bindKeys();
     new ResizeObserver(() => this.redraw()).observe(find("picture"));
     window.matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => this.redraw());
     window.addEventListener("hashchange", () => this.follow(window.location.hash));
-    document.addEventListener("click", (event) => this.link(event));
+    document.addEventListener("click", (event) => this.onLinkClick(event));
   }
 
-  /** Start at the moment in the address, or else at what failed, or else at the first fault or command. */
+  /**
+   * Show the run. Start at the time in the URL, or else at the first failure, or else at the first fault or command.
+   */
   open({ recording, pace, view, heartbeats, failed, mistake = "", highlight = NO_FOCUS.highlight }) {
     const { model } = this;
     this.mistake = mistake;
@@ -84,7 +87,7 @@ export class Page extends EventTarget {
     this.go(first?.at ?? 0, 0, false);
   }
 
-  // ---- what a live page overrides ----
+  // ---- methods that a live page overrides ----
 
   /** @param {string} _verb */
   can(_verb) {
@@ -93,138 +96,142 @@ export class Page extends EventTarget {
 
   /**
    * @param {string} _service
-   * @param {number} _by
+   * @param {number} _delta
    */
-  scale(_service, _by) {}
+  scale(_service, _delta) {}
 
-  /** Up to when the lanes are drawn. */
+  /** The latest time that the lanes show. */
   get horizon() {
     return this.hidesFuture ? this.time : this.model.end;
   }
 
-  /** The time to show `elapsed` milliseconds after the last frame. */
+  /** Return the simulated time to show `elapsed` real milliseconds after the previous frame. */
   nextTime(elapsed) {
     const { model, speed } = this;
     const time = this.time + elapsed * 1000 * speed;
-    const next = model.at[model.last(this.time)] ?? model.end;
-    const isElecting = this.view === "raft" && !model.leader.at(this.time); // its timers are worth watching
+    const next = model.at[model.lastSeq(this.time)] ?? model.end;
+    const isElecting = this.view === "raft" && !model.leader.at(this.time); // do not skip the election timers
     const isIdle = find("skip").checked && !isElecting && next - time > 4e6 * speed;
-    if (time >= model.end) this.goal = model.end;
+    if (time >= model.end) this.stopAt = model.end;
     return isIdle ? time + Math.min((next - time) / 10, next - time - 3e6 * speed) : time;
   }
 
-  // ---- moving ----
+  // ---- moving the cursor ----
 
-  /** Move the cursor. With `seq`, that event is explained. */
-  go(time, seq = 0, remember = true) {
+  /** Move the cursor to `time`. With `seq`, also show the causes of that event. */
+  go(time, seq = 0, updatesUrl = true) {
     this.time = Math.min(this.model.end, Math.max(0, Math.round(time)));
     this.seq = seq;
     this.show();
-    if (remember) this.remember();
+    if (updatesUrl) this.updateUrl();
   }
 
-  /** Keep the moment in the address, where the page has one. */
-  remember() {
+  /** Store the cursor's position in the URL. */
+  updateUrl() {
     const hash = [`t=${this.time / 1e6}`, ...(this.seq ? [`e=${this.seq}`] : []), `view=${this.view}`];
     if (this.seq && this.model.time(this.seq) === this.time) hash.shift();
     try {
       window.history.replaceState(null, "", `#${hash.join("&")}${this.hidesFuture ? "&future=hidden" : ""}`);
     } catch {
-      // shown inside another page, which has an address of its own
+      // The page is embedded in another page, so its URL cannot be changed.
     }
   }
 
-  /** `#e=1234` is an event and `#t=12.5` a moment. Returns whether the address names either. */
+  /** Go to the event (`#e=1234`) or time (`#t=12.5`) in a URL's hash. Return whether the hash has either. */
   follow(hash) {
-    const asked = new URLSearchParams(hash.slice(1));
-    const time = asked.has("t") ? Math.round(Number(asked.get("t")) * 1e6) : -1;
-    const event = Number(asked.get("e"));
+    const params = new URLSearchParams(hash.slice(1));
+    const time = params.has("t") ? Math.round(Number(params.get("t")) * 1e6) : -1;
+    const event = Number(params.get("e"));
     const seq = Number.isInteger(event) && event >= 1 && event <= this.model.count ? event : 0;
-    if (asked.has("view")) this.setView(asked.get("view"));
-    if (asked.get("future") === "hidden") this.hideFuture(true);
+    if (params.has("view")) this.setView(params.get("view"));
+    if (params.get("future") === "hidden") this.hideFuture(true);
     if (!(time >= 0) && !seq) return false;
     this.go(time >= 0 ? time : this.model.time(seq), seq, false);
     return true;
   }
 
-  link(event) {
+  onLinkClick(event) {
     const link = event.target instanceof Element ? event.target.closest("a[href^='#']") : null;
     if (!link) return;
-    event.preventDefault(); // in a notebook it would leave the page
+    event.preventDefault(); // in a notebook, the default action would leave the page
     this.stop();
     const hash = link.getAttribute("href");
-    if (this.follow(hash)) this.remember();
+    if (this.follow(hash)) this.updateUrl();
     else find(hash.slice(1))?.scrollIntoView();
   }
 
-  /** The lanes were clicked, or dragged if `what` is null. */
-  pointed(time, what) {
+  /** Handle a click on the lanes, or a drag if `target` is null. */
+  onSeek(time, target) {
     this.stop();
     const at = Math.min(time, this.horizon);
-    this.go(at, what?.seq ?? (what?.lane ? this.reason(what, at) : 0), what !== null);
+    this.go(at, target?.seq ?? (target?.lane ? this.explainingEvent(target, at) : 0), target !== null);
   }
 
-  /** The last event that made a lane what it is at that time. */
-  reason({ lane, name }, time) {
-    const ofService = lane === "service" || lane === "client";
-    for (let seq = this.model.last(time); seq; seq--) {
-      if (!OF_LANE[lane].test(this.model.kindOf(seq))) continue;
+  /** Return the last event up to `time` that explains the state of a lane, or 0. */
+  explainingEvent({ lane, name }, time) {
+    const isServiceLane = lane === "service" || lane === "client";
+    for (let seq = this.model.lastSeq(time); seq; seq--) {
+      if (!LANE_EVENTS[lane].test(this.model.kindOf(seq))) continue;
       const fields = this.model.fields(seq);
-      if (ofService ? fields.service === name || fields.name?.startsWith(`${name}.`) : fields.node === name) return seq;
+      if (isServiceLane ? fields.service === name || fields.name?.startsWith(`${name}.`) : fields.node === name)
+        return seq;
     }
     return 0;
   }
 
-  /** To the next or the previous event. */
-  step(by) {
+  /** Move to the next event, or to the previous one if `direction` is -1. */
+  step(direction) {
     this.stop();
-    const seq = (this.seq || this.model.last(this.time) + (by < 0 ? 1 : 0)) + by;
+    const seq = (this.seq || this.model.lastSeq(this.time) + (direction < 0 ? 1 : 0)) + direction;
     if (seq >= 1 && seq <= this.model.count) this.go(this.model.time(seq), seq);
   }
 
-  /** To the next or the previous line of the timeline. */
-  leap(by) {
+  /** Move to the next or previous line of the timeline. */
+  stepToImportant(direction) {
     this.stop();
     const { story } = this.model;
-    const here = story.findIndex((line) => line.seq === this.seq);
-    const before = after(
+    const currentIndex = story.findIndex((line) => line.seq === this.seq);
+    const pastCount = bisectRight(
       story.map((line) => line.at),
       this.time,
     );
-    const line = story[here >= 0 ? here + by : by > 0 ? before : before - 1];
+    const line = story[currentIndex >= 0 ? currentIndex + direction : direction > 0 ? pastCount : pastCount - 1];
     if (line) this.go(line.at, line.seq);
   }
 
-  // ---- playing ----
+  // ---- playback ----
 
   play() {
     if (this.playing) return;
     this.playing = true;
     find("play").textContent = "Pause";
-    let before = performance.now();
+    let previousFrameAt = performance.now();
     const frame = (now) => {
-      const elapsed = Math.min(250, Math.max(0, now - before)); // a hidden tab gets no frames, and must not jump
-      before = now;
+      // Limit the step, because a hidden tab gets no frames and would otherwise jump ahead.
+      const elapsed = Math.min(250, Math.max(0, now - previousFrameAt));
+      previousFrameAt = now;
       this.frame = requestAnimationFrame(frame);
-      if (now < this.waitUntil) return;
+      if (now < this.pausedUntil) return;
       const time = this.nextTime(elapsed);
-      this.go(this.waitAtStage(Math.min(time, this.goal), now), 0, false);
-      if (this.time >= this.goal) this.stop();
+      this.go(this.pauseAtStage(Math.min(time, this.stopAt), now), 0, false);
+      if (this.time >= this.stopAt) this.stop();
     };
     this.frame = requestAnimationFrame(frame);
   }
 
-  /** The time of the first event up to `time` at which the view wants to wait; otherwise `time`. */
-  waitAtStage(time, now) {
+  /**
+   * Pause at the first event up to `time` that starts a pipeline stage, and return its time. Otherwise return `time`.
+   */
+  pauseAtStage(time, now) {
     const { model } = this;
-    const { waitsAt } = VIEWS[this.view];
-    if (!waitsAt || !find("wait").checked) return time;
-    for (let seq = model.last(this.time) + 1; seq <= model.last(time); seq++) {
-      const [stage, at] = [waitsAt(model, seq), model.time(seq)];
-      const since = at - (this.waited.get(stage) ?? -Infinity);
-      if (!stage || (since > 0 && since < 300_000 * this.speed)) continue;
-      this.waited.set(stage, at);
-      this.waitUntil = now + STAGE_WAIT;
+    const { stageToPauseAt } = VIEWS[this.view];
+    if (!stageToPauseAt || !find("wait").checked) return time;
+    for (let seq = model.lastSeq(this.time) + 1; seq <= model.lastSeq(time); seq++) {
+      const [stage, at] = [stageToPauseAt(model, seq), model.time(seq)];
+      const sinceLastPause = at - (this.lastStagePauses.get(stage) ?? -Infinity);
+      if (!stage || (sinceLastPause > 0 && sinceLastPause < 300_000 * this.speed)) continue;
+      this.lastStagePauses.set(stage, at);
+      this.pausedUntil = now + STAGE_PAUSE_MS;
       return at;
     }
     return time;
@@ -234,16 +241,16 @@ export class Page extends EventTarget {
     if (!this.playing) return;
     cancelAnimationFrame(this.frame);
     this.playing = false;
-    this.goal = Infinity;
+    this.stopAt = Infinity;
     find("play").textContent = "Play";
     this.show();
     this.dispatchEvent(new Event("stop"));
   }
 
-  /** Play up to that time. The promise tells whether the cursor got there, or was stopped before. */
+  /** Play up to `time`. The promise resolves to true if the cursor got there, or false if playback stopped earlier. */
   playUntil(time) {
     if (time <= this.time) return Promise.resolve(true);
-    this.goal = time;
+    this.stopAt = time;
     this.play();
     return new Promise((resolve) => this.addEventListener("stop", () => resolve(this.time >= time), { once: true }));
   }
@@ -256,10 +263,10 @@ export class Page extends EventTarget {
 
   // ---- settings ----
 
-  /** Simulated seconds per second; the nearest of the speeds on offer. */
+  /** Select the available speed that is closest to `speed`, in simulated seconds per real second. */
   setSpeed(speed) {
-    const distance = (one) => Math.abs(Math.log(one / speed));
-    this.speed = SPEEDS.reduce((best, one) => (distance(one) < distance(best) ? one : best));
+    const distance = (option) => Math.abs(Math.log(option / speed));
+    this.speed = SPEEDS.reduce((best, option) => (distance(option) < distance(best) ? option : best));
     find("speed").value = this.speed;
   }
 
@@ -285,14 +292,14 @@ export class Page extends EventTarget {
     this.redraw();
   }
 
-  /** Without an argument, the whole picture is shown. */
+  /** Hide and highlight parts of the picture for a lesson. Without an argument, show the whole picture. */
   setFocus(focus = {}) {
     this.focus = { ...NO_FOCUS, ...focus };
     document.body.classList.toggle("hides-lanes", this.focus.hide.includes("lanes"));
     this.redraw();
   }
 
-  /** Large type and few controls. Without an argument, as it was before the page was reloaded. */
+  /** Turn presentation mode, with large type, on or off. Without an argument, restore the setting after a reload. */
   present(isOn = /** @type {boolean | null} */ (null)) {
     try {
       isOn ??= sessionStorage.getItem(PRESENTING_KEY) === "true";
@@ -304,7 +311,7 @@ export class Page extends EventTarget {
     find("present").setAttribute("aria-pressed", String(Boolean(isOn)));
   }
 
-  /** Show the fields of something in the picture, such as `{ kind: "node", name: "m1" }`; null selects nothing. */
+  /** Show an object of the picture, such as `{ kind: "node", name: "m1" }`, in the side panel. null clears it. */
   select(selection) {
     this.selected = selection;
     this.show();
@@ -312,7 +319,7 @@ export class Page extends EventTarget {
   }
 
   /**
-   * Something in the picture was clicked: pause, select it, and explain how it came to be what it is.
+   * Handle a click in the picture: pause, select the object, and show the causes of its state.
    * @param {any} selection
    * @param {Event} [_event]
    */
@@ -322,12 +329,12 @@ export class Page extends EventTarget {
     const task = kind === "task" && this.model.tasksById.get(id);
     const lane = kind === "node" && this.view === "raft" ? "manager" : kind;
     if (task) this.details.task = task;
-    if (task) this.seq = Math.abs(task.changes[Math.max(0, after(task.times, this.time) - 1)]);
-    else this.seq = lane in OF_LANE ? this.reason({ lane, name }, this.time) : 0;
+    if (task) this.seq = Math.abs(task.changes[Math.max(0, bisectRight(task.times, this.time) - 1)]);
+    else this.seq = lane in LANE_EVENTS ? this.explainingEvent({ lane, name }, this.time) : 0;
     this.select(selection);
   }
 
-  /** Show a message until it is dismissed; "" removes it. */
+  /** Show a message until the user dismisses it. An empty text removes the message. */
   notify(text, isError = false) {
     const close = h("button.close", { "aria-label": "Dismiss", onclick: () => this.notify("") }, "✕");
     patch(find("notice"), text && h("p", { class: isError ? "error" : "" }, h("span", null, text), close));
@@ -340,21 +347,21 @@ export class Page extends EventTarget {
 
   // ---- controls ----
 
-  controls() {
-    const on = (id, heard, type = "click") => find(id).addEventListener(type, heard);
+  bindControls() {
+    const on = (id, listener, type = "click") => find(id).addEventListener(type, listener);
     on("play", () => this.toggle());
     on("present", () => this.present(!document.body.classList.contains("presenting")));
     this.present();
     on("back", () => this.step(-1));
     on("next", () => this.step(1));
-    on("leap-back", () => this.leap(-1));
-    on("leap-next", () => this.leap(1));
+    on("leap-back", () => this.stepToImportant(-1));
+    on("leap-next", () => this.stepToImportant(1));
     on("closer", () => this.lanes.zoom(0.5));
     on("wider", () => this.lanes.zoom(2));
     on("why-close", () => this.dismiss());
     on("hide", () => this.hideFuture(find("hide").checked), "change");
     on("all-lanes", () => this.setView(this.view), "change");
-    on("time", () => this.pointed(Number(find("time").value), null), "input");
+    on("time", () => this.onSeek(Number(find("time").value), null), "input");
     on("speed", () => this.changeSpeed(Number(find("speed").value)), "change");
     on(
       "filter",
@@ -376,12 +383,12 @@ export class Page extends EventTarget {
   }
 
   bindKeys() {
-    const seek = (time) => this.pointed(time, {});
+    const seek = (time) => this.onSeek(time, {});
     /** @type {Record<string, (event: KeyboardEvent) => void>} */
     const keys = {
       " ": () => this.toggle(),
-      ArrowLeft: (event) => (event.shiftKey ? this.leap(-1) : this.step(-1)),
-      ArrowRight: (event) => (event.shiftKey ? this.leap(1) : this.step(1)),
+      ArrowLeft: (event) => (event.shiftKey ? this.stepToImportant(-1) : this.step(-1)),
+      ArrowRight: (event) => (event.shiftKey ? this.stepToImportant(1) : this.step(1)),
       Home: () => seek(0),
       End: () => seek(this.model.end),
       "+": () => this.lanes.zoom(0.5),
@@ -397,24 +404,32 @@ export class Page extends EventTarget {
     document.addEventListener("keydown", (event) => {
       const { target } = event;
       if (!(target instanceof Element) || target.closest("dialog")) return;
-      const types = target.matches("select, textarea, input:not([type=range], [type=checkbox])");
-      const presses = event.key === " " && target.matches("button, summary, input:not([type=range])");
-      if (event.key === "Escape" && types) /** @type {HTMLElement} */ (target).blur();
+      const isTyping = target.matches("select, textarea, input:not([type=range], [type=checkbox])");
+      const activatesControl = event.key === " " && target.matches("button, summary, input:not([type=range])");
+      if (event.key === "Escape" && isTyping) /** @type {HTMLElement} */ (target).blur();
       else if (event.key === "Escape") this.dismiss();
-      if (types || presses || event.ctrlKey || event.metaKey || event.altKey || !Object.hasOwn(keys, event.key)) return;
+      if (
+        isTyping ||
+        activatesControl ||
+        event.ctrlKey ||
+        event.metaKey ||
+        event.altKey ||
+        !Object.hasOwn(keys, event.key)
+      )
+        return;
       event.preventDefault();
       keys[event.key](event);
     });
     return keys;
   }
 
-  // ---- showing ----
+  // ---- rendering ----
 
-  /** Draw everything again, after the size, the colours or the data have changed. */
+  /** Redraw everything. Call this after the size, the colors or the data have changed. */
   redraw() {
     this.picture.measure();
     this.lanes.arrange();
-    this.lanes.drawn = false;
+    this.lanes.isDrawn = false;
     this.details.redraw();
     this.show();
   }
@@ -423,12 +438,12 @@ export class Page extends EventTarget {
     const { model, time, lanes, horizon } = this;
     const slider = find("time");
     const now = performance.now();
-    if (!this.playing || now - this.clockShown > CLOCK_PAUSE) {
-      this.clockShown = now;
+    if (!this.playing || now - this.clockUpdatedAt > CLOCK_UPDATE_MS) {
+      this.clockUpdatedAt = now;
       slider.max = model.end;
       slider.value = time;
-      find("now").textContent = `${clock(time)} s`;
-      lanes.drawn &&= lanes.limit === horizon;
+      find("now").textContent = `${formatTime(time)} s`;
+      lanes.isDrawn &&= lanes.limit === horizon;
       lanes.limit = horizon;
     }
     lanes.move(time);
@@ -437,9 +452,9 @@ export class Page extends EventTarget {
     const close = h("button.close", { "aria-label": "Close", onclick: () => this.dismiss() }, "✕");
     patch(find("inspector"), inspected && [h("header", null, h("h2", null, inspected.title), close), inspected.body]);
     if (hasChanged || !this.playing) {
-      slider.setAttribute("aria-valuetext", `${clock(time)} s. ${this.picture.explanation}`);
+      slider.setAttribute("aria-valuetext", `${formatTime(time)} s. ${this.picture.explanation}`);
       patch(find("explanation"), (time >= model.end && this.mistake) || this.picture.explanation);
-      patch(find("captions"), captions(this.picture.scene(this.recording), this.view));
+      patch(find("captions"), renderCaptions(this.picture.scene(this.recording), this.view));
       patch(find("recent"), recentEvents(model, time, VIEWS[this.view].notable, this.seq));
     }
     this.details.show();

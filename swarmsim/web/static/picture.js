@@ -1,38 +1,41 @@
 // @ts-check
-// The animated picture: draws one of the four views for a moment of a run.
+// The animated picture, which draws one of the four views of a run at the cursor's time.
 
 import { patch, prefersReducedMotion } from "./dom.js";
-import { after } from "./model.js";
+import { bisectRight } from "./model.js";
 import { clusterView } from "./view_cluster.js";
 import { gossipView } from "./view_gossip.js";
 import { pipelineView } from "./view_pipeline.js";
 import { raftView } from "./view_raft.js";
 
 /**
- * What a view draws from. `width` is in em. `pick` gives the attributes that make an element select something. `still`
- * returns what `build` returned last time, unless an event has happened since or `more` has changed. `hides` tells which parts
- * a lesson leaves out, and `since` when its step began.
+ * A `Scene` is everything that a view needs to draw one frame:
+ * - `width` is the picture's width in em.
+ * - `hides` tells whether a lesson hides a part of the view, and `since` is the start of the lesson's step.
+ * - `pick` returns the attributes that make an element selectable.
+ * - `memo` caches the result of `build` until the next event, or until `dependency` changes.
  * @typedef {{ model: import("./model.js").Model, recording: import("./recording.js").Recording, time: number,
  *   speed: number, selected: any, sendsHeartbeats: boolean, width: number, narrow: boolean,
  *   hides: (part: string) => boolean, highlights: any[], since: number,
  *   pick: (selection: any, label: string) => Record<string, any>, can: (verb: string) => boolean,
- *   scale: (service: string, by: number) => void, showEntry: (server: string, index: number) => void,
- *   still: (name: string, build: () => any, more?: any) => any }} Scene
+ *   scale: (service: string, delta: number) => void, showEntry: (server: string, index: number) => void,
+ *   memo: (name: string, build: () => any, dependency?: any) => any }} Scene
  *
- * `explain` says in a sentence or two what is going on. `notable` matches the kinds of events listed beside the view.
+ * In a `View`, `explain` describes the current situation in a sentence or two, and `notable` matches the kinds of
+ * event to list in the side panel.
  * @typedef {{ title: string, lanes: string[], notable: RegExp, terms: string[][], draw: (scene: Scene) => any,
- *   explain: (scene: Scene) => string, waitsAt?: (model: any, seq: number) => string }} View
+ *   explain: (scene: Scene) => string, stageToPauseAt?: (model: any, seq: number) => string }} View
  */
 
 /** @type {Record<string, View>} */
 export const VIEWS = { raft: raftView, cluster: clusterView, pipeline: pipelineView, gossip: gossipView };
 
-/** Does a lesson's highlight mean this thing? With an index or a message, `node` narrows it down. */
+/** Return whether a lesson's highlight matches an object. With `index` or `message`, `node` narrows the match. */
 function isHighlighted({ node, index, message }, selection, recording) {
   if (index) return selection.kind === "entry" && selection.index === index && (!node || selection.name === node);
   if (!message) return selection.kind === "node" && selection.name === node;
-  const one = selection.kind === "message" && recording.messages[selection.id];
-  return one && one.kind === message && (!node || one.src === node || one.dst === node);
+  const selected = selection.kind === "message" && recording.messages[selection.id];
+  return selected && selected.kind === message && (!node || selected.src === node || selected.dst === node);
 }
 
 export class Picture {
@@ -44,7 +47,7 @@ export class Picture {
     this.element = element;
     this.page = page;
     this.key = "";
-    this.kept = new Map();
+    this.cache = new Map();
     this.width = 0;
     this.narrow = false;
     this.explanation = "";
@@ -52,13 +55,13 @@ export class Picture {
   }
 
   measure() {
-    this.narrow = window.matchMedia("(max-width: 900px)").matches; // where the style sheets stack the parts
+    this.narrow = window.matchMedia("(max-width: 900px)").matches; // the breakpoint at which the CSS stacks the layout
     this.width = this.element.clientWidth / Number.parseFloat(getComputedStyle(this.element).fontSize);
-    this.forget();
+    this.invalidate();
   }
 
-  /** Draw everything again next time. */
-  forget() {
+  /** Force the next `draw` to rebuild everything. */
+  invalidate() {
     this.key = "";
   }
 
@@ -82,7 +85,7 @@ export class Picture {
       highlights: page.focus.highlight,
       since: page.focus.start,
       can: (verb) => page.can(verb),
-      scale: (service, by) => page.scale(service, by),
+      scale: (service, delta) => page.scale(service, delta),
       showEntry: (name, index) => {
         page.setView("raft");
         page.pick({ kind: "entry", name, index });
@@ -99,7 +102,7 @@ export class Picture {
           "data-pick": Object.values(selection).join(" "),
           class: [
             JSON.stringify(selection) === selected && "selected",
-            page.focus.highlight.some((one) => isHighlighted(one, selection, recording)) && "highlighted",
+            page.focus.highlight.some((highlight) => isHighlighted(highlight, selection, recording)) && "highlighted",
           ]
             .filter(Boolean)
             .join(" "),
@@ -111,26 +114,26 @@ export class Picture {
           },
         };
       },
-      still: (name, build, more = null) => {
-        const kept = this.kept.get(name);
-        if (kept && kept.more === more) return kept.built;
-        const built = build();
-        this.kept.set(name, { more, built });
-        return built;
+      memo: (name, build, dependency = null) => {
+        const cached = this.cache.get(name);
+        if (cached && cached.dependency === dependency) return cached.value;
+        const value = build();
+        this.cache.set(name, { dependency, value });
+        return value;
       },
     };
   }
 
   /**
-   * Returns whether more has changed than the time.
+   * Draw the current view. Return whether anything other than the time has changed.
    * @param {import("./recording.js").Recording} recording
    */
   draw(recording) {
     const { view, time, selected } = this.page;
     const key = JSON.stringify([
       view,
-      recording.model.last(time),
-      after(recording.changes, time),
+      recording.model.lastSeq(time),
+      bisectRight(recording.changes, time),
       time < recording.until,
       selected,
     ]);
@@ -138,28 +141,28 @@ export class Picture {
     const scene = this.scene(recording);
     if (hasChanged) {
       this.key = key;
-      this.kept.clear();
+      this.cache.clear();
       this.explanation = VIEWS[view].explain(scene);
     }
-    const before =
+    const oldPositions =
       hasChanged && this.element.querySelector(".pipeline-view") && view === "pipeline" && !prefersReducedMotion()
-        ? this.places()
+        ? this.chipPositions()
         : null;
     patch(this.element, VIEWS[view].draw(scene));
-    if (before) this.glide(before);
+    if (oldPositions) this.animateMoves(oldPositions);
     return hasChanged;
   }
 
-  /** Where the tasks are. */
-  places() {
+  /** Return the chip (small button) of each task and its position on the screen. */
+  chipPositions() {
     const chips = [...this.element.querySelectorAll("[data-moves]")];
     return new Map(chips.map((chip) => [chip.getAttribute("data-moves"), { chip, box: chip.getBoundingClientRect() }]));
   }
 
-  /** A task that has gone to another stage moves there. */
-  glide(before) {
-    for (const [id, { chip, box }] of this.places()) {
-      const old = before.get(id);
+  /** Animate each task that has moved to another pipeline stage. */
+  animateMoves(oldPositions) {
+    for (const [id, { chip, box }] of this.chipPositions()) {
+      const old = oldPositions.get(id);
       if (!old || old.chip === chip) continue;
       const from = `translate(${old.box.x - box.x}px, ${old.box.y - box.y}px)`;
       chip.animate({ transform: [from, "none"] }, { duration: 400, easing: "ease-in-out" });

@@ -1,29 +1,30 @@
 // @ts-check
-// The clients of the Raft view. As in the paper, a proposal is answered once the leader that took it has committed it.
+// Draws the clients in the Raft view. As in the Raft paper, a proposal succeeds once the leader that received it has
+// committed it. Each request is an `act`, an entry of the timeline.
 
 import { h } from "./dom.js";
-import { after } from "./model.js";
+import { bisectRight } from "./model.js";
 import { appliedData } from "./raft_logs.js";
-import { RING_HEIGHT, RING_WIDTH, isUpperHalf, lane, placeAt } from "./ring.js";
+import { RING_HEIGHT, RING_WIDTH, isUpperHalf, pathBetween, translateTo } from "./ring.js";
 
 /** @typedef {import("./picture.js").Scene} Scene */
 
 const [CLIENT_WIDTH, CLIENT_HEIGHT] = [112, 56];
 
 /**
- * What has become of a proposal, as [state, words].
+ * Return the outcome of a proposal, as [CSS class, label].
  * @param {Scene} scene
  */
 function proposalState({ model, recording, time }, act) {
   const [server] = act.nodes;
   const log = recording.track(server, "log");
   const [first, entries] = log.at(Math.min(time, act.until ?? time)) ?? [];
-  if (!entries || log.times[after(log.times, time) - 1] < act.at) return ["waiting", "waiting…"];
-  const place = entries.findLastIndex(([, content]) => content === model.field(act.seq, "detail"));
-  const index = first + (place < 0 ? entries.length - 1 : place);
+  if (!entries || log.times[bisectRight(log.times, time) - 1] < act.at) return ["waiting", "waiting…"];
+  const offset = entries.findLastIndex(([, content]) => content === model.field(act.seq, "detail"));
+  const index = first + (offset < 0 ? entries.length - 1 : offset);
   const [term] = entries[index - first];
   const { times, values } = recording.track(server, "server");
-  for (let i = after(times, act.until ?? time) - 1; i < times.length && times[i] <= time; i++) {
+  for (let i = bisectRight(times, act.until ?? time) - 1; i < times.length && times[i] <= time; i++) {
     if (values[i]?.role !== "leader" || values[i].term !== term) return ["failed", "no answer"];
     if (values[i].commit >= index) return ["answered", "✓ done"];
   }
@@ -37,26 +38,26 @@ function requestState(scene, act) {
   if (act.error) return ["failed", act.kind === "read" ? "no answer" : "✗ refused"];
   if (act.kind === "propose") return proposalState(scene, act);
   const [server] = act.nodes;
-  const answer = model.ofKind("ReadAnswered", act.until).findLast((seq) => model.host(seq) === server);
-  const index = answer ? model.field(answer, "index") : 0;
+  const replySeq = model.ofKind("ReadAnswered", act.until).findLast((seq) => model.host(seq) === server);
+  const index = replySeq ? model.field(replySeq, "index") : 0;
   if (!index || (recording.lastKnown(server, time)?.commit ?? 0) < index) return ["waiting", "waiting…"];
   return ["answered", `✓ ${appliedData(recording, server, index, time).join(" ") || "no data"}`];
 }
 
-function offCentre(place) {
-  return Math.abs(place[0] - RING_WIDTH / 2);
+function distanceFromCenter(position) {
+  return Math.abs(position[0] - RING_WIDTH / 2);
 }
 
-/** The corners for the client of a server, the nearest first. Three servers leave no room in the lower ones. */
-function cornersFor(ring, place) {
-  const [aside, down] = [CLIENT_WIDTH / 2 + 3, CLIENT_HEIGHT / 2 + 4];
-  const y = isUpperHalf(place) || ring.places.size <= 3 ? down : RING_HEIGHT - down;
-  const corners = [aside, RING_WIDTH - aside].map((x) => [x, y]);
-  return place[0] > RING_WIDTH / 2 + 1 ? corners.reverse() : corners;
+/** Return the corners where a server's client can go, nearest first. With three servers, the lower ones are taken. */
+function cornersFor(ring, position) {
+  const [marginX, marginY] = [CLIENT_WIDTH / 2 + 3, CLIENT_HEIGHT / 2 + 4];
+  const y = isUpperHalf(position) || ring.positions.size <= 3 ? marginY : RING_HEIGHT - marginY;
+  const corners = [marginX, RING_WIDTH - marginX].map((x) => [x, y]);
+  return position[0] > RING_WIDTH / 2 + 1 ? corners.reverse() : corners;
 }
 
 /**
- * The latest request, and the latest one before it that went to another server.
+ * Draw the clients of the latest request, and of the latest request to a different server.
  * @param {Scene} scene
  * @param {import("./ring.js").Ring} ring
  */
@@ -64,39 +65,45 @@ export function raftClients(scene, ring) {
   const { model, recording, time } = scene;
   if (time >= recording.until) return [];
   const requests = model.acts.filter(
-    (act) => /^(propose|read)$/.test(act.kind) && act.at <= time && ring.places.has(act.nodes[0]),
+    (act) => /^(propose|read)$/.test(act.kind) && act.at <= time && ring.positions.has(act.nodes[0]),
   );
   const latest = requests.at(-1);
   const earlier = requests.findLast((act) => act.nodes[0] !== latest.nodes[0]);
-  const placeOf = (act) => ring.places.get(act.nodes[0]) ?? [0, 0];
+  const serverPosition = (act) => ring.positions.get(act.nodes[0]) ?? [0, 0];
   const corners = new Map();
-  for (const act of [latest, earlier].filter(Boolean).sort((a, b) => offCentre(placeOf(b)) - offCentre(placeOf(a)))) {
-    const corner = cornersFor(ring, placeOf(act)).find((one) => !corners.has(String(one)));
-    const isCandidate = recording.server(act.nodes[0], time)?.role.endsWith("candidate"); // its ballot needs the room
-    if (corner && !isCandidate) corners.set(String(corner), { act, place: corner });
+  for (const act of [latest, earlier]
+    .filter(Boolean)
+    .sort((a, b) => distanceFromCenter(serverPosition(b)) - distanceFromCenter(serverPosition(a)))) {
+    const corner = cornersFor(ring, serverPosition(act)).find((option) => !corners.has(String(option)));
+    // A candidate needs the corner for its ballot.
+    const isCandidate = recording.server(act.nodes[0], time)?.role.endsWith("candidate");
+    if (corner && !isCandidate) corners.set(String(corner), { act, position: corner });
   }
-  return [...corners.values()].map(({ act, place }) => {
-    const [state, words] = requestState(scene, act);
-    const asked = act.kind === "read" ? "read" : model.field(act.seq, "detail") || "propose";
-    const way = lane(place, placeOf(act), ring.radius + 18, 0);
-    const [x2, y2] = way.at(1);
+  return [...corners.values()].map(({ act, position }) => {
+    const [state, outcome] = requestState(scene, act);
+    const request = act.kind === "read" ? "read" : model.field(act.seq, "detail") || "propose";
+    const path = pathBetween(position, serverPosition(act), ring.radius + 18, 0);
+    const [x2, y2] = path.at(1);
     const isAnswered = state === "answered";
-    const edge = Math.min(CLIENT_WIDTH / 2 / Math.abs(way.dx), CLIENT_HEIGHT / 2 / Math.abs(way.dy)) + 10;
-    const tip = isAnswered ? [place[0] + way.dx * edge, place[1] + way.dy * edge] : [x2, y2];
-    const cut = (text) => (text.length > 13 ? `${text.slice(0, 12)}…` : text);
+    const edge = Math.min(CLIENT_WIDTH / 2 / Math.abs(path.dx), CLIENT_HEIGHT / 2 / Math.abs(path.dy)) + 10;
+    const tip = isAnswered ? [position[0] + path.dx * edge, position[1] + path.dy * edge] : [x2, y2];
+    const truncate = (text) => (text.length > 13 ? `${text.slice(0, 12)}…` : text);
     return h(
       `g.client.${state}`,
       { key: act.nodes[0] },
-      h("title", null, `${asked} to ${act.nodes[0]}: ${words}`),
-      h("line", { x1: place[0], y1: place[1], x2, y2 }),
-      h("path", { d: "M-5 -6L8 0L-5 6Z", transform: `${placeAt(tip)} rotate(${way.angle + (isAnswered ? 180 : 0)})` }),
+      h("title", null, `${request} to ${act.nodes[0]}: ${outcome}`),
+      h("line", { x1: position[0], y1: position[1], x2, y2 }),
+      h("path", {
+        d: "M-5 -6L8 0L-5 6Z",
+        transform: `${translateTo(tip)} rotate(${path.angle + (isAnswered ? 180 : 0)})`,
+      }),
       h(
         "g",
-        { transform: placeAt(place) },
+        { transform: translateTo(position) },
         h("rect", { x: -CLIENT_WIDTH / 2, y: -CLIENT_HEIGHT / 2, width: CLIENT_WIDTH, height: CLIENT_HEIGHT, rx: 6 }),
-        h("text.who", { y: -17 }, cut(`client of ${act.nodes[0]}`)),
-        h("text.request", null, cut(asked)),
-        h("text.answer", { y: 17 }, cut(words)),
+        h("text.who", { y: -17 }, truncate(`client of ${act.nodes[0]}`)),
+        h("text.request", null, truncate(request)),
+        h("text.answer", { y: 17 }, truncate(outcome)),
       ),
     );
   });

@@ -1,5 +1,5 @@
 // @ts-check
-// The table of the Raft view: each server's log, and the data that its committed entries add up to.
+// The table in the Raft view that shows each server's log, and the data that results from its committed entries.
 
 import { h } from "./dom.js";
 import { shortName } from "./ring.js";
@@ -8,8 +8,8 @@ import { shortName } from "./ring.js";
 
 /** Widths in em. */
 const [WIDE_CELL, NARROW_CELL, NAME_CELL, DATA_CELL, MEMBERS_CELL] = [3.6, 2.15, 4.4, 3.4, 5];
-/** The share of the picture's width that the table gets, and how much it may take from the ring. */
-const [LOGS_SHARE, MOST_LOGS_SHARE] = [0.46, 0.54];
+/** The table's fraction of the picture's width: normally, and when the logs are long. */
+const [LOGS_WIDTH_RATIO, MAX_LOGS_WIDTH_RATIO] = [0.46, 0.54];
 const [MAX_VARIABLES, MAX_ASSIGNMENTS] = [2, 200];
 
 export function termClass(term) {
@@ -17,42 +17,43 @@ export function termClass(term) {
 }
 
 /**
- * The latest assignments, such as `x=1`, among a server's entries up to that index.
+ * Return the latest assignments, such as `x=1`, in a server's entries up to index `upTo`.
  * @param {import("./recording.js").Recording} recording
  */
 export function appliedData(recording, name, upTo, time) {
-  const found = new Map();
+  const assignments = new Map();
   const first = recording.lastKnown(name, time)?.first ?? 1;
-  for (let index = upTo; index > Math.max(0, upTo - MAX_ASSIGNMENTS) && found.size < MAX_VARIABLES; index--) {
+  for (let index = upTo; index > Math.max(0, upTo - MAX_ASSIGNMENTS) && assignments.size < MAX_VARIABLES; index--) {
     const entry = index < first ? recording.commitsByIndex.get(index) : recording.entry(name, index, time);
     const [, variable, value] = entry?.content?.match(/^\s*(\w+)\s*=\s*(.*)$/) ?? [];
-    if (variable && !found.has(variable)) found.set(variable, `${variable}=${value}`);
+    if (variable && !assignments.has(variable)) assignments.set(variable, `${variable}=${value}`);
   }
-  return [...found.values()].sort();
+  return [...assignments.values()].sort();
 }
 
 /**
- * Which columns there are. Cells get narrow, and the table wide, before the oldest entries leave it.
+ * Choose the table's columns. As logs grow, the cells narrow and the table widens before old entries are dropped.
  * @param {Scene} scene
  */
 export function logLayout(scene, servers) {
   const { model, time, selected } = scene;
   const hasData = model.acts.some((act) => act.kind === "propose") && time < scene.recording.until;
   const hasMembers = model.spare.length > 0 || model.acts.some((act) => act.kind === "change_members");
-  const fixed = NAME_CELL + 1 + (hasData ? DATA_CELL : 0) + (hasMembers ? MEMBERS_CELL : 0);
-  const fitting = (share, cell) => Math.floor(((scene.narrow ? 1 : share) * scene.width - fixed) / cell);
-  const end = Math.max(0, ...servers.map(({ known }) => known?.last ?? 0)) + 1;
-  const roomy = Math.max(3, fitting(LOGS_SHARE, WIDE_CELL));
-  const share = end > fitting(LOGS_SHARE, 2.9) ? MOST_LOGS_SHARE : LOGS_SHARE;
-  const count = Math.max(roomy, Math.min(end, fitting(share, NARROW_CELL)));
+  const fixedWidth = NAME_CELL + 1 + (hasData ? DATA_CELL : 0) + (hasMembers ? MEMBERS_CELL : 0);
+  const cellsThatFit = (widthRatio, cellWidth) =>
+    Math.floor(((scene.narrow ? 1 : widthRatio) * scene.width - fixedWidth) / cellWidth);
+  const end = Math.max(0, ...servers.map(({ lastKnown }) => lastKnown?.last ?? 0)) + 1;
+  const wideCellCount = Math.max(3, cellsThatFit(LOGS_WIDTH_RATIO, WIDE_CELL));
+  const widthRatio = end > cellsThatFit(LOGS_WIDTH_RATIO, 2.9) ? MAX_LOGS_WIDTH_RATIO : LOGS_WIDTH_RATIO;
+  const count = Math.max(wideCellCount, Math.min(end, cellsThatFit(widthRatio, NARROW_CELL)));
   const last = selected?.kind === "entry" && selected.index <= end - count ? selected.index + 2 : end;
   const first = Math.max(1, last - count + 1);
   const indexes = Array.from({ length: count }, (_, i) => first + i);
-  return { indexes, share, hasData, hasMembers, isTight: count > fitting(share, 2.9) };
+  return { indexes, widthRatio, hasData, hasMembers, isTight: count > cellsThatFit(widthRatio, 2.9) };
 }
 
 /**
- * `leader` is the server whose match and next indexes are marked.
+ * Draw the table. The match and next indexes are taken from `leader`.
  * @param {Scene} scene
  */
 export function logTable(scene, servers, leader, { indexes, hasData, hasMembers, isTight }) {
@@ -69,64 +70,73 @@ export function logTable(scene, servers, leader, { indexes, hasData, hasMembers,
     );
   };
   const row = (server) => {
-    const { name, state, known } = server;
-    const data = hasData ? appliedData(recording, name, known?.commit ?? 0, time) : [];
+    const { name, state, lastKnown } = server;
+    const data = hasData ? appliedData(recording, name, lastKnown?.commit ?? 0, time) : [];
     return h(
       "tr",
       { key: name, class: state?.role ?? "down" },
-      h("th", { scope: "row" }, shortName(name, 7), h("small", null, `commit ${known?.commit ?? 0}`)),
+      h("th", { scope: "row" }, shortName(name, 7), h("small", null, `commit ${lastKnown?.commit ?? 0}`)),
       indexes.map((index) => cell(server, index)),
-      hasData && h("td.data", { title: data.join(", ") }, data.length ? data.map((one) => h("div", null, one)) : "–"),
-      hasMembers && h("td.members", null, known?.voters.join(" ") || "–"),
+      hasData &&
+        h(
+          "td.data",
+          { title: data.join(", ") },
+          data.length ? data.map((assignment) => h("div", null, assignment)) : "–",
+        ),
+      hasMembers && h("td.members", null, lastKnown?.voters.join(" ") || "–"),
     );
   };
-  const heads = [
+  const headers = [
     h("th", null, "index"),
     indexes.map((index) => h("th", { scope: "col" }, index)),
     hasData && h("th.data", { scope: "col", title: "The result of its committed entries" }, "data"),
     hasMembers && h("th.members", { scope: "col", title: "The members that it knows of" }, "members"),
   ];
-  const key = (sample, text) => h("span", null, sample, text);
+  const legendItem = (sample, text) => h("span", null, sample, text);
   return h(
     "div.logs",
     { class: [isTight && "tight", servers.length > 5 && "many"].filter(Boolean).join(" ") },
     h(
       "table",
       { "aria-label": "The Raft log of each server" },
-      h("thead", null, h("tr", null, heads)),
+      h("thead", null, h("tr", null, headers)),
       h("tbody", null, servers.map(row)),
     ),
     h(
       "p.legend",
       null,
-      key(h("i.entry.committed.term-2"), "committed"),
-      key(h("i.entry.term-2"), "not committed"),
-      key(h("b", null, "T2"), "term 2"),
-      showsIndexes && [key(h("i.match", null, "●"), "match index"), key(h("i.next", null, "▲"), "next index")],
-      model.marks.some((mark) => mark.at <= time) && key(h("b.flag", null, "!"), "a committed entry is lost here"),
+      legendItem(h("i.entry.committed.term-2"), "committed"),
+      legendItem(h("i.entry.term-2"), "not committed"),
+      legendItem(h("b", null, "T2"), "term 2"),
+      showsIndexes && [
+        legendItem(h("i.match", null, "●"), "match index"),
+        legendItem(h("i.next", null, "▲"), "next index"),
+      ],
+      model.marks.some((mark) => mark.at <= time) &&
+        legendItem(h("b.flag", null, "!"), "a committed entry is lost here"),
     ),
   );
 }
 
 /** @param {Scene} scene */
-function logEntry(scene, { name, known }, index, isFirstColumn) {
+function logEntry(scene, { name, lastKnown }, index, isFirstColumn) {
   const { model, recording, time } = scene;
-  const isWrong = model.marks.some((mark) => mark.server === name && mark.index === index && mark.at <= time);
-  const entry = known && index >= known.first && index <= known.last && recording.entry(name, index, time);
-  const lost = isWrong && recording.commitsByIndex.get(index);
-  const isBack = lost && entry && entry.term === lost.term && entry.content === lost.content;
+  const isMarked = model.marks.some((mark) => mark.server === name && mark.index === index && mark.at <= time);
+  const entry = lastKnown && index >= lastKnown.first && index <= lastKnown.last && recording.entry(name, index, time);
+  const lostEntry = isMarked && recording.commitsByIndex.get(index);
+  const isRestored = lostEntry && entry && entry.term === lostEntry.term && entry.content === lostEntry.content;
   const flag =
-    isWrong &&
-    !isBack &&
+    isMarked &&
+    !isRestored &&
     h(
       "b.flag",
       { title: "A committed entry was lost or replaced here." },
       "!",
-      lost?.term && h("s", null, lost.content || "no-op"),
+      lostEntry?.term && h("s", null, lostEntry.content || "no-op"),
     );
-  if (!known || index > known.last) {
-    const earlier = isFirstColumn && known?.last > 0 && `← ${known.last}`;
-    return h("div.entry.empty", { title: earlier && `This log ends at index ${known.last}.` }, earlier, flag);
+  if (!lastKnown || index > lastKnown.last) {
+    const earlier = isFirstColumn && lastKnown?.last > 0 && `← ${lastKnown.last}`;
+    return h("div.entry.empty", { title: earlier && `This log ends at index ${lastKnown.last}.` }, earlier, flag);
   }
   if (!entry)
     return h(
@@ -135,11 +145,11 @@ function logEntry(scene, { name, known }, index, isFirstColumn) {
       h("small", null, "snap"),
       flag,
     );
-  const status = index <= known.commit ? "committed" : "not committed";
+  const status = index <= lastKnown.commit ? "committed" : "not committed";
   const content = entry.content === "" ? "no-op" : entry.content;
   const label = `${name}, index ${index}, term ${entry.term}, ${status}${content ? `: ${content}` : ""}`;
   return h(
-    `button.entry.${termClass(entry.term)}${index <= known.commit ? ".committed" : ""}`,
+    `button.entry.${termClass(entry.term)}${index <= lastKnown.commit ? ".committed" : ""}`,
     { title: label, ...scene.pick({ kind: "entry", name, index }, label) },
     h("small", null, `T${entry.term}`),
     h("span", { class: (content ?? "").length > 4 ? "long" : "" }, content?.replace(/^members$/, "mem\u00adbers")),

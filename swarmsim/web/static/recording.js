@@ -1,7 +1,8 @@
 // @ts-check
-// Messages, timers and Raft states as `swarmsim.web.recording` recorded them, looked up by time.
+// Looks up messages, timers and Raft states by time. The trace does not contain them, so `swarmsim.web.recording`
+// records them separately. After the recording ends, Raft states are approximated from the trace.
 
-import { Steps, after } from "./model.js";
+import { StepFunction, bisectRight } from "./model.js";
 
 /**
  * @typedef {{ id: number, sent: number, due: number, src: string, dst: string, protocol: string, kind: string,
@@ -15,32 +16,31 @@ export class Recording {
   /** @param {import("./model.js").Model} model */
   constructor(model) {
     this.model = model;
-    /** The time from which nothing is recorded. */
+    /** The time at which the recording ends. */
     this.until = 0;
     /** @type {Message[]} */
     this.messages = [];
-    /** @type {number[]} */
+    /** @type {number[]} The send time of each message, for binary search. */
     this.sent = [];
-    /** The times of all rows, and of those that change a node's state. */
-    /** @type {number[]} */
+    /** @type {number[]} The time of each recorded row. */
     this.times = [];
-    /** @type {number[]} */
+    /** @type {number[]} The time of each row that is not a message or a timer. */
     this.changes = [];
-    this.longestFlight = 0;
-    /** Each entry as { index, term, content, server }, from when the first server committed it. */
-    this.commits = new Steps([[0], [null]]);
+    this.maxDelay = 0;
+    /** Each committed entry as { index, term, content, server }, at the time when it was first committed. */
+    this.commits = new StepFunction([[0], [null]]);
     this.commitsByIndex = new Map();
-    /** The latest time that a server replaced entries of its log, as { server, index }. */
-    this.overwrites = new Steps([[0], [null]]);
-    /** @type {Map<string, Record<string, Steps>>} */
+    /** Each overwrite of entries in a server's log, as { server, index }. */
+    this.overwrites = new StepFunction([[0], [null]]);
+    /** @type {Map<string, Record<string, StepFunction>>} */
     this.nodes = new Map();
   }
 
-  /** @param {{ rows: any[][], until: number | null } | null | undefined} piece */
-  extend(piece) {
-    if (!piece) return;
-    this.until = piece.until ?? Infinity;
-    for (const [type, at, node, ...values] of piece.rows) {
+  /** @param {{ rows: any[][], until: number | null } | null | undefined} chunk */
+  extend(chunk) {
+    if (!chunk) return;
+    this.until = chunk.until ?? Infinity;
+    for (const [type, at, node, ...values] of chunk.rows) {
       this.times.push(at);
       if (type === "message") this.addMessage(at, node, values);
       else if (type === "discarded") this.discard(at, node, values);
@@ -61,12 +61,12 @@ export class Recording {
     }
   }
 
-  /** The first value of a row of this type, such as the `addresses` of a task; null if none was recorded. */
+  /** Return the first value of the latest row of a type, such as a task's `addresses`, or null if there is none. */
   value(key, type, time) {
     return (time < this.until && this.track(key, type).at(time)?.[0]) || null;
   }
 
-  /** The dispatcher's countdown for a node as { left, length }; null if none is known to run. */
+  /** Return the dispatcher's heartbeat timeout for a node as { left, length }, or null if none is known. */
   expiry(name, time) {
     const [deadline, length] = (time < this.until && this.track(name, "expiry").at(time)) || [null];
     return deadline === null ? null : { left: Math.min(length, Math.max(0, deadline - time)), length };
@@ -75,7 +75,7 @@ export class Recording {
   track(node, type) {
     const tracks = this.nodes.get(node) ?? {};
     this.nodes.set(node, tracks);
-    tracks[type] ??= new Steps([[0], [null]]);
+    tracks[type] ??= new StepFunction([[0], [null]]);
     return tracks[type];
   }
 
@@ -99,35 +99,35 @@ export class Recording {
       fields,
     });
     this.sent.push(sent);
-    this.longestFlight = Math.max(this.longestFlight, delay);
+    this.maxDelay = Math.max(this.maxDelay, delay);
   }
 
   discard(at, src, values) {
     const [dst, protocol, due, kind] = values;
     const message = this.inFlight(protocol, at).find(
-      (one) => one.src === src && one.dst === dst && one.due === due && one.kind === kind,
+      (candidate) => candidate.src === src && candidate.dst === dst && candidate.due === due && candidate.kind === kind,
     );
     if (message) message.discarded = at;
   }
 
-  /** Messages that were sent by `time` and were due at most `linger` before it, oldest first. */
-  around(protocol, time, linger) {
-    const first = after(this.sent, time - linger - this.longestFlight - 1);
-    const last = after(this.sent, time);
+  /** Return the messages that were sent by `time` and were due no more than `linger` earlier, oldest first. */
+  recentMessages(protocol, time, linger) {
+    const first = bisectRight(this.sent, time - linger - this.maxDelay - 1);
+    const last = bisectRight(this.sent, time);
     const recent = this.messages.slice(Math.max(first, last - 2000), last);
-    return recent.filter((one) => one.protocol === protocol && one.due + linger >= time);
+    return recent.filter((candidate) => candidate.protocol === protocol && candidate.due + linger >= time);
   }
 
-  /** The messages on their way that `drop_message` can drop, in the order of their arrival. */
+  /** Return the messages in flight that `drop_message` can drop, in order of arrival. */
   inFlight(protocol, time) {
-    const arriving = this.around(protocol, time, 0).filter(
-      (one) => !one.lost && !one.fields.call && (one.discarded ?? Infinity) > time,
+    const arriving = this.recentMessages(protocol, time, 0).filter(
+      (candidate) => !candidate.lost && !candidate.fields.call && (candidate.discarded ?? Infinity) > time,
     );
     return arriving.sort((a, b) => a.due - b.due);
   }
 
   /**
-   * A Raft server's state; null if none runs on that node.
+   * Return a Raft server's state, or null if no server is running on that node.
    * @returns {Server | null}
    */
   server(name, time) {
@@ -135,51 +135,51 @@ export class Recording {
   }
 
   /**
-   * The same, or the last state that it had before it went down.
+   * Return a Raft server's state. If the server is down, return its last state before that.
    * @returns {Server | null}
    */
   lastKnown(name, time) {
     if (time >= this.until) return serverFromTrace(this.model, name, time, true);
     const { times, values } = this.track(name, "server");
-    return values.slice(Math.max(0, after(times, time) - 2), after(times, time)).findLast(Boolean) ?? null;
+    return values.slice(Math.max(0, bisectRight(times, time) - 2), bisectRight(times, time)).findLast(Boolean) ?? null;
   }
 
-  /** The election timer as { left, length }; null if it does not run. */
+  /** Return a server's election timer as { left, length }, or null if it is not running. */
   timer(name, time) {
     const [deadline, length] = (time < this.until && this.track(name, "timer").at(time)) || [null];
     if (deadline === null || !this.server(name, time)) return null;
     return { left: Math.min(length, Math.max(0, deadline - time)), length };
   }
 
-  /** Whom a node's gossip suspects, as [peer, since when]; null if that was not recorded. */
+  /** Return the peers that a node's gossip suspects, as [peer, start time], or null if that was not recorded. */
   suspects(name, time) {
     if (time >= this.until) return null;
     const { times, values } = this.track(name, "suspects");
-    const last = after(times, time) - 1;
+    const last = bisectRight(times, time) - 1;
     const since = (peer, i) => (values[i - 1]?.[0].includes(peer) ? since(peer, i - 1) : times[i]);
     return (values[last]?.[0] ?? []).map((peer) => [peer, since(peer, last)]);
   }
 
-  /** When the node's agent last sent a heartbeat; null if none was recorded. */
+  /** Return the time of the latest heartbeat from a node's agent, or null if none was recorded. */
   lastHeartbeat(name, time) {
     return time < this.until ? this.track(name, "heartbeat").at(time) : null;
   }
 
   /**
-   * An entry of a server's log. `content` is null if it is not known.
+   * Return an entry of a server's log. Its `content` is null if that was not recorded.
    * @returns {{ term: number, content: string | null } | null}
    */
   entry(name, index, time) {
     if (time >= this.until) {
       const span = this.model
         .log(this.model.byName.get(name), time)
-        .find((one) => one.first <= index && index <= one.last);
+        .find((range) => range.first <= index && index <= range.last);
       return span ? { term: span.term, content: null } : null;
     }
     const { times, values } = this.track(name, "log");
-    for (let i = after(times, time) - 1; i >= 0; i--) {
-      const found = values[i]?.[1][index - values[i][0]];
-      if (found) return { term: found[0], content: found[1] };
+    for (let i = bisectRight(times, time) - 1; i >= 0; i--) {
+      const entry = values[i]?.[1][index - values[i][0]];
+      if (entry) return { term: entry[0], content: entry[1] };
     }
     return null;
   }
@@ -193,7 +193,7 @@ function readServer(row) {
 }
 
 /**
- * What the trace alone tells of a server. Votes count from when they are given, and not from when they arrive.
+ * Approximate a server's state from the trace alone. Votes count when they are cast, not when they arrive.
  * @returns {Server | null}
  */
 function serverFromTrace(model, name, time, evenIfOff = false) {
@@ -211,11 +211,13 @@ function serverFromTrace(model, name, time, evenIfOff = false) {
     term,
     votedFor: ballots.find(([voter, , granted]) => voter === name && granted)?.[1] ?? "",
     leader: "",
-    first: log.find((one) => one.term && !one.snapshot)?.first ?? (log.at(-1)?.last ?? 0) + 1,
+    first: log.find((range) => range.term && !range.snapshot)?.first ?? (log.at(-1)?.last ?? 0) + 1,
     last: log.at(-1)?.last ?? 0,
-    commit: log.findLast((one) => one.applied)?.last ?? 0,
+    commit: log.findLast((range) => range.applied)?.last ?? 0,
     voters: model.members.at(time),
-    votes: Object.fromEntries(ballots.filter((one) => one[1] === name).map(([voter, , granted]) => [voter, granted])),
+    votes: Object.fromEntries(
+      ballots.filter((ballot) => ballot[1] === name).map(([voter, , granted]) => [voter, granted]),
+    ),
     progress: {},
     skipsHeartbeats: false,
   };

@@ -1,68 +1,69 @@
 // @ts-check
-// Nodes on a ring, the links between them, and messages moving along those: shared by the Raft and Gossip views.
+// Lays out nodes on a ring, and draws their links and the messages in flight. Used by the Raft and Gossip views.
 
 import { h } from "./dom.js";
 
 /** @typedef {import("./picture.js").Scene} Scene */
 /**
- * `captions`: places that labels must keep free, as [x, y, half the width].
- * @typedef {{ places: Map<string, number[]>, radius: number, captions?: number[][] }} Ring
+ * `captions` lists areas that message labels must not cover, as [x, y, half width].
+ * @typedef {{ positions: Map<string, number[]>, radius: number, captions?: number[][] }} Ring
  */
 
 export const [RING_WIDTH, RING_HEIGHT] = [540, 470];
 export const RING_BOX = `0 0 ${RING_WIDTH} ${RING_HEIGHT}`;
-/** Seconds on the wall: a message that is faster than QUICK is drawn as an arrow, which fades for LINGER. */
-const [QUICK, LINGER] = [0.15, 0.6];
+/** In real time: a message with a shorter flight is drawn as a static arrow, which then fades out. */
+const [MIN_FLIGHT_SECONDS, FADE_SECONDS] = [0.15, 0.6];
 const [MAX_MESSAGES, MAX_LABELS] = [80, 12];
 
 /**
- * `margin` is the room above and below for labels.
+ * Arrange the nodes on an ellipse, leaving `margin` above and below for labels.
  * @param {string[]} names
  * @returns {Ring}
  */
-export function ringOf(names, margin) {
+export function layOutRing(names, margin) {
   const angles = names.map((_, i) => (2 * Math.PI * i) / names.length - Math.PI / (names.length === 2 ? 1 : 2));
   const sines = angles.map(Math.sin);
   const [top, bottom] = [Math.min(...sines), Math.max(...sines)];
-  const size = Math.min(RING_WIDTH / 2 - 72, (RING_HEIGHT - 2 * margin) / Math.max(bottom - top, 0.01));
-  const wide = names.length === 1 ? 0 : Math.min(RING_WIDTH / 2 - 72, size * 1.12);
-  const y = RING_HEIGHT / 2 - (size * (top + bottom)) / 2;
-  const places = new Map(
-    names.map((name, i) => [name, [RING_WIDTH / 2 + wide * Math.cos(angles[i]), y + size * sines[i]]]),
+  const radiusY = Math.min(RING_WIDTH / 2 - 72, (RING_HEIGHT - 2 * margin) / Math.max(bottom - top, 0.01));
+  const radiusX = names.length === 1 ? 0 : Math.min(RING_WIDTH / 2 - 72, radiusY * 1.12);
+  const y = RING_HEIGHT / 2 - (radiusY * (top + bottom)) / 2;
+  const positions = new Map(
+    names.map((name, i) => [name, [RING_WIDTH / 2 + radiusX * Math.cos(angles[i]), y + radiusY * sines[i]]]),
   );
-  return { places, radius: Math.min(33, (size * Math.PI * 0.66) / Math.max(names.length, 1)) };
+  return { positions, radius: Math.min(33, (radiusY * Math.PI * 0.66) / Math.max(names.length, 1)) };
 }
 
 export function isUpperHalf([, y]) {
   return y < RING_HEIGHT / 2;
 }
 
-/** The end of a long name, which is where the names of hosts usually differ. */
-export function shortName(name, most) {
-  return name.length <= most ? name : `…${name.slice(1 - most)}`;
+/** Shorten a long name, keeping the end because that is where host names usually differ. */
+export function shortName(name, maxLength) {
+  return name.length <= maxLength ? name : `…${name.slice(1 - maxLength)}`;
 }
 
-/** @param {number[]} place */
-export function placeAt([x, y]) {
+/** @param {number[]} position */
+export function translateTo([x, y]) {
   return `translate(${x.toFixed(1)} ${y.toFixed(1)})`;
 }
 
 /**
- * Every link, or with `onlyFaulty` those that a fault concerns. A blocked link is dashed and crossed.
+ * Draw every link, or with `onlyFaulty` only those affected by a fault. A blocked link is dashed and has a cross.
  * @param {Scene} scene
  * @param {Ring} ring
  */
 export function ringLinks(scene, ring, port, onlyFaulty = false) {
   const { model, time } = scene;
-  const slowed = model.linkFaults(time).filter((act) => act.kind !== "partition");
-  const all = [...ring.places];
-  return all.flatMap(([a, [x1, y1]], i) =>
-    all.slice(i + 1).map(([b, [x2, y2]]) => {
-      const [forth, back] = [model.blocked(a, b, time, port), model.blocked(b, a, time, port)];
-      const degraded = slowed.some((act) => concerns(act, a, b));
-      if (onlyFaulty && !forth && !back && !degraded) return null;
-      const state = forth || back ? "cut" : degraded ? "degraded" : "working";
-      const share = forth === back ? 0.5 : forth ? 0.3 : 0.7; // a one-way cut is marked near the silenced sender
+  const degradations = model.linkFaults(time).filter((act) => act.kind !== "partition");
+  const nodes = [...ring.positions];
+  return nodes.flatMap(([a, [x1, y1]], i) =>
+    nodes.slice(i + 1).map(([b, [x2, y2]]) => {
+      const [blockedAToB, blockedBToA] = [model.blocked(a, b, time, port), model.blocked(b, a, time, port)];
+      const degraded = degradations.some((act) => affectsLink(act, a, b));
+      if (onlyFaulty && !blockedAToB && !blockedBToA && !degraded) return null;
+      const state = blockedAToB || blockedBToA ? "cut" : degraded ? "degraded" : "working";
+      // A one-way cut is marked near the sender that is blocked.
+      const fraction = blockedAToB === blockedBToA ? 0.5 : blockedAToB ? 0.3 : 0.7;
       const label = `link between ${a} and ${b}: ${state}`;
       return h(
         `g.link.${state}`,
@@ -70,19 +71,19 @@ export function ringLinks(scene, ring, port, onlyFaulty = false) {
         h("line.reach", { x1, y1, x2, y2 }),
         h("line.wire", { x1, y1, x2, y2 }),
         state !== "working" &&
-          h("text.cross", { x: x1 + share * (x2 - x1), y: y1 + share * (y2 - y1) }, state === "cut" ? "✕" : "~"),
+          h("text.cross", { x: x1 + fraction * (x2 - x1), y: y1 + fraction * (y2 - y1) }, state === "cut" ? "✕" : "~"),
       );
     }),
   );
 }
 
-/** Is a fault of links between these two nodes? */
-export function concerns(fault, a, b) {
+/** Return whether a network fault affects the link between two nodes. */
+export function affectsLink(fault, a, b) {
   return (fault.nodes.includes(a) && fault.peers.includes(b)) || (fault.nodes.includes(b) && fault.peers.includes(a));
 }
 
 /**
- * When the picture shows a message as lost: halfway, unless it was dropped by hand. Infinity if it arrives.
+ * Return when to show a message as lost: when the user dropped it, or else halfway. Infinity if it arrives.
  * @param {import("./recording.js").Message} message
  */
 export function lostAt({ discarded, lost, sent, due }) {
@@ -90,48 +91,49 @@ export function lostAt({ discarded, lost, sent, due }) {
 }
 
 /**
- * `look` gives a message its [label, CSS classes], or null to leave it out. A label that would cover another is left to
- * the tooltip, heartbeats first. Of the quick messages, only the latest `labels` are labelled.
+ * Draw the messages in flight. `styleOf` returns a message's [label, CSS classes], or null to omit it. A label that
+ * would overlap another appears only as a tooltip, and heartbeats have the lowest priority. Among messages drawn as
+ * static arrows, only the latest `maxLabels` get a label.
  * @param {Scene} scene
  * @param {Ring} ring
- * @param {(message: import("./recording.js").Message) => string[] | null} look
+ * @param {(message: import("./recording.js").Message) => string[] | null} styleOf
  */
-export function ringMessages(scene, ring, protocol, look, labels = MAX_LABELS) {
+export function ringMessages(scene, ring, protocol, styleOf, maxLabels = MAX_LABELS) {
   const { time, speed } = scene;
-  const linger = LINGER * speed * 1e6;
-  const shown = [];
-  const ways = new Set();
-  const spots = [...(ring.captions ?? [])];
-  let labelled = 0;
-  const isBeat = (message) => Number(look(message)?.[1].startsWith("beat"));
-  const messages = scene.recording.around(protocol, time, linger).filter(look).reverse();
-  for (const message of messages.sort((a, b) => isBeat(a) - isBeat(b))) {
+  const linger = FADE_SECONDS * speed * 1e6;
+  const elements = [];
+  const usedLinks = new Set();
+  const occupied = [...(ring.captions ?? [])];
+  let labelCount = 0;
+  const isHeartbeat = (message) => Number(styleOf(message)?.[1].startsWith("beat"));
+  const messages = scene.recording.recentMessages(protocol, time, linger).filter(styleOf).reverse();
+  for (const message of messages.sort((a, b) => isHeartbeat(a) - isHeartbeat(b))) {
     const { src, dst, sent, due } = message;
-    const [from, to] = [ring.places.get(src), ring.places.get(dst)];
-    const isQuick = due - sent < QUICK * speed * 1e6;
-    if (!from || !to || from === to || (isQuick && ways.has(`${src} ${dst}`))) continue;
-    const lost = message.lost && isQuick ? sent : lostAt(message);
-    const isLost = time >= lost;
-    const over = Math.min(due, lost);
-    const fade = Math.max(0, time - over) / (isQuick ? linger : linger / 2);
+    const [from, to] = [ring.positions.get(src), ring.positions.get(dst)];
+    const isQuick = due - sent < MIN_FLIGHT_SECONDS * speed * 1e6;
+    if (!from || !to || from === to || (isQuick && usedLinks.has(`${src} ${dst}`))) continue;
+    const lostTime = message.lost && isQuick ? sent : lostAt(message);
+    const isLost = time >= lostTime;
+    const endTime = Math.min(due, lostTime);
+    const fade = Math.max(0, time - endTime) / (isQuick ? linger : linger / 2);
     if (fade > 1 || (fade > 0 && !isQuick && !isLost)) continue;
-    const way = lane(from, to, ring.radius + (isQuick ? 9 : 20), ring.radius / 3.3);
-    const share = isQuick ? (isLost ? 0.4 : 0.66) : (Math.min(time, over) - sent) / Math.max(1, due - sent);
-    const [x, y] = way.at(share);
-    const [label, classes] = look(message) ?? [];
-    const half = tokenWidth(label) / 2;
+    const path = pathBetween(from, to, ring.radius + (isQuick ? 9 : 20), ring.radius / 3.3);
+    const fraction = isQuick ? (isLost ? 0.4 : 0.66) : (Math.min(time, endTime) - sent) / Math.max(1, due - sent);
+    const [x, y] = path.at(fraction);
+    const [label, classes] = styleOf(message) ?? [];
+    const halfWidth = tokenWidth(label) / 2;
     const isCrowded =
-      labelled >= (isQuick ? labels : MAX_LABELS) ||
-      spots.some(([a, b, other]) => Math.abs(a - x) < half + other + 2 && Math.abs(b - y) < 22) ||
-      [...ring.places.values()].some(
+      labelCount >= (isQuick ? maxLabels : MAX_LABELS) ||
+      occupied.some(([a, b, other]) => Math.abs(a - x) < halfWidth + other + 2 && Math.abs(b - y) < 22) ||
+      [...ring.positions.values()].some(
         ([a, b]) =>
-          Math.hypot(Math.max(0, Math.abs(a - x) - half), Math.max(0, Math.abs(b - y) - 10)) < ring.radius - 4,
+          Math.hypot(Math.max(0, Math.abs(a - x) - halfWidth), Math.max(0, Math.abs(b - y) - 10)) < ring.radius - 4,
       );
     const text = isLost ? "✕" : isCrowded ? "" : label;
-    if (text) spots.push([x, y, tokenWidth(text) / 2]);
-    if (text && !isLost) labelled++;
-    ways.add(`${src} ${dst}`);
-    const [[x1, y1], [x2, y2]] = [way.at(0), way.at(isLost ? share : 1)];
+    if (text) occupied.push([x, y, tokenWidth(text) / 2]);
+    if (text && !isLost) labelCount++;
+    usedLinks.add(`${src} ${dst}`);
+    const [[x1, y1], [x2, y2]] = [path.at(0), path.at(isLost ? fraction : 1)];
     const { onclick, ...pick } = scene.pick(
       { kind: "message", id: message.id },
       `${message.kind} from ${src} to ${dst}`,
@@ -143,45 +145,48 @@ export function ringMessages(scene, ring, protocol, look, labels = MAX_LABELS) {
       class: `${classes} ${isLost ? "lost" : ""} ${pick.class}`,
       "fill-opacity": opacity, // cheaper to draw than the opacity of a group
       "stroke-opacity": opacity,
-      onpointerdown: onclick, // it may have moved away before a click is complete
+      onpointerdown: onclick, // the message may move away before a click completes
     };
     const trail = isQuick && h("line", { x1, y1, x2, y2 });
-    shown.push(h("g.message", attributes, h("title", null, label), trail, token(way, x, y, text, isLost)));
-    if (shown.length === MAX_MESSAGES) break;
+    elements.push(h("g.message", attributes, h("title", null, label), trail, messageToken(path, x, y, text, isLost)));
+    if (elements.length === MAX_MESSAGES) break;
   }
-  return shown.reverse();
+  return elements.reverse();
 }
 
 function tokenWidth(text) {
   return Math.max(20, 12 + 7.6 * text.length);
 }
 
-/** A label with a tip that points the way; without a text, only the tip. */
-function token({ dx, dy, angle }, x, y, text, isLost) {
+/** Draw a label with an arrowhead in the direction of travel. Without a text, draw only the arrowhead. */
+function messageToken({ dx, dy, angle }, x, y, text, isLost) {
   const width = tokenWidth(text);
   const tip = text ? Math.min(width / 2 / Math.max(Math.abs(dx), 0.01), 11 / Math.max(Math.abs(dy), 0.01)) : 0;
   return h(
     "g",
-    { transform: placeAt([x, y]) },
+    { transform: translateTo([x, y]) },
     !isLost && h("path", { d: "M-3 -6L8 0L-3 6Z", transform: `rotate(${angle}) translate(${tip.toFixed(1)})` }),
     text && [h("rect", { x: -width / 2, y: -10, width, height: 20, rx: 10 }), h("text", null, text)],
   );
 }
 
-/** The right-hand lane from one node's edge to the other's, so that requests and replies pass each other. */
-export function lane(from, to, edge, aside) {
+/**
+ * Return a straight path that stops `edge` short of both points. It is shifted right by `offset`, so that requests and
+ * replies do not overlap. `at(fraction)` returns a point on it.
+ */
+export function pathBetween(from, to, edge, offset) {
   const [x1, y1, x2, y2] = [...from, ...to];
   const length = Math.hypot(x2 - x1, y2 - y1);
   const [dx, dy] = [(x2 - x1) / length, (y2 - y1) / length];
-  const at = (share) => {
-    const along = edge + share * (length - 2 * edge);
-    return [x1 + dx * along - dy * aside, y1 + dy * along + dx * aside];
+  const at = (fraction) => {
+    const along = edge + fraction * (length - 2 * edge);
+    return [x1 + dx * along - dy * offset, y1 + dy * along + dx * offset];
   };
   return { dx, dy, at, angle: Math.round((Math.atan2(dy, dx) * 180) / Math.PI) };
 }
 
-/** Why messages are missing from the picture; "" if they are not. */
-export function missingMessages({ recording, time }, skipped) {
+/** Return a note that explains why messages are missing from the picture, or "" if none are. */
+export function missingMessagesNote({ recording, time }, skipped) {
   if (time >= recording.until) return "Messages and timers were not recorded for this part of the run.";
   return skipped ? "This run skips heartbeats and probes that cannot fail. To see them all, set “probes: exact”." : "";
 }

@@ -1,11 +1,11 @@
 // @ts-check
-// The keys that act on a live run, the buttons for election timers, and the list of all keys.
+// Keyboard shortcuts that change a live run, the buttons for election timers, and the dialog that lists all keys.
 
 import { find, h } from "./dom.js";
 
 /** @typedef {import("./live.js").LivePage} LivePage */
 
-const FROM_LEADERS = ["Heartbeat", "AppendEntries", "InstallSnapshot"];
+const LEADER_MESSAGES = ["Heartbeat", "AppendEntries", "InstallSnapshot"];
 const VIEWING_KEYS = [
   ["Space", "Play or pause"],
   ["← →", "Step; with Shift, go to the previous or next important event"],
@@ -18,7 +18,7 @@ const VIEWING_KEYS = [
 ];
 
 /**
- * The key, the verb that the page must offer, a description, and what the key does.
+ * Each item has the key, the verb (kind of action) that the page must allow, a description, and the handler.
  * @type {[string, string, string, (page: LivePage) => any][]}
  */
 const ACTION_KEYS = [
@@ -32,23 +32,23 @@ const ACTION_KEYS = [
 
 /** @param {LivePage} page */
 export function addShortcuts(page) {
-  for (const [key, verb, , act] of ACTION_KEYS) {
-    const pressed = (event) => {
+  for (const [key, verb, , handler] of ACTION_KEYS) {
+    const onKey = (event) => {
       if (event.repeat || !page.can(verb)) return;
       page.notify("");
-      act(page);
+      handler(page);
     };
-    page.keyBindings[key] = page.keyBindings[key.toLowerCase()] = pressed;
+    page.keyBindings[key] = page.keyBindings[key.toLowerCase()] = onKey;
   }
-  page.keyBindings["?"] = find("keys").onclick = () => listKeys(page);
+  page.keyBindings["?"] = find("keys").onclick = () => showKeyList(page);
   find("align").onclick = page.keyBindings.A;
   find("spread").onclick = page.keyBindings.T;
 }
 
 /** @param {LivePage} page */
-function listKeys(page) {
-  const acting = ACTION_KEYS.filter(([, verb]) => page.can(verb)).map(([key, , text]) => [key, text]);
-  const rows = [...acting, ...VIEWING_KEYS].map(([key, text]) => [h("dt", null, key), h("dd", null, text)]);
+function showKeyList(page) {
+  const actionKeys = ACTION_KEYS.filter(([, verb]) => page.can(verb)).map(([key, , text]) => [key, text]);
+  const rows = [...actionKeys, ...VIEWING_KEYS].map(([key, text]) => [h("dt", null, key), h("dd", null, text)]);
   page.actions.openList("Keys", h("dl.keys", null, rows));
 }
 
@@ -67,15 +67,16 @@ async function endAllFaults(page) {
 }
 
 /**
- * The first timer runs out when the earliest would have. Spread timers follow a quarter of a timeout apart.
+ * Align or spread the election timers. Aligned timers all expire when the earliest would have. Spread timers start from
+ * that time and are a quarter of a timeout apart.
  * @param {LivePage} page
  */
-async function setTimers(page, spreads) {
+async function setTimers(page, shouldSpread) {
   const { model, recording } = page;
-  // The last messages of a leader that is gone would restart the timers one by one.
-  const late = recording.inFlight("raft", page.time).filter(({ kind }) => FROM_LEADERS.includes(kind));
-  if (late.length && !model.leader.at(page.time)) {
-    const to = Math.max(...late.map(({ due }) => due)) + 1;
+  // Let the last messages of a former leader arrive first. Otherwise they would reset the timers one by one.
+  const leaderMessages = recording.inFlight("raft", page.time).filter(({ kind }) => LEADER_MESSAGES.includes(kind));
+  if (leaderMessages.length && !model.leader.at(page.time)) {
+    const to = Math.max(...leaderMessages.map(({ due }) => due)) + 1;
     if (to > model.end && !page.setup.driven) await page.request({ op: "advance", to });
     page.go(Math.max(to, page.time));
   }
@@ -91,7 +92,7 @@ async function setTimers(page, spreads) {
   const { ok } = await page.act({
     set_timer: timers.map(({ name }) => name),
     left: milliseconds(shortest("left")),
-    ...(spreads ? { apart: milliseconds(shortest("length") / 4) } : {}),
+    ...(shouldSpread ? { apart: milliseconds(shortest("length") / 4) } : {}),
   });
   if (ok && leader) page.notify(`Heartbeats from ${leader} restart the timers. For an election, crash it first.`);
 }

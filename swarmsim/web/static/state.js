@@ -1,8 +1,8 @@
-// What the tasks are doing at one moment, and the table of one task's steps.
+// Works out which tasks are on each node at a given time, and builds the table of one task's steps.
 
-import { clock } from "./model.js";
+import { formatTime } from "./model.js";
 
-/** An element with a class and children; texts stay texts. */
+/** Create a DOM element with a class and children. Strings become text nodes and are never parsed as HTML. */
 export function make(tag, className = "", ...children) {
   const element = document.createElement(tag);
   if (className) element.className = className;
@@ -10,59 +10,59 @@ export function make(tag, className = "", ...children) {
   return element;
 }
 
-/** A link that selects an event. */
-export function reference(seq, text) {
+/** Create a link that selects the event with sequence number `seq`. */
+export function eventLink(seq, text) {
   const link = make("a", "", text);
   link.href = `#e=${seq}`;
   return link;
 }
 
-/** All tasks that the store wants or that really run, by the node on which they are; "" for those without one. */
+/** Group the tasks that are desired or really running by node name. Unassigned tasks are under "". */
 export function tasksByNode(model, time) {
-  const found = new Map();
+  const byNode = new Map();
   for (const task of model.tasks) {
-    const held = model.held(task, time);
+    const stored = model.storedTask(task, time);
     const container = task.container.at(time);
-    const doing = doingOf(held, container);
-    if (!doing) continue;
-    const place = container || (held && held.node) || "";
-    if (!found.has(place)) found.set(place, []);
-    found.get(place).push({ name: held ? held.name : task.id.slice(0, 12), task, held, doing });
+    const displayState = displayStateOf(stored, container);
+    if (!displayState) continue;
+    const node = container || (stored && stored.node) || "";
+    if (!byNode.has(node)) byNode.set(node, []);
+    byNode.get(node).push({ name: stored ? stored.name : task.id.slice(0, 12), task, stored, displayState });
   }
-  return found;
+  return byNode;
 }
 
-/** As the node lanes count: what runs, what the store only believes, what is on its way. */
-function doingOf(held, container) {
-  const wanted = held !== null && ["RUNNING", "READY", "COMPLETE"].includes(held.desired);
-  if (container) return wanted ? "running" : "stopping";
-  if (held === null) return "";
-  if (held.state === "RUNNING") return "gone";
-  const over = ["COMPLETE", "SHUTDOWN", "FAILED", "REJECTED", "ORPHANED"].includes(held.state);
-  if (!wanted || over) return "";
-  return held.state === "NEW" || held.state === "PENDING" ? "waiting" : "starting";
+/** Compare a task's stored state with its real container. Return "" if the task should not be shown. */
+function displayStateOf(stored, container) {
+  const isDesired = stored !== null && ["RUNNING", "READY", "COMPLETE"].includes(stored.desired);
+  if (container) return isDesired ? "running" : "stopping";
+  if (stored === null) return "";
+  if (stored.state === "RUNNING") return "gone";
+  const hasEnded = ["COMPLETE", "SHUTDOWN", "FAILED", "REJECTED", "ORPHANED"].includes(stored.state);
+  if (!isDesired || hasEnded) return "";
+  return stored.state === "NEW" || stored.state === "PENDING" ? "waiting" : "starting";
 }
 
-// ---- one task's way through the stages, as `swarmsim run --pipeline` prints it ----
+// ---- one task's steps through the pipeline, as printed by `swarmsim run --pipeline` ----
 
-/** A heading and a table of the task's steps. */
+/** Return a heading and a table of the task's steps. Steps after `time` get the class `later`. */
 export function pipelineTable(model, task, time, selected) {
   const steps = model.pipeline(task);
-  const heads = ["seconds", "stage", "Raft index", "event"].map((text) => make("th", "", text));
+  const headers = ["seconds", "stage", "Raft index", "event"].map((text) => make("th", "", text));
   const rows = steps.map((seq) => {
     const row = make(
       "tr",
       model.time(seq) > time ? "later" : "",
-      make("td", "when", clock(model.time(seq))),
+      make("td", "when", formatTime(model.time(seq))),
       make("td", "", model.stage(seq)),
       make("td", "", String(model.field(seq, "index"))),
-      make("td", "", reference(seq, model.predicate(seq))),
+      make("td", "", eventLink(seq, model.predicate(seq))),
     );
     if (seq === selected) row.setAttribute("aria-current", "true");
     return row;
   });
   return [
     make("h3", "", `${model.field(Math.abs(task.changes.at(-1)), "name")} (task ${task.id.slice(0, 12)})`),
-    make("table", "", make("thead", "", make("tr", "", ...heads)), make("tbody", "", ...rows)),
+    make("table", "", make("thead", "", make("tr", "", ...headers)), make("tbody", "", ...rows)),
   ];
 }

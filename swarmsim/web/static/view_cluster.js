@@ -1,15 +1,16 @@
 // @ts-check
-// The Cluster view: services with desired beside actual, and nodes holding their tasks, grouped by partition.
+// The Cluster view: shows each service's desired and actual replicas, and each node's tasks, grouped by network
+// partition. A "chip" is the small button that stands for a task, and "pips" are the segments of a meter.
 
-import { natural } from "./docker.js";
+import { compareNatural } from "./docker.js";
 import { h } from "./dom.js";
 import { tasksByNode } from "./state.js";
 
 /** @typedef {import("./picture.js").Scene} Scene */
 
 const [MAX_CARDS, MAX_CHIPS, MAX_PIPS, MAX_SERVICES] = [48, 18, 24, 24];
-/** Microseconds: how long a heartbeat stays in the picture, and how often the countdowns are drawn. */
-const [BEAT_SHOWN, COUNTDOWN_STEP] = [1_200_000, 250_000];
+/** In microseconds: how long a heartbeat stays highlighted, and the interval between redraws of the countdowns. */
+const [HEARTBEAT_HIGHLIGHT_TIME, COUNTDOWN_STEP] = [1_200_000, 250_000];
 const CHIP_STATES = {
   running: "running",
   starting: "starting",
@@ -31,7 +32,7 @@ export function serviceClass(model, name) {
 }
 
 /**
- * A task as a button, in the colour of its service. Every second version is drawn dark.
+ * Draw a task as a button in the color of its service. Even-numbered versions are dark.
  * @param {Scene} scene
  */
 export function taskChip(scene, task, name, state, note = "", details = /** @type {string[]} */ ([])) {
@@ -47,25 +48,33 @@ export function taskChip(scene, task, name, state, note = "", details = /** @typ
   );
 }
 
-/** The first items as `draw` shows them, and the number of those for which there is no room. */
-export function limited(items, most, draw) {
-  return [...items.slice(0, most).map(draw), items.length > most && h("span.more", null, `+${items.length - most}`)];
+/** Render the first `limit` items with `draw`, followed by a count of the remaining items. */
+export function renderLimited(items, limit, draw) {
+  return [...items.slice(0, limit).map(draw), items.length > limit && h("span.more", null, `+${items.length - limit}`)];
 }
 
-function byName(tasks) {
-  return [...tasks].sort((a, b) => natural(a.name, b.name));
+function sortedByName(tasks) {
+  return [...tasks].sort((a, b) => compareNatural(a.name, b.name));
 }
 
-/** @param {Scene} scene */
+/**
+ * Return the services that exist. A service's `held` is its record in the store, with the mode at index 1 and the
+ * update state at index 7.
+ * @param {Scene} scene
+ */
 export function currentServices({ model, time }) {
   return model.services.filter((service) => service.held.at(time));
 }
 
-/** Buttons for one replica less and one more, where the page can act. */
+/** Draw the buttons that remove or add one replica, if the page allows scaling. */
 export function scaleButtons(scene, service) {
   if (!scene.can("scale") || service.held.at(scene.time)[1] !== "replicated") return null;
-  const button = (by, sign, words) =>
-    h("button.round", { "aria-label": `${words} ${service.name}`, onclick: () => scene.scale(service.name, by) }, sign);
+  const button = (delta, sign, label) =>
+    h(
+      "button.round",
+      { "aria-label": `${label} ${service.name}`, onclick: () => scene.scale(service.name, delta) },
+      sign,
+    );
   return h("span.scale", null, button(-1, "−", "Scale down"), button(1, "+", "Scale up"));
 }
 
@@ -73,23 +82,28 @@ export function scaleButtons(scene, service) {
 function serviceCard(scene, service, tasks) {
   const { model, time } = scene;
   const { name } = service;
-  const own = tasks.filter(({ task }) => task.service === name);
-  const wanted = service.wanted.at(time);
-  const running = own.filter(({ doing }) => doing === "running" || doing === "stopping").length;
-  const believed = own.filter(({ held }) => held?.state === "RUNNING").length;
-  const most = Math.max(wanted, running, believed, 1);
+  const serviceTasks = tasks.filter(({ task }) => task.service === name);
+  const desired = service.wanted.at(time);
+  const running = serviceTasks.filter(
+    ({ displayState }) => displayState === "running" || displayState === "stopping",
+  ).length;
+  const storedAsRunning = serviceTasks.filter(({ stored }) => stored?.state === "RUNNING").length;
+  const maxCount = Math.max(desired, running, storedAsRunning, 1);
   const meter = (label, count, kind) => [
     h("dt", null, label),
-    h("dd", { class: count === wanted ? "" : "bad" }, count),
-    h("dd.meter", { class: kind, style: { "--share": count / most, "--pips": most <= MAX_PIPS ? most : 1 } }),
+    h("dd", { class: count === desired ? "" : "bad" }, count),
+    h("dd.meter", {
+      class: kind,
+      style: { "--share": count / maxCount, "--pips": maxCount <= MAX_PIPS ? maxCount : 1 },
+    }),
   ];
   const update = service.held.at(time)[7];
   const versions = model.versions(name, time);
-  const used = new Set(own.map(({ task }) => model.version(task)));
+  const usedVersions = new Set(serviceTasks.map(({ task }) => model.version(task)));
   const images = versions.map(({ image }, i) => {
-    const shown = image.split("@")[0];
-    if (versions.length === 1) return h("span", null, shown);
-    return used.has(i + 1) && h("span.version", { class: i % 2 ? "even" : "" }, `v${i + 1} ${shown}`);
+    const imageName = image.split("@")[0];
+    if (versions.length === 1) return h("span", null, imageName);
+    return usedVersions.has(i + 1) && h("span.version", { class: i % 2 ? "even" : "" }, `v${i + 1} ${imageName}`);
   });
   return h(
     `section.service.${serviceClass(model, name)}`,
@@ -105,18 +119,18 @@ function serviceCard(scene, service, tasks) {
     h(
       "dl",
       null,
-      meter("desired", wanted, "desired"),
-      meter("believed to run", believed, ""),
+      meter("desired", desired, "desired"),
+      meter("believed to run", storedAsRunning, ""),
       meter("really running", running, ""),
     ),
   );
 }
 
-/** The role in a node's certificate; "" if it has none. The trace does not mention those of the first nodes. */
+/** Return the role in a node's certificate, or "" if it has none. The initial nodes have no certificate events. */
 function certificateOf(model, name, time) {
-  const own = (kind) => model.ofKind(kind, time).findLast((seq) => model.host(seq) === name) ?? 0;
-  const [taken, left] = [own("RoleTaken"), own("NodeLeft")];
-  if (taken || left) return taken > left ? model.field(taken, "role").toLowerCase() : "";
+  const latestEvent = (kind) => model.ofKind(kind, time).findLast((seq) => model.host(seq) === name) ?? 0;
+  const [roleSeq, leaveSeq] = [latestEvent("RoleTaken"), latestEvent("NodeLeft")];
+  if (roleSeq || leaveSeq) return roleSeq > leaveSeq ? model.field(roleSeq, "role").toLowerCase() : "";
   const { times, values } = model.members;
   if (values.some((names, i) => times[i] <= time && names.includes(name))) return "manager";
   return model.byName.get(name).state.at(time) ? "worker" : "";
@@ -128,7 +142,7 @@ function columnsFor(cards) {
   return cards <= 15 ? 5 : Math.max(6, Math.ceil(cards / 5));
 }
 
-/** Until there are services, the view is about forming the swarm, and nodes show their certificates. */
+/** Return whether the swarm has no services yet. The nodes then show their certificates instead of tasks. */
 function isForming({ model, time }) {
   const isDeploying = model.acts.some((act) => /^(create|deploy)$/.test(act.kind) && act.at <= time);
   const isAboutToDeploy = time === 0 && model.members.at(time).length > 0;
@@ -136,18 +150,14 @@ function isForming({ model, time }) {
 }
 
 /**
- * A node's certificate, and how its latest attempt to join went. The leader signs all certificates.
+ * Draw a node's certificate and the result of its latest attempt to join. The leader signs all certificates.
  * @param {Scene} scene
  */
 function credentials({ model, time }, name, isLeader) {
   const role = certificateOf(model, name, time);
   const join = model.acts.findLast((act) => act.kind === "join" && act.at <= time && act.nodes.includes(name));
-  const [state, outcome] =
-    time < (join?.until ?? Infinity)
-      ? ["token", "… shows a join token"]
-      : join.error
-        ? ["token bad", "✗ could not join"]
-        : ["token good", "✓ joined with a token"];
+  const result = join?.error ? ["token bad", "✗ could not join"] : ["token good", "✓ joined with a token"];
+  const [state, outcome] = time < (join?.until ?? Infinity) ? ["token", "… shows a join token"] : result;
   return h(
     "ul.credentials",
     null,
@@ -158,28 +168,28 @@ function credentials({ model, time }, name, isLeader) {
 }
 
 /**
- * A node's latest heartbeat, and the time until the leader marks the node as down.
+ * Draw a node's latest heartbeat, and the time until the leader marks the node as down.
  * @param {Scene} scene
  */
 function heartbeatCountdown({ model, recording, time }, name) {
   const expiry = recording.expiry(name, time);
   const leader = model.leader.at(time);
   if (!expiry || !leader || model.byName.get(name).state.at(time) !== "READY") return null;
-  const isBeating = time - (recording.lastHeartbeat(name, time) ?? -Infinity) < BEAT_SHOWN;
-  const left = `${Math.ceil(expiry.left / 1e6)} s`;
+  const isBeating = time - (recording.lastHeartbeat(name, time) ?? -Infinity) < HEARTBEAT_HIGHLIGHT_TIME;
+  const remaining = `${Math.ceil(expiry.left / 1e6)} s`;
   return h(
     "div.countdown",
     {
       class: expiry.left < 0.6 * expiry.length ? "overdue" : "",
-      title: `Without another heartbeat, ${leader} marks ${name} as down in ${left}.`,
+      title: `Without another heartbeat, ${leader} marks ${name} as down in ${remaining}.`,
     },
     h("span.beat", { class: isBeating ? "sent" : "" }, "♥", h("small", null, ` → ${leader}`)),
     h("div.meter", { style: { "--share": (expiry.left / expiry.length).toFixed(2), "--pips": 1 } }),
-    h("span.left", null, h("small", null, "down in "), left),
+    h("span.left", null, h("small", null, "down in "), remaining),
   );
 }
 
-/** Whether the managers have a quorum and a leader. */
+/** Draw the card that shows whether the managers have a quorum and a leader. */
 function quorumCard(model, sides, time) {
   const members = model.members.at(time);
   if (!members.length) return null;
@@ -205,49 +215,54 @@ function nodeCard(scene, node, tasks) {
   const { name, on, role, state, availability } = model.node(node, time);
   const title =
     role === "L" && on ? "leader" : model.members.at(time).includes(name) ? "manager" : state ? "worker" : "host";
-  const belief = !state
+  const listedAs = !state
     ? "not in the swarm"
     : [state, availability === "ACTIVE" ? "" : availability].filter(Boolean).join(", ");
-  const isMistaken = state === "READY" ? !on : state === "DOWN" && on;
-  const chips = limited(byName(tasks), MAX_CHIPS, (one) => taskChip(scene, one.task, one.name, one.doing));
-  const { onclick, ...pick } = scene.pick({ kind: "node", name }, `${name}: ${title}, ${on ? "on" : "off"}, ${belief}`);
+  const isStale = state === "READY" ? !on : state === "DOWN" && on;
+  const chips = renderLimited(sortedByName(tasks), MAX_CHIPS, (entry) =>
+    taskChip(scene, entry.task, entry.name, entry.displayState),
+  );
+  const { onclick, ...pick } = scene.pick(
+    { kind: "node", name },
+    `${name}: ${title}, ${on ? "on" : "off"}, ${listedAs}`,
+  );
   return h(
     `section.node.${title}${on ? "" : ".off"}`,
     { key: name, class: pick.class, onclick },
     h("header", null, h("button.title", pick, name), h("span.role", null, title)),
     h(
       "p.status",
-      { class: isMistaken ? "mistaken" : "" },
+      { class: isStale ? "mistaken" : "" },
       h("span", { class: on ? "good" : "bad" }, on ? "● on" : "✕ off"),
       h(
         "span",
         { class: state === "READY" || !state ? "" : "bad" },
-        state ? `${isMistaken ? "but " : ""}listed ${belief}` : belief,
+        state ? `${isStale ? "but " : ""}listed ${listedAs}` : listedAs,
       ),
     ),
     heartbeatCountdown(scene, name),
-    scene.still("forming", () => isForming(scene))
+    scene.memo("forming", () => isForming(scene))
       ? credentials(scene, name, title === "leader")
       : h("div.chips", null, chips),
   );
 }
 
-/** The groups of nodes that can still connect to each other on the control port, the largest first. */
-function sidesOf(model, nodes, time) {
+/** Split the nodes into groups that are still connected on the control port, largest first. */
+function partitionSides(model, nodes, time) {
   if (!model.blocks.at(time).length) return [nodes];
-  const left = new Set(nodes);
+  const unvisited = new Set(nodes);
   const sides = [];
-  for (const start of left) {
+  for (const start of unvisited) {
     const side = [start];
-    left.delete(start);
+    unvisited.delete(start);
     for (const { name } of side) {
-      for (const other of left) {
+      for (const other of unvisited) {
         if (model.blocked(name, other.name, time) && model.blocked(other.name, name, time)) continue;
         side.push(other);
-        left.delete(other);
+        unvisited.delete(other);
       }
     }
-    sides.push(byName(side));
+    sides.push(sortedByName(side));
   }
   return sides.sort((a, b) => b.length - a.length);
 }
@@ -261,20 +276,24 @@ function hasCountdowns({ model, recording, time }) {
 function clusterBoard(scene) {
   const { model, time } = scene;
   const tasks = tasksByNode(model, time);
-  const all = [...tasks.values()].flat();
+  const allTasks = [...tasks.values()].flat();
   const present = model.nodes.filter((node) => node.since <= time);
-  const shown = byName(present.slice(0, MAX_CARDS));
-  const sides = sidesOf(model, shown, time);
+  const shown = sortedByName(present.slice(0, MAX_CARDS));
+  const sides = partitionSides(model, shown, time);
   const members = model.members.at(time);
   const columns = scene.narrow ? 2 : columnsFor(shown.length);
   const rows = Math.ceil(shown.length / columns);
   const side = (nodes, i) => {
     const managers = managersUp(nodes, members, time);
     const hasQuorum = 2 * managers > members.length;
-    const across = sides.length === 1 || scene.narrow ? columns : Math.ceil(nodes.length / rows);
+    const sideColumns = sides.length === 1 || scene.narrow ? columns : Math.ceil(nodes.length / rows);
     return h(
       "div.side",
-      { key: i, class: sides.length === 1 ? "" : hasQuorum ? "quorum" : "minority", style: { "--columns": across } },
+      {
+        key: i,
+        class: sides.length === 1 ? "" : hasQuorum ? "quorum" : "minority",
+        style: { "--columns": sideColumns },
+      },
       sides.length > 1 &&
         h("h3", null, `${managers} of ${members.length} managers: ${hasQuorum ? "quorum" : "no quorum"}`),
       h(
@@ -286,24 +305,19 @@ function clusterBoard(scene) {
   };
   const waiting = tasks.get("") ?? [];
   const faults = model.linkFaults(time).map((act) => h("span.bad", null, `✕ ${act.text}`));
-  const sample = (state, words) => h("span", null, h(`i.chip.service-0.${state}`), words);
+  const sample = (state, label) => h("span", null, h(`i.chip.service-0.${state}`), label);
+  let density = "";
+  if (shown.length > 8) density = shown.length > 24 ? "dense packed" : "dense";
+  else if (!scene.narrow && [...tasks.values()].every((nodeTasks) => nodeTasks.length <= 4)) density = "roomy";
   return h(
     "div.cluster-view",
-    {
-      key: "cluster",
-      class:
-        shown.length > 8
-          ? `dense${shown.length > 24 ? " packed" : ""}`
-          : !scene.narrow && [...tasks.values()].every((some) => some.length <= 4)
-            ? "roomy"
-            : "",
-    },
+    { key: "cluster", class: density },
     h(
       "div.services",
       null,
       currentServices(scene)
         .slice(0, MAX_SERVICES)
-        .map((service) => serviceCard(scene, service, all)),
+        .map((service) => serviceCard(scene, service, allTasks)),
       waiting.length > 0 &&
         h(
           "section.service.waiting",
@@ -312,10 +326,10 @@ function clusterBoard(scene) {
           h(
             "div.chips",
             null,
-            limited(waiting, 8, (one) => taskChip(scene, one.task, one.name, one.doing)),
+            renderLimited(waiting, 8, (entry) => taskChip(scene, entry.task, entry.name, entry.displayState)),
           ),
         ),
-      quorumCard(model, present.length > shown.length ? sidesOf(model, present, time) : sides, time),
+      quorumCard(model, present.length > shown.length ? partitionSides(model, present, time) : sides, time),
     ),
     h("div.sides", null, sides.map(side)),
     h(
@@ -324,7 +338,7 @@ function clusterBoard(scene) {
       faults,
       model.network.at(time).map((text) => h("span.bad", null, text)),
       present.length > shown.length && h("span", null, `${present.length - shown.length} more nodes are not shown`),
-      all.length > 0 && [
+      allTasks.length > 0 && [
         sample("running", "running"),
         sample("starting", "starting"),
         sample("stopping", "no longer wanted"),
@@ -356,7 +370,7 @@ export const clusterView = {
   ],
 
   draw: (scene) =>
-    scene.still("board", () => clusterBoard(scene), hasCountdowns(scene) && Math.floor(scene.time / COUNTDOWN_STEP)),
+    scene.memo("board", () => clusterBoard(scene), hasCountdowns(scene) && Math.floor(scene.time / COUNTDOWN_STEP)),
 
   explain(scene) {
     const { model, time } = scene;
@@ -371,11 +385,11 @@ export const clusterView = {
     const updating = services.find((service) => /^(UPDATING|ROLLBACK_STARTED)$/.test(service.held.at(time)[7]));
     if (updating)
       return `${updating.name} is being updated. Its tasks are replaced a few at a time by tasks of the new version.`;
-    const differs = services.find((service) => service.serving.at(time) !== service.wanted.at(time));
-    if (differs)
-      return `${differs.name} should have ${differs.wanted.at(time)} replicas, and ${differs.serving.at(time)} are serving.`;
-    const cutOff = model.linkFaults(time).find((act) => act.kind === "partition");
-    if (cutOff)
+    const unconverged = services.find((service) => service.serving.at(time) !== service.wanted.at(time));
+    if (unconverged)
+      return `${unconverged.name} should have ${unconverged.wanted.at(time)} replicas, and ${unconverged.serving.at(time)} are serving.`;
+    const partition = model.linkFaults(time).find((act) => act.kind === "partition");
+    if (partition)
       return "The network is partitioned. Containers keep running on every side, but only a side with a quorum of managers can change anything.";
     return services.length
       ? "Every service has as many replicas as desired, so the orchestrator has nothing to do."

@@ -1,10 +1,11 @@
 // @ts-check
-// The Pipeline view: each task at the stage that handled it last, one task's steps, and the scheduler's reasons.
+// The Pipeline view: shows each task at the stage that handled it last, the steps of one task, and the reasons for the
+// scheduler's decision. `stored` is a task's record in the managers' store, and `seq` is an event's number.
 
-import { natural } from "./docker.js";
+import { compareNatural } from "./docker.js";
 import { h } from "./dom.js";
-import { after, clock } from "./model.js";
-import { currentServices, limited, scaleButtons, serviceClass, taskChip } from "./view_cluster.js";
+import { bisectRight, formatTime } from "./model.js";
+import { currentServices, renderLimited, scaleButtons, serviceClass, taskChip } from "./view_cluster.js";
 
 /** @typedef {import("./picture.js").Scene} Scene */
 
@@ -17,9 +18,9 @@ const PIPELINE = [
   ["agent", "runs containers"],
 ];
 const MAX_REASONS = 20;
-/** With more tasks at a stage, there is no room for their addresses and nodes. */
-const MAX_DETAILED = 3;
-const ENDED = /^(COMPLETE|SHUTDOWN|FAILED|REJECTED|ORPHANED|REMOVE)$/;
+/** With more tasks than this at a stage, there is no room to show their addresses and nodes. */
+const MAX_DETAILED_TASKS = 3;
+const FINAL_STATES = /^(COMPLETE|SHUTDOWN|FAILED|REJECTED|ORPHANED|REMOVE)$/;
 const FILTER_REASONS = {
   resources: "lacks the resources",
   plugins: "lacks a plugin",
@@ -30,21 +31,27 @@ const FILTER_REASONS = {
   volumes: "cannot mount the volume",
 };
 
-/** The tasks that are wanted and not over, each with the index of its stage. */
+/** Return the tasks that are desired and have not ended, each with the index of its stage. */
 function tasksInStages(model, time) {
   return model.tasks.flatMap((task) => {
-    const held = model.held(task, time);
-    if (!held || ENDED.test(held.state) || /SHUTDOWN|REMOVE/.test(held.desired)) return [];
-    const runs = Boolean(task.container.at(time));
-    const stage = stageOf(model, task, held, time);
-    const state = runs ? "running" : held.state === "RUNNING" ? "gone" : "starting";
+    const stored = model.storedTask(task, time);
+    if (!stored || FINAL_STATES.test(stored.state) || /SHUTDOWN|REMOVE/.test(stored.desired)) return [];
+    const isRunning = Boolean(task.container.at(time));
+    const stage = stageOf(model, task, stored, time);
+    const state = isRunning ? "running" : stored.state === "RUNNING" ? "gone" : "starting";
     return [
-      { task, held, stage, state, isStuck: held.state === "NEW" ? stage === 2 : stage === 3 && Boolean(held.error) },
+      {
+        task,
+        stored,
+        stage,
+        state,
+        isStuck: stored.state === "NEW" ? stage === 2 : stage === 3 && Boolean(stored.error),
+      },
     ];
   });
 }
 
-/** The events of a task up to that time. While a run is live, the first and the dispatcher's are looked up here. */
+/** Return a task's events up to `time`. A live run does not list the API's and dispatcher's, so look those up. */
 function stepsOf(model, task, time) {
   const steps = new Set([...model.pipeline(task), ...(model.eventsOfTask.get(task.id) ?? [])]);
   const created = Math.abs(task.changes[0]);
@@ -55,19 +62,19 @@ function stepsOf(model, task, time) {
   return [...all].filter((seq) => seq && model.time(seq) <= time).sort((a, b) => a - b);
 }
 
-/** The dispatcher's first message to the task's node after it was assigned; 0 if there is none. */
+/** Return the dispatcher's first message to the task's node after the assignment, or 0 if there is none. */
 function assignmentMessage(model, task) {
   const assigned = task.changes.find((seq) => seq > 0 && model.field(seq, "now") === "ASSIGNED");
   const messages = model.byKind.get("AssignmentsSent") ?? [];
-  for (let i = assigned ? after(messages, assigned) : messages.length; i < messages.length; i++) {
+  for (let i = assigned ? bisectRight(messages, assigned) : messages.length; i < messages.length; i++) {
     if (model.host(messages[i]) === model.host(assigned)) return messages[i];
   }
   return 0;
 }
 
-/** The index of the stage that has handled a task last. One that cannot go on is at the stage that refuses it. */
+/** Return the index of the stage that handled a task last. A stuck task is at the stage that cannot handle it. */
 function stageOf(model, task, { state, error }, time) {
-  const last = model.last(time);
+  const last = model.lastSeq(time);
   const has = (kind) => model.eventsOfTask.get(task.id)?.some((seq) => seq <= last && model.kindOf(seq) === kind);
   if (state === "NEW") return has("TaskNotAllocated") ? 2 : 1;
   if (state === "PENDING") return error ? 3 : 2;
@@ -75,7 +82,7 @@ function stageOf(model, task, { state, error }, time) {
   return (assignmentMessage(model, task) || Infinity) <= last ? 4 : 3;
 }
 
-/** The selected task. Otherwise the one that is least advanced, or else one that is stuck, or else the newest. */
+/** Return the selected task. Otherwise prefer the least advanced starting task, then a stuck one, then the newest. */
 function followedTask({ model, selected, time }, tasks) {
   const chosen = selected?.kind === "task" && model.tasksById.get(selected.id);
   if (chosen && chosen.created <= time) return chosen;
@@ -91,20 +98,23 @@ function leastAdvanced(tasks) {
 /** @param {Scene} scene */
 function stepCard(scene, steps, stage, name) {
   const { model } = scene;
-  const own = steps.filter((seq) => model.stage(seq) === stage);
-  const writes = own.filter((seq) => model.field(seq, "index") !== "");
-  // Later writes of the orchestrator and the dispatcher only follow up on the task's first pass.
-  const seq = { orchestrator: writes[0], dispatcher: own[0], agent: own.at(-1) }[stage] ?? writes.at(-1) ?? own.at(-1);
+  const stageSteps = steps.filter((seq) => model.stage(seq) === stage);
+  const writes = stageSteps.filter((seq) => model.field(seq, "index") !== "");
+  // Later writes by the orchestrator and the dispatcher are only follow-ups, so show their first ones.
+  const seq =
+    { orchestrator: writes[0], dispatcher: stageSteps[0], agent: stageSteps.at(-1) }[stage] ??
+    writes.at(-1) ??
+    stageSteps.at(-1);
   if (!seq) return h("div.step.later", null, `${name} has not been here yet`);
   const report =
-    stage === "agent" && steps.findLast((one) => model.stage(one) === "dispatcher" && model.field(one, "index"));
+    stage === "agent" && steps.findLast((step) => model.stage(step) === "dispatcher" && model.field(step, "index"));
   const index = model.field(report || seq, "index");
   const server = model.leader.at(scene.time) || model.leader.at(model.time(seq));
   return h(
     "div.step",
     null,
-    h("span.when", null, `${clock(model.time(seq))} s`),
-    h("a", { href: `#e=${seq}`, title: model.said(seq) }, model.predicate(seq).replace("replicated, ", "")),
+    h("span.when", null, `${formatTime(model.time(seq))} s`),
+    h("a", { href: `#e=${seq}`, title: model.describe(seq) }, model.predicate(seq).replace("replicated, ", "")),
     index
       ? h(
           "button.raft-entry",
@@ -122,36 +132,36 @@ function whyUnavailable({ state, availability }) {
   return { DRAIN: "is drained", PAUSE: "is paused" }[availability] ?? `is listed as ${state}`;
 }
 
-/** For each node, why the scheduler chose it or did not, at the task's latest decision. */
+/** For each node, explain why the scheduler's latest decision about the task did or did not choose it. */
 export function schedulerReasons(model, steps) {
-  const seq = steps.findLast((one) => /^Task(Not)?Placed$/.test(model.kindOf(one)));
+  const seq = steps.findLast((step) => /^Task(Not)?Placed$/.test(model.kindOf(step)));
   if (!seq) return [];
   const time = model.time(seq);
-  const { task: id, node: chosen, why, tied, refusals } = model.fields(seq);
+  const { task: id, node: chosen, why: reason, tied, refusals } = model.fields(seq);
   const refused = JSON.parse(refusals || "[]");
-  const unnamed = refused.some(([, count, names]) => count > names.length);
+  const hasUnnamedNodes = refused.some(([, count, names]) => count > names.length);
   const { service } = model.tasksById.get(id);
   const isPlacedBefore = (task) =>
-    (model.eventsOfTask.get(task.id) ?? []).some((one) => one < seq && model.kindOf(one) === "TaskPlaced");
+    (model.eventsOfTask.get(task.id) ?? []).some((step) => step < seq && model.kindOf(step) === "TaskPlaced");
   const active = model.tasks
     .filter(isPlacedBefore)
-    .map((task) => ({ service: task.service, ...model.held(task, time) }))
+    .map((task) => ({ service: task.service, ...model.storedTask(task, time) }))
     .filter(({ desired }) => /^(READY|RUNNING|COMPLETE)$/.test(desired));
-  const nodes = model.nodes.filter((node) => node.state.at(time)).sort((a, b) => natural(a.name, b.name));
+  const nodes = model.nodes.filter((node) => node.state.at(time)).sort((a, b) => compareNatural(a.name, b.name));
   const byNode = new Map(nodes.map(({ name }) => [name, []]));
   for (const task of active) byNode.get(task.node)?.push(task);
   if (nodes.length > MAX_REASONS) nodes.sort((a, b) => Number(b.name === chosen) - Number(a.name === chosen));
   return nodes.map((node) => {
     const { name } = node;
-    const here = byNode.get(name);
-    const load = `had ${here.filter((task) => task.service === service).length} of ${service}, ${here.length} in all`;
+    const nodeTasks = byNode.get(name);
+    const load = `had ${nodeTasks.filter((task) => task.service === service).length} of ${service}, ${nodeTasks.length} in all`;
     const filter = refused.find(([, , names]) => names.includes(name))?.[0];
     if (name === chosen)
-      return { name, verdict: "chosen", text: load, why: tied > 1 ? `${why} (${tied} nodes tied)` : why };
+      return { name, verdict: "chosen", text: load, why: tied > 1 ? `${reason} (${tied} nodes tied)` : reason };
     if (filter === "ready") return { name, verdict: "refused", text: whyUnavailable(model.node(node, time)) };
     if (filter) return { name, verdict: "refused", text: FILTER_REASONS[filter] ?? filter };
-    if (why === "bound to this node") return { name, verdict: "refused", text: "is not the task's node" };
-    return { name, verdict: "passed", text: unnamed ? `${load}; may be filtered out` : load };
+    if (reason === "bound to this node") return { name, verdict: "refused", text: "is not the task's node" };
+    return { name, verdict: "passed", text: hasUnnamedNodes ? `${load}; may be filtered out` : load };
   });
 }
 
@@ -161,7 +171,7 @@ function pipelineBoard(scene) {
   const tasks = tasksInStages(model, time);
   const followed = followedTask(scene, tasks);
   const steps = followed ? stepsOf(model, followed, time) : [];
-  const specs = limited(currentServices(scene), 5, (service) =>
+  const specs = renderLimited(currentServices(scene), 5, (service) =>
     h(
       `div.spec.${serviceClass(model, service.name)}`,
       { key: service.name },
@@ -175,35 +185,36 @@ function pipelineBoard(scene) {
   );
   // Six rows of chips fit above the steps. A chip is about as wide as its name, and wider with a version.
   const chipWidth = tasks.reduce(
-    (widest, { task, held }) =>
-      Math.max(widest, 0.58 * held.name.length + (model.versions(task.service, time).length > 1 ? 3.2 : 1.5)),
+    (widest, { task, stored }) =>
+      Math.max(widest, 0.58 * stored.name.length + (model.versions(task.service, time).length > 1 ? 3.2 : 1.5)),
     4,
   );
-  const most = 6 * Math.max(1, Math.floor((scene.narrow ? scene.width - 12 : scene.width / 6 - 1.2) / chipWidth));
+  const maxChips = 6 * Math.max(1, Math.floor((scene.narrow ? scene.width - 12 : scene.width / 6 - 1.2) / chipWidth));
   const column = (_, i) => {
-    const [stage, does] = PIPELINE[i];
-    const here = tasks
-      .filter((one) => one.stage === i)
+    const [stage, description] = PIPELINE[i];
+    const stageTasks = tasks
+      .filter((entry) => entry.stage === i)
       .sort(
         (a, b) =>
           Number(b.task === followed) - Number(a.task === followed) ||
           Number(a.state === "running") - Number(b.state === "running"),
       );
-    const chips = limited(here, most, ({ task, held, state, isStuck }) => {
+    const chips = renderLimited(stageTasks, maxChips, ({ task, stored, state, isStuck }) => {
       const classes = `${state}${isStuck ? ".stuck" : ""}${task === followed ? ".followed" : ""}`;
-      const note = [held.state, held.node, held.error].filter(Boolean).join(", ");
+      const note = [stored.state, stored.node, stored.error].filter(Boolean).join(", ");
       const [address] = scene.recording.value(task.id, "addresses", time) ?? [];
-      const details = here.length > MAX_DETAILED ? [] : [address, held.node && `on ${held.node}`].filter(Boolean);
-      return taskChip(scene, task, held.name, classes, note, details);
+      const details =
+        stageTasks.length > MAX_DETAILED_TASKS ? [] : [address, stored.node && `on ${stored.node}`].filter(Boolean);
+      return taskChip(scene, task, stored.name, classes, note, details);
     });
     return h(
       "section.stage",
-      { key: stage, class: here.some(({ state }) => state === "starting") ? "busy" : "" },
+      { key: stage, class: stageTasks.some(({ state }) => state === "starting") ? "busy" : "" },
       h(
         "header",
         null,
         h("h3", null, stage === "agent" ? "Node's agent" : `${i + 1}\u00a0${stage}`),
-        h("p", null, does),
+        h("p", null, description),
       ),
       h("div.chips", null, i ? chips : specs),
       followed && stepCard(scene, steps, stage, name),
@@ -212,6 +223,11 @@ function pipelineBoard(scene) {
   const reasons = schedulerReasons(model, steps);
   const chosen = reasons.find(({ verdict }) => verdict === "chosen");
   const name = followed && model.field(Math.abs(followed.changes.at(-1)), "name");
+  const heading = () => {
+    if (!followed) return "There are no tasks yet.";
+    if (chosen) return `Why ${name} went to ${chosen.name}: ${chosen.why}`;
+    return reasons.length ? `Why no node can take ${name}` : `${name} has not reached the scheduler yet.`;
+  };
   const marks = { chosen: "✓", refused: "✗", passed: "·" };
   return h(
     "div.pipeline-view",
@@ -220,22 +236,17 @@ function pipelineBoard(scene) {
     h(
       "div.reasons",
       { class: reasons.length > 6 ? "dense" : "" },
-      h(
-        "h3",
-        null,
-        !followed
-          ? "There are no tasks yet."
-          : chosen
-            ? `Why ${name} went to ${chosen.name}: ${chosen.why}`
-            : reasons.length
-              ? `Why no node can take ${name}`
-              : `${name} has not reached the scheduler yet.`,
-      ),
+      h("h3", null, heading()),
       h(
         "ul",
         null,
-        limited(reasons, MAX_REASONS, (one) =>
-          h(`li.${one.verdict}`, { key: one.name }, h("b", null, `${marks[one.verdict]} ${one.name}`), ` ${one.text}`),
+        renderLimited(reasons, MAX_REASONS, (reason) =>
+          h(
+            `li.${reason.verdict}`,
+            { key: reason.name },
+            h("b", null, `${marks[reason.verdict]} ${reason.name}`),
+            ` ${reason.text}`,
+          ),
         ),
       ),
     ),
@@ -267,10 +278,10 @@ export const pipelineView = {
     ],
   ],
 
-  draw: (scene) => scene.still("board", () => pipelineBoard(scene)),
+  draw: (scene) => scene.memo("board", () => pipelineBoard(scene)),
 
-  /** The stages take milliseconds, so playing waits briefly at the first event of each of these kinds. */
-  waitsAt(model, seq) {
+  /** Return the stage to pause at for an event, or "". The stages take only milliseconds, too fast to watch. */
+  stageToPauseAt(model, seq) {
     const kind = model.kindOf(seq);
     if (kind === "TaskChanged") return /^(NEW|PENDING|ASSIGNED)$/.test(model.field(seq, "now")) ? model.stage(seq) : "";
     return /^(ServiceChanged|AssignmentsSent|TaskAccepted)$/.test(kind) ? model.stage(seq) : "";
@@ -281,7 +292,7 @@ export const pipelineView = {
       return "All stages except the agent run on the leader. There is none now, so the pipeline stands still.";
     const first = leastAdvanced(tasksInStages(model, time));
     if (!first) return "No task is on its way. Click a task to see the steps that it took.";
-    const { name, node, desired, error } = first.held;
+    const { name, node, desired, error } = first.stored;
     if (first.isStuck) return `${name} cannot go on: ${error || "the allocator has no address for it"}.`;
     return [
       `The orchestrator has created ${name}. It is NEW: it has no address and no node yet.`,

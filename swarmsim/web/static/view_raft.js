@@ -1,7 +1,7 @@
 // @ts-check
-// The Raft view: servers with their election timers and votes, messages in flight, and the logs.
+// The Raft view: shows the servers with their election timers and votes, the messages in flight, and the logs.
 
-import { natural } from "./docker.js";
+import { compareNatural } from "./docker.js";
 import { h } from "./dom.js";
 import { raftClients } from "./raft_clients.js";
 import { logLayout, logTable, termClass } from "./raft_logs.js";
@@ -9,18 +9,18 @@ import {
   RING_BOX,
   isUpperHalf,
   lostAt,
-  missingMessages,
-  placeAt,
+  missingMessagesNote,
+  translateTo,
   ringLinks,
   ringMessages,
-  ringOf,
+  layOutRing,
   shortName,
 } from "./ring.js";
 
 /** @typedef {import("./picture.js").Scene} Scene */
 
-/** With more servers, there is no room for a ballot beside each. */
-const MAX_ROOMY_SERVERS = 5;
+/** With more servers than this, there is no room to draw a ballot next to each candidate. */
+const MAX_SERVERS_WITH_BALLOTS = 5;
 const BALLOT_MARKS = { granted: "✓", "in-flight": "●", refused: "✗", open: "" };
 
 export function majorityOf(count) {
@@ -28,19 +28,19 @@ export function majorityOf(count) {
 }
 
 /**
- * The servers of the Raft group. `state` is null while one is down; `known` is then what it had before.
+ * Return the Raft servers. While a server is down, its `state` is null and `lastKnown` has its previous state.
  * @param {Scene} scene
  */
 function raftServers({ model, recording, time }) {
   const members = model.members.at(time);
   return model.nodes
     .filter((node) => node.manager && node.since <= time)
-    .map(({ name }) => ({ name, state: recording.server(name, time), known: recording.lastKnown(name, time) }))
+    .map(({ name }) => ({ name, state: recording.server(name, time), lastKnown: recording.lastKnown(name, time) }))
     .filter(({ name, state }) => state || model.raft || members.includes(name))
-    .sort((a, b) => natural(a.name, b.name));
+    .sort((a, b) => compareNatural(a.name, b.name));
 }
 
-/** The leaders, the one with the highest term first. */
+/** Return the servers that consider themselves the leader, highest term first. */
 function leadersAmong(servers) {
   return servers.filter(({ state }) => state?.role === "leader").sort((a, b) => b.state.term - a.state.term);
 }
@@ -50,14 +50,14 @@ function grantedVotes(state) {
 }
 
 /**
- * A lesson that points at AppendEntries gets the previous entry in its label.
+ * Return a message's [label, CSS classes]. If a lesson highlights AppendEntries, the label names the previous entry.
  * @param {Scene} scene
  * @param {import("./recording.js").Message} message
  */
-function raftMessageLook({ highlights }, { kind, fields }) {
+function raftMessageStyle({ highlights }, { kind, fields }) {
   const first = fields.prev_log_index + 1;
-  const isChecked = highlights.some(({ message }) => message === "AppendEntries");
-  const previous = isChecked ? ` after ${first - 1}, T${fields.prev_log_term}` : "";
+  const showsPrevious = highlights.some(({ message }) => message === "AppendEntries");
+  const previous = showsPrevious ? ` after ${first - 1}, T${fields.prev_log_term}` : "";
   switch (kind) {
     case "RequestVote":
       return ["Vote?", "vote"];
@@ -91,44 +91,48 @@ function raftMessageLook({ highlights }, { kind, fields }) {
 }
 
 function serverRing(servers) {
-  const ring = ringOf(
+  const ring = layOutRing(
     servers.map(({ name }) => name),
-    servers.length > MAX_ROOMY_SERVERS ? 64 : 108,
+    servers.length > MAX_SERVERS_WITH_BALLOTS ? 64 : 108,
   );
-  const captions = [...ring.places.values()].map((place) => [place[0], place[1] + captionOffset(ring, place), 38]);
+  const captions = [...ring.positions.values()].map((position) => [
+    position[0],
+    position[1] + captionOffset(ring, position),
+    38,
+  ]);
   return { ...ring, captions };
 }
 
-/** How far below a server its role is written. */
-function captionOffset({ places, radius }, place) {
-  return places.size > MAX_ROOMY_SERVERS ? radius + 20 : (isUpperHalf(place) ? -1 : 1) * (radius + 23);
+/** Return the vertical offset of a server's role caption. A negative offset is above the server. */
+function captionOffset({ positions, radius }, position) {
+  return positions.size > MAX_SERVERS_WITH_BALLOTS ? radius + 20 : (isUpperHalf(position) ? -1 : 1) * (radius + 23);
 }
 
 /** @param {Scene} scene */
-function serverGlyph(scene, ring, { name, state, known }) {
+function serverGlyph(scene, ring, { name, state, lastKnown }) {
   const { radius } = ring;
-  const place = ring.places.get(name);
+  const position = ring.positions.get(name);
   const timer = scene.recording.timer(name, scene.time);
   const isOn = scene.model.byName.get(name).on.at(scene.time);
-  const isOutside = scene.model.raft && isOn && !(known?.voters ?? []).includes(name);
+  const isOutside = scene.model.raft && isOn && !(lastKnown?.voters ?? []).includes(name);
   const role = isOutside && state?.role !== "leader" ? "outside" : (state?.role ?? (isOn ? "stopped" : "down"));
-  const isCrowded = ring.places.size > MAX_ROOMY_SERVERS;
+  const isCrowded = ring.positions.size > MAX_SERVERS_WITH_BALLOTS;
   const isCandidate = role.endsWith("candidate");
-  const side = isUpperHalf(place) ? -1 : 1;
+  const side = isUpperHalf(position) ? -1 : 1;
   const caption =
     role === "follower" && !state.leader && state.votedFor && state.votedFor !== name
       ? `voted for ${shortName(state.votedFor, 8)}`
       : ({ leader: "★ leader", outside: "not a member" }[role] ?? role);
   const width = 14 + 7.6 * caption.length;
   const votes = isCandidate && isCrowded && `✓ ${grantedVotes(state)}/${state.voters.length}`;
-  const lines = [!scene.hides("terms") && `term ${known?.term ?? 0}`, votes].filter(Boolean);
+  const lines = [!scene.hides("terms") && `term ${lastKnown?.term ?? 0}`, votes].filter(Boolean);
   const top = -7 * lines.length;
   return h(
     `g.server.${role}`,
     {
       key: name,
-      transform: placeAt(place),
-      ...scene.pick({ kind: "node", name }, `${name}: ${role}, term ${known?.term ?? 0}`),
+      transform: translateTo(position),
+      ...scene.pick({ kind: "node", name }, `${name}: ${role}, term ${lastKnown?.term ?? 0}`),
     },
     h("circle.track", { r: radius + 7 }),
     timer &&
@@ -145,7 +149,7 @@ function serverGlyph(scene, ring, { name, state, known }) {
     lines.map((text, i) => h("text.term", { y: top + 18 + 14 * i }, text)),
     h(
       "g.caption",
-      { transform: `translate(0 ${captionOffset(ring, place)})` },
+      { transform: `translate(0 ${captionOffset(ring, position)})` },
       h("rect", { x: -width / 2, y: -10, width, height: 20, rx: 10 }),
       h("text", null, caption),
     ),
@@ -160,21 +164,27 @@ function serverGlyph(scene, ring, { name, state, known }) {
 }
 
 /**
- * How many granted votes are on their way to a candidate. One that will be lost counts until the picture shows that.
+ * Count the granted votes in flight to a candidate. A vote that will be lost counts until it is shown as lost.
  * @param {Scene} scene
  */
 function votesInFlight({ recording, time }, name, state) {
-  const wanted = state.role === "candidate" ? "RequestVoteResponse" : "PreVoteResponse";
+  const responseKind = state.role === "candidate" ? "RequestVoteResponse" : "PreVoteResponse";
   const term = state.role === "candidate" ? state.term : state.term + 1;
   const voters = recording
-    .around("raft", time, 0)
-    .filter((one) => one.kind === wanted && one.dst === name && one.fields.term === term && one.fields.vote_granted)
-    .filter((one) => time < lostAt(one) && !(one.src in state.votes))
-    .map((one) => one.src);
+    .recentMessages("raft", time, 0)
+    .filter(
+      (message) =>
+        message.kind === responseKind &&
+        message.dst === name &&
+        message.fields.term === term &&
+        message.fields.vote_granted,
+    )
+    .filter((message) => time < lostAt(message) && !(message.src in state.votes))
+    .map((message) => message.src);
   return new Set(voters).size;
 }
 
-/** A box for each voter, granted votes first and then those in flight, and a line where the majority is reached. */
+/** Draw one box per voter, granted votes first and then those in flight, with a line at the majority. */
 function ballot(state, inFlight, side) {
   const [granted, total] = [grantedVotes(state), state.voters.length];
   const refused = Object.keys(state.votes).length - granted;
@@ -199,12 +209,12 @@ function ballot(state, inFlight, side) {
 }
 
 /**
- * The latest violation of Raft's safety; "" if there is none.
+ * Describe the latest violation of Raft's safety properties, or return "" if there is none.
  * @param {Scene} scene
  */
 function safetyViolation({ model, time, since, hides }) {
-  const broken = model.verdicts.find(({ name }) => name === "raft safety")?.broken ?? [];
-  const [, text] = broken.findLast(([at]) => since <= at && at <= time) ?? [];
+  const violations = model.verdicts.find(({ name }) => name === "raft safety")?.broken ?? [];
+  const [, text] = violations.findLast(([at]) => since <= at && at <= time) ?? [];
   return text && !hides("violations") ? `Raft's safety is violated: ${text}.` : "";
 }
 
@@ -234,24 +244,24 @@ export const raftView = {
   ],
 
   draw(scene) {
-    const servers = scene.still("servers", () => raftServers(scene));
+    const servers = scene.memo("servers", () => raftServers(scene));
     if (!servers.length) return h("p.nothing", null, "There is no Raft group yet. docker swarm init creates it.");
-    const ring = scene.still("ring", () => serverRing(servers));
-    const note = missingMessages(
+    const ring = scene.memo("ring", () => serverRing(servers));
+    const note = missingMessagesNote(
       scene,
       servers.some(({ state }) => state?.skipsHeartbeats),
     );
-    const layout = scene.still("layout", () => logLayout(scene, servers));
+    const layout = scene.memo("layout", () => logLayout(scene, servers));
     const violation = safetyViolation(scene);
-    const isAlone = scene.hides("logs") && !violation;
+    const showsOnlyRing = scene.hides("logs") && !violation;
     return h(
       "div.split.raft-view",
-      { key: "raft", class: isAlone ? "alone" : "", style: { "--beside": `${100 * layout.share}%` } },
+      { key: "raft", class: showsOnlyRing ? "alone" : "", style: { "--beside": `${100 * layout.widthRatio}%` } },
       h(
         "svg.ring",
         { viewBox: RING_BOX, role: "group", "aria-label": "Raft servers and their messages" },
-        scene.still("links", () => h("g", null, ringLinks(scene, ring, "2377"))),
-        scene.still("clients", () => h("g", null, raftClients(scene, ring))),
+        scene.memo("links", () => h("g", null, ringLinks(scene, ring, "2377"))),
+        scene.memo("clients", () => h("g", null, raftClients(scene, ring))),
         h(
           "g",
           null,
@@ -260,14 +270,14 @@ export const raftView = {
         h(
           "g",
           null,
-          ringMessages(scene, ring, "raft", (message) => raftMessageLook(scene, message)),
+          ringMessages(scene, ring, "raft", (message) => raftMessageStyle(scene, message)),
         ),
       ),
       h(
         "div.beside",
         null,
         violation && h("p.violation", { role: "status" }, violation),
-        !scene.hides("logs") && scene.still("logs", () => logTable(scene, servers, leadersAmong(servers)[0], layout)),
+        !scene.hides("logs") && scene.memo("logs", () => logTable(scene, servers, leadersAmong(servers)[0], layout)),
         scene.model.network.at(scene.time).map((text) => h("p.hint.network", null, text)),
         note && h("p.hint", null, note),
       ),
