@@ -1,4 +1,4 @@
-# Ten services with most of the mistakes that `survive` knows.
+# Ten services with most of the mistakes that `survive` detects.
 version: "3.8"
 services:
   proxy:

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Sends the update until the service has the image, then waits for the update's end. Errors are retried.
+# Sends the update until the service has the image, then waits for the update to finish. Errors are retried.
 show() { docker service inspect --format "$1" shop_web; }
 while ((SECONDS < 300)); do
     if found=$(show '{{.Spec.TaskTemplate.ContainerSpec.Image}} {{if .UpdateStatus}}{{.UpdateStatus.State}}{{end}}'); then
