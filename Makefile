@@ -1,4 +1,4 @@
-# Each target makes .venv when it is missing, and installs again when the dependencies change.
+# Each target creates .venv if it is missing, and reinstalls when the dependencies change.
 
 PYTHON ?= python3
 PYTEST_ARGS ?= -n 2
@@ -78,7 +78,7 @@ docs: $(VENV)/.installed-docs
 
 notebooks: $(SOURCES:.py=.ipynb)
 
-# A rebuild differs only where it must: --update keeps the ids of unchanged cells, and no times are recorded.
+# Keep the diff of a rebuild small: --update keeps the ids of unchanged cells, and no timings are recorded.
 define EXECUTE
 import sys, nbclient, nbformat
 path = sys.argv[1]
@@ -105,7 +105,7 @@ clean:
 $(BIN)/python:
 	$(PYTHON) -m venv $(VENV)
 
-# The build backend first and without isolation, so that its version is pinned as all others are.
+# Install the build backend first and build without isolation, so that its version is pinned like all the others.
 $(VENV)/.installed: pyproject.toml constraints.txt | $(BIN)/python
 	$(INSTALL) hatchling editables
 	$(INSTALL) --no-build-isolation --editable .

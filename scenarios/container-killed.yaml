@@ -1,5 +1,5 @@
 # Question: what happens when a container dies by itself?
-# Expect:   its task is FAILED, another takes its slot after the restart delay (5 s), on any node that suits.
+# Expect:   its task becomes FAILED. After the restart delay (5 s), a new task takes its slot on any suitable node.
 # Source:   SwarmKit manager/orchestrator/restart.
 cluster:
   managers: 3

@@ -1,5 +1,5 @@
 # Question: how do tasks leave a node that is drained, and do they come back?
-# Expect:   each is replaced elsewhere before anything else is asked; activating the node moves nothing back.
+# Expect:   each task is replaced on another node without any further command. Activating the node moves no tasks back.
 # Source:   SwarmKit manager/orchestrator/replicated, constraintenforcer; Docker: swarm does not rebalance.
 cluster:
   managers: 3
@@ -17,4 +17,4 @@ expect:
   - {service: web, restored_within: 15s}
   - {service: web, running: 10..12, from: drain}
   - {node: w1, running: 0}                       # nothing was moved back
-  - {service: web, started: 14}                  # two were started again, no others
+  - {service: web, started: 14}                  # only two replacements were started

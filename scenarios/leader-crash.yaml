@@ -12,9 +12,9 @@ services:
 timeline:
   - {at: steady + 5s, crash: leader, for: 90s}
 expect:
-  - {leader: none, from: crash, until: crash + 8s}           # nobody can know yet
+  - {leader: none, from: crash, until: crash + 8s}           # too early to detect the crash
   - {leader: any, restored_within: 45s}                      # a split vote costs another round
   - {leader_changes: 1..2}
   - {node: crash.target, state: down, within: 35s..85s, after: crash}
-  - {service: web, running: 10, from: crash, until: crash + 30s}   # containers elsewhere run on without a leader
+  - {service: web, running: 10, from: crash, until: crash + 30s}   # other containers keep running without a leader
   - {service: web, restored_within: 89s}

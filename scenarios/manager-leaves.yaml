@@ -1,5 +1,5 @@
 # Question: what happens when a manager leaves the swarm by force, without being demoted first?
-# Expect:   nobody is told: m3 is DOWN 8 to 17 s later and stays a member of the Raft group, so the next loss costs the quorum.
+# Expect:   no manager is notified. m3 is DOWN 8 to 17 s later but stays a Raft member, so the next failure costs the quorum.
 # Source:   moby daemon/cluster/swarm.go `Leave`; Docker's documentation asks for `docker node demote` first.
 duration: 210s
 cluster: {managers: 3, workers: 3}

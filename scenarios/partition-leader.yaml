@@ -1,5 +1,5 @@
 # Question: can there be two leaders when the leader is partitioned from the others?
-# Expect:   never two in one term: the old one steps down after 10 to 20 s without a quorum, the others elect another.
+# Expect:   not in the same term. The old leader steps down after 10 to 20 s without a quorum, and the others elect a new one.
 # Source:   Raft section 5.2; etcd CheckQuorum; SwarmKit manager/state/raft.
 cluster:
   managers: 3
@@ -15,8 +15,8 @@ timeline:
   - {at: partition + 50s, scale: web, replicas: 9, via: m2}
 expect:
   - {leader: [m2, m3], within: 45s, after: partition}
-  # No container is touched, but by chance (seeds 36 and 50 of 1 to 60): a worker that goes on asking m1 for half a minute
-  # is DOWN, too, and its two tasks run twice until it is back.
+  # Usually no container is affected. With some seeds (36 and 50 of 1 to 60), a worker keeps trying m1 for half a minute
+  # and is marked DOWN too. Its two tasks then run twice until it reconnects.
   - {service: web, running: 6..8, from: partition, until: scale}
   - {service: web, running: 9, within: 20s, after: scale}
   - {leader_changes: 1..2}

@@ -1,5 +1,5 @@
 # Question: which tasks are added and removed when a service is scaled up and down?
-# Expect:   new slots on the emptiest nodes; the newest and those on the fullest nodes go first.
+# Expect:   new slots go to the emptiest nodes. The newest tasks and those on the fullest nodes are removed first.
 # Source:   SwarmKit manager/orchestrator/replicated/slot.go; recorded on a real cluster.
 cluster:
   managers: 1

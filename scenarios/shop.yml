@@ -1,4 +1,4 @@
-# A shop as people deploy it: `swarmsim survive scenarios/shop.yml`.
+# A typical stack for a shop. Try `swarmsim survive scenarios/shop.yml`.
 version: "3.8"
 
 services:

@@ -1,6 +1,6 @@
 # Question: what happens to a leader whose disk hangs?
-# Expect:   its loop stands still, CheckQuorum with it: it believes that it leads, while the others elect another. An agent
-#           that is connected to it notices nothing, and its node counts as DOWN: its tasks run twice until the disk is well.
+# Expect:   its Raft loop blocks, including CheckQuorum, so it stays in the leader role while the others elect a new leader. An
+#           agent connected to it notices nothing, so its node is marked DOWN and its tasks run twice until the disk recovers.
 # Source:   etcd issue 13527 (two leaders while the disk is stalled); SwarmKit manager/state/raft/raft.go `Run`.
 cluster:
   managers: 3

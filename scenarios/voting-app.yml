@@ -1,4 +1,4 @@
-# A stack of the voting-app kind, as one would deploy it with `docker stack deploy -c voting-app.yml vote`.
+# A stack modeled on the voting app. Deploy it with `docker stack deploy -c voting-app.yml vote`.
 version: "3.8"
 
 x-logging: &logging

@@ -7,6 +7,6 @@ duration: 5s
 cluster: {managers: [s1, s2, s3], only: raft, network: {latency: 50ms}}
 timeline:
   - {at: 1s, change_members: s1, drop: s1}
-  - {at: 2s, campaign: s2}          # with the rule s3 would still follow s1, and ignore this
+  - {at: 2s, campaign: s2}          # with the rule, s3 would still follow s1 and ignore this
 expect:
   - {leader: s2, within: 1s, after: campaign}

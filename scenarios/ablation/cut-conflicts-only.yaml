@@ -2,7 +2,7 @@
 # Expect:   The message with the first entry is late; the one with the second cannot be appended without it, so s1 sends
 #           both again, s2 acknowledges them, and s1 commits. Then the late message arrives. A follower that ends its log
 #           with what it brings has lost an entry that is committed, and may be elected without it.
-# Source:   Raft Figure 2, AppendEntries rule 3. SwarmKit's streams keep their order; the paper's messages need not.
+# Source:   Raft Figure 2, AppendEntries rule 3. SwarmKit's streams are ordered, but the paper's messages may be reordered.
 without: [cut-conflicts-only]
 duration: 4s
 cluster:
@@ -15,7 +15,7 @@ timeline:
   - {at: 1s, delay: s1, peers: s2, direction: out, by: 170ms, for: 10ms}
   - {at: 1s, propose: s1}
   - {at: 1020ms, propose: s1}
-  - {at: 1221ms, crash: s1}                          # it has committed both
+  - {at: 1221ms, crash: s1}                          # s1 has committed both entries
   - {at: 2s, campaign: s2}
 expect:
   - {violates: raft safety}

@@ -14,6 +14,6 @@ timeline:
   - {at: 20s, kill: web.2, name: k4}
   - {at: 25s, kill: web.2, name: k5}
   - {at: 30s, kill: web.2, name: k6}
-expect:                                                      # where it was killed six times, there it is
+expect:                                                      # the task is still on the node where it was killed six times
   - {node: w1, running: 1}
   - {node: w2, running: 1}

@@ -14,7 +14,7 @@ services:
 timeline:
   - {at: steady + 5s, crash: m3, name: third}
   - {at: steady + 5s, crash: m2, for: 30s, name: outage}
-  - {at: outage + 1s, label: w1, labels: {zone: a}, via: m1, refused: leader}   # in m1's log alone: only m1 can win
+  - {at: outage + 1s, label: w1, labels: {zone: a}, via: m1, refused: leader}   # only m1 logs this, so only m1 can win
   - {at: outage.end + 40s, create: batch}
 expect:
   - {leader: m1, within: 45s, after: outage.end}

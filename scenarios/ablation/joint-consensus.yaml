@@ -11,7 +11,7 @@ cluster:
   raft: {spare: [s4, s5], check_quorum: false, fsync: 0s}
 timeline:
   - {at: 1s, change_members: s3, add: [s4, s5], drop: [s1, s2]}
-  - {at: 1080ms, partition: [s1, s2]}           # they have acknowledged it; that it is committed is not sent yet
+  - {at: 1080ms, partition: [s1, s2]}           # they have acknowledged the change, but not learned that it is committed
   - {at: 2s, propose: s3}
   - {at: 2s, campaign: s1}
 expect:

@@ -14,7 +14,7 @@ cluster:
 timeline:
   - {at: 500ms, partition: s3, for: 1500ms}
   - {at: 1s, propose: s1, entries: 10}
-  - {at: 2100ms, propose: s1}                          # s3 refuses it, and s1 sends what it has: a snapshot
+  - {at: 2100ms, propose: s1}                          # s3 rejects this entry, so s1 sends a snapshot
   - {at: 2150ms, delay: s1, peers: s3, direction: out, by: 5s, for: 250ms}
   - {at: 3s, propose: s1, entries: 10}
 expect:

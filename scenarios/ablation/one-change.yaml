@@ -13,7 +13,7 @@ cluster:
 timeline:
   - {at: 1s, change_members: s1, add: s4}
   - {at: 1s, change_members: s1, add: s5}
-  - {at: 1080ms, partition: [s2, s3]}           # they have acknowledged both; that both are committed is not sent yet
+  - {at: 1080ms, partition: [s2, s3]}           # they have acknowledged both changes, but not learned that they are committed
   - {at: 2s, propose: s1}
   - {at: 2s, campaign: s2}
 expect:

@@ -12,7 +12,7 @@ cluster:
 timeline:
   - {at: 500ms, crash: s1, how: process, for: 1s}
   - {at: 1s, campaign: s2}
-  - {at: 1170ms, partition: s2, direction: out}       # it gets the vote of s3, and its first entry gets nowhere
+  - {at: 1170ms, partition: s2, direction: out}       # s2 gets the vote of s3, but its first entry reaches no server
   - {at: 2s, campaign: s1}
 expect:
   - {violates: raft safety}

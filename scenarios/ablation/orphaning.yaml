@@ -10,4 +10,4 @@ services:
 timeline:
   - {at: steady + 5s, crash: w1}
 expect:
-  - {service: web, tasks: 6, state: running}                 # 4 that do, 2 on a computer that is off
+  - {service: web, tasks: 6, state: running}                 # 4 really run, and 2 are on the crashed host

@@ -17,7 +17,7 @@ timeline:
   - {at: 1100ms, crash: s1, for: 500ms, how: process}
   - {at: 2s, campaign: s1, name: again}
   - {at: again, when: {leader: s1}, change_members: s1, add: s5, name: change}
-  - {at: change + 180ms, partition: [s2, s3]}   # they have acknowledged both
+  - {at: change + 180ms, partition: [s2, s3]}   # they have acknowledged both changes
   - {at: change + 1s, propose: s1}
   - {at: change + 1s, campaign: s2}
 expect:

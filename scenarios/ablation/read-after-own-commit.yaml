@@ -12,7 +12,7 @@ cluster:
   raft: {check_quorum: false, fsync: 0s}
 timeline:
   - {at: 1s, propose: s1}
-  - {at: 1080ms, partition: s1, direction: out} # the entry is with s2 and s3, that it is committed is not sent yet
+  - {at: 1080ms, partition: s1, direction: out} # s2 and s3 have the entry, but have not learned that it is committed
   - {at: 2s, campaign: s2}
   - {at: 2s, when: {leader: s2}, read: s2}
 expect:

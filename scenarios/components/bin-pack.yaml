@@ -1,6 +1,6 @@
 # Question: is there room for a large task after many small ones?
-# Expect:   yes, because the small ones fill one node after the other. SwarmKit spreads them, and the large one waits.
-# Source:   swarmsim/components/bin_pack.py; without the line `components` the file fails.
+# Expect:   yes, because the small tasks fill one node at a time. SwarmKit spreads them out, so the large task has to wait.
+# Source:   swarmsim/components/bin_pack.py. The scenario fails without its `components` line.
 components: [swarmsim.components:BinPack]
 cluster: {managers: 1, workers: 3, nodes: {m1: {availability: drain}}}
 services:

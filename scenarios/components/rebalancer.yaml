@@ -1,6 +1,6 @@
 # Question: do tasks move to a node that joins (github:moby/moby#24103)?
-# Expect:   yes, one after the other, so that a service never lacks more than one. With SwarmKit alone the node stays empty.
-# Source:   swarmsim/components/rebalancer.py; without the line `components` the file fails.
+# Expect:   yes, one at a time, so a service is never missing more than one task. With plain SwarmKit the node stays empty.
+# Source:   swarmsim/components/rebalancer.py. The scenario fails without its `components` line.
 components: [swarmsim.components:Rebalancer]
 cluster: {managers: 1, workers: 2, nodes: {m1: {availability: drain}}}
 services:

@@ -1,7 +1,7 @@
 # Question: what happens to a manager when one record of its log is corrupt?
-# Expect:   while it runs, nothing. At its next start the checksum of that record is wrong: the manager cannot start, and its whole
-#           node ends with it, agent and all (`Swarm: error`). The engine tries once; the node is DOWN, and its tasks run elsewhere.
-#           It counts as a member all the same: without another one, no quorum.
+# Expect:   nothing until it restarts. Then the record's checksum is wrong, so the manager cannot start, and the whole node
+#           stops, including its agent (`Swarm: error`). The engine does not retry. The node is marked DOWN and its tasks
+#           are replaced elsewhere. It still counts as a Raft member, so the loss of one more manager costs the quorum.
 # Source:   etcd server/storage/wal/decoder.go (ErrCRCMismatch); SwarmKit storage/walwrap.go ("irreparable WAL error"), node/node.go;
 #           moby daemon/cluster/noderunner.go.
 duration: 120s

@@ -1,13 +1,13 @@
 # Question: what does a manager do when it cannot write its log?
-# Expect:   its Raft loop ends with the disk's error, and the manager with it; the agent runs on. It is started again 16 s later, to
-#           end at the first thing that it must write. The others elect a leader; once there is room, it is a follower.
+# Expect:   its Raft loop exits with the disk error, which stops the manager but not the agent. The manager restarts 16 s later
+#           and exits again at its first write. The others elect a leader. Once the disk has room, it rejoins as a follower.
 # Source:   SwarmKit manager/state/raft/raft.go `Run` ("failed to save entries to storage"), manager/manager.go `Run`.
 cluster: {managers: 3, workers: 2}
 services:
   web: {image: "nginx:1.27", deploy: {replicas: 4}, x-sim: {pull: 1s, start: 200ms}}
 timeline:
   - {at: steady + 5s, disk: m1, is: full, for: 40s}
-  - {at: disk + 1s, kill: web.1, name: last-straw}                     # its failure is to be written down
+  - {at: disk + 1s, kill: web.1, name: last-straw}                     # the task's failure must be written to the log
 expect:
   - {leader: none, from: last-straw + 1s, until: last-straw + 8s}
   - {leader: [m2, m3], within: 45s, after: last-straw}

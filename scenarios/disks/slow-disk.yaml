@@ -1,6 +1,6 @@
 # Question: what does one slow disk cost a group of three managers?
-# Expect:   a follower's: nothing, for the two others make a majority. The leader's: every write waits for it, one after the
-#           other, though a majority of disks would be fast: SwarmKit sends to the others what it has saved itself.
+# Expect:   nothing on a follower, because the other two are a majority. On the leader, writes wait for the disk one at a time,
+#           even though a majority of disks are fast, because SwarmKit saves an entry before sending it to the followers.
 # Source:   SwarmKit manager/state/raft/raft.go `Run` (save before send); Raft section 5.3.
 cluster: {managers: 3, workers: 2}
 services:
@@ -12,5 +12,5 @@ timeline:
   - {at: leading + 5s, scale: web, replicas: 8, name: through-it}
 expect:
   - {service: web, running: 6, within: 3s, after: beside-it}
-  - {service: web, running: 8, within: 2s..12s, after: through-it}     # one write after the other, each 0.5 to 1 s
+  - {service: web, running: 8, within: 2s..12s, after: through-it}     # sequential writes of 0.5 to 1 s each
   - {leader_changes: 0}

@@ -1,6 +1,6 @@
 # Question: how does a manager come back after losing its whole disk?
-# Expect:   its engine knows of no swarm. It joins with a token, as another node and another member; the old ones stay, out of
-#           reach, and count for the quorum (three of four) until the old node is demoted and removed.
+# Expect:   its engine is no longer in a swarm. It joins with a token, as a new node and a new Raft member. The old ones remain,
+#           unreachable, and the old member counts toward the quorum (three of four) until its node is demoted and removed.
 # Source:   SwarmKit node/node.go, manager/state/raft/raft.go `Join`, manager/role_manager.go; Docker's swarm admin guide.
 cluster: {managers: 3, workers: 2, nodes: {m1..m3: {availability: drain}}}
 services:

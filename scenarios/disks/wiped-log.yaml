@@ -1,6 +1,6 @@
 # Question: what happens to a manager that loses its log and comes back under the same leader?
-# Expect:   the others know it by its node's id, so it is the same member, with an empty log. The first heartbeat says that it
-#           has what it acknowledged once; it has not, and panics. systemd starts its engine three times, then no more.
+# Expect:   the others recognize its node ID, so it returns as the same member with an empty log. The first heartbeat refers to
+#           entries that it acknowledged but no longer has, so it panics. systemd starts its engine three times, then gives up.
 # Source:   SwarmKit manager/state/raft/raft.go `Join`; etcd raft log.go `commitTo`; docker.service (StartLimitBurst).
 duration: 150s
 cluster: {managers: 3, workers: 2, nodes: {m1..m3: {availability: drain}}}

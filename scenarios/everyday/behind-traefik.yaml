@@ -1,5 +1,5 @@
 # Question: does a start-first update with a health check lose requests behind Traefik?
-# Expect:   yes: Traefik goes on sending to the old tasks until it refreshes its list, every 15 s.
+# Expect:   yes: Traefik keeps sending requests to the old tasks until it refreshes its list, which it does every 15 s.
 # Source:   Traefik's swarm provider; traefik#7373.
 cluster: {managers: 1, workers: 2}
 stacks: [proxy.yml, blog.yml]

@@ -1,5 +1,5 @@
 # Question: what happens to the services that need a database while its node is down?
-# Expect:   api exits again and again, and uses up its three attempts before db is back. web fails its requests for good.
+# Expect:   api keeps exiting and uses up its three attempts before db is back. From then on, all requests to web fail.
 # Source:   Docker's documentation of restart_policy; a swarm ignores depends_on.
 cluster: {managers: 1, workers: 2}
 services:

@@ -1,5 +1,5 @@
 # Question: what happens when services with limits but no reservations end up on one node?
-# Expect:   the scheduler sees room, the kernel does not. It kills one container after another, and the node stays READY.
+# Expect:   the scheduler finds room, but memory runs out. The kernel keeps killing containers, and the node stays READY.
 # Source:   SwarmKit's resource filter counts reservations only; moby#29941.
 duration: 2m
 cluster: {managers: 1, workers: 1}

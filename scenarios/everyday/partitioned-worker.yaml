@@ -1,5 +1,5 @@
 # Question: can two containers of a service with one replica run at the same time?
-# Expect:   yes: a worker that cannot reach the managers keeps its container, and they start another one.
+# Expect:   yes: a worker that cannot reach the managers keeps its container running, while the managers start a second one.
 # Source:   SwarmKit agent/agent.go, which stops nothing when it loses its session; swarmkit#1743.
 cluster: {managers: 1, workers: 2}
 services:

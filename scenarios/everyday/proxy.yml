@@ -1,4 +1,4 @@
-# A reverse proxy, and the network on which other stacks meet it.
+# A reverse proxy, and the network that other stacks use to connect to it.
 services:
   traefik:
     image: traefik:v3.1

@@ -8,7 +8,7 @@ cluster:
   network: {latency: 5ms}
   raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, fsync: 0s}
   probes: exact
-without: [empty-entry]      # a leader's term begins with no entry of its own, as in the basic algorithm
+without: [empty-entry]      # as in the basic algorithm, a new leader does not append an empty entry
 timeline:
   - {at: 1s, partition: s2, peers: s3, name: cut}                # what is left: 1-2, 1-3
 expect:

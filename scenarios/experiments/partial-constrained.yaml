@@ -8,7 +8,7 @@ cluster:
   network: {latency: 5ms}
   raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, pre_vote: true, fsync: 0s, behind: {s1: 1, s4: 1}}
   probes: exact
-without: [empty-entry]      # a leader's term begins with no entry of its own, as in the basic algorithm
+without: [empty-entry]      # as in the basic algorithm, a new leader does not append an empty entry
 timeline:
   - {at: 0s, partition: s3, peers: nodes, name: cut}             # what is left: 1-2, 1-4, 1-5
   - {at: 0s, partition: s2, peers: [s4, s5]}

@@ -9,7 +9,7 @@ cluster:
   network: {latency: 5ms}
   raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, fsync: 0s}
   probes: exact
-without: [empty-entry]      # a leader's term begins with no entry of its own, as in the basic algorithm
+without: [empty-entry]      # as in the basic algorithm, a new leader does not append an empty entry
 timeline:
   - {at: 1s, partition: s1, peers: [s4, s5], name: cut}          # what is left: 1-2, 1-3, 2-3, 2-4, 3-5
   - {at: 1s, partition: s2, peers: s5}

@@ -9,7 +9,7 @@ cluster:
   network: {latency: 5ms}
   raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, pre_vote: true, check_quorum: false, fsync: 0s}
   probes: exact
-without: [empty-entry]      # a leader's term begins with no entry of its own, as in the basic algorithm
+without: [empty-entry]      # as in the basic algorithm, a new leader does not append an empty entry
 timeline:
   - {at: 0s, crash: s5}
   - {at: 1s, partition: s1, peers: [s4, s5], name: cut}          # what is left: 1-2, 1-3, 2-3, 2-4
@@ -17,6 +17,6 @@ timeline:
   - {at: 1s, partition: s3, peers: [s4, s5]}
   - {at: 1s, partition: s4, peers: s5}
 expect:
-  - {leader: s4, from: cut}                                     # by its own belief; it can commit nothing
+  - {leader: s4, from: cut}                                     # s4 still acts as leader, but cannot commit
   - {leader_changes: 0, from: cut}
   - {convergence: waived}

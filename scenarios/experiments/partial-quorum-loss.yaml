@@ -8,12 +8,12 @@ cluster:
   network: {latency: 5ms}
   raft: {rules: paper, tick: clock, election: 150ms..300ms, heartbeat: 50ms, pre_vote: true, check_quorum: false, fsync: 0s}
   probes: exact
-without: [empty-entry]      # a leader's term begins with no entry of its own, as in the basic algorithm
+without: [empty-entry]      # as in the basic algorithm, a new leader does not append an empty entry
 timeline:
   - {at: 1s, partition: s2, peers: [s3, s4, s5], name: cut}      # what is left: a star around 1
   - {at: 1s, partition: s3, peers: [s4, s5]}
   - {at: 1s, partition: s4, peers: s5}
 expect:
-  - {leader: s3, from: cut}                                     # by its own belief; it can commit nothing
+  - {leader: s3, from: cut}                                     # s3 still acts as leader, but cannot commit
   - {leader_changes: 0, from: cut}
   - {convergence: waived}

@@ -1,6 +1,6 @@
 # Question: how long is a swarm without a leader when the leader's process is killed?
-# Expect:   12.3 s in half of the crashes; 8 s at least, for a follower waits 10 to 19 ticks of 1 s from a heartbeat on.
-# Source:   SwarmKit manager/state/raft; twenty failovers of a real cluster. `swarmsim experiment V6` compares.
+# Expect:   the median is 12.3 s. The minimum is 8 s, because a follower waits 10 to 19 ticks of 1 s after the last heartbeat.
+# Source:   SwarmKit manager/state/raft; twenty failovers of a real cluster, which `swarmsim experiment V6` compares against.
 duration: 130s
 cluster:
   managers: 3

@@ -1,7 +1,7 @@
 # Question: what is affected when the leader's clock is two hours ahead?
-# Expect:   nobody, until a host joins: the leader dates its certificate an hour into the future, so it is no use yet. Another
-#           leader helps. Nodes that joined before, and services, are not touched.
-# Source:   SwarmKit ca/certificates.go (a certificate begins one hour before it is signed).
+# Expect:   only hosts that try to join: the leader issues them a certificate that is not valid for another hour.
+#           Changing the leader fixes this. Existing nodes and services are not affected.
+# Source:   SwarmKit ca/certificates.go (a certificate is valid from one hour before it is signed).
 cluster: {managers: 3, workers: 2}
 services:
   web: {image: nginx:1.27, deploy: {replicas: 4}}

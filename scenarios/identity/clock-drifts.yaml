@@ -1,6 +1,6 @@
 # Question: the leader's clock gains ten minutes a day and is never corrected. How long until something breaks?
-# Expect:   for six days. An hour ahead is forgiven, for a certificate begins an hour before it is signed. From then on no host
-#           can join, until the clock is set. Nodes that joined before are not touched.
+# Expect:   six days. Certificates are backdated by an hour, so the clock may be up to an hour ahead. After that, no
+#           host can join until the clock is corrected. Existing nodes are not affected.
 # Source:   SwarmKit ca/certificates.go (CertBackdate).
 duration: 10d
 cluster: {managers: 3, workers: 2}

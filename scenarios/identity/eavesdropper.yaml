@@ -1,6 +1,6 @@
 # Question: what does an eavesdropper on a worker's links learn?
-# Expect:   what web and db say to each other, for an overlay network is in clear unless it has the option `encrypted`. The
-#           swarm's own traffic, its secrets included, is encrypted. (eavesdropper-encrypted.yaml is the same with the option.)
+# Expect:   the traffic between web and db, because an overlay network is unencrypted unless it has the option `encrypted`. The
+#           swarm's own traffic, including secrets, is encrypted. (eavesdropper-encrypted.yaml is the same with the option.)
 # Source:   moby daemon/libnetwork/drivers/overlay (IPsec for networks with `encrypted`); SwarmKit's mutual TLS.
 cluster: {managers: 1, workers: 2}
 networks:

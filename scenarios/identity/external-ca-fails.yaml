@@ -1,6 +1,6 @@
 # Question: an external CA signs a swarm's certificates. What if it is slow, sends an endless response, or is down?
-# Expect:   the swarm goes on, for nodes have certificates. Hosts that join wait: for each other if it is slow, for it if it gives no
-#           certificate. The client gives up after 20 s, and the host joins by itself when there is one.
+# Expect:   existing nodes have certificates, so the swarm keeps working. Joining hosts queue up if the CA is slow, and wait
+#           if it issues nothing. The client gives up after 20 s, but the host joins automatically once it gets a certificate.
 # Source:   SwarmKit ca/external.go, ca/server.go.
 cluster: {managers: 3, workers: 2}
 services:

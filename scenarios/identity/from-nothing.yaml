@@ -1,5 +1,5 @@
 # Question: how is a swarm formed from independent hosts?
-# Expect:   commands are refused until one host has begun a swarm; the others join it with a token, and services run.
+# Expect:   commands are refused until one host has initialized a swarm. The others join it with a token, and services run.
 # Source:   moby daemon/cluster/swarm.go, SwarmKit node/node.go.
 cluster: {managers: 3, workers: 3, swarm: none}
 services:
@@ -9,7 +9,7 @@ timeline:
   - {at: 2s, init_swarm: m1}
   - {at: 5s, join: [m2, m3], as: manager, name: managers-join}
   - {at: 10s, join: workers, name: workers-join}
-  - {at: 15s, update: web, force: true}     # a swarm leaves tasks where they are; this spreads them
+  - {at: 15s, update: web, force: true}     # a swarm does not rebalance tasks, so force an update to spread them
 expect:
   - {leader: none, until: init_swarm, nothing_happens: true}
   - {leader: m1}

@@ -1,6 +1,6 @@
 # Question: a firewall on one host blocks port 7946. What are the symptoms?
-# Expect:   every node is READY, and all services run. But half a minute later published ports of that host lead nowhere, for
-#           gossip alone tells where tasks run. When the port is open again, they do.
+# Expect:   every node is READY and all services run. But after half a minute, the host's published ports stop working,
+#           because only gossip tells it where tasks run. They work again once port 7946 is open.
 # Source:   moby daemon/libnetwork/networkdb, SwarmKit manager/dispatcher.
 cluster: {managers: 1, workers: 3}
 x-elsewhere: &elsewhere {replicas: 2, placement: {constraints: [node.hostname != w1]}}

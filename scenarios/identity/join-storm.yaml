@@ -1,5 +1,5 @@
 # Question: can 100 hosts join a swarm at the same time?
-# Expect:   yes, within seconds: each costs the leader three writes, and many of them share one.
+# Expect:   yes, within seconds. Each join costs the leader three writes, and many joins can share a write.
 # Source:   SwarmKit ca/server.go, manager/dispatcher/dispatcher.go.
 cluster: {managers: 3, workers: 100, swarm: none}
 timeline:

@@ -1,5 +1,5 @@
 # Question: a join token has leaked. Does it help to rotate it?
-# Expect:   whoever joined before stays; the old token lets nobody in any more, which its user learns after ten seconds.
+# Expect:   nodes that have already joined stay. A new attempt to join with the old token is refused after ten seconds.
 # Source:   SwarmKit ca/server.go, ca/certificates.go.
 cluster: {managers: 1, workers: 1}
 timeline:

@@ -1,7 +1,7 @@
 # Question: the managers are replaced one by one while one of them is off. Can it rejoin?
-# Expect:   no: its log ends before the new leader joined, and it has reached nobody whom it could ask. It stays DOWN until it
-#           leaves by force and joins anew. Services are not touched.
-# Source:   SwarmKit manager/state/raft/transport (who is unknown is asked for at an active peer only).
+# Expect:   no. Its log ends before the new leader joined, and it has not reached any peer that could give it the
+#           leader's address. It stays DOWN until it leaves by force and joins again. Services are not affected.
+# Source:   SwarmKit manager/state/raft/transport (an unknown member is looked up only through an active peer).
 cluster: {managers: 3, workers: 2}
 services:
   web: {image: nginx:1.27, deploy: {replicas: 4, placement: {constraints: [node.role == worker]}}}

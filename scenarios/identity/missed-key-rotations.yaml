@@ -1,7 +1,7 @@
 # Question: a firewall keeps a worker from its managers for two days, while its containers and gossip keep running. How
 #           long do its published ports still reach tasks on other nodes?
-# Expect:   until it has missed two rotations of gossip's keys, after 12 to 24 hours. From then on no node understands it,
-#           nor it them: its load balancer knows no task but its own. The next session brings the new keys.
+# Expect:   until it has missed two rotations of the gossip keys, after 12 to 24 hours. Then it cannot exchange gossip with
+#           any node, so its load balancer has only local tasks. Its next session with a manager delivers the new keys.
 # Source:   SwarmKit manager/keymanager, moby daemon/libnetwork/agent.go (three keys are kept, the middle one encrypts).
 duration: 50h
 cluster: {managers: 3, workers: 2}

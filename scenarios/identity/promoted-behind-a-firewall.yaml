@@ -1,7 +1,7 @@
 # Question: a third manager lets a swarm survive the loss of one. What if a firewall separates the third from the
 #           leader?
-# Expect:   it has a manager's certificate, but the leader cannot call it back on port 2377, so it is no member of the Raft
-#           group: its node ends and starts again, and when another manager fails nobody leads. With the port open it joins.
+# Expect:   it gets a manager certificate, but the leader cannot connect back to its port 2377, so it does not become a Raft
+#           member. Its node keeps restarting, and if another manager fails there is no leader. It joins once the port is open.
 # Source:   SwarmKit manager/state/raft/raft.go (Join), moby daemon/cluster/noderunner.go.
 cluster: {managers: 2, workers: 3}
 services:

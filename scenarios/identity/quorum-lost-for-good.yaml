@@ -1,6 +1,6 @@
 # Question: two of three managers are lost, and a new cluster is forced on the third. What if an old one comes back?
-# Expect:   services, nodes and tokens are kept, and a new leader is there in seconds. A manager that returns learns with its
-#           first message that it was removed, ends its manager, and joins anew half a minute later.
+# Expect:   services, nodes and tokens are kept, and there is a new leader within seconds. A returning manager learns
+#           from its first message that it was removed, stops its manager component, and rejoins half a minute later.
 # Source:   SwarmKit manager/state/raft/storage.go (ForceNewCluster), node/node.go.
 cluster: {managers: 3, workers: 2}
 services:

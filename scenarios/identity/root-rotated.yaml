@@ -1,6 +1,6 @@
 # Question: the root certificate is rotated while a third of the nodes are off. When does the rotation finish?
-# Expect:   all others renew their certificates within seconds, and everybody goes on working with both roots. It ends, with new
-#           join tokens, when the last node is back; until then the old tokens are good.
+# Expect:   when the last node is back. The other nodes renew their certificates within seconds, and the swarm keeps
+#           working with both roots. The old join tokens stay valid until the rotation finishes and replaces them.
 # Source:   SwarmKit ca/reconciler.go.
 cluster: {managers: 3, workers: 6}
 services:

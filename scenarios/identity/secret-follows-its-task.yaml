@@ -1,6 +1,6 @@
 # Question: which nodes hold a secret while the task that mounts it moves?
-# Expect:   only where that task is. A node that is drained loses it at once; one that loses power, with its memory; one that
-#           is cut off keeps it until managers can reach it again. The check "secrets stay" proves it.
+# Expect:   only the task's node. A drained node drops the secret immediately, and a node that loses power loses it with its
+#           memory. A partitioned node keeps it until the managers can reach it again. The check "secrets stay" verifies this.
 # Source:   SwarmKit manager/dispatcher/assignments.go, agent/secrets.
 cluster: {managers: 1, workers: 3}
 secrets:

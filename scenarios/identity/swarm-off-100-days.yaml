@@ -1,6 +1,6 @@
 # Question: a whole swarm was off for 100 days, and certificates are valid for 90. How does it come back?
-# Expect:   no node starts. A new cluster is forced on one manager, which renews its own certificate and still has services and
-#           tokens; all others leave and join again, as other nodes.
+# Expect:   no node can start. A new cluster is forced on one manager, which renews its own certificate and keeps the
+#           services and tokens. All other hosts leave and rejoin as new nodes.
 # Source:   SwarmKit ca/config.go, node/node.go (ForceNewCluster allows an expired certificate).
 duration: 101d
 cluster: {managers: 3, workers: 2}

@@ -1,6 +1,6 @@
 # Question: autolock is on, a manager restarts, and nobody has its unlock key. What still works?
-# Expect:   it stays locked and counts as unreachable; two of three managers go on. It must leave by force and join anew, and
-#           its old self must be demoted and removed, or it counts for the quorum for ever.
+# Expect:   the other two managers keep working. The locked one counts as unreachable, and must leave by force and join
+#           again. Its old node must be demoted and removed, or it counts toward the quorum forever.
 # Source:   moby daemon/cluster/errors.go, SwarmKit manager/deks.go.
 cluster: {managers: 3, workers: 2, swarm: {autolock: true}}
 services:

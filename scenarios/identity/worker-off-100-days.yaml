@@ -1,5 +1,5 @@
 # Question: what happens to a worker that was off for longer than its certificate is valid?
-# Expect:   its engine starts, and its swarm node does not; it must leave the swarm and join again, as another node.
+# Expect:   its engine starts, but its swarm node does not. The host must leave the swarm and rejoin as a new node.
 # Source:   moby daemon/cluster/errors.go, SwarmKit ca/config.go.
 duration: 101d
 cluster: {managers: 3, workers: 2}

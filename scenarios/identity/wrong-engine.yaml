@@ -1,5 +1,5 @@
 # Question: which error does a swarm command print on an engine that cannot run it?
-# Expect:   each engine gives its own reason: it is a worker's, in no swarm, locked, expired, or the swarm has no leader.
+# Expect:   each engine gives its own reason: it is a worker, not in a swarm, locked or expired, or the swarm has no leader.
 # Source:   moby daemon/cluster/errors.go, cluster.go (errNoManager).
 duration: 100s
 cluster: {managers: 3, workers: 2, swarm: {autolock: true}}

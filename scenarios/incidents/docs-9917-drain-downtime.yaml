@@ -1,6 +1,6 @@
 # Question: does a drain keep a service available (github:docker/docs#9917, github:moby/moby#34139)?
-# Expect:   no: the tasks are stopped first and replaced then; all replicas were on that node, so there is none for a
-#           moment.
+# Expect:   no: the tasks are stopped before they are replaced. All replicas were on the drained node, so for a short
+#           time none is running.
 # Source:   SwarmKit manager/orchestrator/replicated; drain has no start-first.
 cluster: {managers: 1, workers: 2, nodes: {m1: {availability: drain}, w2: {availability: pause}}}
 services:

@@ -1,5 +1,5 @@
 # Question: are tasks moved back when a node returns (github:moby/moby#24103, open since 2016)?
-# Expect:   no: it stays empty, until a forced update places all of them anew.
+# Expect:   no: the node stays empty until a forced update reschedules all tasks.
 # Source:   SwarmKit manager/orchestrator; docs.docker.com on rebalancing.
 cluster: {managers: 1, workers: 2, nodes: {m1: {availability: drain}}}
 services:

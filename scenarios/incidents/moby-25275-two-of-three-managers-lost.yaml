@@ -1,6 +1,6 @@
 # Question: what works when two of three managers are lost (github:moby/moby#25275, #41250)?
-# Expect:   what runs goes on; nothing can be changed, and a worker that dies meanwhile is missed by nobody. When one
-#           manager is back there is a leader again, and it replaces what is missing.
+# Expect:   running containers keep running, but nothing can be changed, and a worker that dies meanwhile goes
+#           unnoticed. Once one manager is back, a leader is elected and replaces the missing tasks.
 # Source:   Raft section 5; SwarmKit manager/state/raft.
 cluster: {managers: 3, workers: 3, nodes: {m1..m3: {availability: drain}}}
 services:

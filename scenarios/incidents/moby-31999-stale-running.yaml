@@ -1,5 +1,5 @@
 # Question: what does docker report for the tasks of a permanently lost node (github:moby/moby#31999)?
-# Expect:   that they run, for 24 hours, although they were replaced within half a minute; then they are ORPHANED.
+# Expect:   they show as running for 24 hours, although they were replaced within half a minute. Then they become ORPHANED.
 # Source:   SwarmKit manager/dispatcher moveTasksToOrphaned; fix github:moby/swarmkit#2041.
 duration: 25h
 cluster: {managers: 1, workers: 2, nodes: {m1: {availability: drain}}}

@@ -1,5 +1,5 @@
 # Question: how much work is caused by a service that cannot run (github:moby/moby#32158)?
-# Expect:   each slot is tried once in its restart delay and the time of its start, and old tasks are removed.
+# Expect:   each slot makes one attempt per restart delay plus startup time, and old tasks are removed.
 # Source:   SwarmKit manager/orchestrator/restart, taskreaper.
 duration: 60s
 cluster: {managers: 1, workers: 3}

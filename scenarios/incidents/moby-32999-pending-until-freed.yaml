@@ -1,6 +1,6 @@
 # Question: is a task that waits for resources placed as soon as they are free (github:moby/moby#32999, #36699)?
-# Expect:   yes: what is freed by the end of another service starts a pass of the scheduler at once.
-# Source:   SwarmKit manager/scheduler (50 ms of calm, at most 1 s).
+# Expect:   yes: when the removal of another service frees resources, the scheduler runs immediately.
+# Source:   SwarmKit manager/scheduler (waits for 50 ms without changes, but at most 1 s).
 cluster:
   managers: 1
   workers: 2

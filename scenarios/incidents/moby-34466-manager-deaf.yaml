@@ -1,5 +1,5 @@
 # Question: do three managers survive when one of them receives no packets (github:moby/moby#34466)?
-# Expect:   its connections stall in both directions, and it steps down; one of the other two leads, and stays.
+# Expect:   yes. Its connections stall in both directions, and it steps down. One of the other two becomes the stable leader.
 # Source:   etcd/raft CheckQuorum; SwarmKit manager/state/raft (a candidate must answer a health check).
 duration: 150s
 cluster: {managers: 3, workers: 2, nodes: {m1..m3: {availability: drain}}}

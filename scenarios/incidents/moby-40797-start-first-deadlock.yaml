@@ -1,5 +1,5 @@
 # Question: can a service limited to one task per node be updated start-first (github:moby/moby#40797)?
-# Expect:   never: the new task waits for a node that has none, the old one for the new one to run.
+# Expect:   no: the new task waits for a node without a task of the service, and the old task waits for the new one to run.
 # Source:   SwarmKit manager/scheduler MaxReplicasFilter, manager/orchestrator/update.
 duration: 300s
 cluster: {managers: 1, workers: 2, nodes: {m1: {availability: drain}}}

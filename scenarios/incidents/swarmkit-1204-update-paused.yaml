@@ -1,6 +1,6 @@
 # Question: what does an update do when its new tasks fail immediately (github:moby/swarmkit#1204)?
-# Expect:   it is paused after the first failure: one slot is lost, the others run the old version. (Without a delay
-#           between slots the next one would be taken before the first fails.)
+# Expect:   it pauses after the first failure: one slot is lost, and the others keep the old version. (Without a delay
+#           between slots, the update would move on to the next slot before the first one fails.)
 # Source:   SwarmKit manager/orchestrator/update; failure action pause, monitor 5 s.
 duration: 60s
 cluster: {managers: 1, workers: 2}

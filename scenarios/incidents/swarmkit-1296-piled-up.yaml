@@ -1,6 +1,6 @@
 # Question: are many new tasks spread evenly over nodes of unequal load (github:moby/swarmkit#1296)?
-# Expect:   no: within a batch the scheduler goes on to the next node only when that is strictly better, so of two nodes
-#           without a web task beside one of four, one gets a single task and the other three.
+# Expect:   no: within a batch, the scheduler moves to the next node only if that node is strictly better. Here one node
+#           has four web tasks and two nodes have none. One of those two gets a single new task, and the other gets three.
 # Source:   SwarmKit manager/scheduler scheduleNTasksOnNodes (`without: [unlevelled-batches]` levels them).
 duration: 40s
 cluster:
@@ -18,5 +18,5 @@ timeline:
   - {at: 15s, scale: web, replicas: 8}
 expect:
   - {node: w1, running: 1}
-  - {node: w2, running: 4}                                   # the other's task, and three
+  - {node: w2, running: 4}                                   # one task of `other` and three of `web`
   - {node: w3, running: 4}

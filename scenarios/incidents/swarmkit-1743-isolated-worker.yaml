@@ -1,6 +1,6 @@
 # Question: how often does a task run when its worker is partitioned (github:moby/swarmkit#1743,
 #           github:moby/moby#39028)?
-# Expect:   twice, from the moment in which its node counts as DOWN until the node is back and is told to stop it.
+# Expect:   twice, from the time its node is marked DOWN until the node reconnects and is told to stop the old task.
 # Source:   SwarmKit manager/dispatcher, agent; nothing fences a node that cannot be reached.
 cluster: {managers: 1, workers: 2, nodes: {m1: {availability: drain}}}
 services:

@@ -1,5 +1,5 @@
 # Question: which majority counts for an entry that is committed while a membership change waits for the disk?
-# Expect:   that of the old members, for a change counts once it is applied.
+# Expect:   a majority of the old members, because a change takes effect only when it is applied.
 cluster: {managers: 4, only: raft, raft: {transport: datagrams, check_quorum: false, batch: false, fsync: 20ms..200ms, spare: [m4]}}
 timeline:
   - {at: 50s, partition: m2, for: 15s}

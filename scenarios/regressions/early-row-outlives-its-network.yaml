@@ -1,5 +1,5 @@
 # Question: what happens to an endpoint that a node learned of too early, when the node leaves that network?
-# Expect:   it is forgotten, and gets no traffic when the node comes back.
+# Expect:   the node forgets the endpoint, and sends it no traffic after rejoining the network.
 cluster: {managers: 2, workers: 3}
 services:
   web: {image: "img0:1"}

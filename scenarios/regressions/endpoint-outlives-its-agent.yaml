@@ -1,6 +1,6 @@
 # Question: do load balancers forget a container that was started by an earlier agent of its node?
-# Expect:   they do. w1 cannot join the managers, so its agent ends and starts again, while gossip and the container go
-#           on.
+# Expect:   yes. w1 cannot join the managers, so its agent stops and restarts, while gossip and the container keep
+#           running.
 cluster: {managers: 2, workers: 1, network: {latency: 100ms}}
 networks:
   net: {}

@@ -1,6 +1,6 @@
 # Question: what happens to tasks whose placement was unknown to the manager on which a new cluster is forced?
-# Expect:   it places them anew, which is no breach of "task transitions"; what their first nodes say of them it refuses, as
-#           SwarmKit does, so they stay ASSIGNED.
+# Expect:   the manager places them again, which does not violate "task transitions". As in SwarmKit, it rejects status
+#           reports from their original nodes, so the tasks stay ASSIGNED.
 cluster: {managers: 3, workers: 2}
 services:
   web: {image: "web:1", deploy: {replicas: 4}}

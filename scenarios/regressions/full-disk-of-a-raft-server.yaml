@@ -1,5 +1,5 @@
 # Question: does a Raft server that could not write its log come back when there is room again?
-# Expect:   yes, 16 s later, as a manager does; two of two members are needed for a leader.
+# Expect:   yes, 16 s later, like a manager. There are only two members, so a leader needs both.
 cluster: {managers: 2, only: raft}
 timeline:
   - {at: 10s, disk: m2, is: full, for: 4s}

@@ -1,5 +1,5 @@
 # Question: does a leader keep working when it transfers leadership to a manager that is off?
-# Expect:   it does: what its scheduler decided meanwhile is written when the transfer has failed.
+# Expect:   yes. The decisions that its scheduler made in the meantime are written once the transfer has failed.
 cluster: {managers: 3, workers: 0, network: {latency: 100ms}}
 services:
   web: {image: "img0:1", ports: ["8080:80"]}

@@ -1,5 +1,5 @@
 # Question: can a manager leave without force while its engine forces a new cluster?
-# Expect:   no. The engine does one after the other, and then it is a manager again.
+# Expect:   no. The engine handles the two commands in order, and is a manager again by the time it handles the leave.
 cluster: {managers: 3, workers: 0}
 services:
   db: {image: "img1:1"}
@@ -12,5 +12,5 @@ timeline:
 seed: 101261
 expect:
   - {leader: m2}
-  - {convergence: waived}      # nobody demotes the former managers
+  - {convergence: waived}      # the former managers are never demoted
 duration: 25s

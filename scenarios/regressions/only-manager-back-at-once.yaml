@@ -1,5 +1,5 @@
 # Question: do workers find the only manager by gossip if it came back before its absence was detected?
-# Expect:   they do, and their load balancers forget the container that it had before.
+# Expect:   yes, and their load balancers forget the container that the manager ran before the crash.
 cluster: {managers: 1, workers: 4}
 services:
   web: {image: "img0:1", deploy: {mode: global}, networks: [net]}

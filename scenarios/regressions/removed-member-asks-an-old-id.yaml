@@ -1,5 +1,5 @@
 # Question: does a manager learn of its demotion from a peer that has since rejoined with another Raft ID?
-# Expect:   yes. A removed member is told so, whomever its message was meant for.
+# Expect:   yes. A removed member is told of its removal, no matter which Raft ID its message was addressed to.
 cluster: {managers: 3, workers: 0}
 timeline:
   - {at: 20s, stop_engine: m1, for: 200s}

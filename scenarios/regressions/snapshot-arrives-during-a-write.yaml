@@ -1,5 +1,5 @@
 # Question: what if a snapshot arrives while a follower writes entries that it is about to apply?
-# Expect:   it takes the snapshot instead, and makes none of its own from a log that is gone.
+# Expect:   the follower installs the snapshot instead, and does not create its own snapshot from the discarded log.
 cluster: {managers: 3, only: raft, raft: {transport: datagrams, batch: false, fsync: 20ms..200ms}, swarm: {snapshot_interval: 2, log_entries_for_slow_followers: 0}}
 timeline:
   - {at: 500ms, propose: leader, entries: 6}

@@ -1,5 +1,5 @@
 # Question: does a restarted server remember its vote for a candidate that was added by a joint configuration?
-# Expect:   it does: the name stands in its log.
+# Expect:   yes, because the candidate's name is in the server's log.
 cluster: {managers: 5, only: raft, raft: {check_quorum: false, spare: [m4, m5]}}
 timeline:
   - {at: 1ms, crash: leader, for: 1s}

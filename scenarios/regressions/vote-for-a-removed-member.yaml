@@ -1,5 +1,5 @@
 # Question: does a vote survive a restart when the member that got it was removed meanwhile?
-# Expect:   yes, and "raft safety" sees that.
+# Expect:   yes, and the check "raft safety" recognizes that.
 cluster: {managers: 3, only: raft, network: {latency: 5ms}, swarm: {snapshot_interval: 1, log_entries_for_slow_followers: 0}}
 timeline:
   - {at: 1s, partition: m1, for: 30s}

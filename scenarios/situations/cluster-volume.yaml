@@ -1,5 +1,5 @@
 # Question: does a database on a cluster volume move when its node dies?
-# Expect:   not by itself. The old task still counts as the volume's user, so the new one waits until the node is removed.
+# Expect:   not automatically. The old task still holds the volume, so the new task waits until the node is removed.
 # Source:   SwarmKit manager/scheduler/volumes.go; not recorded.
 cluster:
   managers: 3

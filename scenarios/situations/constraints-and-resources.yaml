@@ -1,6 +1,6 @@
 # Question: which tasks wait for a node that meets their constraints, and which must leave a node that no longer does?
-# Expect:   tasks wait with the scheduler's words; a label lets them run within 0.3 s; without it the enforcer rejects
-#           them at once, and their successors are released after the restart delay, to wait again.
+# Expect:   tasks wait with the scheduler's error message, and run within 0.3 s once a node has the label. When the label is
+#           removed, the enforcer rejects them immediately. After the restart delay, their replacements wait for a node again.
 # Source:   SwarmKit manager/scheduler/filter.go, orchestrator/constraintenforcer.
 duration: 30s
 cluster: {managers: 1, workers: 3}

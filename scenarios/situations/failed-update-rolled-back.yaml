@@ -1,7 +1,7 @@
 # Question: what does a rollback undo, and what does it leave?
-# Expect:   the first failure of a new task rolls all back, and only the slots that were reached get new tasks. The failed
-#           task was restarted before that, so it has a successor of the new image, too, which waits for its restart delay;
-#           the rollback replaces this one at once, without the delay.
+# Expect:   the first failure of a new task starts the rollback, which replaces tasks only in the slots that the update
+#           reached. By then the failed task already has a replacement with the new image, which is waiting for its
+#           restart delay. The rollback replaces that task immediately, without the delay.
 # Source:   SwarmKit manager/orchestrator/update/updater.go, restart/restart.go.
 duration: 30s
 cluster: {managers: 1, workers: 3}

@@ -1,7 +1,7 @@
 # Question: which tasks get the GPUs, and which wait for one?
-# Expect:   a node has as many tasks as it has cards, counted or named; the fourth task waits, in the scheduler's words, until
-#           one is free. Then it competes with the successor of the task that ended, which holds the card while its restart
-#           delay runs, if it gets it.
+# Expect:   a node runs as many tasks as it has GPUs, whether they are declared by count or by name. The fourth task
+#           waits with the scheduler's error message until a GPU is free. It then competes with the replacement of the
+#           task that ended. If the replacement wins, it holds the GPU during its restart delay.
 # Source:   SwarmKit api/genericresource, manager/scheduler/filter.go (ResourceFilter).
 duration: 20s
 cluster:

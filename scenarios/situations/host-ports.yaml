@@ -1,5 +1,5 @@
 # Question: how many tasks of a service with a host port can run, and how are they updated?
-# Expect:   one on each node, the fifth waits; an update begins each on a node whose port is free again.
+# Expect:   one per node, so the fifth task waits. An update starts each new task on a node whose port is free again.
 # Source:   SwarmKit manager/scheduler/filter.go (HostPortFilter), nodeinfo.go.
 duration: 25s
 cluster: {managers: 1, workers: 3}

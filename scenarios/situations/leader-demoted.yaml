@@ -1,6 +1,6 @@
 # Question: can the leader be demoted, and promoted again?
-# Expect:   it hands leadership over at once, is a worker as soon as the new leader has removed it from Raft, and runs its tasks
-#           on; promoted, it joins as a new member.
+# Expect:   yes. It transfers leadership immediately, and becomes a worker as soon as the new leader has removed it from
+#           Raft. Its tasks keep running. When it is promoted, it joins as a new member.
 # Source:   SwarmKit manager/role_manager.go, node/node.go.
 duration: 90s
 cluster: {managers: 3, workers: 2}

@@ -1,5 +1,5 @@
 # Question: what does a leader do after being frozen for a minute, like a paused virtual machine?
-# Expect:   the others elect another after their election timeout. The old one believes that it leads until it hears them.
+# Expect:   the others elect a new leader after their election timeout. The old one acts as leader until their messages arrive.
 # Source:   Raft section 5.2; SwarmKit manager/state/raft.
 cluster: {managers: 3, workers: 2}
 services:

@@ -1,6 +1,6 @@
 # Question: what does it cost when the leader's engine is restarted within two seconds?
-# Expect:   as much as its death: a leader comes back as a follower, so all wait for an election timeout; then every node is
-#           UNKNOWN until it registers. The containers of that node alone are gone, and nobody replaces them without a leader.
+# Expect:   as much as a crash. The leader restarts as a follower, so the managers wait for an election timeout. Then every node is
+#           UNKNOWN until it registers. Only the old leader's containers are lost, and replacing them needs a leader.
 # Source:   SwarmKit manager/state/raft, manager/dispatcher, agent/agent.go (Leave); recorded on a real swarm.
 duration: 75s
 cluster: {managers: 3, workers: 3}

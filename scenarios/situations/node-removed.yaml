@@ -1,6 +1,6 @@
 # Question: what happens to a node's tasks when the node is removed, whether it is up or down?
-# Expect:   a READY node is not removed without force; what stood on a removed one is ORPHANED, and replaced after the restart
-#           delay unless it has been already.
+# Expect:   a READY node can only be removed by force. The tasks of a removed node become ORPHANED, and are replaced
+#           after the restart delay unless they have been replaced already.
 # Source:   SwarmKit manager/controlapi/node.go (RemoveNode), orchestrator/restart.
 duration: 65s
 cluster: {managers: 1, workers: 3}

@@ -1,6 +1,6 @@
 # Question: how do preferences spread tasks, when there are more of them and when there are fewer?
-# Expect:   a third for each value of the label, none at all being one; a scale-down keeps one task on each node, for it
-#           knows no preferences.
+# Expect:   each value of the label gets a third of the tasks, and a missing label counts as a value. Scaling down
+#           ignores preferences, so it leaves one task on each node.
 # Source:   SwarmKit manager/scheduler/nodeset.go, orchestrator/replicated/services.go.
 duration: 16s
 cluster:

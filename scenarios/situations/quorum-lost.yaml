@@ -1,7 +1,7 @@
 # Question: what can a swarm do without a quorum, and what after it is back?
-# Expect:   containers run on, nothing can be written, and the leader steps down 10 to 20 s after the loss; once a leader is
-#           elected all nodes are UNKNOWN until they register. An engine that starts again stops the containers that ran on
-#           without it; they are replaced where they were.
+# Expect:   containers keep running, nothing can be written, and the leader steps down 10 to 20 s after the loss. Once a
+#           leader is elected, all nodes are UNKNOWN until they register. A restarted engine stops the containers that
+#           kept running without it, and they are replaced on the same node.
 # Source:   SwarmKit manager/state/raft (CheckQuorum), manager/dispatcher; moby daemon/daemon.go (restore).
 duration: 150s
 cluster: {managers: 3, workers: 2}
@@ -18,5 +18,5 @@ expect:
   - {leader: any, from: crash, until: crash + 9s, nothing_happens: true}
   - {leader: none, from: crash + 20s, until: crash.end}
   - {service: web, running: 6, from: crash, until: crash.end}
-  - {service: web, running: 6..8}                 # what was refused may be in a log that wins
+  - {service: web, running: 6..8}                 # the refused command may be in the new leader's log
   - {node: nodes, state: ready}

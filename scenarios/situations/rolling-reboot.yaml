@@ -1,5 +1,5 @@
 # Question: does a service stay up while all workers are rebooted, one after the other?
-# Expect:   yes: each worker is drained first, so that its tasks run elsewhere by the time that it goes off.
+# Expect:   yes: each worker is drained first, so its tasks are running elsewhere by the time it shuts down.
 # Source:   docs.docker.com on draining a node before maintenance; SwarmKit manager/orchestrator/replicated.
 cluster: {managers: 1, workers: 4, nodes: {m1: {availability: drain}}}
 services:

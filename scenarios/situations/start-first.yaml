@@ -1,6 +1,6 @@
 # Question: does a start-first update ever have fewer tasks than desired?
-# Expect:   never; each new task is wanted to run at once, the old one is shut down when it does, and the whole takes four
-#           times start and delay, and one monitor period.
+# Expect:   no. Each new task starts immediately, and the old task is shut down once the new one runs. The update takes
+#           four rounds of startup and delay, plus one monitor period.
 # Source:   SwarmKit manager/orchestrator/update/updater.go.
 duration: 20s
 cluster: {managers: 1, workers: 3}

@@ -1,5 +1,5 @@
 # Question: what does the failure of a node cost when tasks are packed instead of spread?
-# Expect:   spread, the service is always degraded but never down; packed, it is either unharmed or down.
+# Expect:   with spread tasks, the service is always degraded but never down. With packed tasks, it is unaffected or down.
 # Source:   docs/sweeps.md
 cluster: {managers: 1, workers: 3, nodes: {m1: {availability: drain}}}
 services:
