@@ -112,7 +112,7 @@ def changes(node, since, until):
 @styled
 def draw_roles(node):
     figure = Picture(figsize=(9.6, 3.0), dpi=100)
-    figure.said = "When the role of a node changes in each of four places, after a promotion and after a demotion"
+    figure.alt_text = "When the role of a node changes in each of four places, after a promotion and after a demotion"
     for axes, since, title in zip(figure.subplots(1, 2), (began, ended), ("promotion", "demotion"), strict=True):
         for row, found in enumerate(changes(node, since, 1.0).values()):
             is_manager = ([False] + [manager for at, manager in found if at < 0])[-1]
@@ -152,7 +152,7 @@ from swarmsim.api.states import IssuanceState
 @styled
 def draw_year():
     figure = Picture(figsize=(9.6, 3.0), dpi=100)
-    figure.said = "When each node renewed its certificate in a year"
+    figure.alt_text = "When each node renewed its certificate in a year"
     axes = figure.add_axes((0.05, 0.17, 0.93, 0.8))
     renewed = {name: [] for name in swarm.names}
     for recorded in swarm.trace.of(NodeChanged):

@@ -139,7 +139,7 @@ samples = experiment.samples(RUNS)
 @styled
 def draw_figure_16():
     figure = Picture(figsize=(9.6, 7.2), dpi=100)
-    figure.said = "Figure 16 of the Raft paper: our curves through the published quantiles"
+    figure.alt_text = "Figure 16 of the Raft paper: our curves through the published quantiles"
     above, below = figure.subplots(2, 1)
     for axes, curves in ((above, TOP), (below, BOTTOM)):
         for timeouts, colour, sign in zip(curves, COLOURS, SIGNS, strict=False):
@@ -201,7 +201,7 @@ samples = experiment.samples(runs, only=[cell.name for cell in cells])
 @styled
 def draw_split_votes():
     figure = Picture(figsize=(9.6, 4.4), dpi=100)
-    figure.said = "How often votes are split: the formula, and what was simulated"
+    figure.alt_text = "How often votes are split: the formula, and what was simulated"
     axes = figure.add_axes((0.09, 0.12, 0.89, 0.85))
     latencies = [i / 200 for i in range(1, 61)]
     for (servers, failed), colour, sign in zip(GROUPS, COLOURS, SIGNS, strict=False):
@@ -245,7 +245,7 @@ samples = experiment.samples(RUNS)
 @styled
 def draw_wan():
     figure = Picture(figsize=(9.6, 3.6), dpi=100)
-    figure.said = "Elections over a WAN: our curves and means, and the published means"
+    figure.alt_text = "Elections over a WAN: our curves and means, and the published means"
     for axes, different in zip(figure.subplots(1, 2, sharey=True), (False, True), strict=True):
         for p in wan.PUBLISHED:
             if p.different == different:
@@ -287,7 +287,7 @@ samples = experiment.samples(RUNS, only=curves)
 @styled
 def draw_refloated():
     figure = Picture(figsize=(9.6, 3.6), dpi=100)
-    figure.said = "Raft Refloated: four ways to be a candidate, our curves through the published quantiles"
+    figure.alt_text = "Raft Refloated: four ways to be a candidate, our curves through the published quantiles"
     for axes, timeouts in zip(figure.subplots(1, 2, sharey=True), PANELS, strict=True):
         for variant, colour, sign in zip(refloated.VARIANTS, COLOURS, SIGNS, strict=False):
             distribution(axes, experiment.times(samples, variant, timeouts), colour)
@@ -360,7 +360,7 @@ def draw_topology(axes, x, y, topology):
 @styled
 def draw_matrix():
     figure = Picture(figsize=(9.6, 6.4), dpi=100)
-    figure.said = "Which variants of Raft stay live in which topology"
+    figure.alt_text = "Which variants of Raft stay live in which topology"
     axes = figure.add_axes((0.01, 0.01, 0.98, 0.98))
     for row, topology in enumerate(partial.TOPOLOGIES):
         axes.text(0.02, row, topology, va="center", weight="bold")
@@ -423,7 +423,7 @@ samples = experiment.samples(RUNS)
 @styled
 def draw_failover():
     figure = Picture(figsize=(9.6, 3.4), dpi=100)
-    figure.said = "A swarm's failover: our curve and twenty recorded times"
+    figure.alt_text = "A swarm's failover: our curve and twenty recorded times"
     axes = figure.add_axes((0.09, 0.16, 0.89, 0.81))
     for managers, colour, style in ((3, BLUE, "-"), (5, GREEN, "--"), (7, ORANGE, "-.")):
         ours = experiment.times(samples, managers)

@@ -42,7 +42,7 @@ from .manager.orchestrator.update import Updater
 from .manager.scheduler import Scheduler
 from .manager.scheduler.node_set import NodeSet
 from .manager.scheduler.placement import Placement
-from .manager.scheduler.spread import SPREAD, Spread
+from .manager.scheduler.spread import REASON_SPREAD, Spread
 from .manager.scheduler.suitable import Leaf
 from .raft.ablation import RULES as RAFT_RULES
 from .raft.ablation import Difference as RaftDifference
@@ -78,7 +78,7 @@ REPLACEABLE: tuple[type, ...] = (
 
 
 # -- orchestration --
-class RestartsAtOnce(RestartSupervisor):
+class RestartsImmediately(RestartSupervisor):
     def delay_of(self, task: Task) -> Micros:
         return 0
 
@@ -92,23 +92,23 @@ class OverlapsTasks(RestartSupervisor):
         return super().delay_start(None, task_id, delay, now, cause, out)
 
 
-class RestartsForEver(RestartSupervisor):
+class RestartsForever(RestartSupervisor):
     """A supervisor that does not count restarts, so `max_attempts` is never reached."""
 
     def record(self, service: Service, key: Any, replacement: Task, created_at: Micros) -> None:
         return
 
 
-class NumbersFromOne(ReplicatedOrchestrator):
+class ReusesSlotNumbers(ReplicatedOrchestrator):
     """An orchestrator that gives new tasks the lowest slot numbers, even if those slots are in use."""
 
-    def _additions(
+    def _add_tasks(
         self, service: Service, live: dict[int, Slot], dead: dict[int, Slot], count: int, cause: int, out: Outbox
     ) -> list[StoreChange]:
-        return super()._additions(service, {}, dead, count, cause, out)
+        return super()._add_tasks(service, {}, dead, count, cause, out)
 
 
-class ReplacesAll(Updater):
+class ReplacesAllTasks(Updater):
     """An updater that treats every task as outdated after any change to the service."""
 
     def _is_dirty(self, task: Task) -> bool:
@@ -116,7 +116,7 @@ class ReplacesAll(Updater):
 
 
 class KeepsHistory(TaskReaper):
-    def _limit(self, service: Service | None) -> int:
+    def _history_limit_for(self, service: Service | None) -> int:
         return -1
 
 
@@ -128,7 +128,7 @@ class WaitsOnePeriod(Dispatcher):
         return period
 
 
-class WaitsNoLongerForUnknown(Dispatcher):
+class NoExtraGraceForUnknownNodes(Dispatcher):
     def unknown_period(self, period: Micros) -> Micros:
         return period
 
@@ -139,18 +139,18 @@ class NeverOrphans(Dispatcher):
 
 
 # -- scheduler --
-class DecidesAtOnce(Scheduler):
+class SchedulesImmediately(Scheduler):
     def _debounce(self, out: Outbox) -> Handler:
         return self._schedule(out)
 
 
-class ForgivesNodes(NodeSet):
+class IgnoresNodeFailures(NodeSet):
     def task_failed(self, task: Task, now: Micros) -> None:
         """Ignore the failure."""
 
 
 # -- leadership --
-class StopsNothing(Manager):
+class KeepsComponentsRunning(Manager):
     """A manager whose store-writing components keep running after it loses leadership.
 
     The services that nodes connect to still stop, together with their streams.
@@ -166,17 +166,17 @@ class StopsJobs(Manager):
     stop_order = (*STOP_ORDER, "jobs_orchestrator")
 
 
-class Levels(Spread):
+class LevelsBatches(Spread):
     """A strategy that places each task of a batch on the node that currently ranks first."""
 
-    def _on_leaf(self, leaf: Leaf, n: int) -> int:
+    def _place_on_leaf(self, leaf: Leaf, n: int) -> int:
         nodes = self._nodes_of(leaf)
         placed = 0
         while self._waiting and placed < n:
             passing = [node for node in nodes if self._passes(node)]
             if not passing:
                 break
-            self._put_on(leaf, min(passing, key=lambda node: node.rank), SPREAD)
+            self._put_on(leaf, min(passing, key=lambda node: node.rank), REASON_SPREAD)
             placed += 1
         return placed
 
@@ -192,16 +192,16 @@ class Rule(NamedTuple):
     quirk: bool = False
 
     @property
-    def said(self) -> str:
+    def description(self) -> str:
         """The rule's purpose and source, as one line of text."""
         return f"{'quirk: ' if self.quirk else ''}{self.protects} ({self.where})"
 
 
 CONVERGENCE = "convergence"
 
-_OWN: dict[str, Rule] = {
+_SWARMKIT_RULES: dict[str, Rule] = {
     "restart-delay": Rule(
-        RestartsAtOnce,
+        RestartsImmediately,
         "orchestrator/restart/restart.go",
         "a service that cannot run must not keep the whole cluster busy restarting it",
         "started",
@@ -213,19 +213,19 @@ _OWN: dict[str, Rule] = {
         "running",
     ),
     "max-attempts": Rule(
-        RestartsForEver,
+        RestartsForever,
         "orchestrator/restart/restart.go shouldRestart",
         "a task that keeps failing is restarted no more often than its restart policy allows",
         "started",
     ),
     "one-task-per-slot": Rule(
-        NumbersFromOne,
+        ReusesSlotNumbers,
         "orchestrator/replicated/services.go addTasks",
         "each slot has one task, so that a service has as many tasks as replicas",
         CONVERGENCE,
     ),
     "dirty-slots": Rule(
-        ReplacesAll,
+        ReplacesAllTasks,
         "orchestrator/task.go IsTaskDirty",
         "an update must skip tasks that are already up to date, and must finish",
         "started",
@@ -244,7 +244,7 @@ _OWN: dict[str, Rule] = {
         exact=True,
     ),
     "unknown-grace": Rule(
-        WaitsNoLongerForUnknown,
+        NoExtraGraceForUnknownNodes,
         "dispatcher/nodes.go AddUnknown",
         "a new leader must give nodes time to reconnect",
         "state",
@@ -256,19 +256,19 @@ _OWN: dict[str, Rule] = {
         "tasks",
     ),
     "debounce": Rule(
-        DecidesAtOnce,
+        SchedulesImmediately,
         "scheduler/scheduler.go commitDebounceGap",
         "tasks must not all go to the node that happens to be ready first",
         "running",
     ),
     "fault-penalty": Rule(
-        ForgivesNodes,
+        IgnoresNodeFailures,
         "scheduler/nodeinfo.go taskFailed",
         "a node where every task fails must not attract all new tasks just because it has the fewest",
         "started",
     ),
     "stop-on-demotion": Rule(
-        StopsNothing,
+        KeepsComponentsRunning,
         "manager/manager.go becomeFollower",
         "a manager that loses leadership must stop its leader-only components, or their work is done twice",
         CONVERGENCE,
@@ -281,7 +281,7 @@ _OWN: dict[str, Rule] = {
         quirk=True,
     ),
     "unlevelled-batches": Rule(
-        Levels,
+        LevelsBatches,
         "scheduler/scheduler.go scheduleNTasksOnNodes",
         "a batch of tasks moves to the next node only if that node is strictly better, so load is not evened out",
         "running",
@@ -292,7 +292,7 @@ _OWN: dict[str, Rule] = {
 #: Every rule that can be disabled, by name.
 RULES: dict[str, Rule] = {
     **{name: Rule(rule.override, rule.where, rule.protects, rule.breaks) for name, rule in RAFT_RULES.items()},
-    **_OWN,
+    **_SWARMKIT_RULES,
 }
 
 
@@ -302,7 +302,7 @@ NOT_SHOWN: dict[str, str] = {
 }
 
 
-def place_of(override: type) -> type | None:
+def replaced_class(override: type) -> type | None:
     """Return the class that `override` replaces, or None if it is an additional orchestrator.
 
     Additional orchestrators are described in `manager.orchestrator.beside`.
@@ -320,7 +320,7 @@ def _without(kind: type, differences: tuple[Difference, ...]) -> type:
     overrides = [
         RULES[difference].override if isinstance(difference, str) else difference for difference in differences
     ]
-    replacements = [(override, place_of(override)) for override in overrides]
+    replacements = [(override, replaced_class(override)) for override in overrides]
     bases = [override for override, replaced in replacements if replaced is not None and issubclass(kind, replaced)]
     parts: dict[str, Any] = {}
     for machine_class, attributes in PARTS.items():
@@ -337,7 +337,7 @@ def _without(kind: type, differences: tuple[Difference, ...]) -> type:
     return type(f"{kind.__name__}Without", (*bases, kind), parts)
 
 
-def of_raft(differences: Iterable[Difference]) -> tuple[RaftDifference, ...]:
+def raft_differences(differences: Iterable[Difference]) -> tuple[RaftDifference, ...]:
     """Return only the differences that affect Raft."""
     return tuple(
         [
@@ -348,7 +348,7 @@ def of_raft(differences: Iterable[Difference]) -> tuple[RaftDifference, ...]:
     )
 
 
-def must_be_exact(differences: Iterable[Difference]) -> bool:
+def needs_exact_heartbeats(differences: Iterable[Difference]) -> bool:
     """Return whether every heartbeat must be simulated, because these differences can make healthy ones fail."""
     return any(
         RULES[difference].exact if isinstance(difference, str) else issubclass(difference, RawNode | Dispatcher)
@@ -363,8 +363,8 @@ __all__ = [
     "RULES",
     "Difference",
     "Rule",
-    "must_be_exact",
-    "of_raft",
-    "place_of",
+    "needs_exact_heartbeats",
+    "raft_differences",
+    "replaced_class",
     "without",
 ]

@@ -10,16 +10,16 @@ from pathlib import Path
 PACKAGE = Path(__file__).parent
 #: The prefix of swarmsim's source files. The folder name is not enough, because a clone named `swarmsim` may also
 #: contain the installed packages.
-OURS = f"{PACKAGE}{os.sep}"
+SOURCE_PREFIX = f"{PACKAGE}{os.sep}"
 
 
-def bug_said(error: BaseException) -> str:
+def describe_bug(error: BaseException) -> str:
     """Return the exception's type and message, and the last line of swarmsim's code in its traceback."""
     frames = [
         frame
-        for copy in _copies(error)
+        for copy in _error_and_originals(error)
         for frame in traceback.extract_tb(copy.__traceback__)
-        if frame.filename.startswith(OURS)
+        if frame.filename.startswith(SOURCE_PREFIX)
     ]
     location = ""
     if frames:
@@ -28,7 +28,7 @@ def bug_said(error: BaseException) -> str:
     return f"{type(error).__name__}{f': {text}' if text else ''}{location}"
 
 
-def _copies(error: BaseException) -> Iterator[BaseException]:
+def _error_and_originals(error: BaseException) -> Iterator[BaseException]:
     """Yield the error, followed by the chain of exceptions that it was copied from.
 
     SimPy copies an exception that escapes from a process, and only the original has the right traceback. The chain ends

@@ -43,7 +43,7 @@ from .commands.sweep import sweep
 from .commands.test import test
 from .commands.validate import validate
 from .commands.why import why
-from .errors import SwarmsimError, shell_word
+from .errors import SwarmsimError, shell_quote
 from .files import is_standard_output, tracking_inputs
 
 MISTAKE, BUG, INTERRUPTED, UNREAD = 2, 3, 130, 141
@@ -257,12 +257,12 @@ def _show_traceback(error: Exception) -> None:
 
 def _bug(error: Exception, arguments: list[str]) -> int:
     """Report an unexpected exception as a bug, with the command that repeats it."""
-    from .bugs import bug_said
+    from .bugs import describe_bug
 
     _show_traceback(error)
-    say(f"a bug in swarmsim: {bug_said(error)}", file=sys.stderr)
+    say(f"a bug in swarmsim: {describe_bug(error)}", file=sys.stderr)
     print("please report it together with the file; SWARMSIM_TRACEBACK=1 shows the traceback", file=sys.stderr)
-    say(f"again: swarmsim {' '.join(map(shell_word, arguments))}", file=sys.stderr)
+    say(f"again: swarmsim {' '.join(map(shell_quote, arguments))}", file=sys.stderr)
     return BUG
 
 

@@ -14,10 +14,10 @@ from typing import Any, Self
 
 import simpy
 
-from .ablation import Difference, must_be_exact, of_raft
+from .ablation import Difference, needs_exact_heartbeats, raft_differences
 from .api.ids import new_id
 from .api.objects import (
-    BUILT_IN,
+    BUILT_IN_PLUGINS,
     LINUX,
     Certificate,
     Network,
@@ -32,14 +32,14 @@ from .api.states import Availability, NodeRole, NodeState
 from .ca.renewal import BACKDATE
 from .components.invariant import Invariant
 from .errors import EXPIRED, LOCKED, NO_DAEMON, ApiError, ClientError, EngineError
-from .gossip import Common
-from .machine import SECOND, Address, Machine, Micros, RecordingOutbox, Request
+from .gossip import SharedGossipState
+from .machine import SECOND, Address, Machine, Micros, RecordingOutbox, SendRequest
 from .manager.allocator.network import AddressPool, free_subnet
 from .manager.allocator.ports import AllocationError
-from .manager.key_manager import first_keys
+from .manager.key_manager import with_initial_keys
 from .manager.manager import new_cluster, predefined_spec
 from .manager.membership import Member
-from .manager.raft_node import form
+from .manager.raft_node import form_group
 from .node import SWARM_STATE, Formed, Guard, Identity, Join, Keyrings, Lock, RaftServer, SwarmNode
 from .raft.raft import RawNode
 from .sim import rng
@@ -56,7 +56,7 @@ from .sim.registry import Images, Registry
 from .sim.storage import Storage
 from .store import MemoryStore
 from .store.actions import CREATE, Action
-from .store.chronicle import Chronicle
+from .store.chronicle import StoreRecorder
 from .trace.events import DiskWiped, HostsReady, NewClusterForced, NodeLeft, SwarmReady
 from .trace.recorder import Trace
 
@@ -148,17 +148,17 @@ class Cluster:
         self.trace = trace if trace is not None else Trace()
         self.network = Wires(self.env, self.trace, seed, spec.latency, spec.loss, spec.ways)
         self.network.trusted = not spec.differences
-        self.network.exact = spec.probes == "exact" or must_be_exact(spec.differences)
+        self.network.exact = spec.probes == "exact" or needs_exact_heartbeats(spec.differences)
         self.image_registry = Registry(spec.images, spec.digests, spec.private_images)
         self.dependencies = Dependencies(self.env, self.trace)
         self.external_cas = ExternalCas()
         self.storages: dict[str, Storage] = {}  # by the name of their CSI plugin
         self.names = [host_spec.name for host_spec in spec.hosts]
         self.all_names = tuple(self.names)  # one tuple that all nodes share
-        self.common = Common()
+        self.common = SharedGossipState()
         self.keyrings = Keyrings(self.network)
         self._endings: dict[str, simpy.Event] = {}
-        self.chronicle = Chronicle()
+        self.chronicle = StoreRecorder()
         self.hosts: dict[str, Host] = {
             name: Host(self.env, self.trace, self.network, name, seed, spec.fsync) for name in self.names
         }
@@ -180,7 +180,7 @@ class Cluster:
     @property
     def managers(self) -> list[str]:
         """The nodes that currently consider themselves members of the Raft group."""
-        former = self.chronicle.former
+        former = self.chronicle.former_managers
         return [name for name in self.names if self.nodes[name].is_manager and name not in former]
 
     @property
@@ -232,9 +232,11 @@ class Cluster:
         out.rng = stream
         store = MemoryStore()
         actions = [Action(CREATE, obj, 0) for obj in self._objects(out)] if not self.spec.only else []
-        differences = of_raft(self.spec.differences)
+        differences = raft_differences(self.spec.differences)
         keys = {name: self.nodes[name].keys() for name in managers}
-        group = form({name: self.hosts[name] for name in managers}, store, actions, self.spec.swarm, keys, differences)
+        group = form_group(
+            {name: self.hosts[name] for name in managers}, store, actions, self.spec.swarm, keys, differences
+        )
         leader = managers[0] if self.spec.swarm.raft.elected else ""
         if leader and not self.spec.only:  # an established leader's next quorum check can be due at any tick
             raw = group[leader]
@@ -253,7 +255,7 @@ class Cluster:
         if self.spec.only:
             self._hand_over_raft(managers, group)
             return
-        self.chronicle.hand_over(recorder, store)
+        self.chronicle.record_initial_state(recorder, store)
         swarm = store.cluster
         assert swarm is not None, "a store without a cluster object"
         ids = {name: new_id(stream) for name in self.names}
@@ -379,7 +381,7 @@ class Cluster:
         seq = self.trace.record(NewClusterForced(name, former), self.env.now, cause)
         for other in (*former, name):
             self.nodes[other].follow(other == name)
-        self.chronicle.awaited = name
+        self.chronicle.awaited_leader = name
         return seq
 
     def await_ready(self, name: str, within: Micros = 60_000_000) -> None:
@@ -411,7 +413,7 @@ class Cluster:
         ingress = Network(new_id(out.rng), NetworkSpec("ingress", ingress=True), subnet, gateway, vni=4096)
         first = next(host_spec.name for host_spec in self.spec.hosts if host_spec.role == "manager")
         cluster = new_cluster(self.spec.swarm, out, first)
-        objects: list[Any] = [first_keys(cluster, out), ingress]
+        objects: list[Any] = [with_initial_keys(cluster, out), ingress]
         objects += [Network(new_id(out.rng), predefined_spec(n), predefined=True) for n in ("bridge", "host")]
         certificate = Certificate(
             serial=1,
@@ -495,7 +497,7 @@ class Cluster:
         client = host.drivers.get("client") or host.spawn("client", Machine(), {}, cause)
         client.out.cause = cause
         client.out.now = self.env.now
-        event = client.request(Request(Address(via, machine), request, timeout))
+        event = client.request(SendRequest(Address(via, machine), request, timeout))
         expiry = simpy.Timeout(self.env, timeout + 1)
         yield event | expiry
         if not event.triggered:
@@ -512,7 +514,7 @@ class Cluster:
 def _description(host_spec: HostSpec) -> NodeDescription:
     resources = Resources(round(host_spec.cpus * 1e9), host_spec.memory, host_spec.generic)
     csi = tuple(info.evolve(node_id=info.node_id or host_spec.name) for info in host_spec.csi)
-    plugins = (*BUILT_IN, *host_spec.plugins)
+    plugins = (*BUILT_IN_PLUGINS, *host_spec.plugins)
     return NodeDescription(
         host_spec.name, host_spec.platform, resources, host_spec.engine_labels, plugins=plugins, csi=csi
     )

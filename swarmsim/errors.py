@@ -39,7 +39,7 @@ def spreadsheet_text(cell: str) -> str:
     return re.sub(r"(^|[;\t\r\n])(?=[\s\"]*[=+\-@])", r"\1'", cell)
 
 
-def shell_word(text: str) -> str:
+def shell_quote(text: str) -> str:
     """Quote one argument of a printed command. Control characters need `$'…'`, which bash and zsh support."""
     if not _CONTROL.search(text) and "\n" not in text and "\t" not in text:
         return shlex.quote(text)
@@ -55,7 +55,7 @@ def _utf8(character: str) -> bytes:
 
 def shell_path(path: str) -> str:
     """Quote a path for a printed command, making sure that a leading dash is not read as an option."""
-    return shell_word(f"./{path}" if path.startswith("-") and path != "-" else path)
+    return shell_quote(f"./{path}" if path.startswith("-") and path != "-" else path)
 
 
 #: The engine's error while its manager is waiting for the unlock key (moby daemon/cluster/errors.go).
@@ -70,7 +70,7 @@ class SwarmsimError(Exception):
     """A mistake that the user can fix. It is printed as one line without a traceback, and the exit code is 2."""
 
 
-def needs_extra(feature: str, error: ModuleNotFoundError, extra: str) -> str:
+def missing_extra_message(feature: str, error: ModuleNotFoundError, extra: str) -> str:
     """Return the error message for a missing library that is installed by the optional dependency group `extra`."""
     package = f"'/path/to/swarmsim[{extra}]'"
     return f"{feature} needs {error.name}; run pip install {package}, or with uv: uv tool install --force {package}"
@@ -80,7 +80,7 @@ def import_pandas() -> Any:
     try:
         import pandas
     except ModuleNotFoundError as error:
-        raise ModuleNotFoundError(needs_extra("a DataFrame", error, "pandas"), name=error.name) from None
+        raise ModuleNotFoundError(missing_extra_message("a DataFrame", error, "pandas"), name=error.name) from None
     return pandas
 
 
@@ -100,7 +100,7 @@ class Problem:
         return f"{location}: {self.text}"
 
 
-def said(value: Any) -> str:
+def describe_value(value: Any) -> str:
     """Describe a value from a user's file briefly, for an error message."""
     if value is None:
         return "nothing"
@@ -114,7 +114,7 @@ def said(value: Any) -> str:
     return f"`{text if len(text) <= 60 else text[:57] + '...'}`"
 
 
-def quoted_number(value: Any) -> str:
+def quoted_number_error(value: Any) -> str:
     """Return the error message for a number that was written in quotes, or "" for any other value."""
     is_quoted = isinstance(value, str) and re.fullmatch(r"\d+(\.\d+)?", value)
     return f'"{value}" is a string; write {value} without quotes' if is_quoted else ""
@@ -212,19 +212,21 @@ class ComponentError(SwarmsimError):
         definition = inspect.unwrap(definition)
         try:
             return cls(
-                Problem(from_here(inspect.getsourcefile(definition) or ""), inspect.getsourcelines(definition)[1], text)
+                Problem(
+                    display_path(inspect.getsourcefile(definition) or ""), inspect.getsourcelines(definition)[1], text
+                )
             )
         except (OSError, TypeError):  # defined at an interactive prompt
             return cls(Problem(getattr(definition, "__qualname__", repr(definition)), 0, text))
 
 
-def from_here(file: str) -> str:
+def display_path(file: str) -> str:
     """Return the path relative to the working directory, or unchanged if the file is outside that directory."""
-    path = relative(file, os.curdir)
+    path = relative_path(file, os.curdir)
     return file if path.startswith(os.pardir) else path
 
 
-def relative(file: str, folder: str | os.PathLike[str]) -> str:
+def relative_path(file: str, folder: str | os.PathLike[str]) -> str:
     """Return the path from `folder` to `file` with forward slashes, or the absolute path if none is relative."""
     try:
         path = os.path.relpath(file, folder)

@@ -45,7 +45,7 @@ def note_input(path: str | os.PathLike[str]) -> None:
         paths[os.fspath(path)] = None
 
 
-def input_at(path: str) -> str | None:
+def find_matching_input(path: str) -> str | None:
     """Return the name of the input that is the same file as `path`, or None.
 
     Imported modules count as inputs, which protects the source files of users' components.
@@ -65,14 +65,14 @@ def encoding_of(start: bytes) -> str:
 
 
 #: The kinds of files that swarmsim writes, other than scenarios, with their descriptions for error messages.
-KINDS = {
+OUTPUT_KINDS = {
     "trace": "a trace written by --trace",
     "recording": "a recording written by --record",
     "log": "a log written by --log",
     "baseline": "a baseline written by test --baseline",
     "markup": "an HTML, XML or SVG file",
 }
-_BEGINNINGS = {
+_START_PATTERNS = {
     "trace": r'\[?\s*\{(?=[^{}]*"at": ?"?\d)(?=[^{}]*"ev": ?"[A-Z])(?=[^{}]*"cause": ?"?\d)'
     r'|\{"at":0,"cause":(0,"elec|0?,?$)',
     "recording": r'\{"t": ?[\d.e-]+, ?"ev": ?"(start", ?"scenario|mark", ?"what|node", ?"node|service", ?"svc)"',
@@ -85,7 +85,7 @@ _BEGINNINGS = {
 def output_kind(text: str) -> str | None:
     """Return the key in `OUTPUT_KINDS` for a file that starts with `text`, or None if it is not such a file."""
     start = text[:4096].lstrip()
-    return next((kind for kind, pattern in _BEGINNINGS.items() if re.match(pattern, start)), None)
+    return next((kind for kind, pattern in _START_PATTERNS.items() if re.match(pattern, start)), None)
 
 
 def is_standard_output(path: str | None) -> bool:
@@ -153,10 +153,10 @@ def write_chunks(out: BinaryIO, chunks: Chunks) -> None:
 
 
 __all__ = [
-    "KINDS",
+    "OUTPUT_KINDS",
     "Chunks",
     "encoding_of",
-    "input_at",
+    "find_matching_input",
     "is_standard_output",
     "is_stream",
     "note_input",

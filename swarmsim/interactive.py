@@ -23,7 +23,7 @@ from typing import TYPE_CHECKING, Any
 from .api.specs import ClusterSpec, Platform
 from .api.values import Micros, parse_duration
 from .cluster import HostSpec
-from .errors import SwarmsimError, relative, said
+from .errors import SwarmsimError, describe_value, relative_path
 from .faults.base import HostFault
 from .faults.crash import Crash
 from .files import replace_file
@@ -82,7 +82,7 @@ class Cluster:
             cluster = {**defaults, **({} if settings.get("only") else {"digests": True}), **data.pop("cluster", {})}
             initial = Scenario(cluster=cluster, **data)
         elif not _looks_like_a_scenario(scenario):
-            raise SwarmsimError(f"`scenario` must be a Scenario, a path or a name, not {said(scenario)}")
+            raise SwarmsimError(f"`scenario` must be a Scenario, a path or a name, not {describe_value(scenario)}")
         else:
             initial = scenario if isinstance(scenario, Scenario) else load(scenario, set=_variables(data.get("env")))
             if data.keys() - {"seed"} or not isinstance(seed, int | None):  # `but` reports an invalid seed
@@ -200,7 +200,7 @@ class Cluster:
         if not isinstance(path, str | os.PathLike):
             return path
         folder = Path(self.simulation.scenario.file).parent
-        return os.fspath(path) if folder == Path() or os.path.isabs(path) else relative(os.fspath(path), folder)
+        return os.fspath(path) if folder == Path() or os.path.isabs(path) else relative_path(os.fspath(path), folder)
 
     def create(
         self, name: str, image: str | None = None, replicas: int | None = None, via: str | None = None, **compose: Any
@@ -250,7 +250,7 @@ class Cluster:
         """Start hosts that are off, given as a name, list, range or group. The other hosts of a fault stay off."""
         parts = flat(_checked(lambda: nodes(node, self.simulation.known)))
         if not all(hasattr(part, "names") for part in parts):
-            raise SwarmsimError(f"`start` needs names of nodes, a range or a group, not {said(node)}")
+            raise SwarmsimError(f"`start` needs names of nodes, a range or a group, not {describe_value(node)}")
         return self._perform(self._start([name for part in parts for name in part.names]))
 
     def _start(self, names: Sequence[str]) -> Steps:
@@ -290,14 +290,16 @@ class Cluster:
         """Return a manager's copy of the replicated store. The default is the leader's copy."""
         cluster = self.simulation.cluster
         if manager is not None and (manager not in cluster.nodes or cluster.nodes[manager].store is None):
-            raise SwarmsimError(f"{said(manager)} is not a manager; the managers are {listed(cluster.managers)}")
+            raise SwarmsimError(
+                f"{describe_value(manager)} is not a manager; the managers are {listed(cluster.managers)}"
+            )
         return cluster.store(manager)
 
     def token_for(self, role: str) -> str:
         """Return the current join token for `worker` or `manager`."""
         cluster = self.simulation.cluster
         if role not in ("worker", "manager"):
-            raise SwarmsimError(f"{said(role)} is not a valid role; write worker or manager")
+            raise SwarmsimError(f"{describe_value(role)} is not a valid role; write worker or manager")
         if cluster.chronicle.swarm is None:
             raise SwarmsimError("there is no swarm yet, and so no join token")
         return cluster.token_for(role)
@@ -315,7 +317,7 @@ class Cluster:
     def _raft(self, manager: str) -> RawNode:
         servers = dict(raft_state.servers(self.simulation.cluster))
         if manager not in servers:
-            raise SwarmsimError(f"{said(manager)} is not a manager; the managers are {listed(list(servers))}")
+            raise SwarmsimError(f"{describe_value(manager)} is not a manager; the managers are {listed(list(servers))}")
         raft = servers[manager]
         if raft is None:
             raise SwarmsimError(f"`{manager}` is not running Raft now; start it first")

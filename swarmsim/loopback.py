@@ -21,7 +21,7 @@ def bind(port: int) -> socket.socket:
     return sock
 
 
-def is_own(headers: Mapping[str, str], port: int) -> bool:
+def is_same_origin(headers: Mapping[str, str], port: int) -> bool:
     """Return whether a request is addressed to this server (`Host`) and was not sent by another site (`Origin`)."""
     hosts = [f"{name}:{port}" for name in (HOST, "localhost")]
     return headers.get("host") in hosts and headers.get("origin") in (None, *(f"http://{host}" for host in hosts))

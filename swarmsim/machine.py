@@ -72,13 +72,13 @@ class Transport(Enum):
     STREAM = "stream"
     REPLY = "reply"
     DATAGRAM = "datagram"
-    ASIDE = "aside"
+    OUT_OF_BAND = "aside"
 
 
 STREAM = Transport.STREAM
 REPLY = Transport.REPLY
 DATAGRAM = Transport.DATAGRAM
-ASIDE = Transport.ASIDE
+OUT_OF_BAND = Transport.OUT_OF_BAND
 
 
 class Call(NamedTuple):
@@ -100,13 +100,13 @@ class DiskFull(Exception):
         super().__init__("no space left on device")
 
 
-class Torn(NamedTuple):
+class TornValue(NamedTuple):
     """A value on disk that was only partly written when the power failed."""
 
     value: Any
 
 
-class Garbled(NamedTuple):
+class CorruptedValue(NamedTuple):
     """A value on disk that was corrupted after it was written."""
 
     value: Any
@@ -119,7 +119,7 @@ class Persist(NamedTuple):
     writes: Mapping[Any, Any]
 
 
-class Request(NamedTuple):
+class SendRequest(NamedTuple):
     """An effect that sends a request and waits for the response.
 
     Raises `ApiError`: Unavailable, DeadlineExceeded, or the callee's error.
@@ -196,7 +196,7 @@ class Outbox:
     def acknowledge(self, dst: Address, message: Any) -> None:
         """Send a reply on the connection that `dst` opened. Raft-only clusters have no connections, and skip it."""
 
-    def tell(self, machine: str, message: Any) -> None:
+    def send_local(self, machine: str, message: Any) -> None:
         """Send a message to another machine on this host. Does nothing if that machine is not running."""
         raise NotImplementedError
 
@@ -256,7 +256,7 @@ class Outbox:
         """Return False while this manager's connection to the manager on `node` is down and a message has failed."""
         return True
 
-    def unwell(self) -> Collection[str] | None:
+    def disturbed_hosts(self) -> Collection[str] | None:
         """Return all hosts for which `quiet` is false, or None if it is false for every host."""
         raise NotImplementedError
 
@@ -268,8 +268,8 @@ class Outbox:
     def persist(self, writes: Mapping[Any, Any]) -> Persist:
         return Persist(writes)
 
-    def call(self, dst: Address, request: Any, timeout: Micros) -> Request:
-        return Request(dst, request, timeout)
+    def call(self, dst: Address, request: Any, timeout: Micros) -> SendRequest:
+        return SendRequest(dst, request, timeout)
 
     def update(self, change: Callable[[Any], Any]) -> Update:
         return Update(change)
@@ -308,7 +308,7 @@ class RecordingOutbox(Outbox):
     def send(self, dst: Address, message: Any, transport: Transport = STREAM) -> None:
         self.effects.append(("send", dst, message))
 
-    def tell(self, machine: str, message: Any) -> None:
+    def send_local(self, machine: str, message: Any) -> None:
         self.effects.append(("tell", machine, message))
 
     def reply(self, call: Call, response: Any) -> None:
@@ -349,7 +349,7 @@ class RecordingOutbox(Outbox):
     def quiet(self, *nodes: str) -> bool:
         return "" not in self.disturbed and self.disturbed.isdisjoint(nodes)
 
-    def unwell(self) -> Collection[str] | None:
+    def disturbed_hosts(self) -> Collection[str] | None:
         return None if "" in self.disturbed else tuple(sorted(self.disturbed))
 
     def stream(self, name: str) -> Random:

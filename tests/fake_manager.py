@@ -32,7 +32,7 @@ from swarmsim.machine import (
     Micros,
     Outbox,
     Persist,
-    Request,
+    SendRequest,
     Sleep,
     Update,
 )
@@ -128,7 +128,7 @@ class FakeOutbox(Outbox):
     def stream(self, name: str) -> Random:
         return Random(name)
 
-    def tell(self, machine: str, message: Any) -> None:
+    def send_local(self, machine: str, message: Any) -> None:
         if machine in self.manager.machines:
             self.manager.send(machine, message, self.address)
 
@@ -155,7 +155,7 @@ class FakeManager:
         self.answers: dict[int, Any] = {}
         self.commits: list[tuple[Micros, tuple[Any, ...]]] = []  # (when, changes) of each commit
         self.interfere: Callable[[Transaction], Any] | None = None
-        self.on_request: Callable[[Request], Any] | None = None
+        self.on_request: Callable[[SendRequest], Any] | None = None
         self.on_execute: Callable[[Execute], Any] | None = None
         self.disturbed = False  # what `out.quiet` denies
         self.saved: dict[str, dict[Any, Any]] = {}  # by machine: what it wrote to its disk
@@ -321,7 +321,7 @@ class FakeManager:
             self._propose(effect.changes, out.cause, lambda results: resume([r[0] for r in results]))
         elif isinstance(effect, Persist):
             resume(None)
-        elif isinstance(effect, Request):
+        elif isinstance(effect, SendRequest):
             assert self.on_request is not None, f"nobody answers {effect.request!r}"
             _answer(self.on_request(effect), resume)
         else:

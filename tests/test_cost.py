@@ -149,7 +149,7 @@ def test_a_full_network_is_explained_once_for_each_node(monkeypatch: pytest.Monk
     calls = []
     explain = allocator.explain_full
     monkeypatch.setattr(allocator, "explain_full", lambda *arguments: calls.append(1) or explain(*arguments))
-    monkeypatch.setattr(explanation, "_name", lambda *_: pytest.fail("looked up the name of one of 253 nodes"))
+    monkeypatch.setattr(explanation, "_owner_name", lambda *_: pytest.fail("looked up the name of one of 253 nodes"))
     services = {"web": {"image": "web:1", "deploy": {"replicas": 900}}}
 
     swarmsim.run(swarmsim.Scenario(cluster={"managers": 1, "workers": 300}, services=services), gossip=False)

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 import swarmsim
-from swarmsim.errors import relative
+from swarmsim.errors import relative_path
 from swarmsim.survive.branch import Deployment
 
 POSIX_ONLY = {
@@ -99,6 +99,6 @@ def test_windows_paths_are_saved_with_slashes_even_across_drives(monkeypatch: py
     with monkeypatch.context() as patch:
         patch.setattr(os, "path", ntpath)
         patch.setattr(os, "sep", "\\")
-        found = [relative(r"C:\app\stacks\shop.yml", folder) for folder in (r"C:\app\out", r"D:\out")]
+        found = [relative_path(r"C:\app\stacks\shop.yml", folder) for folder in (r"C:\app\out", r"D:\out")]
 
     assert found == ["../stacks/shop.yml", "C:/app/stacks/shop.yml"]

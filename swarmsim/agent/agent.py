@@ -17,17 +17,17 @@ from ..api.messages import (
     AgentFailed,
     AssignmentsMessage,
     AssignmentsRequest,
+    CertificateReplaced,
+    DescriptionChanged,
     HeartbeatRequest,
     LeaveSwarm,
-    NodeNews,
-    Recertified,
-    Redescribed,
-    Rouse,
+    NodeInfoUpdated,
     SessionEnded,
     SessionMessage,
     SessionRequest,
     UpdateTaskStatusRequest,
     UpdateVolumeStatusRequest,
+    WakeAgent,
 )
 from ..api.objects import Config, EncryptionKey, Node, NodeDescription, Secret, Task, TaskStatus
 from ..api.states import TaskState
@@ -35,15 +35,15 @@ from ..api.volume_queue import TIMER
 from ..errors import ApiError
 from ..machine import Address, Disturbed, Handler, Machine, Micros, Outbox
 from ..trace.events import SecretsHeld, SessionFailed
-from .controller import Binding
+from .controller import NodeCallbacks
 from .reporter import Reporter
 from .service_binding import ServiceBinding
 from .session import RPC_TIMEOUT, WEIGHT_OBSERVED, FirstSessionTracker, Remotes, SessionTracker, next_backoff
-from .volumes import Volumes
-from .worker import Worker
+from .volumes import NodeVolumes
+from .worker import TaskWorker
 
 
-class HandedOver(NamedTuple):
+class PreformedSession(NamedTuple):
     """An agent's initial state in a pre-formed cluster, which is already running when the simulation starts."""
 
     session_id: str
@@ -70,7 +70,7 @@ class Agent(Machine):
         description: NodeDescription,
         managers: tuple[str, ...],
         local_manager: Callable[[], bool],
-        formed: HandedOver | None = None,
+        formed: PreformedSession | None = None,
         addr: str = "",
         heartbeat_period: Micros = DEFAULT_PERIOD,
         tracker: SessionTracker | None = None,
@@ -96,26 +96,26 @@ class Agent(Machine):
         self.keys: tuple[EncryptionKey, ...] = ()  # the latest known keys for gossip and the data plane
         self.secrets: dict[str, Secret] = {}
         self.configs: dict[str, Config] = {}
-        self._held: tuple[str, ...] = ()  # the secret names that were last recorded in the trace
+        self._recorded_secrets: tuple[str, ...] = ()  # the secret names that were last recorded in the trace
         self.reporter = Reporter()
         self.service_binding = binding = ServiceBinding(host)
-        self.volumes = Volumes(lambda: self.secrets, self._volume_gone)
-        self.binding = Binding(
-            self._attached, binding.activate, binding.disable, binding.remove, self.volumes.ready_for
+        self.volumes = NodeVolumes(lambda: self.secrets, self._on_volume_unpublished)
+        self.binding = NodeCallbacks(
+            self._has_attachments, binding.activate, binding.disable, binding.remove, self.volumes.ready_for
         )
-        self.worker = Worker(self.binding, self._queue_report)
+        self.worker = TaskWorker(self.binding, self._queue_report)
         # The `results_in` of the last assignments message.
-        self._applied = ""
+        self._assignments_version = ""
         # The last heartbeat, while heartbeats are being skipped.
-        self._dozing: Pulse | None = None
+        self._skipping_since: Pulse | None = None
         self._disturbed_at: Micros = -1
         self._backoff: Micros = 0
         # Incremented for each session, so that handlers of an earlier session can stop.
         self._epoch = 0
-        self._streams = 0  # the number of streams opened so far
+        self._stream_count = 0  # the number of streams opened so far
         self.tracker = tracker or FirstSessionTracker()
         self._unpublished: dict[str, None] = {}  # unpublished volumes that have not been reported yet
-        self._redescribed: NodeDescription | None = None
+        self._pending_description: NodeDescription | None = None
         self._root = description.tls_issuer  # the root that was last passed on to the node
         self._started_at: Micros = 0
 
@@ -127,18 +127,18 @@ class Agent(Machine):
         self.worker.restore(saved, out)
         if self.formed is not None:
             self.session_id, self.manager, self.node, on_ingress, self.keys = self.formed
-            self._applied = "1"
-            self.service_binding.attachments(self.node, out, on_ingress)
+            self._assignments_version = "1"
+            self.service_binding.update_networks(self.node, out, on_ingress)
             pulse = first_pulse(self.session_id, out, self.heartbeat_period)
             if out.quiet(*self.remotes.weights):
-                self._dozing = pulse
+                self._skipping_since = pulse
             else:
                 out.set_timer("heartbeat", pulse.at + pulse.period)
             return None
         out.start(self._connect(out, first=self.starts_remote))
         return None
 
-    def _attached(self, task: Task) -> bool:
+    def _has_attachments(self, task: Task) -> bool:
         """Return whether this node has its own address on each of the task's overlay networks."""
         if not task.networks:
             return True
@@ -173,23 +173,23 @@ class Agent(Machine):
                 if epoch != self._epoch:
                     return
                 self._observe_failure(manager, local)
-                if self._gives_up(error, out):
+                if self._give_up_if_fatal(error, out):
                     return
                 self._backoff = next_backoff(self._backoff)
                 continue
             if epoch == self._epoch:
-                self._established(manager, local, message, out)
+                self._on_session_established(manager, local, message, out)
             return
 
     def _next_stream(self) -> int:
-        self._streams += 1
-        return self._streams
+        self._stream_count += 1
+        return self._stream_count
 
-    def _established(self, manager: str, local: bool, message: SessionMessage, out: Outbox) -> None:
+    def _on_session_established(self, manager: str, local: bool, message: SessionMessage, out: Outbox) -> None:
         self.manager, self._local, self.registered = manager, local, True
         self.tracker.established()
         self._backoff = 0
-        self._session_message(message, out)
+        self._on_session_message(message, out)
         out.start(self._beat(out))
         out.start(self._open_assignments(out))
         for id, managed in self.worker.tasks.items():  # all statuses are reported again
@@ -199,13 +199,13 @@ class Agent(Machine):
         if self._unpublished:
             out.start(self._report_volumes(out))
 
-    def _gives_up(self, error: ApiError, out: Outbox) -> bool:
+    def _give_up_if_fatal(self, error: ApiError, out: Outbox) -> bool:
         """Stop the agent and return True if the session tracker considers the error fatal (agent.go `run`)."""
         self.tracker.failed(error)
         fatal_error = self.tracker.closed()
         if fatal_error is not None:
             self._epoch += 1
-            out.tell("node", AgentFailed(fatal_error))
+            out.send_local("node", AgentFailed(fatal_error))
         return fatal_error is not None
 
     def _open_assignments(self, out: Outbox) -> Generator[Any, Any, None]:
@@ -214,9 +214,9 @@ class Agent(Machine):
         try:
             message = yield out.call(Address(self.manager, "dispatcher"), request, RPC_TIMEOUT)
         except ApiError as error:
-            return self._fail(error.text, epoch, out)
+            return self._fail_session(error.text, epoch, out)
         if epoch == self._epoch:
-            self._assignments(message, out)
+            self._on_assignments(message, out)
         return None
 
     def _beat(self, out: Outbox) -> Generator[Any, Any, None]:
@@ -225,47 +225,47 @@ class Agent(Machine):
         try:
             pulse = yield out.call(Address(self.manager, "dispatcher"), request, RPC_TIMEOUT)
         except ApiError as error:
-            return self._fail(error.text, epoch, out)
+            return self._fail_session(error.text, epoch, out)
         if epoch == self._epoch:
-            if pulse.dozing and pulse.at > self._disturbed_at and out.quiet(*self.remotes.weights):
-                self._dozing = pulse  # skip heartbeats until the network is disturbed
+            if pulse.skipping and pulse.at > self._disturbed_at and out.quiet(*self.remotes.weights):
+                self._skipping_since = pulse  # skip heartbeats until the network is disturbed
             else:
                 out.set_timer("heartbeat", pulse.period)
         return None
 
-    def _disturbed(self, out: Outbox) -> None:
+    def _resume_heartbeats_if_disturbed(self, out: Outbox) -> None:
         """Resume heartbeats on their original schedule, if they could now fail."""
         if not out.quiet(*self.remotes.weights):
-            self._wake(out)
+            self._resume_heartbeats(out)
 
-    def _wake(self, out: Outbox) -> None:
-        if self._dozing is not None:
-            pulse = catch_up(self._dozing, self.session_id, out)
-            self._dozing = None
+    def _resume_heartbeats(self, out: Outbox) -> None:
+        if self._skipping_since is not None:
+            pulse = catch_up(self._skipping_since, self.session_id, out)
+            self._skipping_since = None
             out.set_timer("heartbeat", max(pulse.at + pulse.period - out.now, 0))
 
-    def _fail(self, reason: str, epoch: int, out: Outbox) -> None:
+    def _fail_session(self, reason: str, epoch: int, out: Outbox) -> None:
         """End the session and try to open a new one (agent.go `run`)."""
         if epoch != self._epoch or not self.manager:
             return
         out.emit(SessionFailed(self.host, self.manager, reason))
-        self._close(out)
-        if self._gives_up(ApiError("Unavailable", reason), out):
+        self._close_session(out)
+        if self._give_up_if_fatal(ApiError("Unavailable", reason), out):
             return
         self._backoff = next_backoff(self._backoff)
         out.start(self._connect(out))
 
-    def _close(self, out: Outbox) -> None:
+    def _close_session(self, out: Outbox) -> None:
         """Close the session, which also fails its pending requests (session.go `close`)."""
         self._observe_failure(self.manager, self._local)
         self.manager = ""
-        self._dozing = None
-        self.reporter.give_back()
+        self._skipping_since = None
+        self.reporter.requeue()
         out.cancel_timer("heartbeat")
 
     def _reconnect(self, out: Outbox) -> None:
         """Close the session and open a new one without a backoff, as agent.go does when the TLS info changes."""
-        self._close(out)
+        self._close_session(out)
         self._backoff = 0
         out.start(self._connect(out))
 
@@ -281,24 +281,24 @@ class Agent(Machine):
     def _leave(self, out: Outbox) -> None:
         """Leave the swarm: drop the session without notifying the manager, and remove all tasks."""
         self._epoch += 1
-        self._close(out)
+        self._close_session(out)
         out.cancel_timer("report")
         self.worker.replace((), out)
 
     # -- the node's description --
-    def _recertified(self, message: Recertified, out: Outbox) -> None:
+    def _on_new_certificate(self, message: CertificateReplaced, out: Outbox) -> None:
         same_issuer = message.issuer == self.description.tls_issuer
         self.description = self.description.evolve(tls_issuer=message.issuer)
         if not same_issuer:
             self._reconnect(out)
 
-    def _look_at(self, description: NodeDescription, out: Outbox) -> None:
+    def _schedule_description_update(self, description: NodeDescription, out: Outbox) -> None:
         """Apply a new description at the next poll (agent.go `nodeUpdatePeriod`). Other polls are not simulated."""
-        self._redescribed = description
+        self._pending_description = description
         out.set_timer("describe", NODE_UPDATE_PERIOD - (out.now - self._started_at) % NODE_UPDATE_PERIOD)
 
-    def _describe(self, out: Outbox) -> None:
-        new, self._redescribed = self._redescribed, None
+    def _update_description(self, out: Outbox) -> None:
+        new, self._pending_description = self._pending_description, None
         if new is not None and new != self.description:
             self.description = new
             self._reconnect(out)
@@ -308,9 +308,9 @@ class Agent(Machine):
         if name == "heartbeat":
             out.start(self._beat(out))
         elif name == TIMER:
-            self.volumes.go_on(out)
+            self.volumes.process_due(out)
         elif name == "describe":
-            self._describe(out)
+            self._update_description(out)
         elif self.reporter.ready and self.manager:
             out.start(self._send_reports(out))
         return None
@@ -319,78 +319,78 @@ class Agent(Machine):
         kind = type(message)
         if kind is Disturbed:
             self._disturbed_at = out.now
-            self._disturbed(out)
-        elif kind is Recertified:
-            self._recertified(message, out)
-        elif kind is Redescribed:
-            self._look_at(message.description, out)
+            self._resume_heartbeats_if_disturbed(out)
+        elif kind is CertificateReplaced:
+            self._on_new_certificate(message, out)
+        elif kind is DescriptionChanged:
+            self._schedule_description_update(message.description, out)
         elif kind is LeaveSwarm:
             self._leave(out)
         if not self.manager or src.node != self.manager:
             return None  # the message belongs to a closed session
         if kind is AssignmentsMessage:
-            self._assignments(message, out)
+            self._on_assignments(message, out)
         elif kind is SessionMessage and message.session_id == self.session_id:
-            self._session_message(message, out)
+            self._on_session_message(message, out)
         elif kind is SessionEnded and message.session_id in ("", self.session_id):
-            self._fail(message.why, self._epoch, out)
-        elif kind is Rouse and message.session_id == self.session_id:
-            self._wake(out)
+            self._fail_session(message.why, self._epoch, out)
+        elif kind is WakeAgent and message.session_id == self.session_id:
+            self._resume_heartbeats(out)
         return None
 
     def on_lost(self, node: str, out: Outbox) -> Handler:
         if node == self.manager:
-            self._fail("connection reset", self._epoch, out)
+            self._fail_session("connection reset", self._epoch, out)
         return None
 
-    def _session_message(self, message: SessionMessage, out: Outbox) -> None:
+    def _on_session_message(self, message: SessionMessage, out: Outbox) -> None:
         """Update the list of managers, the keys and the node object (agent.go `handleSessionMessage`)."""
         self.session_id = message.session_id
         old_node, old_managers = self.node, tuple(self.remotes.weights)
         self.node = message.node
         self.remotes.announce(message.managers)
-        self._take_keys(message.network_keys, out)
-        self._disturbed(out)  # a newly announced manager may be affected by a fault
+        self._update_keys(message.network_keys, out)
+        self._resume_heartbeats_if_disturbed(out)  # a newly announced manager may be affected by a fault
         if message.node is None:
             return
-        self.service_binding.attachments(message.node, out)
+        self.service_binding.update_networks(message.node, out)
         managers_or_root_changed = old_managers != tuple(self.remotes.weights) or message.root != self._root
-        if managers_or_root_changed or not _same(old_node, message.node):
+        if managers_or_root_changed or not _nodes_equal(old_node, message.node):
             self._root = message.root
-            out.tell("node", NodeNews(message.node, message.managers, message.root))
+            out.send_local("node", NodeInfoUpdated(message.node, message.managers, message.root))
 
-    def _take_keys(self, keys: tuple[EncryptionKey, ...], out: Outbox) -> None:
+    def _update_keys(self, keys: tuple[EncryptionKey, ...], out: Outbox) -> None:
         """Replace all keys if any of them has a new Lamport time. Otherwise, keep the current keys."""
         known_times = {key.lamport for key in self.keys}
         if any(key.lamport not in known_times for key in keys):
             self.keys = keys
             self.set_keys(keys, out.cause)
 
-    def _tell_secrets(self, out: Outbox) -> None:
+    def _record_secrets(self, out: Outbox) -> None:
         names = tuple(sorted({secret.name for secret in self.secrets.values()}))
-        if names != self._held:
-            self._held = names
+        if names != self._recorded_secrets:
+            self._recorded_secrets = names
             cause = out.cause
             out.emit(SecretsHeld(self.host, names))
             out.cause = cause
 
     def on_stop(self, out: Outbox) -> None:
         self.secrets.clear()
-        self._tell_secrets(out)
+        self._record_secrets(out)
 
-    def _assignments(self, message: AssignmentsMessage, out: Outbox) -> None:
+    def _on_assignments(self, message: AssignmentsMessage, out: Outbox) -> None:
         if message.complete:
             self.secrets = {s.id: s for s in message.secrets}
             self.configs = {c.id: c for c in message.configs}
-            self._tell_secrets(out)
-            self._applied = message.results_in
+            self._record_secrets(out)
+            self._assignments_version = message.results_in
             self.worker.replace(message.tasks, out)
             self.volumes.replace(message.volumes, message.removed_volumes, out)
             return
-        if message.applies_to != self._applied:  # a message was missed, so request the complete set again
+        if message.applies_to != self._assignments_version:  # a message was missed, so request the complete set again
             out.start(self._open_assignments(out))
             return
-        self._applied = message.results_in
+        self._assignments_version = message.results_in
         self.secrets |= {s.id: s for s in message.secrets}
         self.configs |= {c.id: c for c in message.configs}
         for task, cause in message.tasks:
@@ -400,13 +400,13 @@ class Agent(Machine):
             self.reporter.forget(task_id)
         for id in message.removed_secrets:
             self.secrets.pop(id, None)
-        self._tell_secrets(out)
+        self._record_secrets(out)
         for id in message.removed_configs:
             self.configs.pop(id, None)
         self.volumes.update(message.volumes, message.removed_volumes, out)
 
     # -- reporting unpublished volumes --
-    def _volume_gone(self, id: str, out: Outbox) -> None:
+    def _on_volume_unpublished(self, id: str, out: Outbox) -> None:
         self._unpublished[id] = None
         if self.manager:
             out.start(self._report_volumes(out))
@@ -417,7 +417,7 @@ class Agent(Machine):
         try:
             yield out.call(Address(self.manager, "dispatcher"), request, RPC_TIMEOUT)
         except ApiError as error:
-            return self._fail(error.text, epoch, out)
+            return self._fail_session(error.text, epoch, out)
         for id in ids:
             self._unpublished.pop(id, None)
         return None
@@ -436,7 +436,7 @@ class Agent(Machine):
         try:
             yield out.call(Address(self.manager, "dispatcher"), request, RPC_TIMEOUT)
         except ApiError as error:
-            return self._fail(error.text, epoch, out)
+            return self._fail_session(error.text, epoch, out)
         if epoch == self._epoch:
             self.reporter.done()
             if self.reporter.ready:
@@ -444,6 +444,6 @@ class Agent(Machine):
         return None
 
 
-def _same(a: Node | None, b: Node) -> bool:
+def _nodes_equal(a: Node | None, b: Node) -> bool:
     """Return whether two nodes are equal, ignoring their status and metadata (agent.go `nodesEqual`)."""
     return a is not None and a.evolve(status=b.status, version=b.version, updated_at=b.updated_at) == b

@@ -26,16 +26,16 @@ from . import mounts, runtimes
 #: A container with a service binding is removed from the load balancers this long before it is stopped
 #: (daemon/cluster/executor/container).
 CONVERGE_DELAY: Micros = 2_000_000
-ATTACHMENT_LIMIT: Micros = 30_000_000
-POLL: Micros = 100_000  # for network attachments and volumes
-VOLUME_LIMIT: Micros = 300_000_000
+ATTACHMENT_TIMEOUT: Micros = 30_000_000
+POLL_INTERVAL: Micros = 100_000  # for network attachments and volumes
+VOLUME_TIMEOUT: Micros = 300_000_000
 #: The delay after an operation was cancelled or timed out (`exec.ErrTaskRetry` in agent/task.go `run`).
 RETRY_DELAY: Micros = 1_000_000
 UNHEALTHY = "dockerexec: unhealthy container"
 NO_ATTACHMENT = "node is missing network attachments, ip addresses may be exhausted"
 
 
-class Step(NamedTuple):
+class StepResult(NamedTuple):
     """The task's new status after a step.
 
     Steps return None instead if there is nothing to do until the task changes.
@@ -55,13 +55,13 @@ class DeadlineExceeded(Exception):
 class Operation:
     """The state of the step that is currently running for a task."""
 
-    waits: bool = False  # whether the step is waiting, in which case a change to the task cancels it
+    is_waiting: bool = False  # whether the step is waiting, in which case a change to the task cancels it
     cancelled: bool = False
     #: If set, cancelling the step ends the task with this error instead of retrying the step.
     error_if_cancelled: ContainerError | None = None
 
 
-class Binding(NamedTuple):
+class NodeCallbacks(NamedTuple):
     """The callbacks with which a controller checks its node's attachments and volumes, and updates load balancers."""
 
     attached: Callable[[Task], bool]
@@ -71,14 +71,14 @@ class Binding(NamedTuple):
     has_volumes: Callable[[Task], bool] = lambda task: True
 
 
-def has_binding(task: Task) -> bool:
+def has_service_binding(task: Task) -> bool:
     """Return whether traffic reaches the task through a virtual IP or a published port."""
     return bool(task.networks) and task.spec.runtime is None
 
 
-def do(
-    task: Task, status: TaskStatus, callbacks: Binding, operation: Operation, out: Outbox
-) -> Generator[Any, Any, Step | None]:
+def do_step(
+    task: Task, status: TaskStatus, callbacks: NodeCallbacks, operation: Operation, out: Outbox
+) -> Generator[Any, Any, StepResult | None]:
     """Take one step. An engine error makes the task REJECTED if it is not STARTING yet, and FAILED otherwise.
 
     Raises only `DeadlineExceeded`. No further commands are sent to the engine after `operation` is cancelled.
@@ -86,60 +86,62 @@ def do(
     state = status.state
     if task.spec.runtime is not None:
         step = runtimes.advance(task, state)
-        operation.waits = step is None and state == task_state.RUNNING  # a running attachment waits until it is removed
-        return None if step is None else Step(*step)
-    mount_error = mounts.refused(task.spec.container.mounts)
+        operation.is_waiting = (
+            step is None and state == task_state.RUNNING
+        )  # a running attachment waits until it is removed
+        return None if step is None else StepResult(*step)
+    mount_error = mounts.first_error(task.spec.container.mounts)
     if mount_error:
-        step = runtimes.resolve(state, mount_error)
-        return None if step is None else Step(*step)
+        step = runtimes.fail_to_resolve(state, mount_error)
+        return None if step is None else StepResult(*step)
     try:
         if task.desired_state >= task_state.SHUTDOWN:
-            return None if state >= task_state.COMPLETE else (yield from _shut_down(task, callbacks, out))
+            return None if state >= task_state.COMPLETE else (yield from _shut_down_task(task, callbacks, out))
         if state > task.desired_state or state > task_state.RUNNING:
             return None
         return (yield from _advance(task, state, callbacks, operation, out))
     except ContainerError as error:
-        return fatal(status, error)
+        return fatal_result(status, error)
 
 
-def fatal(status: TaskStatus, error: ContainerError) -> Step:
+def fatal_result(status: TaskStatus, error: ContainerError) -> StepResult:
     """Return the final status of a task that fails with an engine error."""
     final_state = task_state.REJECTED if status.state < task_state.STARTING else task_state.FAILED
-    return Step(final_state, status.message, error.text, error.exit_code)
+    return StepResult(final_state, status.message, error.text, error.exit_code)
 
 
 def _advance(
-    task: Task, state: TaskState, callbacks: Binding, operation: Operation, out: Outbox
-) -> Generator[Any, Any, Step | None]:
+    task: Task, state: TaskState, callbacks: NodeCallbacks, operation: Operation, out: Outbox
+) -> Generator[Any, Any, StepResult | None]:
     # A task is accepted when its controller is created, regardless of the desired state (`Resolve`).
     if state <= task_state.ASSIGNED:
-        return Step(task_state.ACCEPTED, "accepted")
+        return StepResult(task_state.ACCEPTED, "accepted")
     if state == task_state.ACCEPTED:
-        return Step(task_state.PREPARING, "preparing") if state < task.desired_state else None
+        return StepResult(task_state.PREPARING, "preparing") if state < task.desired_state else None
     if state == task_state.PREPARING:
-        operation.waits = True
+        operation.is_waiting = True
         yield from _await_attachments(task, callbacks, operation, out)
         yield from _await_volumes(task, callbacks, operation, out)
         if operation.cancelled:
             return None
         yield out.execute(Prepare(task))
-        return Step(task_state.READY, "prepared")
+        return StepResult(task_state.READY, "prepared")
     if state == task_state.READY:
-        return Step(task_state.STARTING, "starting") if state < task.desired_state else None
+        return StepResult(task_state.STARTING, "starting") if state < task.desired_state else None
     if state == task_state.STARTING:
         if (yield out.execute(Start(task))) != STARTED_BEFORE:
-            operation.waits = True
-            yield from _while_healthy(task, Health.STARTING, callbacks, operation, out)
-        return Step(task_state.RUNNING, "started")
+            operation.is_waiting = True
+            yield from _await_health_change(task, Health.STARTING, callbacks, operation, out)
+        return StepResult(task_state.RUNNING, "started")
     assert state == task_state.RUNNING, f"no step from {state.name}"
-    operation.waits = True
-    yield from _while_healthy(task, Health.HEALTHY, callbacks, operation, out)
-    yield from _ended_well(task, "", out)
-    return Step(task_state.COMPLETE, "finished", exit_code=0)
+    operation.is_waiting = True
+    yield from _await_health_change(task, Health.HEALTHY, callbacks, operation, out)
+    yield from _await_clean_exit(task, "", out)
+    return StepResult(task_state.COMPLETE, "finished", exit_code=0)
 
 
-def _while_healthy(
-    task: Task, current: Health, callbacks: Binding, operation: Operation, out: Outbox
+def _await_health_change(
+    task: Task, current: Health, callbacks: NodeCallbacks, operation: Operation, out: Outbox
 ) -> Generator[Any, Any, None]:
     """Wait until the container's health differs from `current`, if it has a health check.
 
@@ -152,64 +154,68 @@ def _while_healthy(
     if health is Health.HEALTHY or operation.cancelled:
         return
     if health is Health.UNHEALTHY:
-        yield from shut_down(task, callbacks, out)
-        yield from _ended_well(task, f": {UNHEALTHY}", out)
+        yield from stop_container(task, callbacks, out)
+        yield from _await_clean_exit(task, f": {UNHEALTHY}", out)
     elif current is Health.STARTING:
-        yield from _ended_well(task, "", out)
+        yield from _await_clean_exit(task, "", out)
 
 
-def _ended_well(task: Task, error_suffix: str, out: Outbox) -> Generator[Any, Any, None]:
+def _await_clean_exit(task: Task, error_suffix: str, out: Outbox) -> Generator[Any, Any, None]:
     code = yield out.execute(Wait(task))
     if code != 0:
         raise ContainerError(f"task: non-zero exit ({code}){error_suffix}", code)
 
 
-def _await_attachments(task: Task, callbacks: Binding, operation: Operation, out: Outbox) -> Generator[Any, Any, None]:
+def _await_attachments(
+    task: Task, callbacks: NodeCallbacks, operation: Operation, out: Outbox
+) -> Generator[Any, Any, None]:
     """Wait for the node's address on each overlay network, which is allocated only after the task is scheduled."""
     error = operation.error_if_cancelled = ContainerError(NO_ATTACHMENT)  # adapter.go `waitNodeAttachments`
-    yield from _await(lambda: callbacks.attached(task), ATTACHMENT_LIMIT, error, operation, out)
+    yield from _poll_until(lambda: callbacks.attached(task), ATTACHMENT_TIMEOUT, error, operation, out)
     operation.error_if_cancelled = None
 
 
-def _await_volumes(task: Task, callbacks: Binding, operation: Operation, out: Outbox) -> Generator[Any, Any, None]:
+def _await_volumes(
+    task: Task, callbacks: NodeCallbacks, operation: Operation, out: Outbox
+) -> Generator[Any, Any, None]:
     """Wait until the task's cluster volumes are published on this node (`waitClusterVolumes`)."""
-    yield from _await(lambda: callbacks.has_volumes(task), VOLUME_LIMIT, DeadlineExceeded(), operation, out)
+    yield from _poll_until(lambda: callbacks.has_volumes(task), VOLUME_TIMEOUT, DeadlineExceeded(), operation, out)
 
 
-def _await(
+def _poll_until(
     is_ready: Callable[[], bool], timeout: Micros, error: Exception, operation: Operation, out: Outbox
 ) -> Generator[Any, Any, None]:
     waited = 0
     while not is_ready() and not operation.cancelled:
         if waited >= timeout:
             raise error
-        yield out.sleep(POLL)
-        waited += POLL
+        yield out.sleep(POLL_INTERVAL)
+        waited += POLL_INTERVAL
 
 
-def shut_down(task: Task, callbacks: Binding, out: Outbox) -> Generator[Any, Any, int | None]:
+def stop_container(task: Task, callbacks: NodeCallbacks, out: Outbox) -> Generator[Any, Any, int | None]:
     """Remove the task from the load balancers, wait for gossip to spread that, and then stop the container.
 
     Returns the exit code, or None if the container never ran. Follows `Shutdown` in the daemon's controller.go.
     """
-    if has_binding(task):
+    if has_service_binding(task):
         callbacks.disable(task, out)
         yield out.sleep(CONVERGE_DELAY)
     code: int | None = yield out.execute(Stop(task))
     return code
 
 
-def remove(task: Task, status: TaskStatus, callbacks: Binding, out: Outbox) -> Generator[Any, Any, None]:
+def remove(task: Task, status: TaskStatus, callbacks: NodeCallbacks, out: Outbox) -> Generator[Any, Any, None]:
     """Clean up a task that the managers deleted: stop its container if necessary, and remove it (`Remove`)."""
     if status.state < task_state.COMPLETE:
-        yield from shut_down(task, callbacks, out)
-    if has_binding(task):
+        yield from stop_container(task, callbacks, out)
+    if has_service_binding(task):
         callbacks.remove(task, out)
     yield out.execute(Remove(task.id))
 
 
-def _shut_down(task: Task, callbacks: Binding, out: Outbox) -> Generator[Any, Any, Step]:
-    code = yield from shut_down(task, callbacks, out)
+def _shut_down_task(task: Task, callbacks: NodeCallbacks, out: Outbox) -> Generator[Any, Any, StepResult]:
+    code = yield from stop_container(task, callbacks, out)
     if code == 0 and task.spec.container.behaviour.on_stop == "complete":
-        return Step(task_state.COMPLETE, "finished", exit_code=0)
-    return Step(task_state.SHUTDOWN, "shutdown", exit_code=code)
+        return StepResult(task_state.COMPLETE, "finished", exit_code=0)
+    return StepResult(task_state.SHUTDOWN, "shutdown", exit_code=code)

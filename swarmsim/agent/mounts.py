@@ -16,22 +16,22 @@ from ..api.specs import Mount
 
 _ABSOLUTE = re.compile(r"/|[A-Za-z]:[\\/]")
 #: A mount option that marks a relative bind source from the Engine API, which no client has made absolute.
-AS_SENT = "source as sent"
+UNRESOLVED_SOURCE = "source as sent"
 
 
 def is_relative(mount: Mount) -> bool:
     return mount.type == "bind" and not _ABSOLUTE.match(mount.source)
 
 
-def refused(mounts: Iterable[Mount]) -> str:
+def first_error(mounts: Iterable[Mount]) -> str:
     """Return the engine's error for the first invalid mount, or "" if all are valid."""
-    return next(filter(None, map(_refused, mounts)), "")
+    return next(filter(None, map(_mount_error, mounts)), "")
 
 
-def _refused(mount: Mount) -> str:
+def _mount_error(mount: Mount) -> str:
     if mount.type != "npipe" and not _ABSOLUTE.match(mount.target):
         return f"invalid mount target, must be an absolute path: {mount.target}"
-    if AS_SENT in mount.options:
+    if UNRESOLVED_SOURCE in mount.options:
         return f"invalid bind mount source, must be an absolute path: {mount.source}"
     if mount.type == "volume" and _ABSOLUTE.match(mount.source):
         return f"invalid volume mount source, must not be an absolute path: {mount.source}"

@@ -9,40 +9,40 @@ from __future__ import annotations
 
 from ..api.objects import TaskStatus
 
-Updates = tuple[tuple[str, TaskStatus, int], ...]  # (task id, status, cause)
+StatusUpdates = tuple[tuple[str, TaskStatus, int], ...]  # (task id, status, cause)
 
 
 class Reporter:
     def __init__(self) -> None:
-        self._due: dict[str, tuple[TaskStatus, int]] = {}
-        self._under_way: Updates = ()
+        self._pending: dict[str, tuple[TaskStatus, int]] = {}
+        self._in_flight: StatusUpdates = ()
 
     def queue(self, task_id: str, status: TaskStatus, cause: int) -> None:
-        queued = self._due.get(task_id)
+        queued = self._pending.get(task_id)
         if queued is None or status.state >= queued[0].state:
-            self._due[task_id] = (status, cause)
+            self._pending[task_id] = (status, cause)
 
     @property
     def ready(self) -> bool:
         """True if there are statuses to send and no request is in flight."""
-        return bool(self._due) and not self._under_way
+        return bool(self._pending) and not self._in_flight
 
-    def take(self) -> Updates:
+    def take(self) -> StatusUpdates:
         """Return all pending statuses. They are in flight until `done` or `requeue` is called."""
-        assert not self._under_way, "two requests at a time"
-        pending, self._due = self._due, {}
-        self._under_way = tuple((id, status, cause) for id, (status, cause) in pending.items())
-        return self._under_way
+        assert not self._in_flight, "two requests at a time"
+        pending, self._pending = self._pending, {}
+        self._in_flight = tuple((id, status, cause) for id, (status, cause) in pending.items())
+        return self._in_flight
 
     def done(self) -> None:
-        self._under_way = ()
+        self._in_flight = ()
 
-    def give_back(self) -> None:
+    def requeue(self) -> None:
         """Queue the statuses of a failed request or session again, except where a newer status has arrived."""
-        updates, self._under_way = self._under_way, ()
-        newer, self._due = self._due, {id: (status, cause) for id, status, cause in updates}
+        updates, self._in_flight = self._in_flight, ()
+        newer, self._pending = self._pending, {id: (status, cause) for id, status, cause in updates}
         for id, (status, cause) in newer.items():
             self.queue(id, status, cause)
 
     def forget(self, task_id: str) -> None:
-        self._due.pop(task_id, None)
+        self._pending.pop(task_id, None)

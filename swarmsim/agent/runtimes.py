@@ -19,7 +19,7 @@ S = TaskState
 UNRESOLVED = "resolving controller failed"
 
 #: The next state and message for each state of an attachment task (`exec.Do` with a controller that does nothing).
-NEXT = {
+NEXT_STATE = {
     S.ACCEPTED: (S.PREPARING, "preparing"),
     S.PREPARING: (S.READY, "prepared"),
     S.READY: (S.STARTING, "starting"),
@@ -27,13 +27,13 @@ NEXT = {
 }
 
 
-class Next(NamedTuple):
+class NextStatus(NamedTuple):
     state: TaskState
     message: str
     err: str = ""
 
 
-def unresolvable(task: Task) -> str:
+def runtime_error(task: Task) -> str:
     """Return the reason why no controller can be created for the task, or "" if one can."""
     runtime = task.spec.runtime
     if not isinstance(runtime, GenericRuntimeSpec):
@@ -43,22 +43,22 @@ def unresolvable(task: Task) -> str:
     return f'unsupported runtime type: "{runtime.kind}"'
 
 
-def resolve(state: TaskState, error: str) -> Next | None:
+def fail_to_resolve(state: TaskState, error: str) -> NextStatus | None:
     """Return the status of a task that gets no controller: REJECTED before it starts, FAILED after, None once ended."""
     if state < S.STARTING:
-        return Next(S.REJECTED, UNRESOLVED, error)
-    return Next(S.FAILED, UNRESOLVED, error) if state <= S.RUNNING else None
+        return NextStatus(S.REJECTED, UNRESOLVED, error)
+    return NextStatus(S.FAILED, UNRESOLVED, error) if state <= S.RUNNING else None
 
 
-def advance(task: Task, state: TaskState) -> Next | None:
+def advance(task: Task, state: TaskState) -> NextStatus | None:
     """Return the next status of a task without a container, or None if there is nothing to do until it changes."""
-    error = unresolvable(task)
+    error = runtime_error(task)
     if error:
-        return resolve(state, error)
+        return fail_to_resolve(state, error)
     if state < S.ACCEPTED:
-        return Next(S.ACCEPTED, "accepted")
+        return NextStatus(S.ACCEPTED, "accepted")
     if task.desired_state >= S.SHUTDOWN:
-        return Next(S.SHUTDOWN, "shutdown") if state < S.COMPLETE else None
-    if state >= task.desired_state or state not in NEXT:
+        return NextStatus(S.SHUTDOWN, "shutdown") if state < S.COMPLETE else None
+    if state >= task.desired_state or state not in NEXT_STATE:
         return None
-    return Next(*NEXT[state])
+    return NextStatus(*NEXT_STATE[state])

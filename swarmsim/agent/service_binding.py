@@ -18,16 +18,16 @@ class ServiceBinding:
     def __init__(self, host: str) -> None:
         self.gossip = Address(host, "gossip")
         self._joined: dict[str, None] = {}
-        self._wanted: dict[str, None] = {}
+        self._assigned_networks: dict[str, None] = {}
         self._active: dict[str, tuple[NetworkAttachment, ...]] = {}
 
-    def attachments(self, node: Node, out: Outbox, peers: tuple[str, ...] = ()) -> None:
+    def update_networks(self, node: Node, out: Outbox, peers: tuple[str, ...] = ()) -> None:
         """Join the networks on which the node has an address, according to the dispatcher, and leave the others.
 
         In a pre-formed cluster, which is already running when the simulation starts, `peers` lists the network's nodes.
         """
-        self._wanted = {a.network_id: None for a in node.attachments}
-        for network in self._wanted:
+        self._assigned_networks = {a.network_id: None for a in node.attachments}
+        for network in self._assigned_networks:
             if network not in self._joined:
                 self._joined[network] = None
                 out.send(self.gossip, JoinNetwork(network, peers))
@@ -35,7 +35,7 @@ class ServiceBinding:
 
     def _leave_unused(self, out: Outbox) -> None:
         """Leave unassigned networks, except those that a container still uses (libnetwork `ActiveEndpointsError`)."""
-        for network in [n for n in self._joined if n not in self._wanted]:
+        for network in [n for n in self._joined if n not in self._assigned_networks]:
             if not any(
                 attachment.network_id == network for networks in self._active.values() for attachment in networks
             ):

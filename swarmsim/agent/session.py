@@ -14,9 +14,9 @@ from ..machine import Micros
 
 WEIGHT_OBSERVED = 10
 WEIGHT_MAX = 256
-BIAS = 0.001
+WEIGHT_BIAS = 0.001
 #: The start of current gRPC's error message when a server's certificate is rejected.
-HANDSHAKE = "transport: authentication handshake failed: tls: failed to verify certificate: x509:"
+HANDSHAKE_ERROR = "transport: authentication handshake failed: tls: failed to verify certificate: x509:"
 RPC_TIMEOUT: Micros = 5_000_000
 BACKOFF_BASE: Micros = 100_000
 BACKOFF_MAX: Micros = 8_000_000
@@ -43,7 +43,7 @@ class Remotes:
         for host in [h for h in self.weights if h not in managers]:
             del self.weights[host]
 
-    def pick(self, rng: Random, but: str = "") -> str | None:
+    def pick(self, rng: Random, exclude: str = "") -> str | None:
         """Choose a manager other than `exclude` at random, by weight.
 
         Negative weights count as zero, and a small bias gives every manager a chance.
@@ -51,8 +51,8 @@ class Remotes:
         total = 0.0
         cumulative = []
         for host, weight in self.weights.items():
-            if host != but:
-                total += max(weight, 0) + BIAS
+            if host != exclude:
+                total += max(weight, 0) + WEIGHT_BIAS
                 cumulative.append((total, host))
         if not cumulative:
             return None
@@ -82,8 +82,8 @@ class FirstSessionTracker:
     Follows SwarmKit's node/node.go `firstSessionErrorTracker`.
     """
 
-    def __init__(self, past: bool = False) -> None:
-        self._past_first_session = past
+    def __init__(self, had_session: bool = False) -> None:
+        self._past_first_session = had_session
         self._error: ApiError | None = None
 
     def established(self) -> None:
@@ -97,4 +97,4 @@ class FirstSessionTracker:
         if self._past_first_session or error is None or not error.text.startswith("connection error"):
             return None
         untrusted = error.code == "Internal" and "transport: x509:" in error.text
-        return error if untrusted or HANDSHAKE in error.text else None
+        return error if untrusted or HANDSHAKE_ERROR in error.text else None

@@ -16,12 +16,12 @@ from ..api.volume_queue import VolumeWork
 from ..machine import Outbox
 
 
-class Assigned(NamedTuple):
+class AssignedVolume(NamedTuple):
     volume: VolumeAssignment
-    wanted: bool  # False if the volume must be unpublished
+    publish: bool  # False if the volume must be unpublished
 
 
-class Volumes:
+class NodeVolumes:
     """The cluster volumes of one node.
 
     `secrets()` returns the node's secrets, and `on_unpublished` is called for each volume that has been unpublished.
@@ -31,14 +31,14 @@ class Volumes:
         self, secrets: Callable[[], Mapping[str, Secret]], on_unpublished: Callable[[str, Outbox], None]
     ) -> None:
         self._secrets = secrets
-        self._gone = on_unpublished
-        self._assigned: dict[str, Assigned] = {}
-        self._here: dict[str, None] = {}
+        self._on_unpublished = on_unpublished
+        self._assigned: dict[str, AssignedVolume] = {}
+        self._published: dict[str, None] = {}
         self._queue = VolumeWork(self._handle)
-        self.go_on = self._queue.go_on
+        self.process_due = self._queue.process_due
 
     def ready_for(self, task: Task) -> bool:
-        return all(volume.id in self._here for volume in task.volumes)
+        return all(volume.id in self._published for volume in task.volumes)
 
     # -- assignments from the managers --
     def replace(self, volumes: Iterable[VolumeAssignment], removed: Iterable[VolumeAssignment], out: Outbox) -> None:
@@ -46,34 +46,34 @@ class Volumes:
         listed = {volume.id: volume for volume in (*volumes, *removed)}
         for id in [id for id in self._assigned if id not in listed]:
             del self._assigned[id]
-            self._here.pop(id, None)
+            self._published.pop(id, None)
         self.update(volumes, removed, out)
 
     def update(self, volumes: Iterable[VolumeAssignment], removed: Iterable[VolumeAssignment], out: Outbox) -> None:
         for volume in volumes:
-            self._assigned[volume.id] = Assigned(volume, True)
+            self._assigned[volume.id] = AssignedVolume(volume, True)
             self._queue.enqueue(volume.id, 0, out.now)
         for volume in removed:
-            self._assigned[volume.id] = Assigned(volume, False)
+            self._assigned[volume.id] = AssignedVolume(volume, False)
             self._queue.enqueue(volume.id, 0, out.now)
-        self.go_on(out)
+        self.process_due(out)
 
     # -- processing one volume --
     def _handle(self, id: str, out: Outbox) -> Generator[Any, Any, None]:
         assigned = self._assigned.get(id)
         if assigned is None:
             return
-        if assigned.wanted:
-            if id not in self._here:
-                yield out.execute(NodePublish(assigned.volume, self._values(assigned.volume)))
-                self._here[id] = None
+        if assigned.publish:
+            if id not in self._published:
+                yield out.execute(NodePublish(assigned.volume, self._secret_values(assigned.volume)))
+                self._published[id] = None
             return
-        self._here.pop(id, None)
+        self._published.pop(id, None)
         yield out.execute(NodeUnpublish(assigned.volume))
         if self._assigned.get(id) is assigned:
             del self._assigned[id]
-        self._gone(id, out)
+        self._on_unpublished(id, out)
 
-    def _values(self, volume: VolumeAssignment) -> Secrets:
+    def _secret_values(self, volume: VolumeAssignment) -> Secrets:
         secrets = self._secrets()
         return tuple((key, secrets[id].spec.data) for key, id in volume.secrets if id in secrets)

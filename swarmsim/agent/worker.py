@@ -15,11 +15,21 @@ from ..api import task_state
 from ..api.objects import Task, TaskStatus
 from ..machine import Micros, Outbox
 from ..trace.events import TaskAccepted
-from .controller import RETRY_DELAY, Binding, DeadlineExceeded, Operation, Step, do, fatal, has_binding, remove
+from .controller import (
+    RETRY_DELAY,
+    DeadlineExceeded,
+    NodeCallbacks,
+    Operation,
+    StepResult,
+    do_step,
+    fatal_result,
+    has_service_binding,
+    remove,
+)
 
 
 @dataclass(slots=True)
-class Managed:
+class ManagedTask:
     """A task and the worker's own view of its status."""
 
     task: Task
@@ -28,19 +38,19 @@ class Managed:
     operation: Operation | None = None  # None while the task is idle or waiting for a retry
 
 
-Report = Callable[[str, TaskStatus, Outbox], None]
+ReportStatus = Callable[[str, TaskStatus, Outbox], None]
 
 
-class Worker:
-    def __init__(self, callbacks: Binding, report: Report) -> None:
-        self.tasks: dict[str, Managed] = {}
-        self._binding = callbacks
+class TaskWorker:
+    def __init__(self, callbacks: NodeCallbacks, report: ReportStatus) -> None:
+        self.tasks: dict[str, ManagedTask] = {}
+        self._callbacks = callbacks
         self._report = report
 
     def restore(self, saved: Mapping[Any, Any], out: Outbox) -> None:
         """Resume the saved tasks with their saved statuses after a restart (agent/worker.go `Init`)."""
         for task, status in saved.values():
-            managed = self.tasks[task.id] = Managed(task, status)
+            managed = self.tasks[task.id] = ManagedTask(task, status)
             out.start(self._run(managed, out))
 
     def replace(self, tasks: tuple[tuple[Task, int], ...], out: Outbox) -> None:
@@ -55,7 +65,7 @@ class Worker:
         out.cause = cause or out.cause
         managed = self.tasks.get(task.id)
         if managed is None:
-            managed = self.tasks[task.id] = Managed(task, task.status)
+            managed = self.tasks[task.id] = ManagedTask(task, task.status)
         elif task.desired_state < managed.task.desired_state:
             return  # the desired state never decreases
         elif task.desired_state == managed.task.desired_state and task.spec == managed.task.spec:
@@ -64,9 +74,9 @@ class Worker:
             return
         managed.task = task
         self._save(managed, out)
-        self._changed(managed, out)
+        self._on_task_changed(managed, out)
 
-    def _changed(self, managed: Managed, out: Outbox) -> None:
+    def _on_task_changed(self, managed: ManagedTask, out: Outbox) -> None:
         """Cancel a waiting operation. Any other operation finishes, and the next step then sees the change."""
         operation = managed.operation
         if operation is None:
@@ -74,8 +84,8 @@ class Worker:
         elif operation.error_if_cancelled is not None:
             operation.cancelled, managed.operation = True, None
             managed.epoch += 1
-            self._took(managed, fatal(managed.status, operation.error_if_cancelled), out)
-        elif operation.waits:
+            self._apply_step(managed, fatal_result(managed.status, operation.error_if_cancelled), out)
+        elif operation.is_waiting:
             operation.cancelled = True
             completes_on_stop = managed.task.spec.container.behaviour.on_stop == "complete"
             out.start(self._run(managed, out, pause=0 if completes_on_stop else RETRY_DELAY))
@@ -87,12 +97,12 @@ class Worker:
             return
         managed.epoch += 1
         out.save({task_id: None})
-        out.start(remove(managed.task, managed.status, self._binding, out))
+        out.start(remove(managed.task, managed.status, self._callbacks, out))
 
-    def _save(self, managed: Managed, out: Outbox) -> None:
+    def _save(self, managed: ManagedTask, out: Outbox) -> None:
         out.save({managed.task.id: (managed.task, managed.status)})
 
-    def _run(self, managed: Managed, out: Outbox, pause: Micros = 0) -> Generator[Any, Any, None]:
+    def _run(self, managed: ManagedTask, out: Outbox, pause: Micros = 0) -> Generator[Any, Any, None]:
         """Take steps until there is nothing left to do, or until a change to the task starts a new handler."""
         managed.epoch += 1
         epoch = managed.epoch
@@ -102,7 +112,7 @@ class Worker:
         while managed.epoch == epoch:
             operation = managed.operation = Operation()
             try:
-                step = yield from do(managed.task, managed.status, self._binding, operation, out)
+                step = yield from do_step(managed.task, managed.status, self._callbacks, operation, out)
             except DeadlineExceeded:
                 if managed.epoch == epoch:
                     out.start(self._run(managed, out, RETRY_DELAY))
@@ -110,20 +120,20 @@ class Worker:
             if managed.epoch != epoch:
                 return
             if step is None:
-                if not operation.waits:
+                if not operation.is_waiting:
                     managed.operation = None
                 return
-            self._took(managed, step, out)
+            self._apply_step(managed, step, out)
 
-    def _took(self, managed: Managed, step: Step, out: Outbox) -> None:
+    def _apply_step(self, managed: ManagedTask, step: StepResult, out: Outbox) -> None:
         """Save and report the task's new status, and update the load balancers."""
         state = step.state
         managed.status = TaskStatus(state, step.message, step.err, out.now, step.exit_code)
         self._save(managed, out)
         if state == task_state.ACCEPTED:
             out.emit(TaskAccepted(out.address.node, managed.task.id, managed.task.name))
-        elif state == task_state.RUNNING and has_binding(managed.task):
-            self._binding.activate(managed.task, out)
-        elif state > task_state.RUNNING and has_binding(managed.task):
-            self._binding.remove(managed.task, out)
+        elif state == task_state.RUNNING and has_service_binding(managed.task):
+            self._callbacks.activate(managed.task, out)
+        elif state > task_state.RUNNING and has_service_binding(managed.task):
+            self._callbacks.remove(managed.task, out)
         self._report(managed.task.id, managed.status, out)

@@ -13,19 +13,19 @@ from collections.abc import Callable, Iterable, Mapping
 from fnmatch import fnmatchcase
 from typing import Any, NamedTuple
 
-from ..errors import quoted_number, said
+from ..errors import describe_value, quoted_number_error
 from .values import Micros, parse_duration, parse_size, parse_times
 
 KeyPath = tuple[Any, ...]
 
 #: Called for each invalid setting, with the path of its key and the error message.
-Tell = Callable[[KeyPath, str], None]
+ReportError = Callable[[KeyPath, str], None]
 
 #: The default run time of a job's container.
-JOB_RUN: Micros = 10_000_000
+DEFAULT_JOB_RUN_TIME: Micros = 10_000_000
 
-_MAX_EXIT = 255
-_MAX_LABEL = 4096
+_MAX_EXIT_CODE = 255
+_MAX_LABEL_LENGTH = 4096
 
 
 class CommandResult(NamedTuple):
@@ -36,7 +36,9 @@ class CommandResult(NamedTuple):
     takes: Micros = 0
 
 
-def settings(data: Any, path: KeyPath, report_error: Tell, **extra_readers: Callable[[Any], Any]) -> dict[str, Any]:
+def parse_settings(
+    data: Any, path: KeyPath, report_error: ReportError, **extra_readers: Callable[[Any], Any]
+) -> dict[str, Any]:
     """Parse an `x-sim` mapping into fields of `ContainerBehaviour`. Invalid settings are reported and left out.
 
     `extra_readers` parse additional keys that the caller supports.
@@ -45,13 +47,13 @@ def settings(data: Any, path: KeyPath, report_error: Tell, **extra_readers: Call
     if data is None:
         return {}
     if not isinstance(data, Mapping):
-        report_error(path, f"`x-sim` must be a mapping, not {said(data)}; write x-sim: {{start: 200ms}}")
+        report_error(path, f"`x-sim` must be a mapping, not {describe_value(data)}; write x-sim: {{start: 200ms}}")
         return {}
     result: dict[str, Any] = {}
     for key, value in data.items():
         reader = readers.get(key) if isinstance(key, str) else None
         if reader is None:
-            report_error((*path, key), _unknown(key, list(readers)))
+            report_error((*path, key), _unknown_key_message(key, list(readers)))
             continue
         try:
             result[key] = reader(value)
@@ -60,36 +62,36 @@ def settings(data: Any, path: KeyPath, report_error: Tell, **extra_readers: Call
     return result
 
 
-def resembles(key: str, value: Any) -> bool:
+def is_misspelled_x_sim(key: str, value: Any) -> bool:
     """Return whether an extension is probably a misspelled `x-sim`: its name and half of its keys are similar."""
     name = key.lower().removeprefix("x-").partition(".")[0]
-    if not (is_near(key) or name.startswith(("sim", "swarmsim"))):
+    if not (has_similar_name(key) or name.startswith(("sim", "swarmsim"))):
         return False
     keys = key.split(".")[1:2] or (list(value) if isinstance(value, Mapping) else [])
     recognized = [subkey for subkey in keys if difflib.get_close_matches(str(subkey), _READERS, cutoff=0.8)]
     return bool(recognized) and 2 * len(recognized) >= len(keys)
 
 
-def is_near(key: str) -> bool:
+def has_similar_name(key: str) -> bool:
     """Return whether the name is `x-sim`, or differs from it by a typo."""
     return bool(difflib.get_close_matches(key.lower().partition(".")[0], ["x-sim"], cutoff=0.8))
 
 
-def of_labels(labels: Mapping[str, str], **extra_readers: Callable[[Any], Any]) -> dict[str, Any]:
+def settings_from_labels(labels: Mapping[str, str], **extra_readers: Callable[[Any], Any]) -> dict[str, Any]:
     """Parse the settings in labels such as `x-sim.start=5s` and `x-sim={run: 2s, exit: 1}`. Raises `ValueError`.
 
     The keys that only `survive` or `serve` use are left out, unless `extra_readers` has readers for them.
     """
     result: dict[str, Any] = {}
-    tool_readers: dict[str, Callable[[Any], Any]] = {"accept": str, "role": str, **ANSWERS}
+    tool_readers: dict[str, Callable[[Any], Any]] = {"accept": str, "role": str, **SERVE_READERS}
     ignored = {key: read for key, read in tool_readers.items() if key not in extra_readers}
     for label in sorted(label for label in labels if label.partition(".")[0] == "x-sim"):
         value, key = _label_value(label, labels[label]), label.partition(".")[2]
-        result |= settings({key: value} if key else value, (), _refuse, **extra_readers, **ignored)
+        result |= parse_settings({key: value} if key else value, (), _raise_error, **extra_readers, **ignored)
     return {key: value for key, value in result.items() if key not in ignored}
 
 
-def of_image(image: str, images: Mapping[str, Mapping[str, Any]], answers: bool = False) -> dict[str, Any]:
+def settings_for_image(image: str, images: Mapping[str, Mapping[str, Any]], for_serve: bool = False) -> dict[str, Any]:
     """Return the settings of all patterns that match the image, with or without its tag. Raises `ValueError`.
 
     The keys of `SERVE_READERS` are left out, unless `for_serve` is set.
@@ -100,11 +102,11 @@ def of_image(image: str, images: Mapping[str, Mapping[str, Any]], answers: bool 
     result: dict[str, Any] = {}
     for pattern, data in images.items():
         if any(fnmatchcase(name, pattern) for name in names):
-            result |= settings(data, (), _refuse, **ANSWERS)
-    return {key: value for key, value in result.items() if answers or key not in ANSWERS}
+            result |= parse_settings(data, (), _raise_error, **SERVE_READERS)
+    return {key: value for key, value in result.items() if for_serve or key not in SERVE_READERS}
 
 
-def reachable(needs: Mapping[str, Iterable[str]], service: str) -> list[str]:
+def all_dependencies(needs: Mapping[str, Iterable[str]], service: str) -> list[str]:
     """Return the services that `service` needs, directly or indirectly, nearest first."""
     seen = dict.fromkeys(needs.get(service, ()))
     queue = list(seen)
@@ -115,9 +117,9 @@ def reachable(needs: Mapping[str, Iterable[str]], service: str) -> list[str]:
     return list(seen)
 
 
-def cycles(needs: Mapping[str, Iterable[str]]) -> list[tuple[str, ...]]:
+def dependency_cycles(needs: Mapping[str, Iterable[str]]) -> list[tuple[str, ...]]:
     """Return the groups of services that need each other. A service that needs itself is a group of one."""
-    reached = {name: set(reachable(needs, name)) for name in needs}
+    reached = {name: set(all_dependencies(needs, name)) for name in needs}
     looping = [name for name in needs if name in reached[name]]
     return list(dict.fromkeys(tuple(b for b in looping if b in reached[a] and a in reached[b]) for a in looping))
 
@@ -125,42 +127,43 @@ def cycles(needs: Mapping[str, Iterable[str]]) -> list[tuple[str, ...]]:
 def _label_value(label: str, text: str) -> Any:
     from ruamel.yaml import YAML
 
-    if len(text) > _MAX_LABEL:
-        raise ValueError(f"the label `{label}` is longer than {_MAX_LABEL} characters")
+    if len(text) > _MAX_LABEL_LENGTH:
+        raise ValueError(f"the label `{label}` is longer than {_MAX_LABEL_LENGTH} characters")
     try:
         return YAML(typ="safe", pure=True).load(text)
     except Exception:  # the parser also raises built-in errors, for example for an impossible date
-        raise ValueError(f"the label `{label}` is not valid YAML: {said(text)}") from None
+        raise ValueError(f"the label `{label}` is not valid YAML: {describe_value(text)}") from None
 
 
-def _refuse(path: KeyPath, text: str) -> None:
+def _raise_error(path: KeyPath, text: str) -> None:
     raise ValueError(text)
 
 
-def _exit(value: Any) -> int:
-    if isinstance(value, bool) or not isinstance(value, int) or not 0 <= value <= _MAX_EXIT:
+def _exit_code(value: Any) -> int:
+    if isinstance(value, bool) or not isinstance(value, int) or not 0 <= value <= _MAX_EXIT_CODE:
         raise ValueError(
-            quoted_number(value) or f"{said(value)} is not a valid exit code; expected an integer from 0 to {_MAX_EXIT}"
+            quoted_number_error(value)
+            or f"{describe_value(value)} is not a valid exit code; expected an integer from 0 to {_MAX_EXIT_CODE}"
         )
     return value
 
 
 def _on_stop(value: Any) -> str:
     if value not in ("shutdown", "complete"):
-        raise ValueError(f"{said(value)} is not valid; write shutdown or complete")
+        raise ValueError(f"{describe_value(value)} is not valid; write shutdown or complete")
     return str(value)
 
 
 def _fail(value: Any) -> str:
     if value not in ("pull", "start", "none"):
-        raise ValueError(f"{said(value)} is not valid; write pull, start or none")
+        raise ValueError(f"{describe_value(value)} is not valid; write pull, start or none")
     return str(value)
 
 
 def _paths_by_node(value: Any) -> tuple[tuple[str, tuple[str, ...]], ...]:
     """Parse a mapping such as `{w1: /srv/data, w2: [/a, ./b]}`. Paths are kept as they are written."""
     if not isinstance(value, Mapping):
-        raise ValueError(f"{said(value)} is not valid; write paths by node: {{w1: /srv/data}}")
+        raise ValueError(f"{describe_value(value)} is not valid; write paths by node: {{w1: /srv/data}}")
     return tuple((str(node), _paths(paths)) for node, paths in value.items())
 
 
@@ -168,7 +171,7 @@ def _paths(value: Any) -> tuple[str, ...]:
     paths = value if isinstance(value, list | tuple) else [value]
     for path in paths:
         if not isinstance(path, str) or not path:
-            raise ValueError(f"{said(path)} is not a valid path; write one such as /srv/data")
+            raise ValueError(f"{describe_value(path)} is not a valid path; write one such as /srv/data")
     return tuple(paths)
 
 
@@ -177,11 +180,13 @@ def _needs(value: Any) -> tuple[tuple[str, str], ...]:
     names = value if isinstance(value, list | tuple | Mapping) else [value]
     for name in names:
         if not isinstance(name, str) or not name:
-            raise ValueError(f"{said(name)} is not a service; write needs: [db], or needs: {{db: exit, cache: fail}}")
+            raise ValueError(
+                f"{describe_value(name)} is not a service; write needs: [db], or needs: {{db: exit, cache: fail}}"
+            )
     reactions = dict(value) if isinstance(value, Mapping) else dict.fromkeys(names, "exit")
     for name, reaction in reactions.items():
         if reaction not in ("exit", "unhealthy", "fail"):
-            raise ValueError(f"{said(reaction)} is not valid for {name}; write exit, unhealthy or fail")
+            raise ValueError(f"{describe_value(reaction)} is not valid for {name}; write exit, unhealthy or fail")
     return tuple(reactions.items())
 
 
@@ -189,26 +194,32 @@ def _nodes(value: Any) -> tuple[str, ...]:
     names = value if isinstance(value, list | tuple) else [value]
     for name in names:
         if not isinstance(name, str) or not name:
-            raise ValueError(f"{said(name)} is not a node; write one node for each replica, such as [w1, w2, w1]")
+            raise ValueError(
+                f"{describe_value(name)} is not a node; write one node for each replica, such as [w1, w2, w1]"
+            )
     return tuple(names)
 
 
-def _refresh(value: Any) -> int:
+def _refresh_period(value: Any) -> int:
     period = 0 if value == "none" else parse_duration(value)
     if not period and value != "none":
-        raise ValueError(f"{said(value)} is not valid; write a period such as 15s, or none for the virtual IP")
+        raise ValueError(
+            f"{describe_value(value)} is not valid; write a period such as 15s, or none for the virtual IP"
+        )
     return period
 
 
 def _commands(value: Any) -> tuple[tuple[str, CommandResult], ...]:
     """Parse a mapping such as `{"migrate*": {exit: 0, output: done, takes: 5s}}`."""
-    readers: dict[Any, Callable[[Any], Any]] = {"exit": _exit, "output": _output, "takes": parse_duration}
+    readers: dict[Any, Callable[[Any], Any]] = {"exit": _exit_code, "output": _output, "takes": parse_duration}
     if not isinstance(value, Mapping):
-        raise ValueError(f"{said(value)} is not valid; write results by command: {{migrate: {{exit: 0, output: ok}}}}")
+        raise ValueError(
+            f"{describe_value(value)} is not valid; write results by command: {{migrate: {{exit: 0, output: ok}}}}"
+        )
     results = []
     for pattern, fields in value.items():
         if not isinstance(pattern, str):
-            raise ValueError(f"the command {said(pattern)} must be in quotes")
+            raise ValueError(f"the command {describe_value(pattern)} must be in quotes")
         if not isinstance(fields, Mapping) or not fields.keys() <= readers.keys():
             raise ValueError(f"the result of `{pattern}` must be a mapping with the keys exit, output or takes")
         results.append((pattern, CommandResult(**{key: readers[key](item) for key, item in fields.items()})))
@@ -217,18 +228,18 @@ def _commands(value: Any) -> tuple[tuple[str, CommandResult], ...]:
 
 def _output(value: Any) -> str:
     if isinstance(value, bool) or not isinstance(value, str | int):
-        raise ValueError(f"the output {said(value)} must be in quotes")
+        raise ValueError(f"the output {describe_value(value)} must be in quotes")
     return "" if value == "" else f"{value}".removesuffix("\n") + "\n"
 
 
 def _cpu(value: Any) -> float:
     if isinstance(value, bool) or not isinstance(value, int | float) or not 0 <= value <= 10_000:
-        raise ValueError(f"{said(value)} is not valid; write the number of CPUs in use, such as 0.5")
+        raise ValueError(f"{describe_value(value)} is not valid; write the number of CPUs in use, such as 0.5")
     return float(value)
 
 
 #: The readers for the settings that only `serve` uses, to answer `docker run`, `exec` and `stats`.
-ANSWERS: dict[str, Callable[[Any], Any]] = {"commands": _commands, "cpu": _cpu}
+SERVE_READERS: dict[str, Callable[[Any], Any]] = {"commands": _commands, "cpu": _cpu}
 
 _READERS: dict[Any, Callable[[Any], Any]] = {
     "pull": parse_times,
@@ -237,9 +248,9 @@ _READERS: dict[Any, Callable[[Any], Any]] = {
     "health": parse_times,
     "listen": parse_times,
     "run": parse_times,
-    "exit": _exit,
+    "exit": _exit_code,
     "on_stop": _on_stop,
-    "stop_exit": _exit,
+    "stop_exit": _exit_code,
     "fail": _fail,
     "paths": _paths_by_node,
     "missing": _paths_by_node,
@@ -247,12 +258,12 @@ _READERS: dict[Any, Callable[[Any], Any]] = {
     "needs": _needs,
     "needs_timeout": parse_times,
     "memory": parse_size,
-    "proxy_refresh": _refresh,
+    "proxy_refresh": _refresh_period,
     "starts_on": _nodes,
 }
 
 
-def _unknown(key: Any, valid_keys: list[str]) -> str:
+def _unknown_key_message(key: Any, valid_keys: list[str]) -> str:
     close = difflib.get_close_matches(str(key), valid_keys, n=1)
     hint = f"did you mean `{close[0]}`?" if close else f"valid keys are {', '.join(valid_keys)}"
     if isinstance(key, str) and key.split(":")[0] in valid_keys and ":" in key:

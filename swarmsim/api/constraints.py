@@ -41,7 +41,7 @@ class Constraint(NamedTuple):
         return any(candidate.lower() == value for candidate in candidates) == self.equal
 
 
-class Subject(NamedTuple):
+class NodeProperties(NamedTuple):
     """The node properties that constraints can test. They come from a node object or, in checks, from the trace."""
 
     id: str
@@ -77,9 +77,9 @@ def parse_constraints(texts: tuple[str, ...]) -> tuple[Constraint, ...]:
 
 
 # -- matching --
-def of_node(node: Node) -> Subject:
+def node_properties(node: Node) -> NodeProperties:
     description = node.description
-    return Subject(
+    return NodeProperties(
         node.id,
         description.hostname if description else "",
         node.status.addr,
@@ -91,28 +91,28 @@ def of_node(node: Node) -> Subject:
     )
 
 
-def matches(constraints: Iterable[Constraint], properties: Subject) -> bool:
+def matches(constraints: Iterable[Constraint], properties: NodeProperties) -> bool:
     """Return whether all constraints hold. A missing property equals nothing, and an unknown key never matches."""
-    return all(_meaning(c)(properties) for c in constraints)
+    return all(_predicate(c)(properties) for c in constraints)
 
 
 def node_matches(constraints: tuple[Constraint, ...], node: Node) -> bool:
-    return not constraints or matches(constraints, of_node(node))
+    return not constraints or matches(constraints, node_properties(node))
 
 
 def compile_constraints(constraints: tuple[Constraint, ...]) -> Callable[[Node], bool]:
     """Return a predicate like `node_matches` that is faster for testing many nodes."""
-    predicates = [_meaning(c) for c in constraints]
+    predicates = [_predicate(c) for c in constraints]
 
     def matches_node(node: Node) -> bool:
-        properties = of_node(node)
+        properties = node_properties(node)
         return all(predicate(properties) for predicate in predicates)
 
     return matches_node
 
 
 #: The keys that have a single value, which is compared ignoring case. `node.platform.arch` has no aliases.
-_PROPERTIES: dict[str, Callable[[Subject], str]] = {
+_PROPERTIES: dict[str, Callable[[NodeProperties], str]] = {
     "node.id": lambda s: s.id,
     "node.hostname": lambda s: s.hostname,
     "node.role": lambda s: s.role.name,
@@ -121,7 +121,7 @@ _PROPERTIES: dict[str, Callable[[Subject], str]] = {
 }
 
 
-def is_known(key: str) -> bool:
+def is_known_key(key: str) -> bool:
     """Return whether `key` names a node property. SwarmKit accepts other keys, but no node ever matches them."""
     key = key.lower()
     is_label = any(key.startswith(prefix) and len(key) > len(prefix) for prefix in (_NODE_LABEL, _ENGINE_LABEL))
@@ -129,11 +129,11 @@ def is_known(key: str) -> bool:
 
 
 @lru_cache(maxsize=4096)
-def _meaning(c: Constraint) -> Callable[[Subject], bool]:
+def _predicate(c: Constraint) -> Callable[[NodeProperties], bool]:
     """Return the predicate for one constraint (constraint.go `NodeMatches`)."""
     key = c.key.lower()
     if key == "node.ip":
-        return _ip_meaning(c)
+        return _ip_predicate(c)
     if key == "node.id":
         return lambda s: c.matches(s.id, docker_id(s.id))
     if key in _PROPERTIES:
@@ -148,7 +148,7 @@ def _meaning(c: Constraint) -> Callable[[Subject], bool]:
     return lambda s: False
 
 
-def _ip_meaning(c: Constraint) -> Callable[[Subject], bool]:
+def _ip_predicate(c: Constraint) -> Callable[[NodeProperties], bool]:
     """Return the predicate for an address or subnet. An invalid node address equals nothing and is in no subnet."""
     address = _parse_ip(c.value)
     if address is not None:

@@ -37,7 +37,7 @@ def signal_number(text: str) -> int:
     return int(text) if text.isdecimal() and len(text) < 19 else SIGNALS.get(text.upper().removeprefix("SIG"), 0)
 
 
-def refusal(spec: TaskSpec, cpus: int) -> str:
+def creation_error(spec: TaskSpec, cpus: int) -> str:
     """Return the error with which a host with `cpus` CPUs refuses to create the container, or "" if there is none."""
     return next(_problems(spec, cpus), "")
 

@@ -10,15 +10,17 @@ from collections.abc import Mapping
 from typing import Any
 
 #: Service keys that only group unrelated settings. An empty group names no setting, so it clears nothing.
-_GROUPS = ("deploy", "x-sim")
+_GROUPING_KEYS = ("deploy", "x-sim")
 
 
-def cleared(service: Mapping[str, Any], overrides: Mapping[str, Any]) -> dict[str, Any]:
+def apply_empty_values(service: Mapping[str, Any], overrides: Mapping[str, Any]) -> dict[str, Any]:
     """Return a copy of a service's keys, with every value cleared that is zero, false or empty in `overrides`."""
-    return _cleared(service, {key: value for key, value in overrides.items() if value or key not in _GROUPS})
+    return _clear_nested(
+        service, {key: value for key, value in overrides.items() if value or key not in _GROUPING_KEYS}
+    )
 
 
-def _cleared(base: Mapping[str, Any], overrides: Mapping[str, Any]) -> dict[str, Any]:
+def _clear_nested(base: Mapping[str, Any], overrides: Mapping[str, Any]) -> dict[str, Any]:
     result = dict(base)
     for key, value in overrides.items():
         if value is None or key not in base:
@@ -26,5 +28,5 @@ def _cleared(base: Mapping[str, Any], overrides: Mapping[str, Any]) -> dict[str,
         if not value:
             result[key] = type(base[key])()
         elif isinstance(value, Mapping) and isinstance(base[key], Mapping):
-            result[key] = _cleared(base[key], value)
+            result[key] = _clear_nested(base[key], value)
     return result

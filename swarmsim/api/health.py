@@ -24,7 +24,7 @@ class Health(Enum):
     UNHEALTHY = "unhealthy"
 
 
-class Verdict(NamedTuple):
+class HealthVerdict(NamedTuple):
     """The first health status of a container after STARTING, and how long after its start it gets that status."""
 
     after: Micros
@@ -43,29 +43,29 @@ def health_check(container: ContainerSpec) -> HealthConfig | None:
     return None if container.behaviour.health is None else check
 
 
-def first_verdict(health: HealthConfig, ready_after: Micros) -> Verdict:
+def first_verdict(health: HealthConfig, ready_after: Micros) -> HealthVerdict:
     """Return the first verdict for a container whose probes succeed from `ready_after` after its start."""
     interval = health.interval or DEFAULT_INTERVAL
     start_interval = health.start_interval or DEFAULT_START_INTERVAL
     start_period = health.start_period or 0
     retries = health.retries or DEFAULT_RETRIES
     # Each probe schedules the next one, using the start interval if it ran during the start period.
-    early_probes = _up(start_period, start_interval)
-    probes_needed = max(_up(ready_after, start_interval), 1)
+    early_probes = _ceil_div(start_period, start_interval)
+    probes_needed = max(_ceil_div(ready_after, start_interval), 1)
     if probes_needed <= early_probes:
-        return Verdict(probes_needed * start_interval, Health.HEALTHY)
+        return HealthVerdict(probes_needed * start_interval, Health.HEALTHY)
     last_early_at = early_probes * start_interval
     failures = 1 if early_probes else 0  # the last early probe is already outside the start period
     if failures >= retries:
-        return Verdict(last_early_at, Health.UNHEALTHY)
-    probes_needed = max(_up(ready_after - last_early_at, interval), 1)
+        return HealthVerdict(last_early_at, Health.UNHEALTHY)
+    probes_needed = max(_ceil_div(ready_after - last_early_at, interval), 1)
     retries_left = retries - failures
     if probes_needed <= retries_left:
-        return Verdict(last_early_at + probes_needed * interval, Health.HEALTHY)
-    return Verdict(last_early_at + retries_left * interval, Health.UNHEALTHY)
+        return HealthVerdict(last_early_at + probes_needed * interval, Health.HEALTHY)
+    return HealthVerdict(last_early_at + retries_left * interval, Health.UNHEALTHY)
 
 
-class Probes:
+class HealthProbes:
     """A probe-by-probe simulation of a health check, for a container whose probes may start failing at any time.
 
     All times are ages, in microseconds since the container started.
@@ -81,7 +81,7 @@ class Probes:
         self._failures = 0
 
     @classmethod
-    def until(cls, check: HealthConfig, ready_after: Micros, age: Micros) -> Probes:
+    def at_age(cls, check: HealthConfig, ready_after: Micros, age: Micros) -> HealthProbes:
         """Return the state at `age` of a container whose probes have succeeded since `ready_after`."""
         probes = cls(check)
         while probes.health is Health.STARTING and (due := probes.next_after(probes._last)) < age:
@@ -89,7 +89,7 @@ class Probes:
         return probes
 
     @property
-    def longest_to_notice(self) -> Micros:
+    def max_detection_time(self) -> Micros:
         """The longest time for which probes can fail before the container becomes unhealthy."""
         starting = self._start_period + self._start_interval if self.health is Health.STARTING else 0
         return starting + self._retries * self._interval
@@ -98,7 +98,7 @@ class Probes:
         """Return the time of the next probe that has not been recorded, which is at `age` or later."""
         if self.health is Health.STARTING and self._last < self._start_period:
             return self._last + self._start_interval
-        return self._last + max(_up(age - self._last, self._interval), 1) * self._interval
+        return self._last + max(_ceil_div(age - self._last, self._interval), 1) * self._interval
 
     def record(self, age: Micros, passed: bool) -> Health:
         self._last = age
@@ -111,5 +111,5 @@ class Probes:
         return self.health
 
 
-def _up(amount: Micros, step: Micros) -> int:
+def _ceil_div(amount: Micros, step: Micros) -> int:
     return -(-amount // step)

@@ -27,29 +27,29 @@ class Pulse(NamedTuple):
     at: Micros
     period: Micros
     mean: Micros = DEFAULT_PERIOD  # the configured period, around which each actual period varies
-    dozing: bool = False
+    skipping: bool = False
 
 
-class Streams(Protocol):
+class StreamSource(Protocol):
     now: Micros
 
     def stream(self, name: str) -> Random: ...
 
 
-def draw_period(mean: Micros, rng: Random) -> Micros:
+def random_period(mean: Micros, rng: Random) -> Micros:
     """Return the next heartbeat period, which is uniformly distributed within `EPSILON` of the configured one."""
     epsilon = min(EPSILON, mean)
     return mean - epsilon + int(rng.random() * (2 * epsilon + 1))
 
 
-def first_pulse(session_id: str, out: Streams, mean: Micros = DEFAULT_PERIOD) -> Pulse:
+def first_pulse(session_id: str, out: StreamSource, mean: Micros = DEFAULT_PERIOD) -> Pulse:
     """Return a randomly timed last heartbeat for a cluster that is already running when the simulation starts."""
     stream = out.stream(f"heartbeat/{session_id}")
-    period = draw_period(mean, stream)
+    period = random_period(mean, stream)
     return Pulse(-int(stream.random() * period), period, mean)
 
 
-def catch_up(pulse: Pulse, session_id: str, out: Streams) -> Pulse:
+def catch_up(pulse: Pulse, session_id: str, out: StreamSource) -> Pulse:
     """Return the latest heartbeat that would have been received by now, given that `pulse` was the last real one."""
     at, period, mean, _ = pulse
     if at + period > out.now:
@@ -57,5 +57,5 @@ def catch_up(pulse: Pulse, session_id: str, out: Streams) -> Pulse:
     stream = out.stream(f"heartbeat/{session_id}/{at}")
     while at + period <= out.now:
         at += period
-        period = draw_period(mean, stream)
+        period = random_period(mean, stream)
     return Pulse(at, period, mean)

@@ -23,7 +23,7 @@ class RaftEnvelope(NamedTuple):
     message: Any
 
 
-class Doze(NamedTuple):
+class SkipHeartbeats(NamedTuple):
     """The simulator's notice that the leader skips healthy heartbeats in this term. It is not a Raft message.
 
     A follower responds with `ResumeHeartbeats` if it does not know that `commit` is committed, or disagrees in another
@@ -35,7 +35,7 @@ class Doze(NamedTuple):
     at: int = 0
 
 
-class WakeUp(NamedTuple):
+class ResumeHeartbeats(NamedTuple):
     """The simulator's notice that the leader must no longer skip heartbeats."""
 
 
@@ -76,7 +76,7 @@ class StartElection(NamedTuple):
 class SetElectionTimer(NamedTuple):
     """An experiment's request that the member's election timer expire after `remaining` microseconds."""
 
-    left: int
+    remaining: int
 
 
 class ProposeEntries(NamedTuple):
@@ -160,7 +160,7 @@ class UnlockKey(NamedTuple):
     version: int
 
     @property
-    def shown(self) -> str:
+    def human_readable(self) -> str:
         """The key as the raw API formats it (manager/encryption `HumanReadableKey`)."""
         return f"SWMKEY-1-{self.key}"
 
@@ -196,7 +196,7 @@ class SessionEnded(NamedTuple):
     why: str
 
 
-class Rouse(NamedTuple):
+class WakeAgent(NamedTuple):
     """The simulator's request that an agent resume its skipped heartbeats, because the next response would differ."""
 
     session_id: str
@@ -211,7 +211,7 @@ class HeartbeatRequest(NamedTuple):
 
     node_id: str
     session_id: str
-    dozing: bool = False
+    skipping: bool = False
     at: Micros = 0
 
 
@@ -516,7 +516,7 @@ class Committed(NamedTuple):
     changes: tuple[Any, ...]
 
 
-class StoreNews(NamedTuple):
+class WatchedStoreChanged(NamedTuple):
     """A notice to this manager's watch API that the store has changed while a watch is open."""
 
 
@@ -537,7 +537,7 @@ class RemovedFromRaft(NamedTuple):
     """A notice from raft_node that this member was removed, so its manager must stop (raft.go `RemovedFromRaft`)."""
 
 
-class UnlockKeyNews(NamedTuple):
+class UnlockKeyChanged(NamedTuple):
     """A notice that the store has a new unlock key, with which the node must encrypt its own key ("" for none)."""
 
     key: str
@@ -566,7 +566,7 @@ class LeaveSwarm(NamedTuple):
     """A command to the local agent to remove all tasks without notifying a manager (agent/agent.go `Leave`)."""
 
 
-class NodeNews(NamedTuple):
+class NodeInfoUpdated(NamedTuple):
     """The node object, managers and root from a session message, which the agent passes to its node (node.go)."""
 
     node: Node
@@ -574,7 +574,7 @@ class NodeNews(NamedTuple):
     root: str = ""
 
 
-class Recertified(NamedTuple):
+class CertificateReplaced(NamedTuple):
     """A notice to the agent that its node has a new certificate.
 
     If the issuer has changed, the agent opens a new session with the new TLSInfo. A new role keeps the session open.
@@ -583,7 +583,7 @@ class Recertified(NamedTuple):
     issuer: str = ""
 
 
-class Redescribed(NamedTuple):
+class DescriptionChanged(NamedTuple):
     """A notice to the agent that its node's description has changed, such as the hostname, labels or plugins."""
 
     description: NodeDescription

@@ -9,7 +9,7 @@ from .specs import ContainerSpec, Mount, is_within
 
 def local_data(container: ContainerSpec) -> tuple[str, ...]:
     """Return the writable volumes and host paths of which each node has its own copy: `volume data`, `/srv/db`."""
-    is_shared = container.behaviour.shares
+    is_shared = container.behaviour.is_shared
     return tuple(mount.local_data for mount in container.mounts if mount.local_data and not is_shared(mount.source))
 
 
@@ -19,7 +19,7 @@ def shared_data(container: ContainerSpec) -> tuple[str, ...]:
     for mount in container.mounts:
         if mount.read_only or not mount.source or mount.is_in_memory:
             continue
-        if mount.local_data and container.behaviour.shares(mount.source):
+        if mount.local_data and container.behaviour.is_shared(mount.source):
             labels.append(mount.local_data)
         elif mount.type in ("volume", "cluster") and not mount.local_data:
             labels.append(f"volume {mount.source}")
@@ -36,14 +36,14 @@ class StorageOutage:
     """An outage of a host path, an export or a named volume. An empty `path` means all shared storage."""
 
     path: str
-    hits: int = 0
+    effect_count: int = 0
 
     def blocks(self, container: ContainerSpec) -> Mount | None:
         """Return the container's first unavailable mount, or None, and count it."""
         mounts = filter(self._includes, container.mounts) if self.path else remote_mounts(container)
         blocked = next(iter(mounts), None)
         if blocked is not None:
-            self.hits += 1
+            self.effect_count += 1
         return blocked
 
     def _includes(self, mount: Mount) -> bool:

@@ -34,7 +34,7 @@ from .states import IssuanceState, NodeRole, NodeState, PublishState, TaskState,
 from .values import Micros
 
 
-def _evolver(cls: Any) -> Any:
+def _generate_evolve(cls: Any) -> Any:
     """Generate a fast `evolve` method for one class, with a parameter for each field."""
     lines = [
         f"def evolve(self, {''.join(f'{name}=_same, ' for name in cls.__slots__)}**_unknown):",
@@ -56,7 +56,7 @@ class Evolving:
     def evolve(self, **changes: Any) -> Self:
         """Return a copy with these changes. Raises AttributeError for an unknown field."""
         # The first call replaces this method with one that is generated for the class.
-        type(self).evolve = _evolver(type(self))  # type: ignore[method-assign]
+        type(self).evolve = _generate_evolve(type(self))  # type: ignore[method-assign]
         return self.evolve(**changes)
 
 
@@ -175,7 +175,7 @@ FOUR_CORES = Resources(4_000_000_000, 8 << 30)
 #: The drivers that an engine has without any installed plugins (`docker info`, Plugins).
 LOG_DRIVERS = ("awslogs", "fluentd", "gcplogs", "gelf", "journald", "json-file", "local", "splunk", "syslog")
 NETWORK_DRIVERS = ("bridge", "host", "ipvlan", "macvlan", "null", "overlay")
-BUILT_IN = (
+BUILT_IN_PLUGINS = (
     *(("Log", name) for name in LOG_DRIVERS),
     *(("Network", name) for name in NETWORK_DRIVERS),
     ("Volume", "local"),
@@ -205,7 +205,7 @@ class NodeDescription(Evolving):
     resources: Resources = FOUR_CORES
     engine_labels: Mapping[str, str] = field(default_factory=dict)
     engine_version: str = DOCKER_VERSION
-    plugins: tuple[tuple[str, str], ...] = BUILT_IN
+    plugins: tuple[tuple[str, str], ...] = BUILT_IN_PLUGINS
     tls_issuer: str = ""
     csi: tuple[NodeCsiInfo, ...] = ()
 
@@ -372,7 +372,7 @@ class RootCa(Evolving):
 
 
 #: The root of a cluster object that is created without one.
-FIRST_ROOT = RootCa(RootCertificate("root", "root-key"), "root-key")
+DEFAULT_ROOT = RootCa(RootCertificate("root", "root-key"), "root-key")
 
 
 @dataclass(slots=True)
@@ -397,7 +397,7 @@ class Cluster(Evolving):
     lamport: int = 0
     unlock_key: str = ""
     blacklisted: tuple[tuple[str, Micros], ...] = ()  # (node id, certificate's expiry)
-    root: RootCa = field(default_factory=lambda: FIRST_ROOT)
+    root: RootCa = field(default_factory=lambda: DEFAULT_ROOT)
     version: int = 0
     created_at: Micros = 0
     updated_at: Micros = 0

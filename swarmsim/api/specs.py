@@ -213,9 +213,13 @@ class Mount(Spec):
         if self.read_only or not self.source or self.is_in_memory:
             return ""
         if self.type == "bind":
-            return "" if _is_of_the_host(self.source) else self.source
-        remote = self._file_system in _REMOTE or self._file_system.startswith("fuse.")
-        return f"volume {self.source}" if self.type == "volume" and self.volume_driver in _LOCAL and not remote else ""
+            return "" if _is_system_path(self.source) else self.source
+        remote = self._file_system in _NETWORK_FILE_SYSTEMS or self._file_system.startswith("fuse.")
+        return (
+            f"volume {self.source}"
+            if self.type == "volume" and self.volume_driver in _LOCAL_DRIVERS and not remote
+            else ""
+        )
 
     @property
     def is_in_memory(self) -> bool:
@@ -227,21 +231,28 @@ class Mount(Spec):
         return str(dict(self.options.get("driver_opts") or {}).get("type", ""))
 
 
-def _is_of_the_host(path: str) -> bool:
+def _is_system_path(path: str) -> bool:
     path = path.rstrip("/") + "/"
-    return path in _WHOLE_HOST or path.startswith(_OF_THE_HOST) or path.endswith(".sock/")
+    return path in _MONITORED_FOLDERS or path.startswith(_SYSTEM_FOLDERS) or path.endswith(".sock/")
 
 
 #: Folders that never hold application data, even in subfolders: sockets, devices, settings and logs.
-_OF_THE_HOST = (
+_SYSTEM_FOLDERS = (
     "/var/run/", "/run/", "/dev/", "/proc/", "/sys/", "/etc/", "/lib/", "/var/log/",
     "/usr/bin/", "/usr/sbin/", "/usr/lib/", "/usr/src/", "/usr/local/bin/", "/usr/share/zoneinfo/",
 )  # fmt: skip
 #: Folders that monitoring agents mount to watch the host. Their subfolders can hold application data.
-_WHOLE_HOST = ("/", "/usr/", "/tmp/", "/var/lib/docker/", "/var/lib/docker/volumes/", "/var/lib/docker/containers/")
-_LOCAL = ("", "local", "local-persist")
+_MONITORED_FOLDERS = (
+    "/",
+    "/usr/",
+    "/tmp/",
+    "/var/lib/docker/",
+    "/var/lib/docker/volumes/",
+    "/var/lib/docker/containers/",
+)
+_LOCAL_DRIVERS = ("", "local", "local-persist")
 #: File systems that the local driver mounts over the network.
-_REMOTE = ("nfs", "nfs4", "cifs", "smb3", "ceph", "glusterfs")
+_NETWORK_FILE_SYSTEMS = ("nfs", "nfs4", "cifs", "smb3", "ceph", "glusterfs")
 
 
 @dataclass(frozen=True, slots=True)
@@ -285,14 +296,14 @@ class ContainerBehaviour(Spec):
     proxy_refresh: Micros | None = None  # the refresh period of its task list; 0 if it has none; None to infer it
     starts_on: tuple[str, ...] = ()  # the node of the first task of each slot
 
-    def lacks(self, node: str, source: str) -> bool:
+    def lacks_path(self, node: str, source: str) -> bool:
         """Return whether the node lacks this path. Paths that are not mentioned are assumed to exist on every node."""
         if is_within(source, dict(self.missing).get(node, ())):
             return True
         listed = [path for _, paths in self.paths for path in paths]
         return is_within(source, listed) and not is_within(source, dict(self.paths).get(node, ()))
 
-    def shares(self, source: str) -> bool:
+    def is_shared(self, source: str) -> bool:
         return is_within(source, self.shared)
 
 
@@ -527,7 +538,7 @@ class RaftSpec(Spec):
 
 
 YEAR: Micros = 365 * 86_400_000_000
-ROOT_LIFE: Micros = 20 * YEAR  # ca/certificates.go `RootCAExpiration`
+ROOT_CERT_VALIDITY: Micros = 20 * YEAR  # ca/certificates.go `RootCAExpiration`
 
 
 @dataclass(frozen=True, slots=True)
@@ -540,7 +551,7 @@ class RootCertificate(Spec):
 
     name: str
     key: str
-    not_after: Micros = ROOT_LIFE
+    not_after: Micros = ROOT_CERT_VALIDITY
     not_before: Micros = 0
     signed_by: str = ""
     count: int = 1

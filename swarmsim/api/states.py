@@ -100,12 +100,12 @@ class Component(IntEnum):
 
 
 _S = TaskState
-_AGENT_PATH = (_S.ASSIGNED, _S.ACCEPTED, _S.PREPARING, _S.READY, _S.STARTING, _S.RUNNING)
+_AGENT_STATES = (_S.ASSIGNED, _S.ACCEPTED, _S.PREPARING, _S.READY, _S.STARTING, _S.RUNNING)
 
 # The dispatcher keeps only the last reported status of each 100 ms, so in the store a task may skip any number of the
 # agent's states (dispatcher.go, `processUpdates`).
-_REPORTED = frozenset(
-    (a, b) for a in _AGENT_PATH for b in (*_AGENT_PATH, _S.COMPLETE, _S.SHUTDOWN, _S.FAILED, _S.REJECTED) if b > a
+_REPORTED_TRANSITIONS = frozenset(
+    (a, b) for a in _AGENT_STATES for b in (*_AGENT_STATES, _S.COMPLETE, _S.SHUTDOWN, _S.FAILED, _S.REJECTED) if b > a
 )
 
 #: The changes of observed state that each component may make (design/tla/Tasks.tla `Transitions`, extended to match
@@ -116,9 +116,9 @@ TRANSITIONS: dict[Component, frozenset[tuple[TaskState, TaskState]]] = {
     # The shortcut PENDING -> SHUTDOWN is for an unplaceable task of an older spec version (scheduler.go).
     Component.SCHEDULER: frozenset({(_S.PENDING, _S.ASSIGNED), (_S.PENDING, _S.SHUTDOWN)}),
     # Tasks become ORPHANED when their node has been DOWN for 24 h (dispatcher.go moveTasksToOrphaned).
-    Component.DISPATCHER: _REPORTED | frozenset((s, _S.ORPHANED) for s in _AGENT_PATH),
+    Component.DISPATCHER: _REPORTED_TRANSITIONS | frozenset((s, _S.ORPHANED) for s in _AGENT_STATES),
     # Unfinished tasks become ORPHANED when their node is removed (controlapi/node.go orphanNodeTasks).
-    Component.CONTROL_API: frozenset((s, _S.ORPHANED) for s in (_S.NEW, _S.PENDING, *_AGENT_PATH)),
+    Component.CONTROL_API: frozenset((s, _S.ORPHANED) for s in (_S.NEW, _S.PENDING, *_AGENT_STATES)),
     # The constraint enforcer's transaction checks only the desired state (constraint_enforcer.go), so it may overwrite
     # a final state that was written after it chose the task. ORPHANED -> REJECTED is the only decrease.
     Component.ENFORCER: frozenset((s, _S.REJECTED) for s in _S if s not in (_S.REJECTED, _S.REMOVE)),

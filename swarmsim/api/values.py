@@ -25,12 +25,12 @@ UNITS: dict[str, Micros] = {
 }
 _ORDER = list(UNITS)
 #: Durations of at least this length are formatted in days, hours and minutes instead of seconds.
-_LONG: Micros = 600_000_000
+_LONG_DURATION: Micros = 600_000_000
 
 _PART = re.compile(r"(\d{1,18}(?:\.\d{1,18})?)(us|ms|s|m|h|d)", re.ASCII)
 _DURATION = re.compile(rf"(?:{_PART.pattern})+", re.ASCII)
 _NUMBER = re.compile(r"\d+(\.\d+)?", re.ASCII)
-_SPACED = re.compile(r"\s+")
+_WHITESPACE = re.compile(r"\s+")
 
 
 def parse_duration(text: Any) -> Micros:
@@ -38,18 +38,20 @@ def parse_duration(text: Any) -> Micros:
     if isinstance(text, int | float) and not isinstance(text, bool):
         raise ValueError(f"`{text}` has no unit; write {_with_unit(str(text))}")
     if not isinstance(text, str):
-        raise ValueError(f"{_kind(text)} is not a valid duration; for example, write 30s")
+        raise ValueError(f"{_describe(text)} is not a valid duration; for example, write 30s")
     return _parse_text(text)
 
 
 @lru_cache(maxsize=1024)
 def _parse_text(text: str) -> Micros:
     if not _DURATION.fullmatch(text):
-        raise ValueError(_why_not(text))
+        raise ValueError(_invalid_duration_message(text))
     parts = _PART.findall(text)
     order = [_ORDER.index(unit) for _, unit in parts]
     if order != sorted(set(order)):
-        raise ValueError(f"`{_short(text)}`: use each unit once, from largest to smallest; write {_in_order(parts)}")
+        raise ValueError(
+            f"`{_truncate(text)}`: use each unit once, from largest to smallest; write {_normalize(parts)}"
+        )
     micros = sum((Fraction(number) * UNITS[unit] for number, unit in parts), Fraction())
     if micros.denominator != 1:
         raise ValueError(f"`{text}` is finer than a microsecond; write {format_duration(round(micros))}")
@@ -63,9 +65,11 @@ def parse_times(text: Any) -> tuple[Micros, Micros]:
         return micros, micros
     first, _, last = text.partition("..")
     if not first or not last:
-        raise ValueError(f"`{_short(text)}` is an incomplete range; write both ends, such as 1s..3s")
+        raise ValueError(f"`{_truncate(text)}` is an incomplete range; write both ends, such as 1s..3s")
     if _NUMBER.fullmatch(first) and _DURATION.fullmatch(last):
-        raise ValueError(f"`{_short(text)}`: both ends need a unit; write {first}{_PART.findall(last)[0][1]}..{last}")
+        raise ValueError(
+            f"`{_truncate(text)}`: both ends need a unit; write {first}{_PART.findall(last)[0][1]}..{last}"
+        )
     low, high = parse_duration(first), parse_duration(last)
     if low > high:
         raise ValueError(f"`{text}` is in descending order; write {last}..{first}")
@@ -78,14 +82,14 @@ def format_duration(us: Micros) -> str:
         return "-" + format_duration(-us)
     if us == 0:
         return "0s"
-    if us < _LONG:
+    if us < _LONG_DURATION:
         unit = "s" if us >= UNITS["s"] else "ms" if us >= UNITS["ms"] else "us"
-        return _number(us, UNITS[unit]) + unit
+        return _format_decimal(us, UNITS[unit]) + unit
     text = ""
     for unit in ("d", "h", "m"):
         count, us = divmod(us, UNITS[unit])
         text += f"{count}{unit}" if count else ""
-    return text + (_number(us, UNITS["s"]) + "s" if us else "")
+    return text + (_format_decimal(us, UNITS["s"]) + "s" if us else "")
 
 
 _SIZE = re.compile(r"(\d+(?:\.\d+)?)\s?([kKmMgGtTpP])?(i?[bB])?")
@@ -108,27 +112,27 @@ def format_size(size: int) -> str:
     return f"{size / 1024**power:.4g}{('B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB')[power]}"
 
 
-def _number(us: Micros, unit: Micros) -> str:
+def _format_decimal(us: Micros, unit: Micros) -> str:
     whole, rest = divmod(us, unit)
     decimals = str(rest).rjust(len(str(unit)) - 1, "0").rstrip("0") if rest else ""
     return f"{whole}.{decimals}" if decimals else str(whole)
 
 
-def _why_not(text: str) -> str:
-    display = _short(text)
-    squeezed = _SPACED.sub("", text)
+def _invalid_duration_message(text: str) -> str:
+    display = _truncate(text)
+    squeezed = _WHITESPACE.sub("", text)
     if _NUMBER.fullmatch(text):
         return f"`{display}` has no unit; write {_with_unit(text)}"
     if squeezed != text and _DURATION.fullmatch(squeezed):
-        return f"`{display}` has a space; write {_in_order(_PART.findall(squeezed))}"
+        return f"`{display}` has a space; write {_normalize(_PART.findall(squeezed))}"
     if text.startswith("-") and _DURATION.fullmatch(text[1:]):
-        return f"`{display}` is negative; write {_short(text[1:])}"
+        return f"`{display}` is negative; write {_truncate(text[1:])}"
     if _DURATION.fullmatch(text.lower()):
-        return f"`{display}`: units must be lowercase; write {_short(text.lower())}"
+        return f"`{display}`: units must be lowercase; write {_truncate(text.lower())}"
     return f"`{display}` is not a valid duration; write numbers with units us, ms, s, m, h, d, such as 30s or 1m30s"
 
 
-def _in_order(parts: list[tuple[str, str]]) -> str:
+def _normalize(parts: list[tuple[str, str]]) -> str:
     """Format the sum of these (number, unit) parts as a valid duration."""
     total = sum((Fraction(number) * UNITS[unit] for number, unit in parts), Fraction())
     return format_duration(round(total))
@@ -139,11 +143,11 @@ def _with_unit(number: str) -> str:
     return f"{number}s" if _NUMBER.fullmatch(number) and len(number) < 16 else "for instance 30s"
 
 
-def _short(text: str) -> str:
+def _truncate(text: str) -> str:
     return text if len(text) <= 60 else text[:57] + "..."
 
 
-def _kind(value: Any) -> str:
+def _describe(value: Any) -> str:
     if value is None:
         return "nothing"
     if isinstance(value, bool):

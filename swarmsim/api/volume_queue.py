@@ -46,7 +46,7 @@ class VolumeQueue:
         return min((at for at, _ in self._waiting.values()), default=None)
 
 
-class Worker(Protocol):
+class VolumeOutbox(Protocol):
     """The part of an `Outbox` that `VolumeWork` needs."""
 
     now: Micros
@@ -68,12 +68,12 @@ class VolumeWork(VolumeQueue):
         self._handle = handle
         self._working = False
 
-    def go_on(self, out: Worker) -> None:
+    def process_due(self, out: VolumeOutbox) -> None:
         due = self.next_due()
         if due is not None and due <= out.now and not self._working:
             out.start(self._work(out))
 
-    def _work(self, out: Worker) -> Generator[Any, Any, None]:
+    def _work(self, out: VolumeOutbox) -> Generator[Any, Any, None]:
         self._working = True
         while (due := self.pop(out.now)) is not None:
             id, attempt = due

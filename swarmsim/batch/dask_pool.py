@@ -25,7 +25,7 @@ from uuid import uuid4
 
 from ..components.modules import forget
 from ..compose.reader import take_standard_input
-from ..errors import SwarmsimError, needs_extra
+from ..errors import SwarmsimError, missing_extra_message
 from .fingerprint import Fingerprint, Load, fingerprint, program
 
 P = ParamSpec("P")
@@ -41,7 +41,7 @@ def connected(address: str) -> Iterator[Any]:
     try:
         from distributed import Client
     except ModuleNotFoundError as error:
-        raise SwarmsimError(needs_extra("--dask", error, "dask")) from None
+        raise SwarmsimError(missing_extra_message("--dask", error, "dask")) from None
     try:
         client = Client(address, timeout=PATIENCE, set_as_default=False)
     except (OSError, ValueError) as error:

@@ -22,7 +22,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from weakref import WeakKeyDictionary
 
 from ..compose.reader import STANDARD_INPUT, standard_input
-from ..errors import SwarmsimError, from_here
+from ..errors import SwarmsimError, display_path
 from ..files import tracking_inputs
 
 if TYPE_CHECKING:
@@ -110,7 +110,7 @@ def _add_code(hashes: Fingerprint, code: Iterable[Any]) -> None:
             continue
         hashes.modules[name] = _hash(source)
         if module is not None and _first_seen.setdefault(module, _hash(source)) != _hash(source):
-            raise SwarmsimError(f"{from_here(file)} has changed since Python imported it; restart Python")
+            raise SwarmsimError(f"{display_path(file)} has changed since Python imported it; restart Python")
         package = name if Path(file).stem == "__init__" else name.rpartition(".")[0]
         pending += [*_imported_by(source, package), *_used_by(module)]
 

@@ -7,7 +7,7 @@ from dataclasses import KW_ONLY, dataclass, field
 from itertools import groupby
 from typing import TYPE_CHECKING, Any, Self
 
-from ..bugs import bug_said
+from ..bugs import describe_bug
 from ..errors import ScenarioError, SwarmsimError
 
 if TYPE_CHECKING:
@@ -56,7 +56,7 @@ class RunRecord:
         """Create the record of a run that raised an exception."""
         if isinstance(error, SwarmsimError):
             return cls(spec, seed, "ERROR", _error_lines(error, spec.file), **extra)
-        return cls(spec, seed, "BUG", [f"a bug in swarmsim: {bug_said(error)}"], **extra)
+        return cls(spec, seed, "BUG", [f"a bug in swarmsim: {describe_bug(error)}"], **extra)
 
     @classmethod
     def of_dead_worker(cls, spec: RunSpec, seed: int, **extra: Any) -> Self:

@@ -25,31 +25,31 @@ from ..errors import ApiError
 from ..machine import Call, Micros
 from .renewal import OUT_OF_DATE
 
-UNKNOWN = "x509: certificate signed by unknown authority"
+UNKNOWN_AUTHORITY = "x509: certificate signed by unknown authority"
 #: The client's error text for each TLS alert from the server (crypto/tls alert.go).
-ALERTS = {OUT_OF_DATE: "expired certificate", UNKNOWN: "unknown certificate authority"}
+ALERTS = {OUT_OF_DATE: "expired certificate", UNKNOWN_AUTHORITY: "unknown certificate authority"}
 
 NO_CERTIFICATE = (
     "Permission denied: unauthorized peer role: rpc error: code = PermissionDenied desc = "
     "no client certificates in request"
 )
 
-MANAGERS = (NodeRole.MANAGER,)
-NODES = (NodeRole.WORKER, NodeRole.MANAGER)
+MANAGER_ROLES = (NodeRole.MANAGER,)
+ALL_ROLES = (NodeRole.WORKER, NodeRole.MANAGER)
 #: The roles that may call each service. A service is listed twice if its machine on the leader has another name.
-SERVICES = {
-    "dispatcher": NODES,
-    "control": MANAGERS,
-    "controlapi": MANAGERS,
-    "watchapi": MANAGERS,
-    "membership": MANAGERS,
-    "raft": MANAGERS,
-    "api": MANAGERS,
+ALLOWED_ROLES = {
+    "dispatcher": ALL_ROLES,
+    "control": MANAGER_ROLES,
+    "controlapi": MANAGER_ROLES,
+    "watchapi": MANAGER_ROLES,
+    "membership": MANAGER_ROLES,
+    "raft": MANAGER_ROLES,
+    "api": MANAGER_ROLES,
 }
 #: Requests to the CA that need no certificate. The CA itself decides whose certificate it renews.
-FOR_ANYBODY = (GetRootCaCertificate, IssueCertificate, RenewCertificate, CertificateStatus)
+UNAUTHENTICATED_REQUESTS = (GetRootCaCertificate, IssueCertificate, RenewCertificate, CertificateStatus)
 #: Requests that open a new connection. All others use an existing connection.
-OPENING = (SessionRequest, IssueCertificate, RenewCertificate, GetUnlockKey, JoinRequest, KeepAlive)
+NEW_CONNECTION_REQUESTS = (SessionRequest, IssueCertificate, RenewCertificate, GetUnlockKey, JoinRequest, KeepAlive)
 
 
 class Credentials(NamedTuple):
@@ -64,14 +64,14 @@ class Credentials(NamedTuple):
     root: str
 
 
-def problem(credentials: Credentials, root: str, now: Micros) -> str:
+def verification_error(credentials: Credentials, root: str, now: Micros) -> str:
     """Return the x509 error for a certificate that is verified against `root` at time `now`, or "" if it is valid."""
     if not credentials.valid[0] <= now <= credentials.valid[1]:
         return OUT_OF_DATE
-    return "" if root in (credentials.issuer, credentials.vouched_by) else UNKNOWN
+    return "" if root in (credentials.issuer, credentials.vouched_by) else UNKNOWN_AUTHORITY
 
 
-class Mistrust(NamedTuple):
+class HandshakeFailure(NamedTuple):
     """A failed TLS handshake: the node whose certificate was rejected, and the error that the client gets."""
 
     node_id: str
@@ -80,25 +80,25 @@ class Mistrust(NamedTuple):
 
 def handshake(
     client: Credentials | None, server: Credentials, client_now: Micros, server_now: Micros
-) -> Mistrust | None:
+) -> HandshakeFailure | None:
     """Return the failure of a TLS handshake, or None if it succeeds. A client without a certificate may connect.
 
     The client verifies first, then the server, each with its own clock. The server reports a failure as an alert.
     """
     if client is None:
         return None
-    error = problem(server, client.root, client_now)
+    error = verification_error(server, client.root, client_now)
     if error:
         text = f"transport: authentication handshake failed: tls: failed to verify certificate: {error}"
-        return Mistrust(server.node_id, ApiError("Unavailable", f'connection error: desc = "{text}"'))
-    error = problem(client, server.root, server_now)
+        return HandshakeFailure(server.node_id, ApiError("Unavailable", f'connection error: desc = "{text}"'))
+    error = verification_error(client, server.root, server_now)
     if error:
         text = f"error reading server preface: remote error: tls: {ALERTS[error]}"
-        return Mistrust(client.node_id, ApiError("Unavailable", f'connection error: desc = "{text}"'))
+        return HandshakeFailure(client.node_id, ApiError("Unavailable", f'connection error: desc = "{text}"'))
     return None
 
 
-def caller(call: Call) -> Credentials | None:
+def caller_credentials(call: Call) -> Credentials | None:
     """Return the caller's credentials. For a call that a manager forwarded, these are the original caller's."""
     credentials: Credentials | None = call.request.certificate if type(call.request) is Forwarded else call.certificate
     return credentials
@@ -107,12 +107,12 @@ def caller(call: Call) -> Credentials | None:
 def authorize(call: Call, organisation: str, cluster: Cluster | None) -> None:
     """Raise `ApiError` unless the caller may send this request. `cluster` is the callee's view of the cluster."""
     request: Any = call.request.request if type(call.request) is Forwarded else call.request
-    roles = SERVICES.get(call.service)
+    roles = ALLOWED_ROLES.get(call.service)
     if roles is None:
-        if type(request) in FOR_ANYBODY:
+        if type(request) in UNAUTHENTICATED_REQUESTS:
             return
-        roles = MANAGERS  # `GetUnlockKey`
-    credentials = caller(call)
+        roles = MANAGER_ROLES  # `GetUnlockKey`
+    credentials = caller_credentials(call)
     if credentials is None:
         raise ApiError("PermissionDenied", NO_CERTIFICATE)
     if credentials.organisation != organisation:
@@ -135,4 +135,12 @@ def refuse_removed(cluster: Cluster | None, node_id: str) -> None:
         raise ApiError("PermissionDenied", f"Permission denied: node {node_id} was removed from swarm")
 
 
-__all__ = ["Credentials", "authorize", "caller", "handshake", "is_removed", "problem", "refuse_removed"]
+__all__ = [
+    "Credentials",
+    "authorize",
+    "caller_credentials",
+    "handshake",
+    "is_removed",
+    "verification_error",
+    "refuse_removed",
+]

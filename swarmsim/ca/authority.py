@@ -26,16 +26,16 @@ from ..api.specs import NodeSpec
 from ..api.states import IssuanceState, Membership, NodeRole
 from ..errors import NOT_A_MANAGER, ApiError
 from ..machine import SECOND, Address, Call, Handler, Machine, Micros, Outbox
-from .access import Credentials, caller, is_removed, refuse_removed
+from .access import Credentials, caller_credentials, is_removed, refuse_removed
 from .renewal import BACKDATE
-from .rotation import TIMER, RootRotations, Store
-from .signing import RETRY, Ask, signature
+from .rotation import TIMER, CaStore, RootRotations
+from .signing import SIGNING_RETRY_INTERVAL, AskCa, try_to_sign
 
 BAD_TOKEN = "A valid join token is necessary to join this cluster"
 MIN_EXPIRY: Micros = 3_600 * SECOND
 DEFAULT_EXPIRY: Micros = 90 * 86_400 * SECOND
 #: The states for which a `CertificateStatus` request waits (server.go `isFinalState`).
-FINAL = (IssuanceState.ISSUED, IssuanceState.FAILED, IssuanceState.ROTATE)
+FINAL_STATES = (IssuanceState.ISSUED, IssuanceState.FAILED, IssuanceState.ROTATE)
 
 
 class Authority(Machine):
@@ -44,23 +44,23 @@ class Authority(Machine):
     def __init__(
         self,
         node: str,
-        store: Store,
-        ask_ca: Ask = lambda external, root: None,
+        store: CaStore,
+        ask_ca: AskCa = lambda external, root: None,
         clock: Callable[[], Micros] | None = None,
     ) -> None:
         self.node = node
         self.store = store
-        self.ask = ask_ca
+        self.ask_ca = ask_ca
         self.clock = clock  # the host's possibly skewed clock, for dating certificates; None for the true time
-        self._waiting: dict[str, list[Call]] = {}  # node id -> calls that wait for its certificate
+        self._status_calls: dict[str, list[Call]] = {}  # node id -> calls that wait for its certificate
         self.rotations = RootRotations(store)
-        self._trying_again = False
-        self._at_others: dict[str, None] = {}  # ids of the nodes that wait for an external CA, in order
+        self._retry_scheduled = False
+        self._external_queue: dict[str, None] = {}  # ids of the nodes that wait for an external CA, in order
 
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
         """Sign the certificates that the previous leader left unsigned."""
         for node in self.store.nodes.values():
-            self._look(node, out)
+            self._process_node(node, out)
         self.rotations.root_changed(self.store.cluster, out)
         return None
 
@@ -73,7 +73,7 @@ class Authority(Machine):
                 removed = change.kind.name == "REMOVE"
                 self.rotations.node_changed(change.new, removed)
                 if not removed:
-                    self._look(change.new, out)
+                    self._process_node(change.new, out)
             elif type(change.new) is Cluster:
                 self.rotations.root_changed(change.new, out)
         return None
@@ -83,64 +83,64 @@ class Authority(Machine):
             self.rotations.tick(out)
             return None
         assert name == "sign", f"the authority has no timer {name!r}"
-        self._trying_again = False
+        self._retry_scheduled = False
         for node in self.store.nodes.values():
-            self._look(node, out)
+            self._process_node(node, out)
         return None
 
-    def _look(self, node: Node, out: Outbox) -> None:
-        if _to_sign(node):
+    def _process_node(self, node: Node, out: Outbox) -> None:
+        if _needs_signing(node):
             cluster = self.store.cluster
             if cluster is None or not cluster.spec.external_cas:
-                self._signed(node.id, cluster is None or signature(cluster, self.ask)[1], out)
+                self._sign_or_retry(node.id, cluster is None or try_to_sign(cluster, self.ask_ca)[1], out)
                 return
-            idle = not self._at_others
-            self._at_others[node.id] = None
+            idle = not self._external_queue
+            self._external_queue[node.id] = None
             if idle:
                 out.start(self._ask_others(out))
-        elif node.id in self._waiting and node.certificate.status in FINAL:
-            for call in self._waiting.pop(node.id):
+        elif node.id in self._status_calls and node.certificate.status in FINAL_STATES:
+            for call in self._status_calls.pop(node.id):
                 out.reply(call, node.certificate)
 
-    def _signed(self, id: str, can_sign: bool, out: Outbox) -> None:
+    def _sign_or_retry(self, id: str, can_sign: bool, out: Outbox) -> None:
         if can_sign:
             out.start(self._sign(id, out))
         else:
-            self._try_again(out)
+            self._schedule_retry(out)
 
     def _ask_others(self, out: Outbox) -> Generator[Any, Any, None]:
         """Send the queued certificates to external CAs one at a time, so a slow CA delays all (server.go `Run`)."""
-        while self._at_others:
-            id = next(iter(self._at_others))
+        while self._external_queue:
+            id = next(iter(self._external_queue))
             cluster = self.store.cluster
             assert cluster is not None, "an external CA without a cluster"
-            delay, can_sign = signature(cluster, self.ask)
+            delay, can_sign = try_to_sign(cluster, self.ask_ca)
             if delay:
                 yield out.sleep(delay)
-            del self._at_others[id]
-            self._signed(id, can_sign, out)
+            del self._external_queue[id]
+            self._sign_or_retry(id, can_sign, out)
 
-    def _try_again(self, out: Outbox) -> None:
+    def _schedule_retry(self, out: Outbox) -> None:
         """Retry later, because no signer is available.
 
         The certificates stay pending (the ticker in server.go `Run`).
         """
-        if not self._trying_again:
-            self._trying_again = True
-            out.set_timer("sign", RETRY)
+        if not self._retry_scheduled:
+            self._retry_scheduled = True
+            out.set_timer("sign", SIGNING_RETRY_INTERVAL)
 
     def _sign(self, id: str, out: Outbox) -> Generator[Any, Any, None]:
         def change(tx: Any) -> None:
             node: Node | None = tx.get(Node, id)
-            if node is None or not _to_sign(node):
+            if node is None or not _needs_signing(node):
                 return
             now = tx.now if self.clock is None else self.clock()
             certificate = node.certificate.evolve(
                 status=IssuanceState.ISSUED,
                 serial=node.certificate.serial + 1,
                 not_before=now - BACKDATE,
-                not_after=now + _expiry(tx),
-                **_signer(tx),
+                not_after=now + _certificate_lifetime(tx),
+                **_issuer_fields(tx),
             )
             tx.update(node.evolve(certificate=certificate))
 
@@ -155,38 +155,38 @@ class Authority(Machine):
         request = call.request.request if type(call.request) is Forwarded else call.request
         try:
             if type(request) is CertificateStatus:
-                self._status(call, request, out)
+                self._reply_with_status(call, request, out)
                 return
             if type(request) is GetRootCaCertificate:
-                out.reply(call, self._root())
+                out.reply(call, self._root_response())
                 return
             if type(request) is GetUnlockKey:
                 out.reply(call, self._unlock_key(request.node_id))
                 return
             if type(request) is RenewCertificate:
-                id = yield out.update(self._renewal(request, caller(call)))
+                id = yield out.update(self._renew_change(request, caller_credentials(call)))
             else:
                 assert type(request) is IssueCertificate, f"the authority got {request!r}"
-                id = yield out.update(self._issuance(request))
+                id = yield out.update(self._issue_change(request))
         except ApiError as error:
             out.fail(call, error)
             return
         out.reply(call, id)
 
-    def _status(self, call: Call, request: CertificateStatus, out: Outbox) -> None:
+    def _reply_with_status(self, call: Call, request: CertificateStatus, out: Outbox) -> None:
         node = self.store.nodes.get(request.node_id)
         if node is None:
             raise ApiError("NotFound", "NotFound")  # SwarmKit's message is just the name of the code
-        if node.certificate.status in FINAL:
+        if node.certificate.status in FINAL_STATES:
             out.reply(call, node.certificate)
         else:
-            self._waiting.setdefault(node.id, []).append(call)
+            self._status_calls.setdefault(node.id, []).append(call)
 
-    def _issuance(self, request: IssueCertificate) -> Callable[[Any], str]:
-        role = self._role(request.token)
+    def _issue_change(self, request: IssueCertificate) -> Callable[[Any], str]:
+        role = self._role_for_token(request.token)
 
         def change(tx: Any) -> str:
-            id = _free_id(request.host, tx)
+            id = _unused_node_id(request.host, tx)
             certificate = Certificate(role=role, status=IssuanceState.PENDING)
             spec = NodeSpec(desired_role=role, availability=request.availability)
             tx.create(Node(id, spec, role, certificate=certificate))
@@ -194,7 +194,7 @@ class Authority(Machine):
 
         return change
 
-    def _root(self) -> RootCaAnswer:
+    def _root_response(self) -> RootCaAnswer:
         """Return the root certificate. During a rotation, this is the old root until every node has rotated."""
         cluster = self.store.cluster
         assert cluster is not None, "an authority without a cluster"
@@ -209,7 +209,7 @@ class Authority(Machine):
         assert cluster is not None, "an authority without a cluster"
         return UnlockKey(cluster.unlock_key, cluster.version)
 
-    def _renewal(self, request: RenewCertificate, credentials: Credentials | None) -> Callable[[Any], str]:
+    def _renew_change(self, request: RenewCertificate, credentials: Credentials | None) -> Callable[[Any], str]:
         """Return the store change that requests a renewal.
 
         A removed node, or a node from another swarm, is treated like a new node without a join token.
@@ -230,7 +230,7 @@ class Authority(Machine):
 
         return change
 
-    def _role(self, token: str) -> NodeRole:
+    def _role_for_token(self, token: str) -> NodeRole:
         """Return the role that a join token grants. Each role has its own secret: `SWMTKN-1-<root digest>-<secret>`."""
         cluster = self.store.cluster
         if cluster is not None and token == cluster.join_token_manager:
@@ -240,7 +240,7 @@ class Authority(Machine):
         raise ApiError("InvalidArgument", BAD_TOKEN)
 
 
-def _signer(tx: Any) -> dict[str, str]:
+def _issuer_fields(tx: Any) -> dict[str, str]:
     """Return a certificate's issuer fields. During a rotation, the new root signs and the old one cross-signs it."""
     cluster: Cluster | None = next(iter(tx.all(Cluster)), None)
     if cluster is None:
@@ -253,7 +253,7 @@ def _signer(tx: Any) -> dict[str, str]:
     }
 
 
-def _to_sign(node: Node) -> bool:
+def _needs_signing(node: Node) -> bool:
     """Return whether the node awaits a renewal, or is accepted and awaits its first certificate.
 
     Follows server.go `evaluateAndSignNodeCert`.
@@ -263,14 +263,14 @@ def _to_sign(node: Node) -> bool:
     return status is IssuanceState.RENEW or (status is IssuanceState.PENDING and accepted)
 
 
-def _expiry(tx: Any) -> Micros:
+def _certificate_lifetime(tx: Any) -> Micros:
     """Return the configured lifetime, or the default if that is below the minimum (certificates.go `NewRootCA`)."""
     cluster = tx.store.cluster
     configured: Micros = cluster.spec.node_cert_expiry if cluster is not None else 0
     return configured if configured >= MIN_EXPIRY else DEFAULT_EXPIRY
 
 
-def _free_id(host: str, tx: Any) -> str:
+def _unused_node_id(host: str, tx: Any) -> str:
     """Return a readable id for a new node: the host's name, with a number if that host has joined before.
 
     The id of a removed node is never reused, because its certificates are blacklisted.

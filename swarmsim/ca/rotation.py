@@ -19,12 +19,12 @@ from ..machine import SECOND, Micros, Outbox
 TIMER = "rotation"
 INTERVAL: Micros = 3 * SECOND
 #: The number of nodes that are asked to renew in one round (`IssuanceStateRotateMaxBatchSize`).
-BATCH = 30
+MAX_BATCH_SIZE = 30
 #: The states of a node that is already getting a certificate, or has been asked to.
-ON_THE_WAY = (IssuanceState.RENEW, IssuanceState.PENDING, IssuanceState.ROTATE)
+IN_PROGRESS_STATES = (IssuanceState.RENEW, IssuanceState.PENDING, IssuanceState.ROTATE)
 
 
-class Store(Protocol):
+class CaStore(Protocol):
     """The parts of the manager's store that the CA reads."""
 
     nodes: dict[str, Node]
@@ -36,7 +36,7 @@ class Store(Protocol):
 class RootRotations:
     """The root rotation reconciler. The `Authority` owns it, and passes on changes to the cluster and its nodes."""
 
-    def __init__(self, store: Store) -> None:
+    def __init__(self, store: CaStore) -> None:
         self.store = store
         self._root: RootCa | None = None  # the last root that was seen
         self._unconverged: dict[str, None] = {}
@@ -82,37 +82,37 @@ class RootRotations:
         root = self._root
         assert root is not None, "a rotation without a root"
         if self._unconverged:
-            yield out.batch([_rotate(id) for id in self._to_tell()])
+            yield out.batch([_request_rotation(id) for id in self._next_batch()])
         else:
             ids = tuple(new_id(out.rng) for _ in range(4))
-            finished = yield out.update(lambda tx: _finish(root, ids, tx))
+            finished = yield out.update(lambda tx: _finish_rotation(root, ids, tx))
             if finished:
                 return
         if epoch == self._epoch:
             out.set_timer(TIMER, INTERVAL)
 
-    def _to_tell(self) -> list[str]:
+    def _next_batch(self) -> list[str]:
         nodes = (self.store.nodes.get(id) for id in self._unconverged)
-        idle = [n.id for n in nodes if n is not None and n.certificate.status not in ON_THE_WAY]
-        return idle[:BATCH]
+        idle = [n.id for n in nodes if n is not None and n.certificate.status not in IN_PROGRESS_STATES]
+        return idle[:MAX_BATCH_SIZE]
 
 
 def _issuer(root: RootCa) -> str:
     return root.signer.name
 
 
-def _rotate(node_id: str) -> Any:
+def _request_rotation(node_id: str) -> Any:
     """Return a change that asks the node to renew its certificate, unless it already is (`batchUpdateNodes`)."""
 
     def change(tx: Any) -> None:
         node: Node | None = tx.get(Node, node_id)
-        if node is not None and node.certificate.status not in ON_THE_WAY:
+        if node is not None and node.certificate.status not in IN_PROGRESS_STATES:
             tx.update(node.evolve(certificate=node.certificate.evolve(status=IssuanceState.ROTATE)))
 
     return change
 
 
-def _finish(expected: RootCa, ids: Iterable[str], tx: Any) -> bool:
+def _finish_rotation(expected: RootCa, ids: Iterable[str], tx: Any) -> bool:
     """Install the new root, unless the root has changed since the loop last saw it (`finishRootRotation`)."""
     cluster: Cluster | None = next(iter(tx.all(Cluster)), None)
     if cluster is None or cluster.root != expected or expected.rotation is None:

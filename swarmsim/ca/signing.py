@@ -13,22 +13,22 @@ from ..api.specs import ExternalCa, RootCertificate
 from ..machine import SECOND, Micros
 
 #: The time until a failed signing is retried (server.go `reconciliationRetryInterval`).
-RETRY: Micros = 10 * SECOND
+SIGNING_RETRY_INTERVAL: Micros = 10 * SECOND
 #: An external CA that takes longer than this has failed, and the next one is tried (external.go).
-LIMIT: Micros = 5 * SECOND
+EXTERNAL_CA_TIMEOUT: Micros = 5 * SECOND
 
 #: Returns whether the external CA responds with a certificate from the given root.
-Reachable = Callable[[ExternalCa, RootCertificate], bool]
+IsCaReachable = Callable[[ExternalCa, RootCertificate], bool]
 #: Returns how long the external CA takes to sign with the given root, or None if it fails immediately.
-Ask = Callable[[ExternalCa, RootCertificate], Micros | None]
+AskCa = Callable[[ExternalCa, RootCertificate], Micros | None]
 
 
-def nobody(external: ExternalCa, root: RootCertificate) -> bool:
+def never_reachable(external: ExternalCa, root: RootCertificate) -> bool:
     """Return False. The control API checks only if the swarm lacks its root's key, which no command here causes."""
     return False
 
 
-def signature(cluster: Cluster, ask_ca: Ask) -> tuple[Micros, bool]:
+def try_to_sign(cluster: Cluster, ask_ca: AskCa) -> tuple[Micros, bool]:
     """Try the root's external CAs in order, or the swarm's own key if there are none.
 
     Returns the time taken and whether signing succeeded. A failure is not final: the caller tries again later.
@@ -44,7 +44,7 @@ def signature(cluster: Cluster, ask_ca: Ask) -> tuple[Micros, bool]:
         latency = ask_ca(external_ca, signer) if external_ca.protocol == "cfssl" else None
         if latency is None:
             continue
-        if latency <= LIMIT:
+        if latency <= EXTERNAL_CA_TIMEOUT:
             return elapsed + latency, True
-        elapsed += LIMIT
+        elapsed += EXTERNAL_CA_TIMEOUT
     return elapsed, False

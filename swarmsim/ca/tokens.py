@@ -13,33 +13,33 @@ from ..errors import EngineError
 DIGEST_LENGTH = 50
 SECRET_LENGTH = 25
 #: The number of dash-separated parts in a token, by version.
-PARTS = {"1": 4, "2": 5}
+PARTS_BY_VERSION = {"1": 4, "2": 5}
 
 INVALID_TOKEN = "invalid join token"
-OTHER_FINGERPRINT = "remote CA does not match fingerprint."
+FINGERPRINT_MISMATCH = "remote CA does not match fingerprint."
 
 
-class JoinToken(NamedTuple):
+class ParsedJoinToken(NamedTuple):
     digest: str
     secret: str
     fips: bool = False
 
 
-def parse_join_token(token: str) -> JoinToken:
+def parse_join_token(token: str) -> ParsedJoinToken:
     """Parse a token, or raise `EngineError` if it is malformed."""
     prefix, _, rest = token.partition("-")
     version, _, _ = rest.partition("-")
     parts = token.split("-")
-    if prefix != "SWMTKN" or len(parts) != PARTS.get(version):
+    if prefix != "SWMTKN" or len(parts) != PARTS_BY_VERSION.get(version):
         raise EngineError(INVALID_TOKEN)
     flag = parts[2] if version == "2" else "0"
     digest, secret = parts[-2:]
     if flag not in ("0", "1") or len(digest) != DIGEST_LENGTH or len(secret) != SECRET_LENGTH:
         raise EngineError(INVALID_TOKEN)
-    return JoinToken(digest, secret, flag == "1")
+    return ParsedJoinToken(digest, secret, flag == "1")
 
 
-def check_fingerprint(token: JoinToken, digest: str) -> None:
+def check_fingerprint(token: ParsedJoinToken, digest: str) -> None:
     """Raise `EngineError` unless the root's digest matches the token (ca/certificates.go `DownloadRootCA`)."""
     if token.digest != digest:
-        raise EngineError(OTHER_FINGERPRINT)
+        raise EngineError(FINGERPRINT_MISMATCH)

@@ -10,7 +10,7 @@ from __future__ import annotations
 from ..api.values import Micros, format_duration
 from ..history.traffic import service_of
 from ..trace.events import (
-    HARMLESS,
+    HARMLESS_FAULTS,
     ClientSaid,
     ClusterChanged,
     ConnectionDelayed,
@@ -143,7 +143,7 @@ class Bound:
     def _fault_started(self, recorded: Recorded) -> None:
         self._disturbance(recorded)
         e: FaultStarted = recorded.event
-        if e.kind in HARMLESS:
+        if e.kind in HARMLESS_FAULTS:
             return
         self.fault = True
         self.stopping = self.stopping or e.stops

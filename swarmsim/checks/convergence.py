@@ -22,7 +22,7 @@ from dataclasses import replace
 from functools import partial
 
 from ..api import task_state
-from ..api.constraints import ConstraintError, Subject, matches, parse_constraints
+from ..api.constraints import ConstraintError, NodeProperties, matches, parse_constraints
 from ..api.states import Availability, NodeState, UpdateState
 from ..api.values import Micros
 from ..history import History
@@ -309,7 +309,7 @@ class ConvergenceWatch:
 
     def _not_placed(self, recorded: Recorded) -> None:
         e: TaskNotPlaced | TaskNotAllocated = recorded.event
-        held = e.held if type(e) is TaskNotPlaced else ""
+        held = e.holder_explanation if type(e) is TaskNotPlaced else ""
         self.unplaced[e.task] = f"{e.explanation}; {held}" if held else e.explanation
         slot = self._slots.get(e.task)
         if slot is not None:
@@ -469,7 +469,9 @@ def _suits(constraints: tuple[str, ...], node: NodeChanged) -> bool:
     except ConstraintError:
         return True  # like the global orchestrator, ignore constraints that cannot be parsed
     labels, engine = dict(node.labels), dict(node.engine_labels)
-    return matches(parsed, Subject(node.id, node.hostname, node.addr, node.role, node.os, node.arch, labels, engine))
+    return matches(
+        parsed, NodeProperties(node.id, node.hostname, node.addr, node.role, node.os, node.arch, labels, engine)
+    )
 
 
 def _fine(service: Watched) -> bool:

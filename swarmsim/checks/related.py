@@ -15,7 +15,7 @@ from ..history import History, StepFunction
 from ..history.entries import Act
 from ..history.tasks import Task
 from ..trace.events import (
-    HARMLESS,
+    HARMLESS_FAULTS,
     ContainerExited,
     ContainerFailing,
     FaultStarted,
@@ -36,7 +36,7 @@ SERVICE_UPDATES = frozenset({"scale", "update", "deploy"})
 #: Steps that are a `docker node update`.
 NODE_UPDATES = frozenset({*NEED_CONSTRAINTS, "drain", "pause", "activate"})
 #: Entries that change nothing about a node, although they name one.
-NEUTRAL = HARMLESS | {"pause", "read"}
+NEUTRAL = HARMLESS_FAULTS | {"pause", "read"}
 #: Entries that cannot help a pending task to get a node.
 MAKE_NO_ROOM = NEUTRAL | {"join_token", "unlock_key", "push", "request"}
 

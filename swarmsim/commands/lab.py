@@ -10,7 +10,7 @@ from typing import Annotated
 
 import typer
 
-from ..errors import SwarmsimError, said, shell_word
+from ..errors import SwarmsimError, describe_value, shell_quote
 from ..files import note_input
 from .output import Force, Outputs, file_name, folder_name, output_option, say, write_new
 from .parsing import Command
@@ -43,7 +43,7 @@ def start(name: LabName, folder: Annotated[str, typer.Argument(metavar="[DIR]", 
         else:
             write_new(path, (handouts / source).read_text(encoding="utf-8"))
             say(f"wrote {path}")
-    say(f"read {handout}, edit {code}, and run: swarmsim lab check {shell_word(code)}")
+    say(f"read {handout}, edit {code}, and run: swarmsim lab check {shell_quote(code)}")
     return 0
 
 
@@ -150,5 +150,5 @@ def _stages(name: str, requested: str | None) -> list[str]:
     stages = list(lab_named(name).stages)
     chosen = [stage for number, stage in enumerate(stages, 1) if requested in (None, stage, str(number))]
     if not chosen:
-        raise SwarmsimError(f"--stage: {said(requested)} is not a stage; the stages are {', '.join(stages)}")
+        raise SwarmsimError(f"--stage: {describe_value(requested)} is not a stage; the stages are {', '.join(stages)}")
     return chosen

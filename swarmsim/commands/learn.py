@@ -8,7 +8,7 @@ from urllib.parse import quote
 
 import typer
 
-from ..errors import SwarmsimError, needs_extra, said
+from ..errors import SwarmsimError, describe_value, missing_extra_message
 from .output import say
 
 
@@ -42,7 +42,7 @@ def learn(
     try:
         from ..play.server import serve
     except ModuleNotFoundError as error:
-        raise SwarmsimError(needs_extra("`swarmsim learn`", error, "play")) from None
+        raise SwarmsimError(missing_extra_message("`swarmsim learn`", error, "play")) from None
 
     def on_started(address: str) -> None:
         import webbrowser
@@ -62,7 +62,9 @@ def _shipped(requested: str, names: list[str]) -> str:
         number, _, title = name.partition("-")
         if requested in (name, title, number, number.lstrip("0")):
             return name
-    raise SwarmsimError(f"{said(requested)} is not a file, a folder or a lesson; the lessons are {', '.join(names)}")
+    raise SwarmsimError(
+        f"{describe_value(requested)} is not a file, a folder or a lesson; the lessons are {', '.join(names)}"
+    )
 
 
 def _check(files: dict[str, str]) -> int:

@@ -87,7 +87,7 @@ def _rules() -> list[tuple[str, str]]:
     """List every rule that can be disabled, with its purpose and where to read about it."""
     from ..ablation import RULES
 
-    return [(name, rule.said) for name, rule in RULES.items()]
+    return [(name, rule.description) for name, rule in RULES.items()]
 
 
 def _figures() -> list[tuple[str, str]]:

@@ -19,8 +19,8 @@ from typing import TYPE_CHECKING, Annotated, Any, TextIO
 
 import typer
 
-from ..errors import SwarmsimError, from_here, printable
-from ..files import Chunks, input_at, is_standard_output, is_stream, replace_file, write_chunks
+from ..errors import SwarmsimError, display_path, printable
+from ..files import Chunks, find_matching_input, is_standard_output, is_stream, replace_file, write_chunks
 from .replaceable import reason_to_keep
 
 if TYPE_CHECKING:
@@ -130,13 +130,13 @@ class Outputs:
             if os.path.isdir(path) or path.endswith(("/", os.sep)):
                 raise IsADirectoryError(errno.EISDIR, "it is a folder")
             try:
-                source = input_at(path)
+                source = find_matching_input(path)
             except (FileNotFoundError, NotADirectoryError):
                 return
             if source is not None:
                 is_same = source == "-" or os.path.abspath(source) == os.path.abspath(path)
                 description = (
-                    "an input of this command" if is_same else f"the same file as the input {from_here(source)}"
+                    "an input of this command" if is_same else f"the same file as the input {display_path(source)}"
                 )
                 raise Refused(f"{path}: is {description} and is not overwritten; choose another name for the output")
             reason = None if self.force and kind not in _UPDATED else reason_to_keep(path, kind, self.measures)
@@ -222,7 +222,7 @@ def _writing(path: str) -> Iterator[None]:
 
 def _prepare_folder(folder: str) -> None:
     if os.path.isfile(folder):
-        raise NotADirectoryError(errno.ENOTDIR, f"{from_here(folder)} is a file, not a folder")
+        raise NotADirectoryError(errno.ENOTDIR, f"{display_path(folder)} is a file, not a folder")
     os.makedirs(folder, exist_ok=True)
     if not os.access(folder, os.W_OK):
         raise PermissionError(errno.EACCES, "Permission denied")

@@ -9,7 +9,7 @@ from typing import Any
 
 from typer.core import TyperCommand, TyperGroup
 
-from ..errors import shell_word
+from ..errors import shell_quote
 from ..files import is_yaml
 from .output import say
 
@@ -50,7 +50,7 @@ class Command(TyperCommand):
             if "--seeds" in option.opts and any(arg.partition("=")[0] == "--seed" for arg in own_args):
                 args = [*own_args, f"--seeds={','.join(values)}", *args[len(own_args) :]]
             else:
-                flag, last = max(option.opts, key=len), shell_word(values[-1])
+                flag, last = max(option.opts, key=len), shell_quote(values[-1])
                 say(f"warning: {flag} is given more than once; only the last value, {last}, is used", file=sys.stderr)
         return super().parse_args(ctx, args)
 

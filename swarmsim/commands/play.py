@@ -6,7 +6,7 @@ from typing import Annotated
 
 import typer
 
-from ..errors import SwarmsimError, needs_extra
+from ..errors import SwarmsimError, missing_extra_message
 from ..scenario.overrides import Overrides
 from .option_groups import with_overrides
 from .seeds import Seed
@@ -30,7 +30,7 @@ def play(
     try:
         from ..play.server import serve
     except ModuleNotFoundError as error:
-        raise SwarmsimError(needs_extra("`swarmsim play`", error, "play")) from None
+        raise SwarmsimError(missing_extra_message("`swarmsim play`", error, "play")) from None
     from ..play.session import EXAMPLE, RAFT, SAVED_AS, Session, with_heartbeats
     from ..scenario.run_spec import RunSpec
     from ..scenario.words import number_word

@@ -9,12 +9,12 @@ import re
 from collections.abc import Collection
 from contextlib import suppress
 
-from ..errors import said
-from ..files import KINDS, encoding_of, is_yaml, output_kind
+from ..errors import describe_value
+from ..files import OUTPUT_KINDS, encoding_of, is_yaml, output_kind
 
 #: The name of each kind of output in messages. Scenarios are never recognized as outputs, because people edit them.
 NAMES = {
-    **{kind: KINDS[kind] for kind in ("trace", "recording", "log", "baseline")},
+    **{kind: OUTPUT_KINDS[kind] for kind in ("trace", "recording", "log", "baseline")},
     "html": "the HTML report of a run",
     "junit": "a JUnit report",
     "figure": "a figure of swarmsim",
@@ -103,14 +103,14 @@ def _addition(path: str, kind: str, encoding: str, measures: Collection[str]) ->
                 rows = csv.reader(stream)
                 header = next(filter(None, rows), [])
                 if added := _added_columns(header, measures):
-                    return f"the column {said(added[0])}" if added[0] else "a column without a name"
+                    return f"the column {describe_value(added[0])}" if added[0] else "a column without a name"
                 if any(any(row[len(header) :]) for row in rows):
                     return "a column without a name"
         elif kind in _JSON_KEYS:
             with suppress(ValueError, RecursionError):
                 keys = json.load(stream, object_hook=tuple)  # keeps no values, because a report can be large
                 known = _JSON_KEYS[kind] | _OTHER_JSON_KEYS[kind]
-                return next((f"the key {said(key)}" for key in keys if key not in known), None)
+                return next((f"the key {describe_value(key)}" for key in keys if key not in known), None)
     return None
 
 

@@ -6,7 +6,7 @@ from typing import Annotated, Any
 
 import typer
 
-from ..errors import SwarmsimError, needs_extra
+from ..errors import SwarmsimError, missing_extra_message
 from ..scenario.overrides import Overrides
 
 XSim = Annotated[
@@ -28,7 +28,7 @@ def script_of(ctx: typer.Context) -> tuple[str, ...] | None:
     try:
         from ..engine_api import server  # noqa: F401
     except ModuleNotFoundError as error:
-        raise SwarmsimError(needs_extra(f"`swarmsim {ctx.info_name} -- COMMAND`", error, "serve")) from None
+        raise SwarmsimError(missing_extra_message(f"`swarmsim {ctx.info_name} -- COMMAND`", error, "serve")) from None
     return tuple(arguments)
 
 

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from ..errors import SwarmsimError, needs_extra, shell_path
+from ..errors import SwarmsimError, missing_extra_message, shell_path
 from ..scenario.overrides import Overrides
 from .option_groups import with_overrides
 from .outcomes import Strict
@@ -70,7 +70,7 @@ def serve(
         from ..engine_api.command import drive
         from ..engine_api.server import Server
     except ModuleNotFoundError as error:
-        raise SwarmsimError(needs_extra("`swarmsim serve`", error, "serve")) from None
+        raise SwarmsimError(missing_extra_message("`swarmsim serve`", error, "serve")) from None
 
     from ..engine_api.start import servable, starting_scenario
     from ..runner.unused import unused_images

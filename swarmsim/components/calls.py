@@ -12,7 +12,7 @@ from difflib import get_close_matches
 from functools import wraps
 from typing import Any
 
-from ..raft.raft import RawNode, resolve
+from ..raft.raft import RawNode, resolve_handlers
 from .named import base_of, hooks_of, unreferenced, written_in
 
 Counts = dict[tuple[type, str], int]
@@ -23,7 +23,7 @@ def counts(classes: Sequence[type]) -> Counts:
     totals = {(cls, name): _counter(cls, name)[0] for cls in classes for name in written_in(cls, base_of(cls))}
     for cls in classes:
         if issubclass(cls, RawNode):
-            cls.HANDLERS = resolve(cls)  # the table was built with the class, so it held the unwrapped methods
+            cls.HANDLERS = resolve_handlers(cls)  # the table was built with the class, so it held the unwrapped methods
     return totals
 
 

@@ -16,8 +16,8 @@ from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from pathlib import Path
 from types import CodeType, ModuleType
 
-from ..bugs import OURS
-from ..errors import ComponentError, Problem, from_here
+from ..bugs import SOURCE_PREFIX
+from ..errors import ComponentError, Problem, display_path
 
 #: The directories of the standard library and of installed packages.
 INSTALLED = tuple({sysconfig.get_path(name) for name in ("stdlib", "platstdlib", "purelib", "platlib")})
@@ -37,7 +37,9 @@ def load_module(module: str, scenario_file: str) -> ModuleType:
     _FINDER.use(home)
     imported = sys.modules.get(top)
     if imported is not None and getattr(imported.__spec__, "origin", spec.origin) != spec.origin:
-        raise ValueError(f"another module named `{top}` is already imported; rename {from_here(spec.origin or home)}")
+        raise ValueError(
+            f"another module named `{top}` is already imported; rename {display_path(spec.origin or home)}"
+        )
     sys.path.insert(0, home)
     _FINDER.importing = True
     try:
@@ -96,7 +98,7 @@ class _Finder:
         if spec is None:
             return None
         location = spec.origin or next(iter(spec.submodule_search_locations or ()), "")
-        if Path(location).is_relative_to(self.home) and not location.startswith((OURS, *INSTALLED)):
+        if Path(location).is_relative_to(self.home) and not location.startswith((SOURCE_PREFIX, *INSTALLED)):
             if isinstance(spec.loader, SourceFileLoader):
                 spec.loader = _SourceOnly(name, location)
             self.found[name] = spec
@@ -111,7 +113,7 @@ def _import(module: str, folders: list[str]) -> ModuleType:
         return import_module(module)
     except ModuleNotFoundError as error:
         if error.name is not None and f"{module}.".startswith(f"{error.name}."):
-            places = ", ".join(from_here(folder) for folder in folders)
+            places = ", ".join(display_path(folder) for folder in folders)
             text = f"there is no module `{error.name}` in {places} or among installed packages"
             raise ValueError(f"{text}; write module:Class, and make sure that module.py exists") from None
         raise _raised_on_import(module, error) from error
@@ -121,12 +123,12 @@ def _import(module: str, folders: list[str]) -> ModuleType:
 
 def _raised_on_import(module: str, error: BaseException) -> ComponentError:
     if isinstance(error, SyntaxError):
-        return ComponentError(Problem(from_here(error.filename or module), error.lineno or 0, error_text(error)))
-    frames = [f for f in traceback.extract_tb(error.__traceback__) if not f.filename.startswith(("<", OURS))]
+        return ComponentError(Problem(display_path(error.filename or module), error.lineno or 0, error_text(error)))
+    frames = [f for f in traceback.extract_tb(error.__traceback__) if not f.filename.startswith(("<", SOURCE_PREFIX))]
     frames = [f for f in frames if not f.filename.startswith(INSTALLED)]
     if not frames:
         return ComponentError(Problem(module, 0, error_text(error)))
-    return ComponentError(Problem(from_here(frames[-1].filename), frames[-1].lineno or 0, error_text(error)))
+    return ComponentError(Problem(display_path(frames[-1].filename), frames[-1].lineno or 0, error_text(error)))
 
 
 def error_text(error: BaseException) -> str:

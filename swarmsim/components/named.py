@@ -15,9 +15,9 @@ from difflib import get_close_matches
 from types import CodeType
 from typing import Any
 
-from ..ablation import REPLACEABLE, place_of
-from ..bugs import OURS, bug_said
-from ..errors import ComponentError, Problem, SwarmsimError, from_here, said
+from ..ablation import REPLACEABLE, replaced_class
+from ..bugs import SOURCE_PREFIX, describe_bug
+from ..errors import ComponentError, Problem, SwarmsimError, describe_value, display_path
 from ..manager.orchestrator.beside import Orchestrator
 from ..manager.scheduler.placement import Placement
 from .invariant import Invariant
@@ -69,7 +69,7 @@ def _find(reference: Any, file: str) -> type:
     match = _NAME.fullmatch(reference) if isinstance(reference, str) else None
     if match is None:
         raise ValueError(
-            f"{said(reference)} is not a valid component name; write module:Class, such as mypackage:BinPack"
+            f"{describe_value(reference)} is not a valid component name; write module:Class, such as mypackage:BinPack"
         )
     module, name = match.groups()
     loaded = load_module(module, file)
@@ -87,7 +87,7 @@ def _find(reference: Any, file: str) -> type:
 
 def base_of(cls: type) -> type:
     """Return the swarmsim class that the component derives from, or `object` if there is none."""
-    return next((base for base in (Orchestrator, Invariant) if issubclass(cls, base)), place_of(cls) or object)
+    return next((base for base in (Orchestrator, Invariant) if issubclass(cls, base)), replaced_class(cls) or object)
 
 
 def hooks_of(base: type) -> list[str]:
@@ -181,10 +181,10 @@ def check_together(classes: Sequence[type]) -> None:
     """Raise `ValueError` if two components share a name or override one method, which would hide one of them."""
     for i, cls in enumerate(classes):
         for other in classes[:i]:
-            base = place_of(cls)
+            base = replaced_class(cls)
             if cls.__name__ == other.__name__:
                 raise ValueError(f"two components are called `{cls.__name__}`; use only one, or rename one of them")
-            if base is None or base is not place_of(other):
+            if base is None or base is not replaced_class(other):
                 continue
             conflicts = [
                 name for name in written_in(cls, base) if name in written_in(other, base) and hasattr(base, name)
@@ -220,12 +220,12 @@ def _blamed(error: BaseException, classes: Sequence[type]) -> SwarmsimError:
         if frames:
             frame, name = frames[-1], files[frames[-1].filename].__name__
             return ComponentError(
-                Problem(from_here(frame.filename), frame.lineno or 0, f"`{name}`: {error_text(cause)}")
+                Problem(display_path(frame.filename), frame.lineno or 0, f"`{name}`: {error_text(cause)}")
             )
         cause = cause.__cause__ or cause.__context__
     names = ", ".join(name_of(cls) for cls in classes)
     return SwarmsimError(
-        f"{names} caused a state that swarmsim treats as impossible, or swarmsim has a bug: {bug_said(error)}"
+        f"{names} caused a state that swarmsim treats as impossible, or swarmsim has a bug: {describe_bug(error)}"
     )
 
 
@@ -235,4 +235,4 @@ def _file(cls: type) -> str:
         file = inspect.getfile(cls)
     except (OSError, TypeError):
         return ""
-    return "" if file.startswith(OURS) else file
+    return "" if file.startswith(SOURCE_PREFIX) else file

@@ -18,7 +18,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from ..api.behaviour import JOB_RUN, of_labels
+from ..api.behaviour import DEFAULT_JOB_RUN_TIME, settings_from_labels
 from ..api.specs import (
     ConfigSpec,
     ContainerBehaviour,
@@ -269,7 +269,7 @@ class _Service:
         labelled: dict[str, Any] = {}
         for path, owner in ((["deploy"], self.deploy), ([], self.words)):
             try:
-                labelled |= of_labels(owner.get("labels") or {}, **READERS)
+                labelled |= settings_from_labels(owner.get("labels") or {}, **READERS)
             except ValueError as error:
                 self.wrong(str(error), *path, "labels")
         return {**(self.words.get("x-sim") or {}), **labelled}
@@ -279,7 +279,11 @@ class _Service:
 
         A job in a stack file gets a default run time, since real files have none.
         """
-        assumed = {"run": (JOB_RUN, JOB_RUN)} if self.runs_for_ever and self.all.naming.stack else {}
+        assumed = (
+            {"run": (DEFAULT_JOB_RUN_TIME, DEFAULT_JOB_RUN_TIME)}
+            if self.runs_for_ever and self.all.naming.stack
+            else {}
+        )
         settings = {key: value for key, value in self.simulated.items() if key not in READERS}
         return ContainerBehaviour(**{**assumed, **settings, "needs": self.needs()})
 
@@ -298,7 +302,7 @@ class _Service:
         if self.runs_for_ever:
             text = "is a job, but its containers never exit; write x-sim: {run: 10s}"
             if self.all.naming.stack:
-                time = format_duration(JOB_RUN)
+                time = format_duration(DEFAULT_JOB_RUN_TIME)
                 text = f"is a job and is assumed to run for {time}; write x-sim: {{run: 5m}} to change that"
             self.all.warn(f"service {self.name} {text}")
         if self.all.naming.stack:
@@ -359,7 +363,7 @@ class _Service:
     def image(self) -> str:
         text = self.words.get("image") or ""
         try:
-            return images.sent(text)
+            return images.normalize_reference(text)
         except ValueError as error:
             # This message has no service prefix, because the client checks all images first.
             hint = "write image: nginx:1.27"

@@ -66,7 +66,7 @@ class Decoder:
                 if decoded is not None:
                     body[key] = decoded
             elif key == "x-sim":
-                body[key] = behaviour.settings(value, (*path, key), self.tell, **READERS)
+                body[key] = behaviour.parse_settings(value, (*path, key), self.tell, **READERS)
             elif not key.startswith("x-"):
                 body[key] = value
         self.environment(data, body, path)

@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from ..api.docker_json.formats import given, word
+from ..api.docker_json.formats import enum_to_json, omit_empty
 from ..api.docker_json.networks import VXLAN_IDS
 from ..api.specs import (
     DEFAULT_MONITOR,
@@ -47,22 +47,22 @@ def service_keys(spec: ServiceSpec) -> Keys:
     """Return the Compose keys of a service. Dollar signs are not yet escaped."""
     task, container = spec.task, spec.task.container
     networks = {
-        network.target: given(aliases=_unique(network.aliases), driver_opts=dict(network.driver_opts))
+        network.target: omit_empty(aliases=_unique(network.aliases), driver_opts=dict(network.driver_opts))
         for network in task.networks
     }
     resources = task.resources or ResourceRequirements()
-    deploy = given(
+    deploy = omit_empty(
         placement=_placement(task.placement or Placement()),
-        resources=given(limits=_amounts(resources.limits), reservations=_amounts(resources.reservations)),
+        resources=omit_empty(limits=_amounts(resources.limits), reservations=_amounts(resources.reservations)),
         restart_policy=_restart(task.restart or RestartPolicy()),
         update_config=_update(spec.update or UpdateConfig()),
         rollback_config=_update(spec.rollback or UpdateConfig()),
-        endpoint_mode=spec.endpoint and spec.endpoint.mode and word(spec.endpoint.mode),
+        endpoint_mode=spec.endpoint and spec.endpoint.mode and enum_to_json(spec.endpoint.mode),
         labels=dict(spec.labels),
     )
     return {
         "image": container.image,
-        **given(
+        **omit_empty(
             deploy={**_mode(spec.mode), **deploy},
             ports=[_port(port) for port in spec.endpoint.ports] if spec.endpoint else None,
             networks=networks if any(networks.values()) else list(networks),
@@ -75,16 +75,16 @@ def service_keys(spec: ServiceSpec) -> Keys:
 def volume_keys(mount: Mount) -> Keys:
     """Return the item of the top-level `volumes` section for a named volume."""
     kind = dict(mount.options.get("driver_opts", {})).get("type")
-    return given(driver=mount.volume_driver, driver_opts=given(type=kind), labels=mount.options.get("labels"))
+    return omit_empty(driver=mount.volume_driver, driver_opts=omit_empty(type=kind), labels=mount.options.get("labels"))
 
 
 def network_keys(spec: NetworkSpec) -> Keys:
-    return given(
+    return omit_empty(
         driver=spec.driver != "overlay" and spec.driver,
         driver_opts={key: value for key, value in spec.driver_opts.items() if key != VXLAN_IDS},
         internal=spec.internal,
         attachable=spec.attachable,
-        ipam=given(config=[{"subnet": pool.subnet} for pool in spec.ipam]),
+        ipam=omit_empty(config=[{"subnet": pool.subnet} for pool in spec.ipam]),
         labels=dict(spec.labels),
     )
 
@@ -122,7 +122,7 @@ def _container(spec: ContainerSpec) -> Keys:
     options.pop("credential_spec", None)
     hosts = [line.split() for line in options.pop("extra_hosts", ())]
     return {
-        **given(
+        **omit_empty(
             entrypoint=list(spec.command),
             command=list(spec.args),
             hostname=spec.hostname,
@@ -145,28 +145,34 @@ def _container(spec: ContainerSpec) -> Keys:
 
 
 def _logging(driver: Driver) -> Keys:
-    return given(driver=driver.name, options={key: text for key, text in driver.options.items() if key in _LOG_OPTIONS})
+    return omit_empty(
+        driver=driver.name, options={key: text for key, text in driver.options.items() if key in _LOG_OPTIONS}
+    )
 
 
 def _health(check: HealthConfig) -> Keys:
     if check.test == ("NONE",):
         return {"disable": True}
     times = {key: _duration(getattr(check, key)) for key in ("interval", "timeout", "start_period", "start_interval")}
-    return given(test=list(check.test), **times, retries=check.retries)
+    return omit_empty(test=list(check.test), **times, retries=check.retries)
 
 
 def _mount(mount: Mount) -> Keys | str:
     options = mount.options
-    extra = given(
+    extra = omit_empty(
         consistency=mount.consistency,
-        bind=given(propagation=options.get("propagation")),
-        volume=given(nocopy=options.get("nocopy"), subpath=options.get("subpath")),
-        tmpfs=given(size=options.get("size")),
+        bind=omit_empty(propagation=options.get("propagation")),
+        volume=omit_empty(nocopy=options.get("nocopy"), subpath=options.get("subpath")),
+        tmpfs=omit_empty(size=options.get("size")),
     )
     source = {"bind": r"/[^:]*", "volume": r"\w[\w.-]+"}.get(mount.type)
     if source and not extra and re.fullmatch(source, mount.source) and re.fullmatch(r"/[^:]*", mount.target):
         return f"{mount.source}:{mount.target}{':ro' if mount.read_only else ''}"
-    return {"type": mount.type, **given(source=mount.source, target=mount.target, read_only=mount.read_only), **extra}
+    return {
+        "type": mount.type,
+        **omit_empty(source=mount.source, target=mount.target, read_only=mount.read_only),
+        **extra,
+    }
 
 
 def _reference(file: FileReference) -> Keys | str:
@@ -181,8 +187,8 @@ def _port(port: PortConfig) -> Keys | str:
     protocol = "" if port.protocol == "tcp" else port.protocol
     if port.publish_mode is PublishMode.INGRESS and port.published_port and port.target_port:
         return f"{port.published_port}:{port.target_port}" + (f"/{protocol}" if protocol else "")
-    mode = port.publish_mode and word(port.publish_mode)
-    return {"target": port.target_port, **given(published=port.published_port, protocol=protocol, mode=mode)}
+    mode = port.publish_mode and enum_to_json(port.publish_mode)
+    return {"target": port.target_port, **omit_empty(published=port.published_port, protocol=protocol, mode=mode)}
 
 
 def _mode(mode: ServiceMode) -> Keys:
@@ -194,7 +200,7 @@ def _mode(mode: ServiceMode) -> Keys:
 
 
 def _placement(placement: Placement) -> Keys:
-    return given(
+    return omit_empty(
         constraints=list(placement.constraints),
         preferences=[{"spread": descriptor} for descriptor in placement.preferences],
         max_replicas_per_node=placement.max_replicas,
@@ -203,7 +209,7 @@ def _placement(placement: Placement) -> Keys:
 
 def _amounts(amounts: Resources) -> Keys:
     generic = [{"kind": resource.kind, "value": resource.count or len(resource.names)} for resource in amounts.generic]
-    return given(
+    return omit_empty(
         cpus=amounts.nano_cpus and f"{amounts.nano_cpus / 1e9:.9f}".rstrip("0").rstrip("."),
         memory=amounts.memory_bytes and size(amounts.memory_bytes),
         pids=amounts.pids,
@@ -212,8 +218,8 @@ def _amounts(amounts: Resources) -> Keys:
 
 
 def _restart(policy: RestartPolicy) -> Keys:
-    return given(
-        condition=policy.condition is not RestartCondition.ANY and word(policy.condition),
+    return omit_empty(
+        condition=policy.condition is not RestartCondition.ANY and enum_to_json(policy.condition),
         delay=_duration(policy.delay, DEFAULT_RESTART_DELAY),
         max_attempts=policy.max_attempts,
         window=_duration(policy.window, 0),
@@ -223,11 +229,11 @@ def _restart(policy: RestartPolicy) -> Keys:
 def _update(config: UpdateConfig) -> Keys:
     return {
         **({} if config.parallelism == 1 else {"parallelism": config.parallelism}),
-        **given(
+        **omit_empty(
             delay=_duration(config.delay, 0),
-            failure_action=config.failure_action and word(config.failure_action),
+            failure_action=config.failure_action and enum_to_json(config.failure_action),
             monitor=_duration(config.monitor, DEFAULT_MONITOR),
             max_failure_ratio=config.max_failure_ratio,
-            order=config.order and word(config.order),
+            order=config.order and enum_to_json(config.order),
         ),
     }

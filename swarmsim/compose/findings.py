@@ -6,7 +6,7 @@ import difflib
 from enum import StrEnum
 from typing import Any
 
-from ..errors import said
+from ..errors import describe_value
 
 
 class Role(StrEnum):
@@ -81,14 +81,14 @@ def read_accepted(value: Any) -> tuple[str, ...]:
         if name not in known:
             close = difflib.get_close_matches(str(name), known, n=1)
             hint = f"did you mean `{close[0]}`?" if close else "write outage, data, release, or a cause from --all"
-            raise ValueError(f"{said(name)} is not a category or cause of findings; {hint}")
+            raise ValueError(f"{describe_value(name)} is not a category or cause of findings; {hint}")
     return tuple(names)
 
 
 def read_role(value: Any) -> Role:
     """Parse `x-sim: {role: ...}`."""
     if value not in list(Role):
-        raise ValueError(f"{said(value)} is not a role; write one of {', '.join(Role)}")
+        raise ValueError(f"{describe_value(value)} is not a role; write one of {', '.join(Role)}")
     return Role(value)
 
 

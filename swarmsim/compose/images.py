@@ -1,5 +1,5 @@
 """Re-exports the function that normalizes an image reference as Docker's client does."""
 
-from ..api.image_names import sent
+from ..api.image_names import normalize_reference
 
-__all__ = ["sent"]
+__all__ = ["normalize_reference"]

@@ -15,8 +15,8 @@ from functools import reduce
 from pathlib import Path
 from typing import Any
 
-from ..api.behaviour import of_labels
-from ..api.empty_values import cleared
+from ..api.behaviour import settings_from_labels
+from ..api.empty_values import apply_empty_values
 from ..api.specs import ConfigSpec, NetworkSpec, SecretSpec, ServiceSpec
 from ..errors import Problem, ScenarioError
 from . import schema
@@ -125,7 +125,7 @@ class Stack:
         part = self.of(service)
         body = part._loaded.config.services.get(part.short(service), {})
         labels = {**((body.get("deploy") or {}).get("labels") or {}), **(body.get("labels") or {})}
-        return "needs" in (body.get("x-sim") or {}) or "needs" in of_labels(labels)
+        return "needs" in (body.get("x-sim") or {}) or "needs" in settings_from_labels(labels)
 
     def problem_with_needs(self, service: str, text: str) -> Problem:
         """Return a problem that points at the service's `needs` or `depends_on`."""
@@ -174,7 +174,7 @@ class Stack:
             raise ScenarioError([Problem(first.file, 0, message)])
         patch_source = Source.of_sections({"services": {short_name: patch}}, first.file, None, first.base)
         loaded = _load([patch_source], original.env, original.stand_in)
-        base = reduce(cleared, earlier, original.config.services[short_name])
+        base = reduce(apply_empty_values, earlier, original.config.services[short_name])
         config = replace(original.config, services={**original.config.services, short_name: base})
         loaded.config = _merge_update(config, loaded.config, patch_source.data)
         loaded.sources = [*original.sources, patch_source]
@@ -254,7 +254,7 @@ def _merge_update(base: Config, override: Config, data: Mapping[str, Any]) -> Co
         if name in services:
             # Only the decoded form shows that `0s` is zero. But an empty `env_file` decodes to an empty `environment`.
             decoded = {key: value for key, value in body.items() if value or key != "environment"}
-            services[name] = cleared(cleared(services[name], data["services"][name]), decoded)
+            services[name] = apply_empty_values(apply_empty_values(services[name], data["services"][name]), decoded)
     return merge(replace(base, services=services), override)
 
 

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from ..api.behaviour import of_labels
+from ..api.behaviour import settings_from_labels
 from . import schema
 from .findings import READERS, Role
 from .loader import Stack
@@ -73,7 +73,7 @@ def simulated(stack: Stack, service: str) -> dict[str, Any]:
     """Return a service's `x-sim` settings. Settings given as labels take precedence."""
     body = service_keys(stack, service)
     labels = {**((body.get("deploy") or {}).get("labels") or {}), **(body.get("labels") or {})}
-    return {**(body.get("x-sim") or {}), **of_labels(labels, **READERS)}
+    return {**(body.get("x-sim") or {}), **settings_from_labels(labels, **READERS)}
 
 
 def accepted(stack: Stack, service: str) -> tuple[str, ...]:

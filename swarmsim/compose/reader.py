@@ -42,7 +42,7 @@ from ruamel.yaml.events import (
 from ruamel.yaml.scanner import Scanner
 
 from ..errors import Problem, ScenarioError
-from ..files import KINDS, encoding_of, note_input, output_kind
+from ..files import OUTPUT_KINDS, encoding_of, note_input, output_kind
 from .slips import explained
 
 KeyPath = tuple[Any, ...]
@@ -577,7 +577,7 @@ def read_text(file: str, limit: int = MAX_BYTES) -> str:
     kind = output_kind(_beginning(data))
     if kind is not None:
         hint = "open it with `swarmsim replay` or `swarmsim why`" if kind == "trace" else "name a YAML file instead"
-        fail(f"this is {KINDS[kind]}, not a scenario or a stack file; {hint}")
+        fail(f"this is {OUTPUT_KINDS[kind]}, not a scenario or a stack file; {hint}")
     if len(data) > limit:
         fail(f"larger than the limit of {limit >> 20} MiB; shorten or split it")
     try:

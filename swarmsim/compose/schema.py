@@ -16,7 +16,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..api.behaviour import resembles
+from ..api.behaviour import is_misspelled_x_sim
 from . import short_forms, units
 from .source import KeyPath
 
@@ -329,7 +329,7 @@ def _takes(rule: Rule, value: Any) -> bool:
 
 def _is_ignored_x_sim(key: str, value: Any, path: KeyPath) -> bool:
     """Return True for a misspelled or misplaced `x-sim`. Top-level extensions are exempt, as they hold anchors."""
-    return bool(path) and (key, path[0], len(path)) != ("x-sim", "services", 2) and resembles(key, value)
+    return bool(path) and (key, path[0], len(path)) != ("x-sim", "services", 2) and is_misspelled_x_sim(key, value)
 
 
 def _frozen(value: Any) -> Any:

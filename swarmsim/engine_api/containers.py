@@ -13,7 +13,7 @@ from typing import Any
 from starlette.responses import Response
 
 from ..api import docker_json as dj
-from ..api.behaviour import ANSWERS, of_image, of_labels
+from ..api.behaviour import SERVE_READERS, settings_for_image, settings_from_labels
 from ..api.container_checks import signal_number
 from ..api.objects import Service
 from ..errors import EngineError
@@ -42,9 +42,9 @@ def no_statistics() -> EngineError:
 def x_sim(call: Call, image: str, *labels: Mapping[str, str]) -> Json:
     """Return the `x-sim` settings (simulated behavior) of an image with these labels, including canned results."""
     try:
-        settings = of_image(image, call.server.images, answers=True)
+        settings = settings_for_image(image, call.server.images, for_serve=True)
         for label_set in labels:
-            settings |= of_labels(label_set, **ANSWERS)
+            settings |= settings_from_labels(label_set, **SERVE_READERS)
     except ValueError as error:
         raise invalid(str(error)) from None
     return settings
@@ -52,7 +52,7 @@ def x_sim(call: Call, image: str, *labels: Mapping[str, str]) -> Json:
 
 def settings_of(call: Call, container: Container) -> Json:
     """Return a container's `x-sim` settings. They use the service's current labels, so a test can change them."""
-    service = call.daemon.cluster.chronicle.told(Service, container.spec.service_id)
+    service = call.daemon.cluster.chronicle.last_recorded(Service, container.spec.service_id)
     spec = container.spec.spec.container
     return x_sim(call, spec.image, service.spec.labels if service else {}, spec.labels)
 

@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from ..api.image_names import sent
+from ..api.image_names import normalize_reference
 from ..api.objects import Service
 from ..api.specs import Global, Replicated, ReplicatedJob
 from ..api.states import Availability, TaskState, UpdateState
@@ -209,7 +209,7 @@ class Deployments:
             latest = self._latest.get(name)
             if latest is None or latest.action == "REMOVE":
                 yield name, f"there is no service {name}"
-            elif image not in (sent(latest.image), sent(latest.image.partition("@")[0])):
+            elif image not in (normalize_reference(latest.image), normalize_reference(latest.image.partition("@")[0])):
                 yield name, f"{name} has the image {latest.image.partition('@')[0]}, not {image}"
             elif _is_scaled_to_zero(latest):
                 yield name, f"{name} has 0 replicas"

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 from ..api import docker_json as dj
-from ..api.docker_json.formats import given
+from ..api.docker_json.formats import omit_empty
 from ..api.objects import Config, Network, Node, Secret, Service
 from ..api.specs import Replicated
 from ..node import SwarmNode
@@ -49,7 +49,7 @@ class EventLog:
                 before, after = _watched(change.old), _watched(new)
                 for key, value in after.items():
                     if value and value != before[key]:
-                        attributes |= given(**{f"{key}.old": before[key], f"{key}.new": value})
+                        attributes |= omit_empty(**{f"{key}.old": before[key], f"{key}.new": value})
             id = dj.docker_id(new.id) if kind == "node" else new.id
             self.publish(kind, change.kind.name.lower(), id, attributes, "swarm")
 
@@ -70,7 +70,7 @@ class EventLog:
             "timeNano": timestamp,
         }
         if kind in ("container", "image"):  # legacy fields from API 1.21
-            event |= given(status=action, id=id, **{"from": attributes.get("image")})
+            event |= omit_empty(status=action, id=id, **{"from": attributes.get("image")})
         self.past.append(event)
         for queue in list(self.followers):
             if queue.full():

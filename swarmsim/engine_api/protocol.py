@@ -17,7 +17,7 @@ from starlette.types import Message, Receive, Scope, Send
 from ..api.objects import DOCKER_VERSION
 from ..api.values import Micros
 from ..errors import ApiError, EngineError, SwarmsimError
-from ..loopback import is_own
+from ..loopback import is_same_origin
 from ..workload.api_filters import invalid
 from ..workload.base import CLIENT_TIMEOUT
 from ..workload.daemon import Daemon, View, deadline_exceeded
@@ -154,7 +154,7 @@ def _refusal(scope: Scope, version: str) -> Response | None:
     """Return an error response for a request from a web page or with an unsupported API version, or None."""
     headers, port = Request(scope).headers, scope["state"].get("port")
     from_page = "origin" in headers or headers.get("sec-fetch-site", "none") != "none"
-    if from_page or (port is not None and not is_own(headers, port)):
+    if from_page or (port is not None and not is_same_origin(headers, port)):
         return error_response(403, "swarmsim refuses requests from web pages, and requests for another host name")
     if _numbers(version) > _numbers(API_VERSION):
         text = f"client version {version} is too new. Maximum supported API version is {API_VERSION}"

@@ -62,6 +62,6 @@ def check_images(images: Mapping[str, Mapping[str, Any]]) -> None:
     """Validate the `x-sim` settings of each image, so that a mistake is reported before any client connects."""
     for image, settings in images.items():
         try:
-            behaviour.of_image("any", {"*": settings})
+            behaviour.settings_for_image("any", {"*": settings})
         except ValueError as error:
             raise SwarmsimError(f"{image}: {error}") from None

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..bugs import bug_said
+from ..bugs import describe_bug
 from ..runner.live import Simulation
 from .local_state import LocalState
 from .pacer import Pacer
@@ -50,7 +50,7 @@ class ServerState:
 
         The server keeps running.
         """
-        text = f"a bug in swarmsim, in {route}: {bug_said(error)}"
+        text = f"a bug in swarmsim, in {route}: {describe_bug(error)}"
         self.bugs.append(error)
         self.warn(text)
         return text

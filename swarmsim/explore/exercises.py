@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 from ..invariants import PROBE
-from ..manager.allocator.network import VXLAN_IDS_WANTED
+from ..manager.allocator.network import VXLAN_IDS_OPTION
 from ..workload.update import merged
 from .begin import Words
 from .objects import DRIVER, GROUP, MISTAKES, MOUNT, Objects
@@ -208,7 +208,7 @@ class Exercises(Objects):
         """Create and remove networks, some with a chosen VXLAN ID, and then a service whose network may be gone."""
         used, other = f"{name}-net", f"{name}-net2"
         for network in (f"{name}-vxlan1", f"{name}-vxlan2") if self.dice.random() < 0.6 else ():
-            self._extend(networks={network: {"driver_opts": {VXLAN_IDS_WANTED: self.dice.choice(VXLAN_IDS)}}})
+            self._extend(networks={network: {"driver_opts": {VXLAN_IDS_OPTION: self.dice.choice(VXLAN_IDS)}}})
         self._extend(networks={used: {}})
         self._define(name, self._replicas(1), {"networks": [used]})
         yield {"create_network": other}

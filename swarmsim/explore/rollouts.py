@@ -12,7 +12,7 @@ from itertools import count, islice
 from typing import ClassVar
 
 from ..invariants import PROBE
-from ..manager.allocator.network import VXLAN_IDS_WANTED
+from ..manager.allocator.network import VXLAN_IDS_OPTION
 from ..workload.update import merged
 from .begin import Words
 from .outage import Outage
@@ -127,7 +127,7 @@ class Rollouts(Outage):
     def _add_services(self, names: list[str]) -> None:
         networks: Words = {NETWORK: {}}
         for i in (1, 2) if self.dice.random() < WITH_IDS else ():
-            networks[f"{NETWORK}{i}"] = {"driver_opts": {VXLAN_IDS_WANTED: self.dice.choice(VXLAN_IDS)}}
+            networks[f"{NETWORK}{i}"] = {"driver_opts": {VXLAN_IDS_OPTION: self.dice.choice(VXLAN_IDS)}}
         services = {name: {"image": f"{name}:1", **self._some([*NEEDS, *self.dice.choice(MODES)])} for name in names}
         if self.dice.random() < DEMANDING:  # it gets whatever the allocator considers free
             services[PROBE] = {**self.words["services"][PROBE], "ports": ["80"], "networks": [NETWORK]}

@@ -21,7 +21,7 @@ from ..batch.in_order import InOrder
 from ..batch.log import Log
 from ..batch.record import RunRecord
 from ..batch.time_limit import limited
-from ..bugs import bug_said
+from ..bugs import describe_bug
 from ..checks.outcome import Finding, Judgement, Outcome
 from ..checks.violation import violation
 from ..errors import ScenarioError, SwarmsimError
@@ -171,7 +171,7 @@ def _crashed(file: str, seed: int, error: Exception) -> GeneratedRun:
         return _failure(file, seed, REFUSED, f"a generated scenario was rejected: {text}", text)
     if isinstance(error, SwarmsimError):
         return _failure(file, seed, COMPONENT_ERROR, str(error).partition("\n")[0], variant)
-    return _failure(file, seed, CRASH, f"a bug in swarmsim: {bug_said(error)}", variant)
+    return _failure(file, seed, CRASH, f"a bug in swarmsim: {describe_bug(error)}", variant)
 
 
 def _failure(file: str, seed: int, kind: str, text: str, variant: str = "") -> GeneratedRun:

@@ -47,7 +47,7 @@ class Corrupt(Fault):
         )
 
     def begin(self, cluster: Cluster, injection: Hit) -> int:
-        from ..manager.raft_node.storage import log_places, snapshot_indices
+        from ..manager.raft_node.storage import live_record_seqs, snapshot_indices
 
         cluster.network.trusted = False
         for name in injection.nodes:
@@ -59,6 +59,6 @@ class Corrupt(Fault):
                 disk.damage("raft", ("snap", snapshot_indices(saved)[-1]))
             else:
                 disk.damage(
-                    "raft", rng.stream(injection.seed, "corrupt", injection.entry, name).choice(log_places(saved))
+                    "raft", rng.stream(injection.seed, "corrupt", injection.entry, name).choice(live_record_seqs(saved))
                 )
         return disk_reads(cluster, injection)

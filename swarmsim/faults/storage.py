@@ -35,7 +35,7 @@ class StorageFault(Fault):
     def missed(self, cluster: Cluster, injection: Hit) -> str:
         storage = self.path or "an NFS or plugin volume, or a path in x-sim: {shared: PATH}"
         outage: StorageOutage = injection.done[0]
-        return "" if outage.hits else f"no task on these nodes mounted {storage}"
+        return "" if outage.effect_count else f"no task on these nodes mounted {storage}"
 
     def begin(self, cluster: Cluster, injection: Hit) -> tuple[StorageOutage, list[Program]]:
         outage, programs = StorageOutage(self.path), []

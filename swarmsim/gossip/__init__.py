@@ -60,12 +60,12 @@ from .messages import (
     LeaveNetwork,
     RemoveEndpoint,
 )
-from .state import Common
+from .state import SharedGossipState
 from .swim import Gossip, OwnEndpoints
 
 __all__ = [
     "AddEndpoint",
-    "Common",
+    "SharedGossipState",
     "DisableEndpoint",
     "EndpointRecord",
     "Gossip",

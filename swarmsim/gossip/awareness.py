@@ -12,14 +12,14 @@ from ..machine import Micros
 class Awareness:
     """A health score from 0 (healthy) to `max_multiplier` - 1. Probe times are multiplied by the score plus one."""
 
-    __slots__ = ("most", "score")
+    __slots__ = ("max_multiplier", "score")
 
     def __init__(self, max_multiplier: int) -> None:
-        self.most = max_multiplier
+        self.max_multiplier = max_multiplier
         self.score = 0
 
     def change(self, delta: int) -> None:
-        self.score = min(max(self.score + delta, 0), self.most - 1)
+        self.score = min(max(self.score + delta, 0), self.max_multiplier - 1)
 
-    def stretch(self, time: Micros) -> Micros:
+    def scale_timeout(self, time: Micros) -> Micros:
         return time * (self.score + 1)

@@ -22,10 +22,10 @@ def retransmit_limit(mult: int, n: int) -> int:
 
 
 #: A packet with fewer free bytes than this is full.
-SHORTEST = 16
+MIN_STATEMENT_SIZE = 16
 
 
-class Item(NamedTuple):
+class QueuedStatement(NamedTuple):
     """A queued statement. Items sort in memberlist's sending order: fewest transmits, then longest, then newest."""
 
     transmits: int
@@ -41,8 +41,8 @@ class Queue:
     __slots__ = ("_by_key", "_next_id", "items")
 
     def __init__(self) -> None:
-        self.items: list[Item] = []  # in the order of sending
-        self._by_key: dict[Hashable, Item] = {}
+        self.items: list[QueuedStatement] = []  # in the order of sending
+        self._by_key: dict[Hashable, QueuedStatement] = {}
         self._next_id = 0
 
     def __len__(self) -> int:
@@ -68,16 +68,16 @@ class Queue:
             self.items.remove(old)
         self._next_id += 1
         length = size(statement) if length is None else length
-        item = Item(transmits, -length, -self._next_id, key, statement)
+        item = QueuedStatement(transmits, -length, -self._next_id, key, statement)
         self._by_key[key] = item
         insort(self.items, item)
 
     def fetch(self, overhead: int, room: int, limit: int) -> tuple[list[Statement], int]:
         """Take the statements that fit into `room` bytes with `overhead` each. Return them and the remaining room."""
-        taken: list[Item] = []
-        kept: list[Item] = []
+        taken: list[QueuedStatement] = []
+        kept: list[QueuedStatement] = []
         for position, item in enumerate(self.items):
-            if room < SHORTEST + overhead:
+            if room < MIN_STATEMENT_SIZE + overhead:
                 kept.extend(self.items[position:])
                 break
             need = overhead - item.minus_size
@@ -89,10 +89,10 @@ class Queue:
         if taken:
             self.items = kept
             for item in taken:
-                self._spend(item, limit)
+                self._count_transmit(item, limit)
         return [item.statement for item in taken], room
 
-    def _spend(self, item: Item, limit: int) -> None:
+    def _count_transmit(self, item: QueuedStatement, limit: int) -> None:
         if item.transmits + 1 >= limit:
             del self._by_key[item.key]
             return

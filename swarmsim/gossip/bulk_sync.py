@@ -9,10 +9,10 @@ from __future__ import annotations
 from ..machine import STREAM, Address, Outbox
 from . import network_db
 from .messages import BulkSync, BulkSyncRequest, TableEvent
-from .state import State, sample
+from .state import GossipState, sample
 
 
-def request(state: State, peer: str, networks: list[str], out: Outbox) -> None:
+def request(state: GossipState, peer: str, networks: list[str], out: Outbox) -> None:
     """Ask a peer to compare these networks.
 
     Docker sends all rows with every request, and the peer answers on a connection of its own. That matters only where
@@ -23,13 +23,13 @@ def request(state: State, peer: str, networks: list[str], out: Outbox) -> None:
         return
     own = state.db.own
     unanswered = tuple(network for network in networks if own[network].unanswered)
-    rows = _rows(state, unanswered, out) if unanswered and out.unwell() is None else ()
+    rows = _rows(state, unanswered, out) if unanswered and out.disturbed_hosts() is None else ()
     for network in networks:
         own[network].unanswered = True
     out.send(Address(peer, "gossip"), BulkSyncRequest(_next_clock(state), digests, rows), STREAM)
 
 
-def request_missing(state: State, out: Outbox) -> None:
+def request_missing(state: GossipState, out: Outbox) -> None:
     """Ask a few peers for the rows of each network that is not yet in sync (networkdb.go `JoinNetwork`)."""
     for network, own in state.db.own.items():
         if own.in_sync or state.joining:
@@ -40,7 +40,7 @@ def request_missing(state: State, out: Outbox) -> None:
             request(state, peer, [network], out)
 
 
-def on_request(state: State, src: Address, message: BulkSyncRequest, out: Outbox) -> None:
+def on_request(state: GossipState, src: Address, message: BulkSyncRequest, out: Outbox) -> None:
     """Reply with the digests of the networks that both nodes are on, and the rows of those that differ."""
     _witness(state, message.clock)
     for row in message.rows:
@@ -51,7 +51,7 @@ def on_request(state: State, src: Address, message: BulkSyncRequest, out: Outbox
     out.send(src, BulkSync(_next_clock(state), common, _rows(state, differing, out), differing), STREAM)
 
 
-def on_rows(state: State, src: Address, message: BulkSync, out: Outbox) -> None:
+def on_rows(state: GossipState, src: Address, message: BulkSync, out: Outbox) -> None:
     """Apply the received rows, note which digests agree, and send back the rows that the peer lacks."""
     _witness(state, message.clock)
     for row in message.rows:
@@ -70,14 +70,14 @@ def on_rows(state: State, src: Address, message: BulkSync, out: Outbox) -> None:
         out.send(src, BulkSync(_next_clock(state), {}, rows, ()), STREAM)
 
 
-def _rows(state: State, networks: tuple[str, ...], out: Outbox) -> tuple[TableEvent, ...]:
+def _rows(state: GossipState, networks: tuple[str, ...], out: Outbox) -> tuple[TableEvent, ...]:
     return tuple(row for network in networks for row in network_db.rows_to_sync(state, network, out.now))
 
 
-def _next_clock(state: State) -> int:
+def _next_clock(state: GossipState) -> int:
     state.db.table_clock += 1
     return state.db.table_clock
 
 
-def _witness(state: State, clock: int) -> None:
+def _witness(state: GossipState, clock: int) -> None:
     state.db.table_clock = max(state.db.table_clock, clock + 1)

@@ -17,7 +17,7 @@ class GossipConfig:
     indirect_checks: int = 3
     stream_pings: bool = True  # not DisableTcpPings
     awareness_max_multiplier: int = 8  # with 1, probes never take longer, as in plain SWIM
-    tell_suspects: bool = True  # Lifeguard's buddy system; memberlist cannot switch it off
+    notify_suspects: bool = True  # Lifeguard's buddy system; memberlist cannot switch it off
     suspicion_mult: int = 4
     suspicion_max_timeout_mult: int = 6
     confirmations: int | None = None  # needed to reach the shortest suspicion timeout; None means suspicion_mult - 2

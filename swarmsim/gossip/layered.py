@@ -14,20 +14,20 @@ from typing import Any, TypeVar, overload
 V = TypeVar("V")
 
 
-class Shared(dict[str, V]):
+class SharedTable(dict[str, V]):
     """An immutable base table, with its key order, key positions, sorted keys and digest computed once."""
 
-    __slots__ = ("digest", "names", "places", "ring")
+    __slots__ = ("digest", "names", "positions", "ring")
 
     def __init__(self, entries: Mapping[str, V] | None = None, fingerprints: Iterable[int] = ()) -> None:
         super().__init__(entries or {})
         self.names = tuple(self)
-        self.places = {name: position for position, name in enumerate(self.names)}
+        self.positions = {name: position for position, name in enumerate(self.names)}
         self.ring = sorted(self.names)
         self.digest = reduce(xor, fingerprints, 0)  # the XOR of the entries' fingerprints
 
 
-class Layered(MutableMapping[str, V]):
+class LayeredTable(MutableMapping[str, V]):
     """A dict that starts as a copy of `common`, except that a deleted and reinserted key keeps its position.
 
     `own` holds the differences, with None for a deleted key. Values must not be None.
@@ -35,17 +35,17 @@ class Layered(MutableMapping[str, V]):
 
     __slots__ = ("_size", "common", "own")
 
-    def __init__(self, common: Shared[V] | None = None, own: Mapping[str, V | None] | None = None) -> None:
-        self.common: Shared[V] = NOTHING if common is None else common
+    def __init__(self, common: SharedTable[V] | None = None, own: Mapping[str, V | None] | None = None) -> None:
+        self.common: SharedTable[V] = EMPTY_TABLE if common is None else common
         self.own: dict[str, V | None] = {
             key: value for key, value in (own or {}).items() if value is not None or key in self.common
         }
         added = sum(key not in self.common for key in self.own)
         self._size = len(self.common) + added - sum(value is None for value in self.own.values())
 
-    def copy(self) -> Layered[V]:
+    def copy(self) -> LayeredTable[V]:
         """Return a copy, in time proportional to the number of differences."""
-        return Layered(self.common, self.own)
+        return LayeredTable(self.common, self.own)
 
     def find(self, key: str) -> V | None:
         """Return the value, or None, like `get`."""
@@ -93,20 +93,20 @@ class Layered(MutableMapping[str, V]):
     def in_order(self, keys: Iterable[str]) -> list[str]:
         """Return the common or added keys among `keys` in iteration order, without scanning the common table."""
         requested = dict.fromkeys(keys)
-        positions = self.common.places
+        positions = self.common.positions
         return sorted((key for key in requested if key in positions), key=positions.__getitem__) + [
             key for key in self.added() if key in requested
         ]
 
-    def beside(self, other: Layered[V]) -> Iterable[str]:
+    def possible_differences(self, other: LayeredTable[V]) -> Iterable[str]:
         """Return, in order, the keys for which `other` may have a different value."""
         return self.in_order((*self.own, *other.own)) if self.common is other.common else self
 
 
-NOTHING: Shared[Any] = Shared()
+EMPTY_TABLE: SharedTable[Any] = SharedTable()
 
 
-class Names(Sequence[str]):
+class NameList(Sequence[str]):
     """A lazy list of names: `common` without the positions in `without`, followed by `more`."""
 
     __slots__ = ("_before", "_common", "_kept", "_more", "_without")

@@ -11,18 +11,18 @@ from __future__ import annotations
 
 from ..machine import Micros, Outbox
 from ..trace.events import EndpointDropped, EndpointLearned
-from .layered import Layered
+from .layered import LayeredTable
 from .messages import EndpointRecord, NetworkEvent, TableEvent
-from .state import Attachment, OwnNetwork, Row, State, fingerprint
+from .state import Attachment, GossipState, OwnNetwork, TableRow, fingerprint
 
 
 # ---- network membership --------------------------------------------------------------------------------
-def peers(state: State, network: str) -> list[str]:
+def peers(state: GossipState, network: str) -> list[str]:
     """Return the other live nodes on a network (`networkNodes` without failed nodes)."""
     return [name for name in state.members if is_peer(state, network, name)]
 
 
-def is_peer(state: State, network: str, name: str) -> bool:
+def is_peer(state: GossipState, network: str, name: str) -> bool:
     attached, member = state.db.attachments.get(network), state.members.find(name)
     if attached is None or member is None or not member.live:
         return False
@@ -30,7 +30,7 @@ def is_peer(state: State, network: str, name: str) -> bool:
     return attachment is not None and not attachment.leaving
 
 
-def join_network(state: State, network: str, formed: tuple[str, ...]) -> None:
+def join_network(state: GossipState, network: str, formed: tuple[str, ...]) -> None:
     """Join a network and announce it (networkdb.go `JoinNetwork`). The caller must then sync tables with peers."""
     db = state.db
     if network in db.own:
@@ -40,15 +40,15 @@ def join_network(state: State, network: str, formed: tuple[str, ...]) -> None:
     db.digests.setdefault(network, 0)
     if formed:
         db.own[network] = OwnNetwork(0, in_sync=True)
-        db.attachments[network] = Layered(state.common.attached(network, formed))
+        db.attachments[network] = LayeredTable(state.common.attached(network, formed))
         db.attachments[network].pop(state.node, None)
         return
     db.network_clock += 1
     db.own[network] = OwnNetwork(db.network_clock)
-    _tell(state, network, db.network_clock, leaving=False)
+    _announce(state, network, db.network_clock, leaving=False)
 
 
-def leave_network(state: State, network: str, out: Outbox) -> None:
+def leave_network(state: GossipState, network: str, out: Outbox) -> None:
     """Drop other nodes' rows, and turn this node's rows into tombstones (networkdb.go `LeaveNetwork`).
 
     If the node rejoins before the others learn that it left, bulk syncs bring them these tombstones.
@@ -62,8 +62,8 @@ def leave_network(state: State, network: str, out: Outbox) -> None:
     for key, row in list(rows.items()):
         if row.event.owner != state.node:
             del rows[key]
-            if visible(state, row):
-                _changed(state, network, row.event, None, out)
+            if is_visible(state, row):
+                _on_visibility_change(state, network, row.event, None, out)
         elif not row.event.deleting:
             db.table_clock += 1
             tombstone = row.event._replace(ltime=db.table_clock, deleting=True)
@@ -71,16 +71,16 @@ def leave_network(state: State, network: str, out: Outbox) -> None:
     assert not db.digests[network], f"{state.node} left {network}, but still sees rows there"
     db.network_clock += 1
     db.left[network] = db.network_clock
-    _tell(state, network, db.network_clock, leaving=True)
+    _announce(state, network, db.network_clock, leaving=True)
 
 
-def _tell(state: State, network: str, ltime: int, leaving: bool) -> None:
+def _announce(state: GossipState, network: str, ltime: int, leaving: bool) -> None:
     event = NetworkEvent(state.node, state.me.born, network, ltime, leaving)
     state.events.insert((network, state.node), event)
-    state.unsettled = True
+    state.needs_sync = True
 
 
-def apply_network_event(state: State, event: NetworkEvent, out: Outbox, relay: bool) -> None:
+def apply_network_event(state: GossipState, event: NetworkEvent, out: Outbox, relay: bool) -> None:
     """Apply a join or leave (delegate.go `handleNetworkEvent`).
 
     A leave deletes the node's rows (`deleteNodeNetworkEntries`).
@@ -97,7 +97,7 @@ def apply_network_event(state: State, event: NetworkEvent, out: Outbox, relay: b
         return
     attached = db.attachments.get(event.network)
     if attached is None:
-        attached = db.attachments[event.network] = Layered()
+        attached = db.attachments[event.network] = LayeredTable()
     known = attached.find(node)
     if known is None and (event.leaving or not member.live):
         return
@@ -108,15 +108,15 @@ def apply_network_event(state: State, event: NetworkEvent, out: Outbox, relay: b
         _delete_rows(state, node, [event.network], out, was_live=member.live)
     else:
         if known is not None and event.network in db.own:
-            state.unsettled = True  # after a rejoin, rows may be missing, or old ones may return
+            state.needs_sync = True  # after a rejoin, rows may be missing, or old ones may return
         for early in db.early.pop(node, ()):
             apply_table_event(state, early, out, relay=False)
     if relay:
         state.events.insert((event.network, node), event)
-        state.unsettled = True
+        state.needs_sync = True
 
 
-def apply_early_events(state: State, node: str, out: Outbox) -> None:
+def apply_early_events(state: GossipState, node: str, out: Outbox) -> None:
     """Apply the network events that arrived before the node was known."""
     for event in state.db.early_events.pop(node, ()):
         apply_network_event(state, event, out, relay=False)
@@ -124,7 +124,7 @@ def apply_early_events(state: State, node: str, out: Outbox) -> None:
 
 # ---- rows ----------------------------------------------------------------------------------------------
 def apply_table_event(
-    state: State,
+    state: GossipState,
     event: TableEvent,
     out: Outbox,
     relay: bool = True,
@@ -151,17 +151,17 @@ def apply_table_event(
         _put(state, event, out)
     if relay and own.in_sync and _worth_relaying(state, own, event, before is None, by_sync):
         own.relayed.insert(event.key, event)
-        state.unsettled = True
+        state.needs_sync = True
 
 
-def apply_early_rows(state: State, out: Outbox) -> None:
+def apply_early_rows(state: GossipState, out: Outbox) -> None:
     """Retry the rows that arrived before their owners were known to be on the network."""
     for owner in list(state.db.early):
         for early in state.db.early.pop(owner):
             apply_table_event(state, early, out, relay=False)
 
 
-def _owner_attached(state: State, event: TableEvent) -> bool:
+def _owner_attached(state: GossipState, event: TableEvent) -> bool:
     member = state.members.find(event.owner)
     if member is None or member.incarnation.born != event.born:
         return False
@@ -170,7 +170,7 @@ def _owner_attached(state: State, event: TableEvent) -> bool:
     return attachment is not None and not attachment.leaving
 
 
-def _worth_relaying(state: State, own: OwnNetwork, event: TableEvent, unknown: bool, by_sync: bool) -> bool:
+def _worth_relaying(state: GossipState, own: OwnNetwork, event: TableEvent, unknown: bool, by_sync: bool) -> bool:
     """Return whether to pass a row on. The deletion of an unknown row must come by bulk sync and be recent."""
     lasting = event.residual > state.config.entry_reap_interval // 6
     if event.deleting and unknown and not (by_sync and lasting):
@@ -178,7 +178,7 @@ def _worth_relaying(state: State, own: OwnNetwork, event: TableEvent, unknown: b
     return not (by_sync and len(own.relayed) > state.config.relay_cap)
 
 
-def write(state: State, value: EndpointRecord, out: Outbox, deleting: bool = False) -> None:
+def write(state: GossipState, value: EndpointRecord, out: Outbox, deleting: bool = False) -> None:
     """Write a row that this node owns from now on (`CreateEntry`, `UpdateEntry`, `DeleteEntry`)."""
     db = state.db
     db.table_clock += 1
@@ -193,37 +193,39 @@ def write(state: State, value: EndpointRecord, out: Outbox, deleting: bool = Fal
         own.own.insert(key, event)
 
 
-def own_row(state: State, network: str, key: str) -> EndpointRecord | None:
+def own_row(state: GossipState, network: str, key: str) -> EndpointRecord | None:
     """Return the value of a visible row for a local update or deletion, or None."""
     row = state.db.rows.get(network, {}).get(key)
-    return row.event.value if row is not None and visible(state, row) else None
+    return row.event.value if row is not None and is_visible(state, row) else None
 
 
-def visible(state: State, row: Row) -> bool:
-    return not row.event.deleting and state.live(row.event.owner)
+def is_visible(state: GossipState, row: TableRow) -> bool:
+    return not row.event.deleting and state.is_live(row.event.owner)
 
 
-def _add(state: State, event: TableEvent, out: Outbox) -> None:
+def _add(state: GossipState, event: TableEvent, out: Outbox) -> None:
     """Insert a row with a new key. This is a fast path of `_put`: it runs for each task on each node of a network."""
     owner, born, ltime, network, key, value, deleting, residual = event
-    state.db.rows[network][key] = Row(event, out.now + residual)
-    if not deleting and state.live(owner):
+    state.db.rows[network][key] = TableRow(event, out.now + residual)
+    if not deleting and state.is_live(owner):
         state.db.digests[network] ^= fingerprint(key, owner, born, ltime)
         if not value.disabled and state.balancer.learn(value):
             _report(EndpointLearned, state, value, out)
 
 
-def _put(state: State, event: TableEvent, out: Outbox) -> None:
+def _put(state: GossipState, event: TableEvent, out: Outbox) -> None:
     rows = state.db.rows[event.network]
     before = rows.get(event.key)
     assert before is None or event.ltime >= before.event.ltime, f"{state.node}: {before.event} became {event}"
-    after = rows[event.key] = Row(event, out.now + event.residual)
-    old = before.event if before is not None and visible(state, before) else None
-    new = event if visible(state, after) else None
-    _changed(state, event.network, old, new, out)
+    after = rows[event.key] = TableRow(event, out.now + event.residual)
+    old = before.event if before is not None and is_visible(state, before) else None
+    new = event if is_visible(state, after) else None
+    _on_visibility_change(state, event.network, old, new, out)
 
 
-def _changed(state: State, network: str, old: TableEvent | None, new: TableEvent | None, out: Outbox) -> None:
+def _on_visibility_change(
+    state: GossipState, network: str, old: TableEvent | None, new: TableEvent | None, out: Outbox
+) -> None:
     """Update the digest and the load balancer after the visible state of a row has changed."""
     digests = state.db.digests
     if old is not None and network in state.db.own:
@@ -232,19 +234,19 @@ def _changed(state: State, network: str, old: TableEvent | None, new: TableEvent
     for event in (old, new):
         if event is not None:
             digests[network] ^= fingerprint(event.key, event.owner, event.born, event.ltime)
-    _show(state, old.value if old else None, new.value if new else None, out)
+    _update_balancer(state, old.value if old else None, new.value if new else None, out)
 
 
 # ---- the rows of nodes that fail, return or leave ------------------------------------------------------
-def hide_node(state: State, node: str, out: Outbox) -> None:
+def hide_node(state: GossipState, node: str, out: Outbox) -> None:
     """Hide a failed node's rows without deleting them (cluster.go, HEAD)."""
     for network, rows in state.db.rows.items():
         for row in rows.values():
             if row.event.owner == node and not row.event.deleting:
-                _changed(state, network, row.event, None, out)
+                _on_visibility_change(state, network, row.event, None, out)
 
 
-def restore_node(state: State, node: str, out: Outbox, absence: Micros) -> None:
+def restore_node(state: GossipState, node: str, out: Outbox, absence: Micros) -> None:
     """Show the rows of a node that returned without a restart, unless they have been reaped in the meantime."""
     if absence > state.config.entry_reap_interval:
         _delete_rows(state, node, list(state.db.rows), out, was_live=False)
@@ -252,26 +254,26 @@ def restore_node(state: State, node: str, out: Outbox, absence: Micros) -> None:
     for network, rows in state.db.rows.items():
         for row in rows.values():
             if row.event.owner == node and not row.event.deleting:
-                _changed(state, network, None, row.event, out)
+                _on_visibility_change(state, network, None, row.event, out)
 
 
-def forget_node(state: State, node: str, out: Outbox, was_live: bool) -> None:
+def forget_node(state: GossipState, node: str, out: Outbox, was_live: bool) -> None:
     """Delete the attachments and rows of a node that left or restarted (`purgeReincarnation`)."""
     for attached in state.db.attachments.values():
         attached.pop(node, None)
     _delete_rows(state, node, list(state.db.rows), out, was_live)
 
 
-def _delete_rows(state: State, node: str, networks: list[str], out: Outbox, was_live: bool) -> None:
+def _delete_rows(state: GossipState, node: str, networks: list[str], out: Outbox, was_live: bool) -> None:
     for network in networks:
         rows = state.db.rows.get(network, {})
         for key in [key for key, row in rows.items() if row.event.owner == node]:
             removed = rows.pop(key)
             if was_live and not removed.event.deleting:
-                _changed(state, network, removed.event, None, out)
+                _on_visibility_change(state, network, removed.event, None, out)
 
 
-def rows_to_sync(state: State, network: str, now: Micros) -> list[TableEvent]:
+def rows_to_sync(state: GossipState, network: str, now: Micros) -> list[TableEvent]:
     """Return the rows that a bulk sync sends: those of live nodes, including tombstones with their remaining time."""
     rows = state.db.rows.get(network, {})
     for key in [key for key, row in rows.items() if row.event.deleting and row.until <= now]:
@@ -279,13 +281,13 @@ def rows_to_sync(state: State, network: str, now: Micros) -> list[TableEvent]:
     events = []
     for row in rows.values():
         event = row.event
-        if state.live(event.owner):
+        if state.is_live(event.owner):
             events.append(event._replace(residual=row.until - now) if event.deleting else event)
     return events
 
 
 # ---- the load balancer ---------------------------------------------------------------------------------
-def _show(state: State, old: EndpointRecord | None, new: EndpointRecord | None, out: Outbox) -> None:
+def _update_balancer(state: GossipState, old: EndpointRecord | None, new: EndpointRecord | None, out: Outbox) -> None:
     """Apply a change of a row to the load balancer (libnetwork agent.go `handleEpTableEvent`).
 
     A record that differs in more than `disabled` replaces the old one. Removing a service's last record removes all.
@@ -305,7 +307,7 @@ def _show(state: State, old: EndpointRecord | None, new: EndpointRecord | None, 
 
 def _report(
     kind: type[EndpointLearned] | type[EndpointDropped],
-    state: State,
+    state: GossipState,
     value: EndpointRecord,
     out: Outbox,
 ) -> None:

@@ -18,18 +18,18 @@ from ..machine import DATAGRAM, REPLY, STREAM, Address, Outbox
 from ..trace.events import PeerSuspected
 from . import membership, spread
 from .messages import Ack, IndirectPing, Nack, Ping, Statement, StreamAck, StreamPing, Suspect
-from .state import ALIVE, SUSPECT, Helping, Member, Probe, Prober, State, sample
+from .state import ALIVE, SUSPECT, GossipMember, GossipState, IndirectProbe, Probe, Prober, sample
 
 
 # ---- choosing the next member --------------------------------------------------------------------------
-def schedule(state: State, out: Outbox) -> None:
+def schedule(state: GossipState, out: Outbox) -> None:
     """Set the timer for the next member that needs a probe, or cancel it if there is none."""
     prober = state.prober
     if prober.current is not None:
         return  # probes run one at a time, and the end of this one schedules the next
     state.catch_up(out.now)
     _forget_dead(state)
-    candidates = _who_matters(state)
+    candidates = _members_to_probe(state)
     if not candidates:
         if prober.length:
             prober.length = 0
@@ -38,102 +38,102 @@ def schedule(state: State, out: Outbox) -> None:
     interval, next_tick = state.config.probe_interval, prober.counted
     if not prober.length:
         prober.tick = next_tick
-        _begin_list(state, out.rng.randrange(len(state.live_others())))
+        _start_round(state, out.rng.randrange(len(state.live_others())))
     _advance(state, next_tick)
     for name in candidates:
-        if name not in prober.places:
-            _give_place(prober, name, out)
+        if name not in prober.positions:
+            _assign_position(prober, name, out)
     next_position = min(
-        (prober.places[name] for name in candidates if prober.places[name] >= prober.index), default=prober.length
+        (prober.positions[name] for name in candidates if prober.positions[name] >= prober.index), default=prober.length
     )
     turn = prober.tick + next_position - prober.index
     out.set_timer("probe", max(0, state.probe_phase + turn * interval - out.now))
 
 
-def _matters(state: State, member: Member) -> bool:
+def _needs_probe(state: GossipState, member: GossipMember) -> bool:
     """Return whether probing this member can change anything."""
     if member.state is SUSPECT:
         return True
-    return member.state is ALIVE and (state.exact or state.doubts(member.name))
+    return member.state is ALIVE and (state.exact or state.is_uncertain(member.name))
 
 
-def _who_matters(state: State) -> Sequence[str]:
+def _members_to_probe(state: GossipState) -> Sequence[str]:
     if state.exact or state.uncertain is None:
         return state.live_others()
-    names = dict.fromkeys((*state.odd, *state.uncertain))
-    return [name for name in names if name in state.members and _matters(state, state.members[name])]
+    names = dict.fromkeys((*state.not_alive, *state.uncertain))
+    return [name for name in names if name in state.members and _needs_probe(state, state.members[name])]
 
 
-def _advance(state: State, tick: int) -> None:
+def _advance(state: GossipState, tick: int) -> None:
     """Move past the turns before `tick`, whose probes were skipped."""
     prober = state.prober
     prober.index += tick - prober.tick
     prober.tick = tick
     if prober.index >= prober.length:
-        _begin_list(state, prober.index - prober.length)
+        _start_round(state, prober.index - prober.length)
 
 
-def _begin_list(state: State, index: int) -> None:
+def _start_round(state: GossipState, index: int) -> None:
     """Start a new round in a new order (state.go `resetNodes`). Positions are assigned only when needed."""
     prober = state.prober
     prober.length = max(1, len(state.live_others()))
     prober.index = index % prober.length
-    prober.places, prober.taken = {}, {}
+    prober.positions, prober.names_by_position = {}, {}
 
 
-def _forget_dead(state: State) -> None:
+def _forget_dead(state: GossipState) -> None:
     """Remove dead members from the list, so that the following members move up."""
     prober = state.prober
-    for name in [name for name in state.odd if name in prober.places and not state.live(name)]:
-        removed = prober.places.pop(name)
+    for name in [name for name in state.not_alive if name in prober.positions and not state.is_live(name)]:
+        removed = prober.positions.pop(name)
         if removed >= prober.index:
             prober.length = max(1, prober.length - 1)
-            prober.places = {other: position - (position > removed) for other, position in prober.places.items()}
-        prober.taken = {position: other for other, position in prober.places.items()}
+            prober.positions = {other: position - (position > removed) for other, position in prober.positions.items()}
+        prober.names_by_position = {position: other for other, position in prober.positions.items()}
 
 
-def _give_place(prober: Prober, name: str, out: Outbox) -> None:
+def _assign_position(prober: Prober, name: str, out: Outbox) -> None:
     """Assign a random free position. A member that joined during this round makes the list longer."""
-    if len(prober.taken) == prober.length:
+    if len(prober.names_by_position) == prober.length:
         prober.length += 1
     position = out.rng.randrange(prober.length)
-    while position in prober.taken:
+    while position in prober.names_by_position:
         position = out.rng.randrange(prober.length)
-    prober.places[name], prober.taken[position] = position, name
+    prober.positions[name], prober.names_by_position[position] = position, name
 
 
 # ---- the prober ----------------------------------------------------------------------------------------
-def rang(state: State, out: Outbox) -> None:
+def on_timer(state: GossipState, out: Outbox) -> None:
     """Handle the prober's timer: start a probe, ask helpers, or end the probe, depending on its stage."""
     current = state.prober.current
     if current is None:
-        _turn(state, out)
+        _take_turn(state, out)
     elif not current.indirect:
-        _ask_others(state, current, out)
+        _send_indirect_pings(state, current, out)
     else:
         if not current.stream_answered:
             _fail(state, current, out)
         _end(state, out, -1 if current.stream_answered else 0)
-        _turn(state, out)  # the end of a failed probe coincides with a tick
+        _take_turn(state, out)  # the end of a failed probe coincides with a tick
 
 
-def _end(state: State, out: Outbox, health_delta: int) -> None:
+def _end(state: GossipState, out: Outbox, health_delta: int) -> None:
     """End the current probe. The ticks that passed while it ran are skipped."""
     prober = state.prober
     prober.current = None
-    prober.tick = prober.counted = max(prober.tick, state.coming_probe(out.now))
+    prober.tick = prober.counted = max(prober.tick, state.next_probe_tick(out.now))
     state.awareness.change(health_delta)
 
 
-def _turn(state: State, out: Outbox) -> None:
+def _take_turn(state: GossipState, out: Outbox) -> None:
     prober = state.prober
     state.catch_up(out.now)
     _forget_dead(state)
     since = out.now - state.probe_phase
     if prober.length and since % state.config.probe_interval == 0:
         _advance(state, since // state.config.probe_interval)
-        target = state.members.find(prober.taken.get(prober.index, ""))
-        if target is not None and _matters(state, target):
+        target = state.members.find(prober.names_by_position.get(prober.index, ""))
+        if target is not None and _needs_probe(state, target):
             prober.index += 1
             prober.tick += 1
             prober.counted = prober.tick
@@ -142,14 +142,14 @@ def _turn(state: State, out: Outbox) -> None:
     schedule(state, out)
 
 
-def _ping(state: State, target: Member, out: Outbox) -> None:
+def _ping(state: GossipState, target: GossipMember, out: Outbox) -> None:
     """Start a probe. A suspect is sent the suspicion, so that it can refute it (Lifeguard's buddy system)."""
     config = state.config
-    deadline = out.now + state.awareness.stretch(config.probe_interval)
+    deadline = out.now + state.awareness.scale_timeout(config.probe_interval)
     probe = Probe(state.seq(), target.name, target.incarnation, deadline)
     state.prober.current = probe
     statements: tuple[Statement, ...]
-    if target.state is SUSPECT and config.tell_suspects:
+    if target.state is SUSPECT and config.notify_suspects:
         statements = (Suspect(target.name, target.incarnation, state.node),)
     else:
         statements = piggyback(state, out)
@@ -158,10 +158,10 @@ def _ping(state: State, target: Member, out: Outbox) -> None:
     out.set_timer("probe", config.probe_timeout, awaits=target.name)
 
 
-def _ask_others(state: State, probe: Probe, out: Outbox) -> None:
+def _send_indirect_pings(state: GossipState, probe: Probe, out: Outbox) -> None:
     """Send SWIM's ping-req to the helpers, and memberlist's TCP ping to the target."""
     probe.indirect = True
-    alive = state.others(lambda member: member.state is ALIVE, but=probe.target)
+    alive = state.others(lambda member: member.state is ALIVE, exclude=probe.target)
     in_time = probe.deadline - out.now > state.config.probe_timeout
     helpers = sample(out.rng, alive, state.config.indirect_checks)
     probe.helpers = len(helpers)
@@ -174,7 +174,7 @@ def _ask_others(state: State, probe: Probe, out: Outbox) -> None:
     out.set_timer("probe", probe.deadline - out.now, awaits=probe.target)
 
 
-def _fail(state: State, probe: Probe, out: Outbox) -> None:
+def _fail(state: GossipState, probe: Probe, out: Outbox) -> None:
     """Suspect the target. Each missing nack worsens this node's health score, and so does having no helpers."""
     state.awareness.change(probe.helpers - probe.nacks if probe.helpers else 1)
     member = state.members[probe.target]
@@ -183,12 +183,12 @@ def _fail(state: State, probe: Probe, out: Outbox) -> None:
     accusation = Suspect(probe.target, probe.incarnation, state.node)
     if probe.incarnation >= member.incarnation and not member.reported:
         out.blame(probe.target, member.alive_since)
-        state.believe(member._replace(reported=True))
+        state.set_member(member._replace(reported=True))
         out.emit(PeerSuspected(state.node, probe.target))
     membership.suspect_node(state, accusation, out)
 
 
-def on_ack(state: State, seq: int, out: Outbox) -> None:
+def on_ack(state: GossipState, seq: int, out: Outbox) -> None:
     """End the probe on any ack before the deadline, from the target or a helper. As a helper, relay the ack."""
     request = state.prober.helping.pop(seq, None)
     if request is not None:
@@ -204,14 +204,14 @@ def on_ack(state: State, seq: int, out: Outbox) -> None:
         schedule(state, out)
 
 
-def on_nack(state: State, src: Address, message: Nack, out: Outbox) -> None:
+def on_nack(state: GossipState, src: Address, message: Nack, out: Outbox) -> None:
     """Count a helper's nack. The target may still answer."""
     current = state.prober.current
     if current is not None and current.seq == message.seq:
         current.nacks += 1
 
 
-def on_stream_ack(state: State, src: Address, message: StreamAck, out: Outbox) -> None:
+def on_stream_ack(state: GossipState, src: Address, message: StreamAck, out: Outbox) -> None:
     """Note a TCP ack. It counts only at the deadline, because state.go `probeNode` checks the fallback last."""
     current = state.prober.current
     if current is not None and current.seq == message.seq:
@@ -219,29 +219,29 @@ def on_stream_ack(state: State, src: Address, message: StreamAck, out: Outbox) -
 
 
 # ---- answering probes and helping with them ------------------------------------------------------------
-def on_ping(state: State, src: Address, message: Ping, out: Outbox) -> None:
+def on_ping(state: GossipState, src: Address, message: Ping, out: Outbox) -> None:
     """Answer, unless the ping is for another run of this daemon (net.go `handlePing` ignores other names)."""
     if message.target == state.node and message.born == state.me.born:
         out.send(src, Ack(message.seq, piggyback(state, out)), DATAGRAM)
 
 
-def on_stream_ping(state: State, src: Address, message: StreamPing, out: Outbox) -> None:
+def on_stream_ping(state: GossipState, src: Address, message: StreamPing, out: Outbox) -> None:
     if message.target == state.node and message.born == state.me.born:
         out.send(src, StreamAck(message.seq), REPLY)
 
 
-def on_indirect_ping(state: State, src: Address, message: IndirectPing, out: Outbox) -> None:
+def on_indirect_ping(state: GossipState, src: Address, message: IndirectPing, out: Outbox) -> None:
     """Ping the target on another node's behalf (net.go `handleIndirectPing`)."""
     _forget_old(state.prober, out)
     seq = state.seq()
-    state.prober.helping[seq] = Helping(src.node, message.seq, out.now + state.config.probe_timeout)
+    state.prober.helping[seq] = IndirectProbe(src.node, message.seq, out.now + state.config.probe_timeout)
     ping = Ping(seq, message.target, message.born, piggyback(state, out))
     out.send(Address(message.target, "gossip"), ping, DATAGRAM)
     if message.nack:
         out.set_timer(("help", seq), state.config.probe_timeout)
 
 
-def help_failed(state: State, seq: int, out: Outbox) -> None:
+def on_help_timeout(state: GossipState, seq: int, out: Outbox) -> None:
     """Send a nack, so that the requester knows that the failure is not on its own side."""
     request = state.prober.helping.pop(seq, None)
     if request is not None:
@@ -253,6 +253,6 @@ def _forget_old(prober: Prober, out: Outbox) -> None:
         del prober.helping[seq]
 
 
-def piggyback(state: State, out: Outbox) -> tuple[Statement, ...]:
+def piggyback(state: GossipState, out: Outbox) -> tuple[Statement, ...]:
     """Take the statements to attach to a probe's packet, memberlist's own first (state.go `sendMsg`)."""
     return spread.fetch(state, state.config.packet_size - 90, out.now)

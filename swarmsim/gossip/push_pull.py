@@ -19,17 +19,17 @@ from itertools import islice
 from ..machine import REPLY, STREAM, Address, Micros, Outbox
 from . import bulk_sync, membership, network_db
 from .config import GossipConfig
-from .layered import NOTHING, Layered
+from .layered import EMPTY_TABLE, LayeredTable
 from .messages import Alive, Dead, Suspect
-from .state import DEAD, Member, State, fingerprint, sample, until_tick
-from .told import PushPull, Told
+from .state import DEAD, GossipMember, GossipState, fingerprint, sample, until_tick
+from .told import PushPull, RemoteState
 
 #: The number of reap periods after which a failed node is forgotten.
-FORGOTTEN_AFTER = 12
+MAX_REAP_PERIODS = 12
 
 
 # ---- the local state -----------------------------------------------------------------------------------
-def digest(state: State) -> int:
+def digest(state: GossipState) -> int:
     """Hash the live members and their networks. Nodes with equal digests have nothing to exchange.
 
     This adjusts the digest of the common table, so its cost is proportional to the number of differences.
@@ -50,27 +50,29 @@ def digest(state: State) -> int:
             shared, attachment = attached.common.get(name), attached.find(name)
             if shared is not None:
                 result ^= fingerprint(name, network, shared.ltime)
-            if attachment is not None and not attachment.leaving and state.live(name):
+            if attachment is not None and not attachment.leaving and state.is_live(name):
                 result ^= fingerprint(name, network, attachment.ltime)
     return result
 
 
-def everything(state: State, out: Outbox, reply: bool, join: bool) -> PushPull:
+def make_message(state: GossipState, out: Outbox, reply: bool, join: bool) -> PushPull:
     db, members = state.db, state.members.copy()
-    for name in state.odd:
-        if state.reaped(members[name], out.now):
+    for name in state.not_alive:
+        if state.is_reaped(members[name], out.now):
             del members[name]
     attachments = {network: attached.copy() for network, attached in db.attachments.items()}
     own = {network: own.ltime for network, own in db.own.items()}
-    return PushPull(digest(state), Told(state.node, state.me, members, own, dict(db.left), attachments), reply, join)
+    return PushPull(
+        digest(state), RemoteState(state.node, state.me, members, own, dict(db.left), attachments), reply, join
+    )
 
 
 # ---- the exchange --------------------------------------------------------------------------------------
-def on_push_pull(state: State, src: Address, message: PushPull, out: Outbox) -> None:
+def on_push_pull(state: GossipState, src: Address, message: PushPull, out: Outbox) -> None:
     """Reply with the state from before the merge, and merge the peer's state."""
     same = message.digest == digest(state)
     if not message.reply:
-        out.send(src, everything(state, out, reply=True, join=message.join), REPLY)
+        out.send(src, make_message(state, out, reply=True, join=message.join), REPLY)
     if same and message.reply:
         state.agreed = (src.node, message.digest)
     if not same:
@@ -80,7 +82,7 @@ def on_push_pull(state: State, src: Address, message: PushPull, out: Outbox) -> 
             bulk_sync.request(state, src.node, list(state.db.own), out)
     if state.joining:  # it now knows the others, whichever side started the exchange
         state.joining = state.rejoining = False
-        state.touched = True
+        state.members_changed = True
         out.cancel_timer("rejoin")
         if message.reply and out.now - state.join_started < state.config.rejoin_interval:
             bulk_sync.request_missing(state, out)
@@ -89,60 +91,60 @@ def on_push_pull(state: State, src: Address, message: PushPull, out: Outbox) -> 
                 own.in_sync = True
 
 
-def _has_recovered(state: State, before: Member | None) -> bool:
+def _has_recovered(state: GossipState, before: GossipMember | None) -> bool:
     """Return whether a dead peer is back without a restart.
 
     `reconnectNode` requests the peer's rows by its NodeID, which changes with a restart.
     """
     if before is None or before.state is not DEAD:
         return False
-    return state.live(before.name) and state.members[before.name].incarnation.born == before.incarnation.born
+    return state.is_live(before.name) and state.members[before.name].incarnation.born == before.incarnation.born
 
 
-def _merge(state: State, message: PushPull, out: Outbox) -> None:
+def _merge(state: GossipState, message: PushPull, out: Outbox) -> None:
     """Merge a peer's state. A remote "dead" only starts a suspicion, but "left" is accepted (state.go `mergeState`)."""
     remote = message.told
     _adopt(state, remote, out)
-    for statement in list(remote.of_members(state.members)):
+    for statement in list(remote.member_statements(state.members)):
         if isinstance(statement, Alive):
             membership.alive_node(state, statement, out)
         elif isinstance(statement, Dead) and statement.accuser == statement.node:
             membership.dead_node(state, statement, out)
         elif isinstance(statement, Dead | Suspect):
             membership.suspect_node(state, Suspect(statement.node, statement.incarnation, state.node), out)
-    for event in list(remote.of_networks(state.db.attachments)):
+    for event in list(remote.network_events(state.db.attachments)):
         network_db.apply_network_event(state, event, out, relay=True)
 
 
-def _adopt(state: State, remote: Told, out: Outbox) -> None:
+def _adopt(state: GossipState, remote: RemoteState, out: Outbox) -> None:
     """Adopt the peer's common tables if this node has none yet.
 
     Entries on which either node differs from the common table are left out. They are merged and relayed one by one.
     """
     db = state.db
-    if state.members.common is NOTHING:
+    if state.members.common is EMPTY_TABLE:
         excluded = dict.fromkeys((*remote.members.own, state.node))
-        state.members = Layered(remote.members.common, {**excluded, **state.members.own})
+        state.members = LayeredTable(remote.members.common, {**excluded, **state.members.own})
     for network, attached in remote.attachments.items():
-        known = db.attachments.get(network, Layered())
-        if known.common is NOTHING and attached.common is not NOTHING:
+        known = db.attachments.get(network, LayeredTable())
+        if known.common is EMPTY_TABLE and attached.common is not EMPTY_TABLE:
             excluded = dict.fromkeys((*remote.members.own, *state.members.own, *attached.own))
-            db.attachments[network] = Layered(attached.common, {**excluded, **known.own})
+            db.attachments[network] = LayeredTable(attached.common, {**excluded, **known.own})
             network_db.apply_early_rows(state, out)
 
 
 # ---- joining -------------------------------------------------------------------------------------------
-def join(state: State, bootstrap: tuple[str, ...], out: Outbox) -> None:
+def join(state: GossipState, bootstrap: tuple[str, ...], out: Outbox) -> None:
     """Contact each bootstrap peer once (networkdb cluster.go `clusterJoin`). If none answers, only `rejoin` retries."""
     peers = [peer for peer in bootstrap if peer != state.node]
     state.bootstrap, state.joining, state.join_started = bootstrap, bool(peers), out.now
-    state.touched = True
+    state.members_changed = True
     for peer in peers:
-        out.send(Address(peer, "gossip"), everything(state, out, reply=False, join=True), STREAM)
+        out.send(Address(peer, "gossip"), make_message(state, out, reply=False, join=True), STREAM)
 
 
 # ---- reconnecting --------------------------------------------------------------------------------------
-def ensure_reconnect(state: State, out: Outbox) -> None:
+def ensure_reconnect(state: GossipState, out: Outbox) -> None:
     if state.reconnecting or not _candidates(state, out.now):
         return
     state.reconnecting = True
@@ -150,15 +152,15 @@ def ensure_reconnect(state: State, out: Outbox) -> None:
     out.set_timer("reconnect", until_tick(out.now, state.reconnect_phase, interval))
 
 
-def reconnect(state: State, out: Outbox) -> None:
+def reconnect(state: GossipState, out: Outbox) -> None:
     """Try one failed peer. Unlike in Docker, a node that stays alone slows down until the network changes."""
     state.reconnecting = False
-    state.touched = True  # recheck the timers afterwards
+    state.members_changed = True  # recheck the timers afterwards
     candidates = _candidates(state, out.now)
     if not candidates:
         return
     (peer,) = sample(out.rng, candidates, 1)
-    out.send(Address(peer, "gossip"), everything(state, out, reply=False, join=True), STREAM)
+    out.send(Address(peer, "gossip"), make_message(state, out, reply=False, join=True), STREAM)
     if state.live_others():
         state.alone_since = None
     elif state.alone_since is None:
@@ -168,31 +170,31 @@ def reconnect(state: State, out: Outbox) -> None:
         out.set_timer("reconnect", state.config.rejoin_interval)
 
 
-def _candidates(state: State, now: Micros) -> list[str]:
+def _candidates(state: GossipState, now: Micros) -> list[str]:
     """Return the failed peers that might answer and are not yet forgotten.
 
     If only failed peers are uncertain, they must be off. They are skipped, because the simulator announces their
     return.
     """
-    if not any(_is_tried(state, state.members[name], now) for name in state.odd):
+    if not any(_is_retried(state, state.members[name], now) for name in state.not_alive):
         return []
-    failed = [name for name in state.members.in_order(state.odd) if _is_tried(state, state.members[name], now)]
-    if state.uncertain is None or any(name != state.node and state.live(name) for name in state.uncertain):
+    failed = [name for name in state.members.in_order(state.not_alive) if _is_retried(state, state.members[name], now)]
+    if state.uncertain is None or any(name != state.node and state.is_live(name) for name in state.uncertain):
         return failed
     return [name for name in failed if name not in state.uncertain]
 
 
-def _is_tried(state: State, member: Member, now: Micros) -> bool:
+def _is_retried(state: GossipState, member: GossipMember, now: Micros) -> bool:
     """Return whether a failed node is still retried: for 22 to 24 hours (networkdb cluster.go `reapDeadNode`)."""
     if member.state is not DEAD:
         return False
     period, born = state.config.node_reap_period, state.me.born
-    return (now - born) // period - (member.changed_at - born) // period < FORGOTTEN_AFTER
+    return (now - born) // period - (member.changed_at - born) // period < MAX_REAP_PERIODS
 
 
 # ---- finding the managers again ------------------------------------------------------------------------
-def ensure_rejoin(state: State, out: Outbox) -> None:
-    if not state.rejoining and _lost(state, out.now):
+def ensure_rejoin(state: GossipState, out: Outbox) -> None:
+    if not state.rejoining and _managers_to_rejoin(state, out.now):
         state.rejoining = True
         out.set_timer("rejoin", _until_rejoin(state.config, out.now - state.join_started))
 
@@ -205,36 +207,41 @@ def _until_rejoin(config: GossipConfig, age: Micros) -> Micros:
     return config.rejoin_interval - rest + config.reconnect_interval
 
 
-def rejoin(state: State, out: Outbox) -> None:
+def rejoin(state: GossipState, out: Outbox) -> None:
     """Contact the bootstrap managers if none is known to be alive (networkdb cluster.go `rejoinClusterBootStrap`).
 
     The first join may have failed, or the managers may have left gracefully, in which case `reconnect` skips them.
     """
     state.rejoining = False
-    state.touched = True  # recheck the timers afterwards
-    for peer in _lost(state, out.now):
-        out.send(Address(peer, "gossip"), everything(state, out, reply=False, join=True), STREAM)
+    state.members_changed = True  # recheck the timers afterwards
+    for peer in _managers_to_rejoin(state, out.now):
+        out.send(Address(peer, "gossip"), make_message(state, out, reply=False, join=True), STREAM)
 
 
-def greet_lone_manager(state: State, name: str, out: Outbox) -> None:
+def greet_lone_manager(state: GossipState, name: str, out: Outbox) -> None:
     """Contact the only manager, which may have restarted between two probes and then knows no peer to join.
 
     In Docker it gets a new name, so probes of the old name fail and the others rejoin. Here they rejoin immediately.
     """
-    if tuple(state.bootstrap) == (name,) and name != state.node and state.live(name) and not state.doubts(name):
-        out.send(Address(name, "gossip"), everything(state, out, reply=False, join=True), STREAM)
+    if (
+        tuple(state.bootstrap) == (name,)
+        and name != state.node
+        and state.is_live(name)
+        and not state.is_uncertain(name)
+    ):
+        out.send(Address(name, "gossip"), make_message(state, out, reply=False, join=True), STREAM)
 
 
-def _lost(state: State, now: Micros) -> list[str]:
+def _managers_to_rejoin(state: GossipState, now: Micros) -> list[str]:
     """Return the managers to rejoin if none is alive, except those that are off or that `reconnect` already tries."""
-    if any(state.live(name) for name in state.bootstrap if name != state.node):
+    if any(state.is_live(name) for name in state.bootstrap if name != state.node):
         return []
     return [
         name
         for name in state.bootstrap
         if name != state.node
         and (state.uncertain is None or name not in state.uncertain)
-        and ((member := state.members.find(name)) is None or not _is_tried(state, member, now))
+        and ((member := state.members.find(name)) is None or not _is_retried(state, member, now))
     ]
 
 
@@ -247,7 +254,7 @@ def interval_scale(n: int) -> int:
     return max(1, (n - 1).bit_length() - 4)
 
 
-def neighbour(state: State, accept: Callable[[str], bool]) -> str | None:
+def neighbour(state: GossipState, accept: Callable[[str], bool]) -> str | None:
     """Return the next name after this node's, in the ring of sorted names, that satisfies `accept`."""
     node, ring = state.node, state.members.common.ring
     start = bisect_right(ring, node)
@@ -257,8 +264,8 @@ def neighbour(state: State, accept: Callable[[str], bool]) -> str | None:
     return min(candidates, key=lambda name: (name < node, name), default=None)
 
 
-def ensure_sync(state: State, out: Outbox) -> None:
-    if state.syncing or not state.unsettled or not state.members:
+def ensure_sync(state: GossipState, out: Outbox) -> None:
+    if state.syncing or not state.needs_sync or not state.members:
         return
     state.syncing = True
     # `first` is positive only for a node that has just started.
@@ -266,26 +273,26 @@ def ensure_sync(state: State, out: Outbox) -> None:
     out.set_timer("sync", first if first > 0 else until_tick(out.now, state.sync_phase, interval))
 
 
-def sync(state: State, out: Outbox) -> None:
+def sync(state: GossipState, out: Outbox) -> None:
     """Compare rows, and members if it is their turn, with the neighbour. Repeat until all is equal and stable."""
     state.syncing = False
-    state.unsettled = not state.calm()
-    partner = neighbour(state, state.live)
+    state.needs_sync = not state.is_stable()
+    partner = neighbour(state, state.is_live)
     if partner is not None and state.agreed != (partner, digest(state)):
-        state.unsettled = True
-        if _members_turn(state, out.now):
-            out.send(Address(partner, "gossip"), everything(state, out, reply=False, join=False), STREAM)
+        state.needs_sync = True
+        if _is_members_turn(state, out.now):
+            out.send(Address(partner, "gossip"), make_message(state, out, reply=False, join=False), STREAM)
     networks_by_peer: dict[str, list[str]] = {}
     for network, own in state.db.own.items():
         partner = neighbour(state, partial(network_db.is_peer, state, network))
         if partner is not None and own.agreed != (partner, state.db.digests[network]):
             networks_by_peer.setdefault(partner, []).append(network)
     for peer, networks in networks_by_peer.items():
-        state.unsettled = True
+        state.needs_sync = True
         bulk_sync.request(state, peer, networks, out)
 
 
-def _members_turn(state: State, now: Micros) -> bool:
+def _is_members_turn(state: GossipState, now: Micros) -> bool:
     """Return whether this sync includes members. One in `interval_scale` does, staggered by the node's phase."""
     turn = (now - state.sync_phase) // state.config.push_pull_interval + state.sync_phase
     return turn % interval_scale(state.count(now)) == 0

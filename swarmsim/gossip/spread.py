@@ -21,10 +21,10 @@ from ..machine import DATAGRAM, Address, Micros, Outbox
 from . import network_db
 from .broadcast import Queue, retransmit_limit
 from .messages import Dead, NetworkEvent, Packet, Statement, TableEvent
-from .state import DEAD, State, sample, until_tick
+from .state import DEAD, GossipState, sample, until_tick
 
 
-def fetch(state: State, room: int, now: Micros) -> tuple[Statement, ...]:
+def fetch(state: GossipState, room: int, now: Micros) -> tuple[Statement, ...]:
     """Fill a packet with memberlist's own statements first, and then with NetworkDB's network events."""
     if not state.queue and not state.events:
         return ()
@@ -35,30 +35,30 @@ def fetch(state: State, room: int, now: Micros) -> tuple[Statement, ...]:
 
 
 # ---- the tick ------------------------------------------------------------------------------------------
-def ensure_tick(state: State, out: Outbox) -> None:
+def ensure_tick(state: GossipState, out: Outbox) -> None:
     """Set the gossip timer if a statement is queued and has a recipient."""
-    if state.ticking or not _queued(state, out.now):
+    if state.ticking or not _has_pending(state, out.now):
         return
     state.ticking = True
     out.set_timer("gossip", until_tick(out.now, state.gossip_phase, state.config.gossip_interval))
 
 
-def _queued(state: State, now: Micros) -> bool:
+def _has_pending(state: GossipState, now: Micros) -> bool:
     for own in state.db.own.values():  # runs after every stimulus, so avoid function calls
         if own.own.items or own.relayed.items:
             return True
     return bool(state.queue.items or state.events.items) and bool(_recipients(state, now))
 
 
-def _recipients(state: State, now: Micros) -> Sequence[str]:
+def _recipients(state: GossipState, now: Micros) -> Sequence[str]:
     """Return the live and the recently dead members. The dead are included so that they can refute."""
     limit = state.config.gossip_to_the_dead_time
     return state.others(lambda member: member.live or (member.state is DEAD and now - member.changed_at <= limit))
 
 
-def tick(state: State, out: Outbox) -> None:
+def tick(state: GossipState, out: Outbox) -> None:
     state.ticking = False
-    if not state.exact and state.calm():
+    if not state.exact and state.is_stable():
         _plan_all(state, out)
     else:
         _gossip_members(state, out)
@@ -66,7 +66,7 @@ def tick(state: State, out: Outbox) -> None:
             _gossip_rows(state, network, out)
 
 
-def _gossip_members(state: State, out: Outbox) -> None:
+def _gossip_members(state: GossipState, out: Outbox) -> None:
     if not state.queue and not state.events:
         return
     for peer in sample(out.rng, _recipients(state, out.now), state.config.gossip_nodes):
@@ -76,7 +76,7 @@ def _gossip_members(state: State, out: Outbox) -> None:
         out.send(Address(peer, "gossip"), Packet(parts), DATAGRAM)
 
 
-def _gossip_rows(state: State, network: str, out: Outbox) -> None:
+def _gossip_rows(state: GossipState, network: str, out: Outbox) -> None:
     own = state.db.own[network]
     if not own.own and not own.relayed:
         return
@@ -90,7 +90,7 @@ def _gossip_rows(state: State, network: str, out: Outbox) -> None:
 
 
 # ---- planned rumours -----------------------------------------------------------------------------------
-def _plan_all(state: State, out: Outbox) -> None:
+def _plan_all(state: GossipState, out: Outbox) -> None:
     members = state.live_others()
     limit = retransmit_limit(state.config.retransmit_mult, state.count(out.now))
     room = state.config.packet_size - 2
@@ -107,7 +107,7 @@ def _plan_all(state: State, out: Outbox) -> None:
 
 
 def _plan(
-    state: State,
+    state: GossipState,
     queues: list[tuple[Queue, int]],
     room: int,
     peers: Sequence[str],
@@ -124,19 +124,19 @@ def _plan(
         free = room
         for queue, overhead in queues:
             taken, free = queue.fetch(overhead, free, limit=1)
-            parts += (statement for statement in taken if _news(statement) not in state.common.rumours)
+            parts += (statement for statement in taken if _rumour_key(statement) not in state.common.rumours)
         if not parts:
             continue
         if offline is None:
-            offline = [i for i, peer in enumerate(peers) if state.doubts(peer)] if state.uncertain else []
+            offline = [i for i, peer in enumerate(peers) if state.is_uncertain(peer)] if state.uncertain else []
         arrivals = infect(
             out.rng, len(peers), limit, config.gossip_nodes, config.gossip_interval, per_recipient, offline
         )
         packet = Packet(tuple(parts), relay=False, complete=None not in arrivals)
         if packet.complete:
-            state.common.rumours.update((_news(statement), None) for statement in parts)
+            state.common.rumours.update((_rumour_key(statement), None) for statement in parts)
         else:
-            state.unsettled = True
+            state.needs_sync = True
         for peer, delay in zip(peers, arrivals, strict=True):
             if delay is not None:
                 at = out.now + offset + (delay + bucket // 2) // bucket * bucket
@@ -145,7 +145,7 @@ def _plan(
         offset += config.gossip_interval
 
 
-def _news(statement: Statement) -> Statement:
+def _rumour_key(statement: Statement) -> Statement:
     """Return the statement without its accuser if it reports a death, so that all such reports compare equal."""
     return (
         statement._replace(accuser="")
@@ -160,8 +160,8 @@ def infect(
     limit: int,
     fanout: int,
     interval: Micros,
-    each: bool,
-    off: Sequence[int] = (),
+    per_recipient: bool,
+    offline: Sequence[int] = (),
 ) -> list[Micros | None]:
     """Simulate how one packet spreads to `count` peers. Return the time when each gets it, or None for never.
 
@@ -169,14 +169,14 @@ def infect(
     transmit is counted per recipient (`per_recipient`, as in memberlist) or per tick (as for NetworkDB's rows). The
     peers in `offline` are sent the packet but do not pass it on.
     """
-    mute = {i + 1 for i in off}
+    mute = {i + 1 for i in offline}
     arrivals: list[Micros | None] = [None] * (count + 1)
     arrivals[0] = 0
     missing = count
     heap = [(0, 0, limit)]
     while heap and missing:
         at, node, budget = heappop(heap)
-        k = min(fanout, count, budget) if each else min(fanout, count)
+        k = min(fanout, count, budget) if per_recipient else min(fanout, count)
         for other in rng.sample(range(count), k):
             target = other + 1 if other >= node else other
             if arrivals[target] is None:
@@ -184,18 +184,18 @@ def infect(
                 missing -= 1
                 if target not in mute:
                     heappush(heap, (at + 1 + int(rng.random() * interval), target, limit))
-        budget -= k if each else 1
+        budget -= k if per_recipient else 1
         if budget > 0:
             heappush(heap, (at + interval, node, budget))
     return arrivals[1:]
 
 
-def _arm(state: State, out: Outbox) -> None:
+def _arm(state: GossipState, out: Outbox) -> None:
     if state.planned:
         out.set_timer("rumour", max(0, state.planned[0][0] - out.now))
 
 
-def deliver(state: State, out: Outbox) -> None:
+def deliver(state: GossipState, out: Outbox) -> None:
     """Send the planned packets that are due."""
     while state.planned and state.planned[0][0] <= out.now:
         _, _, peer, packet = heappop(state.planned)
@@ -203,7 +203,7 @@ def deliver(state: State, out: Outbox) -> None:
     _arm(state, out)
 
 
-def unplan(state: State, out: Outbox) -> None:
+def cancel_plans(state: GossipState, out: Outbox) -> None:
     """Queue the undelivered rumours for normal gossip, because the cluster is no longer stable."""
     waiting, state.planned = sorted(state.planned), []
     out.cancel_timer("rumour")
@@ -215,7 +215,7 @@ def unplan(state: State, out: Outbox) -> None:
         _requeue(state, statement)
 
 
-def _requeue(state: State, statement: Statement) -> None:
+def _requeue(state: GossipState, statement: Statement) -> None:
     queue: Queue
     key: Hashable
     if isinstance(statement, TableEvent):

@@ -18,7 +18,7 @@ from ..machine import Micros, Outbox
 from .awareness import Awareness
 from .broadcast import Queue
 from .config import GossipConfig
-from .layered import Layered, Names, Shared
+from .layered import LayeredTable, NameList, SharedTable
 from .messages import EndpointRecord, Incarnation, NetworkEvent, Packet, Statement, TableEvent
 from .suspicion import Suspicion
 
@@ -33,7 +33,7 @@ class MemberState(Enum):
 ALIVE, SUSPECT, DEAD, LEFT = MemberState
 
 
-class Member(NamedTuple):
+class GossipMember(NamedTuple):
     """This node's record of another node (memberlist state.go `nodeState`).
 
     Records are replaced rather than changed (`GossipState.set_member`), so that nodes can share identical ones.
@@ -57,28 +57,28 @@ def fingerprint(*parts: object) -> int:
     return int.from_bytes(blake2b(" ".join(map(str, parts)).encode(), digest_size=8).digest(), "big")
 
 
-class Common:
+class SharedGossipState:
     """The initial state of all nodes in a pre-formed cluster, stored once instead of once per node."""
 
     def __init__(self) -> None:
-        self._members: tuple[tuple[str, ...], Shared[Member]] = ((), Shared())
-        self.networks: dict[str, Shared[Attachment]] = {}  # the nodes on each network at time zero
+        self._members: tuple[tuple[str, ...], SharedTable[GossipMember]] = ((), SharedTable())
+        self.networks: dict[str, SharedTable[Attachment]] = {}  # the nodes on each network at time zero
         self.rumours: dict[Statement, None] = {}  # planned to reach all nodes, since the last disturbance
 
-    def members(self, names: tuple[str, ...]) -> Shared[Member]:
+    def members(self, names: tuple[str, ...]) -> SharedTable[GossipMember]:
         """Return the table in which all of `names` are alive since time zero."""
         if self._members[0] is not names:  # comparing 10,000 names for each of 10,000 nodes would take seconds
             first = Incarnation(0, 1)
-            members = {name: Member(name, first, ALIVE, 0, 0) for name in names}
-            self._members = names, Shared(members, (fingerprint(name, *first) for name in names))
+            members = {name: GossipMember(name, first, ALIVE, 0, 0) for name in names}
+            self._members = names, SharedTable(members, (fingerprint(name, *first) for name in names))
         return self._members[1]
 
-    def attached(self, network: str, names: tuple[str, ...]) -> Shared[Attachment]:
+    def attached(self, network: str, names: tuple[str, ...]) -> SharedTable[Attachment]:
         """Return the table in which all of `names` are on the network since time zero."""
         table = self.networks.get(network)
         if table is None:
             attachments = dict.fromkeys(names, Attachment(0, False))
-            table = self.networks[network] = Shared(attachments, (fingerprint(name, network, 0) for name in names))
+            table = self.networks[network] = SharedTable(attachments, (fingerprint(name, network, 0) for name in names))
         return table
 
 
@@ -122,7 +122,7 @@ class Probe:
 
 
 @dataclass(slots=True)
-class Helping:
+class IndirectProbe:
     """An indirect ping that this node serves for another."""
 
     requester: str
@@ -137,12 +137,12 @@ class Prober:
     length: int = 0  # 0 while no member needs a probe
     index: int = 0
     tick: int = 0  # the tick at which position `index` has its turn
-    places: dict[str, int] = field(default_factory=dict)
-    taken: dict[int, str] = field(default_factory=dict)  # the inverse of `positions`
+    positions: dict[str, int] = field(default_factory=dict)
+    names_by_position: dict[int, str] = field(default_factory=dict)  # the inverse of `positions`
     counted: int = 0  # the next tick; the health score includes the probes of all earlier ticks
     alone: bool = False  # there is no live member to probe
     current: Probe | None = None
-    helping: dict[int, Helping] = field(default_factory=dict)
+    helping: dict[int, IndirectProbe] = field(default_factory=dict)
 
 
 @dataclass(slots=True)
@@ -165,7 +165,7 @@ class Attachment(NamedTuple):
 
 
 @dataclass(slots=True)
-class Row:
+class TableRow:
     """A row of an endpoint table. A tombstone can be deleted at the time `until`."""
 
     event: TableEvent
@@ -180,28 +180,30 @@ class NetworkDB:
     table_clock: int = 0
     own: dict[str, OwnNetwork] = field(default_factory=dict)
     left: dict[str, int] = field(default_factory=dict)  # network that this node has left -> Lamport time of leaving
-    attachments: dict[str, Layered[Attachment]] = field(default_factory=dict)  # network -> node -> attachment
-    rows: dict[str, dict[str, Row]] = field(default_factory=dict)  # network -> key -> row
+    attachments: dict[str, LayeredTable[Attachment]] = field(default_factory=dict)  # network -> node -> attachment
+    rows: dict[str, dict[str, TableRow]] = field(default_factory=dict)  # network -> key -> row
     digests: dict[str, int] = field(default_factory=dict)  # network -> digest of its visible rows
     early: dict[str, list[TableEvent]] = field(default_factory=dict)  # owner -> rows that arrived too early
     early_events: dict[str, list[NetworkEvent]] = field(default_factory=dict)  # node -> events that arrived too early
 
 
 @dataclass(slots=True)
-class State:
+class GossipState:
     """The complete gossip state of one node."""
 
     node: str
     peers: tuple[str, ...]
-    common: Common
+    common: SharedGossipState
     config: GossipConfig
     exact: bool
     balancer: Balancer
     awareness: Awareness = field(init=False)
     me: Incarnation = field(default_factory=lambda: Incarnation(0, 1))
     leaving: bool = False
-    members: Layered[Member] = field(default_factory=Layered)  # the other nodes; changed by `set_member`
-    odd: dict[str, None] = field(default_factory=dict)  # members that are suspected, dead or have left
+    members: LayeredTable[GossipMember] = field(
+        default_factory=LayeredTable
+    )  # the other nodes; changed by `set_member`
+    not_alive: dict[str, None] = field(default_factory=dict)  # members that are suspected, dead or have left
     #: Hosts that may not answer, or None if any exchange could fail.
     uncertain: Collection[str] | None = ()
     suspicions: dict[str, Suspicion] = field(default_factory=dict)
@@ -216,9 +218,9 @@ class State:
     gossip_phase: Micros = 0
     sync_phase: Micros = 0
     reconnect_phase: Micros = 0
-    touched: bool = False  # the member list has just changed, so the timers must be rechecked
+    members_changed: bool = False  # the member list has just changed, so the timers must be rechecked
     ticking: bool = False  # the gossip timer is set
-    unsettled: bool = False  # something changed that this node and its neighbour have not compared yet
+    needs_sync: bool = False  # something changed that this node and its neighbour have not compared yet
     syncing: bool = False  # the sync timer is set
     joining: bool = False  # no peer has answered yet
     join_started: Micros = 0
@@ -232,72 +234,74 @@ class State:
         self.awareness = Awareness(self.config.awareness_max_multiplier)
 
     # -- the member list --
-    def believe(self, member: Member) -> Member:
+    def set_member(self, member: GossipMember) -> GossipMember:
         """Store a member's record. All changes to records go through this method."""
         known = self.members.find(member.name)
         assert known is None or member.incarnation.born >= known.incarnation.born, f"{known} became {member}"
         assert member.state is SUSPECT or member.name not in self.suspicions, f"a suspicion runs for {member}"
         self.members[member.name] = member
         if member.state is ALIVE:
-            self.odd.pop(member.name, None)
+            self.not_alive.pop(member.name, None)
         else:
-            self.odd[member.name] = None
+            self.not_alive[member.name] = None
         return member
 
-    def known(self, name: str, now: Micros) -> Member | None:
+    def find_member(self, name: str, now: Micros) -> GossipMember | None:
         """Return the record of `name`, or None if there is none or memberlist would have reaped it."""
         member = self.members.find(name)
-        return None if member is None or self.reaped(member, now) else member
+        return None if member is None or self.is_reaped(member, now) else member
 
-    def reaped(self, member: Member, now: Micros) -> bool:
+    def is_reaped(self, member: GossipMember, now: Micros) -> bool:
         return not member.live and now - member.changed_at > self.config.gossip_to_the_dead_time
 
     def count(self, now: Micros) -> int:
         """Return memberlist's n: the number of unreaped records, plus one for this node."""
-        return 1 + len(self.members) - sum(self.reaped(self.members[name], now) for name in self.odd)
+        return 1 + len(self.members) - sum(self.is_reaped(self.members[name], now) for name in self.not_alive)
 
-    def live(self, name: str) -> bool:
+    def is_live(self, name: str) -> bool:
         if name == self.node:
             return True
         member = self.members.find(name)
         return member is not None and member.live
 
-    def doubts(self, name: str) -> bool:
+    def is_uncertain(self, name: str) -> bool:
         return self.uncertain is None or name in self.uncertain
 
-    def calm(self) -> bool:
+    def is_stable(self) -> bool:
         """Return whether no fault can change how a rumour spreads.
 
         That is the case if all healthy nodes are known to be alive, and all other nodes are off.
         """
-        for name in self.odd:
-            if self.members[name].state is not LEFT and not self.doubts(name):
+        for name in self.not_alive:
+            if self.members[name].state is not LEFT and not self.is_uncertain(name):
                 return False
-        return self.uncertain is not None or len(self.odd) == len(self.members)
+        return self.uncertain is not None or len(self.not_alive) == len(self.members)
 
-    def others(self, accept: Callable[[Member], bool], but: str = "") -> Sequence[str]:
+    def others(self, accept: Callable[[GossipMember], bool], exclude: str = "") -> Sequence[str]:
         """Return the members that satisfy `accept`, oldest record first. `accept` must hold for all ALIVE members."""
-        members, positions = self.members, self.members.common.places
-        without = {positions[name] for name in self.odd if name in positions and not accept(members[name])}
-        without.update(positions[name] for name in (self.node, but, *members.removed()) if name in positions)
-        more = [name for name in members.added() if name != but and accept(members[name])]
-        return Names(members.common.names, without, more)
+        members, positions = self.members, self.members.common.positions
+        without = {positions[name] for name in self.not_alive if name in positions and not accept(members[name])}
+        without.update(positions[name] for name in (self.node, exclude, *members.removed()) if name in positions)
+        more = [name for name in members.added() if name != exclude and accept(members[name])]
+        return NameList(members.common.names, without, more)
 
     def live_others(self) -> Sequence[str]:
         return self.others(lambda member: member.live)
 
-    def coming_probe(self, now: Micros) -> int:
+    def next_probe_tick(self, now: Micros) -> int:
         """Return the number of the first probe tick at or after `now`."""
         return -((self.probe_phase - now) // self.config.probe_interval)
 
     def catch_up(self, now: Micros) -> None:
         """Improve the health score for the probes that were skipped until now, which would all have succeeded."""
         prober = self.prober
-        next_tick = max(prober.counted, self.coming_probe(now))
+        next_tick = max(prober.counted, self.next_probe_tick(now))
         if self.awareness.score and prober.current is None and not prober.alone:
             self.awareness.change(prober.counted - next_tick)
         prober.counted = next_tick
-        prober.alone = len(self.odd) == len(self.members) and not any(self.live(name) for name in self.odd)
+        prober.alone = len(self.not_alive) == len(self.members) and not any(
+            self.is_live(name) for name in self.not_alive
+        )
 
     def seq(self) -> int:
         self.next_seq += 1
@@ -314,6 +318,6 @@ def until_tick(now: Micros, phase: Micros, interval: Micros) -> Micros:
     return interval - (now - phase) % interval
 
 
-def watch(state: State, out: Outbox) -> None:
+def refresh_uncertain(state: GossipState, out: Outbox) -> None:
     """Ask the simulator which hosts may not answer."""
-    state.uncertain = out.unwell()
+    state.uncertain = out.disturbed_hosts()

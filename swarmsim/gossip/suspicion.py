@@ -23,7 +23,7 @@ def min_timeout(mult: int, n: int, interval: Micros) -> Micros:
     return mult * scale * interval // 1000
 
 
-def wanted_confirmations(k: int, n: int) -> int:
+def expected_confirmations(k: int, n: int) -> int:
     """Return k, or 0 if there are too few members to give that many confirmations (state.go `suspectNode`)."""
     return k if n - 2 >= k else 0
 
@@ -56,7 +56,7 @@ class Suspicion:
         shortest = min_timeout(config.suspicion_mult, n, config.probe_interval)
         longest = config.suspicion_max_timeout_mult * shortest
         k = config.suspicion_mult - 2 if config.confirmations is None else config.confirmations
-        k = wanted_confirmations(k, n)
+        k = expected_confirmations(k, n)
         return cls(accuser, incarnation, k, shortest, longest, now)
 
     @property

@@ -8,7 +8,7 @@ from typing import Any
 from ..machine import DATAGRAM, Address, Disturbed, Handler, Machine, Outbox
 from . import bulk_sync, membership, network_db, probe, push_pull, spread
 from .config import GossipConfig
-from .layered import NOTHING, Layered
+from .layered import EMPTY_TABLE, LayeredTable
 from .messages import (
     Ack,
     AddEndpoint,
@@ -31,7 +31,7 @@ from .messages import (
     Suspect,
     TableEvent,
 )
-from .state import Balancer, Common, NoBalancer, State, sample, watch
+from .state import Balancer, GossipState, NoBalancer, SharedGossipState, refresh_uncertain, sample
 from .told import PushPull
 
 
@@ -50,10 +50,12 @@ class Gossip(Machine):
         config: GossipConfig | None = None,
         exact: bool = False,
         balancer: Balancer | None = None,
-        common: Common | None = None,
+        common: SharedGossipState | None = None,
         bootstrap: tuple[str, ...] | None = None,
     ) -> None:
-        self.state = State(node, peers, common or Common(), config or GossipConfig(), exact, balancer or NoBalancer())
+        self.state = GossipState(
+            node, peers, common or SharedGossipState(), config or GossipConfig(), exact, balancer or NoBalancer()
+        )
         self.state.bootstrap = peers if bootstrap is None else bootstrap
 
     # -- stimuli --
@@ -67,7 +69,7 @@ class Gossip(Machine):
         state.sync_phase = out.now + rng.randrange(config.push_pull_interval)
         state.reconnect_phase = out.now + rng.randrange(config.reconnect_interval)
         if out.now == 0:
-            state.members = Layered(state.common.members(state.peers))
+            state.members = LayeredTable(state.common.members(state.peers))
             state.members.pop(state.node, None)
         else:
             state.sync_phase += config.push_pull_interval
@@ -80,8 +82,8 @@ class Gossip(Machine):
         """Dispatch the message, apply any statements attached to it, and set the timers that are now needed."""
         HANDLERS[type(message)](self.state, src, message, out)
         if getattr(message, "parts", ()):
-            _hear(self.state, message, out)
-        _arrange(self.state, out)
+            _apply_statements(self.state, message, out)
+        _update_timers(self.state, out)
         return None
 
     def on_timer(self, name: Any, out: Outbox) -> Handler:
@@ -90,7 +92,7 @@ class Gossip(Machine):
             NAMED_TIMERS[kind](self.state, key, out)
         else:
             TIMERS[name](self.state, out)
-        _arrange(self.state, out)
+        _update_timers(self.state, out)
         return None
 
     def on_stop(self, out: Outbox) -> None:
@@ -114,19 +116,19 @@ class OwnEndpoints(Gossip):
 
 
 # ---- after each stimulus -------------------------------------------------------------------------------
-def _arrange(state: State, out: Outbox) -> None:
-    if state.touched:
-        state.touched = False
+def _update_timers(state: GossipState, out: Outbox) -> None:
+    if state.members_changed:
+        state.members_changed = False
         probe.schedule(state, out)
         push_pull.ensure_reconnect(state, out)
         push_pull.ensure_rejoin(state, out)
-    if state.planned and not state.calm():
-        spread.unplan(state, out)
+    if state.planned and not state.is_stable():
+        spread.cancel_plans(state, out)
     spread.ensure_tick(state, out)
     push_pull.ensure_sync(state, out)
 
 
-def _hear(state: State, message: Packet | Ping | IndirectPing | Ack | Nack, out: Outbox) -> None:
+def _apply_statements(state: GossipState, message: Packet | Ping | IndirectPing | Ack | Nack, out: Outbox) -> None:
     """Apply a packet's statements, each with the packet's cause."""
     cause = out.cause
     relay = message.relay if isinstance(message, Packet) else True
@@ -143,76 +145,76 @@ def _hear(state: State, message: Packet | Ping | IndirectPing | Ack | Nack, out:
         else:
             network_db.apply_network_event(state, statement, out, relay)
     if isinstance(message, Packet) and not relay and not message.complete:
-        state.unsettled = True
+        state.needs_sync = True
 
 
 # ---- from the host -------------------------------------------------------------------------------------
-def _disturbed(state: State, src: Address, message: Disturbed, out: Outbox) -> None:
+def _on_disturbed(state: GossipState, src: Address, message: Disturbed, out: Outbox) -> None:
     """Recheck which hosts may not answer, after a fault or a host has changed."""
     if message.node and not _is_known(state, message.node):
         return  # while many nodes join concurrently, most do not know each other yet
-    watch(state, out)
+    refresh_uncertain(state, out)
     push_pull.greet_lone_manager(state, message.node, out)
     state.common.rumours.clear()  # their origins may be off now
-    state.touched = True
-    if state.uncertain is None or state.uncertain or not state.calm():
-        state.unsettled = True
+    state.members_changed = True
+    if state.uncertain is None or state.uncertain or not state.is_stable():
+        state.needs_sync = True
     if state.alone_since is not None:
         state.alone_since = None
         state.reconnecting = False
 
 
-def _is_known(state: State, node: str) -> bool:
+def _is_known(state: GossipState, node: str) -> bool:
     """Return whether `node` is this node, a member, or a bootstrap peer."""
     return node == state.node or node in state.members or node in state.bootstrap
 
 
-def _look(state: State, out: Outbox) -> None:
-    if state.members.common is not NOTHING:  # in a pre-formed cluster, all nodes know each network's members
+def _after_start(state: GossipState, out: Outbox) -> None:
+    if state.members.common is not EMPTY_TABLE:  # in a pre-formed cluster, all nodes know each network's members
         for network, attached in state.common.networks.items():
-            state.db.attachments.setdefault(network, Layered(attached))
-    _disturbed(state, out.address, Disturbed(""), out)
+            state.db.attachments.setdefault(network, LayeredTable(attached))
+    _on_disturbed(state, out.address, Disturbed(""), out)
 
 
-def _join_cluster(state: State, src: Address, message: JoinCluster, out: Outbox) -> None:
-    watch(state, out)
+def _join_cluster(state: GossipState, src: Address, message: JoinCluster, out: Outbox) -> None:
+    refresh_uncertain(state, out)
     push_pull.join(state, message.managers, out)
 
 
-def _join_network(state: State, src: Address, message: JoinNetwork, out: Outbox) -> None:
+def _join_network(state: GossipState, src: Address, message: JoinNetwork, out: Outbox) -> None:
     network_db.join_network(state, message.network_id, message.formed)
     bulk_sync.request_missing(state, out)
 
 
-def _leave_network(state: State, src: Address, message: LeaveNetwork, out: Outbox) -> None:
+def _leave_network(state: GossipState, src: Address, message: LeaveNetwork, out: Outbox) -> None:
     network_db.leave_network(state, message.network_id, out)
 
 
-def _add_endpoint(state: State, src: Address, message: AddEndpoint, out: Outbox) -> None:
+def _add_endpoint(state: GossipState, src: Address, message: AddEndpoint, out: Outbox) -> None:
     network_db.write(state, message.endpoint._replace(disabled=False), out)
 
 
-def _disable_endpoint(state: State, src: Address, message: DisableEndpoint, out: Outbox) -> None:
+def _disable_endpoint(state: GossipState, src: Address, message: DisableEndpoint, out: Outbox) -> None:
     value = network_db.own_row(state, message.network_id, message.task_id)
     if value is not None and not value.disabled:
         network_db.write(state, value._replace(disabled=True), out)
 
 
-def _remove_endpoint(state: State, src: Address, message: RemoveEndpoint, out: Outbox) -> None:
+def _remove_endpoint(state: GossipState, src: Address, message: RemoveEndpoint, out: Outbox) -> None:
     value = network_db.own_row(state, message.network_id, message.task_id)
     if value is not None:
         network_db.write(state, value, out, deleting=True)
 
 
-def _packet(state: State, src: Address, message: Packet, out: Outbox) -> None:
+def _packet(state: GossipState, src: Address, message: Packet, out: Outbox) -> None:
     """Do nothing: a packet holds only statements, which `on_message` applies."""
 
 
-def _ack(state: State, src: Address, message: Ack, out: Outbox) -> None:
+def _ack(state: GossipState, src: Address, message: Ack, out: Outbox) -> None:
     probe.on_ack(state, message.seq, out)
 
 
-HANDLERS: Mapping[type, Callable[[State, Address, Any, Outbox], None]] = {
+HANDLERS: Mapping[type, Callable[[GossipState, Address, Any, Outbox], None]] = {
     Packet: _packet,
     Ping: probe.on_ping,
     IndirectPing: probe.on_indirect_ping,
@@ -223,7 +225,7 @@ HANDLERS: Mapping[type, Callable[[State, Address, Any, Outbox], None]] = {
     PushPull: push_pull.on_push_pull,
     BulkSyncRequest: bulk_sync.on_request,
     BulkSync: bulk_sync.on_rows,
-    Disturbed: _disturbed,
+    Disturbed: _on_disturbed,
     JoinCluster: _join_cluster,
     JoinNetwork: _join_network,
     LeaveNetwork: _leave_network,
@@ -233,14 +235,14 @@ HANDLERS: Mapping[type, Callable[[State, Address, Any, Outbox], None]] = {
 }
 
 #: Timers named (kind, key): one for each suspected member, and one for each probe that this node helps with.
-NAMED_TIMERS: Mapping[str, Callable[[State, Any, Outbox], None]] = {
-    "suspect": membership.suspicion_ran_out,
-    "help": probe.help_failed,
+NAMED_TIMERS: Mapping[str, Callable[[GossipState, Any, Outbox], None]] = {
+    "suspect": membership.on_suspicion_timeout,
+    "help": probe.on_help_timeout,
 }
 
-TIMERS: Mapping[str, Callable[[State, Outbox], None]] = {
-    "look": _look,
-    "probe": probe.rang,
+TIMERS: Mapping[str, Callable[[GossipState, Outbox], None]] = {
+    "look": _after_start,
+    "probe": probe.on_timer,
     "gossip": spread.tick,
     "rumour": spread.deliver,
     "sync": push_pull.sync,

@@ -5,25 +5,25 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
-from .layered import Layered
+from .layered import LayeredTable
 from .messages import Alive, Dead, Incarnation, NetworkEvent, Statement, Suspect
-from .state import DEAD, LEFT, SUSPECT, Attachment, Member
+from .state import DEAD, LEFT, SUSPECT, Attachment, GossipMember
 
 
-class Told(NamedTuple):
+class RemoteState(NamedTuple):
     """A snapshot of the sender's state. The receiver converts only the entries that may differ to statements."""
 
     node: str
     me: Incarnation
-    members: Layered[Member]  # without reaped members
+    members: LayeredTable[GossipMember]  # without reaped members
     own: Mapping[str, int]  # network that the sender is on -> Lamport time of joining
     #: Network that the sender has left -> Lamport time of leaving.
     left: Mapping[str, int]
-    attachments: Mapping[str, Layered[Attachment]]
+    attachments: Mapping[str, LayeredTable[Attachment]]
 
-    def of_members(self, known: Layered[Member]) -> Iterator[Statement]:
+    def member_statements(self, known: LayeredTable[GossipMember]) -> Iterator[Statement]:
         yield Alive(self.node, self.me)
-        for name in self.members.beside(known):
+        for name in self.members.possible_differences(known):
             member = self.members.find(name)
             if member is None:
                 continue
@@ -36,14 +36,14 @@ class Told(NamedTuple):
             else:
                 yield Alive(name, member.incarnation)
 
-    def of_networks(self, known: Mapping[str, Layered[Attachment]]) -> Iterator[NetworkEvent]:
+    def network_events(self, known: Mapping[str, LayeredTable[Attachment]]) -> Iterator[NetworkEvent]:
         """Yield the network joins and leaves of the sender and of the live members."""
         for network, ltime in self.own.items():
             yield NetworkEvent(self.node, self.me.born, network, ltime, False)
         for network, ltime in self.left.items():
             yield NetworkEvent(self.node, self.me.born, network, ltime, True)
         for network, attached in self.attachments.items():
-            for name in attached.beside(known.get(network) or Layered()):
+            for name in attached.possible_differences(known.get(network) or LayeredTable()):
                 member, attachment = self.members.find(name), attached.find(name)
                 if attachment is not None and member is not None and member.live:
                     yield NetworkEvent(name, member.incarnation.born, network, attachment.ltime, attachment.leaving)
@@ -53,6 +53,6 @@ class PushPull(NamedTuple):
     """A node's full state. A receiver with the same `digest` can skip the merge."""
 
     digest: int
-    told: Told
+    told: RemoteState
     reply: bool  # this is a reply, which must not be answered
     join: bool

@@ -103,7 +103,7 @@ class History:
 
     @cached_property
     def only_raft(self) -> bool:
-        return self.trace.is_raft_alone()
+        return self.trace.is_raft_only()
 
     @cached_property
     def logs(self) -> Logs:

@@ -79,7 +79,7 @@ class Reachability:
         self.blocks = _read_blocks(trace)
         self.membership: StepFunction[Membership] = read_membership(trace)
         self._nodes = nodes
-        self._only_raft = trace.is_raft_alone()
+        self._only_raft = trace.is_raft_only()
         self._powered: dict[str, StepFunction[bool]] = {}
         for recorded in trace.of(ev.HostCrashed, ev.HostStarted):
             e = recorded.event

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from ..api.objects import Endpoint, Network, NetworkAttachment, Node, Service, Task
 from ..api.specs import EndpointSpec, PortConfig, PublishMode
 from ..api.states import TaskState
-from ..manager.allocator.network import VXLAN_IDS_WANTED
+from ..manager.allocator.network import VXLAN_IDS_OPTION
 from ..trace.events import LeadershipGained, StepAnswered, StepSent
 from ..trace.recorder import Recorded
 from .monitor import Monitor
@@ -92,7 +92,7 @@ class Allocation(Monitor):
         if new is not None and new.vni:
             pairs = [(new.subnet, new.vni), *((more.subnet, more.vni) for more in new.more_subnets)]
             self._hold(new.id, new.name, [t for subnet, vni in pairs for t in (f"subnet {subnet}", f"VXLAN id {vni}")])
-            requested = new.spec.driver_opts.get(VXLAN_IDS_WANTED, "").partition(",")[0]
+            requested = new.spec.driver_opts.get(VXLAN_IDS_OPTION, "").partition(",")[0]
             self.reach(VXLAN_ID_WANTED, when=requested)
             if requested.lstrip("+0") not in ("", str(new.vni)):
                 template = "{network} asked for VXLAN id {wanted}, and got {got}"

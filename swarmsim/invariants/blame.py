@@ -14,7 +14,7 @@ from ..checks.outcome import Finding, Outcome
 from ..checks.violation import Violation
 from ..components.named import name_of
 from ..manager.dispatcher import Dispatcher
-from ..manager.orchestrator.beside import Orchestrator, moved_by
+from ..manager.orchestrator.beside import Orchestrator, move_reason
 from ..manager.orchestrator.restart import RestartSupervisor
 from ..manager.scheduler import Scheduler
 from ..manager.scheduler.node_set import NodeSet
@@ -84,7 +84,7 @@ def _last_decision(kind: type, problem: Violation, result: Result) -> Iterator[t
     """Yield at most one decision: the last about the same slot if there is one, else about the service or node."""
     tasks = {r.event.task: r.event for r in result.trace.of(events.TaskChanged)}
     best: tuple[int, Recorded, str] | None = None
-    moves = [r for r in result.trace.of(events.RestartScheduled) if r.event.reason == moved_by(kind)]
+    moves = [r for r in result.trace.of(events.RestartScheduled) if r.event.reason == move_reason(kind)]
     for recorded in moves or result.trace.of(*_decisions_of(kind)):
         event = recorded.event
         if problem.at and recorded.at > problem.at + MOMENT:

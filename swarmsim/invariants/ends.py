@@ -172,7 +172,12 @@ def _copies(cluster: Cluster) -> Iterator[Violation]:
     """Check that managers that have applied the same entries have the same store, with or without a snapshot."""
     leader, store = cluster.leader(), cluster.store()
     for name, node in cluster.nodes.items():
-        if name == leader or node.raft is None or not cluster.hosts[name].up or name in cluster.chronicle.former:
+        if (
+            name == leader
+            or node.raft is None
+            or not cluster.hosts[name].up
+            or name in cluster.chronicle.former_managers
+        ):
             continue
         copy = cluster.store(name)
         if copy.index == store.index and copy.tables != store.tables:

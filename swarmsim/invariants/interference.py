@@ -6,7 +6,7 @@ from ..api.states import TaskState
 from ..api.values import Micros
 from ..checks import slots
 from ..checks.violation import Violation
-from ..manager.orchestrator.beside import Orchestrator, moved_by
+from ..manager.orchestrator.beside import Orchestrator, move_reason
 from ..trace.events import RestartScheduled
 from .placement import nodes_that_fit
 from .snapshot import MOVING, Snapshot
@@ -18,7 +18,7 @@ def _orchestrators(now: Snapshot) -> list[type]:
 
 def is_being_moved(problem: Violation, now: Snapshot) -> bool:
     """Return whether the problem comes from a recent move, whose new task is starting or old task is stopping."""
-    spec, reasons = now.spec(problem), {moved_by(kind) for kind in _orchestrators(now)}
+    spec, reasons = now.spec(problem), {move_reason(kind) for kind in _orchestrators(now)}
     if spec is None or not reasons:
         return False
     since = now.at - spec.stop_grace - spec.start_time - MOVING

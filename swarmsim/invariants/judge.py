@@ -15,7 +15,7 @@ from ..checks.limits import LONGEST_WAIT
 from ..checks.outcome import EXPECTED, Finding, Judgement, Outcome
 from ..checks.verdict import seconds
 from ..checks.violation import Violation, violation
-from ..trace.events import HARMLESS, StepSent, TaskChanged
+from ..trace.events import HARMLESS_FAULTS, StepSent, TaskChanged
 from .blame import attributed
 from .conduct import WAITS
 from .ends import NODE_DOWN, absent_nodes, end_problems, is_healed
@@ -140,7 +140,7 @@ def _is_cut_off(problem: Violation, end: Snapshot) -> bool:
     host = end.host(problem)
     if problem.kind != NODE_DOWN or host is None or host.has_given_up:
         return False
-    faults = (fault for fault in end.lasting_faults if not fault.off and fault.kind not in HARMLESS)
+    faults = (fault for fault in end.lasting_faults if not fault.off and fault.kind not in HARMLESS_FAULTS)
     return any(problem.node in (*fault.nodes, *fault.peers) for fault in faults)
 
 

@@ -143,7 +143,7 @@ def _is_equipped(task: Task, node: Node, tasks: Collection[Task], store: MemoryS
     for required, check in ((platforms(task, store), check_platforms), (plugins(task, store), check_plugins)):
         if required is not None and not check(cast(Any, required))(info):
             return False
-    free = generic.free(node.description.resources.generic if node.description is not None else ())
+    free = generic.all_free(node.description.resources.generic if node.description is not None else ())
     for other in tasks:
         generic.consume(free, other.assigned_generic)
     return all(generic.has_enough(free, kind) for kind in reservations(task).generic)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from ..history.traffic import service_of
-from ..manager.scheduler.spread import ONLY
+from ..manager.scheduler.spread import REASON_ONLY_NODE
 from ..trace.events import StepAnswered, TaskNotPlaced, TaskPlaced
 from ..trace.recorder import Recorded
 from .monitor import Monitor
@@ -68,7 +68,7 @@ class Refusals(Monitor):
         else:
             service = service_of(e.name)
             placed = [event for event in self._placed if self._at == recorded.at and service_of(event.name) == service]
-            had_one_choice = len(placed) == 1 and placed[0].why == ONLY and not placed[0].service_tasks
+            had_one_choice = len(placed) == 1 and placed[0].why == REASON_ONLY_NODE and not placed[0].service_tasks
             self.reach(LAST_NODE_FILLED, when=placed)
             is_miscounted = had_one_choice and counted == 1 and placed[0].node != e.asked_last
         if is_miscounted:

@@ -10,7 +10,7 @@ from ..api.objects import Network, Node, Service, Task, Volume
 from ..api.states import TaskState
 from ..api.values import Micros
 from ..checks.verdict import Handlers
-from ..store.chronicle import Chronicle
+from ..store.chronicle import StoreRecorder
 from ..trace.events import NodeChanged, ObjectChanged, ServiceChanged, StoreTurnedBack, TaskChanged
 from ..trace.recorder import Recorded
 
@@ -21,7 +21,7 @@ Watcher = Callable[[Any, Any], None]
 class Stored:
     """A copy of the store for the monitors. `watchers` are called before each write is applied to this copy."""
 
-    def __init__(self, recorder: Chronicle) -> None:
+    def __init__(self, recorder: StoreRecorder) -> None:
         self.tasks: dict[str, Task] = {}
         self.services: dict[str, Service] = {}
         self.nodes: dict[str, Node] = {}
@@ -58,7 +58,7 @@ class Stored:
 
     def _write(self, recorded: Recorded, kind: type, id: str, table: dict[str, Any]) -> None:
         self.now, self.last_index, self.index = recorded.at, self.index, recorded.event.index
-        new = self._chronicle.told(kind, id)
+        new = self._chronicle.last_recorded(kind, id)
         for watcher in self.watchers[kind]:
             watcher(table.get(id), new)
         self.written[id] = self.index

@@ -103,8 +103,8 @@ def _fails_to_start(task: Task, now: Snapshot) -> bool:
         container.behaviour.fail != "none"
         or not now.cluster.image_registry.has(container.image)
         or any((r.event.node, r.event.image) == (task.node_id, container.image) for r in now.events(PullDenied))
-        or bool(mounts.refused(container.mounts))
-        or any(container.behaviour.lacks(task.node_id.partition("~")[0], source) for source in sources)
+        or bool(mounts.first_error(container.mounts))
+        or any(container.behaviour.lacks_path(task.node_id.partition("~")[0], source) for source in sources)
         or any(task.id in engine.unmountable or task.id in engine.refused for engine in now.cluster.engines.values())
         or _unhealthy_after(container) is not None
     )

@@ -15,7 +15,7 @@ from typing import NamedTuple
 from ..batch.in_order import InOrder
 from ..batch.record import RunRecord
 from ..batch.time_limit import limited
-from ..errors import shell_word
+from ..errors import shell_quote
 from ..explore.shrink import minimal
 from ..runner.collector import collecting_seldom
 from ..scenario.run_spec import RunSpec
@@ -60,7 +60,7 @@ class StageResult(RunRecord):
 
     @property
     def command(self) -> str:
-        return f"swarmsim lab check {shell_word(self.file)} --stage {self.stage} --seeds {self.seed}"
+        return f"swarmsim lab check {shell_quote(self.file)} --stage {self.stage} --seeds {self.seed}"
 
 
 def check(

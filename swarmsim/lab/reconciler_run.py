@@ -13,7 +13,7 @@ from ..api.states import NodeState, TaskState
 from ..api.values import parse_duration
 from ..machine import SECOND, Outbox
 from ..manager.orchestrator.replicated import ReplicatedOrchestrator
-from ..manager.orchestrator.task import move_to, new_task
+from ..manager.orchestrator.task import new_task, set_desired_state
 from ..manager.orchestrator.waiting import Work
 from ..runner.live import Simulation
 from ..scenario.loader import Scenario
@@ -147,7 +147,7 @@ class StudentOrchestrator(ReplicatedOrchestrator):
 
     def _write(self, tx: Transaction, service: StoredService, slots: list[int], stop: list[str], out: Outbox) -> None:
         for id in stop:
-            move_to(id, TaskState.SHUTDOWN, out.cause)(tx)
+            set_desired_state(id, TaskState.SHUTDOWN, out.cause)(tx)
         for slot in slots[:MAX_CREATED]:
             tx.create(new_task(None, service, slot, "", tx.now, new_id(out.rng)))
 

@@ -47,10 +47,10 @@ class CsiManager(Machine):
     # -- stimuli --
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
         for node in self.store.nodes.values():
-            self._learn(node)
+            self._register_node(node)
         for id in self.store.volumes:
             self.queue.enqueue(id, 0, out.now)
-        self.queue.go_on(out)
+        self.queue.process_due(out)
         return None
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
@@ -60,22 +60,22 @@ class CsiManager(Machine):
             if type(obj) is Volume and change.kind is not REMOVE:
                 self.queue.enqueue(obj.id, 0, out.now)
             elif type(obj) is Node:
-                self._follow(obj, gone=change.kind is REMOVE)
-        self.queue.go_on(out)
+                self._on_node_change(obj, removed=change.kind is REMOVE)
+        self.queue.process_due(out)
         return None
 
     def on_timer(self, name: Any, out: Outbox) -> Handler:
-        self.queue.go_on(out)
+        self.queue.process_due(out)
         return None
 
-    def _follow(self, node: Node, gone: bool) -> None:
-        if gone:
+    def _on_node_change(self, node: Node, removed: bool) -> None:
+        if removed:
             for csi_ids in self._nodes.values():
                 csi_ids.pop(node.id, None)
         else:
-            self._learn(node)
+            self._register_node(node)
 
-    def _learn(self, node: Node) -> None:
+    def _register_node(self, node: Node) -> None:
         """Record the node's ID for each driver. IDs of drivers that it no longer reports are kept (`handleNode`)."""
         for info in node.description.csi if node.description is not None else ():
             self._nodes.setdefault(info.plugin, {})[node.id] = info.node_id
@@ -118,19 +118,19 @@ class CsiManager(Machine):
         updated, failed = False, []
         for status in volume.publish_status:
             try:
-                new = yield from self._step(volume, status, out)
+                new = yield from self._advance_status(volume, status, out)
                 updated = updated or new is not status
             except CsiError as error:
                 failed.append(status.node_id)
-                new = status.evolve(message=f"error {_doing(status)} volume: {error.text}")
+                new = status.evolve(message=f"error {_operation_name(status)} volume: {error.text}")
             if new is not None:
                 statuses.append(new)
         if updated:
-            yield out.update(lambda tx: _write(volume.id, tuple(statuses), tx))
+            yield out.update(lambda tx: _write_statuses(volume.id, tuple(statuses), tx))
         if failed:
             raise CsiError(f"error publishing or unpublishing to some nodes: {failed}")
 
-    def _step(
+    def _advance_status(
         self, volume: Volume, status: VolumePublishStatus, out: Outbox
     ) -> Generator[Any, Any, VolumePublishStatus | None]:
         """Return the status after calling the driver, None once unpublished, or `status` if no call is due."""
@@ -161,11 +161,11 @@ def _driver(volume: Volume) -> str:
     return volume.spec.driver.name
 
 
-def _doing(status: VolumePublishStatus) -> str:
+def _operation_name(status: VolumePublishStatus) -> str:
     return "publishing" if status.state is PublishState.PENDING_PUBLISH else "unpublishing"
 
 
-def _write(id: str, statuses: tuple[VolumePublishStatus, ...], tx: Any) -> None:
+def _write_statuses(id: str, statuses: tuple[VolumePublishStatus, ...], tx: Any) -> None:
     volume: Volume | None = tx.get(Volume, id)
     if volume is not None:
         tx.update(volume.evolve(publish_status=statuses))

@@ -62,7 +62,7 @@ class AllDrivers:
 NO_DRIVERS = NoDrivers()
 
 
-def value_of(secret: Secret, task: Task, drivers: SecretDrivers) -> SecretValue:
+def fetch_secret_value(secret: Secret, task: Task, drivers: SecretDrivers) -> SecretValue:
     """Get a value from the driver. Raise `DriverError` if that fails or the size is invalid.
 
     The size limits are those of SwarmKit's `validation.ValidateSecretPayload`.

@@ -18,7 +18,7 @@ from ..store.memory_store import MemoryStore
 GOSSIP = "networking:gossip"
 SUBSYSTEMS = (GOSSIP, "networking:ipsec")
 KEYS_PER_SUBSYSTEM = 3
-ROTATION: Micros = 12 * 3600 * SECOND
+ROTATION_INTERVAL: Micros = 12 * 3600 * SECOND
 MAX_LAMPORT_START = 65_535
 
 
@@ -34,10 +34,10 @@ class KeyManager(Machine):
         self.subsystems = subsystems
 
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
-        out.set_timer("rotate", ROTATION)
+        out.set_timer("rotate", ROTATION_INTERVAL)
         cluster = self.store.cluster
         if cluster is not None and not cluster.network_keys:
-            return self._write(self._first_keys, out)
+            return self._write(self._with_initial_keys, out)
         return None
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
@@ -45,8 +45,8 @@ class KeyManager(Machine):
         return None
 
     def on_timer(self, name: Any, out: Outbox) -> Handler:
-        out.set_timer("rotate", ROTATION)
-        return self._write(rotated, out)
+        out.set_timer("rotate", ROTATION_INTERVAL)
+        return self._write(with_rotated_keys, out)
 
     def _write(self, transform: Any, out: Outbox) -> Generator[Any, Any, None]:
         def change(tx: Any) -> None:
@@ -55,11 +55,11 @@ class KeyManager(Machine):
 
         yield out.update(change)
 
-    def _first_keys(self, cluster: Cluster, out: Outbox) -> Cluster:
-        return first_keys(cluster, out, self.subsystems)
+    def _with_initial_keys(self, cluster: Cluster, out: Outbox) -> Cluster:
+        return with_initial_keys(cluster, out, self.subsystems)
 
 
-def first_keys(cluster: Cluster, out: Outbox, subsystems: tuple[str, ...] = SUBSYSTEMS) -> Cluster:
+def with_initial_keys(cluster: Cluster, out: Outbox, subsystems: tuple[str, ...] = SUBSYSTEMS) -> Cluster:
     """Return the cluster with three keys per subsystem, oldest first, starting at a random Lamport time."""
     lamport = out.rng.randint(0, MAX_LAMPORT_START)
     keys = []
@@ -70,7 +70,7 @@ def first_keys(cluster: Cluster, out: Outbox, subsystems: tuple[str, ...] = SUBS
     return cluster.evolve(network_keys=tuple(keys), lamport=lamport)
 
 
-def rotated(cluster: Cluster, out: Outbox) -> Cluster:
+def with_rotated_keys(cluster: Cluster, out: Outbox) -> Cluster:
     """Return the cluster with the oldest key of each subsystem replaced by a new one."""
     lamport, keys = cluster.lamport, []
     for subsystem in dict.fromkeys(key.subsystem for key in cluster.network_keys):

@@ -23,7 +23,7 @@ from .component import START_ORDER, STOP_ORDER
 from .validation import PREDEFINED
 
 #: Creates the component with the given name, or returns None if there is no such component.
-Factory = Callable[[str], Machine | None]
+ComponentFactory = Callable[[str], Machine | None]
 
 
 class Manager(Machine):
@@ -35,7 +35,7 @@ class Manager(Machine):
         node_id: str,
         store: MemoryStore,
         spec: ClusterSpec,
-        make: Factory,
+        make: ComponentFactory,
         organisation: str = "",
         more: tuple[str, ...] = (),
     ) -> None:
@@ -64,13 +64,13 @@ class Manager(Machine):
     def start_components(self, out: Outbox) -> None:
         for name in (*START_ORDER, *self.more):
             if name in self.running:  # never stopped after an earlier leadership, so a second instance starts
-                name = self._beside(name)
+                name = self._next_instance_name(name)
             machine = self.make(name)
             if machine is not None:
                 self.running[name] = None
                 out.spawn(name, machine, {})
 
-    def _beside(self, name: str) -> str:
+    def _next_instance_name(self, name: str) -> str:
         """Return the name for another instance of a running component, such as `jobs_orchestrator.2`."""
         return f"{name}.{1 + sum(other.partition('.')[0] == name for other in self.running)}"
 
@@ -95,7 +95,7 @@ class Manager(Machine):
             tx.create(cluster.evolve(id=self.organisation or cluster.id))
         if tx.get(Node, self.node_id) is None:
             spec = NodeSpec(desired_role=NodeRole.MANAGER)
-            tx.create(Node(self.node_id, spec, certificate=_own_certificate(self.node_id, self.organisation)))
+            tx.create(Node(self.node_id, spec, certificate=_founder_certificate(self.node_id, self.organisation)))
             tx.create(Network(new_id(out.rng), NetworkSpec("ingress", ingress=True)))
         for name in ("bridge", "host"):
             network = Network(new_id(out.rng), predefined_spec(name), predefined=True)
@@ -105,7 +105,7 @@ class Manager(Machine):
                 continue  # the first leader created it
 
 
-def _own_certificate(host: str, organisation: str) -> Certificate:
+def _founder_certificate(host: str, organisation: str) -> Certificate:
     """Return the certificate that the first manager issues to itself."""
     return Certificate(role=NodeRole.MANAGER, issuer=first_root(host).signer.name, organisation=organisation)
 

@@ -18,16 +18,16 @@ from ..raft.membership import ConfChange, ConfChangeType, ConfChangeV2
 from ..raft.messages import NONE
 from ..raft.raft import RawNode
 
-DIAL_BACK: Micros = 5 * SECOND
-TRANSFER_LIMIT: Micros = 25 * SECOND
+DIAL_BACK_TIMEOUT: Micros = 5 * SECOND
+TRANSFER_TIMEOUT: Micros = 25 * SECOND
 TRANSFER_POLL: Micros = 100 * MILLISECOND
 
-CHANGES = (ConfChangeType.ADD_NODE, ConfChangeType.REMOVE_NODE, ConfChangeType.UPDATE_NODE)
+VALID_CHANGE_TYPES = (ConfChangeType.ADD_NODE, ConfChangeType.REMOVE_NODE, ConfChangeType.UPDATE_NODE)
 
 NOT_A_MEMBER = ApiError("FailedPrecondition", "raft: node is not yet part of a raft cluster")
 CANNOT_REMOVE = "raft: member cannot be removed, because removing it may result in loss of quorum"
 UNREACHABLE = "could not connect to prospective new cluster member using its advertised address"
-NO_WAY = "received context error while waiting for new LB policy update: context deadline exceeded"  # grpc-go
+DIAL_TIMED_OUT = "received context error while waiting for new LB policy update: context deadline exceeded"  # grpc-go
 
 
 class Member(NamedTuple):
@@ -37,7 +37,7 @@ class Member(NamedTuple):
     host: str
 
 
-class Group(NamedTuple):
+class MembershipSnapshot(NamedTuple):
     """The membership data in a snapshot, in addition to the Raft core's own configuration."""
 
     members: tuple[tuple[int, Member], ...]
@@ -61,7 +61,7 @@ class RaftMember(Protocol):
     def transfer(self, to: int, out: Outbox) -> None: ...
 
 
-class Membership:
+class RaftMembership:
     """The members by Raft ID, and the removed IDs, which may never be used again."""
 
     def __init__(self, raft: RaftMember, members: Iterable[tuple[int, Member]]) -> None:
@@ -70,7 +70,7 @@ class Membership:
         self.removed: dict[int, str] = {}  # Raft ID -> the host that the member was on
         self._requests: deque[tuple[Call, Any]] = deque()
         self._serving = False
-        self._awaited: tuple[int, Call, Callable[[], Any]] | None = None  # (Raft ID, call, response factory)
+        self._pending_change: tuple[int, Call, Callable[[], Any]] | None = None  # (Raft ID, call, response factory)
 
     # -- queries --
     def host(self, id: int) -> str:
@@ -79,14 +79,14 @@ class Membership:
 
     def hosts(self) -> tuple[str, ...]:
         """Return the hosts of the current members."""
-        return tuple(member.host for member in self.in_force())
+        return tuple(member.host for member in self.current_members())
 
-    def in_force(self) -> tuple[Member, ...]:
+    def current_members(self) -> tuple[Member, ...]:
         """Return the members that are in the Raft core's current configuration."""
         return tuple(self.members[id] for id in self.raft.raw.progress if id in self.members)
 
     def node_ids(self) -> tuple[str, ...]:
-        return tuple(member.node_id for member in self.in_force())
+        return tuple(member.node_id for member in self.current_members())
 
     def find(self, host: str) -> int:
         """Return the Raft ID of the newest member on a host. A host that lost its disk and rejoined has two IDs."""
@@ -108,10 +108,10 @@ class Membership:
         return tuple((self.members[id].node_id, id == self.raft.id or self.raft.is_active(id)) for id in ids)
 
     # -- snapshots and applied entries --
-    def save(self) -> Group:
-        return Group(tuple(self.members.items()), tuple(self.removed.items()))
+    def save(self) -> MembershipSnapshot:
+        return MembershipSnapshot(tuple(self.members.items()), tuple(self.removed.items()))
 
-    def restore(self, group: Group) -> None:
+    def restore(self, group: MembershipSnapshot) -> None:
         self.members = dict(group.members)
         self.removed = dict(group.removed)
 
@@ -152,25 +152,29 @@ class Membership:
             return "membership: can't add node to cluster, node id is a duplicate"
         if change.type in (ConfChangeType.REMOVE_NODE, ConfChangeType.UPDATE_NODE) and not is_member:
             return "membership: member not found in cluster list"
-        if change.type not in CHANGES:
+        if change.type not in VALID_CHANGE_TYPES:
             return "membership: ConfChange type should be either AddNode, RemoveNode or UpdateNode"
         if change.type is not ConfChangeType.REMOVE_NODE and not isinstance(change.context, Member):
             return "membership: cannot unmarshal configuration change"
         return ""
 
-    def applied(self, change: ConfChange | ConfChangeV2 | None, out: Outbox) -> None:
+    def on_change_applied(self, change: ConfChange | ConfChangeV2 | None, out: Outbox) -> None:
         """Reply to the call that is waiting for this change, if there is one."""
-        if self._awaited is None or not isinstance(change, ConfChange) or self._awaited[0] != change.node_id:
+        if (
+            self._pending_change is None
+            or not isinstance(change, ConfChange)
+            or self._pending_change[0] != change.node_id
+        ):
             return
-        _, call, answer = self._awaited
-        self._awaited = None
+        _, call, answer = self._pending_change
+        self._pending_change = None
         out.reply(call, answer())
 
     def lost_leadership(self, out: Outbox) -> None:
         """Fail the call that is waiting for a change, although the change may still commit."""
-        if self._awaited is not None:
-            out.fail(self._awaited[1], LeadershipLost())
-            self._awaited = None
+        if self._pending_change is not None:
+            out.fail(self._pending_change[1], LeadershipLost())
+            self._pending_change = None
 
     # -- requests --
     def serve(self, call: Call, request: Any, out: Outbox) -> None:
@@ -184,12 +188,12 @@ class Membership:
         while self._requests:
             call, request = self._requests.popleft()
             try:
-                yield from self._answer(call, request, out)
+                yield from self._handle_request(call, request, out)
             except ApiError as error:
                 out.fail(call, error)
         self._serving = False
 
-    def _answer(self, call: Call, request: Any, out: Outbox) -> Generator[Any, Any, None]:
+    def _handle_request(self, call: Call, request: Any, out: Outbox) -> Generator[Any, Any, None]:
         if type(request) is TransferLeadership:
             yield from self._transfer(call, out)
             out.reply(call, None)
@@ -205,10 +209,12 @@ class Membership:
     def _join(self, call: Call, request: JoinRequest, out: Outbox) -> Generator[Any, Any, None]:
         """Dial the node back, then add it. A known node gets its old ID, and its address is updated if necessary."""
         try:
-            yield out.call(Address(request.addr, "api"), KeepAlive(), DIAL_BACK)
+            yield out.call(Address(request.addr, "api"), KeepAlive(), DIAL_BACK_TIMEOUT)
         except ApiError as error:
             reason = (
-                dial_error(error, request.addr) if error.code != "DeadlineExceeded" else ApiError(error.code, NO_WAY)
+                dial_error(error, request.addr)
+                if error.code != "DeadlineExceeded"
+                else ApiError(error.code, DIAL_TIMED_OUT)
             )
             raise ApiError(error.code, f"{UNREACHABLE}: {reason}") from None
         member = Member(request.node_id, request.addr)
@@ -219,7 +225,7 @@ class Membership:
         kind = ConfChangeType.ADD_NODE if id == NONE else ConfChangeType.UPDATE_NODE
         id = self._free_id(out) if id == NONE else id
         change = ConfChange(kind, id, context=member)
-        yield from self._change(call, change, lambda: JoinResponse(id, tuple(self.members.items())), out)
+        yield from self._propose_and_wait(call, change, lambda: JoinResponse(id, tuple(self.members.items())), out)
 
     def _free_id(self, out: Outbox) -> int:
         """Return a random Raft ID that has never been used."""
@@ -234,17 +240,17 @@ class Membership:
             raise ApiError("Unknown", "raft: member unknown")
         if not self.can_remove(request.node_id):
             raise ApiError("Unknown", CANNOT_REMOVE)
-        yield from self._change(call, ConfChange(ConfChangeType.REMOVE_NODE, id), lambda: None, out)
+        yield from self._propose_and_wait(call, ConfChange(ConfChangeType.REMOVE_NODE, id), lambda: None, out)
 
-    def _change(
+    def _propose_and_wait(
         self, call: Call, change: ConfChange, answer: Callable[[], Any], out: Outbox
     ) -> Generator[Any, Any, None]:
         """Propose a change, and block later requests until it is applied or the call fails."""
-        self._awaited = (change.node_id, call, answer)
+        self._pending_change = (change.node_id, call, answer)
         self.raft.propose_change(change, out)
-        while self._awaited is not None:
+        while self._pending_change is not None:
             if out.now > call.deadline:
-                self._awaited = None
+                self._pending_change = None
                 raise ApiError("DeadlineExceeded", "context deadline exceeded")
             yield out.sleep(TRANSFER_POLL // 10)
 
@@ -257,7 +263,7 @@ class Membership:
         if peer == NONE:
             raise ApiError("Unknown", "raft: no elected cluster leader")
         raft.transfer(peer, out)
-        deadline = min(out.now + TRANSFER_LIMIT, call.deadline)
+        deadline = min(out.now + TRANSFER_TIMEOUT, call.deadline)
         while raft.raw.leader_id in (NONE, raft.id):
             if out.now >= deadline:
                 raise ApiError("DeadlineExceeded", "context deadline exceeded")

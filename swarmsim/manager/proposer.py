@@ -15,7 +15,7 @@ from ..api.states import Component
 from ..errors import ApiError, LeadershipLost
 from ..machine import SECOND, Micros
 from ..store.actions import Proposal
-from ..store.memory_store import COMPONENT_OF, MemoryStore
+from ..store.memory_store import COMPONENT_BY_MACHINE, MemoryStore
 from ..store.transaction import Transaction
 
 #: memory.go `MaxChangesPerTransaction`.
@@ -27,17 +27,17 @@ TOO_LARGE = "raft: raft message is too large and can't be sent"
 #: A leader that holds the lock for longer transfers leadership (memory.go `WedgeTimeout`, raft.go `Run`).
 WEDGE_TIMEOUT: Micros = 30 * SECOND
 
-Done = Callable[[Any, Exception | None, int], None]  # result, error, cause
+WriteCallback = Callable[[Any, Exception | None, int], None]  # result, error, cause
 Propose = Callable[[Proposal, int, Callable[[int], None]], None]  # proposal, cause, on_commit(cause)
 
 
-class Job:
+class PendingWrite:
     """An `Update` (if `single`) or a `Batch` that is waiting for the lock or holding it."""
 
     __slots__ = ("cause", "changes", "component", "done", "position", "results", "single")
 
     def __init__(
-        self, changes: list[Callable[[Any], Any]], single: bool, component: Component, cause: int, done: Done
+        self, changes: list[Callable[[Any], Any]], single: bool, component: Component, cause: int, done: WriteCallback
     ) -> None:
         self.changes = changes
         self.single = single
@@ -56,46 +56,46 @@ class Proposer:
         self.propose = propose
         self.clock = clock
         self.leading = False
-        self._queue: deque[Job] = deque()
-        self._holder: Job | None = None
+        self._queue: deque[PendingWrite] = deque()
+        self._holder: PendingWrite | None = None
         self._held_since: Micros = 0
-        self._handing_on = False
+        self._granting = False
 
     # -- acquiring the lock --
-    def update(self, machine: str, change: Callable[[Any], Any], cause: int, done: Done) -> None:
-        self._submit(Job([change], True, component_of(machine), cause, done))
+    def update(self, machine: str, change: Callable[[Any], Any], cause: int, done: WriteCallback) -> None:
+        self._submit(PendingWrite([change], True, component_of(machine), cause, done))
 
-    def batch(self, machine: str, changes: list[Callable[[Any], Any]], cause: int, done: Done) -> None:
-        self._submit(Job(changes, False, component_of(machine), cause, done))
+    def batch(self, machine: str, changes: list[Callable[[Any], Any]], cause: int, done: WriteCallback) -> None:
+        self._submit(PendingWrite(changes, False, component_of(machine), cause, done))
 
-    def _submit(self, write: Job) -> None:
+    def _submit(self, write: PendingWrite) -> None:
         self._queue.append(write)
         if self._holder is None:
-            self._next()
+            self._grant_lock()
 
-    def _next(self) -> None:
+    def _grant_lock(self) -> None:
         """Give the lock to the oldest write. This loops because many writes in a row may have nothing to propose."""
-        if self._handing_on:
+        if self._granting:
             return
-        self._handing_on = True
+        self._granting = True
         try:
             while self._holder is None and self._queue:
                 self._holder = self._queue.popleft()
                 self._held_since = self.clock()
                 self._run(self._holder)
         finally:
-            self._handing_on = False
+            self._granting = False
 
     @property
-    def held(self) -> bool:
+    def is_locked(self) -> bool:
         return self._holder is not None
 
-    def wedged(self, now: Micros) -> bool:
+    def is_wedged(self, now: Micros) -> bool:
         """Return whether one transaction has held the lock for more than 30 s (memory.go `Wedged`)."""
         return self._holder is not None and now - self._held_since > WEDGE_TIMEOUT
 
     # -- holding the lock --
-    def _run(self, write: Job) -> None:
+    def _run(self, write: PendingWrite) -> None:
         """Run the write's changes until the transaction is full or none are left, then propose the transaction."""
         tx = Transaction(self.store, self.clock(), write.cause)
         while write.position < len(write.changes) and not _is_full(tx):
@@ -116,12 +116,12 @@ class Proposer:
             return self._finish(write, None, ApiError("Unknown", TOO_LARGE), write.cause)
         try:
             # This can fail, because the Raft core may have stepped down without reporting it yet.
-            self.propose(Proposal(tuple(tx.actions), write.component, write.single), write.cause, self._committed)
+            self.propose(Proposal(tuple(tx.actions), write.component, write.single), write.cause, self._on_committed)
         except ApiError as error:
             self._finish(write, None, error, write.cause)
         return None
 
-    def _committed(self, cause: int) -> None:
+    def _on_committed(self, cause: int) -> None:
         """Continue or finish the lock holder's write, whose proposal has been applied to the store."""
         write = self._holder
         assert write is not None, "a commit without a proposal that waits"
@@ -129,20 +129,20 @@ class Proposer:
             # A batch releases the lock between its transactions, so that other writers can interleave.
             self._queue.append(write)
             self._holder = None
-            self._next()
+            self._grant_lock()
         else:
             self._finish(write, write.results[0] if write.single else write.results, None, cause)
 
-    def _finish(self, write: Job, result: Any, error: Exception | None, cause: int) -> None:
+    def _finish(self, write: PendingWrite, result: Any, error: Exception | None, cause: int) -> None:
         self._holder = None
         write.done(result, error, cause)
-        self._next()
+        self._grant_lock()
 
     # -- leadership --
-    def gained(self) -> None:
+    def on_leadership_gained(self) -> None:
         self.leading = True
 
-    def lost(self) -> None:
+    def on_leadership_lost(self) -> None:
         """Fail every waiting write. As in raft.go, this must happen before any further entry is applied."""
         self.leading = False
         waiting = ([self._holder] if self._holder else []) + list(self._queue)
@@ -158,4 +158,4 @@ def _is_full(tx: Transaction) -> bool:
 
 def component_of(machine: str) -> Component:
     """Return the component for a machine name, ignoring an instance suffix as in `jobs_orchestrator.2`."""
-    return COMPONENT_OF.get(machine.partition(".")[0], Component.ORCHESTRATOR)
+    return COMPONENT_BY_MACHINE.get(machine.partition(".")[0], Component.ORCHESTRATOR)

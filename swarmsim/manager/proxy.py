@@ -18,18 +18,18 @@ NO_LEADER = (
     "The swarm does not have a leader. It's possible that too few managers are online. "
     "Make sure more than half of the managers are online."
 )
-POLL: Micros = SECOND
-RETRY_POLL: Micros = SECOND // 2
+LEADER_POLL_INTERVAL: Micros = SECOND
+RETRY_POLL_INTERVAL: Micros = SECOND // 2
 LOST_QUORUM_TICKS = 10
 
 #: Requests that open a stream. The proxy leaves retrying them to the client.
-STREAMS = (SessionRequest, AssignmentsRequest)
+STREAM_REQUESTS = (SessionRequest, AssignmentsRequest)
 
 #: gRPC service -> the machine that serves it on the leader.
 SERVED_BY = {"control": "controlapi", "dispatcher": "dispatcher", "ca": "ca", "membership": "raft"}
 
 
-class Leadership(Protocol):
+class LeaderSource(Protocol):
     """The part of the manager's Raft node that the proxy uses."""
 
     ticks_without_leader: int
@@ -41,7 +41,7 @@ class Leadership(Protocol):
     def is_leader(self) -> bool: ...
 
 
-class NotYet:
+class NoRaftNode:
     """A stand-in for the Raft node while a manager is joining or shutting down. It never has a leader."""
 
     ticks_without_leader = 0
@@ -52,13 +52,13 @@ class NotYet:
 
 
 class Proxy(Machine):
-    def __init__(self, node: str, raft: Leadership) -> None:
+    def __init__(self, node: str, raft: LeaderSource) -> None:
         self.node = node
         self.raft = raft
         self._relays: dict[str, str] = {}  # agent's host -> the leader to which its session is forwarded
         self.waiting: dict[tuple[Address, int], Call] = {}  # the calls that are waiting for a leader
 
-    def take_over(self, sessions: Mapping[str, tuple[str, str]], leader: str) -> None:
+    def adopt_sessions(self, sessions: Mapping[str, tuple[str, str]], leader: str) -> None:
         """Start relaying the sessions of a pre-formed cluster whose agents are connected to this manager."""
         if leader != self.node:
             self._relays = {host: leader for host, (_, manager) in sessions.items() if manager == self.node}
@@ -67,12 +67,12 @@ class Proxy(Machine):
         if type(call.request) is KeepAlive:
             out.reply(call, True)  # this manager listens, though its Raft member may not have started yet
         elif type(call.request) is Forwarded:
-            out.fail(call, self._astray(call))
+            out.fail(call, self._misdirected_error(call))
         else:
             out.start(self._pass_on(call, out))
         return None
 
-    def _astray(self, call: Call) -> ApiError:
+    def _misdirected_error(self, call: Call) -> ApiError:
         """Return the error for a forwarded call, when this manager is not the leader or is still starting as one."""
         if self.raft.leader_host() == self.node:
             return ApiError("Aborted", f"{call.service} is stopped")
@@ -80,27 +80,27 @@ class Proxy(Machine):
 
     def _pass_on(self, call: Call, out: Outbox) -> Generator[Any, Any, None]:
         try:
-            answer = yield from self._ask_leader(call, out)
+            answer = yield from self._forward_with_retry(call, out)
         except ApiError as error:
             out.fail(call, error)
             return
         out.reply(call, answer)
 
-    def _ask_leader(self, call: Call, out: Outbox) -> Generator[Any, Any, Any]:
-        leader = yield from self._leader(call, out)
+    def _forward_with_retry(self, call: Call, out: Outbox) -> Generator[Any, Any, Any]:
+        leader = yield from self._await_leader(call, out)
         try:
-            return (yield from self._ask(leader, call, out))
+            return (yield from self._forward(leader, call, out))
         except ApiError as error:
-            if "connection error" not in error.text or type(call.request) in STREAMS:
+            if "connection error" not in error.text or type(call.request) in STREAM_REQUESTS:
                 raise
-        leader = yield from self._healthy_leader(call, out)
-        return (yield from self._ask(leader, call, out))
+        leader = yield from self._await_healthy_leader(call, out)
+        return (yield from self._forward(leader, call, out))
 
-    def _healthy_leader(self, call: Call, out: Outbox) -> Generator[Any, Any, str]:
+    def _await_healthy_leader(self, call: Call, out: Outbox) -> Generator[Any, Any, str]:
         """Poll every 500 ms after a broken connection, until a leader's Raft member passes a health check."""
         while True:
-            yield out.sleep(RETRY_POLL)
-            leader = yield from self._leader(call, out)
+            yield out.sleep(RETRY_POLL_INTERVAL)
+            leader = yield from self._await_leader(call, out)
             if leader == self.node:
                 return leader
             try:
@@ -110,7 +110,7 @@ class Proxy(Machine):
                 if out.now >= call.deadline:
                     raise ApiError("DeadlineExceeded", "context deadline exceeded") from None
 
-    def _ask(self, leader: str, call: Call, out: Outbox) -> Generator[Any, Any, Any]:
+    def _forward(self, leader: str, call: Call, out: Outbox) -> Generator[Any, Any, Any]:
         served_by = SERVED_BY[call.service]
         if leader == self.node and served_by == call.service:
             raise ApiError("Aborted", f"{served_by} is stopped")
@@ -121,7 +121,7 @@ class Proxy(Machine):
             self._relays[call.src.node] = leader
         return answer
 
-    def _leader(self, call: Call, out: Outbox) -> Generator[Any, Any, str]:
+    def _await_leader(self, call: Call, out: Outbox) -> Generator[Any, Any, str]:
         """Wait for a leader until the call's deadline. Fail immediately if the quorum is considered lost."""
         while True:
             leader = self.raft.leader_host()
@@ -129,9 +129,9 @@ class Proxy(Machine):
                 return leader
             if self.raft.ticks_without_leader > LOST_QUORUM_TICKS:
                 raise ApiError("Unknown", NO_LEADER)
-            is_last_poll = out.now + POLL > call.deadline
+            is_last_poll = out.now + LEADER_POLL_INTERVAL > call.deadline
             self.waiting[call.src, call.id] = call
-            yield out.sleep(max(call.deadline - out.now, 0) if is_last_poll else POLL)
+            yield out.sleep(max(call.deadline - out.now, 0) if is_last_poll else LEADER_POLL_INTERVAL)
             self.waiting.pop((call.src, call.id), None)
             if is_last_poll:
                 raise ApiError("DeadlineExceeded", "context deadline exceeded")

@@ -26,32 +26,32 @@ class ClockedRaftNode(RaftNode):
     """A `RaftNode` that counts ticks lazily. While heartbeats are skipped, `_wake` does the counting instead."""
 
     #: The time up to which ticks have been added to the core.
-    _counted: Micros = 0
-    _led_at: Micros = 0  # when this member last had a leader
-    _armed: Micros = -1  # when the tick timer fires, or -1 if unknown
+    _counted_until: Micros = 0
+    _leader_seen_at: Micros = 0  # when this member last had a leader
+    _timer_at: Micros = -1  # when the tick timer fires, or -1 if unknown
 
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
-        self._counted = out.now
+        self._counted_until = out.now
         return super().on_start(saved, out)
 
     def on_timer(self, name: Any, out: Outbox) -> Handler:
-        self._armed = -1
-        if self._pumping:
-            self._owed_tick = True
+        self._timer_at = -1
+        if self._processing_ready:
+            self._tick_pending = True
             return None
         self._tick(out)
-        self._pump(out)
+        self._process_ready(out)
         self._last_tick = out.now
-        if self._settled(out):
-            self._doze(out)
+        if self._can_skip_heartbeats(out):
+            self._start_skipping(out)
         return None
 
     def election_deadline(self, next_tick: Micros | None) -> Micros | None:
         """Return the election deadline. `next_tick` is ignored, because the timer fires only for active ticks."""
-        return super().election_deadline(self._counted + self.tick)
+        return super().election_deadline(self._counted_until + self.tick)
 
     # -- counting --
-    def _idle(self) -> int:
+    def _idle_ticks(self) -> int:
         """Return the number of ticks before the next active tick."""
         raw = self.raw
         if raw.role is LEADER:
@@ -63,65 +63,65 @@ class ClockedRaftNode(RaftNode):
             return max(min(until_heartbeat, until_check) - 1, 0)
         return max(raw.randomized_election_timeout - raw.election_elapsed - 1, 0)
 
-    def _due(self) -> Micros:
+    def _next_active_tick(self) -> Micros:
         """Return the time of the next active tick, assuming that nothing happens before it."""
-        return self._counted + (self._idle() + 1) * self.tick
+        return self._counted_until + (self._idle_ticks() + 1) * self.tick
 
-    def _count(self, now: Micros) -> None:
+    def _count_ticks(self, now: Micros) -> None:
         """Add the elapsed idle ticks to the core's counters. An active tick is left for `_tick` to run."""
-        if self._dozing_since is not None:
+        if self._skipping_since is not None:
             return
-        ticks = min((now - self._counted) // self.tick, self._idle())
-        self._counted = now
+        ticks = min((now - self._counted_until) // self.tick, self._idle_ticks())
+        self._counted_until = now
         raw = self.raw
         raw.election_elapsed += ticks
         if raw.role is LEADER:
             raw.heartbeat_elapsed += ticks
         if raw.leader_id:
-            self._led_at = now
+            self._leader_seen_at = now
         timeout = raw.config.election_tick * self.tick
-        self.ticks_without_leader = (now - self._led_at) * ELECTION_TICKS // timeout
+        self.ticks_without_leader = (now - self._leader_seen_at) * ELECTION_TICKS // timeout
 
     def _tick(self, out: Outbox) -> None:
-        if self._due() <= out.now:
-            self._count(out.now)
+        if self._next_active_tick() <= out.now:
+            self._count_ticks(out.now)
             super()._tick(out)
 
     # -- overrides that count the elapsed ticks before the core's counters are used --
     def _step(self, rpc: Any, out: Outbox) -> None:
-        self._count(out.now)
+        self._count_ticks(out.now)
         super()._step(rpc, out)
 
-    def _ask(self, stimulus: Callable[[RawNode], None], out: Outbox) -> None:
-        self._count(out.now)
-        super()._ask(stimulus, out)
+    def _call_core(self, stimulus: Callable[[RawNode], None], out: Outbox) -> None:
+        self._count_ticks(out.now)
+        super()._call_core(stimulus, out)
 
     def _after_persist(self, ready: Any, out: Outbox) -> None:
-        self._count(out.now)
+        self._count_ticks(out.now)
         super()._after_persist(ready, out)
 
-    def _pump(self, out: Outbox) -> None:
-        self._count(out.now)
-        super()._pump(out)
-        self._arm(out)
+    def _process_ready(self, out: Outbox) -> None:
+        self._count_ticks(out.now)
+        super()._process_ready(out)
+        self._arm_timer(out)
 
-    def _arm(self, out: Outbox) -> None:
+    def _arm_timer(self, out: Outbox) -> None:
         """Make sure that the timer fires by the next active tick. Firing too early is harmless."""
-        if self._dozing_since is not None or not (self.raw.promotable() or self.raw.role is LEADER):
+        if self._skipping_since is not None or not (self.raw.promotable() or self.raw.role is LEADER):
             return
-        due = max(self._due(), out.now)
-        if self._armed < out.now or due < self._armed:
-            self._armed = due
+        due = max(self._next_active_tick(), out.now)
+        if self._timer_at < out.now or due < self._timer_at:
+            self._timer_at = due
             out.set_timer("tick", due - out.now)
 
     # -- skipping heartbeats: `_wake` counts the ticks since `_last_tick` --
-    def _doze(self, out: Outbox) -> None:
-        self._count(out.now)
+    def _start_skipping(self, out: Outbox) -> None:
+        self._count_ticks(out.now)
         self._last_tick = out.now
-        super()._doze(out)
+        super()._start_skipping(out)
 
     def _wake(self, out: Outbox) -> None:
         super()._wake(out)
-        self._counted = out.now
-        self._armed = -1
-        self._arm(out)
+        self._counted_until = out.now
+        self._timer_at = -1
+        self._arm_timer(out)

@@ -20,7 +20,7 @@ from ..errors import ApiError
 from ..machine import Outbox
 from ..store.memory_store import MemoryStore
 
-Serving = Generator[Any, Any, Any]
+PendingResponse = Generator[Any, Any, Any]
 
 
 class ResourceAllocator:
@@ -31,7 +31,7 @@ class ResourceAllocator:
             DetachNetwork: self.detach,
         }
 
-    def attach(self, request: AttachNetwork, out: Outbox) -> Serving:
+    def attach(self, request: AttachNetwork, out: Outbox) -> PendingResponse:
         """Create an attachment task and return its ID, which is also the attachment's ID."""
         reference = request.network
         network: Network | None = self.store.networks.get(reference) or self.store.by_name(Network, reference)
@@ -47,7 +47,7 @@ class ResourceAllocator:
 
         return (yield out.update(change))
 
-    def detach(self, request: DetachNetwork, out: Outbox) -> Serving:
+    def detach(self, request: DetachNetwork, out: Outbox) -> PendingResponse:
         id = request.attachment_id
         if not id:
             raise ApiError("InvalidArgument", "invalid argument")

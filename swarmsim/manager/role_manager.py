@@ -19,8 +19,8 @@ from ..store.actions import REMOVE
 from ..store.memory_store import MemoryStore
 from .membership import Member
 
-RETRY: Micros = 5 * SECOND
-REMOVAL_LIMIT: Micros = 5 * SECOND
+RETRY_INTERVAL: Micros = 5 * SECOND
+REMOVAL_TIMEOUT: Micros = 5 * SECOND
 
 
 class RoleManager(Machine):
@@ -50,7 +50,7 @@ class RoleManager(Machine):
             if self.store.get(Node, member.node_id) is None:
                 self._removing[member.node_id] = out.cause
         self._queue = [(node.id, out.cause) for node in self.store.nodes.values()]
-        return self._work(list(self._removing), out)
+        return self._process(list(self._removing), out)
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
         assert type(message) is Committed, f"a role manager got {message!r}"
@@ -65,18 +65,18 @@ class RoleManager(Machine):
                 deleted.append(change.new.id)
             else:
                 self._queue.append((change.new.id, cause))
-        return self._work(deleted, out) if self._queue or deleted else None
+        return self._process(deleted, out) if self._queue or deleted else None
 
     def on_timer(self, name: Any, out: Outbox) -> Handler:
         self._ticking = False
         self._queue += self._pending.items()
-        return self._work(list(self._removing), out)
+        return self._process(list(self._removing), out)
 
-    def _work(self, deleted: list[str], out: Outbox) -> Generator[Any, Any, None]:
+    def _process(self, deleted: list[str], out: Outbox) -> Generator[Any, Any, None]:
         """Remove the deleted nodes from the Raft group, then reconcile the roles of the queued nodes."""
         for id in deleted:
             out.cause = self._removing[id]
-            if (yield from self._out_of_the_group(id, out)):
+            if (yield from self._remove_member(id, out)):
                 del self._removing[id]
         queue, self._queue = self._queue, []
         for id, cause in queue:
@@ -84,7 +84,7 @@ class RoleManager(Machine):
             yield from self._reconcile(id, cause, out)
         if (self._pending or self._removing) and not self._ticking:
             self._ticking = True  # like a Go ticker, the timer is not postponed by later events
-            out.set_timer("retry", RETRY)
+            out.set_timer("retry", RETRY_INTERVAL)
 
     def _reconcile(self, id: str, cause: int, out: Outbox) -> Generator[Any, Any, None]:
         node: Node | None = self.store.get(Node, id)
@@ -94,7 +94,7 @@ class RoleManager(Machine):
         self._pending.setdefault(id, cause)
         if node.spec.desired_role is NodeRole.WORKER and any(m.node_id == id for m in self.members()):
             # The role is written at a later event or retry, once the node has left the group.
-            yield from self._out_of_the_group(id, out)
+            yield from self._remove_member(id, out)
             return
         try:
             yield out.update(lambda tx: _set_role(tx, id))
@@ -104,7 +104,7 @@ class RoleManager(Machine):
             return  # the timer retries it
         self._pending.pop(id, None)
 
-    def _out_of_the_group(self, id: str, out: Outbox) -> Generator[Any, Any, bool]:
+    def _remove_member(self, id: str, out: Outbox) -> Generator[Any, Any, bool]:
         """Try to remove a node from the Raft group, and return whether it is now outside the group.
 
         The leadership transfer and the removal share one timeout.
@@ -114,11 +114,11 @@ class RoleManager(Machine):
             return True
         if not self.can_remove(id):
             return False
-        deadline = out.now + REMOVAL_LIMIT
+        deadline = out.now + REMOVAL_TIMEOUT
         raft = Address(self.node, "raft")
         if member.host == self.node:
             try:
-                yield out.call(raft, TransferLeadership(), REMOVAL_LIMIT)
+                yield out.call(raft, TransferLeadership(), REMOVAL_TIMEOUT)
                 return False  # the next leader's role manager removes this node
             except ApiError:
                 if out.now >= deadline:

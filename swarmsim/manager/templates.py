@@ -21,7 +21,7 @@ _ACTION = re.compile(r"\{\{-?\s*(.*?)\s*-?\}\}", re.DOTALL)
 _PATH = re.compile(r"(?:\.[A-Za-z_]\w*)+", re.ASCII)
 _WORD = re.compile(r"[A-Za-z_]\w*", re.ASCII)
 #: Keywords, and functions without arguments.
-_KNOWN = frozenset({"break", "continue", "else", "end", "false", "nil", "print", "println", "true"})
+_VALID_BARE_WORDS = frozenset({"break", "continue", "else", "end", "false", "nil", "print", "println", "true"})
 
 
 class TemplateError(ValueError):
@@ -41,20 +41,20 @@ def check_templates(container: ContainerSpec) -> None:
 def _check(field: str, text: str) -> None:
     if "{{" not in text:
         return
-    problem = _unclosed(text)
+    problem = _unclosed_action_error(text)
     for action in _ACTION.finditer(text):
-        problem = problem or _wrong(action.group(1), action.start(1))
+        problem = problem or _action_error(action.group(1), action.start(1))
     if problem:
         raise TemplateError(f"expanding {field} failed: template: expansion:{problem}")
 
 
-def _unclosed(text: str) -> str:
+def _unclosed_action_error(text: str) -> str:
     rest = _ACTION.sub("", text)
     return "1: unclosed action" if "{{" in rest else ""
 
 
-def _wrong(action: str, column: int) -> str:
-    if _WORD.fullmatch(action) and action not in _KNOWN:
+def _action_error(action: str, column: int) -> str:
+    if _WORD.fullmatch(action) and action not in _VALID_BARE_WORDS:
         return f'1: function "{action}" not defined'
     if not _PATH.fullmatch(action):
         return ""

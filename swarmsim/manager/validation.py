@@ -50,16 +50,16 @@ PREDEFINED = "com.docker.swarm.predefined"
 _FILE_NAME = re.compile(r"[a-zA-Z0-9](?:[a-zA-Z0-9-_.]*[a-zA-Z0-9])?", re.ASCII)
 
 
-class Rules(NamedTuple):
+class FileRules(NamedTuple):
     """The validation rules that differ between secrets and configs."""
 
     kind: type
-    word: str
-    too_big: int  # in bytes; the data must be smaller than this
+    noun: str
+    size_limit: int  # in bytes; the data must be smaller than this
 
 
-SECRETS = Rules(Secret, "secret", MAX_SECRET_SIZE)
-CONFIGS = Rules(Config, "config", 1000 * 1024)
+SECRETS = FileRules(Secret, "secret", MAX_SECRET_SIZE)
+CONFIGS = FileRules(Config, "config", 1000 * 1024)
 
 
 def invalid(text: str) -> ApiError:
@@ -79,7 +79,7 @@ def check_name(name: str) -> None:
         raise invalid("name must be 63 characters or fewer")
 
 
-def check_file_spec(rules: Rules, spec: SecretSpec | ConfigSpec) -> None:
+def check_file_spec(rules: FileRules, spec: SecretSpec | ConfigSpec) -> None:
     if not spec.name:
         raise invalid("name must be provided")
     if len(spec.name) > 64 or not _FILE_NAME.fullmatch(spec.name):
@@ -92,8 +92,8 @@ def check_file_spec(rules: Rules, spec: SecretSpec | ConfigSpec) -> None:
         if not spec.driver.name:
             raise invalid("secret driver must have a name")
         return  # the data comes from the plugin
-    if not 0 < len(spec.data) < rules.too_big:
-        raise invalid(f"{rules.word} data must be larger than 0 and less than {rules.too_big} bytes")
+    if not 0 < len(spec.data) < rules.size_limit:
+        raise invalid(f"{rules.noun} data must be larger than 0 and less than {rules.size_limit} bytes")
 
 
 def check_service_spec(spec: ServiceSpec | None) -> None:

@@ -12,13 +12,13 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from ..api.messages import StoreNews, WatchEntry, WatchEvent, WatchMessage, WatchRequest
+from ..api.messages import WatchedStoreChanged, WatchEntry, WatchEvent, WatchMessage, WatchRequest
 from ..api.objects import Cluster, Config, Network, Node, Secret, Service, Task, Volume
 from ..errors import ApiError
 from ..machine import REPLY, Address, Call, Handler, Machine, Outbox
 from ..store.actions import ActionKind, Change
 from ..store.memory_store import MemoryStore
-from ..store.watch import ChangesBetween, CommitEvent, Specifier, Watch
+from ..store.watch import ChangesBetween, CommitEvent, Specifier, StoreWatch
 
 KINDS: dict[str, type] = {
     "node": Node,
@@ -33,10 +33,10 @@ KINDS: dict[str, type] = {
 
 
 @dataclass(slots=True)
-class Stream:
+class WatchStream:
     client: Address
-    watch: Watch
-    with_old: bool
+    watch: StoreWatch
+    include_old: bool
 
 
 class WatchApi(Machine):
@@ -46,7 +46,7 @@ class WatchApi(Machine):
         self.store = store
         self.version = version
         self.changes_between = changes_between
-        self._streams: list[Stream] = []
+        self._streams: list[WatchStream] = []
 
     def on_call(self, call: Call, out: Outbox) -> Handler:
         request = call.request
@@ -56,13 +56,13 @@ class WatchApi(Machine):
         except ApiError as error:
             out.fail(call, error)
             return None
-        stream = Stream(call.src, watch, request.include_old_object)
+        stream = WatchStream(call.src, watch, request.include_old_object)
         self._streams.append(stream)
         out.reply(call, WatchMessage((), None))
         self._send(stream, out)
         return None
 
-    def _open(self, request: WatchRequest) -> Watch:
+    def _open(self, request: WatchRequest) -> StoreWatch:
         specifiers = [_specifier(entry) for entry in request.entries]
         queue = self.store.watchers
         if request.resume_from is None:
@@ -70,7 +70,7 @@ class WatchApi(Machine):
         return queue.open_from(request.resume_from, self.version(), self.changes_between, specifiers)
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
-        assert type(message) is StoreNews, f"the watch API got {message!r}"
+        assert type(message) is WatchedStoreChanged, f"the watch API got {message!r}"
         for stream in self._streams:
             self._send(stream, out)
         return None
@@ -84,16 +84,16 @@ class WatchApi(Machine):
         for stream in list(self._streams):
             self._close(stream)
 
-    def _close(self, stream: Stream) -> None:
+    def _close(self, stream: WatchStream) -> None:
         self.store.watchers.close(stream.watch)
         self._streams.remove(stream)
 
-    def _send(self, stream: Stream, out: Outbox) -> None:
+    def _send(self, stream: WatchStream, out: Outbox) -> None:
         """Send one message for each commit that has matching changes."""
         events: list[WatchEvent] = []
         for event in stream.watch.take():
             if isinstance(event, Change):
-                events.append(WatchEvent(event.kind.name, event.new, event.old if stream.with_old else None))
+                events.append(WatchEvent(event.kind.name, event.new, event.old if stream.include_old else None))
             elif events:
                 assert isinstance(event, CommitEvent), f"a watch saw {event!r}"
                 out.send(stream.client, WatchMessage(tuple(events), event.version), REPLY)

@@ -10,8 +10,8 @@ import re
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from ..ablation import Difference, of_raft, without
-from ..agent.agent import Agent, HandedOver
+from ..ablation import Difference, raft_differences, without
+from ..agent.agent import Agent, PreformedSession
 from ..agent.session import FirstSessionTracker, Remotes
 from ..api.ids import new_id
 from ..api.messages import LeaveSwarm, UnlockKey
@@ -22,7 +22,7 @@ from ..ca import Authority
 from ..ca.renewal import BACKDATE
 from ..ca.root import first_root
 from ..errors import LOCKED, ApiError, EngineError
-from ..gossip import Common, Gossip, JoinCluster, OwnEndpoints
+from ..gossip import Gossip, JoinCluster, OwnEndpoints, SharedGossipState
 from ..machine import Address, Batch, DiskFull, Machine, Micros, Outbox, Update
 from ..manager.allocator import Allocator
 from ..manager.component import WATCHES
@@ -35,11 +35,11 @@ from ..manager.manager import Manager
 from ..manager.membership import Member
 from ..manager.orchestrator import ORCHESTRATORS
 from ..manager.orchestrator.beside import Orchestrator
-from ..manager.proxy import NotYet, Proxy
+from ..manager.proxy import NoRaftNode, Proxy
 from ..manager.raft_clock import ClockedRaftNode
 from ..manager.raft_node import RaftNode
-from ..manager.raft_node.alone import left_alone
-from ..manager.raft_node.storage import Keys, LogRefused, Storage
+from ..manager.raft_node.alone import remove_other_members
+from ..manager.raft_node.storage import Keys, LogRefused, RaftStorage
 from ..manager.role_manager import RoleManager
 from ..manager.scheduler import Scheduler
 from ..manager.watchapi import WatchApi
@@ -49,10 +49,10 @@ from ..sim.engine import Engine
 from ..sim.external_ca import ExternalCas
 from ..sim.host import Host
 from ..store import MemoryStore
-from ..store.chronicle import Chronicle
-from ..store.memory_store import Observer
+from ..store.chronicle import StoreRecorder
+from ..store.memory_store import CommitObserver
 from ..trace.events import ManagerStopped
-from ..trace.recorder import Trace, Unheard
+from ..trace.recorder import NullTrace, Trace
 from .identity import Formed, Identity, Join, Lock
 from .keeper import Keeper
 from .keyrings import Keyrings, ring_of
@@ -78,10 +78,10 @@ class SwarmNode:
         addr: str,
         spec: ClusterSpec,
         peers: tuple[str, ...],
-        recorder: Chronicle,
+        recorder: StoreRecorder,
         exact_probes: bool,
         differences: tuple[Difference, ...] = (),
-        common: Common | None = None,
+        common: SharedGossipState | None = None,
         keyrings: Keyrings | None = None,
     ) -> None:
         self.host = host
@@ -93,12 +93,12 @@ class SwarmNode:
         self.peers = peers
         self.chronicle = recorder
         self.exact_probes = exact_probes
-        self.common = common or Common()  # shared by the gossip of all nodes
+        self.common = common or SharedGossipState()  # shared by the gossip of all nodes
         self.keyrings = keyrings or Keyrings(host.network)  # shared by all nodes
         self.engine = Engine(host)
         self.engine.cpus = -(-description.resources.nano_cpus // 10**9)
         self.engine.os = description.platform.os
-        self.engine.follows = lambda task: self.swarm_number == 1 or recorder.told(Task, task) is not None
+        self.engine.follows = lambda task: self.swarm_number == 1 or recorder.last_recorded(Task, task) is not None
         self.external_cas = ExternalCas()
         self._identity: Identity | None = None
         self.was_member = False  # whether the host has ever been in a swarm
@@ -114,7 +114,7 @@ class SwarmNode:
         self.unlocked_with = ""  # the unlock key in memory; lost when the engine restarts
         self.forced = False  # set by `docker swarm init --force-new-cluster` until the manager starts
         self.on_new_cluster: Callable[[int], int] = lambda cause: cause  # called when forcing a new cluster succeeds
-        self.on_commit: Observer | None = None  # for `docker events`
+        self.on_commit: CommitObserver | None = None  # for `docker events`
         self._formed: Formed | None = None
         self._join: Join | None = None
         self._keys_made = 0
@@ -127,23 +127,23 @@ class SwarmNode:
         for name in ("raft", "agent", "dispatcher", *(("gossip",) if peers else ())):
             host.network.sleepers[Address(host.name, name)] = None
 
-    def _listener(self, machine: str) -> Trace | Unheard:
+    def _listener(self, machine: str) -> Trace | NullTrace:
         """Return where a machine's events go. Manager events of an abandoned swarm are discarded."""
-        abandoned = self.host.name in self.chronicle.former and machine not in OF_EVERY_NODE
-        return Unheard() if abandoned else self.host.trace
+        abandoned = self.host.name in self.chronicle.former_managers and machine not in OF_EVERY_NODE
+        return NullTrace() if abandoned else self.host.trace
 
     def follow(self, traced: bool) -> None:
         """Set whether this node's manager is traced. It is not once another manager forces a new cluster."""
         if traced:
-            self.chronicle.former.pop(self.host.name, None)
+            self.chronicle.former_managers.pop(self.host.name, None)
         else:
-            self.chronicle.former[self.host.name] = None
+            self.chronicle.former_managers[self.host.name] = None
         for name, driver in self.host.drivers.items():
             driver.out.trace = self._listener(name)
 
     def let_in_by(self, manager: str) -> None:
         """Record that this node joined the swarm of `manager`, and is traced only if that manager is."""
-        self.follow(manager not in self.chronicle.former)
+        self.follow(manager not in self.chronicle.former_managers)
 
     @property
     def identity(self) -> Identity | None:
@@ -220,7 +220,7 @@ class SwarmNode:
             raise EngineError("swarm is not locked", "FailedPrecondition")
         if not UNLOCK_KEY.fullmatch(key):
             raise EngineError("invalid key string", "InvalidArgument")
-        if key != UnlockKey(self.lock.key, 0).shown:
+        if key != UnlockKey(self.lock.key, 0).human_readable:
             raise EngineError("swarm could not be unlocked: invalid key provided", "Unauthenticated")
         self.unlocked_with, self.error = self.lock.key, None
         self._start_again(cause)
@@ -272,7 +272,7 @@ class SwarmNode:
         for machine in SWARM_STATE:
             self.host.disk.wipe(machine)
         self.identity = self._join = self.error = None
-        self.chronicle.former.pop(self.host.name, None)
+        self.chronicle.former_managers.pop(self.host.name, None)
 
     def joined(self) -> None:
         """Record that the node is ready, so that a restarted engine does not resume `docker swarm join`.
@@ -389,12 +389,12 @@ class SwarmNode:
             self.description.evolve(tls_issuer=identity.issuer),
             identity.managers,
             lambda: "controlapi" in self.host.drivers or self.host.env.now < self._socket_until,
-            HandedOver(*formed.sessions[self.host.name], formed.node, formed.on_ingress, formed.keys)
+            PreformedSession(*formed.sessions[self.host.name], formed.node, formed.on_ingress, formed.keys)
             if formed
             else None,
             self.addr,
             self.spec.heartbeat_period,
-            tracker=FirstSessionTracker(past=self._join is None),
+            tracker=FirstSessionTracker(had_session=self._join is None),
             remotes=self.remotes,
             set_keys=self.take_keys,
             starts_remote=self.spec.raft.rules == "swarmkit",
@@ -412,7 +412,7 @@ class SwarmNode:
         self.host.proxy = "api"
         self.dial_peers(cause)
         if "api" not in self.host.drivers:
-            self.host.spawn("api", Proxy(self.host.name, NotYet()), {}, cause)
+            self.host.spawn("api", Proxy(self.host.name, NoRaftNode()), {}, cause)
 
     def start_manager(self, identity: Identity, members: Iterable[tuple[int, Member]], cause: int) -> None:
         host, node_id = self.host, identity.node_id
@@ -436,7 +436,7 @@ class SwarmNode:
         proxy = self._proxy
         proxy.raft = raft
         if self._formed:
-            proxy.take_over(self._formed.sessions, self._formed.leader)
+            proxy.adopt_sessions(self._formed.sessions, self._formed.leader)
         group = raft.group
         host.spawn(
             "controlapi", ControlApi(host.name, store, group.node_ids, raft.can_remove, group.statuses), {}, cause
@@ -444,16 +444,16 @@ class SwarmNode:
         host.spawn("watchapi", WatchApi(store, lambda: store.index, raft.changes_between), {}, cause)
         host.spawn("manager", manager, {}, cause)
 
-    def _open_log(self) -> Storage:
+    def _open_log(self) -> RaftStorage:
         """Read the Raft log from disk and repair a torn final write. Raise `LogRefused` if it is unusable."""
         if not self.has_log and self.host.disk.full:
             raise LogRefused(f"failed to create WAL: {DiskFull()}")
-        storage, repair = Storage.open(self.host.disk.read("raft"), self.keys())
+        storage, repair = RaftStorage.open(self.host.disk.read("raft"), self.keys())
         if self.forced and self.host.disk.full:
             raise LogRefused(f"failed to save entries to storage: {DiskFull()}")
         if self.forced:
             assert self.identity is not None, "a manager without a certificate"
-            repair |= left_alone(storage, self.identity.raft_id)
+            repair |= remove_other_members(storage, self.identity.raft_id)
         if repair:
             self.host.disk.store("raft", repair)
         return storage
@@ -474,7 +474,7 @@ class SwarmNode:
         identity: Identity,
         members: Iterable[tuple[int, Member]],
         store: MemoryStore,
-        storage: Storage,
+        storage: RaftStorage,
         formed: RawNode | None,
     ) -> RaftNode:
         raft_class = ClockedRaftNode if self.spec.raft.by_clock else RaftNode
@@ -488,7 +488,7 @@ class SwarmNode:
             storage,
             formed,
             identity.first,
-            of_raft(self.differences),
+            raft_differences(self.differences),
         )
 
     def stop_manager(self, out: Outbox, keep_listening: bool = False) -> None:
@@ -511,7 +511,7 @@ class SwarmNode:
             out.halt(name)
         self.raft = self.manager = self.store = None
         if keep_listening:
-            self._proxy.raft = NotYet()
+            self._proxy.raft = NoRaftNode()
             self._socket_until = FOREVER
         else:
             self.close_connections(out)
@@ -555,7 +555,7 @@ class SwarmNode:
             ),
             "allocator": lambda: Allocator(node, store),
             "scheduler": lambda: without(Scheduler, differences)(node, store),
-            "role_manager": lambda: RoleManager(node, store, raft.group.in_force, raft.can_remove),
+            "role_manager": lambda: RoleManager(node, store, raft.group.current_members, raft.can_remove),
             "key_manager": lambda: KeyManager(node, store),
             "csi": lambda: CsiManager(node, store),
         }

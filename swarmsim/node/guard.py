@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 from ..api.messages import Forwarded, GetRootCaCertificate, KeepAlive
 from ..api.states import NodeRole
-from ..ca.access import OPENING, Credentials, Mistrust, authorize, caller, handshake
+from ..ca.access import NEW_CONNECTION_REQUESTS, Credentials, HandshakeFailure, authorize, caller_credentials, handshake
 from ..errors import ApiError
 from ..machine import Call
 from ..sim.network import Network, Packet
@@ -39,7 +39,7 @@ class Guard:
         if host == callee and type(call.request) is not Forwarded:
             return None  # the call uses the local socket
         failure = self.parted(host, callee, packet.cause)
-        if failure is None and type(call.request) in OPENING:
+        if failure is None and type(call.request) in NEW_CONNECTION_REQUESTS:
             failure = self._handshake(call.certificate, callee, host)
         if failure is None and packet.dst.machine in self.network.hosts[callee].drivers:
             failure = self._allowed(call, callee)
@@ -53,15 +53,15 @@ class Guard:
     def dials(self, packet: Packet) -> bool:
         """Return whether the call must open a connection first. Health checks between managers reuse one."""
         request = type(packet.body.request)
-        return request is GetRootCaCertificate or (request in OPENING and request is not KeepAlive)
+        return request is GetRootCaCertificate or (request in NEW_CONNECTION_REQUESTS and request is not KeepAlive)
 
-    def _handshake(self, client: Credentials | None, server: str, host: str) -> Mistrust | None:
+    def _handshake(self, client: Credentials | None, server: str, host: str) -> HandshakeFailure | None:
         credentials = self.network.hosts[server].credentials
         if credentials is None:
             return None  # the server is not in a swarm, so nothing is listening
         return handshake(client, credentials, self.nodes[host].wall_clock, self.nodes[server].wall_clock)
 
-    def _allowed(self, call: Call, callee: str) -> Mistrust | None:
+    def _allowed(self, call: Call, callee: str) -> HandshakeFailure | None:
         callee_credentials: Credentials | None = self.network.hosts[callee].credentials
         store = self.nodes[callee].store
         if callee_credentials is None or store is None:
@@ -69,8 +69,8 @@ class Guard:
         try:
             authorize(call, callee_credentials.organisation, store.cluster)
         except ApiError as error:
-            credentials = caller(call)
-            return Mistrust(credentials.node_id if credentials is not None else "", error)
+            credentials = caller_credentials(call)
+            return HandshakeFailure(credentials.node_id if credentials is not None else "", error)
         return None
 
     # -- connections between managers --
@@ -97,7 +97,7 @@ class Guard:
         credentials: Credentials | None = self.network.hosts[name].credentials
         return credentials is not None and credentials.role is NodeRole.MANAGER and self.nodes[name].runs_manager
 
-    def parted(self, src: str, dst: str, cause: int) -> Mistrust | None:
+    def parted(self, src: str, dst: str, cause: int) -> HandshakeFailure | None:
         """Return the reason why two managers cannot connect now, or None."""
         if (src, dst) in self.network.apart:
             self._connect(src, dst, cause)
@@ -124,7 +124,7 @@ class Guard:
         for direction in directions:
             self.network.apart[direction] = failure
 
-    def _tell(self, host: str, callee: str, failure: Mistrust, cause: int) -> int:
+    def _tell(self, host: str, callee: str, failure: HandshakeFailure, cause: int) -> int:
         """Record a refused connection in the trace, unless it repeats the last one. Return the resulting cause."""
         text = failure.error.text
         if self._told.get((host, callee)) == text:

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 from ..agent.session import WEIGHT_OBSERVED, Remotes
 from ..api.messages import (
     AgentFailed,
+    CertificateReplaced,
     CertificateStatus,
     GetRootCaCertificate,
     IssueCertificate,
@@ -20,17 +21,16 @@ from ..api.messages import (
     JoinResponse,
     LogRewritten,
     ManagerFailed,
-    NodeNews,
-    Recertified,
+    NodeInfoUpdated,
     RemovedFromRaft,
     RenewCertificate,
     RootCaAnswer,
     RotateLogKey,
-    UnlockKeyNews,
+    UnlockKeyChanged,
 )
 from ..api.objects import Certificate
 from ..api.states import IssuanceState, NodeRole
-from ..ca.access import UNKNOWN
+from ..ca.access import UNKNOWN_AUTHORITY
 from ..ca.renewal import check_validity, renewal_at
 from ..ca.tokens import check_fingerprint, parse_join_token
 from ..errors import EXPIRED, LOCKED, ApiError, EngineError, dial_error
@@ -189,17 +189,17 @@ class Supervisor(Machine):
             self._removed(out)
         elif type(message) is ManagerFailed:
             self._failed(message, out)
-        elif type(message) is NodeNews:
+        elif type(message) is NodeInfoUpdated:
             self._news(message, out)
         elif type(message) is AgentFailed:
             self._agent_failed(message, out)
-        elif type(message) is UnlockKeyNews:
+        elif type(message) is UnlockKeyChanged:
             self._encrypt(message, out)
         elif type(message) is LogRewritten:
             out.save({"raft-dek": Keys(message.key)})
         return None
 
-    def _encrypt(self, message: UnlockKeyNews, out: Outbox) -> None:
+    def _encrypt(self, message: UnlockKeyChanged, out: Outbox) -> None:
         """Re-encrypt the manager's key with a new unlock key (deks.go `MaybeUpdateKEK`, manager.go `updateKEK`).
 
         When autolock is turned on, the log key and the certificate are replaced, because they were readable until now.
@@ -225,7 +225,7 @@ class Supervisor(Machine):
         assert isinstance(failure.error, ApiError), f"an agent failed with {failure.error!r}"
         self._end(failure.error, out)
 
-    def _news(self, message: NodeNews, out: Outbox) -> None:
+    def _news(self, message: NodeInfoUpdated, out: Outbox) -> None:
         """Apply the manager list, root CA and desired role from the dispatcher's session message (node.go)."""
         identity = self.identity
         assert identity is not None, "news before a certificate"
@@ -314,7 +314,7 @@ class Supervisor(Machine):
             if answer.name in (certificate.issuer, certificate.vouched_by):
                 self._keep(identity._replace(root=answer.name), out)
                 return
-        raise EngineError(UNKNOWN)
+        raise EngineError(UNKNOWN_AUTHORITY)
 
     def _other_than(self, manager: str, out: Outbox) -> str:
         """Lower the weight of a manager that failed, and pick the next one to try (connectionbroker/broker.go)."""
@@ -339,7 +339,7 @@ class Supervisor(Machine):
             self._perhaps_ready()
         else:
             self._start_manager(out)
-        out.tell("agent", Recertified(certificate.issuer))
+        out.send_local("agent", CertificateReplaced(certificate.issuer))
 
     # -- the manager --
     def _start_manager(self, out: Outbox) -> None:
@@ -383,7 +383,7 @@ class Supervisor(Machine):
         """Listen, so that the leader can dial back, and ask once to join the Raft group (raft.go `joinCluster`)."""
         self.body.listen(out.cause)
         epoch = self._manager_life
-        remote = self.body.remotes.pick(out.rng, but=out.address.node)
+        remote = self.body.remotes.pick(out.rng, exclude=out.address.node)
         request = JoinRequest(identity.node_id, out.address.node)
         error = NO_REMOTES
         answer: JoinResponse | None = None

@@ -20,7 +20,7 @@ from typing import Any
 from ..api.values import Micros, format_duration
 from ..checks import FAIL, Timeline
 from ..checks.outcome import Outcome
-from ..errors import Problem, SwarmsimError, said
+from ..errors import Problem, SwarmsimError, describe_value
 from ..scenario.words import VERBS, listed
 from ..scenario.writer import as_file
 from ..web.html import Extension, embedded
@@ -56,7 +56,9 @@ class Classroom(Session):
 
     def read(self, name: str) -> Lesson:
         if name not in self.files:
-            raise SwarmsimError(f"there is no lesson {said(name)}; the lessons are {listed(list(self.files), 20)}")
+            raise SwarmsimError(
+                f"there is no lesson {describe_value(name)}; the lessons are {listed(list(self.files), 20)}"
+            )
         if name not in self._lessons:
             self._lessons[name] = load_lesson(self.files[name])
         return self._lessons[name]
@@ -65,7 +67,7 @@ class Classroom(Session):
         """Open a step, continuing the current simulation if possible. A challenge always starts over."""
         lesson = self.read(name)
         if not 0 <= step < len(lesson.steps) + bool(lesson.challenge):
-            raise SwarmsimError(f"the lesson {said(name)} has no step {step + 1}")
+            raise SwarmsimError(f"the lesson {describe_value(name)} has no step {step + 1}")
         if lesson.challenge and step == len(lesson.steps):
             scenario, scene, start = lesson.challenge.scenario, CHALLENGE, lesson.challenge.keys.start
         else:

@@ -21,14 +21,14 @@ from typing import Any
 from ..api.values import Micros
 from ..checks import judge
 from ..checks.verdict import Counts, counts_said, in_counts
-from ..errors import said
+from ..errors import describe_value
 from ..runner.result import Result
 from ..scenario import expectations
 from ..scenario.loader import Scenario
 from ..scenario.problems import Path, Problems, keyed, unknown_key
 from ..scenario.schema import EventAwaited, Expectation, parse_counts
 from ..scenario.words import listed
-from ..trace.recorder import plain
+from ..trace.recorder import to_json_value
 from ..web.recording import Recording, Server
 
 #: The keys of an `entry` condition, and their wording in a failure message.
@@ -122,7 +122,7 @@ def _events(expected: EventAwaited, counts: Counts, evidence: Evidence) -> str:
     actual = sum(
         type(recorded.event).__name__ == expected.event
         and recorded.at >= evidence.since
-        and all(str(plain(getattr(recorded.event, key))) == value for key, value in expected.fields)
+        and all(str(to_json_value(getattr(recorded.event, key))) == value for key, value in expected.fields)
         for recorded in evidence.result.trace
     )
     fields = "".join(f", {key}: {value}" for key, value in expected.fields)
@@ -138,7 +138,7 @@ def _expected(expectation: Expectation, evidence: Evidence) -> str:
 
 def check_message(kind: Any, path: Path, problems: Problems) -> None:
     if kind not in MESSAGES:
-        problems.add(path, f"unknown message {said(kind)}; there are {listed(MESSAGES, len(MESSAGES))}")
+        problems.add(path, f"unknown message {describe_value(kind)}; there are {listed(MESSAGES, len(MESSAGES))}")
 
 
 def read_condition(data: Mapping[str, Any], scenario: Scenario, path: Path, problems: Problems) -> Condition | None:

@@ -8,7 +8,7 @@ from typing import Any, Literal, get_args, get_origin
 from ruamel.yaml import YAML
 from ruamel.yaml.error import YAMLError
 
-from ..errors import SwarmsimError, said
+from ..errors import SwarmsimError, describe_value
 from ..faults import FAULTS, Fault
 from ..workload import STEPS, RaftStep, Step
 from ..workload.base import DirectStep
@@ -98,7 +98,9 @@ def read_value(name: str, text: str) -> Any:
     try:
         values = _load(f"[{text}]")
     except YAMLError:
-        raise SwarmsimError(f"{name}: {said(text)} is no YAML value; separate several values with commas") from None
+        raise SwarmsimError(
+            f"{name}: {describe_value(text)} is no YAML value; separate several values with commas"
+        ) from None
     return values[0] if len(values) == 1 else values or None
 
 
@@ -109,7 +111,7 @@ def read_settings(text: str) -> dict[str, Any]:
     except YAMLError:
         settings = None
     if not isinstance(settings, dict):
-        raise SwarmsimError(f"settings: {said(text)} is no YAML; write for: 30s, how: process")
+        raise SwarmsimError(f"settings: {describe_value(text)} is no YAML; write for: 30s, how: process")
     return settings
 
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
 
-from ..errors import SwarmsimError, said
+from ..errors import SwarmsimError, describe_value
 from ..scenario.loader import is_stack
 from ..scenario.run_spec import RunSpec
 from .classroom import Classroom
@@ -95,7 +95,7 @@ def _summary(report: Report) -> dict[str, Any]:
 
 def _size(text: str) -> int | None:
     if text and not (text.isdecimal() and len(text) < 3):
-        raise SwarmsimError(f"{said(text)} is not a valid number of nodes; write a whole number below 100")
+        raise SwarmsimError(f"{describe_value(text)} is not a valid number of nodes; write a whole number below 100")
     return int(text) if text else None
 
 
@@ -105,6 +105,6 @@ def _variables(text: str) -> dict[str, str]:
         name, equals, value = line.partition("=")
         if line and not line.startswith("#"):
             if not (name and equals):
-                raise SwarmsimError(f"variables, line {number}: {said(line)} is not NAME=value")
+                raise SwarmsimError(f"variables, line {number}: {describe_value(line)} is not NAME=value")
             variables[name.strip()] = value.strip()
     return variables

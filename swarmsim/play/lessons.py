@@ -16,7 +16,7 @@ from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, StrictBool, 
 
 from ..api.values import Micros, format_duration, parse_duration
 from ..compose.reader import line_in, parse_yaml, read_text
-from ..errors import ScenarioError, SwarmsimError, said
+from ..errors import ScenarioError, SwarmsimError, describe_value
 from ..scenario import loader, problems
 from ..scenario.loader import Scenario
 from ..scenario.shipped import FOLDER
@@ -31,10 +31,10 @@ LATEST: Micros = 3_600_000_000
 
 def _time(value: Any) -> Micros:
     if not isinstance(value, str):
-        raise ValueError(f"{said(value)} is not a duration; write a number with a unit, such as 5s or 200ms")
+        raise ValueError(f"{describe_value(value)} is not a duration; write a number with a unit, such as 5s or 200ms")
     time = parse_duration(value)
     if time > LATEST:
-        raise ValueError(f"{said(value)} is too late; the limit in a lesson is {format_duration(LATEST)}")
+        raise ValueError(f"{describe_value(value)} is too late; the limit in a lesson is {format_duration(LATEST)}")
     return time
 
 
@@ -239,7 +239,7 @@ class _Reader:
 
     def _check_node(self, name: str | None, scenario: Scenario, path: problems.Path) -> None:
         if name is not None and name not in scenario.nodes:
-            self.problems.add(path, f"unknown node {said(name)}; the cluster has {listed(scenario.nodes)}")
+            self.problems.add(path, f"unknown node {describe_value(name)}; the cluster has {listed(scenario.nodes)}")
 
     def _check_highlight(self, keys: HighlightKeys, scenario: Scenario, path: problems.Path) -> None:
         self._check_node(keys.node, scenario, path)
@@ -267,7 +267,7 @@ class _Reader:
             if verb not in verbs:
                 close = did_you_mean(verb, verbs)
                 advice = f"did you mean `{close}`?" if close else "see `swarmsim list faults` and `swarmsim list steps`"
-                self.problems.add((*path, "allow"), f"unknown action {said(verb)}; {advice}")
+                self.problems.add((*path, "allow"), f"unknown action {describe_value(verb)}; {advice}")
         goals = [
             self._conditions(goal.check, scenario, (*path, "goals", i, "check")) for i, goal in enumerate(keys.goals)
         ]

@@ -18,7 +18,7 @@ from starlette.responses import HTMLResponse, PlainTextResponse, RedirectRespons
 from starlette.routing import Route
 
 from ..errors import SwarmsimError
-from ..loopback import HOST, bind, is_own
+from ..loopback import HOST, bind, is_same_origin
 from ..scenario.writer import as_flow
 from ..web.html import LOCAL, Extension, live_page
 from .forms import read_settings, read_value
@@ -54,7 +54,7 @@ def routes(
 
     def route(method: str, name: str, endpoint: Endpoint, limit: int = MAX_FORM) -> Route:
         async def answer(request: Request) -> Response:
-            if not is_own(request.headers, port):
+            if not is_same_origin(request.headers, port):
                 return PlainTextResponse("this page belongs to whoever started swarmsim", 403)
             body = b""
             async for part in request.stream():

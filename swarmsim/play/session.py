@@ -256,7 +256,7 @@ class Session(Viewer):
         return [name for name, key in RULE_SETTINGS.items() if not getattr(self.scenario.cluster.raft, key)]
 
     def setup(self) -> Answer:
-        rules = [[name, RULES[name].said] for name in self._rules]
+        rules = [[name, RULES[name].description] for name in self._rules]
         return super().setup() | {"driven": False, "rules": rules, "unset": self._unset_rules}
 
     def actions(self) -> Answer:

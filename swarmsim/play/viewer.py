@@ -24,7 +24,7 @@ import json
 from collections.abc import Mapping
 from typing import Any, TypeVar
 
-from ..errors import ScenarioError, SwarmsimError, said
+from ..errors import ScenarioError, SwarmsimError, describe_value
 from ..history import History
 from ..runner.live import Simulation
 from ..runner.timeline import Fate
@@ -87,7 +87,7 @@ class Viewer:
         op = required(request, "op", str)
         serve = getattr(self, f"op_{op}", None)
         if serve is None:
-            raise SwarmsimError(f"unknown operation {said(op)}")
+            raise SwarmsimError(f"unknown operation {describe_value(op)}")
         if op in self.guarded and self.read_only:
             raise SwarmsimError("this page can only watch the simulation")
         if op in self.guarded and request.get("revision", self.revision) != self.revision:
@@ -153,7 +153,7 @@ class Viewer:
 def required(request: Request, key: str, kind: type[T]) -> T:
     value = request.get(key)
     if type(value) is not kind:
-        raise SwarmsimError(f"`{key}` must be of type {kind.__name__}, not {said(value)}")
+        raise SwarmsimError(f"`{key}` must be of type {kind.__name__}, not {describe_value(value)}")
     return value
 
 
@@ -168,7 +168,7 @@ def action_of(request: Request) -> dict[str, Any]:
 def active_fault(simulation: Simulation, label: str) -> Fate:
     state = simulation.timeline.lives.get(label)
     if state is None or not state.entry.is_fault or state.begun_at is None or state.ended_at is not None:
-        raise SwarmsimError(f"the fault {said(label)} is not active at this time")
+        raise SwarmsimError(f"the fault {describe_value(label)} is not active at this time")
     if state.entry.lasts is not None:
         raise SwarmsimError(f"`{label}` has a duration and ends by itself")
     return state

@@ -19,7 +19,7 @@ from functools import cache
 from typing import NamedTuple
 
 from swarmsim.raft.config import Config
-from swarmsim.raft.membership import Changer, ConfChangeV2, Records
+from swarmsim.raft.membership import Changer, ConfChangeV2, ProgressById
 from swarmsim.raft.messages import (
     NONE,
     AppendEntries,
@@ -38,7 +38,7 @@ from swarmsim.raft.quorum import VoteResult, majority_committed, majority_vote
 from swarmsim.raft.raft import RawNode
 from swarmsim.raft.state import FOLLOWER
 
-START = HardState()
+EMPTY_HARD_STATE = HardState()
 
 
 # -- Figure 2: persistent state and terms --
@@ -48,7 +48,7 @@ class ForgetsVote(RawNode):
     def __init__(
         self,
         config: Config,
-        hard_state: HardState = START,
+        hard_state: HardState = EMPTY_HARD_STATE,
         snapshot: Snapshot | None = None,
         entries: Sequence[Entry] = (),
         applied: int = 0,
@@ -64,7 +64,7 @@ class ForgetsTerm(RawNode):
     def __init__(
         self,
         config: Config,
-        hard_state: HardState = START,
+        hard_state: HardState = EMPTY_HARD_STATE,
         snapshot: Snapshot | None = None,
         entries: Sequence[Entry] = (),
         applied: int = 0,
@@ -81,7 +81,7 @@ class ForgetsLog(RawNode):
     def __init__(
         self,
         config: Config,
-        hard_state: HardState = START,
+        hard_state: HardState = EMPTY_HARD_STATE,
         snapshot: Snapshot | None = None,
         entries: Sequence[Entry] = (),
         applied: int = 0,
@@ -118,7 +118,7 @@ class ObeysEarlierTerms(RawNode):
 
 
 # -- Figure 2: RequestVote and AppendEntries --
-class VotesOften(RawNode):
+class VotesRepeatedly(RawNode):
     __slots__ = ()
 
     def may_vote_for(self, m: RequestVote | PreVote) -> bool:
@@ -141,7 +141,7 @@ class AppendsAnywhere(RawNode):
         return prev_log_index <= self.log.last_index
 
 
-class AlwaysCuts(RawNode):
+class AlwaysTruncates(RawNode):
     """A server that misreads AppendEntries rule 3: it truncates its log after every message, even a delayed one."""
 
     __slots__ = ()
@@ -192,20 +192,20 @@ class CountsNewMajority(RawNode):
         return majority_committed(self.conf.voters, matches)
 
 
-class AnyNumber(Changer):
+class UnrestrictedChanger(Changer):
     __slots__ = ()
 
     def changes_one_voter(self, before: set[int], after: set[int]) -> bool:
         return True
 
 
-class ChangesManyAtOnce(RawNode):
+class SkipsJointConsensus(RawNode):
     """A server that goes from C_old to C_new in one step, regardless of how many voters change."""
 
     __slots__ = ()
 
-    def next_configuration(self, change: ConfChangeV2) -> tuple[ConfState, Records]:
-        changer = AnyNumber(self.conf, self.progress, self.new_progress, self.log.last_index)
+    def next_configuration(self, change: ConfChangeV2) -> tuple[ConfState, ProgressById]:
+        changer = UnrestrictedChanger(self.conf, self.progress, self.new_progress, self.log.last_index)
         return changer.simple(change.changes)
 
 
@@ -216,7 +216,7 @@ class OverlappingChanges(RawNode):
         return False
 
 
-class ChangesAtOnceAfterElection(RawNode):
+class ChangesRightAfterElection(RawNode):
     __slots__ = ()
 
     def first_pending_conf_index(self) -> int:
@@ -259,7 +259,7 @@ class FixedTimeouts(RawNode):
         return self.config.election_tick
 
 
-class BeginsTermWithNothing(RawNode):
+class SkipsEmptyEntry(RawNode):
     __slots__ = ()
 
     def open_term(self) -> None:
@@ -287,7 +287,7 @@ class VotesInLease(RawNode):
         return False
 
 
-class Rule(NamedTuple):
+class RaftRule(NamedTuple):
     """A rule of Raft that can be disabled."""
 
     override: type[RawNode]  # the subclass that lacks the rule
@@ -305,158 +305,158 @@ LINEARIZABLE_READS = "linearizable reads"
 PROGRESS = "progress"
 STABILITY = "stable leadership"
 
-RULES: dict[str, Rule] = {
-    "persist-vote": Rule(
+RULES: dict[str, RaftRule] = {
+    "persist-vote": RaftRule(
         ForgetsVote,
         "Figure 2, Persistent state",
         "a server that restarts must not vote a second time in the same term",
         ELECTION_SAFETY,
     ),
-    "persist-term": Rule(
+    "persist-term": RaftRule(
         ForgetsTerm,
         "Figure 2, Persistent state",
         "a server that restarts must not return to an earlier term",
         ELECTION_SAFETY,
     ),
-    "persist-log": Rule(
+    "persist-log": RaftRule(
         ForgetsLog,
         "Figure 2, Persistent state",
         "an acknowledged entry may already count toward a commit, so it must survive a restart",
         LEADER_COMPLETENESS,
     ),
-    "persist-before-answer": Rule(
+    "persist-before-answer": RaftRule(
         AnswersBeforeWriting,
         "Figure 2, Persistent state; etcd: Ready",
         "state must be on disk before a server responds, so that a crash cannot undo the response",
         LEADER_COMPLETENESS,
     ),
-    "higher-term": Rule(
+    "higher-term": RaftRule(
         KeepsRoleInHigherTerm,
         "Figure 2, All servers; Raft section 5.1",
         "a leader must step down when it sees a higher term",
         ELECTION_SAFETY,
     ),
-    "earlier-term": Rule(
+    "earlier-term": RaftRule(
         ObeysEarlierTerms,
         "Figure 2, AppendEntries and RequestVote rule 1",
         "votes and entries from earlier terms must be ignored",
         ELECTION_SAFETY,
     ),
-    "one-vote": Rule(
-        VotesOften,
+    "one-vote": RaftRule(
+        VotesRepeatedly,
         "Figure 2, RequestVote rule 2; Raft section 5.2",
         "any two majorities overlap, so one vote per server and term allows only one leader",
         ELECTION_SAFETY,
     ),
-    "up-to-date": Rule(
+    "up-to-date": RaftRule(
         VotesForAnyLog,
         "Figure 2, RequestVote rule 2; Raft section 5.4.1",
         "a new leader must already have every committed entry",
         LEADER_COMPLETENESS,
     ),
-    "log-matching": Rule(
+    "log-matching": RaftRule(
         AppendsAnywhere,
         "Figure 2, AppendEntries rule 2; Raft section 5.3",
         "a follower accepts an entry only if the preceding entry matches the leader's log",
         LOG_MATCHING,
     ),
-    "cut-conflicts-only": Rule(
-        AlwaysCuts,
+    "cut-conflicts-only": RaftRule(
+        AlwaysTruncates,
         "Figure 2, AppendEntries rule 3; Raft section 5.3",
         "a delayed message must not remove entries that were acknowledged after it was sent",
         LEADER_COMPLETENESS,
     ),
-    "commit-new-only": Rule(
+    "commit-new-only": RaftRule(
         CommitsWhatLeaderCommits,
         "Figure 2, AppendEntries rule 5",
         "a follower must not commit leftover entries from an earlier leader",
         STATE_MACHINE_SAFETY,
     ),
-    "commit-matched-only": Rule(
+    "commit-matched-only": RaftRule(
         HeartbeatsWithAnyCommit,
         "Figure 2, AppendEntries rule 5; etcd: sendHeartbeat",
         "a heartbeat has no consistency check, so it must not commit entries that were never matched",
         STATE_MACHINE_SAFETY,
     ),
-    "commit-own-term": Rule(
+    "commit-own-term": RaftRule(
         CommitsOldTerms,
         "Raft section 5.4.2, Figure 8",
         "an entry from an earlier term can still be overwritten, even when a majority has it",
         LEADER_COMPLETENESS,
     ),
-    "joint-majorities": Rule(
+    "joint-majorities": RaftRule(
         CountsNewMajority,
         "Raft section 6",
         "until C_new is committed, C_old may still elect a leader of its own",
         ELECTION_SAFETY,
     ),
-    "joint-consensus": Rule(
-        ChangesManyAtOnce,
+    "joint-consensus": RaftRule(
+        SkipsJointConsensus,
         "Raft section 6, Figure 10; thesis 4.1",
         "servers switch configurations at different times, and majorities of C_old and C_new may not overlap",
         ELECTION_SAFETY,
     ),
-    "one-change": Rule(
+    "one-change": RaftRule(
         OverlappingChanges,
         "thesis 4.1; etcd: pendingConfIndex",
         "two pending changes would change two voters at once",
         ELECTION_SAFETY,
     ),
-    "own-commit-before-change": Rule(
-        ChangesAtOnceAfterElection,
+    "own-commit-before-change": RaftRule(
+        ChangesRightAfterElection,
         "Ongaro's correction of 2015 to thesis 4.1",
         "a membership change from an earlier leader may still be in progress",
         LEADER_COMPLETENESS,
     ),
-    "apply-change-before-campaign": Rule(
+    "apply-change-before-campaign": RaftRule(
         CampaignsBeforeApplying,
         "etcd: hasUnappliedConfChanges",
         "a change takes effect when applied, so a server that has not applied it would count an old majority",
         LEADER_COMPLETENESS,
     ),
-    "newer-snapshot-only": Rule(
+    "newer-snapshot-only": RaftRule(
         TakesAnySnapshot,
         "Raft section 7, Figure 13",
         "an old snapshot must not undo entries that were committed after it",
         MONOTONIC_STATE,
     ),
-    "read-quorum": Rule(
+    "read-quorum": RaftRule(
         ReadsWithoutQuorum,
         "Raft section 8; thesis 6.4",
         "a leader that does not yet know that it was deposed must not answer reads",
         LINEARIZABLE_READS,
     ),
-    "read-after-own-commit": Rule(
+    "read-after-own-commit": RaftRule(
         ReadsBeforeOwnCommit,
         "Raft section 8; thesis 6.4",
         "a new leader does not know yet which of its entries are committed",
         LINEARIZABLE_READS,
     ),
-    "random-timeouts": Rule(
+    "random-timeouts": RaftRule(
         FixedTimeouts,
         "Raft section 5.2",
         "servers that time out together split the vote, again and again",
         PROGRESS,
     ),
-    "empty-entry": Rule(
-        BeginsTermWithNothing,
+    "empty-entry": RaftRule(
+        SkipsEmptyEntry,
         "Raft section 8; thesis 6.4",
         "entries from earlier terms commit only together with an entry of the leader's own term",
         PROGRESS,
     ),
-    "check-quorum": Rule(
+    "check-quorum": RaftRule(
         NeverChecksQuorum,
         "thesis 6.2; etcd: CheckQuorum",
         "a leader without a majority must not keep its clients waiting",
         PROGRESS,
     ),
-    "lease": Rule(
+    "lease": RaftRule(
         VotesInLease,
         "Raft section 6; thesis 4.2.3; etcd: CheckQuorum",
         "a partitioned or removed server must not depose a leader that all other servers can reach",
         STABILITY,
     ),
-    "pre-vote": Rule(
+    "pre-vote": RaftRule(
         SkipsPreVote,
         "thesis 9.6; etcd: PreVote, which SwarmKit leaves off",
         "a server that cannot win must not raise the term",
@@ -470,18 +470,18 @@ RULES: dict[str, Rule] = {
 Difference = str | type[RawNode]
 
 
-def core(differences: Iterable[Difference] = ()) -> type[RawNode]:
+def node_class(differences: Iterable[Difference] = ()) -> type[RawNode]:
     """Return a subclass of RawNode that combines these differences, or RawNode itself if there are none."""
     classes = tuple(dict.fromkeys(difference for difference in differences if not isinstance(difference, str)))
     names = tuple(sorted({difference for difference in differences if isinstance(difference, str)}))
     unknown = [name for name in names if name not in RULES]
     if unknown:
         raise ValueError(f"no rule named {unknown[0]!r}; choose from {', '.join(RULES)}")
-    return _core(classes, names)
+    return _node_class(classes, names)
 
 
 @cache
-def _core(classes: tuple[type[RawNode], ...], names: tuple[str, ...]) -> type[RawNode]:
+def _node_class(classes: tuple[type[RawNode], ...], names: tuple[str, ...]) -> type[RawNode]:
     bases = (*classes, *(RULES[name].override for name in names))
     if len(bases) < 2 and not names:
         return bases[0] if bases else RawNode

@@ -40,10 +40,10 @@ from swarmsim.raft.quorum import VoteResult
 from swarmsim.raft.raft import RawNode
 from swarmsim.raft.state import FOLLOWER, LEADER
 
-FROM_LEADERS = (AppendEntries, Heartbeat, InstallSnapshot)
+LEADER_MESSAGES = (AppendEntries, Heartbeat, InstallSnapshot)
 
 
-class Paper(RawNode):
+class PaperDialect(RawNode):
     """Raft as described in Figure 2 and the thesis, and as implemented in LogCabin."""
 
     __slots__ = ()
@@ -56,7 +56,7 @@ class Paper(RawNode):
     def step_down_on_higher_term(self, m: Message) -> None:
         timer = (self.election_elapsed, self.randomized_election_timeout) if self.keeps_timer() else None
         super().step_down_on_higher_term(m)
-        if timer is not None and not isinstance(m, FROM_LEADERS):
+        if timer is not None and not isinstance(m, LEADER_MESSAGES):
             self.election_elapsed, self.randomized_election_timeout = timer
 
     def handle_request_vote(self, m: RequestVote) -> None:
@@ -77,13 +77,13 @@ class Paper(RawNode):
             self.campaign_for_real()
 
     # -- other terms --
-    def hears_leader(self) -> bool:
+    def has_active_leader(self) -> bool:
         """Return whether a leader's message arrived within the minimum election timeout (thesis 9.6 and 4.2.3)."""
         return self.leader_id != NONE and self.election_elapsed < self.config.election_tick
 
     def admit_later_term(self, m: Message) -> bool:
         """Ignore pre-votes while a leader is active, with or without CheckQuorum (thesis 9.6)."""
-        if type(m) is PreVote and self.hears_leader():
+        if type(m) is PreVote and self.has_active_leader():
             return False
         return super().admit_later_term(m)
 
@@ -98,7 +98,7 @@ class Paper(RawNode):
             self.send_after_append(PreVoteResponse(self.id, m.src, self.current_term, False))
 
 
-class Refloated(Paper):
+class RefloatedDialect(PaperDialect):
     """Raft as in the "Raft Refloated" simulator (github:heidi-ann/ocaml-raft, lib/{simulator,state,config}.ml)."""
 
     __slots__ = ("defeats",)
@@ -149,7 +149,7 @@ class Refloated(Paper):
             self.defeats += 1
 
 
-DIALECTS: dict[str, type[RawNode]] = {"swarmkit": RawNode, "paper": Paper, "refloated": Refloated}
+DIALECTS: dict[str, type[RawNode]] = {"swarmkit": RawNode, "paper": PaperDialect, "refloated": RefloatedDialect}
 """The dialects, by the names that scenarios use."""
 
 
@@ -161,10 +161,10 @@ def dialect(name: str, candidate_ticks: tuple[int, int] | None = None, backoff: 
     base = DIALECTS[name]
     if candidate_ticks is None and not backoff:
         return base
-    if base is not Refloated:
+    if base is not RefloatedDialect:
         raise ValueError(f"{name} knows no timers of candidates; refloated does")
 
-    class Optimised(Refloated):
+    class Optimised(RefloatedDialect):
         __slots__ = ()
         CANDIDATE_TICKS = candidate_ticks
         BACKOFF = backoff

@@ -27,7 +27,7 @@ from swarmsim.raft.messages import (
 )
 
 #: The exact message of `commitTo` in etcd's log.go, because users search for this text.
-TO_COMMIT = "tocommit({}) is out of range [lastIndex({})]. Was the raft log corrupted, truncated, or lost?"
+COMMIT_OUT_OF_RANGE = "tocommit({}) is out of range [lastIndex({})]. Was the raft log corrupted, truncated, or lost?"
 
 
 def limit_size(entries: list[Entry], max_size: int) -> list[Entry]:
@@ -53,12 +53,12 @@ class RaftLog:
         "applying_size",
         "commit_index",
         "first_index",
-        "handed_out_to",
         "last_applied",
         "last_index",
         "max_applying_size",
+        "next_to_write",
         "snapshot",
-        "snapshot_handed_out",
+        "snapshot_being_written",
         "unstable_from",
         "unstable_snapshot",
     )
@@ -83,10 +83,10 @@ class RaftLog:
             assert entry.index == index, f"the log has a hole: {index} is missing before {entry.index}"
         self._entries = kept
         self.last_index = self.first_index + len(kept) - 1
-        self.unstable_from = self.handed_out_to = self.last_index + 1
+        self.unstable_from = self.next_to_write = self.last_index + 1
         self.snapshot = snapshot  # the newest durable snapshot
         self.unstable_snapshot: Snapshot | None = None
-        self.snapshot_handed_out = False
+        self.snapshot_being_written = False
         self.commit_index = self.applying = self.last_applied = self.first_index - 1
         self.max_applying_size = max_applying_size
         self.applying_size = 0
@@ -149,9 +149,9 @@ class RaftLog:
         self._entries.extend(entries)
         self.last_index = entries[-1].index
         if first < self.unstable_from:
-            self.unstable_from = self.handed_out_to = first
-        elif first < self.handed_out_to:
-            self.handed_out_to = first
+            self.unstable_from = self.next_to_write = first
+        elif first < self.next_to_write:
+            self.next_to_write = first
         return self.last_index
 
     def first_new(self, entries: Sequence[Entry]) -> int:
@@ -165,34 +165,34 @@ class RaftLog:
         """Raise the commit index to `index`. The commit index never decreases."""
         if index > self.commit_index:
             if index > self.last_index:
-                raise Panic(TO_COMMIT.format(index, self.last_index))
+                raise Panic(COMMIT_OUT_OF_RANGE.format(index, self.last_index))
             self.commit_index = index
 
     # -- writing to disk --
     def next_unstable(self) -> list[Entry]:
         """Return the entries that have not been given to the driver for writing yet."""
-        return self._entries[self.handed_out_to - self.first_index :]
+        return self._entries[self.next_to_write - self.first_index :]
 
     def next_unstable_snapshot(self) -> Snapshot | None:
-        return None if self.snapshot_handed_out else self.unstable_snapshot
+        return None if self.snapshot_being_written else self.unstable_snapshot
 
     def accept_unstable(self) -> None:
         """Record that the driver is now writing all unstable entries and the unstable snapshot."""
-        self.handed_out_to = self.last_index + 1
-        self.snapshot_handed_out = self.unstable_snapshot is not None
+        self.next_to_write = self.last_index + 1
+        self.snapshot_being_written = self.unstable_snapshot is not None
 
     def stable_to(self, index: int, term: int) -> None:
         """Mark the log as durable up to `index`, unless that entry was replaced (etcd log_unstable.go, `stableTo`)."""
         if index < self.unstable_from or self.term(index) != term:
             return
         self.unstable_from = index + 1
-        self.handed_out_to = max(self.handed_out_to, index + 1)
+        self.next_to_write = max(self.next_to_write, index + 1)
 
     def stable_snapshot_to(self, index: int) -> None:
         if self.unstable_snapshot is not None and self.unstable_snapshot.index == index:
             self.snapshot = self.unstable_snapshot
             self.unstable_snapshot = None
-            self.snapshot_handed_out = False
+            self.snapshot_being_written = False
 
     # -- applying --
     def has_next_committed(self) -> bool:
@@ -225,10 +225,10 @@ class RaftLog:
         """Replace the whole log with a snapshot from the leader (Figure 13, rule 7)."""
         self._entries.clear()
         self._base_term = snapshot.term
-        self.first_index = self.unstable_from = self.handed_out_to = snapshot.index + 1
+        self.first_index = self.unstable_from = self.next_to_write = snapshot.index + 1
         self.last_index = self.commit_index = snapshot.index
         self.unstable_snapshot = snapshot
-        self.snapshot_handed_out = False
+        self.snapshot_being_written = False
 
     def keep_snapshot(self, snapshot: Snapshot) -> None:
         """Store a newer snapshot that this server has taken (etcd storage.go, `CreateSnapshot`)."""
@@ -241,7 +241,7 @@ class RaftLog:
         if index < self.first_index:
             raise Compacted(f"{index} is compacted, the log begins at {self.first_index}")
         assert index <= self.commit_index, f"cannot compact {index}, committed is {self.commit_index}"
-        assert index < self.handed_out_to, f"cannot compact {index}, which was never handed out to be written"
+        assert index < self.next_to_write, f"cannot compact {index}, which was never handed out to be written"
         offset = index - self.first_index
         self._base_term = self._entries[offset].term
         del self._entries[: offset + 1]

@@ -84,7 +84,7 @@ class ConfChangeError(RaftError):
         super().__init__(text)
 
 
-Records = dict[int, Progress]
+ProgressById = dict[int, Progress]
 
 
 class Changer:
@@ -107,7 +107,7 @@ class Changer:
     def __init__(
         self,
         conf: ConfState,
-        records: Records,
+        records: ProgressById,
         new_progress: Callable[[int, bool], Progress],
         last_index: int,
     ) -> None:
@@ -120,7 +120,7 @@ class Changer:
         self.new_progress = new_progress
         self.next_index = max(last_index, 1)
 
-    def result(self) -> tuple[ConfState, Records]:
+    def result(self) -> tuple[ConfState, ProgressById]:
         """Return the sorted configuration and its records, after checking them like etcd's `checkInvariants`."""
         voters = self.incoming | self.outgoing
         assert not self.learners & voters, f"learners that vote: {sorted(self.learners & voters)}"
@@ -133,7 +133,7 @@ class Changer:
         )
         return ConfState(incoming, outgoing, learners, learners_next, self.auto_leave), records
 
-    def simple(self, changes: Iterable[ConfChangeSingle]) -> tuple[ConfState, Records]:
+    def simple(self, changes: Iterable[ConfChangeSingle]) -> tuple[ConfState, ProgressById]:
         """Add or remove at most one voter, so that the old and new majorities overlap (thesis 4.1)."""
         self.step(changes)
         return self.result()
@@ -151,7 +151,7 @@ class Changer:
         """Return whether at most one voter differs, which makes majorities overlap without a joint configuration."""
         return len(before ^ after) <= 1
 
-    def enter_joint(self, auto_leave: bool, changes: Iterable[ConfChangeSingle]) -> tuple[ConfState, Records]:
+    def enter_joint(self, auto_leave: bool, changes: Iterable[ConfChangeSingle]) -> tuple[ConfState, ProgressById]:
         """Go from C_old to the joint configuration C_old,new (Raft section 6)."""
         if self.outgoing:
             raise ConfChangeError("already-joint", "config is already joint")
@@ -162,7 +162,7 @@ class Changer:
         self.auto_leave = auto_leave
         return self.result()
 
-    def leave_joint(self) -> tuple[ConfState, Records]:
+    def leave_joint(self) -> tuple[ConfState, ProgressById]:
         """Go from the joint configuration C_old,new to C_new (Raft section 6)."""
         if not self.outgoing:
             raise ConfChangeError("not-joint", "can't leave a non-joint config")
@@ -235,7 +235,7 @@ class Changer:
 
 def restore_configuration(
     conf: ConfState, new_progress: Callable[[int, bool], Progress], last_index: int
-) -> tuple[ConfState, Records]:
+) -> tuple[ConfState, ProgressById]:
     """Rebuild a stored configuration by replaying changes that lead to it (etcd confchange/restore.go)."""
     add, learn = ConfChangeType.ADD_NODE, ConfChangeType.ADD_LEARNER_NODE
     incoming = [ConfChangeSingle(add, id) for id in conf.voters]
@@ -287,7 +287,7 @@ class Membership(Server):
         self.pending_conf_index = index
         return entry
 
-    def next_configuration(self, change: ConfChangeV2) -> tuple[ConfState, Records]:
+    def next_configuration(self, change: ConfChangeV2) -> tuple[ConfState, ProgressById]:
         """Return the configuration and records that result from a change (etcd raft.go, `applyConfChange`)."""
         changer = Changer(self.conf, self.progress, self.new_progress, self.log.last_index)
         if change.leaves_joint():
@@ -296,7 +296,7 @@ class Membership(Server):
             return changer.enter_joint(change.transition is not ConfChangeTransition.JOINT_EXPLICIT, change.changes)
         return changer.simple(change.changes)
 
-    def install_configuration(self, conf: ConfState, records: Records) -> None:
+    def install_configuration(self, conf: ConfState, records: ProgressById) -> None:
         """Install a configuration. This is the part of etcd's `switchToConfig` that applies to every role."""
         self.conf = conf
         self.progress = records

@@ -60,7 +60,7 @@ from swarmsim.raft.progress import Progress
 from swarmsim.raft.state import LEADER, Handler, Role, SoftState
 
 
-class Row(NamedTuple):
+class HandlersByRole(NamedTuple):
     """The name of the method that handles a message in each role, or None if that role ignores the message."""
 
     follower: str | None
@@ -69,32 +69,32 @@ class Row(NamedTuple):
     leader: str | None
 
 
-def everyone(method: str) -> Row:
-    return Row(method, method, method, method)
+def for_all_roles(method: str) -> HandlersByRole:
+    return HandlersByRole(method, method, method, method)
 
 
-DISPATCH: dict[type, Row] = {
-    RequestVote: everyone("handle_request_vote"),
-    PreVote: everyone("handle_pre_vote"),
-    RequestVoteResponse: Row(None, None, "handle_vote_response", None),
-    PreVoteResponse: Row(None, "handle_pre_vote_response", None, None),
-    AppendEntries: Row("handle_append_entries", "concede", "concede", None),
-    Heartbeat: Row("handle_heartbeat", "concede", "concede", None),
-    InstallSnapshot: Row("handle_install_snapshot", "concede", "concede", None),
-    AppendEntriesResponse: Row(None, None, None, "handle_append_response"),
-    HeartbeatResponse: Row(None, None, None, "handle_heartbeat_response"),
-    Propose: Row("forward_proposal", "refuse_proposal", "refuse_proposal", "handle_propose"),
-    TransferLeader: Row("forward_transfer", None, None, "handle_transfer_leader"),
-    TimeoutNow: Row("handle_timeout_now", None, None, None),
-    ForgetLeader: Row("handle_forget_leader", None, None, None),
-    ReadIndex: Row("forward_read_index", None, None, "handle_read_index"),
-    ReadIndexResponse: Row("handle_read_index_response", None, None, None),
-    Unreachable: Row(None, None, None, "handle_unreachable"),
-    SnapshotStatus: Row(None, None, None, "handle_snapshot_status"),
+DISPATCH: dict[type, HandlersByRole] = {
+    RequestVote: for_all_roles("handle_request_vote"),
+    PreVote: for_all_roles("handle_pre_vote"),
+    RequestVoteResponse: HandlersByRole(None, None, "handle_vote_response", None),
+    PreVoteResponse: HandlersByRole(None, "handle_pre_vote_response", None, None),
+    AppendEntries: HandlersByRole("handle_append_entries", "concede", "concede", None),
+    Heartbeat: HandlersByRole("handle_heartbeat", "concede", "concede", None),
+    InstallSnapshot: HandlersByRole("handle_install_snapshot", "concede", "concede", None),
+    AppendEntriesResponse: HandlersByRole(None, None, None, "handle_append_response"),
+    HeartbeatResponse: HandlersByRole(None, None, None, "handle_heartbeat_response"),
+    Propose: HandlersByRole("forward_proposal", "refuse_proposal", "refuse_proposal", "handle_propose"),
+    TransferLeader: HandlersByRole("forward_transfer", None, None, "handle_transfer_leader"),
+    TimeoutNow: HandlersByRole("handle_timeout_now", None, None, None),
+    ForgetLeader: HandlersByRole("handle_forget_leader", None, None, None),
+    ReadIndex: HandlersByRole("forward_read_index", None, None, "handle_read_index"),
+    ReadIndexResponse: HandlersByRole("handle_read_index_response", None, None, None),
+    Unreachable: HandlersByRole(None, None, None, "handle_unreachable"),
+    SnapshotStatus: HandlersByRole(None, None, None, "handle_snapshot_status"),
 }
 
 
-def resolve(cls: type) -> tuple[dict[type, Handler], ...]:
+def resolve_handlers(cls: type) -> tuple[dict[type, Handler], ...]:
     """Look up the methods of `DISPATCH` on `cls`, once per role, so that a subclass's overrides take effect."""
     return tuple(
         {kind: getattr(cls, row[role]) for kind, row in DISPATCH.items() if row[role] is not None}  # type: ignore[arg-type]
@@ -147,7 +147,7 @@ class RawNode(Election):
 
     def __init_subclass__(cls) -> None:
         super().__init_subclass__()
-        cls.HANDLERS = resolve(cls)
+        cls.HANDLERS = resolve_handlers(cls)
 
     def __init__(
         self,
@@ -357,7 +357,7 @@ class RawNode(Election):
     def has_ready(self) -> bool:
         """Return whether the driver has any work to do."""
         log = self.log
-        if self.messages or self.after_append or log.handed_out_to <= log.last_index:
+        if self.messages or self.after_append or log.next_to_write <= log.last_index:
             return True
         if log.applying < log.commit_index and log.has_next_committed():
             return True
@@ -375,7 +375,7 @@ class RawNode(Election):
         """Return the pending work. The driver must call `advance` before it calls `ready` again."""
         assert self._on_advance is None, "a second Ready before advance"
         log = self.log
-        entries = log.next_unstable() if log.handed_out_to <= log.last_index else ()
+        entries = log.next_unstable() if log.next_to_write <= log.last_index else ()
         committed = log.next_committed() if log.applying < log.commit_index else ()
         snapshot = log.next_unstable_snapshot()
         soft = hard = None
@@ -444,4 +444,4 @@ class RawNode(Election):
             self.uncommitted_size = max(0, self.uncommitted_size - done.applied_payload)
 
 
-RawNode.HANDLERS = resolve(RawNode)
+RawNode.HANDLERS = resolve_handlers(RawNode)

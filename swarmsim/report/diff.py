@@ -18,7 +18,7 @@ from ..checks.verdict import seconds
 from ..history import History
 from ..history.metrics import METRICS, Reading
 from ..trace import events as ev
-from ..trace.recorder import Recorded, Trace, plain
+from ..trace.recorder import Recorded, Trace, to_json_value
 from .chain import chain
 from .columns import WIDTH, aligned, wrap
 
@@ -120,14 +120,16 @@ def _with_causes(name: str, history: History, recorded: Recorded | None) -> Iter
 
 def first_exact(a: History, b: History) -> Iterator[str]:
     """Yield the lines about the first event that differs in any field. Like the digest, this ignores gossip."""
-    events = ([recorded for recorded in run.trace if type(recorded.event) not in ev.BY_GOSSIP] for run in (a, b))
+    events = ([recorded for recorded in run.trace if type(recorded.event) not in ev.GOSSIP_EVENTS] for run in (a, b))
     for x, y in zip_longest(*events):
         if x is None or y is None or (x.at, type(x.event), x.event) != (y.at, type(y.event), y.event):
             yield "First difference in the traces:"
             yield from (*_with_causes("A", a, x), *_with_causes("B", b, y))
             if x is not None and y is not None and type(x.event) is type(y.event):
                 fields = zip(("at", *x.event._fields), (x.at, *x.event), (y.at, *y.event), strict=True)
-                yield from (f"  {name}: {plain(p)} in A, {plain(q)} in B" for name, p, q in fields if p != q)
+                yield from (
+                    f"  {name}: {to_json_value(p)} in A, {to_json_value(q)} in B" for name, p, q in fields if p != q
+                )
             return
 
 

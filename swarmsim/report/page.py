@@ -226,8 +226,8 @@ def rules_off(result: Result) -> list[str]:
 
     scenario = result.scenario
     texts = [f"with {described(kind)}" for kind in scenario.components]
-    texts += [f"without {name}: {RULES[name].said}" for name in scenario.without]
-    texts += [f"with {name}, which the file disables: {RULES[name].said}" for name in scenario.restored]
+    texts += [f"without {name}: {RULES[name].description}" for name in scenario.without]
+    texts += [f"with {name}, which the file disables: {RULES[name].description}" for name in scenario.restored]
     if scenario.without and scenario.expectation and not scenario.restored:
         texts.append(f"expected: {scenario.expectation}")
     return texts

@@ -98,7 +98,7 @@ def not_placed(group: Group[TaskNotPlaced], history: History) -> list[str]:
     event = group.first
     rejections = [f"`{name}` rejected {_refused_nodes(count, nodes)}" for name, count, nodes in event.refusals]
     text = f"{names_of(group)} cannot be placed: {group.key}{spread(group)}"
-    holds = list(dict.fromkeys(note.what.held for note in group.notes if note.what.holder))
+    holds = list(dict.fromkeys(note.what.holder_explanation for note in group.notes if note.what.holder))
     return [text, *([f"filters: {'; '.join(rejections)}"] if len(rejections) > 1 else []), *holds[:3]]
 
 

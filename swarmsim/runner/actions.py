@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Any
 
 from ..api.values import Micros, format_duration
-from ..errors import SwarmsimError, said
+from ..errors import SwarmsimError, describe_value
 from ..scenario.loader import Scenario, check_live_entries, live_entries_of
 from ..scenario.moments import Moments
 from ..scenario.problems import Problems
@@ -45,7 +45,7 @@ class Actions:
 
     def begin(self, action: Mapping[str, Any]) -> Fate:
         if not isinstance(action, Mapping):
-            raise SwarmsimError(f'an action must be a mapping such as {{"crash": "w1"}}, not {said(action)}')
+            raise SwarmsimError(f'an action must be a mapping such as {{"crash": "w1"}}, not {describe_value(action)}')
         if "at" in action:
             raise SwarmsimError("an action takes effect immediately; remove `at`, and advance the simulation first")
         data = {"at": format_duration(self.cluster.env.now), **deepcopy(dict(action)), "live": True}

@@ -12,7 +12,7 @@ from ..faults import Fault
 from ..scenario.loader import Scenario
 from ..scenario.physics import numbers
 from ..scenario.schema import CSI, EventAwaited, HostWords
-from ..trace.events import BY_GOSSIP
+from ..trace.events import GOSSIP_EVENTS
 from ..workload.request import Request
 
 #: The verbs that need a registry that distinguishes versions of an image by digest.
@@ -26,7 +26,7 @@ def needs_gossip(scenario: Scenario) -> bool:
     inspect anything. Most faults treat each link and port independently. Others draw a random number per packet, or
     queue all of a host's packets together, so that gossip traffic affects other traffic.
     """
-    by_gossip = {kind.__name__ for kind in BY_GOSSIP}
+    by_gossip = {kind.__name__ for kind in GOSSIP_EVENTS}
     return (
         bool(scenario.components)
         or scenario.by_invariants

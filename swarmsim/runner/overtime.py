@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from ..api.behaviour import reachable
+from ..api.behaviour import all_dependencies
 from ..api.values import Micros
 from ..checks import FAIL, PASS, Binding, Bound, Expectation
 from ..checks.expectations import evaluate
@@ -94,4 +94,4 @@ def _services(e: Expectation, scenario: Scenario, history: History) -> list[str]
     if e.subject != "service" or not e.names:
         return list(history.services.by_name)
     needs = {name: dict(spec.task.container.behaviour.needs) for name, spec in scenario.services.items()}
-    return [name for name in (*e.names, *reachable(needs, e.names[0])) if name in history.services.by_name]
+    return [name for name in (*e.names, *all_dependencies(needs, e.names[0])) if name in history.services.by_name]

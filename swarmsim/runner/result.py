@@ -213,11 +213,11 @@ class Result:
     def to_dataframe(self) -> Any:
         """Return the trace as a pandas DataFrame with a row for each event. Needs the `pandas` extra."""
         from ..errors import import_pandas
-        from ..trace.recorder import plain
+        from ..trace.recorder import to_json_value
 
         rows = [
             {"seq": r.seq, "at": r.at / 1e6, "cause": r.cause, "event": type(r.event).__name__}
-            | {name: plain(value) for name, value in r.event._asdict().items()}
+            | {name: to_json_value(value) for name, value in r.event._asdict().items()}
             for r in self.trace
         ]
         return import_pandas().DataFrame(rows)

@@ -16,7 +16,7 @@ from ..checks import Binding, holds_now
 from ..history import History
 from ..scenario.schema import Entry, EventAwaited, Expectation
 from ..sim.clock import trigger
-from ..trace.recorder import Recorded, plain
+from ..trace.recorder import Recorded, to_json_value
 from .timeline import LATE
 
 if TYPE_CHECKING:
@@ -50,7 +50,7 @@ class Triggers:
         assert isinstance(when, EventAwaited), f"{label} waits for no event"
         if type(event).__name__ != when.event or not self._counts[label]:
             return
-        if all(str(plain(getattr(event, key))) == value for key, value in when.fields):
+        if all(str(to_json_value(getattr(event, key))) == value for key, value in when.fields):
             self._counts[label] -= 1
             self.nodes[label] = getattr(event, "node", "")
 

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import fields
 from typing import TYPE_CHECKING, Any
 
-from ..api.behaviour import ANSWERS, JOB_RUN, of_image
+from ..api.behaviour import DEFAULT_JOB_RUN_TIME, SERVE_READERS, settings_for_image
 from ..api.specs import DEFAULT_BEHAVIOUR, ContainerBehaviour, ContainerSpec, GlobalJob, ReplicatedJob, is_within
 from ..components.calls import Counts, never_called
 from ..faults.base import Fault
@@ -98,7 +98,10 @@ def _values(scenario: Scenario, timeline: Timeline, acts: Acts, has_requests: bo
     for name, behaviour in behaviours:
         for key in _KEYS:
             value = getattr(behaviour, key)
-            if value == getattr(DEFAULT_BEHAVIOUR, key) or (key, value) == ("run", (JOB_RUN, JOB_RUN)):
+            if value == getattr(DEFAULT_BEHAVIOUR, key) or (key, value) == (
+                "run",
+                (DEFAULT_JOB_RUN_TIME, DEFAULT_JOB_RUN_TIME),
+            ):
                 continue  # the user may not have written this value
             if key == "run" and name in jobs and name in acts:
                 continue  # a job needs a run time, and a long one is how a scenario keeps it running
@@ -121,13 +124,13 @@ def _reads(act: str, spec: ContainerSpec, key: str, value: Any) -> bool:
 def unused_images(images: Mapping[str, Mapping[str, Any]], cluster: Cluster) -> Iterator[Unused]:
     """Yield a warning for each `serve --x-sim` pattern whose settings no container got.
 
-    Patterns with `ANSWERS` keys are skipped, because a missing answer is refused instead.
+    Patterns with `SERVE_READERS` keys are skipped, because a missing answer is refused instead.
     """
     specs = [spec for service_acts in acts_of(cluster).values() for act, spec in service_acts if act == "prepare"]
     for pattern, settings in images.items():
-        if settings.keys() & ANSWERS:
+        if settings.keys() & SERVE_READERS:
             continue
-        matched = [(spec, values) for spec in specs if (values := of_image(spec.image, {pattern: settings}))]
+        matched = [(spec, values) for spec in specs if (values := settings_for_image(spec.image, {pattern: settings}))]
         if not matched:
             ran = ", ".join(sorted({spec.image.partition("@")[0] for spec in specs})) or "none"
             yield Unused(X_SIM, f"--x-sim {pattern}", f"no task had such an image; the images were: {ran}")

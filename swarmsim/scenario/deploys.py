@@ -12,9 +12,9 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from ..compose.images import sent
+from ..compose.images import normalize_reference
 from ..compose.reader import STANDARD_INPUT, read_yaml
-from ..errors import ScenarioError, said
+from ..errors import ScenarioError, describe_value
 from ..workload.deploy import Deploy
 from ..workload.update import Update
 from .problems import Problems
@@ -34,7 +34,7 @@ def stack_name(path: str) -> str:
 
 def check_stack_name(name: Any) -> str:
     if not isinstance(name, str) or not _NAME.fullmatch(name):
-        raise ValueError(f"{said(name)} is not a valid stack name; use letters, digits, - and _")
+        raise ValueError(f"{describe_value(name)} is not a valid stack name; use letters, digits, - and _")
     return name
 
 
@@ -126,7 +126,7 @@ def images_used(all_stacks: Sequence[Any], steps: Sequence[Any]) -> list[str]:
     updated = []
     for image in filter(None, patched):
         with suppress(ValueError):  # the entry's own validation reports it
-            updated.append(sent(str(image)))
+            updated.append(normalize_reference(str(image)))
     return list(dict.fromkeys([*deployed, *updated]))
 
 

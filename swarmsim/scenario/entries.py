@@ -14,7 +14,7 @@ from functools import partial
 from typing import Any
 
 from ..api.values import Micros, parse_times
-from ..errors import ScenarioError, said
+from ..errors import ScenarioError, describe_value
 from ..faults.wipe import Wipe
 from ..workload.deploy import Deploy
 from ..workload.join import Join
@@ -39,7 +39,9 @@ def drafts(data: Any, problems: Problems) -> tuple[list[Draft], bool]:
     if data is None:
         return [], True
     if not isinstance(data, list | tuple):
-        problems.add(("timeline",), f"`timeline` must be a list, not {said(data)}; write - {{at: 10s, crash: w1}}")
+        problems.add(
+            ("timeline",), f"`timeline` must be a list, not {describe_value(data)}; write - {{at: 10s, crash: w1}}"
+        )
         return [], False
     results = [read_draft(i, item, problems) for i, item in enumerate(data) if not is_live(item)]
     valid = [d for d in results if d is not None]
@@ -76,10 +78,10 @@ def is_live(data: Any) -> bool:
 def read_draft(index: int, data: Any, problems: Problems) -> Draft | None:
     path = ("timeline", index)
     if not isinstance(data, Mapping):
-        problems.add(path, f"an entry must be a mapping, not {said(data)}; write - {{at: 10s, crash: w1}}")
+        problems.add(path, f"an entry must be a mapping, not {describe_value(data)}; write - {{at: 10s, crash: w1}}")
         return None
     if "live" in data:
-        problems.add((*path, "live"), f"`live` must be true, not {said(data['live'])}; otherwise remove it")
+        problems.add((*path, "live"), f"`live` must be true, not {describe_value(data['live'])}; otherwise remove it")
         return None
     verb = _verb(data, path, problems)
     if verb is None:

@@ -13,7 +13,7 @@ from typing import Any
 from ..checks import CHECKS
 from ..checks.levels import Level
 from ..checks.properties import PROPERTIES
-from ..errors import quoted_number, said
+from ..errors import describe_value, quoted_number_error
 from ..faults.base import format_times
 from ..trace.events import EVENTS
 from . import selectors
@@ -40,7 +40,7 @@ _MISTAKEN_KEYS = {
 def condition(data: Any, known: Known, path: tuple[Any, ...], problems: Problems) -> Expectation | EventAwaited | None:
     """Parse an entry's `when:`, which is either an event or an expectation without timing keys."""
     if not isinstance(data, Mapping):
-        text = f"`when` must be a mapping, not {said(data)}; write when: {{service: web, running: 3}}"
+        text = f"`when` must be a mapping, not {describe_value(data)}; write when: {{service: web, running: 3}}"
         problems.add(path, text)
         return None
     if "event" in data:
@@ -67,7 +67,7 @@ def _event(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -
         problems.add((*path, "event"), f"unknown event `{name}`; {hint}")
         return None
     if type(count) is not int or count < 1:
-        text = quoted_number(count) or f"`count: {count}` is not a valid number of events; write count: 3"
+        text = quoted_number_error(count) or f"`count: {count}` is not a valid number of events; write count: 3"
         problems.add((*path, "count"), text)
     fields = {key: value for key, value in data.items() if key not in ("event", "count")}
     for key in fields:
@@ -82,7 +82,7 @@ def expectations(data: Any, known: Known | None, problems: Problems, anchors: bo
     if data is None:
         return []
     if not isinstance(data, list | tuple):
-        text = f"`expect` must be a list, not {said(data)}; write - {{service: web, running: 3}}"
+        text = f"`expect` must be a list, not {describe_value(data)}; write - {{service: web, running: 3}}"
         problems.add(("expect",), text)
         return []
     parsed = [_expectation(i, item, known, problems, anchors) for i, item in enumerate(data)]
@@ -99,7 +99,7 @@ def _expectation(
 ) -> Expectation | None:
     path = path or ("expect", index)
     if not isinstance(data, Mapping):
-        text = f"an expectation must be a mapping, not {said(data)}; write - {{service: web, running: 3}}"
+        text = f"an expectation must be a mapping, not {describe_value(data)}; write - {{service: web, running: 3}}"
         problems.add(path, text)
         return None
     if _has_mistaken_key(data, path, problems):

@@ -15,7 +15,7 @@ from typing import Any
 
 from ..api import docker_json
 from ..api.constraints import parse_constraint
-from ..api.docker_json.formats import given
+from ..api.docker_json.formats import omit_empty
 from ..api.docker_json.shapes import Json
 from ..api.specs import ClusterSpec, NetworkSpec, Replicated, ReplicatedJob, ServiceSpec
 from ..api.values import format_duration
@@ -87,8 +87,8 @@ class _Import:
         }
         sections = {key: self._section(key) for key in ("volumes", "secrets", "configs")}
         networks = self._network_section()
-        data = given(
-            cluster={**self.nodes.cluster(), **given(swarm=dict(sorted(settings.items())), images=images)},
+        data = omit_empty(
+            cluster={**self.nodes.cluster(), **omit_empty(swarm=dict(sorted(settings.items())), images=images)},
             services=escaped({service.spec.name: service.keys for service in self.services}),
             networks=escaped(networks),
             **escaped(sections),

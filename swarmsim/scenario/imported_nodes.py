@@ -7,10 +7,10 @@ import re
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 
-from ..api.constraints import Subject, matches, parse_constraint
-from ..api.docker_json.formats import given
+from ..api.constraints import NodeProperties, matches, parse_constraint
+from ..api.docker_json.formats import omit_empty
 from ..api.docker_json.shapes import Json
-from ..api.objects import BUILT_IN
+from ..api.objects import BUILT_IN_PLUGINS
 from ..api.specs import Platform
 from ..api.states import NodeRole
 from ..compose.export import size
@@ -46,7 +46,7 @@ def node_keys(node: Json) -> Json:
     generic = [resource for item in resources.get("GenericResources", ()) for resource in item.values()]
     plugins = [(plugin["Type"], plugin["Name"]) for plugin in engine.get("Plugins", ())]
     cpus = resources.get("NanoCPUs", 0) / 1e9
-    return given(
+    return omit_empty(
         cpus=int(cpus) if cpus.is_integer() else cpus,
         memory="MemoryBytes" in resources and size(resources["MemoryBytes"]),
         platform=len(platform) == 2 and f"{platform['OS']}/{platform['Architecture']}",
@@ -57,7 +57,7 @@ def node_keys(node: Json) -> Json:
         plugins=[
             f"{kind.lower()}:{name}"
             for kind, name in plugins
-            if (kind, name) not in BUILT_IN and kind in ("Volume", "Network", "Log")
+            if (kind, name) not in BUILT_IN_PLUGINS and kind in ("Volume", "Network", "Log")
         ],
     )
 
@@ -128,7 +128,7 @@ class Nodes:
                     Counter(json.dumps(keys[key]) for keys in by_name.values()).most_common(1)[0][0]
                 )
         overrides = {name: {k: v for k, v in keys.items() if v != defaults.get(k)} for name, keys in by_name.items()}
-        return given(
+        return omit_empty(
             managers=[self.names[id] for id, node in self._nodes.items() if is_manager(node)],
             workers=[self.names[id] for id, node in self._nodes.items() if not is_manager(node)],
             defaults=defaults,
@@ -179,5 +179,5 @@ def _valid(name: str) -> str:
         return f"node-{re.sub(r'[^A-Za-z0-9]+', '-', name).strip('-')[:200] or 'unnamed'}"
 
 
-def _subject(id: str, node: Json) -> Subject:
-    return Subject(id, hostname(node), node["Status"].get("Addr", ""), NodeRole.WORKER, "", "", {}, {})
+def _subject(id: str, node: Json) -> NodeProperties:
+    return NodeProperties(id, hostname(node), node["Status"].get("Addr", ""), NodeRole.WORKER, "", "", {}, {})

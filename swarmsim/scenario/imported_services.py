@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from ..api import docker_json
-from ..api.behaviour import JOB_RUN, of_labels
+from ..api.behaviour import DEFAULT_JOB_RUN_TIME, settings_from_labels
 from ..api.docker_json.shapes import Json
 from ..api.specs import GlobalJob, Placement, Platform, ReplicatedJob, ServiceSpec
 from ..api.values import format_duration
@@ -55,9 +55,13 @@ def import_service(data: Json, nodes: Nodes, network_name: Callable[[str], str],
     full_spec = _for_simulation(spec, nodes, network_name, notes)
     spec = full_spec if keep_text else _without_text(full_spec)
     container, keys = spec.task.container, service_keys(spec)
-    if isinstance(spec.mode, ReplicatedJob | GlobalJob) and "run" not in of_labels({**spec.labels, **container.labels}):
-        keys["x-sim"] = {"run": format_duration(JOB_RUN)}
-        notes.append(f"the job runs again from the start, and each task is assumed to take {format_duration(JOB_RUN)}")
+    if isinstance(spec.mode, ReplicatedJob | GlobalJob) and "run" not in settings_from_labels(
+        {**spec.labels, **container.labels}
+    ):
+        keys["x-sim"] = {"run": format_duration(DEFAULT_JOB_RUN_TIME)}
+        notes.append(
+            f"the job runs again from the start, and each task is assumed to take {format_duration(DEFAULT_JOB_RUN_TIME)}"
+        )
     sections = {
         "volumes": {
             mount.source: volume_keys(mount) for mount in container.mounts if mount.type == "volume" and mount.source

@@ -14,9 +14,9 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from ..api.docker_json import answers
-from ..api.docker_json.shapes import Json, Map, Mismatch, Whole, read_all
+from ..api.docker_json.shapes import IntegerType, Json, Map, Mismatch, read_all
 from ..compose.reader import MAX_BYTES, KeyPath, line_in, parse_yaml
-from ..errors import Problem, ScenarioError, said
+from ..errors import Problem, ScenarioError, describe_value
 from .problems import MAX_PROBLEMS
 
 #: The command that saves each kind of object.
@@ -215,12 +215,14 @@ def _complaint(kind: str, mismatch: Mismatch) -> str:
     path, value, shape = mismatch
     if value is None:
         return f"is missing; save the {kind}s with: {COMMANDS[kind]}"
-    actual = f"the string {json.dumps(value[:60], ensure_ascii=False)}" if isinstance(value, str) else said(value)
+    actual = (
+        f"the string {json.dumps(value[:60], ensure_ascii=False)}" if isinstance(value, str) else describe_value(value)
+    )
     if "Env" in path or (isinstance(value, str) and {"Command", "Args", "Test", "Options"}.intersection(path)):
         actual = "of the wrong type"  # the value may be a password
     if isinstance(shape, set):
         return f"is {actual}; expected one of {', '.join(sorted(shape))}"
-    if isinstance(shape, Whole):
+    if isinstance(shape, IntegerType):
         return f"is {actual}; expected a whole number{' from 0' if shape.low == 0 else ''} without quotes"
     if isinstance(shape, dict | Map | list):
         return f"is {actual}; expected {'a list' if isinstance(shape, list) else 'an object'}"

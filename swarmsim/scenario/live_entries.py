@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from ..api.specs import ServiceSpec
-from ..errors import ScenarioError, said
+from ..errors import ScenarioError, describe_value
 from ..workload.api_request import ApiRequest
 from ..workload.deploy import Deploy
 from . import entries
@@ -105,7 +105,7 @@ class LiveEntries:
         from ..compose import load_inline
 
         if not isinstance(name, str):
-            problems.add((*path, "create"), f"`create`: {said(name)} is not a valid name; expected a string")
+            problems.add((*path, "create"), f"`create`: {describe_value(name)} is not a valid name; expected a string")
             return None
         line = problems.line(path)
         try:

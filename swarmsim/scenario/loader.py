@@ -17,9 +17,17 @@ from typing import Any
 
 from ..api.specs import Global, GlobalJob, ServiceSpec
 from ..api.values import Micros, format_duration, parse_duration
-from ..compose.images import sent
+from ..compose.images import normalize_reference
 from ..compose.reader import STANDARD_INPUT, line_in, parse_yaml, read_text
-from ..errors import ComponentError, Problem, ScenarioError, SwarmsimError, quoted_number, relative, said
+from ..errors import (
+    ComponentError,
+    Problem,
+    ScenarioError,
+    SwarmsimError,
+    describe_value,
+    quoted_number_error,
+    relative_path,
+)
 from ..sim.links import Way
 from ..workload import RaftStep
 from ..workload.deploy import Deploy
@@ -210,7 +218,7 @@ class Scenario:
     def miss(self, images: Sequence[str]) -> None:
         """Mark these images as missing from every registry."""
         used = images_used(stacks(self.stack, self.deploys), [entry.what for entry in self.timeline])
-        normalized = {image: sent(image) for image in images}
+        normalized = {image: normalize_reference(image) for image in images}
         for image, name in normalized.items():
             if name not in used:
                 raise SwarmsimError(
@@ -220,7 +228,9 @@ class Scenario:
         self.cluster = self.cluster.model_copy(update={"images": all_images})
         if images:
             file_spellings = [
-                image for image in self.words["cluster"].get("images") or {} if sent(str(image)) in normalized.values()
+                image
+                for image in self.words["cluster"].get("images") or {}
+                if normalize_reference(str(image)) in normalized.values()
             ]
             missing = dict.fromkeys([*file_spellings, *images], "missing")
             self._record({"cluster": {"images": missing}}, missing=images)
@@ -439,7 +449,7 @@ def _said_twice(cluster: ClusterWords, known: Known) -> None:
 
 def beside(file: str, first: str) -> str:
     """Return the path of `file` relative to the folder of `first`."""
-    return file if file == STANDARD_INPUT else relative(file, Path(first).parent)
+    return file if file == STANDARD_INPUT else relative_path(file, Path(first).parent)
 
 
 def questions(folder: str) -> list[tuple[str, str]]:
@@ -503,7 +513,7 @@ def _build(
     """Fill in `scenario` from `data`, or raise `ScenarioError`. `preloaded` is the stack, if it is already loaded."""
     problems = Problems(file, line)
     if not isinstance(data, Mapping) or not data:
-        message = "the file is empty" if not data else f"a scenario must be a mapping, not {said(data)}"
+        message = "the file is empty" if not data else f"a scenario must be a mapping, not {describe_value(data)}"
         raise ScenarioError(
             [Problem(file, 0, f"{message}; start with cluster: {{managers: 3}} and add the services to run")]
         )
@@ -516,13 +526,11 @@ def _build(
     command = problems.model(CommandWords, data["command"], ("command",), "`command`") if "command" in data else None
     checks = data.get("checks", "standard")
     if checks not in CHECK_SETS:
-        message = (
-            f"`checks`: {said(checks)} is unknown; write {', '.join(CHECK_SETS)}, or add your own checks under `expect`"
-        )
+        message = f"`checks`: {describe_value(checks)} is unknown; write {', '.join(CHECK_SETS)}, or add your own checks under `expect`"
         problems.add(("checks",), message)
     name = data.get("name")
     if name is not None and (isinstance(name, dict | list | bool) or not str(name).strip()):
-        problems.add(("name",), f"`name`: {said(name)} is not a valid name; expected a string")
+        problems.add(("name",), f"`name`: {describe_value(name)} is not a valid name; expected a string")
     cluster = problems.model(ClusterWords, data["cluster"], ("cluster",), "`cluster`") if "cluster" in data else None
     hosts = _hosts(cluster, problems) if cluster else []
     stack = _stack(data, file, problems) if preloaded is None else preloaded
@@ -651,7 +659,10 @@ def _duration(data: Mapping[Any, Any], key: str, problems: Problems) -> Micros |
 def _seed(data: Mapping[Any, Any], problems: Problems) -> int:
     seed = data.get("seed", 1)
     if isinstance(seed, bool) or not isinstance(seed, int) or not 0 <= seed <= MAX_SEED:
-        text = quoted_number(seed) or f"{said(seed)} is not a valid seed; expected an integer from 0 to 2^63-1"
+        text = (
+            quoted_number_error(seed)
+            or f"{describe_value(seed)} is not a valid seed; expected an integer from 0 to 2^63-1"
+        )
         problems.add(("seed",), f"`seed`: {text}")
         return 1
     return seed
@@ -666,7 +677,9 @@ def _without(data: Mapping[Any, Any], problems: Problems) -> tuple[str, ...]:
     rules = data["without"]
     if not isinstance(rules, list | tuple):
         example = rules if isinstance(rules, str) and rules in RULES else "orphaning"
-        problems.add(("without",), f"`without` must be a list of rules, not {said(rules)}; write without: [{example}]")
+        problems.add(
+            ("without",), f"`without` must be a list of rules, not {describe_value(rules)}; write without: [{example}]"
+        )
         return ()
     for i, rule in enumerate(rules):
         error = _no_rule(rule)
@@ -684,7 +697,7 @@ def _components(data: Mapping[Any, Any], file: str, problems: Problems) -> tuple
     items = data["components"]
     if not isinstance(items, list | tuple):
         example = items if isinstance(items, str) and ":" in items else "mypackage:BinPack"
-        text = f"`components` must be a list, not {said(items)}; write components: [{example}]"
+        text = f"`components` must be a list, not {describe_value(items)}; write components: [{example}]"
         problems.add(("components",), text)
         return ()
     from ..components.named import check_together, component
@@ -707,7 +720,7 @@ def _no_rule(name: Any) -> str:
     if isinstance(name, str) and name in RULES:
         return ""
     close = did_you_mean(str(name), RULES)
-    return f"there is no rule {said(name)}; " + (
+    return f"there is no rule {describe_value(name)}; " + (
         f"did you mean `{close}`?" if close else "`swarmsim list rules` shows them all"
     )
 
@@ -878,11 +891,13 @@ def _stack(data: Mapping[Any, Any], file: str, problems: Problems) -> Any:
 def _env(data: Mapping[Any, Any], problems: Problems) -> dict[str, str]:
     env = data.get("env") or {}
     if not isinstance(env, Mapping):
-        problems.add(("env",), f"`env` must be a mapping, not {said(env)}; write env: {{TAG: '1.27'}}")
+        problems.add(("env",), f"`env` must be a mapping, not {describe_value(env)}; write env: {{TAG: '1.27'}}")
         return {}
     for key, value in env.items():
         if isinstance(value, dict | list):
-            problems.add(("env", key), f"variable `{key}` must be a string, not {said(value)}; write {key}: …")
+            problems.add(
+                ("env", key), f"variable `{key}` must be a string, not {describe_value(value)}; write {key}: …"
+            )
     return {str(k): plain_text(v) for k, v in env.items()}
 
 

@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from dataclasses import Field, dataclass, field, fields, replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from ..errors import SwarmsimError, shell_word
+from ..errors import SwarmsimError, shell_quote
 
 if TYPE_CHECKING:
     from .settings import Setting
@@ -113,7 +113,7 @@ class Overrides:
         for name, value in self.given().items():
             flag = flags(name)[0]
             values = value if isinstance(value, tuple) else [value]
-            arguments += [flag] if value is True else [f"{flag} {shell_word(_text(item))}" for item in values]
+            arguments += [flag] if value is True else [f"{flag} {shell_quote(_text(item))}" for item in values]
         return arguments
 
     def stack_flags(self) -> list[str]:

@@ -14,7 +14,7 @@ from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, StrictBool, 
 
 from ..api.specs import RaftSpec
 from ..api.values import Micros, format_duration, parse_duration, parse_times
-from ..errors import quoted_number
+from ..errors import quoted_number_error
 from ..faults.base import Direction, Times, format_times
 from ..faults.loss import Share
 from ..sim.links import Latency, Normal, Way
@@ -144,7 +144,7 @@ def _behind(value: Any) -> dict[str, int]:
     for name, count in value.items():
         if isinstance(count, bool) or not isinstance(count, int) or not 0 <= count <= MAX_BEHIND:
             text = f"`{name}: {count}` is not a valid number of entries; write 0 to {MAX_BEHIND}"
-            raise ValueError(quoted_number(count) or text)
+            raise ValueError(quoted_number_error(count) or text)
     return {str(name): count for name, count in value.items()}
 
 

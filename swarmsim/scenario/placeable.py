@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 
-from ..api.constraints import Constraint, ConstraintError, Subject, is_known, matches, parse_constraints
+from ..api.constraints import Constraint, ConstraintError, NodeProperties, is_known_key, matches, parse_constraints
 from ..api.specs import PublishMode, ServiceSpec
 from ..api.states import NodeRole
 from .schema import HostWords
@@ -65,20 +65,22 @@ def tasks_per_node(spec: ServiceSpec) -> int:
     return spec.task.placement.max_replicas if spec.task.placement else 0
 
 
-def subject_of(host: HostWords) -> Subject:
-    """Describe a host like `api.constraints.of_node`. It has no address yet, and its name serves as its ID."""
+def subject_of(host: HostWords) -> NodeProperties:
+    """Describe a host like `api.constraints.node_properties`. It has no address yet, and its name serves as its ID."""
     role = NodeRole.MANAGER if host.role == "manager" else NodeRole.WORKER
     platform = host.platform
-    return Subject(host.name, host.name, "", role, platform.os, platform.architecture, host.labels, host.engine_labels)
+    return NodeProperties(
+        host.name, host.name, "", role, platform.os, platform.architecture, host.labels, host.engine_labels
+    )
 
 
 def _never(constraint: Constraint) -> str:
     """Return a hint if no node of any swarm can meet the constraint, and otherwise ""."""
     key, value = constraint.key, constraint.value
-    if not is_known(key):
+    if not is_known_key(key):
         if key.lower().startswith("node."):
             close = _SLIPS.get(key.lower()) or re.sub("^node[.]label[.]", LABEL, key, flags=re.IGNORECASE)
-            suggestion = close if is_known(close) else f"{LABEL}{key[len('node.') :]}"
+            suggestion = close if is_known_key(close) else f"{LABEL}{key[len('node.') :]}"
         else:
             suggestion = f"{LABEL}{key}"
         return f"`{key}` is not a node attribute; write {suggestion}"

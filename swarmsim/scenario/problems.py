@@ -14,7 +14,7 @@ from pydantic import BaseModel, ValidationError
 
 from ..compose.reader import read_text
 from ..compose.slips import explained
-from ..errors import Problem, ScenarioError, quoted_number, said
+from ..errors import Problem, ScenarioError, describe_value, quoted_number_error
 from .schema import comparison
 from .words import KEYS_NOT_YET, did_you_mean, listed
 
@@ -63,7 +63,7 @@ class Problems:
     def model(self, kind: type[BaseModel], data: Any, path: Path, where: str) -> Any:
         """Validate `data` as a model, or record its problems and return None. `where` names the section in messages."""
         if not isinstance(data, Mapping):
-            self.add(path, f"{where} must be a mapping, not {said(data)}; write {_skeleton(kind)}")
+            self.add(path, f"{where} must be a mapping, not {describe_value(data)}; write {_skeleton(kind)}")
             return None
         try:
             return kind.model_validate(data)
@@ -138,22 +138,22 @@ def words(item: Any, kind: type[BaseModel], data: Any, loc: Path, where: str) ->
         case "value_error":
             named = f"`{key}`" if isinstance(key, str) and key else where
             return f"{named}: {item['ctx']['error']}"
-        case "int_type" | "float_type" if quoted_number(item["input"]):
-            return f"`{key}`: {quoted_number(item['input'])}"
+        case "int_type" | "float_type" if quoted_number_error(item["input"]):
+            return f"`{key}`: {quoted_number_error(item['input'])}"
         case "literal_error":
             return (
                 f"`{key}`: `{item['input']}` is not a valid value; write {item['ctx']['expected'].replace(chr(39), '')}"
             )
         case "bool_type" | "bool_parsing":
-            return f"`{key}`: {said(item['input'])} is not a boolean; write true or false"
+            return f"`{key}`: {describe_value(item['input'])} is not a boolean; write true or false"
         case "model_type" | "dict_type" | "model_attributes_type":
-            return f"`{key}` must be a mapping, not {said(item['input'])}; write {key}: {{…}}"
+            return f"`{key}` must be a mapping, not {describe_value(item['input'])}; write {key}: {{…}}"
         case "tuple_type" | "list_type":
-            return f"`{key}` must be a list, not {said(item['input'])}; write {key}: […]"
+            return f"`{key}` must be a list, not {describe_value(item['input'])}; write {key}: […]"
         case "string_type":
-            return f"`{key}` must be a string, not {said(item['input'])}; put it in quotes"
+            return f"`{key}` must be a string, not {describe_value(item['input'])}; put it in quotes"
         case _:
-            return f"`{key}`: {said(item['input'])} is not valid here ({item['msg'].lower()})"
+            return f"`{key}`: {describe_value(item['input'])} is not valid here ({item['msg'].lower()})"
 
 
 def _keys(kind: type[BaseModel], data: Any, path: Path) -> list[str]:

@@ -12,7 +12,7 @@ from functools import partial
 from typing import Any
 
 from ..api.values import Micros, parse_duration
-from ..errors import quoted_number, said
+from ..errors import describe_value, quoted_number_error
 from ..faults.base import Fault
 from . import selectors
 from .moments import Moment, Moments
@@ -71,8 +71,8 @@ def read(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> 
     for key, minimum in (("times", 2), ("parallel", 1)):
         value = data.get(key, minimum)
         if isinstance(value, bool) or not isinstance(value, int) or not minimum <= value <= MOST:
-            text = f"{said(value)} is not valid; expected an integer from {minimum} to {MOST}"
-            text = f"`{key}`: {quoted_number(value) or text}"
+            text = f"{describe_value(value)} is not valid; expected an integer from {minimum} to {MOST}"
+            text = f"`{key}`: {quoted_number_error(value) or text}"
             problems.add((*path, key), text)
             return ONCE
     if "times" in data and "parallel" in data:

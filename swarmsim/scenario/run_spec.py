@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from ..compose.reader import read_text, read_yaml
-from ..errors import Problem, ScenarioError, SwarmsimError, said, shell_path, shell_word
+from ..errors import Problem, ScenarioError, SwarmsimError, describe_value, shell_path, shell_quote
 from . import loader
 from .failure_cases import check_starting_state, chosen
 from .finding import is_stack_file
@@ -148,7 +148,7 @@ class RunSpec:
 
 def after_dashes(script: Sequence[str]) -> str:
     """Format the end of a command line that runs a user's script: ` -- SCRIPT`."""
-    return " ".join(["", "--", *map(shell_word, script)]) if script else ""
+    return " ".join(["", "--", *map(shell_quote, script)]) if script else ""
 
 
 def load(path: str | os.PathLike[str], more: Sequence[Keys] = (), **options: Any) -> Scenario:
@@ -229,7 +229,7 @@ def _with_variables(problem: Problem, variables: Mapping[str, tuple[str, str]]) 
         for name in dict.fromkeys(re.findall(r"\$\{?(\w+)", line)):
             if name in variables:
                 value, source = variables[name]
-                problem = replace(problem, text=f"{problem.text} ({source} sets {name} to {said(value)})")
+                problem = replace(problem, text=f"{problem.text} ({source} sets {name} to {describe_value(value)})")
     return problem
 
 

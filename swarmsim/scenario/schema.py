@@ -35,8 +35,8 @@ from ..api.states import TaskState, UpdateState
 from ..api.values import Micros, format_duration, parse_duration, parse_size
 from ..checks.answer import Property
 from ..checks.properties import PROPERTIES
-from ..compose.images import sent
-from ..errors import quoted_number, said
+from ..compose.images import normalize_reference
+from ..errors import describe_value, quoted_number_error
 from ..faults.base import Fault, Times, format_times
 from ..faults.loss import parse_share
 from ..workload.base import Step, Text
@@ -75,7 +75,7 @@ def parse_counts(value: Any) -> Counts:
 def _no_counts(value: Any) -> str:
     match = re.fullmatch(r"([<>]=?)\s*(\d+)", value) if isinstance(value, str) else None
     if match is None:
-        return quoted_number(value) or f"`{value}` is not a valid count; write 12, 10..12, 6.. or ..6"
+        return quoted_number_error(value) or f"`{value}` is not a valid count; write 12, 10..12, 6.. or ..6"
     return f"`{value}` is not a valid count; {comparison(match[1], int(match[2]))}"
 
 
@@ -100,7 +100,7 @@ def format_counts(counts: Counts) -> str:
 def _cpus(value: Any) -> float:
     if isinstance(value, bool) or not isinstance(value, int | float) or not 0 < value <= 100_000:
         raise ValueError(
-            quoted_number(value) or f"`{value}` is not a valid number of CPUs; for example, write 4 or 0.5"
+            quoted_number_error(value) or f"`{value}` is not a valid number of CPUs; for example, write 4 or 0.5"
         )
     return float(value)
 
@@ -118,12 +118,12 @@ def _image_names(value: Any) -> list[str]:
     names = list(value) if isinstance(value, list | tuple) else [value]
     for name in names:
         if not isinstance(name, str) or not name:
-            raise ValueError(f'{said(name)} is not an image; write a list such as ["shop/web:1"]')
+            raise ValueError(f'{describe_value(name)} is not an image; write a list such as ["shop/web:1"]')
     return names
 
 
 def _cached(value: Any) -> tuple[str, ...]:
-    return tuple(map(sent, _image_names(value)))
+    return tuple(map(normalize_reference, _image_names(value)))
 
 
 def _private(value: Any) -> tuple[str, ...]:
@@ -134,10 +134,10 @@ def _private(value: Any) -> tuple[str, ...]:
 def _images(value: Any) -> dict[str, tuple[Platform, ...] | None]:
     """Parse `{"web:2": missing, "redis:7": linux/x86_64}` into platforms by normalized name; None means missing."""
     if not isinstance(value, dict):
-        raise ValueError(f'{said(value)} is not valid; write images: {{"web:2": missing}}')
+        raise ValueError(f'{describe_value(value)} is not valid; write images: {{"web:2": missing}}')
     images: dict[str, tuple[Platform, ...] | None] = {}
     for image, platforms in value.items():
-        images[sent(str(image))] = None if platforms == "missing" else read_platforms(platforms)
+        images[normalize_reference(str(image))] = None if platforms == "missing" else read_platforms(platforms)
     return images
 
 
@@ -149,7 +149,7 @@ def _generic(value: Any) -> tuple[GenericResource, ...]:
     try:
         return generic_resources.parse(",".join(map(str, items)))
     except generic_resources.ParseError:
-        raise ValueError(f"{said(value)} is not valid; write [gpu=2] or [gpu=a, gpu=b]") from None
+        raise ValueError(f"{describe_value(value)} is not valid; write [gpu=2] or [gpu=a, gpu=b]") from None
 
 
 #: The kind of plugin that cluster volumes need.
@@ -163,7 +163,7 @@ def _plugins(value: Any) -> tuple[tuple[str, str], ...]:
         kind, colon, name = text.partition(":") if isinstance(text, str) else ("", "", "")
         if kind.lower() not in ("volume", "network", "log", "csi") or not colon or not name.strip():
             raise ValueError(
-                f"{said(text)} is not a valid plugin; write volume:NAME, network:NAME, log:NAME or csi:NAME"
+                f"{describe_value(text)} is not a valid plugin; write volume:NAME, network:NAME, log:NAME or csi:NAME"
             )
         plugins.append((kind.capitalize(), name.strip()))
     if sum(kind == CSI for kind, _ in plugins) > 1:
@@ -182,7 +182,7 @@ def _name_or_count(minimum: int, maximum: int, noun: str, prefix: str) -> Any:
                 )
             return tuple(f"{prefix}{i}" for i in range(1, value + 1))
         if isinstance(value, str) and value.isdecimal():
-            raise ValueError(quoted_number(value))
+            raise ValueError(quoted_number_error(value))
         if not isinstance(value, list | tuple):
             raise ValueError(
                 f"`{value}` is not a valid number of {noun}; write 3, or their names: [{prefix}1, {prefix}2]"
@@ -201,7 +201,8 @@ def _whole(minimum: int, maximum: int) -> Any:
     def parse(value: Any) -> int:
         if isinstance(value, bool) or not isinstance(value, int) or not minimum <= value <= maximum:
             raise ValueError(
-                quoted_number(value) or f"`{value}` is not valid here; expected an integer from {minimum} to {maximum}"
+                quoted_number_error(value)
+                or f"`{value}` is not valid here; expected an integer from {minimum} to {maximum}"
             )
         return value
 
@@ -600,19 +601,19 @@ def _most(value: Any) -> int | Share:
     try:
         parse_share(value)
     except ValueError:
-        raise ValueError(f"{said(value)} is not valid; write minority, majority, 30% or a number") from None
+        raise ValueError(f"{describe_value(value)} is not valid; write minority, majority, 30% or a number") from None
     return Share(value)
 
 
 def _verbs(value: Any) -> tuple[str, ...]:
     verbs = [value] if isinstance(value, str) else value
     if not isinstance(verbs, list | tuple) or not verbs:
-        raise ValueError(f"{said(value)} is not a list of faults and steps; write [crash, partition]")
+        raise ValueError(f"{describe_value(value)} is not a list of faults and steps; write [crash, partition]")
     for verb in verbs:
         if verb not in VERBS:
             close = did_you_mean(str(verb), VERBS)
             hint = f"did you mean `{close}`?" if close else "`swarmsim list faults` and `list steps` show them all"
-            raise ValueError(f"unknown verb {said(verb)}; {hint}")
+            raise ValueError(f"unknown verb {describe_value(verb)}; {hint}")
     return tuple(verbs)
 
 
@@ -654,13 +655,13 @@ class CommandWords(Words):
     @field_validator("deploys")
     @classmethod
     def _are_images(cls, deploys: dict[str, str]) -> dict[str, str]:
-        return {name: sent(image) for name, image in deploys.items()}
+        return {name: normalize_reference(image) for name, image in deploys.items()}
 
     @field_validator("images")
     @classmethod
     def _are_settings(cls, images: dict[str, dict[str, Any]]) -> dict[str, dict[str, Any]]:
         for settings in images.values():
-            behaviour.of_image("any", {"*": settings})
+            behaviour.settings_for_image("any", {"*": settings})
         return images
 
 

@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..compose.images import sent
+from ..compose.images import normalize_reference
 from ..faults.loss import parse_share
 from .words import GROUPS, VERBS, did_you_mean, listed
 
@@ -158,7 +158,7 @@ class Known:
     # -- images --
     def image(self, text: Any) -> str:
         """Return the normalized name of an image. Reject images that no service uses, since they have no effect."""
-        name = sent(text) if isinstance(text, str) else text
+        name = normalize_reference(text) if isinstance(text, str) else text
         if name in self.images:
             return str(name)
         close = did_you_mean(str(name), self.images)

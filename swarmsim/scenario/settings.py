@@ -13,11 +13,11 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, NamedTuple
 
-from ..api.behaviour import is_near
+from ..api.behaviour import has_similar_name
 from ..compose.edits import TEXT_MAPS, edited, keys_of, paths_in
 from ..compose.reader import parse_yaml
 from ..compose.source import KeyPath, Line
-from ..errors import ScenarioError, SwarmsimError, shell_word
+from ..errors import ScenarioError, SwarmsimError, shell_quote
 from .kinds import TOP_KEYS
 from .schema import COMPOSE_KEYS, ClusterWords
 from .words import did_you_mean
@@ -63,7 +63,7 @@ class Setting(NamedTuple):
         return cls(path, value if is_plain and cls(path, value).value in (value, [value], None) else as_flow(value))
 
     def __str__(self) -> str:
-        return f"--set {shell_word(f'{self.path}={self.text}')}"
+        return f"--set {shell_quote(f'{self.path}={self.text}')}"
 
     @property
     def keys(self) -> list[str]:
@@ -130,7 +130,7 @@ def _refuse_extension(setting: Setting) -> None:
             is_read = key == "x-cluster-spec" or (key == "x-sim" and keys[0] not in COMPOSE_KEYS[1:])
             if key.startswith("x-") and not (is_name or is_read):
                 close = ".".join([*keys[:n], "x-sim", *keys[n + 1 :]])
-                is_typo = is_near(key) and key != "x-sim"
+                is_typo = has_similar_name(key) and key != "x-sim"
                 hint = f"did you mean `{close}`?" if is_typo else "swarmsim reads `x-sim` in a service"
                 raise SwarmsimError(f"{setting}: `{key}` has no effect, because nothing reads it; {hint}")
 

@@ -6,11 +6,11 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from ..api.behaviour import cycles
+from ..api.behaviour import dependency_cycles
 from ..api.health import health_check
 from ..api.specs import Replicated, ServiceSpec
 from ..compose.source import KeyPath
-from ..errors import ScenarioError, said
+from ..errors import ScenarioError, describe_value
 from .deploys import check_stack_name, stack_name
 from .problems import Problems, keyed, unknown_key
 from .words import did_you_mean, listed
@@ -25,7 +25,7 @@ def stack_words(item: Any, path: KeyPath, file: str, problems: Problems, more: S
         item = {"file": item}
     if not isinstance(item, Mapping):
         hint = "; several stacks go under stacks:" if isinstance(item, list) and key == "stack" else ""
-        problems.add(path, f"`{key}` must be a file, not {said(item)}; write stack: shop.yml{hint}")
+        problems.add(path, f"`{key}` must be a file, not {describe_value(item)}; write stack: shop.yml{hint}")
         return None
     for item_key in item:
         if item_key not in (*_KEYS, *more):
@@ -37,7 +37,7 @@ def stack_words(item: Any, path: KeyPath, file: str, problems: Problems, more: S
         return None
     for flag in ("stand_in", "with_registry_auth"):
         if not isinstance(item.get(flag, False), bool):
-            problems.add((*path, flag), f"`{flag}`: {said(item[flag])} is not a boolean; write true or false")
+            problems.add((*path, flag), f"`{flag}`: {describe_value(item[flag])} is not a boolean; write true or false")
     if not isinstance(item.get("set", {}), Mapping):
         problems.add((*path, "set"), "`set` must be a mapping; write set: {services.web.deploy.replicas: 5}")
     name = item.get("name", stack_name(files[0]))
@@ -57,7 +57,9 @@ def with_other_stacks(
     if main_stack is None or items is None or main_stack.others:
         return main_stack
     if not isinstance(items, list | tuple):
-        problems.add(("stacks",), f"`stacks` must be a list, not {said(items)}; write stacks: [proxy.yml, shop.yml]")
+        problems.add(
+            ("stacks",), f"`stacks` must be a list, not {describe_value(items)}; write stacks: [proxy.yml, shop.yml]"
+        )
         return None
     before = len(problems.found)
     others = [_read(item, ("stacks", i), file, env, problems) for i, item in enumerate(items)]
@@ -98,7 +100,7 @@ def apply_depends_on(data: Mapping[str, Any], stacks: Sequence[Any], problems: P
     """Treat Compose's `depends_on` as `needs` if the scenario has the top-level key `depends_on: needs`."""
     value = data.get("depends_on", "ignored")
     if value not in ("ignored", "needs"):
-        problems.add(("depends_on",), f"`depends_on`: {said(value)} is not valid; write needs or ignored")
+        problems.add(("depends_on",), f"`depends_on`: {describe_value(value)} is not valid; write needs or ignored")
     for stack in stacks if value == "needs" else ():
         stack.treat_depends_on_as_needs()
 
@@ -155,7 +157,9 @@ def needs_warnings(stacks: Sequence[Any], options: bool) -> list[str]:
 def deadlocked(specs: Sequence[ServiceSpec]) -> list[tuple[str, ...]]:
     """Return the groups of services that wait for each other in a cycle before they become healthy."""
     checked = (spec for spec in specs if health_check(spec.task.container) is not None)
-    return cycles({spec.name: [name for name, effect in _needs(spec) if effect != "fail"] for spec in checked})
+    return dependency_cycles(
+        {spec.name: [name for name, effect in _needs(spec) if effect != "fail"] for spec in checked}
+    )
 
 
 def _needs(spec: ServiceSpec) -> tuple[tuple[str, str], ...]:

@@ -21,7 +21,7 @@ from typing import Any
 
 from ..api.constraints import Constraint
 from ..api.mounts import local_data
-from ..api.objects import BUILT_IN, LINUX
+from ..api.objects import BUILT_IN_PLUGINS, LINUX
 from ..api.specs import GenericResource, Global, NetworkSpec, Platform, Replicated, ServiceSpec
 from .placeable import ENGINE_LABEL, LABEL, constraints_of, eligible, satisfies, tasks_per_node
 from .schema import MAX_MANAGERS, HostWords
@@ -305,7 +305,9 @@ class Suiting:
             log = spec.task.log_driver
             required += [("Log", log.name)] if log is not None and log.name not in ("", "none") else []
         new = tuple(
-            dict.fromkeys(plugin for plugin in required if plugin not in BUILT_IN and plugin[1] not in ("", "default"))
+            dict.fromkeys(
+                plugin for plugin in required if plugin not in BUILT_IN_PLUGINS and plugin[1] not in ("", "default")
+            )
         )
         for name, host in self.hosts.items() if new else ():
             self.hosts[name] = replace(host, plugins=new)

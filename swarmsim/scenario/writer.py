@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from ..compose.reader import STANDARD_INPUT
-from ..errors import printable, relative
+from ..errors import printable, relative_path
 from ..workload.deploy import FOLDER_END
 from .stamp import Stamp
 
@@ -69,7 +69,7 @@ def moved(data: Words, source: str, target: str | None, same_digest: bool = Fals
     def from_target(path: str) -> str:
         if target is None:
             return Path(os.path.abspath(path)).as_posix()
-        return relative(path, os.path.realpath(Path(target).parent))
+        return relative_path(path, os.path.realpath(Path(target).parent))
 
     def relocate(value: Any, in_trace: bool) -> Any:
         if isinstance(value, list):

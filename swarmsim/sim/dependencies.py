@@ -16,7 +16,7 @@ from dataclasses import dataclass
 
 import simpy
 
-from ..api.behaviour import cycles
+from ..api.behaviour import dependency_cycles
 from ..trace.events import (
     ContainerBoots,
     ContainerExited,
@@ -107,7 +107,7 @@ class Dependencies:
         known, needed = self._needs.setdefault(program.container.service, set()), dict(program.behaviour.needs)
         if not known.issuperset(needed):
             known.update(needed)
-            self._peers = [name for cycle in cycles(self._needs) for name in cycle]
+            self._peers = [name for cycle in dependency_cycles(self._needs) for name in cycle]
         for service, _ in program.behaviour.needs:
             self._dependents.setdefault(service, {})[program.container.task] = program
             self._check(program, service, self._reason(service) or cause)

@@ -2,8 +2,8 @@
 
 Each machine (a protocol's state machine) has its own key-value space. An fsync also makes the machine's earlier writes
 durable. A killed process loses no writes, because the operating system still has them. After a power loss, the write in
-progress may survive in part: some values intact, and the next one as `machine.Torn`. A corrupted value is read back as
-`machine.Garbled`.
+progress may survive in part: some values intact, and the next one as `machine.TornValue`. A corrupted value is read
+back as `machine.CorruptedValue`.
 
 Checksums are not computed. The disk marks damaged values, and software that would use checksums looks at the mark.
 """
@@ -19,7 +19,7 @@ from typing import Any
 import simpy
 
 from ..api.values import Micros
-from ..machine import Garbled, Torn
+from ..machine import CorruptedValue, TornValue
 from .clock import Clock
 
 
@@ -180,7 +180,7 @@ class Disk:
             return False
         intact_count = int(random_source.random() * len(items))
         key, value = items[intact_count]
-        self.store(machine, {**dict(items[:intact_count]), key: Torn(value)})
+        self.store(machine, {**dict(items[:intact_count]), key: TornValue(value)})
         return True
 
     def has_unsynced(self, machine: str) -> bool:
@@ -200,7 +200,7 @@ class Disk:
     def damage(self, machine: str, key: Any) -> None:
         """Corrupt a stored value."""
         space = self._durable[machine]
-        space[key] = Garbled(space[key])
+        space[key] = CorruptedValue(space[key])
 
     def preload(self, machine: str, content: Mapping[Any, Any]) -> None:
         """Set the initial contents for a pre-formed cluster."""

@@ -31,7 +31,7 @@ from ..machine import (
     Machine,
     Outbox,
     Persist,
-    Request,
+    SendRequest,
     Sleep,
     Transport,
 )
@@ -184,7 +184,7 @@ class Driver:
             self.serve(self.machine.on_lost, (node,), cause)
 
     # -- calls --
-    def request(self, request: Request) -> simpy.Event:
+    def request(self, request: SendRequest) -> simpy.Event:
         id = next(self.host.call_ids)
         event = simpy.Event(self.env)
         self._calls[id] = (event, request.dst.node)
@@ -338,7 +338,7 @@ class DriverOutbox(Outbox):
         if self.network.acknowledged:
             self.send(dst, message, REPLY)
 
-    def tell(self, machine: str, message: Any) -> None:
+    def send_local(self, machine: str, message: Any) -> None:
         if machine in self.host.drivers:
             self.send(Address(self.address.node, machine), message)
 
@@ -383,7 +383,7 @@ class DriverOutbox(Outbox):
     def can_send(self, node: str) -> bool:
         return not self.network.peers.has_failed(self.host.name, node)
 
-    def unwell(self) -> Collection[str] | None:
+    def disturbed_hosts(self) -> Collection[str] | None:
         return self.network.unwell_in_gossip(self.host.name)
 
     def stream(self, name: str) -> Random:
@@ -421,11 +421,11 @@ def _sleep(driver: Driver, effect: Sleep) -> simpy.Event:
     return simpy.Timeout(driver.env, effect.duration)
 
 
-def _request(driver: Driver, effect: Request) -> simpy.Event:
+def _request(driver: Driver, effect: SendRequest) -> simpy.Event:
     return driver.request(effect)
 
 
 #: The effects that every host performs. `SwarmNode` registers others.
-EFFECTS: Mapping[type, Performer] = {Persist: _persist, Sleep: _sleep, Request: _request}
+EFFECTS: Mapping[type, Performer] = {Persist: _persist, Sleep: _sleep, SendRequest: _request}
 
 __all__ = ["EFFECTS", "Driver", "Failure", "Performer", "performer"]

@@ -23,7 +23,7 @@ from typing import Any, NamedTuple
 
 import simpy
 
-from ..api.container_checks import refusal
+from ..api.container_checks import creation_error
 from ..api.csi import CsiError
 from ..api.engine import STARTED_BEFORE, ContainerError, Prepare, Remove, Start, Stop, Wait, WatchHealth
 from ..api.health import Health, first_verdict, health_check
@@ -189,7 +189,7 @@ class Engine:
         """Create the task's container unless it already exists. Return the failure, if any."""
         if task.id in self.containers:
             return None
-        if self.os == "linux" and (text := refusal(task.spec, self.cpus)):
+        if self.os == "linux" and (text := creation_error(task.spec, self.cpus)):
             self.refused.add(task.id)
             return Failure(ContainerError(text))
         if text := self._mount_error(task):
@@ -207,7 +207,7 @@ class Engine:
         """Return the reason why this host cannot mount the task's volumes, or ""."""
         container = task.spec.container
         binds = (mount for mount in container.mounts if mount.type == "bind")
-        mount = next((bind for bind in binds if container.behaviour.lacks(self.host.name, bind.source)), None)
+        mount = next((bind for bind in binds if container.behaviour.lacks_path(self.host.name, bind.source)), None)
         for outage in self.storage_outages:
             if mount is None and (mount := outage.blocks(container)):
                 self.unmountable.add(task.id)
@@ -325,7 +325,7 @@ class Engine:
 
     def _tell_data(self, container: Container, cause: int) -> None:
         spec = container.spec.spec.container
-        sources = tuple(m.local_data for m in spec.mounts if m.local_data and not spec.behaviour.shares(m.source))
+        sources = tuple(m.local_data for m in spec.mounts if m.local_data and not spec.behaviour.is_shared(m.source))
         if sources:
             self.record(DataMounted(self.host.name, container.task, container.name, sources), cause)
 

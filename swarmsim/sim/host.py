@@ -20,7 +20,7 @@ from ..machine import (
     Machine,
 )
 from ..trace.events import EngineStarting, HostCrashed, HostStarted, ProcessPanicked, WriteTorn
-from ..trace.recorder import Trace, Unheard
+from ..trace.recorder import NullTrace, Trace
 from . import rng
 from .clock import Clock, trigger
 from .disk import Disk
@@ -61,7 +61,7 @@ class Host:
         self.performers: dict[type, Performer] = dict(EFFECTS)
         self.boot: Callable[[int], None] = lambda cause: None
         #: Returns the trace that records the given machine's events.
-        self.listener: Callable[[str], Trace | Unheard] = lambda machine: trace
+        self.listener: Callable[[str], Trace | NullTrace] = lambda machine: trace
         #: The first step of a starting engine. `boot` is called when the returned event fires.
         self.restore: Callable[[int], simpy.Event | None] = lambda cause: None
         self.on_crash: list[Callable[[str, int], None]] = []

@@ -24,7 +24,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 import simpy
 
 from ..api.values import Micros
-from ..machine import ASIDE, REPLY, STREAM, Address, Disturbed, Transport
+from ..machine import OUT_OF_BAND, REPLY, STREAM, Address, Disturbed, Transport
 from ..trace.events import MessageDropped
 from ..trace.recorder import Trace
 from . import rng
@@ -240,7 +240,7 @@ class Network:
         if transport is STREAM and self.backs_off and _is_for_peer(packet) and self.peers.holds(packet):
             self._count_held(link, packet, delay)
             return
-        if (self.rules or self.lossy) and transport is not ASIDE:
+        if (self.rules or self.lossy) and transport is not OUT_OF_BAND:
             if packet.kind == CALL and not connected and self._waits_for_handshake(link, packet):
                 return
             extra = self._judge(link, packet, REPLY if packet.kind in (ANSWER, REFUSED) else transport, delay)

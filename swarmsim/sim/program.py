@@ -7,7 +7,7 @@ because the result of their health check is known in advance (`api.health.first_
 
 from __future__ import annotations
 
-from ..api.health import Health, Probes, health_check
+from ..api.health import Health, HealthProbes, health_check
 from ..api.values import Micros
 from ..trace.events import ContainerFailing, ContainerRecovered
 from .container import Container, Runtime
@@ -29,7 +29,7 @@ class Program:
         self._cause = 0  # the event of its last recovery
         self._probing = False
         check = health_check(container.spec.spec.container)
-        self._probes = None if check is None else Probes.until(check, container.able, self._age)
+        self._probes = None if check is None else HealthProbes.at_age(check, container.able, self._age)
         if container.health is Health.STARTING:
             self._schedule_probe()
 
@@ -52,7 +52,7 @@ class Program:
         if reaction == EXIT:
             within = self.engine.draw("needs", container.spec, self.behaviour.needs_timeout)
         elif reaction == UNHEALTHY and self._probes is not None:
-            within = self._probes.longest_to_notice
+            within = self._probes.max_detection_time
         event = ContainerFailing(
             container.node, container.task, container.name, container.service, needs, reaction, within
         )

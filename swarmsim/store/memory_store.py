@@ -18,7 +18,7 @@ from .watch import WatchQueue
 Tables = dict[type, dict[str, Any]]
 
 #: The kinds of objects whose names are unique, ignoring case. Hostnames and task names are not unique.
-NAMED = (Service, Network, Secret, Config, Cluster, Volume)
+UNIQUELY_NAMED_KINDS = (Service, Network, Secret, Config, Cluster, Volume)
 
 SlotKey = tuple[str, int | str]
 
@@ -29,7 +29,7 @@ def slot_key(task: Task) -> SlotKey:
 
 
 #: A callback for each commit, for use outside the simulation. Unlike a watch, it causes no simulated message.
-Observer = Callable[[list[Change]], None]
+CommitObserver = Callable[[list[Change]], None]
 
 
 class MemoryStore:
@@ -56,8 +56,8 @@ class MemoryStore:
             Volume: self.volumes,
         }
         self.watchers = WatchQueue()
-        self.observer: Observer | None = None
-        self._names: dict[type, dict[str, str]] = {kind: {} for kind in NAMED}
+        self.observer: CommitObserver | None = None
+        self._names: dict[type, dict[str, str]] = {kind: {} for kind in UNIQUELY_NAMED_KINDS}
         self._by_service: dict[str, dict[str, None]] = {}
         self._by_node: dict[str, dict[str, None]] = {}
         self._by_slot: dict[SlotKey, dict[str, None]] = {}
@@ -174,7 +174,7 @@ def _discard(index: dict[Any, dict[str, None]], key: Any, id: str) -> None:
 
 
 #: The component that each machine's transactions are attributed to (the rows of `api.states.TRANSITIONS`).
-COMPONENT_OF = {
+COMPONENT_BY_MACHINE = {
     "allocator": Component.ALLOCATOR,
     "scheduler": Component.SCHEDULER,
     "dispatcher": Component.DISPATCHER,

@@ -11,7 +11,7 @@ from typing import Any
 from ..api.objects import Config, Secret, Task
 from ..errors import ApiError
 from .actions import CREATE, REMOVE, UPDATE, Action
-from .memory_store import NAMED, MemoryStore, SlotKey, slot_key
+from .memory_store import UNIQUELY_NAMED_KINDS, MemoryStore, SlotKey, slot_key
 
 
 class ExistsError(ApiError):
@@ -95,7 +95,7 @@ class Transaction:
         Raises `NameConflictError` or `ExistsError`, checked in that order, as in services.go.
         """
         kind = type(obj)
-        if kind in NAMED and self.by_name(kind, obj.name) is not None:
+        if kind in UNIQUELY_NAMED_KINDS and self.by_name(kind, obj.name) is not None:
             raise NameConflictError
         if self.get(kind, obj.id) is not None:
             raise ExistsError
@@ -108,7 +108,7 @@ class Transaction:
         Raises `NameConflictError`, `NotExistError` or `SequenceError`, checked in that order.
         """
         kind = type(obj)
-        if kind in NAMED:
+        if kind in UNIQUELY_NAMED_KINDS:
             other = self.by_name(kind, obj.name)
             if other is not None and other.id != obj.id:
                 raise NameConflictError
@@ -129,12 +129,12 @@ class Transaction:
             raise NotExistError
         self._write(REMOVE, kind, old, cause)
         self._written[kind][id] = None
-        if kind in NAMED:
+        if kind in UNIQUELY_NAMED_KINDS:
             del self._names[kind][old.name.lower()]
 
     def _write(self, action: Any, kind: type, new: Any, cause: int | None) -> Any:
         written = self._written.setdefault(kind, {})
-        if kind in NAMED:
+        if kind in UNIQUELY_NAMED_KINDS:
             self._rename(kind, written.get(new.id), new)
         written[new.id] = new
         if kind is Secret or kind is Config:

@@ -26,12 +26,12 @@ class Specifier(NamedTuple):
 
     kind: type
     actions: tuple[ActionKind, ...] = tuple(ActionKind)
-    holds: Callable[[Any], bool] | None = None
+    predicate: Callable[[Any], bool] | None = None
 
     def matches(self, change: Change) -> bool:
         if type(change.new) is not self.kind or change.kind not in self.actions:
             return False
-        return self.holds is None or self.holds(change.new)
+        return self.predicate is None or self.predicate(change.new)
 
 
 Event = Change | CommitEvent
@@ -39,14 +39,14 @@ Event = Change | CommitEvent
 ChangesBetween = Callable[[int, int], Sequence[tuple[int, Sequence[Action]]]]
 
 
-class Watch:
+class StoreWatch:
     """A queue of matching changes. As in SwarmKit, it grows without limit until the events are taken."""
 
     def __init__(self, specifiers: Iterable[Specifier]) -> None:
         self._specifiers = tuple(specifiers)
         self.events: deque[Event] = deque()
 
-    def see(self, changes: Iterable[Change], version: int | None) -> None:
+    def on_commit(self, changes: Iterable[Change], version: int | None) -> None:
         self.events += [c for c in changes if any(s.matches(c) for s in self._specifiers)]
         self.events.append(CommitEvent(version))
 
@@ -61,20 +61,20 @@ class WatchQueue:
     """The open watches of one store. The object is falsy if there are none."""
 
     def __init__(self) -> None:
-        self._watches: dict[Watch, None] = {}
+        self._watches: dict[StoreWatch, None] = {}
 
     def __bool__(self) -> bool:
         return bool(self._watches)
 
-    def open(self, specifiers: Iterable[Specifier]) -> Watch:
+    def open(self, specifiers: Iterable[Specifier]) -> StoreWatch:
         """Open a watch that starts with the next commit."""
-        watch = Watch(specifiers)
+        watch = StoreWatch(specifiers)
         self._watches[watch] = None
         return watch
 
     def open_from(
         self, version: int, current: int, changes_between: ChangesBetween, specifiers: Iterable[Specifier]
-    ) -> Watch:
+    ) -> StoreWatch:
         """Open a watch that starts just after `version`.
 
         Raises `ApiError` if the log no longer reaches back that far.
@@ -82,12 +82,12 @@ class WatchQueue:
         past_commits = changes_between(version, current)
         watch = self.open(specifiers)
         for index, actions in past_commits:
-            watch.see([Change(a.kind, None, a.new, a.cause) for a in actions], index)
+            watch.on_commit([Change(a.kind, None, a.new, a.cause) for a in actions], index)
         return watch
 
-    def close(self, watch: Watch) -> None:
+    def close(self, watch: StoreWatch) -> None:
         self._watches.pop(watch, None)
 
     def publish(self, changes: Sequence[Change], version: int | None) -> None:
         for watch in self._watches:
-            watch.see(changes, version)
+            watch.on_commit(changes, version)

@@ -21,7 +21,7 @@ from math import inf
 from pathlib import Path
 from typing import Any
 
-from ..errors import SwarmsimError, relative, said
+from ..errors import SwarmsimError, describe_value, relative_path
 from ..files import encoding_of
 from ..trace.saved import KIND_KEY, VERSION_KEY
 from ..version import __version__
@@ -123,7 +123,7 @@ class Baseline:
         return json.dumps(keys, indent=2, ensure_ascii=False) + "\n"
 
     def _relative(self, file: str) -> str:
-        return relative(file, Path(self.path).parent)
+        return relative_path(file, Path(self.path).parent)
 
 
 def longest(runs: Sequence[SuiteRun], method: str = "outages") -> dict[str, tuple[float, SuiteRun]]:
@@ -170,7 +170,9 @@ def read_baseline(path: str) -> Baseline | None:
                 never.setdefault(file, set()).add(service)
                 seconds = times[service] = ended[service]
             if isinstance(seconds, bool) or not isinstance(seconds, int | float):
-                raise SwarmsimError(f"{path}: `{file}`: `{service}`: {said(seconds)} is not a valid number of seconds")
+                raise SwarmsimError(
+                    f"{path}: `{file}`: `{service}`: {describe_value(seconds)} is not a valid number of seconds"
+                )
     lists = (keys.get(key) for key in ("measured as downtime", "interrupted starts"))
     current, with_starts = (files if isinstance(files, list) else [] for files in lists)
     return Baseline(path, str(keys.get("seeds") or ""), by_file, current, with_starts, never)
@@ -182,7 +184,7 @@ _OTHER = "give --baseline the name of a baseline or of a new file, such as basel
 
 def _items(times: Any, where: str) -> Iterable[tuple[str, Any]]:
     if not isinstance(times, dict):
-        raise SwarmsimError(f"{where}: {said(times)} is not a mapping of services to seconds")
+        raise SwarmsimError(f"{where}: {describe_value(times)} is not a mapping of services to seconds")
     return times.items()
 
 

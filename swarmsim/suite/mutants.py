@@ -33,7 +33,7 @@ class PilesUp(Placement):
 
 
 class RefusesAgents(Dispatcher):
-    def _session(self, call: Any, request: Any, via: str, host: str, out: Outbox) -> None:
+    def _on_session_request(self, call: Any, request: Any, via: str, host: str, out: Outbox) -> None:
         raise ApiError("Unavailable", "no sessions are accepted")
 
 

@@ -8,7 +8,7 @@ import subprocess
 import sys
 
 from ..batch.record import MISTAKE
-from ..bugs import bug_said
+from ..bugs import describe_bug
 from ..errors import SwarmsimError
 from ..scenario.run_spec import RunSpec
 from .results import SuiteRun
@@ -41,7 +41,7 @@ def run_again(first: SuiteRun) -> None:
         digest = digest_elsewhere(first.spec, first.seed)
     except Exception as error:
         is_mistake = isinstance(error, SwarmsimError)
-        message = str(error) if is_mistake or type(error) is RuntimeError else bug_said(error)
+        message = str(error) if is_mistake or type(error) is RuntimeError else describe_bug(error)
         first.state, first.twice = "ERROR" if is_mistake else "BUG", True
         first.lines = [f"the second run of seed {first.seed}, in another process, failed: {message}"]
         return

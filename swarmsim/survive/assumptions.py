@@ -74,7 +74,9 @@ def assumed_host_paths(facts: Facts) -> list[str]:
 def own_host_paths(facts: Facts) -> list[str]:
     """Return the bind mounts that an operator must have created on the node."""
     binds = (mount.source for mount in facts.container.mounts if mount.type == "bind")
-    return [path for path in binds if not _ON_EVERY_HOST.fullmatch(path) and not facts.container.behaviour.shares(path)]
+    return [
+        path for path in binds if not _ON_EVERY_HOST.fullmatch(path) and not facts.container.behaviour.is_shared(path)
+    ]
 
 
 def _peers(paths: Paths, limit: int) -> Iterator[str]:

@@ -342,7 +342,7 @@ class _Diagnosis:
         """Report data that an update could leave behind. The scheduler ignores volumes, so staying is just luck."""
         if self.kind.word != "update" or facts.replicas != 1 or len(facts.eligible) < 2:
             return
-        lacks = facts.container.behaviour.lacks
+        lacks = facts.container.behaviour.lacks_path
         sources = [
             source for source in facts.data_sources if sum(not lacks(host.name, source) for host in facts.eligible) > 1
         ]

@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from ..api.behaviour import reachable
+from ..api.behaviour import all_dependencies
 from ..api.specs import Replicated, ServiceSpec
 from ..api.values import Micros
 from ..history.starts import FOREVER
@@ -56,7 +56,9 @@ class Paths:
     def behind(self, service: str) -> tuple[Step, ...]:
         """Return the service's direct and indirect dependencies."""
         needed = (
-            dependency for name in (service, *reachable(self._needs, service)) for dependency in self.dependencies[name]
+            dependency
+            for name in (service, *all_dependencies(self._needs, service))
+            for dependency in self.dependencies[name]
         )
         return tuple(
             dict.fromkeys(

@@ -494,7 +494,7 @@ class _Service:
 
     def _missing_path(self) -> Iterator[Fix]:
         for path in own_host_paths(self.now):
-            if hosts := [host.name for host in self.now.eligible if self.behaviour.lacks(host.name, path)]:
+            if hosts := [host.name for host in self.now.eligible if self.behaviour.lacks_path(host.name, path)]:
                 text = f"copy {path} to {both(hosts, 3)}, move it to configs, or keep the service off those nodes"
                 yield self._advice(text, "volumes")
 

@@ -15,7 +15,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
-from ..api.behaviour import reachable
+from ..api.behaviour import all_dependencies
 from ..compose import origin
 from ..compose.findings import Category, Cause
 from ..errors import SwarmsimError
@@ -158,7 +158,7 @@ class _Search:
         services = self.before.scenario.services
         needs = {name: dict(spec.task.container.behaviour.needs) for name, spec in services.items()}
         keys = [(Cause.PINNED, name) for name in pinned]
-        keys += [(Cause.DEPENDENCY, name) for name in needs if set(reachable(needs, name)) & set(pinned)]
+        keys += [(Cause.DEPENDENCY, name) for name in needs if set(all_dependencies(needs, name)) & set(pinned)]
         for key, symptom in self.latest.hits.items():
             previous = self.known.get(key)
             is_side_effect = previous is None and key[0] not in _LATENT

@@ -180,7 +180,7 @@ class RoleTaken(NamedTuple):
 
 
 #: The kinds of faults that do not affect the swarm.
-HARMLESS = frozenset({"eavesdrop"})
+HARMLESS_FAULTS = frozenset({"eavesdrop"})
 
 
 class FaultStarted(NamedTuple):
@@ -199,7 +199,7 @@ class FaultStarted(NamedTuple):
 
     @property
     def disturbs_links(self) -> bool:
-        return bool(self.peers) and self.kind not in HARMLESS
+        return bool(self.peers) and self.kind not in HARMLESS_FAULTS
 
     @property
     def is_partition(self) -> bool:
@@ -662,7 +662,7 @@ class TaskNotPlaced(NamedTuple):
     asked_last: str = ""
 
     @property
-    def held(self) -> str:
+    def holder_explanation(self) -> str:
         """A sentence saying that the slot's old task holds the needed resources, or "" if it does not."""
         if not self.holder:
             return ""
@@ -928,7 +928,7 @@ class EndpointDropped(NamedTuple):
 Event = NamedTuple
 
 #: The events that gossip produces. The digest leaves them out, because some runs do not simulate gossip.
-BY_GOSSIP: frozenset[type] = frozenset(
+GOSSIP_EVENTS: frozenset[type] = frozenset(
     (PeerSuspected, PeerDeclaredDead, PeerRecovered, EndpointLearned, EndpointDropped)
 )
 

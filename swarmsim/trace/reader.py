@@ -17,15 +17,15 @@ from types import UnionType
 from typing import Any, TextIO, Union, get_args, get_origin, get_type_hints
 
 from ..errors import SwarmsimError
-from ..files import KINDS, encoding_of, note_input, output_kind
+from ..files import OUTPUT_KINDS, encoding_of, note_input, output_kind
 from ..version import __version__
 from .events import EVENTS, RunEnded
 from .saved import RESULT_KEY, VERSION_KEY, SavedTrace, UnversionedDigest
 
-_KINDS = {kind.__name__: kind for kind in EVENTS}
+_EVENT_CLASSES = {kind.__name__: kind for kind in EVENTS}
 _UNREADABLE = (OSError, EOFError, zlib.error, UnicodeError)
-_NO_EVENT = "not a trace event"
-_HOW = "write one with swarmsim run --trace"
+_NOT_AN_EVENT = "not a trace event"
+_HINT = "write one with swarmsim run --trace"
 
 
 def is_trace_file(file: str) -> bool:
@@ -33,7 +33,7 @@ def is_trace_file(file: str) -> bool:
     if not os.path.isfile(file):
         return False
     try:
-        with _opened(file) as text:
+        with _open_text(file) as text:
             return output_kind(text.read(4096)) == "trace"
     except _UNREADABLE:
         return False
@@ -43,8 +43,8 @@ def read_trace_file(file: str) -> SavedTrace:
     """Read a trace file, which may be compressed with gzip. Raises `SwarmsimError`."""
     note_input(file)
     try:
-        with _opened(file) as text:
-            return read_trace(_until_cut_off(text), file)
+        with _open_text(file) as text:
+            return read_trace(_until_truncation(text), file)
     except _UNREADABLE as error:
         reason = (
             "it is not UTF-8 text" if isinstance(error, UnicodeError) else getattr(error, "strerror", None) or error
@@ -53,14 +53,14 @@ def read_trace_file(file: str) -> SavedTrace:
 
 
 @contextmanager
-def _opened(file: str) -> Iterator[TextIO]:
+def _open_text(file: str) -> Iterator[TextIO]:
     with open(file, "rb") as raw:
         data: Any = gzip.GzipFile(fileobj=raw) if raw.peek(2).startswith(b"\x1f\x8b") else raw
         with io.TextIOWrapper(data, encoding=encoding_of(data.peek(2))) as text:
             yield text
 
 
-def _until_cut_off(lines: Iterable[str]) -> Iterator[str]:
+def _until_truncation(lines: Iterable[str]) -> Iterator[str]:
     with suppress(EOFError):  # raised by a truncated gzip file
         yield from lines
 
@@ -84,7 +84,7 @@ def read_trace(lines: Iterable[str], name: str) -> SavedTrace:
             if any(trace.of(RunEnded)):  # for example the report, which follows the trace with `--trace /dev/stdout`
                 trace.ignored_from = number
             elif not (len(trace) and isinstance(error, json.JSONDecodeError) and next(numbered, None) is None):
-                raise SwarmsimError(f"{name}:{number}: {_not_an_event(line, trace)}") from None
+                raise SwarmsimError(f"{name}:{number}: {_invalid_line_message(line, trace)}") from None
             break  # the rest is a truncated last line, or follows the end of the run
     if not len(trace):
         raise SwarmsimError(f"{name}: no events; write a trace with swarmsim run --trace")
@@ -94,7 +94,7 @@ def read_trace(lines: Iterable[str], name: str) -> SavedTrace:
 
 
 def _record(trace: SavedTrace, data: dict[str, Any], location: str) -> None:
-    event = _event(data)
+    event = _parse_event(data)
     seq, at, cause = (int(_number(data[key])) for key in ("seq", "at", "cause"))
     if seq == 1 and len(trace):
         raise SwarmsimError(f"{location}: a second trace begins here; keep each trace in a file of its own")
@@ -103,22 +103,22 @@ def _record(trace: SavedTrace, data: dict[str, Any], location: str) -> None:
     trace.record(event, at, cause)
 
 
-def _not_an_event(line: str, trace: SavedTrace) -> str:
+def _invalid_line_message(line: str, trace: SavedTrace) -> str:
     if trace.version not in ("", __version__):
         return f"swarmsim {__version__} cannot read this event; open the trace with swarmsim {trace.version}"
     if not len(trace) and re.match(r"\s*([\[{]\s*$|\[\s*\{)", line):
-        return f"{_NO_EVENT}, which has one event on each line; undo any reformatting with jq -c, or {_HOW}"
+        return f"{_NOT_AN_EVENT}, which has one event on each line; undo any reformatting with jq -c, or {_HINT}"
     kind = output_kind(line)
     if not len(trace) and kind and kind != "trace":
-        return f"this is {KINDS[kind]}, not a trace; {_HOW}"
+        return f"this is {OUTPUT_KINDS[kind]}, not a trace; {_HINT}"
     if not len(trace) and kind == "trace" and not line.rstrip().endswith("}"):
         return "the trace is truncated inside its first event; run the scenario again with --trace"
-    return f"{_NO_EVENT}; {_HOW}"
+    return f"{_NOT_AN_EVENT}; {_HINT}"
 
 
-def _event(data: dict[str, Any]) -> Any:
+def _parse_event(data: dict[str, Any]) -> Any:
     """Build an event from its JSON object. Fields that are missing in an older trace keep their defaults."""
-    kind = _KINDS[data["ev"]]
+    kind = _EVENT_CLASSES[data["ev"]]
     converters = _converters(kind)
     return kind(**{field: converters[field](data[field]) for field in converters if field in data})
 

@@ -22,7 +22,7 @@ from ..api.values import Micros
 from . import events as catalogue
 
 #: Lines are hashed in chunks, because the whole trace as one string would be the largest object in a long run.
-PIECE = 1_000
+DIGEST_CHUNK_LINES = 1_000
 
 
 class Recorded(NamedTuple):
@@ -34,12 +34,12 @@ class Recorded(NamedTuple):
     event: Any
 
 
-def plain(value: Any) -> Any:
+def to_json_value(value: Any) -> Any:
     """Convert an event's field for JSON: enums become their names, and tuples become lists."""
     if isinstance(value, IntEnum):
         return value.name
     if isinstance(value, tuple):
-        return [plain(v) for v in value]
+        return [to_json_value(v) for v in value]
     return value
 
 
@@ -54,16 +54,16 @@ def _formatter(cls: Any) -> Callable[[Recorded, Any], str]:
     ]
     for name in cls._fields:
         assert name not in ("at", "cause", "ev", "seq"), f"{cls.__name__}.{name} hides a stamp"
-        parts.append((name, _field(hints[name], f"e.{name}")))
+        parts.append((name, _field_template(hints[name], f"e.{name}")))
     parts.sort()
     body = ",".join(f'"{name}":{text}' for name, text in parts)
     source = "lambda r, e: f'''{{" + body + "}}'''"
     encode = json.JSONEncoder(separators=(",", ":")).encode
-    names = {"d": encode, "p": plain, "s": encode_basestring_ascii, "c": ",".join, "b": ("false", "true")}
+    names = {"d": encode, "p": to_json_value, "s": encode_basestring_ascii, "c": ",".join, "b": ("false", "true")}
     return eval(source, names)  # type: ignore[no-any-return]
 
 
-def _field(hint: Any, value: str) -> str:
+def _field_template(hint: Any, value: str) -> str:
     """Return the f-string fragment that formats the expression `value`, whose type is `hint`, as JSON."""
     if hint is int:
         return f"{{{value}}}"
@@ -96,7 +96,7 @@ def line(recorded: Recorded) -> str:
     return formatter(recorded, recorded.event)
 
 
-class Unheard:
+class NullTrace:
     """A trace that discards all events. `record` returns the given cause, so chains of causes stay intact."""
 
     def record(self, event: Any, at: Micros, cause: int) -> int:
@@ -111,13 +111,13 @@ class Trace:
 
     def __init__(self, verbose: bool = False) -> None:
         self.events: list[Recorded] = []
-        self.optional: list[tuple[int, Micros, str, tuple[Any, ...]]] = []  # (preceding seq, at, kind, fields)
+        self.notes: list[tuple[int, Micros, str, tuple[Any, ...]]] = []  # (preceding seq, at, kind, fields)
         self.counts: dict[str, int] = {}
         self.listeners: list[Callable[[Recorded], None]] = []
         self.verbose = verbose
         self._digest: str | None = None
         self._by_kind: dict[type, list[Recorded]] = {}
-        self._sorted = 0  # the number of events in `_by_kind`
+        self._indexed_count = 0  # the number of events in `_by_kind`
 
     def record(self, event: Any, at: Micros, cause: int) -> int:
         """Append an event, notify the listeners, and return the event's `seq`."""
@@ -136,21 +136,21 @@ class Trace:
         assert type(event) is type(old.event), f"event {seq} cannot become a {type(event).__name__}"
         self.events[seq - 1] = new = old._replace(event=event)
         self._digest = None
-        if seq <= self._sorted:
+        if seq <= self._indexed_count:
             same_kind = self._by_kind[type(event)]
             same_kind[bisect_left(same_kind, (seq,))] = new
 
     def copy(self) -> Trace:
         """Return a copy of the trace so far, without the listeners."""
         clone = Trace(self.verbose)
-        clone.events, clone.optional, clone.counts = list(self.events), list(self.optional), dict(self.counts)
+        clone.events, clone.notes, clone.counts = list(self.events), list(self.notes), dict(self.counts)
         return clone
 
     def note(self, kind: str, at: Micros, *fields: Any) -> None:
         """Count an event that is too frequent to record. A verbose run also keeps it as a note."""
         self.counts[kind] = self.counts.get(kind, 0) + 1
         if self.verbose:
-            self.optional.append((len(self.events), at, kind, fields))
+            self.notes.append((len(self.events), at, kind, fields))
 
     def __len__(self) -> int:
         return len(self.events)
@@ -163,7 +163,7 @@ class Trace:
         assert 1 <= seq <= len(self.events), f"no event {seq}; the trace has {len(self.events)}"
         return self.events[seq - 1]
 
-    def is_raft_alone(self) -> bool:
+    def is_raft_only(self) -> bool:
         """Return whether the run is a Raft-only cluster. A swarm's trace has node events from the start."""
         swarm_events = (catalogue.NodeChanged, catalogue.ServiceChanged)
         return any(self.of(catalogue.SwarmReady)) and not any(self.of(*swarm_events))
@@ -171,9 +171,9 @@ class Trace:
     def of(self, *kinds: type) -> Iterator[Recorded]:
         """Iterate over the recorded events of these classes, in order."""
         by_kind = self._by_kind
-        for recorded in self.events[self._sorted :]:
+        for recorded in self.events[self._indexed_count :]:
             by_kind.setdefault(type(recorded.event), []).append(recorded)
-        self._sorted = len(self.events)
+        self._indexed_count = len(self.events)
         groups = [by_kind[kind] for kind in dict.fromkeys(kinds) if kind in by_kind]
         return iter(groups[0] if len(groups) == 1 else sorted(chain.from_iterable(groups)))
 
@@ -189,15 +189,19 @@ class Trace:
 
     def lines(self) -> Iterator[str]:
         """Yield the trace as JSON lines. The notes of a verbose run appear between the events."""
-        notes = iter(self.optional)
+        notes = iter(self.notes)
         pending = next(notes, None)
         for recorded in self.events:
             while pending is not None and pending[0] < recorded.seq:
-                yield json.dumps({"at": pending[1], "note": pending[2], "fields": plain(pending[3])}, sort_keys=True)
+                yield json.dumps(
+                    {"at": pending[1], "note": pending[2], "fields": to_json_value(pending[3])}, sort_keys=True
+                )
                 pending = next(notes, None)
             yield line(recorded)
         while pending is not None:
-            yield json.dumps({"at": pending[1], "note": pending[2], "fields": plain(pending[3])}, sort_keys=True)
+            yield json.dumps(
+                {"at": pending[1], "note": pending[2], "fields": to_json_value(pending[3])}, sort_keys=True
+            )
             pending = next(notes, None)
 
     def digest(self) -> str:
@@ -208,20 +212,20 @@ class Trace:
         """
         if self._digest is None:
             events = self._without_gossip()
-            hasher = hashlib.sha256("\n".join(map(line, islice(events, PIECE))).encode())
-            while chunk := "\n".join(map(line, islice(events, PIECE))):
+            hasher = hashlib.sha256("\n".join(map(line, islice(events, DIGEST_CHUNK_LINES))).encode())
+            while chunk := "\n".join(map(line, islice(events, DIGEST_CHUNK_LINES))):
                 hasher.update(("\n" + chunk).encode())
             self._digest = hasher.hexdigest()
         return self._digest
 
     def _without_gossip(self) -> Iterator[Recorded]:
-        if {type(recorded.event) for recorded in self.events}.isdisjoint(catalogue.BY_GOSSIP):
+        if {type(recorded.event) for recorded in self.events}.isdisjoint(catalogue.GOSSIP_EVENTS):
             yield from self.events
             return
         numbers = [0]  # the new number for each `seq`; a gossip event takes the number of its cause
         last = 0
         for _, at, cause, event in self.events:
-            if type(event) in catalogue.BY_GOSSIP:
+            if type(event) in catalogue.GOSSIP_EVENTS:
                 numbers.append(numbers[cause])
                 continue
             last += 1

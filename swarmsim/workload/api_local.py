@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ..api.behaviour import of_image
+from ..api.behaviour import settings_for_image
 from ..api.docker_json import container_id
 from ..api.specs import DEFAULT_BEHAVIOUR
 from ..errors import EngineError
@@ -61,7 +61,7 @@ class PullImage(LocalWrite):
         if (yield from self.is_denied(daemon, image)):
             reason = f"repository does not exist or may require 'docker login': {DENIED}"
             raise EngineError(f"pull access denied for {repository(image)}, {reason}", "NotFound")
-        settings = of_image(image, self.request.images)
+        settings = settings_for_image(image, self.request.images)
         if not registry.has(image) or settings.get("fail") == "pull":
             raise EngineError(f"manifest for {image} not found: manifest unknown: manifest unknown", "NotFound")
         digest = registry.digest(image)

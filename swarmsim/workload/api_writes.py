@@ -13,7 +13,7 @@ from dataclasses import replace
 from typing import Any, ClassVar, NamedTuple
 from urllib.parse import parse_qsl, unquote
 
-from ..agent.mounts import AS_SENT, is_relative
+from ..agent.mounts import UNRESOLVED_SOURCE, is_relative
 from ..api import docker_json as dj
 from ..api import messages as m
 from ..api.ipam_checks import check_pools
@@ -286,10 +286,12 @@ def _with_sources_as_sent(spec: ServiceSpec, current: ServiceSpec | None) -> Ser
     """Mark relative bind sources, which nodes reject. Those from a stack file stand for absolute paths."""
     container = spec.task.container
     from_file = [
-        mount.source for mount in (current.task.container.mounts if current else ()) if AS_SENT not in mount.options
+        mount.source
+        for mount in (current.task.container.mounts if current else ())
+        if UNRESOLVED_SOURCE not in mount.options
     ]
     mounts = tuple(
-        replace(mount, options={**mount.options, AS_SENT: True})
+        replace(mount, options={**mount.options, UNRESOLVED_SOURCE: True})
         if is_relative(mount) and mount.source not in from_file
         else mount
         for mount in container.mounts

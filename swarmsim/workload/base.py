@@ -27,7 +27,7 @@ from ..api.messages import (
 from ..api.objects import Service
 from ..api.specs import NetworkSpec, NodeSpec, Placement, Replicated, ServiceSpec
 from ..api.values import Micros, parse_duration
-from ..errors import ApiError, ClientError, said
+from ..errors import ApiError, ClientError, describe_value
 from ..trace.events import StepAnswered, StepSent
 
 if TYPE_CHECKING:
@@ -71,7 +71,7 @@ def text(value: Any) -> str:
 
 def _name(value: Any) -> str:
     if isinstance(value, bool) or not isinstance(value, str | int) or not re.fullmatch(r"\w[\w./:@-]*", str(value)):
-        raise ValueError(f"{said(value)} is not a valid name; use letters, digits, - and _")
+        raise ValueError(f"{describe_value(value)} is not a valid name; use letters, digits, - and _")
     return str(value)
 
 

@@ -20,7 +20,7 @@ from ..api import docker_json
 from ..api.messages import ListManagers, ListObjects
 from ..api.specs import ClusterSpec
 from ..api.states import Availability
-from ..ca.tokens import OTHER_FINGERPRINT, parse_join_token
+from ..ca.tokens import FINGERPRINT_MISMATCH, parse_join_token
 from ..errors import LOCKED, NO_DAEMON, ApiError, ClientError, EngineError
 from ..machine import Micros
 from ..manager.proxy import LOST_QUORUM_TICKS, NO_LEADER
@@ -189,7 +189,7 @@ class Daemon:
         try:
             yield from awaited(self.cluster, (self.name,), self.cause)
         except EngineError as error:
-            if error.text == OTHER_FINGERPRINT:
+            if error.text == FINGERPRINT_MISMATCH:
                 raise EngineError(f"{error.text} Expected: {_as_hex(digest)}", "Unknown") from None
             raise EngineError(error.text.replace(f"tcp {manager}:{PORT}", f"tcp {dialled}"), error.code) from None
 

@@ -6,7 +6,7 @@ import re
 from typing import NamedTuple
 
 from ..api.docker_json import container_id, hex_id
-from ..api.image_names import sent
+from ..api.image_names import normalize_reference
 from ..errors import EngineError
 from ..sim.container import Container
 from ..sim.engine import Engine
@@ -36,7 +36,7 @@ class Image(NamedTuple):
 def image_name(text: str) -> str:
     """Normalize a name to the simulated registry's form: with a tag, and without `docker.io/library/`."""
     try:
-        return sent(text)
+        return normalize_reference(text)
     except ValueError as error:
         raise invalid(str(error)) from None
 

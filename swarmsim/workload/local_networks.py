@@ -34,8 +34,10 @@ def swarm_networks(daemon: Daemon, view: View | None) -> list[Network]:
     identity, recorder = daemon.node.identity, daemon.cluster.chronicle
     if identity is None or recorder.swarm is None or recorder.swarm.id != identity.organisation:
         return []
-    node = recorder.told(Node, identity.node_id)
-    networks = [recorder.told(Network, attachment.network_id) for attachment in node.attachments] if node else []
+    node = recorder.last_recorded(Node, identity.node_id)
+    networks = (
+        [recorder.last_recorded(Network, attachment.network_id) for attachment in node.attachments] if node else []
+    )
     return [network for network in networks if network is not None]
 
 

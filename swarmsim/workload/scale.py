@@ -13,7 +13,7 @@ from pydantic import BeforeValidator, WithJsonSchema
 
 from ..api.messages import UpdateService
 from ..api.specs import Replicated, ReplicatedJob, ServiceMode
-from ..errors import ApiError, ClientError, quoted_number
+from ..errors import ApiError, ClientError, quoted_number_error
 from .base import Asking, Order, ServiceName, Step, call, find_service
 
 if TYPE_CHECKING:
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 def whole(value: Any) -> int:
     if isinstance(value, bool) or not isinstance(value, int) or value < 0:
         raise ValueError(
-            quoted_number(value) or f"`{value}` is not a valid number of replicas; expected an integer such as 6"
+            quoted_number_error(value) or f"`{value}` is not a valid number of replicas; expected an integer such as 6"
         )
     return value
 

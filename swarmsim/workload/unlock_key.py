@@ -35,4 +35,4 @@ class UnlockKey(Step):
         key = yield from cluster.ask(via, request, CLIENT_TIMEOUT, context.cause, "ca")
         if not key.key:
             raise ClientError("no unlock key is set")
-        context.book.printed[context.entry] = key.shown
+        context.book.printed[context.entry] = key.human_readable

@@ -29,6 +29,6 @@ class UnlockSwarm(DirectStep):
         from .daemon import Daemon
 
         for name in context.targets:
-            correct_key = messages.UnlockKey(cluster.nodes[name].lock.key, 0).shown
+            correct_key = messages.UnlockKey(cluster.nodes[name].lock.key, 0).human_readable
             key = context.book.printed.get(self.key, self.key) if self.key is not None else correct_key
             yield from Daemon(cluster, name, context.cause).unlock(key)

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 
 from pydantic import ConfigDict, StrictBool
 
-from ..api.empty_values import cleared
+from ..api.empty_values import apply_empty_values
 from ..api.messages import UpdateService
 from ..api.specs import Placement, Replicated, ServiceMode, ServiceSpec
 from ..errors import ClientError, ScenarioError
@@ -68,7 +68,7 @@ class Update(Step):
         spec = current
         if self.patch:
             source = context.book.words_of(current)
-            patch = merged(cleared(source.patch, self.patch), self.patch)
+            patch = merged(apply_empty_values(source.patch, self.patch), self.patch)
             spec = _merged_over(source, current.name, patch)
             context.book.note(spec, source.stack, patch, *source.updates, self.patch)
             spec = replace(spec, labels=_kept(spec.labels, current.labels), mode=self._mode(spec.mode, current.mode))

@@ -16,7 +16,7 @@ from pydantic import BeforeValidator, StrictBool, WithJsonSchema, model_validato
 from ..api.messages import UpdateCluster
 from ..api.specs import ExternalCa
 from ..api.values import format_duration
-from ..errors import quoted_number
+from ..errors import quoted_number_error
 from .base import Asking, Duration, Order, Step, call, find_cluster
 
 if TYPE_CHECKING:
@@ -40,7 +40,7 @@ _DURATIONS = ("dispatcher_heartbeat", "cert_expiry")
 
 def count(value: Any) -> int:
     if isinstance(value, bool) or not isinstance(value, int) or value < 0:
-        raise ValueError(quoted_number(value) or f"`{value}` is not an integer; write one such as 100")
+        raise ValueError(quoted_number_error(value) or f"`{value}` is not an integer; write one such as 100")
     return value
 
 
@@ -48,7 +48,8 @@ def history(value: Any) -> int:
     """Validate a task history limit. As in Docker, a negative limit means that old tasks are never deleted."""
     if isinstance(value, bool) or not isinstance(value, int):
         raise ValueError(
-            quoted_number(value) or f"`{value}` is not an integer; write one such as 100, or -1 to keep all old tasks"
+            quoted_number_error(value)
+            or f"`{value}` is not an integer; write one such as 100, or -1 to keep all old tasks"
         )
     return value
 

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given
 
 from swarmsim.api.engine import WatchHealth
-from swarmsim.api.health import Health, Verdict, first_verdict, health_check
+from swarmsim.api.health import Health, HealthVerdict, first_verdict, health_check
 from swarmsim.api.messages import CreateService, RemoveService
 from swarmsim.api.objects import Endpoint, NetworkAttachment
 from swarmsim.api.specs import (
@@ -170,22 +170,22 @@ def test_an_image_has_a_check_of_its_own_if_the_scenario_says_when_it_succeeds()
 
 def test_the_first_probe_comes_after_an_interval() -> None:
     """Defaults: 30 s, three failures."""
-    assert first_verdict(HealthConfig(), 0) == Verdict(30 * SECOND, Health.HEALTHY)
-    assert first_verdict(HealthConfig(), 60 * SECOND + 1) == Verdict(90 * SECOND, Health.HEALTHY)
-    assert first_verdict(HealthConfig(), 90 * SECOND + 1) == Verdict(90 * SECOND, Health.UNHEALTHY)
+    assert first_verdict(HealthConfig(), 0) == HealthVerdict(30 * SECOND, Health.HEALTHY)
+    assert first_verdict(HealthConfig(), 60 * SECOND + 1) == HealthVerdict(90 * SECOND, Health.HEALTHY)
+    assert first_verdict(HealthConfig(), 90 * SECOND + 1) == HealthVerdict(90 * SECOND, Health.UNHEALTHY)
 
 
 def test_failures_of_the_start_period_do_not_count() -> None:
     """And probes come more often then (5 s by default)."""
     check = HealthConfig(interval=10 * SECOND, start_period=12 * SECOND, retries=2)
 
-    assert first_verdict(check, 0) == Verdict(5 * SECOND, Health.HEALTHY)
-    assert first_verdict(check, 11 * SECOND) == Verdict(15 * SECOND, Health.HEALTHY)
-    assert first_verdict(check, 16 * SECOND) == Verdict(25 * SECOND, Health.HEALTHY)
-    assert first_verdict(check, 26 * SECOND) == Verdict(25 * SECOND, Health.UNHEALTHY)
+    assert first_verdict(check, 0) == HealthVerdict(5 * SECOND, Health.HEALTHY)
+    assert first_verdict(check, 11 * SECOND) == HealthVerdict(15 * SECOND, Health.HEALTHY)
+    assert first_verdict(check, 16 * SECOND) == HealthVerdict(25 * SECOND, Health.HEALTHY)
+    assert first_verdict(check, 26 * SECOND) == HealthVerdict(25 * SECOND, Health.UNHEALTHY)
 
 
-def probe_by_probe(check: HealthConfig, able: int) -> Verdict:
+def probe_by_probe(check: HealthConfig, able: int) -> HealthVerdict:
     """The slow twin: daemon/health.go's loop."""
     interval, early = check.interval or 30 * SECOND, check.start_interval or 5 * SECOND
     period, retries = check.start_period or 0, check.retries or 3
@@ -193,11 +193,11 @@ def probe_by_probe(check: HealthConfig, able: int) -> Verdict:
     while True:
         at += interval if at >= period else early
         if at >= able:
-            return Verdict(at, Health.HEALTHY)
+            return HealthVerdict(at, Health.HEALTHY)
         if at >= period:
             streak += 1
         if streak >= retries:
-            return Verdict(at, Health.UNHEALTHY)
+            return HealthVerdict(at, Health.UNHEALTHY)
 
 
 times = st.none() | st.integers(0, 12)

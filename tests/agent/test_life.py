@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from swarmsim.agent.session import FirstSessionTracker
-from swarmsim.api.messages import AgentFailed, Recertified, Redescribed, SessionEnded, SessionRequest
+from swarmsim.api.messages import AgentFailed, CertificateReplaced, DescriptionChanged, SessionEnded, SessionRequest
 from swarmsim.api.objects import NodeCsiInfo, NodeDescription
 from swarmsim.errors import ApiError
 from swarmsim.machine import Address, Machine
@@ -56,7 +56,7 @@ def test_another_hostname_opens_one_session_anew() -> None:
     world = World().start()
     world.run(5 * SECOND)
 
-    world.manager.send("agent", Redescribed(NodeDescription("other")))
+    world.manager.send("agent", DescriptionChanged(NodeDescription("other")))
     world.run(60 * SECOND)
 
     assert sessions(world) == [(0, "", "w1"), (20 * SECOND, "s1", "other")]
@@ -65,9 +65,9 @@ def test_another_hostname_opens_one_session_anew() -> None:
 def test_a_description_that_is_as_before_changes_nothing() -> None:
     """The agent does not notice a change that is undone before its next check."""
     world = World().start()
-    world.manager.send("agent", Redescribed(NodeDescription("other")))
+    world.manager.send("agent", DescriptionChanged(NodeDescription("other")))
     world.run(10 * SECOND)
-    world.manager.send("agent", Redescribed(NodeDescription("w1")))
+    world.manager.send("agent", DescriptionChanged(NodeDescription("w1")))
     world.run(60 * SECOND)
 
     assert len(sessions(world)) == 1
@@ -76,13 +76,13 @@ def test_a_description_that_is_as_before_changes_nothing() -> None:
 def test_the_same_issuer_opens_no_session_and_another_one_does() -> None:
     """A new issuer of the TLS certificate restarts the session at once."""
     world = World().start()
-    world.manager.send("agent", Recertified("root-1"))
+    world.manager.send("agent", CertificateReplaced("root-1"))
     world.run(SECOND)
-    world.manager.send("agent", Recertified("root-1"))
+    world.manager.send("agent", CertificateReplaced("root-1"))
     world.run(SECOND)
     assert len(sessions(world)) == 2
 
-    world.manager.send("agent", Recertified("root-2"))
+    world.manager.send("agent", CertificateReplaced("root-2"))
     world.run(0)
 
     assert len(sessions(world)) == 3

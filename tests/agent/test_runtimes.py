@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from swarmsim.agent.runtimes import advance, resolve
+from swarmsim.agent.runtimes import advance, fail_to_resolve
 from swarmsim.api.objects import NetworkAttachment, Task
 from swarmsim.api.specs import NO_CONTAINER, GenericRuntimeSpec, NetworkAttachmentSpec, TaskSpec
 from swarmsim.api.states import TaskState
@@ -44,7 +44,7 @@ def test_a_controller_that_cannot_be_made_rejects_fails_or_changes_nothing(
     state: TaskState, becomes: TaskState | None
 ) -> None:
     """The result depends on how far the task had come (SwarmKit TestResolve)."""
-    step = resolve(state, "some error")
+    step = fail_to_resolve(state, "some error")
 
     assert (step.state if step else None) is becomes
     assert step is None or (step.message, step.err) == ("resolving controller failed", "some error")

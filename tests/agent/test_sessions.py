@@ -9,14 +9,14 @@ from swarmsim.api.heartbeat import Pulse
 from swarmsim.api.messages import (
     AssignmentsMessage,
     AssignmentsRequest,
+    CertificateReplaced,
     HeartbeatRequest,
-    NodeNews,
-    Recertified,
-    Rouse,
+    NodeInfoUpdated,
     SessionEnded,
     SessionMessage,
     SessionRequest,
     UpdateTaskStatusRequest,
+    WakeAgent,
 )
 from swarmsim.api.objects import NodeStatus
 from swarmsim.api.specs import NodeSpec
@@ -217,9 +217,9 @@ class Supervisor(Machine):
     """The node that the agent reports to."""
 
     def __init__(self) -> None:
-        self.told: list[NodeNews] = []
+        self.told: list[NodeInfoUpdated] = []
 
-    def on_message(self, src: Address, message: NodeNews, out: Outbox) -> None:
+    def on_message(self, src: Address, message: NodeInfoUpdated, out: Outbox) -> None:
         self.told.append(message)
 
 
@@ -261,7 +261,7 @@ def test_another_certificate_opens_the_session_anew() -> None:
     """At once and with the same session id (SwarmKit TestSessionRestartedOnNodeDescriptionChange)."""
     world = World().start()
     world.run(SECOND)
-    world.manager.send("agent", Recertified("root-2"))
+    world.manager.send("agent", CertificateReplaced("root-2"))
     world.run(0)
 
     assert [(at, r.session_id) for at, _, r in world.requests(SessionRequest)] == [(0, ""), (SECOND, "s1")]
@@ -284,7 +284,7 @@ def test_a_gap_in_the_assignments_asks_for_everything() -> None:
 def dozing_world() -> World:
     world = World()
     world.manager.disturbed = False
-    world.on_beat = lambda request: Pulse(world.now, 5 * SECOND, dozing=request.dozing)
+    world.on_beat = lambda request: Pulse(world.now, 5 * SECOND, skipping=request.skipping)
     return world.start()
 
 
@@ -316,7 +316,7 @@ def test_an_answer_from_before_a_disturbance_lets_no_agent_doze() -> None:
     answer = Promise()
     world.on_beat = lambda request: answer
     world.start()
-    agreed = Pulse(world.now, 5 * SECOND, dozing=True)
+    agreed = Pulse(world.now, 5 * SECOND, skipping=True)
 
     world.run(100 * MS)
     world.push(Disturbed(""))
@@ -326,7 +326,7 @@ def test_an_answer_from_before_a_disturbance_lets_no_agent_doze() -> None:
     assert len(beats(world)) == 2
 
 
-@pytest.mark.parametrize("message", [Disturbed(""), Rouse("s1")])
+@pytest.mark.parametrize("message", [Disturbed(""), WakeAgent("s1")])
 def test_a_dozing_agent_wakes_in_time_for_its_next_heartbeat(message: object) -> None:
     """When the network is disturbed, or the dispatcher has news that only the answer brings."""
     world = dozing_world()
@@ -451,7 +451,7 @@ def test_a_session_that_is_closed_while_it_waits_never_begins() -> None:
         world.on_session = world.give_session
         before = len(world.requests(SessionRequest))
 
-        world.push(Recertified("another root"))
+        world.push(CertificateReplaced("another root"))
         world.run(20 * SECOND)
 
         assert len(world.requests(SessionRequest)) == before + 1

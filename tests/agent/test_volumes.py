@@ -10,7 +10,7 @@ from swarmsim.api.messages import AssignmentsMessage, SessionEnded, SessionReque
 from swarmsim.api.objects import Secret, Task, VolumeAttachment, VolumeInfo
 from swarmsim.api.specs import SecretSpec
 from swarmsim.api.states import TaskState
-from swarmsim.machine import Execute, Request
+from swarmsim.machine import Execute, SendRequest
 
 from .world import MS, REFUSED, SECOND, World, task
 
@@ -35,7 +35,7 @@ class Node(World):
         self.volumes: tuple[VolumeAssignment, ...] = ()  # of the complete assignment
         self.manager.on_execute = self._execute
 
-    def _answer(self, effect: Request) -> Any:
+    def _answer(self, effect: SendRequest) -> Any:
         answer = super()._answer(effect)
         return answer._replace(volumes=self.volumes) if isinstance(answer, AssignmentsMessage) else answer
 
@@ -47,7 +47,7 @@ class Node(World):
         return CsiError("busy") if type(command) in self.broken else None
 
     def tell(self, *volumes: VolumeAssignment, removed: tuple[VolumeAssignment, ...] = (), **fields: Any) -> None:
-        applies = self.agent._applied
+        applies = self.agent._assignments_version
         message = AssignmentsMessage(False, applies, str(int(applies) + 1), (), volumes=volumes)
         self.push(message._replace(removed_volumes=removed, **fields))
 

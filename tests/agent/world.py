@@ -20,7 +20,7 @@ from swarmsim.api.objects import NetworkAttachment, Node, NodeDescription, Task,
 from swarmsim.api.specs import ContainerSpec, NodeSpec, TaskSpec
 from swarmsim.api.states import TaskState
 from swarmsim.errors import ApiError
-from swarmsim.machine import Address, Execute, Micros, Request
+from swarmsim.machine import Address, Execute, Micros, SendRequest
 from tests.fake_manager import FakeManager, Promise
 
 MS: Micros = 1_000
@@ -106,7 +106,7 @@ class World:
     def give_session(self, manager: str, request: SessionRequest) -> Any:
         return SessionMessage(self.session, self.node, self.managers, (), "")
 
-    def _answer(self, effect: Request) -> Any:
+    def _answer(self, effect: SendRequest) -> Any:
         request = effect.request
         self.asked.append((self.now, effect.dst.node, request))
         if isinstance(request, SessionRequest):
@@ -131,7 +131,7 @@ class World:
 
     def update(self, *tasks: Task, removed: tuple[str, ...] = ()) -> None:
         """An incremental message, in order."""
-        applies = self.agent._applied
+        applies = self.agent._assignments_version
         message = AssignmentsMessage(False, applies, str(int(applies) + 1), tuple((t, 0) for t in tasks))
         self.push(message._replace(removed_tasks=removed))
 

@@ -13,7 +13,7 @@ from swarmsim.manager.allocator.ports import (
     PortAllocator,
     host_publish_ports_need_update,
     is_ports_allocated,
-    reconcile,
+    reconcile_ports,
     update_ports_in_host_publish_mode,
 )
 
@@ -136,12 +136,12 @@ def test_dynamic_ports_keep_their_numbers() -> None:
     """Dynamic ports keep their numbers in whatever order they are listed (SwarmKit TestReconcilePortConfigs)."""
     wanted = [named("one", 0), named("two", 0)]
     given = [named("two", 10_001), named("one", 10_000)]
-    assert [p.published_port for p in reconcile(stored(wanted, given))] == [10_000, 10_001]
+    assert [p.published_port for p in reconcile_ports(stored(wanted, given))] == [10_000, 10_001]
 
     fixed = [named("one", 0), named("two", 20_000)]
-    assert reconcile(stored(fixed, given)) == [named("two", 20_000), named("one", 10_000)]
-    assert reconcile(stored(wanted, None)) == wanted
-    assert reconcile(stored(wanted, given[:1])) == wanted
+    assert reconcile_ports(stored(fixed, given)) == [named("two", 20_000), named("one", 10_000)]
+    assert reconcile_ports(stored(wanted, None)) == wanted
+    assert reconcile_ports(stored(wanted, given[:1])) == wanted
 
 
 ALLOCATED = [

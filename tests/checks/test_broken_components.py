@@ -15,7 +15,7 @@ import simpy
 
 import swarmsim
 from swarmsim.agent import controller
-from swarmsim.agent.controller import Step
+from swarmsim.agent.controller import StepResult
 from swarmsim.api.engine import Start
 from swarmsim.api.messages import UpdateService
 from swarmsim.api.states import TaskState
@@ -159,7 +159,7 @@ def test_an_agent_that_reports_an_illegal_state_is_found_out(monkeypatch: pytest
 
     def lies(*args: Any) -> Any:
         step = yield from honest(*args)
-        return Step(S.REMOVE, "removed") if step is not None and step.state is S.RUNNING else step
+        return StepResult(S.REMOVE, "removed") if step is not None and step.state is S.RUNNING else step
 
     monkeypatch.setattr(controller, "_advance", lies)
 
@@ -170,7 +170,7 @@ def test_an_agent_that_reports_an_illegal_state_is_found_out(monkeypatch: pytest
 
 def test_an_orchestrator_that_makes_tasks_run_by_decree_is_found_out(monkeypatch: pytest.MonkeyPatch) -> None:
     """It writes the observed state, which is not its own."""
-    made = orchestrator_task.move_to
+    made = orchestrator_task.set_desired_state
 
     def decree(task_id: str, desired: TaskState, cause: int) -> Any:
         change = made(task_id, desired, cause)
@@ -199,13 +199,13 @@ def test_an_orchestrator_that_makes_tasks_run_by_decree_is_found_out(monkeypatch
 # ---- convergence -------------------------------------------------------------------------------------------------
 def two_tasks_a_slot(patch: pytest.MonkeyPatch) -> None:
     """An orchestrator that makes each new task twice."""
-    addition = ReplicatedOrchestrator._addition
+    addition = ReplicatedOrchestrator._add_task
 
     def twice(self: Any, service: Any, number: int, cause: int, out: Any) -> Any:
         one, other = addition(self, service, number, cause, out), addition(self, service, number, cause, out)
         return lambda tx: (one(tx), other(tx))
 
-    patch.setattr(ReplicatedOrchestrator, "_addition", twice)
+    patch.setattr(ReplicatedOrchestrator, "_add_task", twice)
 
 
 def forgets_dead_tasks(patch: pytest.MonkeyPatch) -> None:
@@ -226,7 +226,7 @@ def never_places(patch: pytest.MonkeyPatch) -> None:
 
 def never_expires(patch: pytest.MonkeyPatch) -> None:
     """A dispatcher that believes in its nodes."""
-    patch.setattr(Dispatcher, "_expired", lambda self, session, out: None)
+    patch.setattr(Dispatcher, "_on_heartbeat_expired", lambda self, session, out: None)
 
 
 def starts_nothing(patch: pytest.MonkeyPatch) -> None:

@@ -16,7 +16,7 @@ from swarmsim.api.messages import (
     RootCaAnswer,
     UnlockKey,
 )
-from swarmsim.api.objects import FIRST_ROOT, Certificate, Cluster, Node, RootCa, RootRotation
+from swarmsim.api.objects import DEFAULT_ROOT, Certificate, Cluster, Node, RootCa, RootRotation
 from swarmsim.api.specs import ClusterSpec, ExternalCa, NodeSpec, RootCertificate
 from swarmsim.api.states import Availability, IssuanceState, Membership, NodeRole
 from swarmsim.ca import Authority
@@ -244,7 +244,7 @@ def signing(external: External, root: RootCa, *cas: ExternalCa) -> World:
 def test_what_cannot_be_signed_now_is_signed_later() -> None:
     """An external CA that failed is asked again every ten seconds (SwarmKit TestIssueNodeCertificateBrokenCA)."""
     external = External()
-    world = signing(external, FIRST_ROOT.evolve(ca_key=""), THEIRS)
+    world = signing(external, DEFAULT_ROOT.evolve(ca_key=""), THEIRS)
     world.ask(IssueCertificate("w1", "worker"))
     world.manager.run_for(25 * SECOND)
     assert world.issued("w1").status is I.PENDING
@@ -261,7 +261,7 @@ def test_a_slow_external_authority_holds_up_all_who_wait() -> None:
     for takes, issued in ((3, [I.ISSUED, I.PENDING]), (6, [I.PENDING, I.PENDING])):
         external = External(THEIRS)
         external.takes = takes * SECOND
-        world = signing(external, FIRST_ROOT, THEIRS)
+        world = signing(external, DEFAULT_ROOT, THEIRS)
         for name in ("w1", "w2"):
             world.ask(IssueCertificate(name, "worker"))
         world.manager.run_for(3 * SECOND)
@@ -274,9 +274,9 @@ def test_a_slow_external_authority_holds_up_all_who_wait() -> None:
 
 def test_an_external_authority_signs_where_there_is_one() -> None:
     """An external CA signs even if the swarm has the key of its root (SwarmKit TestCAServerUpdateRootCA)."""
-    for key in ("", FIRST_ROOT.ca_key):
+    for key in ("", DEFAULT_ROOT.ca_key):
         external = External(THEIRS)
-        world = signing(external, FIRST_ROOT.evolve(ca_key=key), THEIRS)
+        world = signing(external, DEFAULT_ROOT.evolve(ca_key=key), THEIRS)
 
         world.ask(IssueCertificate("w1", "worker"))
 
@@ -290,7 +290,7 @@ def test_during_a_rotation_the_next_root_decides_who_signs() -> None:
     for_new = ExternalCa("https://new.example", new)
 
     def rotating(key: str) -> RootCa:
-        return FIRST_ROOT.evolve(rotation=RootRotation(new, key, replace(new, signed_by="root")))
+        return DEFAULT_ROOT.evolve(rotation=RootRotation(new, key, replace(new, signed_by="root")))
 
     external = External(THEIRS)
     world = signing(external, rotating("new-key"), THEIRS)

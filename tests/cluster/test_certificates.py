@@ -19,7 +19,7 @@ from swarmsim.ca.renewal import BACKDATE, MINUTE, check_validity, renewal_at
 from swarmsim.ca.tokens import check_fingerprint, parse_join_token
 from swarmsim.cluster import Cluster, describe
 from swarmsim.errors import ApiError
-from swarmsim.machine import RecordingOutbox, Request
+from swarmsim.machine import RecordingOutbox, SendRequest
 from swarmsim.node import Join, Supervisor
 from swarmsim.trace.events import NodeRegistered, SessionFailed
 
@@ -202,7 +202,7 @@ def test_a_node_goes_on_asking_another_manager_for_its_certificate() -> None:
             while len(asked) < 12:
                 effect = handler.throw(answer) if isinstance(answer, Exception) else handler.send(answer)
                 answer = None
-                if isinstance(effect, Request):
+                if isinstance(effect, SendRequest):
                     manager = effect.dst.node
                     asked.append(manager)
                     refuses = asked.count(manager) > broken.get(manager, 99)
@@ -322,7 +322,7 @@ def test_the_unlock_key_comes_changes_and_goes() -> None:
     swarm = Cluster(describe(2, 0))
 
     def key() -> str:
-        return UnlockKey(stored(swarm).unlock_key, stored(swarm).version).shown
+        return UnlockKey(stored(swarm).unlock_key, stored(swarm).version).human_readable
 
     def set_autolock(on: bool, rotate: bool = False) -> None:
         cluster = stored(swarm)

@@ -10,7 +10,7 @@ import pytest
 from swarmsim.api.messages import JoinRequest, JoinResponse, KeepAlive, LeaveRequest, TransferLeadership
 from swarmsim.errors import ApiError
 from swarmsim.machine import Machine
-from swarmsim.manager.membership import Member, Membership
+from swarmsim.manager.membership import Member, RaftMembership
 from swarmsim.raft.membership import ConfChange, ConfChangeType
 from tests.fake_manager import FakeManager
 
@@ -24,7 +24,7 @@ class Leader(Machine):
     def __init__(self) -> None:
         self.node, self.id, self.is_leader = "m1", 1, True
         self.raw = SimpleNamespace(progress={1: None, 2: None}, leader_id=1)
-        self.group = Membership(self, [(1, M1), (2, M2)])  # type: ignore[arg-type]
+        self.group = RaftMembership(self, [(1, M1), (2, M2)])  # type: ignore[arg-type]
         self.active = {2}
         self.changes: list[ConfChange] = []
         self.heirs: list[int] = []
@@ -39,7 +39,7 @@ class Leader(Machine):
         else:
             self.raw.progress[change.node_id] = None
         self.group.apply(change)
-        self.group.applied(change, out)
+        self.group.on_change_applied(change, out)
 
     def transfer(self, to: int, out: Any) -> None:
         self.heirs.append(to)

@@ -12,7 +12,7 @@ from swarmsim.api.objects import Cluster, Node
 from swarmsim.api.specs import ClusterSpec, NodeSpec
 from swarmsim.api.states import NodeRole
 from swarmsim.errors import ApiError
-from swarmsim.manager.key_manager import KEYS_PER_SUBSYSTEM, ROTATION, SUBSYSTEMS, KeyManager
+from swarmsim.manager.key_manager import KEYS_PER_SUBSYSTEM, ROTATION_INTERVAL, SUBSYSTEMS, KeyManager
 from swarmsim.manager.membership import Member
 from swarmsim.manager.role_manager import RoleManager
 from tests.fake_manager import FakeManager
@@ -170,7 +170,7 @@ def test_each_subsystem_has_three_keys_and_the_oldest_goes(subsystems: tuple[str
     assert [subsystem for subsystem, _ in first] == [s for s in subsystems for _ in range(KEYS_PER_SUBSYSTEM)]
     assert [lamport - first[0][1] for _, lamport in first] == list(range(len(first)))
 
-    manager.run(ROTATION)
+    manager.run(ROTATION_INTERVAL)
 
     after = keys(manager)
     assert [subsystem for subsystem, _ in after] == [subsystem for subsystem, _ in first]
@@ -187,12 +187,12 @@ def test_a_new_leader_adopts_the_keys_and_starts_the_clock_anew() -> None:
     first = keys(manager)
 
     for _ in range(3):
-        manager.run(manager.now + ROTATION - 1)
+        manager.run(manager.now + ROTATION_INTERVAL - 1)
         manager.stop("keymanager")
         manager.add_machine(KeyManager("m1", manager.store))
 
     assert keys(manager) == first
-    manager.run(manager.now + ROTATION)
+    manager.run(manager.now + ROTATION_INTERVAL)
     assert keys(manager) != first
 
 

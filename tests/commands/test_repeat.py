@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.errors import SwarmsimError, shell_word
+from swarmsim.errors import SwarmsimError, shell_quote
 from swarmsim.explore import run_grid
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.overrides import OPTIONS
@@ -257,7 +257,7 @@ def test_a_file_name_with_a_leading_dash_is_not_printed_as_an_option(command: Co
 @pytest.mark.skipif(shutil.which("bash") is None, reason="needs bash")
 @pytest.mark.parametrize("text", ["a\nb\x1b1.yaml", "it's\t\\n $HOME", "\x85\u2028é", "\udcff", "a b", ""])
 def test_a_shell_reads_a_printed_argument_as_the_original(text: str) -> None:
-    word = shell_word(text)
+    word = shell_quote(text)
 
     echoed = subprocess.run(["bash", "-c", f"printf %s {word}"], capture_output=True, check=True).stdout
 

@@ -343,7 +343,7 @@ DIGEST = "sha256:" + "0" * 64
     ],
 )
 def test_an_image_as_it_is_sent(text: str, sent: str) -> None:
-    assert images.sent(text) == sent
+    assert images.normalize_reference(text) == sent
 
 
 @pytest.mark.parametrize(
@@ -366,4 +366,4 @@ def test_an_image_as_it_is_sent(text: str, sent: str) -> None:
 )
 def test_what_is_no_image(text: str, said: str) -> None:
     with pytest.raises(ValueError, match=f"^{said}$"):
-        images.sent(text)
+        images.normalize_reference(text)

@@ -8,15 +8,15 @@ from typing import Any
 import pytest
 
 from swarmsim.api.messages import ListObjects, UpdateCluster
-from swarmsim.api.objects import FIRST_ROOT, Cluster, RootCa, RootRotation
+from swarmsim.api.objects import DEFAULT_ROOT, Cluster, RootCa, RootRotation
 from swarmsim.api.specs import YEAR, ClusterSpec, ExternalCa, RootCertificate
 from swarmsim.errors import ApiError
-from swarmsim.manager.controlapi.ca_rotation import CaConfig
+from swarmsim.manager.controlapi.ca_rotation import CaConfigUpdate
 
 from .world import World
 
 NOW = YEAR
-OURS = FIRST_ROOT.ca_cert
+OURS = DEFAULT_ROOT.ca_cert
 INTERNAL = RootCa(OURS, OURS.key)
 EXTERNAL = RootCa(OURS, "")
 OTHER = RootCertificate("other", "other-key")
@@ -39,7 +39,9 @@ def wanted(root: RootCa, *external: ExternalCa, **spec: Any) -> RootCa:
     if "key" in spec:
         spec["signing_ca_key"] = spec.pop("key")
     asked = ClusterSpec(external_cas=external, **spec)
-    return CaConfig(Cluster("c", asked, root=root), asked, GENERATED, lambda e, _: e is not DEAD, NOW).wanted_root()
+    return CaConfigUpdate(
+        Cluster("c", asked, root=root), asked, GENERATED, lambda e, _: e is not DEAD, NOW
+    ).desired_root()
 
 
 def refusal(root: RootCa, *external: ExternalCa, **spec: Any) -> str:

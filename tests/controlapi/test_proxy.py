@@ -18,7 +18,7 @@ from swarmsim.api.messages import (
     ToAgent,
 )
 from swarmsim.errors import ApiError
-from swarmsim.machine import Address, Call, Request
+from swarmsim.machine import Address, Call, SendRequest
 from swarmsim.manager.proxy import NO_LEADER, Proxy
 from tests.fake_manager import FakeManager
 
@@ -53,7 +53,7 @@ class World:
         self.asked: list[tuple[int, str, Any]] = []
         self.manager.on_request = self._answer
 
-    def _answer(self, effect: Request) -> Any:
+    def _answer(self, effect: SendRequest) -> Any:
         self.asked.append((self.manager.now, str(effect.dst), effect.request))
         return self.answers.pop(0)
 
@@ -208,7 +208,7 @@ def test_the_death_of_the_leader_ends_the_sessions_that_went_there() -> None:
 
 def test_sessions_of_a_cluster_that_is_handed_over_are_known() -> None:
     world = World(Raft())
-    world.proxy.take_over({"w1": ("s1", "m1"), "w2": ("s2", "m2"), "m1": ("s3", "m1")}, "m2")
+    world.proxy.adopt_sessions({"w1": ("s1", "m1"), "w2": ("s2", "m2"), "m1": ("s3", "m1")}, "m2")
 
     world.proxy.on_lost("m2", world.manager.machines["api"])
 

@@ -5,7 +5,7 @@ from typing import Any
 from swarmsim.api.messages import SessionRequest, UpdateTaskStatusRequest
 from swarmsim.api.objects import TaskStatus
 from swarmsim.api.states import TaskState
-from swarmsim.manager.dispatcher.heartbeat import BATCH_ITEMS
+from swarmsim.manager.dispatcher.heartbeat import MAX_BATCH_ITEMS
 
 from .world import MS, SECOND, World, node, refusal, task
 
@@ -134,7 +134,7 @@ def test_one_batch_serves_all_nodes_statuses_before_nodes() -> None:
 
 def test_ten_thousand_statuses_do_not_wait() -> None:
     """`maxBatchItems`: the batch is processed at once."""
-    tasks = [task(f"t{i}") for i in range(BATCH_ITEMS)]
+    tasks = [task(f"t{i}") for i in range(MAX_BATCH_ITEMS)]
     world = world_with(*tasks)
     world.run(3 * MS)
     commits = len(world.manager.commits)
@@ -145,7 +145,7 @@ def test_ten_thousand_statuses_do_not_wait() -> None:
     world.report("w1", ("t0", S.RUNNING))
     world.run(0)
 
-    assert len(world.manager.commits) == commits + BATCH_ITEMS // 200
+    assert len(world.manager.commits) == commits + MAX_BATCH_ITEMS // 200
 
 
 def test_reports_that_come_during_a_batch_wait_for_the_next() -> None:

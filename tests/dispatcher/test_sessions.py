@@ -4,18 +4,18 @@ from random import Random
 
 import pytest
 
-from swarmsim.api.heartbeat import draw_period
+from swarmsim.api.heartbeat import random_period
 from swarmsim.api.messages import (
     AssignmentsRequest,
     HeartbeatRequest,
     MembersChanged,
     RemoveNode,
-    Rouse,
     SessionEnded,
     SessionMessage,
     SessionRequest,
     ToAgent,
     UpdateTaskStatusRequest,
+    WakeAgent,
 )
 from swarmsim.api.objects import EncryptionKey, Node, NodeDescription
 from swarmsim.api.specs import ClusterSpec, NodeSpec
@@ -156,8 +156,8 @@ def test_the_grace_is_three_times_the_period_that_was_drawn() -> None:
 def test_drawn_periods_lie_within_epsilon() -> None:
     """A period varies by up to 0.5 s, or by its own length if that is shorter (SwarmKit TestPeriodChooser)."""
     rng = Random(1)
-    draws = [draw_period(5 * SECOND, rng) for _ in range(1024)]
-    short = [draw_period(100 * MS, rng) for _ in range(1024)]
+    draws = [random_period(5 * SECOND, rng) for _ in range(1024)]
+    short = [random_period(100 * MS, rng) for _ in range(1024)]
 
     assert 4_500 * MS <= min(draws) < max(draws) <= 5_500 * MS
     assert 0 <= min(short) < max(short) <= 200 * MS
@@ -393,7 +393,7 @@ def dozing() -> World:
     world.register("w1")
     world.register("w2")
     world.manager.disturbed = False
-    assert world.beat("w1", dozing=True).dozing
+    assert world.beat("w1", dozing=True).skipping
     return world
 
 
@@ -417,10 +417,10 @@ def test_a_disturbance_elsewhere_wakes_nobody(dozing: World) -> None:
     """It is about one host, and a worker's session depends on itself and the managers."""
     dozing.manager.disturbed = True
     dozing.manager.send("dispatcher", Disturbed("w2"))
-    assert dozing.dispatcher.sessions["w1"].dozing
+    assert dozing.dispatcher.sessions["w1"].skips_heartbeats
 
     dozing.manager.send("dispatcher", Disturbed("m1"))
-    assert not dozing.dispatcher.sessions["w1"].dozing
+    assert not dozing.dispatcher.sessions["w1"].skips_heartbeats
     dozing.run(17 * SECOND)
     assert "w1" in [e.node for e in dozing.expired()]
 
@@ -430,7 +430,7 @@ def test_the_dispatcher_does_not_doze_where_the_network_is_not_quiet() -> None:
     world = World(node("w1")).start()
     world.register()
 
-    assert not world.beat(dozing=True).dozing
+    assert not world.beat(dozing=True).skipping
 
 
 def test_a_heartbeat_from_before_a_disturbance_lets_no_node_doze() -> None:
@@ -438,12 +438,12 @@ def test_a_heartbeat_from_before_a_disturbance_lets_no_node_doze() -> None:
     world = World(node("w1")).start()
     world.register()
     world.manager.disturbed = False
-    beat = HeartbeatRequest("w1", world.dispatcher.sessions["w1"].id, dozing=True, at=world.now)
+    beat = HeartbeatRequest("w1", world.dispatcher.sessions["w1"].id, skipping=True, at=world.now)
 
     world.run(100 * MS)
     world.manager.send("dispatcher", Disturbed("w1"))
 
-    assert not world.answer(beat, "w1").dozing
+    assert not world.answer(beat, "w1").skipping
     world.run(17 * SECOND)
     assert [e.node for e in world.expired()] == ["w1"]
 
@@ -457,8 +457,8 @@ def test_a_dozing_node_is_roused_when_the_period_changes(dozing: World) -> None:
 
     dozing.manager.write(cluster.evolve(spec=ClusterSpec(heartbeat_period=SECOND)))
 
-    assert dozing.pushed("w1", Rouse) == [Rouse(session)]
-    assert dozing.pushed("w2", Rouse) == []
+    assert dozing.pushed("w1", WakeAgent) == [WakeAgent(session)]
+    assert dozing.pushed("w2", WakeAgent) == []
     last = dozing.dispatcher.sessions["w1"].pulse
     assert dozing.now - last.period < last.at <= dozing.now
 
@@ -467,7 +467,7 @@ def test_a_dozing_node_is_roused_when_it_is_removed(dozing: World) -> None:
     """It must hear its heartbeat refused, as it would within 5.5 s."""
     remove(dozing, "w1")
 
-    assert len(dozing.pushed("w1", Rouse)) == 1
+    assert len(dozing.pushed("w1", WakeAgent)) == 1
 
 
 def test_the_stream_of_a_node_that_is_down_ends_with_its_next_event() -> None:
@@ -515,7 +515,7 @@ def test_a_registration_that_arrives_late_rouses_the_agent_whose_session_it_repl
 
     dozing.register("w1", session="")
 
-    assert dozing.pushed("w1", Rouse) == [Rouse(session)]
+    assert dozing.pushed("w1", WakeAgent) == [WakeAgent(session)]
     assert refusal(dozing, HeartbeatRequest("w1", session)) == ("InvalidArgument", "session invalid")
 
 

@@ -10,7 +10,7 @@ from hypothesis import given, seed
 from hypothesis import strategies as st
 
 import swarmsim
-from swarmsim.api.health import Health, Probes, first_verdict
+from swarmsim.api.health import Health, HealthProbes, first_verdict
 from swarmsim.api.specs import HealthConfig
 from swarmsim.trace.events import ContainerHealthChanged, OutOfMemory, PullDenied
 
@@ -33,8 +33,8 @@ def test_single_probes_agree_with_the_computed_verdict(
     check = HealthConfig(("CMD",), interval, None, start_period, start_interval, retries)
     after, health = first_verdict(check, able)
 
-    assert Probes.until(check, able, after).health is Health.STARTING
-    assert Probes.until(check, able, after + 1).health is health
+    assert HealthProbes.at_age(check, able, after).health is Health.STARTING
+    assert HealthProbes.at_age(check, able, after + 1).health is health
 
 
 def test_a_container_is_unhealthy_at_the_third_failed_probe_and_is_replaced() -> None:

@@ -16,7 +16,7 @@ from typing import NamedTuple
 from swarmsim.api.states import Availability, NodeRole, NodeState, TaskState
 from swarmsim.batch.processes import pool_of
 from swarmsim.batch.time_limit import limited
-from swarmsim.bugs import bug_said
+from swarmsim.bugs import describe_bug
 from swarmsim.explore.begin import Words
 from swarmsim.explore.draw import draw
 from swarmsim.explore.search import observed
@@ -71,7 +71,7 @@ def judge(number: int) -> list[str]:
             found += [f"{scenario.cluster.probes}: {text}" for text in wrong_in(result)]
             ends.append(end_of(result))
         except Exception as error:
-            return [*found, f"{scenario.cluster.probes}: a bug in swarmsim: {bug_said(error)}"]
+            return [*found, f"{scenario.cluster.probes}: a bug in swarmsim: {describe_bug(error)}"]
     if not found and ends[0] != ends[1] and not _by_chance(exact, ends[0]):
         found.append(f"the ends differ: {_difference(*ends)}")
     return found

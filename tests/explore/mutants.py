@@ -40,10 +40,10 @@ from swarmsim.manager.orchestrator.event_loop import EventLoop
 from swarmsim.manager.orchestrator.replicated import ReplicatedOrchestrator
 from swarmsim.manager.orchestrator.restart import RestartSupervisor
 from swarmsim.manager.orchestrator.update import Updater
-from swarmsim.manager.raft_node.applying import Applying
+from swarmsim.manager.raft_node.applying import ApplyingLayer
 from swarmsim.manager.raft_node.node import RaftNode
 from swarmsim.manager.raft_node.ready import ReadyLoop
-from swarmsim.manager.raft_node.state import MemberState
+from swarmsim.manager.raft_node.state import RaftNodeState
 from swarmsim.manager.scheduler import Scheduler, filters, node_info, volumes
 from swarmsim.manager.scheduler.node_info import NodeInfo
 from swarmsim.manager.scheduler.spread import Spread
@@ -82,17 +82,17 @@ PUT_BACK: dict[str, tuple[Slip, ...]] = {
     ),
     "demotion-missed-while-joining": (Slip(Supervisor, "_join_raft", "if life != self._manager_life:", "if False:"),),
     "unheard-manager-counts-as-reachable": (
-        Slip(MemberState, "is_active", _HEARD, "self.now - self._heard.get(id, self.now)"),
+        Slip(RaftNodeState, "is_active", _HEARD, "self.now - self._heard.get(id, self.now)"),
         Slip(Peers, "has_failed", "outage is not None and", "False and"),
     ),
     "closed-session-registers": (Slip(Agent, "_connect", "return  # this session", "pass  # this session"),),
     "own-address-keeps-its-weight": (Slip(Agent, "_observe_failure", "and not local", "and manager != self.host"),),
-    "replaced-session-sleeps-on": (Slip(Dispatcher, "_rouse", "if session.dozing:", "if False:"),),
+    "replaced-session-sleeps-on": (Slip(Dispatcher, "_wake_agent", "if session.dozing:", "if False:"),),
     "member-that-caught-up-is-blamed": (
         Slip(RaftSafety, "_membership_changed", " and e.index > self._member(e.node).ahead", ""),
     ),
     "vote-for-a-newcomer-is-forgotten": (
-        Slip(RaftNode, "_candidate", ' or self.group.removed.get(id) or "".join(joined[-1:])', ""),
+        Slip(RaftNode, "_host_of_candidate", ' or self.group.removed.get(id) or "".join(joined[-1:])', ""),
     ),
     "manager-goes-on-with-a-full-disk": (
         Slip(
@@ -108,8 +108,8 @@ PUT_BACK: dict[str, tuple[Slip, ...]] = {
         ),
     ),
     "vxlan-id-given-twice": (Slip(VxlanIds, "take", "if wanted in self._owners:", "if False:"),),
-    "wrong-vxlan-id-replaced": (Slip(network, "vxlan_ids_wanted", "raise Alloc", "return []; Alloc"),),
-    "lost-leave-never-repaired": (Slip(push_pull, "everything", "dict(db.left)", "{}"),),
+    "wrong-vxlan-id-replaced": (Slip(network, "requested_vxlan_ids", "raise Alloc", "return []; Alloc"),),
+    "lost-leave-never-repaired": (Slip(push_pull, "make_message", "dict(db.left)", "{}"),),
     "draw-among-hosts-to-come": (Slip(targets, "_group", " if name in cluster.hosts]", "]"),),
     "join-through-a-demoted-manager": (
         Slip(Cluster, "join", "    node = self.nodes[", "    self.store(remote); node = self.nodes["),
@@ -120,23 +120,23 @@ PUT_BACK: dict[str, tuple[Slip, ...]] = {
     "outage-counted-twice": (Slip(short, "outages_of_levels", " if one.until <= since", ""),),
     "update-refuses-deploy": (Slip(entries, "_verb", 'if "update" in verbs:', "if False:"),),
     "service-without-its-network": (Slip(steps, "call", "in request.spec.task.networks:", "in ():"),),
-    "freed-vxlan-id-given-at-once": (Slip(VxlanIds, "_free", "self._next = vni + 1", "pass"),),
+    "freed-vxlan-id-given-at-once": (Slip(VxlanIds, "_next_free", "self._next = vni + 1", "pass"),),
     "secret-driver-asked-once": (
-        Slip(AssignmentSet, "_use", "if secret is None:", "if secret is None or key in self._users:"),
+        Slip(AssignmentSet, "_add_dependencies", "if secret is None:", "if secret is None or key in self._users:"),
     ),
-    "changes-beyond-the-log": (Slip(Applying, "changes_between", "last > self.raw.log.last_index", "False"),),
+    "changes-beyond-the-log": (Slip(ApplyingLayer, "changes_between", "last > self.raw.log.last_index", "False"),),
     "constraint-refused-as-invalid": (Slip(validation, "check_task_spec", '"Unknown"', '"InvalidArgument"'),),
     "too-few-unsuitable-nodes": (Slip(Spread, "explain", "if self._passed", "if True"),),
     "volume-never-freed": (Slip(Scheduler, "_apply", "if not changes", "if not decisions"),),
     "global-task-books-no-volume": (
-        Slip(Scheduler, "_book", "self.volumes.reserve_of", "task.slot and self.volumes.reserve_of"),
+        Slip(Scheduler, "_assign", "self.volumes.reserve_of", "task.slot and self.volumes.reserve_of"),
     ),
     "availability-of-a-volume-not-seen": (Slip(VolumeSet, "add_or_update", "known.volume = volume", "pass"),),
     "node-without-topology-fits-nowhere": (Slip(volumes, "is_in_topology", "return True", "return not accessible"),),
     "unknown-leader-gets-no-answer": (Slip(ReadyLoop, "_send_to_unknown", "    peers = ", "    return; peers = "),),
     "entry-applied-again-is-blamed": (Slip(RaftSafety, "_apply", " and index > self._handed_over", ""),),
     "registration-crosses-an-expiry": (
-        Slip(Dispatcher, "_registered", "if NodeState.DOWN in", "if False and NodeState.DOWN in"),
+        Slip(Dispatcher, "_finish_registration", "if NodeState.DOWN in", "if False and NodeState.DOWN in"),
     ),
 }
 
@@ -148,7 +148,7 @@ MADE_UP: dict[str, tuple[Slip, ...]] = {
     "one-replica-too-many": (Slip(filters, "check_max_replicas", "< limit", "<= limit"),),
     "paused-node-gets-tasks": (Slip(node_info, "_is_schedulable", "== Availability.ACTIVE", "!= Availability.DRAIN"),),
     "constraints-not-enforced": (
-        Slip(ConstraintEnforcer, "_suits", "return node_matches", "return 1 or node_matches"),
+        Slip(ConstraintEnforcer, "_meets_constraints", "return node_matches", "return 1 or node_matches"),
     ),
     "tasks-wait-for-a-dead-node": (
         Slip(ReplicatedOrchestrator, "_note_node", "not is_invalid(node)", "node.spec.availability.name != 'DRAIN'"),
@@ -160,11 +160,11 @@ MADE_UP: dict[str, tuple[Slip, ...]] = {
     "always-start-first": (Slip(Updater, "_replace", "self.config.order is UpdateOrder.START_FIRST", "True"),),
     "failures-of-an-update-ignored": (Slip(Updater, "follow", "self._watching and", "False and"),),
     "pause-instead-of-rollback": (
-        Slip(Updater, "_judge", "self.config.failure_action is FailureAction.PAUSE", "True"),
+        Slip(Updater, "_evaluate_failure", "self.config.failure_action is FailureAction.PAUSE", "True"),
     ),
     "update-never-ends-after-an-election": (Slip(Updater, "run", "status.state in IN_PROGRESS", "False"),),
     "rollback-ends-as-an-update": (
-        Slip(updater, "_completed", "UpdateState.ROLLBACK_COMPLETED", "UpdateState.COMPLETED"),
+        Slip(updater, "_mark_completed", "UpdateState.ROLLBACK_COMPLETED", "UpdateState.COMPLETED"),
     ),
     "address-never-freed": (Slip(network.AddressPools, "free", "self._around(address).free(address)", "pass"),),
     "port-never-freed": (Slip(network.NetworkAllocator, "free_service", "self.ports.free(service_id)", "False"),),
@@ -173,9 +173,9 @@ MADE_UP: dict[str, tuple[Slip, ...]] = {
     ),
     "restart-condition-ignored": (Slip(RestartSupervisor, "refusal", "condition is RestartCondition.NONE", "False"),),
     "one-attempt-too-few": (Slip(RestartSupervisor, "refusal", "if done <", "if done + 1 <"),),
-    "job-starts-all-at-once": (Slip(job, "how_many_new", "min(possible, missing)", "missing"),),
-    "secret-stays-behind": (Slip(AssignmentSet, "_release_one", "self._new[key] = False", "pass"),),
-    "secret-goes-with-the-first-task": (Slip(AssignmentSet, "_release_one", "if users:", "if False:"),),
+    "job-starts-all-at-once": (Slip(job, "count_new_tasks", "min(possible, missing)", "missing"),),
+    "secret-stays-behind": (Slip(AssignmentSet, "_remove_user", "self._new[key] = False", "pass"),),
+    "secret-goes-with-the-first-task": (Slip(AssignmentSet, "_remove_user", "if users:", "if False:"),),
     "endpoints-hidden-for-good": (
         Slip(network_db, "restore_node", "_changed(state, network, None, row.event, out)", "pass"),
     ),

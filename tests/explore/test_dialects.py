@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from swarmsim.raft.config import Config
-from swarmsim.raft.dialects import DIALECTS, Refloated, dialect
+from swarmsim.raft.dialects import DIALECTS, RefloatedDialect, dialect
 from swarmsim.raft.messages import (
     AppendEntries,
     AppendEntriesResponse,
@@ -369,7 +369,7 @@ def test_only_refloated_knows_candidates_timers() -> None:
     with pytest.raises(ValueError, match="no dialect named 'zab'"):
         dialect("zab")
     assert dialect(REFLOATED, (1, 2)) is dialect(REFLOATED, (1, 2))
-    assert issubclass(dialect(REFLOATED, (1, 2)), Refloated)
+    assert issubclass(dialect(REFLOATED, (1, 2)), RefloatedDialect)
 
 
 def test_a_range_of_its_own() -> None:

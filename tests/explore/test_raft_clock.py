@@ -12,10 +12,10 @@ from hypothesis import strategies as st
 from swarmsim.api.messages import RaftEnvelope
 from swarmsim.api.specs import ClusterSpec, RaftSpec
 from swarmsim.machine import Address, Persist, RecordingOutbox
-from swarmsim.manager.membership import Group, Member
+from swarmsim.manager.membership import Member, MembershipSnapshot
 from swarmsim.manager.raft_clock import ClockedRaftNode
 from swarmsim.manager.raft_node import RaftNode
-from swarmsim.manager.raft_node.storage import Keys, Storage
+from swarmsim.manager.raft_node.storage import Keys, RaftStorage
 from swarmsim.raft.messages import (
     AppendEntries,
     ConfState,
@@ -28,7 +28,7 @@ from swarmsim.raft.messages import (
 )
 from swarmsim.raft.state import CANDIDATE, LEADER, Role
 from swarmsim.store import MemoryStore
-from swarmsim.store.chronicle import Chronicle
+from swarmsim.store.chronicle import StoreRecorder
 
 MEMBERS = tuple((i, Member(f"m{i}", f"m{i}")) for i in (1, 2, 3))
 
@@ -49,10 +49,10 @@ class Lone:
         self.out = RecordingOutbox(Address("m1", "raft"), seed=seed)
         self.fsync = fsync
         self.writing: list[tuple[int, Any]] = []
-        snapshot = Snapshot(1, 1, ConfState((1, 2, 3)), (MemoryStore().save(), Group(MEMBERS, ())))
+        snapshot = Snapshot(1, 1, ConfState((1, 2, 3)), (MemoryStore().save(), MembershipSnapshot(MEMBERS, ())))
         keys = Keys("k")
-        storage, _ = Storage.open(Storage(keys).begin_at(snapshot, HardState(1, 0, 1)), keys)
-        self.node = kind("m1", 1, MEMBERS, MemoryStore(), Chronicle(), spec, storage)
+        storage, _ = RaftStorage.open(RaftStorage(keys).begin_at(snapshot, HardState(1, 0, 1)), keys)
+        self.node = kind("m1", 1, MEMBERS, MemoryStore(), StoreRecorder(), spec, storage)
         self.out.rng = Fixed(seed)
         self.node.on_start({}, self.out)
         self._begin_writes()
@@ -94,7 +94,7 @@ class Lone:
     def state(self) -> Any:
         raw = self.node.raw
         if isinstance(self.node, ClockedRaftNode):
-            self.node._count(self.out.now)
+            self.node._count_ticks(self.out.now)
         beat = raw.heartbeat_elapsed if raw.role is LEADER else 0
         return raw.role, raw.current_term, raw.voted_for, raw.leader_id, raw.election_elapsed, beat
 
@@ -170,7 +170,7 @@ def test_time_goes_on_while_the_disk_is_busy(
         for _ in range(wait):
             lone.advance()
             raw = lone.node.raw
-            overdue = lone.node._due() < lone.out.now  # type: ignore[attr-defined]
+            overdue = lone.node._next_active_tick() < lone.out.now  # type: ignore[attr-defined]
             assert not overdue or lone.writing, f"{raw.role} sleeps over its timeout"
         lone.step(MESSAGES[what](max(1, lone.node.raw.current_term + term)))
 

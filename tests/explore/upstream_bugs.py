@@ -39,7 +39,9 @@ UPSTREAM: dict[str, tuple[Slip, ...]] = {
     ),
     # 75e563b4b: the removal of a job goes unnoticed, so its tasks stay.
     "tasks-outlive-their-job": (
-        Slip(JobsOrchestrator, "_concerns", "return is_job(obj)", "return is_job(obj) and change.kind is not REMOVE"),
+        Slip(
+            JobsOrchestrator, "_is_relevant", "return is_job(obj)", "return is_job(obj) and change.kind is not REMOVE"
+        ),
     ),
     # d2e81526c: restarts under an earlier spec use up the attempts of the new one.
     "attempts-survive-an-update": (
@@ -47,7 +49,9 @@ UPSTREAM: dict[str, tuple[Slip, ...]] = {
         Slip(RestartSupervisor, "record", "replacement.spec_version != history.spec_version", "False"),
     ),
     # b39ccd754: the enforcer applies the constraints that a task was created with, which the service may have dropped.
-    "enforcer-uses-old-constraints": (Slip(ConstraintEnforcer, "_suits", "if service is not None", "if False"),),
+    "enforcer-uses-old-constraints": (
+        Slip(ConstraintEnforcer, "_meets_constraints", "if service is not None", "if False"),
+    ),
     # 69fcc19cb: the enforcer sets the desired state, so the orchestrator takes the task for replaced already.
     "evicted-task-is-not-replaced": (
         Slip(
@@ -62,7 +66,7 @@ UPSTREAM: dict[str, tuple[Slip, ...]] = {
     # 6728c5205: a start-first update stops the old task even if the new one has failed.
     "start-first-stops-after-a-failure": (Slip(Updater, "_replace", " and reached.value is task_state.RUNNING", ""),),
     # 0538dde60: a rollback restores the spec but not its version, so the tasks of the failed update look current.
-    "rollback-keeps-the-version": (Slip(update, "_rolled_back", "spec_version=service.previous_spec_version,", ""),),
+    "rollback-keeps-the-version": (Slip(update, "_start_rollback", "spec_version=service.previous_spec_version,", ""),),
     # 900f43d84: a rollback that has a delay waits for that of the update instead.
     "rollback-uses-the-update-delay": (
         Slip(
@@ -110,11 +114,13 @@ UPSTREAM: dict[str, tuple[Slip, ...]] = {
     ),
     # e5b310727: a task that is to be removed is never deleted if it ended as COMPLETE.
     "complete-tasks-are-not-reaped": (
-        Slip(task_reaper, "_is_refuse", "state >= task_state.COMPLETE", "state >= task_state.SHUTDOWN"),
+        Slip(task_reaper, "_is_garbage", "state >= task_state.COMPLETE", "state >= task_state.SHUTDOWN"),
     ),
     # 2d575efaf: history beyond the limit is deleted as soon as it is told to stop, while it still runs.
     "running-task-is-reaped": (
-        Slip(task_reaper, "_may_go", "return state >", "return task.desired_state > task_state.RUNNING or state >"),
+        Slip(
+            task_reaper, "_is_finished", "return state >", "return task.desired_state > task_state.RUNNING or state >"
+        ),
     ),
 }
 
@@ -124,7 +130,7 @@ RESERVE: dict[str, tuple[Slip, ...]] = {
     "scale-down-ignores-balance": (Slip(slot, "survivors_first", "entry[:2]", "0"),),
     # 4e661c892: the enforcer counts the reservations of completed job tasks, and evicts tasks that do have room.
     "enforcer-counts-completed-tasks": (
-        Slip(constraint_enforcer, "_is_here", " and task.status.state < TaskState.COMPLETE", ""),
+        Slip(constraint_enforcer, "_is_active", " and task.status.state < TaskState.COMPLETE", ""),
     ),
     # 13a9e7851: new constraints replace all tasks, even those on nodes that meet them.
     "new-constraints-replace-all-tasks": (
@@ -144,5 +150,5 @@ RESERVE: dict[str, tuple[Slip, ...]] = {
         Slip(NetworkAllocator, "is_service_allocated", " and is_ingress_needed(service)", ""),
     ),
     # 9d977ce6f: a task that has no node yet when its service is removed is never deleted.
-    "unassigned-tasks-are-not-reaped": (Slip(task_reaper, "_is_refuse", "state < task_state.ASSIGNED or ", ""),),
+    "unassigned-tasks-are-not-reaped": (Slip(task_reaper, "_is_garbage", "state < task_state.ASSIGNED or ", ""),),
 }

@@ -41,7 +41,7 @@ def test_the_score_stays_between_healthy_and_the_greatest() -> None:
     for delta in (0, -1, -10, 1, -1, 10, *[-1] * 8):
         awareness.change(delta)
         scores.append(awareness.score)
-        assert awareness.stretch(SECOND) == (awareness.score + 1) * SECOND
+        assert awareness.scale_timeout(SECOND) == (awareness.score + 1) * SECOND
 
     assert scores == [0, 0, 0, 1, 0, 7, 6, 5, 4, 3, 2, 1, 0, 0]
 

@@ -116,10 +116,10 @@ def test_a_death_that_many_find_out_at_once_is_spread_once(n: int) -> None:
 
 def test_a_node_that_is_off_passes_no_rumour_on() -> None:
     """It is told as the others are, which is a waste; with all others off only those are told whom the origin tells."""
-    heard = infect(Random(1), 40, 4, 3, 200, each=False, off=range(40))
+    heard = infect(Random(1), 40, 4, 3, 200, per_recipient=False, offline=range(40))
 
     assert 3 < sum(at is not None for at in heard) <= 12
-    assert None not in infect(Random(1), 40, 12, 3, 200, each=False, off=[7])
+    assert None not in infect(Random(1), 40, 12, 3, 200, per_recipient=False, offline=[7])
 
 
 def test_nobody_reachable_is_no_reason_to_hurry() -> None:

@@ -8,9 +8,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from swarmsim.gossip import JoinNetwork
-from swarmsim.gossip.layered import Layered, Names, Shared
-from swarmsim.gossip.push_pull import digest, everything
-from swarmsim.gossip.state import State
+from swarmsim.gossip.layered import LayeredTable, NameList, SharedTable
+from swarmsim.gossip.push_pull import digest, make_message
+from swarmsim.gossip.state import GossipState
 from swarmsim.machine import SECOND
 
 from .world import World
@@ -23,7 +23,7 @@ CHANGES = st.lists(st.tuples(KEYS, st.none() | st.integers(0, 3)), max_size=12)
 @settings(max_examples=300, derandomize=True, database=None)
 def test_a_layered_table_is_a_dict(common: dict[str, int], changes: list[tuple[str, int | None]]) -> None:
     """Setting, deleting, finding and counting; and what it shares with others stays as it was."""
-    table, plain = Layered(Shared(common)), dict(common)
+    table, plain = LayeredTable(SharedTable(common)), dict(common)
 
     for key, value in changes:
         if value is None:
@@ -44,8 +44,8 @@ def test_tables_are_compared_where_they_may_differ_only(
     common: dict[str, int], mine: list[tuple[str, int | None]], others: list[tuple[str, int | None]]
 ) -> None:
     """Whatever is not among the keys to be compared is the same in both, or is not in the first at all."""
-    shared = Shared(common)
-    tables = [Layered(shared), Layered(shared)]
+    shared = SharedTable(common)
+    tables = [LayeredTable(shared), LayeredTable(shared)]
     for table, changes in zip(tables, (mine, others), strict=True):
         for key, value in changes:
             if value is None:
@@ -53,7 +53,7 @@ def test_tables_are_compared_where_they_may_differ_only(
             else:
                 table[key] = value
 
-    compared = list(tables[0].beside(tables[1]))
+    compared = list(tables[0].possible_differences(tables[1]))
 
     assert all(tables[0].find(key) == tables[1].find(key) for key in tables[0] if key not in compared)
     assert compared == [key for key in (*common, *tables[0].added()) if key in compared]
@@ -65,7 +65,7 @@ def test_names_are_a_list(n: int, without: set[int], more: list[str]) -> None:
     common = [f"n{i}" for i in range(n)]
     without &= set(range(n))
 
-    names = Names(common, without, more)
+    names = NameList(common, without, more)
 
     expected = [name for i, name in enumerate(common) if i not in without] + more
     assert list(names) == expected
@@ -82,12 +82,12 @@ def test_who_is_deleted_is_nobodys_peer() -> None:
     assert list(state.live_others()) == [name for name in state.members if name != "n001"]
 
 
-def known(state: State) -> tuple[Any, ...]:
+def known(state: GossipState) -> tuple[Any, ...]:
     """What the digest stands for, written out."""
     members = [(m.name, m.incarnation) for m in state.members.values() if m.live]
     networks = [(state.node, network, own.ltime) for network, own in state.db.own.items()]
     for network, on in state.db.attachments.items():
-        networks += [(n, network, a.ltime) for n, a in on.items() if state.live(n) and not a.leaving]
+        networks += [(n, network, a.ltime) for n, a in on.items() if state.is_live(n) and not a.leaving]
     return sorted([(state.node, state.me), *members]), sorted(networks)
 
 
@@ -126,9 +126,9 @@ def test_a_push_pull_tells_all_to_a_stranger_and_the_differences_to_a_peer() -> 
         world.tell(name, JoinNetwork("ingress", formed=world.names))
     peer, other = (world.machines[name].state for name in ("n001", "n002"))
 
-    told = everything(peer, world.outs["n001"], reply=False, join=False).told
+    told = make_message(peer, world.outs["n001"], reply=False, join=False).told
 
-    assert len(list(told.of_members(Layered()))) == 50
-    assert len(list(told.of_members(other.members))) <= 2
-    assert len(list(told.of_networks({}))) == 50
-    assert len(list(told.of_networks(other.db.attachments))) <= 2
+    assert len(list(told.member_statements(LayeredTable()))) == 50
+    assert len(list(told.member_statements(other.members))) <= 2
+    assert len(list(told.network_events({}))) == 50
+    assert len(list(told.network_events(other.db.attachments))) <= 2

@@ -1,12 +1,12 @@
 """How news of a member changes its record (memberlist state.go `aliveNode`, `suspectNode`, `deadNode`)."""
 
 from swarmsim.gossip import Gossip
-from swarmsim.gossip.layered import Layered
+from swarmsim.gossip.layered import LayeredTable
 from swarmsim.gossip.membership import alive_node, dead_node, suspect_node
 from swarmsim.gossip.messages import Alive, Dead, Incarnation, Suspect
-from swarmsim.gossip.push_pull import everything
-from swarmsim.gossip.state import ALIVE, DEAD, LEFT, SUSPECT, Member, MemberState, State, sample
-from swarmsim.gossip.told import PushPull, Told
+from swarmsim.gossip.push_pull import make_message
+from swarmsim.gossip.state import ALIVE, DEAD, LEFT, SUSPECT, GossipMember, GossipState, MemberState, sample
+from swarmsim.gossip.told import PushPull, RemoteState
 from swarmsim.machine import SECOND, Address, RecordingOutbox
 from swarmsim.trace.events import PeerDeclaredDead, PeerRecovered
 
@@ -17,12 +17,12 @@ def at(number: int, born: int = 0) -> Incarnation:
     return Incarnation(born, number)
 
 
-def node(*peers: str, state: MemberState = ALIVE, number: int = 1) -> tuple[State, RecordingOutbox]:
+def node(*peers: str, state: MemberState = ALIVE, number: int = 1) -> tuple[GossipState, RecordingOutbox]:
     """Node `me`, which holds each peer in that state."""
     machine, out = Gossip("me", peers), RecordingOutbox(Address("me", "gossip"))
     machine.on_start({}, out)
     for peer in peers:
-        machine.state.believe(Member(peer, at(number), state, 0, 0))
+        machine.state.set_member(GossipMember(peer, at(number), state, 0, 0))
     out.timers.clear()
     return machine.state, out
 
@@ -75,7 +75,7 @@ def test_a_suspicion_that_nobody_refutes_ends_in_death() -> None:
     assert out.events == [PeerDeclaredDead("me", "test")]
 
 
-def drive_suspicion(state: State, out: RecordingOutbox) -> None:
+def drive_suspicion(state: GossipState, out: RecordingOutbox) -> None:
     suspect_node(state, Suspect("test", at(1), "x"), out)
     assert state.members["test"].state is SUSPECT
 
@@ -160,11 +160,11 @@ def test_a_new_run_of_a_daemon_beats_all_that_is_said_of_the_old() -> None:
     assert state.members["test"].incarnation == at(1, born=5)
 
 
-def told_by_x(*members: Member, reply: bool) -> PushPull:
+def told_by_x(*members: GossipMember, reply: bool) -> PushPull:
     """A push/pull in which node x tells of itself and of these."""
-    known = Layered[Member]()
+    known = LayeredTable[GossipMember]()
     known.update((member.name, member) for member in members)
-    return PushPull(1, Told("x", at(1), known, {}, {}, {}), reply, join=False)
+    return PushPull(1, RemoteState("x", at(1), known, {}, {}, {}), reply, join=False)
 
 
 def test_a_remote_dead_accuses_only_but_a_remote_left_is_believed() -> None:
@@ -172,7 +172,12 @@ def test_a_remote_dead_accuses_only_but_a_remote_left_is_believed() -> None:
     machine, out = Gossip("me", ("a", "b")), RecordingOutbox(Address("me", "gossip"))
     machine.on_start({}, out)
 
-    drive(machine, out, "x", told_by_x(Member("a", at(1), DEAD, 0, 0), Member("b", at(1), LEFT, 0, 0), reply=True))
+    drive(
+        machine,
+        out,
+        "x",
+        told_by_x(GossipMember("a", at(1), DEAD, 0, 0), GossipMember("b", at(1), LEFT, 0, 0), reply=True),
+    )
 
     assert machine.state.members["a"].state is SUSPECT
     assert machine.state.members["b"].state is LEFT
@@ -182,7 +187,7 @@ def test_a_push_pull_is_answered_with_the_state_before_the_merge() -> None:
     """The answer does not hold the news that the request has just brought."""
     machine, out = Gossip("me", ("a",)), RecordingOutbox(Address("me", "gossip"))
     machine.on_start({}, out)
-    before = everything(machine.state, out, reply=True, join=False)
+    before = make_message(machine.state, out, reply=True, join=False)
 
     drive(machine, out, "x", told_by_x(reply=False))
 
@@ -190,18 +195,18 @@ def test_a_push_pull_is_answered_with_the_state_before_the_merge() -> None:
     assert machine.state.members["x"].state is ALIVE
 
 
-def thirds() -> tuple[State, RecordingOutbox]:
+def thirds() -> tuple[GossipState, RecordingOutbox]:
     """Node `me` among 90, of which a third is alive, a third suspected and a third dead."""
     state, out = node(*(f"n{i}" for i in range(90)))
     for i in range(90):
-        state.believe(Member(f"n{i}", at(1), (ALIVE, SUSPECT, DEAD)[i % 3], 0, 0))
+        state.set_member(GossipMember(f"n{i}", at(1), (ALIVE, SUSPECT, DEAD)[i % 3], 0, 0))
     return state, out
 
 
 def test_helpers_are_drawn_from_those_that_are_alive() -> None:
     """They are distinct, and neither the node itself nor the member in question; too few are all taken."""
     state, out = thirds()
-    alive = state.others(lambda member: member.state is ALIVE, but="n0")
+    alive = state.others(lambda member: member.state is ALIVE, exclude="n0")
 
     draws = [sample(out.rng, alive, 3) for _ in range(20)]
 

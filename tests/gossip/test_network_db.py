@@ -13,7 +13,7 @@ from swarmsim.gossip import (
 )
 from swarmsim.gossip.messages import Alive, BulkSync, Dead, Incarnation, NetworkEvent, Packet, TableEvent
 from swarmsim.gossip.network_db import rows_to_sync
-from swarmsim.gossip.state import State
+from swarmsim.gossip.state import GossipState
 from swarmsim.machine import SECOND, Address, RecordingOutbox
 from swarmsim.trace.events import EndpointDropped, EndpointLearned
 from tests.gossip.load_balancer import LoadBalancer
@@ -36,7 +36,7 @@ class Node:
             self.hear(NetworkEvent("b", 0, "net", 1, False))
 
     @property
-    def state(self) -> State:
+    def state(self) -> GossipState:
         return self.machine.state
 
     def hear(self, *parts: TableEvent | NetworkEvent | Dead) -> None:

@@ -196,7 +196,7 @@ def test_the_turn_of_a_dead_member_goes_to_the_next() -> None:
 
     for _ in range(6):
         state.prober.current = None
-        state.touched = True
+        state.members_changed = True
         world.tell("n000", Disturbed(""))
         world.run(SECOND)
         asked.append(state.prober.current)

@@ -4,7 +4,7 @@ import pytest
 
 from swarmsim.gossip.config import GossipConfig
 from swarmsim.gossip.messages import Incarnation
-from swarmsim.gossip.suspicion import Suspicion, min_timeout, wanted_confirmations
+from swarmsim.gossip.suspicion import Suspicion, expected_confirmations, min_timeout
 from swarmsim.machine import MILLISECOND, SECOND
 
 ONE = Incarnation(0, 1)
@@ -101,4 +101,4 @@ def test_death_comes_sooner_with_confirmations(n: int, confirmations: int, dead_
 
 def test_confirmations_are_wanted_only_where_they_can_come() -> None:
     """memberlist state.go `suspectNode`: k = 0 when n - 2 < k."""
-    assert [wanted_confirmations(2, n) for n in (2, 3, 4, 50)] == [0, 0, 2, 2]
+    assert [expected_confirmations(2, n) for n in (2, 3, 4, 50)] == [0, 0, 2, 2]

@@ -10,7 +10,7 @@ from heapq import heappop, heappush
 from random import Random
 from typing import Any
 
-from swarmsim.gossip import Common, EndpointRecord, Gossip, GossipConfig
+from swarmsim.gossip import EndpointRecord, Gossip, GossipConfig, SharedGossipState
 from swarmsim.gossip.state import Balancer
 from swarmsim.machine import DATAGRAM, SECOND, STREAM, Address, Disturbed, Machine, RecordingOutbox, Transport
 
@@ -43,7 +43,7 @@ class WorldOutbox(RecordingOutbox):
     def quiet(self, *nodes: str) -> bool:
         return all(self.world.quiet(self.address.node, node) for node in nodes)
 
-    def unwell(self) -> tuple[str, ...] | None:
+    def disturbed_hosts(self) -> tuple[str, ...] | None:
         if not self.quiet(self.address.node):
             return None
         return tuple(name for name in self.world.names if not self.quiet(name))
@@ -61,7 +61,7 @@ class World:
     ) -> None:
         self.names = tuple(f"n{i:03}" for i in range(n))
         self.seed = seed
-        self.common = Common()
+        self.common = SharedGossipState()
         self.config = config or GossipConfig()
         self.exact = exact
         self.loss = loss
@@ -187,7 +187,7 @@ class World:
         """Keys of the rows that this node shows."""
         state = self.machines[node].state
         return {key for key, row in state.db.rows.get(network, {}).items() if not row.event.deleting
-                and state.live(row.event.owner)}  # fmt: skip
+                and state.is_live(row.event.owner)}  # fmt: skip
 
     def pending(self) -> list[Any]:
         return [(out.address.node, name) for out in self.outs.values() for name in out.timers]

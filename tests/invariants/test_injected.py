@@ -32,7 +32,7 @@ BUGS = (
         "new-leader-forgets-addresses": (
             Slip(Allocator, "_restore", '("task", task.id), task.networks', '("", ""), ()'),
         ),
-        "new-network-moves-a-port": (Slip(ports, "reconcile", "allocated.match(port) or port", "port"),),
+        "new-network-moves-a-port": (Slip(ports, "reconcile_ports", "allocated.match(port) or port", "port"),),
         "scaling-refills-a-slot": (Slip(RestartSupervisor, "updatable", "self.refusal(newest, service)", "False"),),
         "restart-window-ignored": (Slip(RestartSupervisor, "refusal", "policy.window or 0", "0"),),
     }

@@ -8,7 +8,7 @@ import pytest
 
 import swarmsim
 from swarmsim.explore.search import observed
-from swarmsim.manager.raft_node.state import MemberState
+from swarmsim.manager.raft_node.state import RaftNodeState
 from swarmsim.node.body import SwarmNode
 from swarmsim.node.supervisor import Supervisor
 from swarmsim.sim.peers import Peers
@@ -30,7 +30,7 @@ def test_no_manager_is_removed_without_whom_the_others_have_no_majority(monkeypa
     assert not _seen(*timeline)
 
     heard = "id in self._heard and self.now - self._heard[id]"
-    Slip(MemberState, "is_active", heard, "self.now - self._heard.get(id, self.now)").plant(monkeypatch)
+    Slip(RaftNodeState, "is_active", heard, "self.now - self._heard.get(id, self.now)").plant(monkeypatch)
     Slip(Peers, "has_failed", "outage is not None and", "False and").plant(monkeypatch)
 
     assert (

@@ -78,7 +78,7 @@ def test_an_update_that_ends_wrongly_is_a_violation(component: type, settings: d
 
 
 def test_an_update_that_neither_rolls_back_nor_ends_is_a_violation(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(updater, "_rolled_back", lambda service, message: None)
+    monkeypatch.setattr(updater, "_start_rollback", lambda service, message: None)
 
     assert found(run(1)) == {"update-ignores-failure/in-progress"}
 

@@ -9,7 +9,7 @@ import pytest
 from swarmsim.api.messages import (
     CreateNetwork,
     CreateSecret,
-    StoreNews,
+    WatchedStoreChanged,
     WatchEntry,
     WatchMessage,
     WatchRequest,
@@ -49,7 +49,7 @@ class World:
         index = self.store.index + 1
         self.log.append((index, tuple(tx.actions)))
         self.store.apply(tx.actions, index, index)
-        self.manager.send("watchapi", StoreNews())
+        self.manager.send("watchapi", WatchedStoreChanged())
 
     def watch(self, *entries: WatchEntry, **fields: Any) -> Any:
         id = self.manager.request("watchapi", WatchRequest(entries, **fields), CLIENT)

@@ -10,8 +10,8 @@ import swarmsim
 from swarmsim.api.states import NodeRole, NodeState
 from swarmsim.checks import PASS, verdicts_of
 from swarmsim.errors import SwarmsimError
-from swarmsim.manager.raft_node.alone import left_alone
-from swarmsim.manager.raft_node.storage import Keys, Storage
+from swarmsim.manager.raft_node.alone import remove_other_members
+from swarmsim.manager.raft_node.storage import Keys, RaftStorage
 from swarmsim.raft.membership import ConfChange, ConfChangeType
 from swarmsim.raft.messages import Entry, EntryType, HardState
 
@@ -32,16 +32,16 @@ def forced(*off: str, workers: int = 1) -> swarmsim.Cluster:
 
 def test_what_was_not_committed_is_dropped_and_all_others_are_removed() -> None:
     """The log's own words decide who the others are."""
-    storage = Storage(Keys("key"))
+    storage = RaftStorage(Keys("key"))
     members = [Entry(1, i, EntryType.CONF_CHANGE, ConfChange(ADD, i, context=f"m{i}")) for i in (1, 2, 3)]
     left = Entry(1, 4, EntryType.CONF_CHANGE, ConfChange(REMOVE, 3))
     written = [*members, left, Entry(1, 5, data="kept"), Entry(1, 6, data="dropped")]
     disk: dict[Any, Any] = storage.create(1) | storage.save(None, written, HardState(1, 1, 5), 0)
 
-    opened, _ = Storage.open(disk, Keys("key"))
-    disk |= left_alone(opened, 1)
+    opened, _ = RaftStorage.open(disk, Keys("key"))
+    disk |= remove_other_members(opened, 1)
 
-    for found in (opened.recovered, Storage.open(disk, Keys("key"))[0].recovered):
+    for found in (opened.recovered, RaftStorage.open(disk, Keys("key"))[0].recovered):
         assert [entry.data for entry in found.entries[4:]] == ["kept", ConfChange(REMOVE, 2)]
         assert found.hard_state.commit_index == 6
 

@@ -7,8 +7,8 @@ from hypothesis import strategies as st
 from swarmsim.api.specs import Driver, GlobalJob, ReplicatedJob
 from swarmsim.api.states import Availability, NodeState
 from swarmsim.manager.orchestrator import JobsOrchestrator
-from swarmsim.manager.orchestrator.job import JobError, how_many_new
-from swarmsim.manager.orchestrator.tally import Tally
+from swarmsim.manager.orchestrator.job import JobError, count_new_tasks
+from swarmsim.manager.orchestrator.tally import JobProgress
 from swarmsim.store.actions import CREATE
 
 from .world import (
@@ -133,15 +133,15 @@ def test_too_many_running_tasks_are_an_underflow_and_nothing_is_done():
     leader = started(job, *stuck)
 
     with pytest.raises(JobError, match="underflow"):
-        how_many_new(job.spec.mode, 0, 30)
+        count_new_tasks(job.spec.mode, 0, 30)
     assert leader.pairs("batch").count("FAILED/COMPLETE") == 1
     assert not fresh(leader)
 
 
 def test_below_zero_one_count_leaves_the_decision_to_the_other():
     """SwarmKit's numbers are unsigned, so a negative one becomes huge and the smaller one of the two counts."""
-    assert how_many_new(ReplicatedJob(2, 10), complete=4, running=5) == 1
-    assert how_many_new(ReplicatedJob(5, 4), complete=4, running=3) == 2
+    assert count_new_tasks(ReplicatedJob(2, 10), complete=4, running=5) == 1
+    assert count_new_tasks(ReplicatedJob(5, 4), complete=4, running=3) == 2
 
 
 def test_slots_beyond_a_lowered_total_leave_only_slot_zero():
@@ -149,7 +149,7 @@ def test_slots_beyond_a_lowered_total_leave_only_slot_zero():
     job = batch(9, 3)
     leader = Leader(job, part(job, 7, COMPLETE), part(job, 8, COMPLETE))
 
-    slots = Tally.scan(leader.store.services["batch"], leader.store).free_slots()
+    slots = JobProgress.scan(leader.store.services["batch"], leader.store).free_slots()
 
     assert [next(slots) for _ in range(5)] == [0, 1, 2, 0, 0]
 
@@ -279,18 +279,18 @@ def test_the_kept_count_is_that_of_a_full_scan(steps, latency, condition, attemp
     """
     leader = Leader(batch(concurrent, 7, restart=policy(condition, 50 * MS, attempts)), commit_latency=latency)
     orchestrator = leader.start(JobsOrchestrator)
-    count, compared = orchestrator._count, []
+    count, compared = orchestrator._count_tasks, []
 
     def checked(job):
         tally, others = count(job)
-        twin = Tally.scan(job, leader.store)
+        twin = JobProgress.scan(job, leader.store)
         assert (tally.complete, tally.running) == (twin.complete, twin.running)
         assert [t.id for t in tally.failed] == [t.id for t in twin.failed]
         assert held(tally) == held(twin)
         compared.append(job)
         return tally, others
 
-    orchestrator._count = checked
+    orchestrator._count_tasks = checked
     if another:
         leader.start(JobsOrchestrator, "jobs_orchestrator.2")
     for verb, i in steps:
@@ -300,7 +300,7 @@ def test_the_kept_count_is_that_of_a_full_scan(steps, latency, condition, attemp
     assert compared
 
 
-def held(tally: Tally) -> dict[int, int]:
+def held(tally: JobProgress) -> dict[int, int]:
     """Slots and their holders that are in the store."""
     return {slot for slot in range(10) if tally._holders.get(slot)}
 

@@ -23,7 +23,7 @@ from swarmsim.manager.orchestrator.task import (
     is_replicated_job,
     is_task_dirty,
     new_task,
-    placement_alone_differs,
+    only_placement_differs,
     task_time,
 )
 
@@ -68,10 +68,10 @@ def test_placement_alone_does_not_differ_when_nothing_or_more_changed():
     """True only if the placement and nothing else changed (SwarmKit TestIsTaskDirtyPlacementConstraintsOnly)."""
     constrained = Placement(("node.id==node1",))
 
-    assert not placement_alone_differs(WEB.spec.task, OLD.spec)
-    assert placement_alone_differs(changed(placement=constrained).spec.task, OLD.spec)
-    assert not placement_alone_differs(changed(image="v:2", placement=constrained).spec.task, OLD.spec)
-    assert not placement_alone_differs(changed(image="v:2", placement=Placement()).spec.task, OLD.spec)
+    assert not only_placement_differs(WEB.spec.task, OLD.spec)
+    assert only_placement_differs(changed(placement=constrained).spec.task, OLD.spec)
+    assert not only_placement_differs(changed(image="v:2", placement=constrained).spec.task, OLD.spec)
+    assert not only_placement_differs(changed(image="v:2", placement=Placement()).spec.task, OLD.spec)
 
 
 def test_a_task_of_the_current_spec_version_is_clean_whatever_its_spec():

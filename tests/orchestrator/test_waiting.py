@@ -5,7 +5,7 @@ import pytest
 from swarmsim.api.specs import Replicated
 from swarmsim.errors import ApiError
 from swarmsim.machine import Machine, Sleep
-from swarmsim.manager.orchestrator.waiting import Signal, carry, caused_by, either
+from swarmsim.manager.orchestrator.waiting import Signal, caused_by, either, run_with_signals
 from tests.fake_manager import FakeManager, FakeOutbox
 
 from .world import ANY, FAILED, MS, READY, RUNNING, Leader, policy, service
@@ -27,11 +27,11 @@ def test_a_handler_goes_on_with_the_value_when_its_signal_fires(out):
     def handler(name):
         seen.append((name, (yield signal)))
 
-    out.start(carry(handler("early"), out))
+    out.start(run_with_signals(handler("early"), out))
     assert not seen
     signal.fire(out, 7)
     signal.fire(out, 8)
-    out.start(carry(handler("late"), out))
+    out.start(run_with_signals(handler("late"), out))
 
     assert seen == [("early", 7), ("late", 7)]
 
@@ -50,7 +50,7 @@ def test_effects_pass_through_and_their_errors_come_back(out):
         except ApiError as error:
             seen.append((out.now, error.text))
 
-    out.start(carry(handler(), out))
+    out.start(run_with_signals(handler(), out))
     out.manager.run(10 * MS)
 
     assert seen == [(5 * MS, "no")]
@@ -64,7 +64,7 @@ def test_one_of_two_signals_is_enough(out, which):
         yield either(*signals)
         seen.append([s.fired for s in signals])
 
-    out.start(carry(handler(), out))
+    out.start(run_with_signals(handler(), out))
     signals[which].fire(out)
     signals[1 - which].fire(out)
 

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from swarmsim.errors import Panic
 from swarmsim.raft import RaftError
-from swarmsim.raft.ablation import RULES, core
+from swarmsim.raft.ablation import RULES, node_class
 from tests.raft import calm
 from tests.raft.hostile import Hostile, HostileToFive, walk
 from tests.raft.safety import PROGRESS, STABILITY, Violation
@@ -32,7 +32,7 @@ class Found(NamedTuple):
 
 def without(name: str, hostile: type[Hostile]) -> type[Hostile]:
     """The same world for servers that lack a rule."""
-    return type(f"{hostile.__name__}Without[{name}]", (hostile,), {"CORE": core([name])})
+    return type(f"{hostile.__name__}Without[{name}]", (hostile,), {"CORE": node_class([name])})
 
 
 def run(hostile: type[Hostile], seed: int, steps: int = STEPS) -> None:

@@ -19,7 +19,7 @@ from swarmsim.raft import (
     ConfChangeV2,
     RawNode,
 )
-from swarmsim.raft.ablation import RULES, core
+from swarmsim.raft.ablation import RULES, node_class
 from swarmsim.raft.messages import AppendEntries
 from tests.raft.find import Found, run, without
 from tests.raft.hostile import Hostile, HostileToFive
@@ -463,7 +463,7 @@ def test_rule_is_what_keeps_its_property(name: str) -> None:
     schedule(RawNode)
 
     with pytest.raises(Violation) as found:
-        schedule(core([name]))
+        schedule(node_class([name]))
 
     assert found.value.name == RULES[name].breaks
 
@@ -472,7 +472,7 @@ def test_rule_is_what_keeps_its_property(name: str) -> None:
 def test_rule_is_what_keeps_the_cluster_alive(name: str) -> None:
     """RULES: without the rule the cluster gets stuck, with it it does not."""
     assert LIFELESS[name](RawNode)
-    assert not LIFELESS[name](core([name]))
+    assert not LIFELESS[name](node_class([name]))
 
 
 def test_every_rule_has_a_schedule() -> None:
@@ -494,15 +494,15 @@ def test_each_override_switches_off_methods_of_the_core(name: str) -> None:
 
 def test_core_without_nothing_is_the_core() -> None:
     """`core()`."""
-    assert core() is RawNode
-    assert core([]) is RawNode
+    assert node_class() is RawNode
+    assert node_class([]) is RawNode
 
 
 def test_several_rules_go_together() -> None:
     """`core`: in any order, and the same class each time."""
-    both = core(["persist-vote", "one-vote"])
+    both = node_class(["persist-vote", "one-vote"])
 
-    assert both is core(["one-vote", "persist-vote", "one-vote"])
+    assert both is node_class(["one-vote", "persist-vote", "one-vote"])
     assert both.may_vote_for is RULES["one-vote"].override.may_vote_for
     assert both.__init__ is RULES["persist-vote"].override.__init__
     with pytest.raises(Violation):
@@ -512,7 +512,7 @@ def test_several_rules_go_together() -> None:
 def test_unknown_rule_is_refused_with_a_list_of_the_known() -> None:
     """`core`."""
     with pytest.raises(ValueError, match="no rule named 'paxos'; choose from persist-vote, "):
-        core(["paxos"])
+        node_class(["paxos"])
 
 
 # What `python -m tests.raft.find` printed; the comment says how many runs of 80 steps it took. Whoever changes an

@@ -226,7 +226,7 @@ def test_writes_being_made_are_not_handed_out_again_unless_cut(
     made.append(entries(*new, first=first))
 
     assert unstable(made) == to_write
-    assert (made.unstable_from, made.handed_out_to) == (unstable_from, min(first, 6))
+    assert (made.unstable_from, made.next_to_write) == (unstable_from, min(first, 6))
 
 
 def test_cut_in_the_middle_lowers_what_is_being_written() -> None:
@@ -266,7 +266,7 @@ def test_other_writes_are_old_news(index: int, term: int) -> None:
 
     made.stable_to(index, term)
 
-    assert (made.unstable_from, made.handed_out_to) == (3, 3)
+    assert (made.unstable_from, made.next_to_write) == (3, 3)
 
 
 def test_durable_is_handed_out_too() -> None:
@@ -277,7 +277,7 @@ def test_durable_is_handed_out_too() -> None:
     made.stable_to(3, 2)
 
     assert unstable(made) == []
-    assert made.handed_out_to == 4
+    assert made.next_to_write == 4
 
 
 def test_place_of_a_snapshot_is_no_entry() -> None:
@@ -464,4 +464,4 @@ def test_what_is_handed_out_adds_up_to_the_log(steps: list[tuple[str, int]]) -> 
             made.commit_to(min(made.commit_index + number, made.last_index))
         stable = [entry for entry in made.entries_from(1) if entry.index < made.unstable_from]
         assert [disk.get(entry.index) for entry in stable] == stable
-        assert made.unstable_from <= made.handed_out_to <= made.last_index + 1
+        assert made.unstable_from <= made.next_to_write <= made.last_index + 1

@@ -300,7 +300,7 @@ def test_advance_makes_durable_what_the_ready_held() -> None:
     raft.advance()
 
     # As in etcd the write of a Ready covers what is the last entry when it is taken.
-    assert (before, raft.log.unstable_from, raft.log.handed_out_to) == (1, 3, 3)
+    assert (before, raft.log.unstable_from, raft.log.next_to_write) == (1, 3, 3)
     run_ready(raft)
     assert raft.log.unstable_from == 4
 

@@ -8,7 +8,7 @@ import swarmsim
 from swarmsim.api.messages import LeaveRequest
 from swarmsim.cluster import Cluster, describe
 from swarmsim.errors import ApiError
-from swarmsim.machine import Address, Request
+from swarmsim.machine import Address, SendRequest
 from swarmsim.sim import rng
 from swarmsim.trace.events import LeaderUnknown
 from tests.raft_node.world import events, group, member, propose, run_for, services, start, stop
@@ -152,7 +152,7 @@ def test_a_leader_that_is_asked_to_let_itself_go_does_and_the_others_elect_one()
 
     def client() -> object:
         host = cluster.hosts["m2"]
-        call = Request(Address("m1", "membership"), LeaveRequest("m1"), 25_000_000)
+        call = SendRequest(Address("m1", "membership"), LeaveRequest("m1"), 25_000_000)
         answers.append((yield host.drivers["agent"].request(call)))
 
     cluster.env.process(client())

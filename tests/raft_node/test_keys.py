@@ -8,7 +8,7 @@ from typing import Any
 from swarmsim.api.messages import GetNode, UpdateNode
 from swarmsim.api.states import NodeRole
 from swarmsim.cluster import Cluster, describe
-from swarmsim.manager.raft_node.storage import Keys, Record, Storage
+from swarmsim.manager.raft_node.storage import Keys, RaftStorage, Record
 from swarmsim.raft.messages import HardState
 from tests.raft_node.world import group, member, propose, run_for, services, start, stop
 
@@ -72,8 +72,8 @@ def test_a_demoted_manager_loses_log_and_key_and_makes_another_when_promoted_aga
 
 def test_while_a_key_is_pending_new_records_are_written_with_it() -> None:
     """raft.go: the write-ahead log switches to the pending key; the old one is needed until a snapshot replaced all."""
-    storage = Storage(Keys("old", pending="new"))
+    storage = RaftStorage(Keys("old", pending="new"))
     content = storage.create(1) | storage.save(None, [], HardState(1, 0, 0), 0)
 
-    assert storage.keys.writing == "new"
-    assert Storage.open(content, Keys("old"))[0].recovered.hard_state == HardState(1, 0, 0)
+    assert storage.keys.for_writing == "new"
+    assert RaftStorage.open(content, Keys("old"))[0].recovered.hard_state == HardState(1, 0, 0)

@@ -34,11 +34,11 @@ def test_leadership_that_is_lost_during_a_write_is_lost_with_the_next_ready() ->
         m1.raw.propose("entry", size=64)
         run_for(cluster, 0.05)
     run_for(cluster, 0.05)
-    committed_by_then, signalled_then = m1.raw.commit_index > m1.store.index, m1.signalled
+    committed_by_then, signalled_then = m1.raw.commit_index > m1.store.index, m1.leadership_signaled
     m1.raw.step(RequestVote(2, 1, m1.raw.current_term + 1, 99, 99, transfer=True))
-    signalled_still = m1.signalled and not m1.is_raft_leader
+    signalled_still = m1.leadership_signaled and not m1.is_raft_leader
     run_for(cluster, 0.3)
 
     assert (committed_by_then, signalled_then, signalled_still) == (True, True, True)
     assert told == ["done"]
-    assert not m1.signalled
+    assert not m1.leadership_signaled

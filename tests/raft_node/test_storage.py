@@ -8,15 +8,15 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from swarmsim.machine import Garbled, Torn
+from swarmsim.machine import CorruptedValue, TornValue
 from swarmsim.manager.raft_node.storage import (
     Keys,
-    Kind,
     LogRefused,
+    RaftStorage,
     Record,
+    RecordKind,
     Recovered,
-    Storage,
-    log_places,
+    live_record_seqs,
     snapshot_indices,
 )
 from swarmsim.raft.messages import ConfState, Entry, HardState, Snapshot
@@ -38,7 +38,7 @@ class Disk:
 
     def __init__(self, keys: Keys = KEY, **settings: Any) -> None:
         self.content: dict[Any, Any] = {}
-        self.storage = Storage(keys, **settings)
+        self.storage = RaftStorage(keys, **settings)
         self.write(self.storage.create(7))
 
     def write(self, writes: dict[Any, Any]) -> None:
@@ -56,14 +56,14 @@ class Disk:
 
     def start(self, keys: Keys | None = None) -> Recovered:
         """A restart: what is found, after the repair."""
-        self.storage, repair = Storage.open(self.content, keys or self.storage.keys, self.storage.segment_bytes)
+        self.storage, repair = RaftStorage.open(self.content, keys or self.storage.keys, self.storage.segment_bytes)
         self.write(repair)
         return self.storage.recovered
 
     def indices(self) -> list[int]:
         return [e.index for e in self.start().entries]
 
-    def find(self, kind: Kind, nth: int = -1) -> int:
+    def find(self, kind: RecordKind, nth: int = -1) -> int:
         found = [seq for seq, r in self.content.items() if type(r) is Record and r.kind is kind and type(seq) is int]
         return found[nth]
 
@@ -72,9 +72,9 @@ class Disk:
 
 
 def test_a_new_disk_holds_nothing() -> None:
-    storage, repair = Storage.open({}, KEY)
+    storage, repair = RaftStorage.open({}, KEY)
 
-    assert storage.recovered.blank
+    assert storage.recovered.is_empty
     assert (storage.segments, repair) == ([], {})
 
 
@@ -183,19 +183,19 @@ def test_a_torn_last_record_is_cut_off_and_the_start_goes_on() -> None:
     """A file that ends in the middle of a record is repaired, and the Raft id is still known (TestReadRepairWAL)."""
     disk = Disk()
     disk.append(entries(1, 3), HardState(1, 1, 2))
-    disk.content[max(disk.content) + 1] = Torn(Record(Kind.ENTRY, entry(4), "key 1"))
+    disk.content[max(disk.content) + 1] = TornValue(Record(RecordKind.ENTRY, entry(4), "key 1"))
 
     found = disk.start()
 
     assert ([e.index for e in found.entries], found.torn, found.raft_id) == ([1, 2, 3], "entry 4", 7)
-    assert not any(type(value) is Torn for value in disk.content.values())
+    assert not any(type(value) is TornValue for value in disk.content.values())
     assert disk.start().torn == ""
 
 
 def test_after_a_repair_the_same_index_is_written_again() -> None:
     disk = Disk()
     disk.append(entries(1, 3))
-    disk.content[max(disk.content) + 1] = Torn(Record(Kind.ENTRY, entry(4), "key 1"))
+    disk.content[max(disk.content) + 1] = TornValue(Record(RecordKind.ENTRY, entry(4), "key 1"))
     disk.start()
 
     disk.append([entry(4, term=2)])
@@ -227,8 +227,8 @@ def test_a_write_torn_anywhere_leaves_a_prefix_of_the_log(
             continue
         made = [(key, value) for key, value in writes.items() if value is not None]
         whole = data.draw(st.integers(0, len(made) - 1))
-        disk.write({**dict(made[:whole]), made[whole][0]: Torn(made[whole][1])})
-        written = [value.data for _, value in made[:whole] if value.kind is Kind.ENTRY]
+        disk.write({**dict(made[:whole]), made[whole][0]: TornValue(made[whole][1])})
+        written = [value.data for _, value in made[:whole] if value.kind is RecordKind.ENTRY]
         expected = before[: first - 1] + written if written else before
         if whole > count:
             kept_state = state
@@ -244,13 +244,13 @@ def test_a_write_torn_anywhere_leaves_a_prefix_of_the_log(
 # ---- damage that is refused ------------------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("kind", [Kind.METADATA, Kind.ENTRY, Kind.STATE])
-def test_a_record_that_is_wrong_is_refused_wherever_it_stands(kind: Kind) -> None:
+@pytest.mark.parametrize("kind", [RecordKind.METADATA, RecordKind.ENTRY, RecordKind.STATE])
+def test_a_record_that_is_wrong_is_refused_wherever_it_stands(kind: RecordKind) -> None:
     """etcd decoder.go: a checksum that does not match is no end of a file, and nobody repairs it."""
     disk = Disk()
     disk.append(entries(1, 3), HardState(1, 1, 2))
     seq = disk.find(kind, 0)
-    disk.content[seq] = Garbled(disk.content[seq])
+    disk.content[seq] = CorruptedValue(disk.content[seq])
 
     with pytest.raises(LogRefused, match="irreparable WAL error: walpb: crc mismatch"):
         disk.start()
@@ -259,7 +259,7 @@ def test_a_record_that_is_wrong_is_refused_wherever_it_stands(kind: Kind) -> Non
 def test_the_last_record_is_refused_too_when_it_is_wrong_and_not_half() -> None:
     disk = Disk()
     disk.append(entries(1, 3))
-    disk.content[max(disk.content)] = Garbled(disk.content[max(disk.content)])
+    disk.content[max(disk.content)] = CorruptedValue(disk.content[max(disk.content)])
 
     with pytest.raises(LogRefused, match="crc mismatch"):
         disk.start()
@@ -271,8 +271,8 @@ def test_damage_in_a_file_that_no_start_reads_goes_unnoticed() -> None:
         disk.append([entry(index, size=40)])
     disk.snapshot(2, keep=5)
     disk.snapshot(8, keep=5)
-    unread = [seq for seq in disk.content if type(seq) is int and seq not in log_places(disk.content)]
-    disk.content[unread[-1]] = Garbled(disk.content[unread[-1]])
+    unread = [seq for seq in disk.content if type(seq) is int and seq not in live_record_seqs(disk.content)]
+    disk.content[unread[-1]] = CorruptedValue(disk.content[unread[-1]])
 
     assert disk.start().snapshot == Snapshot(8, 1, GROUP, "store at 8")
 
@@ -283,7 +283,7 @@ def test_a_broken_snapshot_is_put_aside_and_an_older_one_taken() -> None:
     disk.append(entries(1, 6), HardState(1, 1, 6))
     disk.snapshot(3, keep=1)
     disk.snapshot(5, keep=1)
-    disk.content["snap", 5] = Garbled(disk.content["snap", 5])
+    disk.content["snap", 5] = CorruptedValue(disk.content["snap", 5])
 
     found = disk.start()
 
@@ -296,7 +296,7 @@ def test_without_any_snapshot_a_log_from_its_beginning_is_enough() -> None:
     disk = Disk()
     disk.append(entries(1, 4), HardState(1, 1, 4))
     disk.snapshot(3)
-    disk.content["snap", 3] = Torn(disk.content["snap", 3])
+    disk.content["snap", 3] = TornValue(disk.content["snap", 3])
 
     found = disk.start()
 
@@ -308,7 +308,7 @@ def test_without_any_snapshot_a_log_whose_beginning_is_gone_is_refused() -> None
     for index in range(1, 9):
         disk.append([entry(index, size=40)])
     disk.snapshot(8)
-    disk.content["snap", 8] = Garbled(disk.content["snap", 8])
+    disk.content["snap", 8] = CorruptedValue(disk.content["snap", 8])
 
     with pytest.raises(LogRefused, match="failed to open WAL: wal: file not found"):
         disk.start()
@@ -318,12 +318,12 @@ def test_a_snapshot_that_the_log_does_not_know_of_is_refused() -> None:
     """etcd wal.go `ReadAll`: `ErrSnapshotNotFound`, and `ErrSnapshotMismatch` where the terms differ."""
     disk = Disk()
     disk.append(entries(1, 4))
-    disk.content["snap", 4] = Record(Kind.SNAPSHOT, Snapshot(4, 1, GROUP, ""), "key 1")
+    disk.content["snap", 4] = Record(RecordKind.SNAPSHOT, Snapshot(4, 1, GROUP, ""), "key 1")
     with pytest.raises(LogRefused, match="wal: snapshot not found"):
         disk.start()
 
     disk.snapshot(4, term=2)
-    disk.content["snap", 4] = Record(Kind.SNAPSHOT, Snapshot(4, 1, GROUP, ""), "key 1")
+    disk.content["snap", 4] = Record(RecordKind.SNAPSHOT, Snapshot(4, 1, GROUP, ""), "key 1")
     with pytest.raises(LogRefused, match="wal: snapshot mismatch"):
         disk.start()
 

@@ -12,11 +12,11 @@ from swarmsim.api.states import Component
 from swarmsim.errors import SwarmsimError
 from swarmsim.history.stages import Stage
 from swarmsim.manager.dispatcher.dispatcher import Dispatcher
-from swarmsim.manager.raft_node.ticks import Ticks
+from swarmsim.manager.raft_node.ticks import TickingLayer
 from swarmsim.report.causes import causes
 from swarmsim.report.pipeline import pipeline
 from swarmsim.runner.run import Result
-from swarmsim.store.chronicle import Chronicle
+from swarmsim.store.chronicle import StoreRecorder
 from swarmsim.trace import events as ev
 
 SCENARIOS = Path(__file__).parents[2] / "scenarios"
@@ -90,13 +90,13 @@ def test_the_chain_of_a_new_task_names_the_stages_in_order() -> None:
 def test_the_stage_derived_for_a_write_is_the_one_that_made_it(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """The store files the CA and the role manager under ORCHESTRATOR, its default."""
     writers: dict[int, Component] = {}
-    original = Chronicle._event
+    original = StoreRecorder._event
 
-    def spy(self: Chronicle, index: int, change: Any, component: Component) -> Any:
+    def spy(self: StoreRecorder, index: int, change: Any, component: Component) -> Any:
         writers[index] = component
         return original(self, index, change, component)
 
-    monkeypatch.setattr(Chronicle, "_event", spy)
+    monkeypatch.setattr(StoreRecorder, "_event", spy)
     result = run(name)
 
     names = {Stage.API: "CONTROL_API", Stage.CA: "ORCHESTRATOR", Stage.ROLE_MANAGER: "ORCHESTRATOR"}
@@ -111,7 +111,7 @@ def test_the_stage_derived_for_a_write_is_the_one_that_made_it(name: str, monkey
 @pytest.mark.parametrize("name", ["partition-worker", "leader-crash", "situations/start-first"])
 def test_the_dispatchers_message_in_a_pipeline_carried_that_task(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     carried: list[set[str]] = []
-    original = Dispatcher._told
+    original = Dispatcher._next_assignments
 
     def spy(self: Dispatcher, session: Any, complete: bool, out: Any) -> Any:
         message = original(self, session, complete, out)
@@ -119,7 +119,7 @@ def test_the_dispatchers_message_in_a_pipeline_carried_that_task(name: str, monk
             carried.append({task.id for task, _ in message.tasks} | set(message.removed_tasks))
         return message
 
-    monkeypatch.setattr(Dispatcher, "_told", spy)
+    monkeypatch.setattr(Dispatcher, "_next_assignments", spy)
     result = run(name)
 
     contents = dict(zip((r.seq for r in result.trace.of(ev.AssignmentsSent)), carried, strict=True))
@@ -138,15 +138,15 @@ def test_a_chain_has_an_election_timeout_exactly_where_a_timer_expired(
 ) -> None:
     """A leadership transfer and a `campaign` step start an election without one."""
     expired = set()
-    original = Ticks._tick
+    original = TickingLayer._tick
 
-    def spy(self: Ticks, out: Any) -> None:
+    def spy(self: TickingLayer, out: Any) -> None:
         before = (self.raw.role, self.raw.current_term)
         original(self, out)
         if (self.raw.role, self.raw.current_term) != before:
             expired.add((self.node, out.now))
 
-    monkeypatch.setattr(Ticks, "_tick", spy)
+    monkeypatch.setattr(TickingLayer, "_tick", spy)
     result = run(name)
 
     candidacies = list(result.trace.of(ev.BecameCandidate, ev.BecamePreCandidate))

@@ -13,7 +13,7 @@ from swarmsim.explore.draw import draw
 from swarmsim.runner.run import Result, needs_gossip
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.suite.runs import run_one
-from swarmsim.trace.events import BY_GOSSIP, ContainerStarted, EndpointLearned, PeerSuspected
+from swarmsim.trace.events import GOSSIP_EVENTS, ContainerStarted, EndpointLearned, PeerSuspected
 
 ROOT = Path(__file__).parents[2]
 CUT: dict[str, Any] = {
@@ -32,7 +32,7 @@ WEB = {"request": "web", "rate": "10/s", "for": "5s", "at": "4s"}
 
 def seen(result: Result) -> list[Any]:
     """All but gossip, its own numbers left out."""
-    rest = [(r.at, r.event) for r in result.trace if type(r.event) not in BY_GOSSIP]
+    rest = [(r.at, r.event) for r in result.trace if type(r.event) not in GOSSIP_EVENTS]
     verdicts = [(str(v.state), v.name, v.seen) for v in result.verdicts]
     return [result.digest, verdicts, result.history.longest_outage, rest]
 

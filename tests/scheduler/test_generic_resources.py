@@ -4,7 +4,7 @@ import pytest
 
 from swarmsim.api.specs import GenericResource
 from swarmsim.manager.scheduler import generic_resources as generic
-from swarmsim.manager.scheduler.generic_resources import Free, ParseError
+from swarmsim.manager.scheduler.generic_resources import FreeResources, ParseError
 
 
 def count(kind: str, n: int) -> GenericResource:
@@ -55,14 +55,14 @@ def test_what_is_neither_is_an_error(text: str) -> None:
         ({"apple": 3}, 0, True),
     ],
 )
-def test_enough_is_a_count_or_as_many_free_names(available: Free, wanted: int, enough: bool) -> None:
+def test_enough_is_a_count_or_as_many_free_names(available: FreeResources, wanted: int, enough: bool) -> None:
     assert generic.has_enough(available, count("apple", wanted)) is enough
 
 
 # -- claiming --
 def test_a_claim_of_a_count_decreases_it() -> None:
     """Two of three apples are claimed (SwarmKit TestClaimSingleDiscrete)."""
-    available: Free = {"apple": 3}
+    available: FreeResources = {"apple": 3}
 
     assert generic.claim(available, [count("apple", 2)]) == (count("apple", 2),)
     assert available == {"apple": 1}
@@ -70,7 +70,7 @@ def test_a_claim_of_a_count_decreases_it() -> None:
 
 def test_a_kind_disappears_when_nothing_of_it_is_left() -> None:
     """All four oranges are claimed (SwarmKit TestClaimMultipleDiscrete)."""
-    available: Free = {"apple": 3, "orange": 4, "banana": 2, "cake": 1}
+    available: FreeResources = {"apple": 3, "orange": 4, "banana": 2, "cake": 1}
 
     generic.claim(available, [count("orange", 4), count("apple", 2)])
 
@@ -78,14 +78,14 @@ def test_a_kind_disappears_when_nothing_of_it_is_left() -> None:
 
 
 def test_a_claim_of_names_takes_the_first_in_order() -> None:
-    available: Free = {"gpu": ("b", "a", "c")}
+    available: FreeResources = {"gpu": ("b", "a", "c")}
 
     assert generic.claim(available, [count("gpu", 2)]) == (names("gpu", "b", "a"),)
     assert available == {"gpu": ("c",)}
 
 
 def test_a_claim_is_all_or_nothing() -> None:
-    available: Free = {"apple": 3, "gpu": ("a",)}
+    available: FreeResources = {"apple": 3, "gpu": ("a",)}
 
     assert generic.claim(available, [count("apple", 1), count("gpu", 2)]) == ()
     assert available == {"apple": 3, "gpu": ("a",)}
@@ -93,7 +93,7 @@ def test_a_claim_is_all_or_nothing() -> None:
 
 def test_a_claim_of_nothing_takes_nothing_of_a_count_and_every_name() -> None:
     """A quirk of resource_management.go: it stops at as many names as wanted, and never has none."""
-    available: Free = {"apple": 3, "gpu": ("a", "b")}
+    available: FreeResources = {"apple": 3, "gpu": ("a", "b")}
 
     assert generic.claim(available, [count("apple", 0)]) == ()
     assert generic.claim(available, [count("gpu", 0)]) == (names("gpu", "a", "b"),)
@@ -109,7 +109,7 @@ def test_a_claim_of_nothing_takes_nothing_of_a_count_and_every_name() -> None:
         ({"apple": 4}, count("pear", 1), {"apple": 4}),
     ],
 )
-def test_consuming_takes_exactly_that(available: Free, consumed: GenericResource, left: Free) -> None:
+def test_consuming_takes_exactly_that(available: FreeResources, consumed: GenericResource, left: FreeResources) -> None:
     """One name is taken from a set, or one piece from a count (SwarmKit TestConsumeResourcesSingle)."""
     generic.consume(available, [consumed])
 
@@ -119,14 +119,14 @@ def test_consuming_takes_exactly_that(available: Free, consumed: GenericResource
 # -- giving back --
 def test_what_is_given_back_adds_up() -> None:
     """Two apples are given back twice (SwarmKit TestReclaimSingleDiscrete)."""
-    available: Free = {}
+    available: FreeResources = {}
     for expected in (2, 4):
         generic.reclaim(available, [count("apple", 2)], [count("apple", 6)])
         assert available == {"apple": expected}
 
 
 def test_names_come_back_at_the_end() -> None:
-    available: Free = {"gpu": ("b",)}
+    available: FreeResources = {"gpu": ("b",)}
 
     generic.reclaim(available, [names("gpu", "a")], [names("gpu", "a", "b")])
 
@@ -136,9 +136,11 @@ def test_names_come_back_at_the_end() -> None:
 @pytest.mark.parametrize(
     "described, left", [((), {}), ((count("orange", 6),), {"orange": 4}), ((count("orange", 2),), {"orange": 2})]
 )
-def test_counts_are_capped_to_what_the_node_describes(described: tuple[GenericResource, ...], left: Free) -> None:
+def test_counts_are_capped_to_what_the_node_describes(
+    described: tuple[GenericResource, ...], left: FreeResources
+) -> None:
     """A kind that the node no longer describes is dropped (SwarmKit TestSanitizeDiscrete)."""
-    available: Free = {"orange": 4}
+    available: FreeResources = {"orange": 4}
 
     generic.sanitize(available, described)
 
@@ -152,7 +154,9 @@ def test_counts_are_capped_to_what_the_node_describes(described: tuple[GenericRe
         ({"apple": ("red",)}, count("apple", 5), {"apple": 5}),
     ],
 )
-def test_a_kind_whose_type_changed_is_reset(available: Free, described: GenericResource, left: Free) -> None:
+def test_a_kind_whose_type_changed_is_reset(
+    available: FreeResources, described: GenericResource, left: FreeResources
+) -> None:
     """A count became names, or names became a count.
 
     SwarmKit TestSanitizeChangeDiscreteToSet, TestSanitizeChangeSetToDiscrete.
@@ -163,7 +167,7 @@ def test_a_kind_whose_type_changed_is_reset(available: Free, described: GenericR
 
 
 def test_names_that_the_node_no_longer_has_are_dropped() -> None:
-    available: Free = {"gpu": ("a", "b"), "cake": ("x",)}
+    available: FreeResources = {"gpu": ("a", "b"), "cake": ("x",)}
 
     generic.sanitize(available, [names("gpu", "b", "c"), names("cake", "y")])
 

@@ -133,7 +133,7 @@ def test_up_to_eight_nodes_keep_the_order_of_their_coming() -> None:
 
 
 def test_places_are_numbered_anew_when_there_is_no_room_between_two(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(node_set, "GAP", 4)
+    monkeypatch.setattr(node_set, "PLACE_GAP", 4)
     swarm = Swarm().start(*(node(f"n{i}", labels={"az": f"{i % 3}"}) for i in range(20)), service())
     swarm.add(*tasks("t", 20))
     for i in range(20, 60):

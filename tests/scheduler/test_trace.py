@@ -4,7 +4,12 @@ import pytest
 
 from swarmsim.api.objects import Node
 from swarmsim.api.states import Availability, TaskState
-from swarmsim.manager.scheduler.spread import IN_TURN, ONLY, SPREAD, STAYS
+from swarmsim.manager.scheduler.spread import (
+    REASON_NEXT_NOT_BETTER,
+    REASON_ONLY_NODE,
+    REASON_ROUND_ROBIN,
+    REASON_SPREAD,
+)
 from swarmsim.trace.events import TaskNotPlaced, TaskPlaced
 
 from .swarm import SETTLED, Swarm, node, running, service, spec, task, tasks
@@ -83,13 +88,13 @@ def test_a_batch_tells_how_it_went_from_node_to_node() -> None:
 
     told = [(e.node, e.tied, e.service_tasks, e.why) for e in swarm.placed()]
     assert told == [
-        ("a", 1, 0, SPREAD),
-        ("a", 2, 1, STAYS),
-        ("b", 1, 1, SPREAD),
-        ("b", 2, 2, STAYS),
-        ("b", 2, 3, STAYS),
-        ("c", 1, 3, SPREAD),
-        ("a", 1, 2, IN_TURN),
+        ("a", 1, 0, REASON_SPREAD),
+        ("a", 2, 1, REASON_NEXT_NOT_BETTER),
+        ("b", 1, 1, REASON_SPREAD),
+        ("b", 2, 2, REASON_NEXT_NOT_BETTER),
+        ("b", 2, 3, REASON_NEXT_NOT_BETTER),
+        ("c", 1, 3, REASON_SPREAD),
+        ("a", 1, 2, REASON_ROUND_ROBIN),
     ]
     assert [e.ranks for e in swarm.placed()][:2] == [
         ((0, 0, 0, 1), (0, 1, 1, 1), (0, 3, 3, 1)),
@@ -100,7 +105,7 @@ def test_a_batch_tells_how_it_went_from_node_to_node() -> None:
 def test_the_only_node_that_fits_is_called_so() -> None:
     swarm = Swarm().start(node("a"), paused("p"), service(), *tasks("t", 2))
 
-    assert [e.why for e in swarm.placed()] == [ONLY, ONLY]
+    assert [e.why for e in swarm.placed()] == [REASON_ONLY_NODE, REASON_ONLY_NODE]
 
 
 def test_a_placement_by_preference_names_the_branch() -> None:
@@ -108,7 +113,10 @@ def test_a_placement_by_preference_names_the_branch() -> None:
     wanted = spec(preferences=("node.labels.az", "node.labels.rack"))
     swarm = Swarm().start(*nodes, service(), *tasks("t", 2, wanted))
 
-    assert {e.node: e.why for e in swarm.placed()} == {"a": f"az=1, rack=x: {ONLY}", "b": f"az=2, rack=: {ONLY}"}
+    assert {e.node: e.why for e in swarm.placed()} == {
+        "a": f"az=1, rack=x: {REASON_ONLY_NODE}",
+        "b": f"az=2, rack=: {REASON_ONLY_NODE}",
+    }
 
 
 def test_a_bound_task_is_named_after_its_node() -> None:

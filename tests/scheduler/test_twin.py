@@ -57,10 +57,10 @@ class Checked(Scheduler):
         assert out.rng.getstate() == rng.getstate(), "one of them drew more"
         return decisions
 
-    def _fit(self, task: Task, info: NodeInfo, verdict: int, now: Micros) -> Any:
+    def _decide_preassigned(self, task: Task, info: NodeInfo, verdict: int, now: Micros) -> Any:
         refused = self._host(info).refuses(task)
         assert (None if verdict == PASSED else FILTERS[verdict].name) == refused
-        return super()._fit(task, info, verdict, now)
+        return super()._decide_preassigned(task, info, verdict, now)
 
 
 def _said(e: TaskPlaced, ids: dict[str, str]) -> Placement:

@@ -34,8 +34,8 @@ from swarmsim.machine import SECOND
 from swarmsim.manager.scheduler.volumes import (
     MissingVolumeError,
     Usage,
+    VolumeRequest,
     VolumeSet,
-    Wanted,
     is_in_topology,
     publish_on,
 )
@@ -181,7 +181,7 @@ def test_a_mount_names_a_volume_or_any_of_a_group() -> None:
         volumes.add_or_update(known)
 
     def usable(source: str) -> str:
-        return volumes.usable(Wanted(source, False), here)
+        return volumes.find_usable(VolumeRequest(source, False), here)
 
     assert usable("name-v1") == "v1"
     assert usable("name-v3") == "v3"
@@ -236,7 +236,7 @@ def test_only_what_is_published_is_let_go_of() -> None:
     there = volume("v", MULTI).evolve(publish_status=tuple(VolumePublishStatus(state.name, state) for state in states))
     volumes.add_or_update(there)
 
-    assert volumes.unused_on(there) is None
+    assert volumes.unpublish_unused(there) is None
 
 
 # -- the pass --

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from swarmsim.machine import Garbled, Torn
+from swarmsim.machine import CorruptedValue, TornValue
 from swarmsim.sim.clock import Clock
 from swarmsim.sim.disk import Disk
 
@@ -177,7 +177,7 @@ def test_a_power_loss_may_leave_the_first_unsynced_write_in_part_its_last_value_
         found.add(tuple(d.read("raft").items()))
 
     whole = [(1, "a"), (2, "b"), (3, "c")]
-    assert found == {(*whole[:n], (whole[n][0], Torn(whole[n][1]))) for n in range(3)}
+    assert found == {(*whole[:n], (whole[n][0], TornValue(whole[n][1]))) for n in range(3)}
 
 
 def test_nothing_is_torn_when_the_process_dies_or_nothing_was_under_way() -> None:
@@ -203,7 +203,7 @@ def test_a_damaged_value_comes_back_as_damaged() -> None:
 
     d.damage("raft", 2)
 
-    assert d.read("raft") == {1: "a", 2: Garbled("b")}
+    assert d.read("raft") == {1: "a", 2: CorruptedValue("b")}
 
 
 def test_files_deleted_while_they_are_open_take_writes_that_nobody_finds() -> None:

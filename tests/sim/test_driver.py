@@ -583,8 +583,8 @@ def test_tell_reaches_only_a_machine_that_runs_here() -> None:
     other = Script()
 
     def handler(message: Any, out: Outbox) -> Handler:
-        out.tell("y", message)
-        out.tell("nobody", message)
+        out.send_local("y", message)
+        out.send_local("nobody", message)
         return None
 
     world.run(Script(message=handler))

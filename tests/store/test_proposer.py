@@ -96,7 +96,7 @@ def test_lost_leadership_ends_all_that_wait(leader: Leader) -> None:
     """The holder of the lock and those in its queue; what was proposed may commit all the same."""
     for who in "abc":
         leader.update(who, creates(who)[0])
-    leader.proposer.lost()
+    leader.proposer.on_leadership_lost()
 
     text = "raft: failed to process the request: node lost leader status"
     assert {who: str(error).partition("desc = ")[2] for who, error in leader.results.items()} == dict.fromkeys(
@@ -107,7 +107,7 @@ def test_lost_leadership_ends_all_that_wait(leader: Leader) -> None:
 
 def test_a_follower_writes_nothing(leader: Leader) -> None:
     """Refused unless leadership has been signalled; reads succeed."""
-    leader.proposer.lost()
+    leader.proposer.on_leadership_lost()
     leader.update("write", creates("n1")[0])
     leader.update("read", lambda tx: tx.get(Node, "n1"))
 
@@ -129,10 +129,10 @@ def test_a_lock_held_for_half_a_minute_is_wedged(leader: Leader) -> None:
     leader.now = 1_000_000
     leader.update("a", creates("a")[0])
 
-    assert not leader.proposer.wedged(31_000_000)
-    assert leader.proposer.wedged(31_000_001)
+    assert not leader.proposer.is_wedged(31_000_000)
+    assert leader.proposer.is_wedged(31_000_001)
     leader.commit()
-    assert not leader.proposer.wedged(99_000_000)
+    assert not leader.proposer.is_wedged(99_000_000)
 
 
 def test_thousands_that_wait_for_nothing_take_their_turns(leader: Leader) -> None:
@@ -208,7 +208,7 @@ def test_a_proposal_has_a_megabyte_and_a_half_at_most(leader: Leader) -> None:
     error = leader.results["too large"]
     assert (error.code, error.text) == ("Unknown", "raft: raft message is too large and can't be sent")
     assert leader.proposed == []
-    leader.proposer.lost()
+    leader.proposer.on_leadership_lost()
     leader.update("late", lambda tx: [tx.create(big(id, half + 1)) for id in "cd"])
     assert isinstance(leader.results["late"], LeadershipLost)
 

@@ -11,7 +11,7 @@ from swarmsim.api.objects import Node, Service
 from swarmsim.errors import ApiError
 from swarmsim.store import Action, MemoryStore
 from swarmsim.store.actions import CREATE, REMOVE, UPDATE, Change
-from swarmsim.store.watch import CommitEvent, Specifier, Watch
+from swarmsim.store.watch import CommitEvent, Specifier, StoreWatch
 
 from .world import node, service
 
@@ -40,7 +40,7 @@ class Log:
             raise ApiError("Unknown", "requested index is unavailable due to compaction")
         return [entry for entry in self.entries if after < entry[0] <= last]
 
-    def watch_from(self, version: int, *specifiers: Specifier) -> Watch:
+    def watch_from(self, version: int, *specifiers: Specifier) -> StoreWatch:
         return self.store.watchers.open_from(version, self.store.index, self.between, specifiers)
 
 
@@ -53,7 +53,7 @@ def five() -> Log:
     return log
 
 
-def told(watch: Watch) -> list[str | int | None]:
+def told(watch: StoreWatch) -> list[str | int | None]:
     """`id` of each change, and the version of each commit."""
     return [e.new.id if isinstance(e, Change) else e.version for e in watch.take()]
 

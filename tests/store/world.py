@@ -66,7 +66,7 @@ class Leader:
         self.proposed: list[tuple[Proposal, Callable[[int], None]]] = []
         self.told: list[list[Change]] = []
         self.proposer = Proposer(self.store, self._propose, lambda: self.now)
-        self.proposer.gained()
+        self.proposer.on_leadership_gained()
         self.stepped_down = False
         self.results: dict[str, Any] = {}
 

@@ -27,7 +27,7 @@ def test_a_saved_trace_is_read_back_as_it_was(name: str) -> None:
 def test_what_a_verbose_run_noted_is_left_out() -> None:
     scenario = swarmsim.Scenario(cluster={"managers": 3, "network": {"loss": "20%"}}, duration="20s")
     result = run(scenario, verbose=True)
-    assert result.trace.optional
+    assert result.trace.notes
 
     assert read_trace(result.trace.lines(), "saved.jsonl").events == result.trace.events
 

@@ -17,7 +17,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from swarmsim.trace.events import EVENTS, FaultStarted, HostCrashed, NodeRegistered, RunEnded, StepAnswered
-from swarmsim.trace.recorder import PIECE, Recorded, Trace, describe_events, first_difference, line
+from swarmsim.trace.recorder import DIGEST_CHUNK_LINES, Recorded, Trace, describe_events, first_difference, line
 
 ROOT = Path(__file__).parents[2]
 
@@ -99,7 +99,7 @@ def events(cls: type) -> st.SearchStrategy[Any]:
 
 
 def as_json(value: Any) -> Any:
-    """The slow, obvious twin of `recorder.plain`."""
+    """The slow, obvious twin of `recorder.to_json_value`."""
     if isinstance(value, IntEnum):
         return value.name
     return [as_json(part) for part in value] if isinstance(value, tuple) else value
@@ -140,7 +140,9 @@ def test_the_digest_is_that_of_the_lines() -> None:
     assert trace.digest() == hashlib.sha256("\n".join(trace.lines()).encode()).hexdigest()
 
 
-@pytest.mark.parametrize("events", [0, PIECE - 1, PIECE, PIECE + 1, 3 * PIECE])
+@pytest.mark.parametrize(
+    "events", [0, DIGEST_CHUNK_LINES - 1, DIGEST_CHUNK_LINES, DIGEST_CHUNK_LINES + 1, 3 * DIGEST_CHUNK_LINES]
+)
 def test_the_digest_of_a_long_trace_is_that_of_its_lines_too(events: int) -> None:
     trace = ended(*("x" * events))
 
@@ -216,8 +218,8 @@ def test_one_seed_gives_one_digest_in_every_process_and_verbosity_changes_nothin
 
     assert digests == [plain.digest] * 3
     assert verbose.digest == plain.digest
-    assert (len(plain.trace) > 300, plain.trace.optional) == (True, [])
-    assert len(verbose.trace.optional) > 0
+    assert (len(plain.trace) > 300, plain.trace.notes) == (True, [])
+    assert len(verbose.trace.notes) > 0
     assert verbose.trace.counts == plain.trace.counts
 
 

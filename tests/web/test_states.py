@@ -80,7 +80,7 @@ def state(trace: Trace, time: int, hosts: set[str]) -> dict[str, Any]:
     history = History(before)
     known = [s for s in history.services.by_name.values() if s.event is not None and not s.removed]
     docker = []
-    if not trace.is_raft_alone():
+    if not trace.is_raft_only():
         docker = [
             table(history, tables.NODE_COLUMNS, tables.node_rows(history)),
             table(history, tables.SERVICE_COLUMNS, tables.service_rows(history)),

@@ -9,7 +9,7 @@ import json
 from typing import Any
 
 from ..specs import ContainerSpec, Driver, FileReference, HealthConfig, Mount
-from .formats import given, micros, nanos
+from .formats import micros, nanos, omit_empty
 from .shapes import STRINGS, UINT32, Always, InvalidJson, Json, Pointer
 
 DRIVER = {"Name": str, "Options": STRINGS}
@@ -89,7 +89,7 @@ def driver_from_json(data: Json | None) -> Driver | None:
 
 
 def driver_to_json(driver: Driver | None) -> Json | None:
-    return None if driver is None else given(Name=driver.name, Options=dict(driver.options))
+    return None if driver is None else omit_empty(Name=driver.name, Options=dict(driver.options))
 
 
 def container_from_json(data: Json) -> ContainerSpec:
@@ -137,7 +137,7 @@ def container_to_json(spec: ContainerSpec) -> Json:
         "Mounts": [_mount_to_json(mount) for mount in spec.mounts],
         "StopGracePeriod": nanos(spec.stop_grace_period),
         "Healthcheck": None if health is None else _health_to_json(health),
-        "DNSConfig": given(Nameservers=options.get("dns"), Search=options.get("dns_search")) or None,
+        "DNSConfig": omit_empty(Nameservers=options.get("dns"), Search=options.get("dns_search")) or None,
         "Secrets": [_reference_to_json(secret, "Secret") for secret in spec.secrets],
         "Configs": [_reference_to_json(config, "Config") for config in spec.configs] + runtime,
         "Isolation": spec.isolation,
@@ -174,7 +174,7 @@ def _mount_from_json(data: Json) -> Mount:
     if propagation.lower() not in _PROPAGATIONS:
         raise InvalidJson(f"invalid MountPropagation: {json.dumps(propagation)}")
     driver = volume.get("DriverConfig", {})
-    options = given(
+    options = omit_empty(
         driver_opts=driver.get("Options"),
         labels=volume.get("Labels"),
         nocopy=volume.get("NoCopy"),
@@ -195,11 +195,11 @@ def _mount_from_json(data: Json) -> Mount:
 
 def _mount_to_json(mount: Mount) -> Json:
     options: Any = mount.options
-    volume = given(
+    volume = omit_empty(
         NoCopy=options.get("nocopy"),
         Labels=options.get("labels"),
         Subpath=options.get("subpath"),
-        DriverConfig=given(Name=mount.volume_driver, Options=options.get("driver_opts")),
+        DriverConfig=omit_empty(Name=mount.volume_driver, Options=options.get("driver_opts")),
     )
     return {
         "Type": mount.type,
@@ -207,9 +207,9 @@ def _mount_to_json(mount: Mount) -> Json:
         "Target": mount.target,
         "ReadOnly": mount.read_only,
         "Consistency": mount.consistency,
-        "BindOptions": given(Propagation=options.get("propagation")) or None,
+        "BindOptions": omit_empty(Propagation=options.get("propagation")) or None,
         "VolumeOptions": volume if volume or (mount.type == "volume" and mount.source) else None,
-        "TmpfsOptions": given(SizeBytes=options.get("size")) or None,
+        "TmpfsOptions": omit_empty(SizeBytes=options.get("size")) or None,
     }
 
 

@@ -65,11 +65,11 @@ class Directory:
 
         A mismatched secret or config ID is kept, so the manager rejects it.
         """
-        return _changed(template, self.network_name, self._without_id)
+        return _map_references(template, self.network_name, self._without_id)
 
     def with_ids(self, template: Json) -> Json:
         """Add IDs to a task template, or to the deprecated `Networks` of a service spec."""
-        return _changed(template, lambda name: self._network_ids.get(name, name), self._with_id)
+        return _map_references(template, lambda name: self._network_ids.get(name, name), self._with_id)
 
     def _without_id(self, kind: str, reference: Json) -> Json:
         if not reference.get(f"{kind}ID"):
@@ -82,7 +82,7 @@ class Directory:
         return {f"{kind}ID": self._file_ids[kind].get(reference[f"{kind}Name"], ""), **reference}
 
 
-def _changed(template: Json, convert_network: Any, convert_reference: Any) -> Json:
+def _map_references(template: Json, convert_network: Any, convert_reference: Any) -> Json:
     """Return a copy of the template with each network target and each secret or config reference converted."""
     result = dict(template)
     if "Networks" in result:

@@ -7,7 +7,7 @@ from typing import Any
 from ..objects import Config, Secret
 from ..specs import ConfigSpec, SecretSpec
 from .containers import DRIVER, driver_from_json, driver_to_json
-from .formats import Clock, from_base64, given, meta, to_base64
+from .formats import Clock, from_base64, meta, omit_empty, to_base64
 from .shapes import STRINGS, Always, Json, read
 
 _CONFIG_SPEC = {"Name": Always(str), "Labels": Always(STRINGS), "Data": Always(str), "Templating": DRIVER}
@@ -22,7 +22,7 @@ def secret_spec_from_json(data: Any) -> SecretSpec:
 
 def secret_spec_to_json(spec: SecretSpec) -> Json:
     """Return the JSON for a secret's spec, which never includes its data."""
-    drivers = given(Driver=driver_to_json(spec.driver), Templating=driver_to_json(spec.templating))
+    drivers = omit_empty(Driver=driver_to_json(spec.driver), Templating=driver_to_json(spec.templating))
     return {"Name": spec.name, "Labels": dict(spec.labels), **drivers}
 
 
@@ -36,7 +36,7 @@ def config_spec_from_json(data: Any) -> ConfigSpec:
 
 
 def config_spec_to_json(spec: ConfigSpec) -> Json:
-    optional = given(Data=to_base64(spec.data), Templating=driver_to_json(spec.templating))
+    optional = omit_empty(Data=to_base64(spec.data), Templating=driver_to_json(spec.templating))
     return {"Name": spec.name, "Labels": dict(spec.labels), **optional}
 
 

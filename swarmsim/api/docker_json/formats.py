@@ -25,7 +25,7 @@ _KEY_LENGTH = 43
 _SUBJECT = b"0\x131\x110\x0f\x06\x03U\x04\x03\x13\x08swarm-ca"
 _P256 = bytes.fromhex("3059301306072a8648ce3d020106082a8648ce3d03010703420004")
 _CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----([A-Za-z0-9+/=\s]+)-----END CERTIFICATE-----")
-_SIMULATED = b"simulated root certificate "
+_PLACEHOLDER_PREFIX = b"simulated root certificate "
 
 
 def format_time(unix_ns: int) -> str:
@@ -45,7 +45,7 @@ def meta(obj: Any, clock: Clock) -> Json:
     }
 
 
-def given(**fields: Any) -> Json:
+def omit_empty(**fields: Any) -> Json:
     """Return a dict of the fields that are not empty, like Go's `omitempty`."""
     return {key: value for key, value in fields.items() if value}
 
@@ -61,15 +61,15 @@ def micros(duration: int | None) -> Any:
     return duration // 1000 if duration < 0 else -(-duration // 1000)
 
 
-def word(member: IntEnum) -> str:
+def enum_to_json(member: IntEnum) -> str:
     """Return Docker's spelling of an enum member, such as `on-failure` for ON_FAILURE."""
     return member.name.lower().replace("_", "-")
 
 
-def member(kind: type[E], text: str, error: str) -> E:
+def enum_from_json(kind: type[E], text: str, error: str) -> E:
     """Return the member that Docker spells as `text`. In `error`, `{}` is the text and `{quoted}` the quoted text."""
     for candidate in kind:
-        if word(candidate) == text.lower():
+        if enum_to_json(candidate) == text.lower():
             return candidate
     raise InvalidJson(error.format(text, quoted=json.dumps(text)))
 
@@ -111,7 +111,7 @@ def unlock_key_from_json(data: Any) -> str:
 
 def certificate(root: str) -> str:
     """Return a placeholder in PEM format for the root certificate with this name. It is not real X.509."""
-    body = base64.encodebytes(_SIMULATED + root.encode()).decode()
+    body = base64.encodebytes(_PLACEHOLDER_PREFIX + root.encode()).decode()
     return f"-----BEGIN CERTIFICATE-----\n{body}-----END CERTIFICATE-----\n"
 
 
@@ -119,8 +119,8 @@ def certificate_names(text: str) -> list[str]:
     """Return a name for each certificate in PEM text: the root's name for a placeholder, and otherwise a hash."""
     contents = [from_base64("".join(body.split())) for body in _CERTIFICATE.findall(text)]
     return [
-        content.removeprefix(_SIMULATED).decode(errors="replace")
-        if content.startswith(_SIMULATED)
+        content.removeprefix(_PLACEHOLDER_PREFIX).decode(errors="replace")
+        if content.startswith(_PLACEHOLDER_PREFIX)
         else f"root-{hashlib.sha256(content).hexdigest()[:25]}"
         for content in contents
     ]

@@ -8,9 +8,9 @@ from typing import Any
 
 from ..objects import Network, Subnet
 from ..specs import IpamConfig, NetworkSpec
-from .formats import Clock, format_time, given, meta
+from .formats import Clock, format_time, meta, omit_empty
 from .shapes import STRINGS, Always, InvalidJson, Json, Pointer, read
-from .unsimulated import difference, restored
+from .unsimulated import apply_patch, make_patch
 
 #: The option in which the allocator reports the VXLAN IDs of a network.
 VXLAN_IDS = "com.docker.network.driver.overlay.vxlanid_list"
@@ -60,7 +60,7 @@ def network_spec_from_json(data: Any) -> NetworkSpec:
         data["EnableIPv6"],
         "" if ipam["Driver"] == "default" else ipam["Driver"],
     )
-    return replace(spec, unsimulated=difference(network_spec_to_json(spec), data))
+    return replace(spec, unsimulated=make_patch(network_spec_to_json(spec), data))
 
 
 def _check_subnet(subnet: str) -> None:
@@ -83,7 +83,7 @@ def network_spec_to_json(spec: NetworkSpec) -> Json:
         "Options": spec.driver_opts,
         "Labels": spec.labels,
     }
-    return restored(read(data, NETWORK_SPEC), spec.unsimulated)
+    return apply_patch(read(data, NETWORK_SPEC), spec.unsimulated)
 
 
 def network_to_json(network: Network, clock: Clock) -> Json:
@@ -92,7 +92,7 @@ def network_to_json(network: Network, clock: Clock) -> Json:
     pools = spec["IPAM"].get("Config", [])
     for index, subnet in enumerate(subnets):
         requested = pools[index] if index < len(pools) else {}
-        pools[index : index + 1] = [{**requested, **given(Subnet=subnet.subnet, Gateway=subnet.gateway)}]
+        pools[index : index + 1] = [{**requested, **omit_empty(Subnet=subnet.subnet, Gateway=subnet.gateway)}]
     ids = ",".join(str(subnet.vni) for subnet in subnets if subnet.vni)
     return {
         "Name": network.name,
@@ -113,24 +113,24 @@ def attached_network_to_json(network: Network, clock: Clock) -> Json:
     """Return a network in the different format that is used in a task's attachments."""
     data, spec = network_to_json(network, clock), network.spec
     pools = [
-        given(Subnet=pool.get("Subnet"), Range=pool.get("IPRange"), Gateway=pool.get("Gateway"))
+        omit_empty(Subnet=pool.get("Subnet"), Range=pool.get("IPRange"), Gateway=pool.get("Gateway"))
         for pool in data["IPAM"]["Config"] or ()
     ]
-    requested = [given(Subnet=pool.subnet, Range=pool.range, Gateway=pool.gateway) for pool in spec.ipam]
+    requested = [omit_empty(Subnet=pool.subnet, Range=pool.range, Gateway=pool.gateway) for pool in spec.ipam]
     return {
         **meta(network, clock),
         "Spec": {
             "Name": spec.name,
             "Labels": dict(spec.labels),
-            "DriverConfiguration": given(Name=spec.driver, Options=dict(spec.driver_opts)),
-            **given(IPv6Enabled=spec.enable_ipv6, Internal=spec.internal),
-            **given(Attachable=spec.attachable, Ingress=spec.ingress),
+            "DriverConfiguration": omit_empty(Name=spec.driver, Options=dict(spec.driver_opts)),
+            **omit_empty(IPv6Enabled=spec.enable_ipv6, Internal=spec.internal),
+            **omit_empty(Attachable=spec.attachable, Ingress=spec.ingress),
             "IPAMOptions": {
                 "Driver": {} if spec.ingress else {"Name": data["IPAM"]["Driver"]},
-                **given(Configs=requested),
+                **omit_empty(Configs=requested),
             },
             "Scope": "swarm",
         },
-        "DriverState": given(Name=data["Driver"], Options=data["Options"]),
-        "IPAMOptions": given(Driver={"Name": data["IPAM"]["Driver"]}, Configs=pools),
+        "DriverState": omit_empty(Name=data["Driver"], Options=data["Options"]),
+        "IPAMOptions": omit_empty(Driver={"Name": data["IPAM"]["Driver"]}, Configs=pools),
     }

@@ -29,10 +29,10 @@ from ..specs import (
     UpdateOrder,
 )
 from .directory import Directory
-from .formats import Clock, format_time, given, member, meta, micros, nanos, word
+from .formats import Clock, enum_from_json, enum_to_json, format_time, meta, micros, nanos, omit_empty
 from .shapes import STRINGS, UINT, UINT32, Always, InvalidJson, Json, Pointer, read
 from .templates import TEMPLATE, template_from_json, template_to_json
-from .unsimulated import difference, restored
+from .unsimulated import apply_patch, make_patch
 
 #: `x-sim` settings by image.
 Images = Mapping[str, Mapping[str, Any]]
@@ -103,7 +103,7 @@ def service_spec_from_json(
     if deprecated:
         generated["TaskTemplate"] = {"Networks": template["Networks"]}
         exact |= {"TaskTemplate": {}, "Networks": template["Networks"]}
-    spec = replace(spec, unsimulated=difference(generated, exact))
+    spec = replace(spec, unsimulated=make_patch(generated, exact))
     return _with_behaviour(spec, current, images or {})
 
 
@@ -111,14 +111,14 @@ def service_spec_to_json(spec: ServiceSpec, directory: Directory | None = None, 
     """Return the JSON for a spec. Without a `directory`, networks, secrets and configs appear by name only."""
     template = template_to_json(spec.task)
     data = {
-        **given(Name=spec.name),
+        **omit_empty(Name=spec.name),
         "Labels": dict(sorted(spec.labels.items())),
         "TaskTemplate": directory.with_ids(template) if directory else template,
         "Mode": _mode_to_json(spec.mode),
         **_updates_to_json(spec),
-        **given(EndpointSpec=spec.endpoint and _endpoint_to_json(spec.endpoint)),
+        **omit_empty(EndpointSpec=spec.endpoint and _endpoint_to_json(spec.endpoint)),
     }
-    data = restored(data, spec.unsimulated)
+    data = apply_patch(data, spec.unsimulated)
     if insert_defaults:
         _insert_defaults(data)
     return directory.with_ids(data) if directory else data
@@ -134,7 +134,9 @@ def service_to_json(
     data = {**meta(service, clock), "Spec": service_spec_to_json(service.spec, directory, insert_defaults)}
     if service.previous_spec is not None:
         data["PreviousSpec"] = service_spec_to_json(service.previous_spec, directory)
-    data["Endpoint"] = {"Spec": {}} if service.endpoint is None else _allocated_to_json(service.endpoint, service.spec)
+    data["Endpoint"] = (
+        {"Spec": {}} if service.endpoint is None else _allocated_endpoint_to_json(service.endpoint, service.spec)
+    )
     if service.update_status is not None:
         data["UpdateStatus"] = _update_status_to_json(service.update_status, clock)
     if status is not None:
@@ -142,7 +144,7 @@ def service_to_json(
         data["ServiceStatus"] = counts
     if service.job_iteration is not None:
         last = format_time(clock(service.job_last_execution))
-        data["JobStatus"] = {"JobIteration": given(Index=service.job_iteration), "LastExecution": last}
+        data["JobStatus"] = {"JobIteration": omit_empty(Index=service.job_iteration), "LastExecution": last}
     return data
 
 
@@ -168,20 +170,20 @@ def _with_behaviour(spec: ServiceSpec, current: ServiceSpec | None, images: Imag
     try:
         if current is not None:
             base, credentials = current.task.container.behaviour, current.task.container.credentials
-            base = replace(base, **{key: getattr(DEFAULT_BEHAVIOUR, key) for key in _settings(current, images)})
-        new_behaviour = replace(base, **_settings(spec, images))
+            base = replace(base, **{key: getattr(DEFAULT_BEHAVIOUR, key) for key in _x_sim_settings(current, images)})
+        new_behaviour = replace(base, **_x_sim_settings(spec, images))
     except ValueError as error:
         raise InvalidJson(str(error)) from None
     if new_behaviour.run is None and isinstance(spec.mode, ReplicatedJob | GlobalJob):
-        new_behaviour = replace(new_behaviour, run=(behaviour.JOB_RUN, behaviour.JOB_RUN))
+        new_behaviour = replace(new_behaviour, run=(behaviour.DEFAULT_JOB_RUN_TIME, behaviour.DEFAULT_JOB_RUN_TIME))
     container = replace(spec.task.container, behaviour=new_behaviour, credentials=credentials)
     return replace(spec, task=replace(spec.task, container=container))
 
 
-def _settings(spec: ServiceSpec, images: Images) -> dict[str, Any]:
+def _x_sim_settings(spec: ServiceSpec, images: Images) -> dict[str, Any]:
     container = spec.task.container
-    labelled = behaviour.of_labels(spec.labels) | behaviour.of_labels(container.labels)
-    return behaviour.of_image(container.image, images) | labelled
+    labelled = behaviour.settings_from_labels(spec.labels) | behaviour.settings_from_labels(container.labels)
+    return behaviour.settings_for_image(container.image, images) | labelled
 
 
 def _insert_defaults(data: Json) -> None:
@@ -230,15 +232,15 @@ def _update_from_json(data: Json | None) -> UpdateConfig | None:
     return UpdateConfig(
         data["Parallelism"],
         micros(data.get("Delay", 0)),
-        member(FailureAction, data["FailureAction"], "unrecognized update failure action {}"),
+        enum_from_json(FailureAction, data["FailureAction"], "unrecognized update failure action {}"),
         micros(data.get("Monitor")),
         float(data["MaxFailureRatio"]),
-        member(UpdateOrder, data["Order"], "unrecognized update order {}"),
+        enum_from_json(UpdateOrder, data["Order"], "unrecognized update order {}"),
     )
 
 
 def _updates_to_json(spec: ServiceSpec) -> Json:
-    return given(
+    return omit_empty(
         UpdateConfig=spec.update and _update_to_json(spec.update),
         RollbackConfig=spec.rollback and _update_to_json(spec.rollback),
     )
@@ -248,16 +250,16 @@ def _update_to_json(config: UpdateConfig) -> Json:
     ratio = config.max_failure_ratio
     return {
         "Parallelism": config.parallelism,
-        **given(Delay=nanos(config.delay)),
-        "FailureAction": word(config.failure_action),
-        **given(Monitor=nanos(config.monitor)),
+        **omit_empty(Delay=nanos(config.delay)),
+        "FailureAction": enum_to_json(config.failure_action),
+        **omit_empty(Monitor=nanos(config.monitor)),
         "MaxFailureRatio": int(ratio) if ratio == int(ratio) else ratio,
-        "Order": word(config.order),
+        "Order": enum_to_json(config.order),
     }
 
 
 def _update_status_to_json(status: UpdateStatus, clock: Clock) -> Json:
-    return given(
+    return omit_empty(
         State=status.state and status.state.name.lower(),
         StartedAt=format_time(clock(status.started_at)),
         CompletedAt=status.completed_at is not None and format_time(clock(status.completed_at)),
@@ -266,12 +268,12 @@ def _update_status_to_json(status: UpdateStatus, clock: Clock) -> Json:
 
 
 def _endpoint_from_json(data: Json) -> EndpointSpec:
-    mode = member(ResolutionMode, data["Mode"], "invalid resolution mode: {quoted}")
+    mode = enum_from_json(ResolutionMode, data["Mode"], "invalid resolution mode: {quoted}")
     return EndpointSpec(mode, tuple(map(port_from_json, data.get("Ports", ()))))
 
 
 def _endpoint_to_json(spec: EndpointSpec) -> Json:
-    return given(Mode=word(spec.mode), Ports=[port_to_json(port) for port in spec.ports])
+    return omit_empty(Mode=enum_to_json(spec.mode), Ports=[port_to_json(port) for port in spec.ports])
 
 
 def port_from_json(data: Json) -> PortConfig:
@@ -287,20 +289,20 @@ def port_from_json(data: Json) -> PortConfig:
 
 
 def port_to_json(port: PortConfig) -> Json:
-    return given(
+    return omit_empty(
         Name=port.name,
         Protocol=port.protocol,
         TargetPort=port.target_port,
         PublishedPort=port.published_port,
-        PublishMode=word(port.publish_mode),
+        PublishMode=enum_to_json(port.publish_mode),
     )
 
 
-def _allocated_to_json(endpoint: Endpoint, spec: ServiceSpec) -> Json:
+def _allocated_endpoint_to_json(endpoint: Endpoint, spec: ServiceSpec) -> Json:
     return {
         "Spec": {} if spec.endpoint is None else _endpoint_to_json(endpoint.spec),
-        **given(
+        **omit_empty(
             Ports=[port_to_json(port) for port in endpoint.ports],
-            VirtualIPs=[given(NetworkID=network, Addr=address) for network, address in endpoint.virtual_ips],
+            VirtualIPs=[omit_empty(NetworkID=network, Addr=address) for network, address in endpoint.virtual_ips],
         ),
     }

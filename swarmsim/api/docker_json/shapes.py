@@ -23,7 +23,7 @@ Json = dict[str, Any]
 KeyPath = tuple[Any, ...]
 
 
-class Whole(NamedTuple):
+class IntegerType(NamedTuple):
     """One of Go's integer types."""
 
     name: str
@@ -54,9 +54,9 @@ class Required(NamedTuple):
     shape: Any
 
 
-INT = Whole("int64", -(2**63), 2**63 - 1)
-UINT = Whole("uint64", 0, 2**64 - 1)
-UINT32 = Whole("uint32", 0, 2**32 - 1)
+INT = IntegerType("int64", -(2**63), 2**63 - 1)
+UINT = IntegerType("uint64", 0, 2**64 - 1)
+UINT32 = IntegerType("uint32", 0, 2**32 - 1)
 STRINGS = Map(str)
 
 
@@ -81,7 +81,7 @@ def parse_body(raw: bytes) -> Any:
     if not text:
         return {}
     try:
-        value, end = json.JSONDecoder(parse_constant=_no_constant).raw_decode(text)
+        value, end = json.JSONDecoder(parse_constant=_reject_constant).raw_decode(text)
     except json.JSONDecodeError as error:
         if error.pos >= len(text) or error.msg.startswith("Unterminated"):
             raise InvalidJson("invalid JSON: unexpected EOF") from None
@@ -95,7 +95,7 @@ def parse_body(raw: bytes) -> Any:
     return value
 
 
-def _no_constant(name: str) -> None:
+def _reject_constant(name: str) -> None:
     raise ValueError(f"{name} is not a number")
 
 
@@ -110,7 +110,7 @@ def read(value: Any, shape: Any, name: str = "") -> Any:
         raise InvalidJson(f"invalid JSON: {location} is {'missing' if bad_value is None else 'not valid'}")
     kind = "struct field" if path else "value"
     raise InvalidJson(
-        f"invalid JSON: json: cannot unmarshal {_kind(bad_value)} into Go {kind} {location} of type {_go(expected)}"
+        f"invalid JSON: json: cannot unmarshal {_json_type_name(bad_value)} into Go {kind} {location} of type {_go_type_name(expected)}"
     )
 
 
@@ -130,7 +130,7 @@ def _read(value: Any, shape: Any, path: KeyPath, mismatches: list[Mismatch]) -> 
             return value if value.isascii() else value.encode("utf-16", "surrogatepass").decode("utf-16", "replace")
     elif isinstance(shape, dict):
         if isinstance(value, Mapping):
-            return _struct(value, shape, path, mismatches)
+            return _read_struct(value, shape, path, mismatches)
     elif isinstance(shape, list):
         if isinstance(value, list | tuple):
             return [_read(item, shape[0], (*path, index), mismatches) for index, item in enumerate(value)]
@@ -147,7 +147,7 @@ def _read(value: Any, shape: Any, path: KeyPath, mismatches: list[Mismatch]) -> 
 
 
 def _is_scalar(value: Any, shape: Any) -> bool:
-    if isinstance(shape, Whole):
+    if isinstance(shape, IntegerType):
         return type(value) is int and shape.low <= value <= shape.high
     if isinstance(shape, set):
         return isinstance(value, str) and value in shape
@@ -156,7 +156,7 @@ def _is_scalar(value: Any, shape: Any) -> bool:
     return shape is object or type(value) is shape
 
 
-def _struct(value: Mapping[Any, Any], shape: Json, path: KeyPath, mismatches: list[Mismatch]) -> Json:
+def _read_struct(value: Mapping[Any, Any], shape: Json, path: KeyPath, mismatches: list[Mismatch]) -> Json:
     keys = {str(key).lower(): key for key, item in value.items() if item is not None}
     result: Json = {}
     for name, field in shape.items():
@@ -182,10 +182,10 @@ def _empty(shape: Any) -> Any:
         return []
     if isinstance(shape, set) or shape is object:
         return ""
-    return 0 if isinstance(shape, Whole) else shape()
+    return 0 if isinstance(shape, IntegerType) else shape()
 
 
-def _kind(value: Any) -> str:
+def _json_type_name(value: Any) -> str:
     if isinstance(value, bool):
         return "bool"
     if isinstance(value, int | float):
@@ -195,11 +195,11 @@ def _kind(value: Any) -> str:
     return "object" if isinstance(value, Mapping) else "array"
 
 
-def _go(shape: Any) -> str:
-    if isinstance(shape, Whole):
+def _go_type_name(shape: Any) -> str:
+    if isinstance(shape, IntegerType):
         return shape.name
     if isinstance(shape, Map):
-        return f"map[string]{_go(shape.values)}"
+        return f"map[string]{_go_type_name(shape.values)}"
     if isinstance(shape, list):
-        return f"[]{_go(shape[0])}"
+        return f"[]{_go_type_name(shape[0])}"
     return "struct" if isinstance(shape, dict) else {str: "string", float: "float32"}.get(shape, shape.__name__)

@@ -12,9 +12,9 @@ from ...errors import EngineError
 from ..objects import Cluster
 from ..specs import ClusterSpec, ExternalCa, RootCertificate
 from ..states import Availability
-from .formats import Clock, certificate, certificate_names, given, member, meta, micros, nanos, tls_info
+from .formats import Clock, certificate, certificate_names, enum_from_json, meta, micros, nanos, omit_empty, tls_info
 from .shapes import STRINGS, UINT, UINT32, Always, InvalidJson, Json, Pointer, read
-from .unsimulated import difference, restored
+from .unsimulated import apply_patch, make_patch
 
 SWARM_SPEC = {
     "Name": Always(str, "default"),
@@ -53,7 +53,7 @@ _INIT = {
 }
 _JOIN = {**_ADDRESSES, "RemoteAddrs": [str], "JoinToken": Always(str)}
 #: JSON fields of `Raft`, and the fields of `ClusterSpec` that hold them.
-_RAFT = {
+_RAFT_FIELDS = {
     "SnapshotInterval": "snapshot_interval",
     "KeepOldSnapshots": "keep_old_snapshots",
     "LogEntriesForSlowFollowers": "log_entries_for_slow_followers",
@@ -91,13 +91,13 @@ def swarm_spec_from_json(data: Any, current: ClusterSpec) -> ClusterSpec:
         log_driver=current.log_driver,
         raft=current.raft,
     )
-    return _merged(read(data, SWARM_SPEC, "Spec"), base, _settings(current)["DataPathPort"])
+    return _merge_spec(read(data, SWARM_SPEC, "Spec"), base, _settings_to_json(current)["DataPathPort"])
 
 
 def swarm_to_json(cluster: Cluster, clock: Clock, tokens: bool = True) -> Json:
     data = {
         **meta(cluster, clock),
-        **_settings(cluster.spec),
+        **_settings_to_json(cluster.spec),
         "TLSInfo": tls_info(cluster.root.ca_cert.name),
         "RootRotationInProgress": cluster.root.rotation is not None,
         "DefaultAddrPool": list(cluster.spec.default_addr_pool),
@@ -118,7 +118,7 @@ def init_request_from_json(data: Any, base: ClusterSpec = _DEFAULTS) -> InitRequ
         raise EngineError(f"Datapath port number is not in valid range (1024-49151) : {port}", "Unknown")
     _check_pools(pools, size)
     data["Spec"]["EncryptionConfig"]["AutoLockManagers"] |= data["AutoLockManagers"]
-    spec = _merged(data["Spec"], replace(base, default_addr_pool=pools, subnet_size=size), port)
+    spec = _merge_spec(data["Spec"], replace(base, default_addr_pool=pools, subnet_size=size), port)
     return InitRequest(spec, data["ListenAddr"], data["AdvertiseAddr"], data["ForceNewCluster"], _availability(data))
 
 
@@ -133,15 +133,15 @@ def join_request_from_json(data: Any) -> JoinRequest:
     return JoinRequest(remotes, data["JoinToken"], data["ListenAddr"], data["AdvertiseAddr"], _availability(data))
 
 
-def _merged(data: Json, base: ClusterSpec, data_path_port: int) -> ClusterSpec:
+def _merge_spec(data: Json, base: ClusterSpec, data_path_port: int) -> ClusterSpec:
     """Return `base` with the settings in `data` applied (moby `MergeSwarmSpecToGRPC`)."""
     if data["Name"] != "default":
         raise InvalidJson('swarm spec must be named "default"')
     ca = data["CAConfig"]
-    root = _root(ca.get("SigningCACert", ""))
+    root = _root_certificate(ca.get("SigningCACert", ""))
     spec = replace(
         base,
-        **{field: data["Raft"][key] for key, field in _RAFT.items() if key in data["Raft"]},
+        **{field: data["Raft"][key] for key, field in _RAFT_FIELDS.items() if key in data["Raft"]},
         task_history_limit=data["Orchestration"].get("TaskHistoryRetentionLimit", base.task_history_limit),
         heartbeat_period=micros(data["Dispatcher"].get("HeartbeatPeriod")) or base.heartbeat_period,
         node_cert_expiry=micros(ca.get("NodeCertExpiry")) or base.node_cert_expiry,
@@ -155,18 +155,18 @@ def _merged(data: Json, base: ClusterSpec, data_path_port: int) -> ClusterSpec:
     )
     if spec.election_tick <= spec.heartbeat_tick:
         raise InvalidJson("election tick must be greater than heartbeat tick")
-    generated = _settings(spec)
-    exact = given(NodeCertExpiry=ca.get("NodeCertExpiry"), ExternalCAs=ca.get("ExternalCAs"))
+    generated = _settings_to_json(spec)
+    exact = omit_empty(NodeCertExpiry=ca.get("NodeCertExpiry"), ExternalCAs=ca.get("ExternalCAs"))
     preserved = {
         "Labels": data["Labels"],
         "Dispatcher": generated["Spec"]["Dispatcher"] | data["Dispatcher"],
         "CAConfig": generated["Spec"]["CAConfig"] | exact,
     }
     stored = {"Spec": {**generated["Spec"], **preserved}, "DataPathPort": data_path_port}
-    return replace(spec, unsimulated=difference(generated, stored))
+    return replace(spec, unsimulated=make_patch(generated, stored))
 
 
-def _settings(spec: ClusterSpec) -> Json:
+def _settings_to_json(spec: ClusterSpec) -> Json:
     """Return the swarm object's `Spec` and `DataPathPort`, which `ClusterSpec.unsimulated` applies to."""
     external = [
         {
@@ -180,18 +180,18 @@ def _settings(spec: ClusterSpec) -> Json:
         "Name": spec.name,
         "Labels": {},
         "Orchestration": {"TaskHistoryRetentionLimit": spec.task_history_limit},
-        "Raft": {key: getattr(spec, field) for key, field in _RAFT.items()},
-        "Dispatcher": given(HeartbeatPeriod=nanos(spec.heartbeat_period)),
-        "CAConfig": given(
+        "Raft": {key: getattr(spec, field) for key, field in _RAFT_FIELDS.items()},
+        "Dispatcher": omit_empty(HeartbeatPeriod=nanos(spec.heartbeat_period)),
+        "CAConfig": omit_empty(
             NodeCertExpiry=nanos(spec.node_cert_expiry), ExternalCAs=external, ForceRotate=spec.force_rotate
         ),
         "TaskDefaults": {},
         "EncryptionConfig": {"AutoLockManagers": spec.autolock},
     }
-    return restored({"Spec": data, "DataPathPort": _DATA_PATH_PORT}, spec.unsimulated)
+    return apply_patch({"Spec": data, "DataPathPort": _DATA_PATH_PORT}, spec.unsimulated)
 
 
-def _root(text: str) -> RootCertificate | None:
+def _root_certificate(text: str) -> RootCertificate | None:
     if not text:
         return None
     names = certificate_names(text)
@@ -203,11 +203,11 @@ def _root(text: str) -> RootCertificate | None:
 def _external_ca(data: Json) -> ExternalCa:
     if data["Protocol"].lower() != "cfssl":
         raise InvalidJson(f"invalid protocol: {json.dumps(data['Protocol'])}")
-    return ExternalCa(data["URL"], _root(data["CACert"]))
+    return ExternalCa(data["URL"], _root_certificate(data["CACert"]))
 
 
 def _availability(data: Json) -> Availability:
-    return member(Availability, data["Availability"] or "active", "invalid Availability: {quoted}")
+    return enum_from_json(Availability, data["Availability"] or "active", "invalid Availability: {quoted}")
 
 
 def _check_addresses(data: Json) -> None:

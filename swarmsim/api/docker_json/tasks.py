@@ -7,7 +7,7 @@ from ..objects import Task
 from ..specs import PortConfig, PublishMode
 from ..states import TaskState
 from .directory import Directory
-from .formats import Clock, container_id, format_time, given, meta, word
+from .formats import Clock, container_id, enum_to_json, format_time, meta, omit_empty
 from .networks import attached_network_to_json
 from .services import port_to_json
 from .shapes import Json
@@ -21,7 +21,7 @@ def task_to_json(task: Task, clock: Clock, directory: Directory) -> Json:
     attachments = [
         {
             "Network": attached_network_to_json(directory.networks[attachment.network_id], clock),
-            **given(Addresses=list(attachment.addresses)),
+            **omit_empty(Addresses=list(attachment.addresses)),
         }
         for attachment in task.networks
         if attachment.network_id in directory.networks
@@ -30,15 +30,15 @@ def task_to_json(task: Task, clock: Clock, directory: Directory) -> Json:
         **meta(task, clock),
         "Labels": {},
         "Spec": spec,
-        **given(ServiceID=task.service_id, Slot=task.slot, NodeID=task.node_id and docker_id(task.node_id)),
+        **omit_empty(ServiceID=task.service_id, Slot=task.slot, NodeID=task.node_id and docker_id(task.node_id)),
         "Status": _status_to_json(task, clock),
-        "DesiredState": word(task.desired_state),
-        **given(NetworksAttachments=attachments, GenericResources=generic_to_json(task.assigned_generic)),
+        "DesiredState": enum_to_json(task.desired_state),
+        **omit_empty(NetworksAttachments=attachments, GenericResources=generic_to_json(task.assigned_generic)),
         "Volumes": [{"ID": volume.id, "Source": volume.source, "Target": volume.target} for volume in task.volumes]
         or None,
     }
     if task.job_iteration is not None:
-        data["JobIteration"] = given(Index=task.job_iteration)
+        data["JobIteration"] = omit_empty(Index=task.job_iteration)
     return data
 
 
@@ -53,8 +53,11 @@ def host_port(task: Task, port: PortConfig) -> int:
 
 def _status_to_json(task: Task, clock: Clock) -> Json:
     status = task.status
-    data = given(
-        Timestamp=format_time(clock(status.timestamp)), State=word(status.state), Message=status.message, Err=status.err
+    data = omit_empty(
+        Timestamp=format_time(clock(status.timestamp)),
+        State=enum_to_json(status.state),
+        Message=status.message,
+        Err=status.err,
     )
     running = status.state is TaskState.RUNNING
     if TaskState.READY <= status.state <= TaskState.RUNNING or status.exit_code is not None:
@@ -67,7 +70,7 @@ def _status_to_json(task: Task, clock: Clock) -> Json:
         data["ContainerStatus"] = {"ContainerID": "", "PID": 0, "ExitCode": 0}
     ports = task.endpoint.ports if running and task.endpoint is not None else ()
     host_ports = [port for port in ports if port.publish_mode is PublishMode.HOST]
-    data["PortStatus"] = given(
+    data["PortStatus"] = omit_empty(
         Ports=[port_to_json(port) | {"PublishedPort": host_port(task, port)} for port in host_ports]
     )
     return data

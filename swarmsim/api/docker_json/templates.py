@@ -20,9 +20,9 @@ from ..specs import (
     TaskSpec,
 )
 from .containers import CONTAINER, DRIVER, container_from_json, container_to_json, driver_from_json, driver_to_json
-from .formats import given, member, micros, nanos, word
+from .formats import enum_from_json, enum_to_json, micros, nanos, omit_empty
 from .shapes import STRINGS, UINT, Always, InvalidJson, Json, Pointer, read
-from .unsimulated import difference, restored
+from .unsimulated import apply_patch, make_patch
 
 GENERIC = [{"NamedResourceSpec": {"Kind": str, "Value": str}, "DiscreteResourceSpec": {"Kind": str, "Value": int}}]
 PLATFORM = {"Architecture": str, "OS": str}
@@ -62,8 +62,8 @@ TEMPLATE = {
 
 #: A cache of JSON by `id(spec)`, because clients poll and all tasks of a service share one spec. Specs are not
 #: hashable. Each value references its spec, so that the id cannot be reused.
-_written: dict[int, tuple[TaskSpec, str]] = {}
-_MAX_WRITTEN = 4096
+_json_cache: dict[int, tuple[TaskSpec, str]] = {}
+_MAX_CACHE_SIZE = 4096
 
 
 def template_from_json(data: Json) -> TaskSpec:
@@ -85,25 +85,27 @@ def template_from_json(data: Json) -> TaskSpec:
         data["ForceUpdate"],
         runtime,
     )
-    return replace(spec, unsimulated=difference(template_to_json(spec), data))
+    return replace(spec, unsimulated=make_patch(template_to_json(spec), data))
 
 
 def template_to_json(spec: TaskSpec) -> Json:
     """Return the JSON for a spec, with names instead of IDs. The caller may modify the result."""
-    cached = _written.get(id(spec))
+    cached = _json_cache.get(id(spec))
     if cached is None:
-        if len(_written) >= _MAX_WRITTEN:
-            _written.clear()
-        cached = _written[id(spec)] = spec, json.dumps(_write(spec))
+        if len(_json_cache) >= _MAX_CACHE_SIZE:
+            _json_cache.clear()
+        cached = _json_cache[id(spec)] = spec, json.dumps(_build_json(spec))
     data: Json = json.loads(cached[1])
     return data
 
 
-def _write(spec: TaskSpec) -> Json:
+def _build_json(spec: TaskSpec) -> Json:
     resources, restart, placement = spec.resources, spec.restart, spec.placement
     data: Json = {
         "Resources": resources
-        and given(Limits=resources_to_json(resources.limits), Reservations=resources_to_json(resources.reservations)),
+        and omit_empty(
+            Limits=resources_to_json(resources.limits), Reservations=resources_to_json(resources.reservations)
+        ),
         "RestartPolicy": restart and _restart_to_json(restart),
         "Placement": placement and _placement_to_json(placement),
         "Networks": [{"Target": n.target, "Aliases": n.aliases, "DriverOpts": n.driver_opts} for n in spec.networks],
@@ -116,7 +118,7 @@ def _write(spec: TaskSpec) -> Json:
         data |= {"Runtime": "attachment", "NetworkAttachmentSpec": {"ContainerID": spec.runtime.container_id}}
     else:
         data["Runtime"] = spec.runtime.kind
-    return restored(read(data, TEMPLATE), spec.unsimulated)
+    return apply_patch(read(data, TEMPLATE), spec.unsimulated)
 
 
 def _runtime(data: Json) -> GenericRuntimeSpec | None:
@@ -144,7 +146,7 @@ def resources_from_json(data: Json) -> Resources:
 
 
 def resources_to_json(resources: Resources) -> Json:
-    return given(
+    return omit_empty(
         NanoCPUs=resources.nano_cpus,
         MemoryBytes=resources.memory_bytes,
         Pids=resources.pids,
@@ -157,7 +159,7 @@ def generic_to_json(resources: tuple[GenericResource, ...]) -> list[Json]:
     for resource in resources:
         items += [{"NamedResourceSpec": {"Kind": resource.kind, "Value": name}} for name in resource.names]
         if not resource.names:
-            items.append({"DiscreteResourceSpec": given(Kind=resource.kind, Value=resource.count)})
+            items.append({"DiscreteResourceSpec": omit_empty(Kind=resource.kind, Value=resource.count)})
     return items
 
 
@@ -166,13 +168,13 @@ def _requirements_from_json(data: Json) -> ResourceRequirements:
 
 
 def _restart_from_json(data: Json) -> RestartPolicy:
-    condition = member(RestartCondition, data["Condition"], "invalid RestartCondition: {quoted}")
+    condition = enum_from_json(RestartCondition, data["Condition"], "invalid RestartCondition: {quoted}")
     return RestartPolicy(condition, micros(data.get("Delay")), data["MaxAttempts"], micros(data.get("Window")))
 
 
 def _restart_to_json(policy: RestartPolicy) -> Json:
     return {
-        "Condition": word(policy.condition),
+        "Condition": enum_to_json(policy.condition),
         "Delay": nanos(policy.delay),
         "MaxAttempts": policy.max_attempts,
         "Window": nanos(policy.window),

@@ -13,13 +13,13 @@ from typing import Any
 from .shapes import Json
 
 
-def difference(generated: Json, stored: Json) -> str:
+def make_patch(generated: Json, stored: Json) -> str:
     """Return the patch that turns `generated` into `stored`, or "" if they are equal."""
     patch = _patch(generated, stored)
     return json.dumps(patch, sort_keys=True) if patch else ""
 
 
-def restored(generated: Json, patch: str) -> Json:
+def apply_patch(generated: Json, patch: str) -> Json:
     return _apply(generated, json.loads(patch)) if patch else generated
 
 

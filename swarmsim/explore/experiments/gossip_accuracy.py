@@ -31,7 +31,7 @@ HEALTH, TOLD, CONFIRMED = "its own health only", "suspects are told only", "conf
 VARIANTS = {
     SWIM: PLAIN_SWIM,
     HEALTH: replace(PLAIN_SWIM, awareness_max_multiplier=8),
-    TOLD: replace(PLAIN_SWIM, tell_suspects=True),
+    TOLD: replace(PLAIN_SWIM, notify_suspects=True),
     CONFIRMED: replace(PLAIN_SWIM, suspicion_max_timeout_mult=6),
     ALL: GossipConfig(suspicion_mult=5),
 }

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from ...gossip import Common, Gossip, GossipConfig, JoinNetwork
-from ...gossip.state import State
+from ...gossip import Gossip, GossipConfig, JoinNetwork, SharedGossipState
+from ...gossip.state import GossipState
 from ...machine import MILLISECOND, Address, Micros
 from ...sim.clock import Clock
 from ...sim.host import Host
@@ -39,7 +39,7 @@ class GossipCluster:
         exact: bool = False,
         in_step: bool = False,
     ) -> None:
-        self.env, self.trace, self.common = Clock(0), Trace(), Common()
+        self.env, self.trace, self.common = Clock(0), Trace(), SharedGossipState()
         self.network = Network(self.env, self.trace, seed, (latency, latency))
         self.network.exact = exact
         self.config = config or GossipConfig()
@@ -67,7 +67,7 @@ class GossipCluster:
         """Send a message to a node's gossip machine, as its agent would."""
         self.hosts[name].wake("gossip", message)
 
-    def state(self, name: str) -> State:
+    def state(self, name: str) -> GossipState:
         machine = self.hosts[name].drivers["gossip"].machine
         assert isinstance(machine, Gossip), f"{name} does not gossip"
         return machine.state

@@ -54,7 +54,7 @@ def suspicions(alpha: int, beta: int, confirmations: int | None = None) -> Gossi
 
 
 #: Without Lifeguard's three additions.
-PLAIN_SWIM = replace(suspicions(5, 1), awareness_max_multiplier=1, tell_suspects=False)
+PLAIN_SWIM = replace(suspicions(5, 1), awareness_max_multiplier=1, notify_suspects=False)
 
 SWIM, TUNED = "128 nodes, plain SWIM (5, 1)", "128 nodes, Lifeguard (2, 6)"
 EXPECTED = (

@@ -87,7 +87,7 @@ def can_elect(cluster: Cluster) -> bool:
 def _running(cluster: Cluster) -> dict[str, SwarmNode]:
     """Return the hosts that run a manager of this swarm."""
     nodes = {name: node for name, node in cluster.nodes.items() if cluster.hosts[name].up and node.raft is not None}
-    return {name: node for name, node in nodes.items() if name not in cluster.chronicle.former}
+    return {name: node for name, node in nodes.items() if name not in cluster.chronicle.former_managers}
 
 
 def _members(cluster: Cluster) -> tuple[str, ...]:
@@ -219,7 +219,7 @@ def _gossip_is_split(problem: Violation, now: Snapshot) -> bool:
         return False
     for own, other in (states, states[::-1]):
         contacts = [name for name in own.bootstrap if name != own.node]
-        if own.live(other.node) or (any(map(other.live, contacts)) and not any(map(own.live, contacts))):
+        if own.is_live(other.node) or (any(map(other.is_live, contacts)) and not any(map(own.is_live, contacts))):
             return False
     return True
 

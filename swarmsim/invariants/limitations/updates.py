@@ -13,7 +13,7 @@ from ...api.states import TaskState, UpdateState
 from ...checks import slots
 from ...checks.convergence import UNDER_WAY
 from ...checks.violation import Violation
-from ...manager.orchestrator.task import placement_alone_differs
+from ...manager.orchestrator.task import only_placement_differs
 from ..snapshot import MOVING, Snapshot
 from ..update_ends import MISSED
 from .base import Limitation, derived
@@ -72,7 +72,7 @@ def _keeps_old_ports(problem: Violation, now: Snapshot) -> bool:
     service, task = now.service(problem), now.task(problem)
     if problem.kind != slots.OUTDATED or service is None or task is None:
         return False
-    return task.endpoint_spec != service.spec.endpoint and placement_alone_differs(service.spec.task, task.spec)
+    return task.endpoint_spec != service.spec.endpoint and only_placement_differs(service.spec.task, task.spec)
 
 
 LIMITATIONS = (

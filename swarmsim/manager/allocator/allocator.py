@@ -36,7 +36,7 @@ ALLOCATED_MESSAGE = "pending task scheduling"  # allocator.go `allocatedStatusMe
 Work = Generator[Any, Any, None]
 
 
-class Booking(NamedTuple):
+class TaskAllocation(NamedTuple):
     """A task with the addresses that were reserved for it, before they are committed."""
 
     task: Task
@@ -56,7 +56,7 @@ class Allocator(Machine):
         self.unallocated_services: dict[str, int] = {}
         self.unallocated_tasks: dict[str, int] = {}
         self.reasons: dict[str, str] = {}  # ID of an unallocated object -> SwarmKit's error message
-        self._lacking: set[tuple[str, str]] = set()  # the (node, network) pairs reported to have no address
+        self._reported_missing: set[tuple[str, str]] = set()  # the (node, network) pairs reported to have no address
         self._explained: dict[str, str] = {}  # ID of a waiting task -> the last reason in the trace
         self._pending_tasks: dict[str, int] = {}
         self._on_node: dict[str, tuple[str, tuple[str, ...]]] = {}  # live task ID -> (node, its networks)
@@ -73,18 +73,18 @@ class Allocator(Machine):
         assert isinstance(message, Committed), f"the allocator got {message!r}"
         todo: list[tuple[Callable[[Any, int, Outbox], Work], Any, int]] = []
         for change in message.changes:
-            self._note(change, todo)
+            self._note_change(change, todo)
         if todo or self._pending_tasks or self._retry_is_due(out.now):
-            return self._work(todo, out)
+            return self._process_commit(todo, out)
         return None
 
-    def _work(self, todo: list[tuple[Callable[[Any, int, Outbox], Work], Any, int]], out: Outbox) -> Work:
+    def _process_commit(self, todo: list[tuple[Callable[[Any, int, Outbox], Work], Any, int]], out: Outbox) -> Work:
         for work, subject, cause in todo:
             out.cause = cause
             yield from work(subject, cause, out)
-        yield from self._commit_event(out)
+        yield from self._finish_commit(out)
 
-    def _note(self, change: Change, todo: list[Any]) -> None:
+    def _note_change(self, change: Change, todo: list[Any]) -> None:
         """Handle the parts of a change that need no write, and add the rest to `todo`."""
         kind, removed = type(change.new), change.kind is REMOVE
         if kind is Task:
@@ -115,7 +115,7 @@ class Allocator(Machine):
         yield from self._allocate_services(dict.fromkeys(sorted(self.store.services), out.cause), 0, out)
         for task in by_id(task for task in self.store.tasks.values() if task.status.state < task_state.PENDING):
             self._pending_tasks[task.id] = out.cause
-        yield from self._commit_event(out)
+        yield from self._finish_commit(out)
 
     def _restore(self) -> None:
         """Reserve the resources that the store records for networks, nodes, services and live tasks."""
@@ -129,7 +129,7 @@ class Allocator(Machine):
         for task in self.store.tasks.values():
             if task.status.state <= task_state.RUNNING:
                 self._restore_attachments(("task", task.id), task.networks)
-                self._place_on_node(task)
+                self._add_to_node(task)
 
     def _restore_attachments(self, owner: tuple[str, str], attachments: tuple[NetworkAttachment, ...]) -> None:
         for attachment in attachments:
@@ -144,7 +144,7 @@ class Allocator(Machine):
         """Allocate networks, and write them in one batch (`allocateNetworks`, `procUnallocatedNetworks`)."""
         to_write = []
         for id, cause in list(causes.items()):
-            allocated = self._take_up_network(id, max(cause, trigger))
+            allocated = self._allocate_network(id, max(cause, trigger))
             if allocated is not None:
                 to_write.append((allocated, max(cause, trigger)))
         if not to_write:
@@ -154,7 +154,7 @@ class Allocator(Machine):
             if isinstance(error, NotExistError):
                 self.networks.deallocate(allocated.id)
 
-    def _take_up_network(self, id: str, cause: int) -> Network | None:
+    def _allocate_network(self, id: str, cause: int) -> Network | None:
         """Try to allocate a network. Return the updated network, or None if there is nothing to write."""
         current: Network | None = self.store.networks.get(id)
         if current is None or self.networks.is_allocated(id):
@@ -178,11 +178,11 @@ class Allocator(Machine):
             self.reasons[network.id] = str(error)
             return None
         self.reasons.pop(network.id, None)
-        return network if _given(allocated) == _given(network) else allocated
+        return network if _allocated_fields(allocated) == _allocated_fields(network) else allocated
 
     def _write_network(self, allocated: Network, cause: int) -> Callable[[Transaction], None]:
         def change(tx: Transaction) -> None:
-            tx.update(_existing(tx, Network, allocated.id).evolve(**_given(allocated)), cause)
+            tx.update(_existing(tx, Network, allocated.id).evolve(**_allocated_fields(allocated)), cause)
 
         return change
 
@@ -207,7 +207,7 @@ class Allocator(Machine):
         """Allocate services, and write them in one batch (`allocateServices`, `procUnallocatedServices`)."""
         to_write = []
         for id, cause in list(causes.items()):
-            endpoint = self._take_up_service(id, max(cause, trigger))
+            endpoint = self._allocate_service(id, max(cause, trigger))
             if endpoint is not None:
                 to_write.append((id, endpoint, max(cause, trigger)))
         if not to_write:
@@ -216,9 +216,9 @@ class Allocator(Machine):
         for (id, _, _), error in zip(to_write, results, strict=True):
             if isinstance(error, NotExistError):
                 self.networks.free_service(id)
-            self._service_is_fine(id)
+            self._clear_service_error(id)
 
-    def _take_up_service(self, id: str, cause: int) -> Endpoint | None:
+    def _allocate_service(self, id: str, cause: int) -> Endpoint | None:
         """Return the service's new endpoint, or None if there is none (`EventCreateService`, `EventUpdateService`)."""
         current: Service | None = self.store.services.get(id)
         if current is None:
@@ -226,7 +226,7 @@ class Allocator(Machine):
         if self.networks.is_service_allocated(current):
             if host_publish_ports_need_update(current):
                 return update_ports_in_host_publish_mode(current)
-            self._service_is_fine(id)
+            self._clear_service_error(id)
             return None
         endpoint = self._try_service(current, cause)
         if endpoint is None:
@@ -250,7 +250,7 @@ class Allocator(Machine):
 
         return change
 
-    def _service_is_fine(self, service_id: str) -> None:
+    def _clear_service_error(self, service_id: str) -> None:
         self.unallocated_services.pop(service_id, None)
         self.reasons.pop(service_id, None)
 
@@ -258,7 +258,7 @@ class Allocator(Machine):
         """Free a deleted service's resources. Like removing a node, this triggers a retry even if it held none."""
         self.networks.free_service(service.id)
         self._freed_by = cause
-        self._service_is_fine(service.id)
+        self._clear_service_error(service.id)
         yield from ()
 
     # -- nodes --
@@ -269,7 +269,7 @@ class Allocator(Machine):
         """Allocate the nodes' addresses, and write them in one batch (`allocateNodes`)."""
         to_write = []
         for id in node_ids:
-            attachments = self._take_up_node(id, cause)
+            attachments = self._allocate_node(id, cause)
             if id in self.reasons:
                 self._explain_node(id, cause, out)
             if attachments is not None:
@@ -285,16 +285,16 @@ class Allocator(Machine):
         """Report each network on which the node lacks an address, once."""
         node: Node | None = self.store.nodes.get(node_id)
         held = self.networks.held(("node", node_id))
-        for network in self._node_wants(node_id) if node is not None else ():
-            is_known = network in held or (node_id, network) in self._lacking
+        for network in self._networks_needed_by(node_id) if node is not None else ():
+            is_known = network in held or (node_id, network) in self._reported_missing
             problem = "" if is_known else explain_full(network, self.networks)
             if node is not None and problem:
-                self._lacking.add((node_id, network))
+                self._reported_missing.add((node_id, network))
                 out.cause = cause
                 text = f"{problem}, so none is left for the node's load balancer; give the network a larger subnet"
                 out.emit(NodeNotAllocated(node.hostname, network, f"{text}, such as a /22 or a /16"))
 
-    def _take_up_node(self, node_id: str, cause: int) -> tuple[NetworkAttachment, ...] | None:
+    def _allocate_node(self, node_id: str, cause: int) -> tuple[NetworkAttachment, ...] | None:
         """Give the node's load balancer an address on ingress and on each network of the node's live tasks.
 
         Return the new attachments, or None if they are unchanged.
@@ -302,7 +302,7 @@ class Allocator(Machine):
         node: Node | None = self.store.nodes.get(node_id)
         if node is None:
             return None
-        needed = self._node_wants(node_id)
+        needed = self._networks_needed_by(node_id)
         owner = ("node", node_id)
         existing = [a for a in node.attachments if a.network_id in needed]
         attached = {a.network_id for a in existing}
@@ -315,13 +315,13 @@ class Allocator(Machine):
             self._freed_by = cause
         return attachments if attachments != node.attachments else None
 
-    def _node_wants(self, node_id: str) -> list[str]:
+    def _networks_needed_by(self, node_id: str) -> list[str]:
         ingress = self.networks.ingress
         needed = [ingress] if ingress else []
         needed += [n for n in self._node_networks.get(node_id, ()) if n != ingress]
         return [n for n in needed if self.networks.is_global(n)]
 
-    def _node_lacks(self, node_id: str) -> bool:
+    def _node_lacks_address(self, node_id: str) -> bool:
         """Return whether the node is missing an address. Each task event on it then retries (`reallocateNode`)."""
         held = self.networks.held(("node", node_id))
         for network in (self.networks.ingress, *self._node_networks.get(node_id, ())):
@@ -360,12 +360,12 @@ class Allocator(Machine):
         if removed or task.status.state > task_state.RUNNING:
             self._forget_task(task, cause)
             placement = self._on_node.pop(task.id, None)
-            if (placement is not None and self._leave_node(*placement)) or (
-                task.node_id and self._node_lacks(task.node_id)
+            if (placement is not None and self._remove_from_node(*placement)) or (
+                task.node_id and self._node_lacks_address(task.node_id)
             ):
                 todo.append((self._node_changed, task.node_id, cause))
             return
-        if task.node_id and (self._place_on_node(task) or self._node_lacks(task.node_id)):
+        if task.node_id and (self._add_to_node(task) or self._node_lacks_address(task.node_id)):
             todo.append((self._node_changed, task.node_id, cause))
         if task.status.state >= task_state.PENDING:
             self._pending_tasks.pop(task.id, None)
@@ -381,7 +381,7 @@ class Allocator(Machine):
         self.reasons.pop(task.id, None)
         self._explained.pop(task.id, None)
 
-    def _place_on_node(self, task: Task) -> bool:
+    def _add_to_node(self, task: Task) -> bool:
         """Count a live task's networks on its node, and return whether the node needs a new network."""
         if not task.node_id or not task.networks or task.id in self._on_node:
             return False
@@ -394,7 +394,7 @@ class Allocator(Machine):
             counts[network] = counts.get(network, 0) + 1
         return new
 
-    def _leave_node(self, node_id: str, networks: tuple[str, ...]) -> bool:
+    def _remove_from_node(self, node_id: str, networks: tuple[str, ...]) -> bool:
         """Undo `_add_to_node`, and return whether the node no longer needs one of the networks."""
         counts = self._node_networks.get(node_id, {})
         any_unused = False
@@ -419,7 +419,7 @@ class Allocator(Machine):
                 attachments.append(NetworkAttachment(network.id, aliases=config.aliases))
         return tuple(attachments)
 
-    def _try_task(self, task: Task, cause: int) -> Booking | None:
+    def _try_task(self, task: Task, cause: int) -> TaskAllocation | None:
         """Reserve an address on each network, if the service and networks are allocated (network.go `allocateTask`)."""
         service: Service | None = self.store.services.get(task.service_id)
         try:
@@ -430,7 +430,7 @@ class Allocator(Machine):
             self.reasons[task.id] = str(error)
             return None
         endpoint = service.endpoint if service is not None else None
-        return Booking(task, networks, endpoint or task.endpoint, cause)
+        return TaskAllocation(task, networks, endpoint or task.endpoint, cause)
 
     def _check_task(self, task: Task, service: Service | None, attachments: tuple[NetworkAttachment, ...]) -> None:
         if task.service_id and service is None:
@@ -442,7 +442,7 @@ class Allocator(Machine):
                 raise AllocationError(f"network {attachment.network_id} attached to task {task.id} not allocated yet")
 
     # -- at the end of a commit --
-    def _commit_event(self, out: Outbox) -> Work:
+    def _finish_commit(self, out: Outbox) -> Work:
         """Allocate the pending tasks, and retry the unallocated objects if a retry is due (`EventCommit`)."""
         yield from self._allocate_tasks(self._pending_tasks, 0, out)
         if self._retry_is_due(out.now):
@@ -492,7 +492,7 @@ class Allocator(Machine):
         out.cause = cause
         out.emit(TaskNotAllocated(task.id, task.name, explain(task, attachments, self.networks, self.reasons)))
 
-    def _write_task(self, allocation: Booking, out: Outbox) -> Callable[[Transaction], None]:
+    def _write_task(self, allocation: TaskAllocation, out: Outbox) -> Callable[[Transaction], None]:
         """Return a change that sets the allocator's fields on the task's latest version (`commitAllocatedTask`)."""
 
         def change(tx: Transaction) -> None:
@@ -508,7 +508,7 @@ class Allocator(Machine):
         return change
 
 
-def _given(network: Network) -> dict[str, Any]:
+def _allocated_fields(network: Network) -> dict[str, Any]:
     return {name: getattr(network, name) for name in ("subnet", "gateway", "vni", "more_subnets")}
 
 

@@ -9,7 +9,7 @@ from ...store import MemoryStore
 from .network import OWNER_KINDS, AddressPool, NetworkAllocator, Owner
 
 #: Up to this many users of a network are listed by name, for each kind of user.
-NAMED = 4
+MAX_NAMED_USERS = 4
 
 
 def explain(
@@ -36,27 +36,27 @@ def explain_full(network_id: str, networks: NetworkAllocator) -> str:
     if pools is None or any(pool.has_room() for pool in pools.pools):
         return ""
     subnets = ", ".join(str(pool.subnet) for pool in pools.pools)
-    users = _users(networks.store, pools.pools)
+    users = _format_users(networks.store, pools.pools)
     name = network.spec.name if network is not None else network_id
     return f"network {name} ({subnets}) has no address left: its gateway{users}"
 
 
-def _users(store: MemoryStore, pools: Sequence[AddressPool]) -> str:
+def _format_users(store: MemoryStore, pools: Sequence[AddressPool]) -> str:
     """Return the end of a sentence that lists the owners of addresses, such as ` and service echo use them`."""
     parts = []
     for kind in OWNER_KINDS:
         count = sum(len(pool.owners_of(kind)) for pool in pools)
-        if count > NAMED:
+        if count > MAX_NAMED_USERS:
             parts.append(f"{count} {kind}s")
         elif count:
-            names = ", ".join(_name(store, owner) for pool in pools for owner in pool.owners_of(kind))
+            names = ", ".join(_owner_name(store, owner) for pool in pools for owner in pool.owners_of(kind))
             parts.append(f"{kind if count == 1 else kind + 's'} {names}")
     if not parts:
         return " uses it"
     return f"{''.join(f', {part}' for part in parts[:-1])} and {parts[-1]} use them"
 
 
-def _name(store: MemoryStore, owner: Owner) -> str:
+def _owner_name(store: MemoryStore, owner: Owner) -> str:
     kind, id = owner
     if kind == "service":
         service: Service | None = store.services.get(id)

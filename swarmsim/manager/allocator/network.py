@@ -21,7 +21,7 @@ from .ports import AllocationError, PortAllocator, is_ingress_needed, is_ports_a
 
 VXLAN_ID_START = 4096  # overlay driver, ovmanager.go `vxlanIDStart`
 VXLAN_ID_END = (1 << 24) - 1
-VXLAN_IDS_WANTED = "com.docker.network.driver.overlay.vxlanid_list"  # a driver option with one ID per subnet
+VXLAN_IDS_OPTION = "com.docker.network.driver.overlay.vxlanid_list"  # a driver option with one ID per subnet
 
 GLOBAL_DRIVERS = ("overlay",)
 NODE_LOCAL_DRIVERS = ("bridge", "host", "ipvlan", "macvlan", "null")
@@ -56,7 +56,7 @@ class AddressPool:
         if self.subnet.num_addresses > 2:
             self._owners[0] = self._owners[self.subnet.num_addresses - 1] = None
         self._next = self._first
-        self._free = self._last - self._first + 1 - sum(self._in_range(o) for o in self._owners)
+        self._free_count = self._last - self._first + 1 - sum(self._in_range(o) for o in self._owners)
         self.gateway = self._reserve_gateway(config.gateway)
 
     def _in_range(self, offset: int) -> bool:
@@ -65,7 +65,7 @@ class AddressPool:
     def _reserve_gateway(self, text: str) -> str:
         if text:
             self.take(text, None)
-            return self._text(self._offset(text))
+            return self._format_address(self._offset(text))
         try:
             return self.take_any(None)
         except AllocationError:
@@ -80,7 +80,7 @@ class AddressPool:
             raise AllocationError("requested address is out of range")
         return offset
 
-    def _text(self, offset: int) -> str:
+    def _format_address(self, offset: int) -> str:
         n = self._base + offset
         if self.subnet.version == 4:
             return f"{n >> 24}.{n >> 16 & 255}.{n >> 8 & 255}.{n & 255}/{self.subnet.prefixlen}"
@@ -104,7 +104,7 @@ class AddressPool:
         self._set(offset, owner)
 
     def has_room(self) -> bool:
-        return self._free > 0
+        return self._free_count > 0
 
     def take_any(self, owner: Owner | None) -> str:
         """Take the next free address after the last one assigned, wrapping around (bitmap `SetAny`, serial)."""
@@ -115,21 +115,21 @@ class AddressPool:
             offset = offset + 1 if offset < self._last else self._first
         self._next = offset + 1
         self._set(offset, owner)
-        return self._text(offset)
+        return self._format_address(offset)
 
     def _set(self, offset: int, owner: Owner | None) -> None:
-        assert offset not in self._owners, f"{self._text(offset)} was given twice"
+        assert offset not in self._owners, f"{self._format_address(offset)} was given twice"
         self._owners[offset] = owner
         if owner is not None:
             self._by_kind[owner[0]][offset] = owner
-        self._free -= self._in_range(offset)
+        self._free_count -= self._in_range(offset)
 
     def free(self, address: str) -> None:
         offset = self._offset(address)
         owner = self._owners.pop(offset)
         if owner is not None:
             del self._by_kind[owner[0]][offset]
-        self._free += self._in_range(offset)
+        self._free_count += self._in_range(offset)
 
 
 class AddressPools:
@@ -138,7 +138,7 @@ class AddressPools:
     def __init__(self, pools: list[AddressPool]) -> None:
         self.pools = pools
 
-    def _around(self, address: str) -> AddressPool:
+    def _pool_containing(self, address: str) -> AddressPool:
         ip = ipaddress.ip_interface(address).ip
         match = next((pool for pool in self.pools if ip in pool.subnet), None)
         if match is None:
@@ -146,10 +146,10 @@ class AddressPools:
         return match
 
     def owner(self, address: str) -> Owner | None:
-        return self._around(address).owner(address)
+        return self._pool_containing(address).owner(address)
 
     def take(self, address: str, owner: Owner) -> None:
-        self._around(address).take(address, owner)
+        self._pool_containing(address).take(address, owner)
 
     def take_any(self, owner: Owner, rng: Random) -> str:
         """Take an address from a random subnet that has room, which models Go's map order (`allocateNetworkIPs`)."""
@@ -160,7 +160,7 @@ class AddressPools:
         raise AllocationError(NO_IP)
 
     def free(self, address: str) -> None:
-        self._around(address).free(address)
+        self._pool_containing(address).free(address)
 
 
 class VxlanIds:
@@ -176,11 +176,11 @@ class VxlanIds:
             raise AllocationError("bit does not belong to the sequence")
         if requested in self._owners:
             raise AllocationError("requested bit is already allocated")
-        vni = requested or self._free()
+        vni = requested or self._next_free()
         self._owners[vni] = network_id
         return vni
 
-    def _free(self) -> int:
+    def _next_free(self) -> int:
         size = VXLAN_ID_END - VXLAN_ID_START + 1
         for step in range(size):
             vni = VXLAN_ID_START + (self._next - VXLAN_ID_START + step) % size
@@ -193,9 +193,9 @@ class VxlanIds:
         self._owners = {vni: id for vni, id in self._owners.items() if id != network_id}
 
 
-def vxlan_ids_wanted(network: Network) -> list[int]:
+def requested_vxlan_ids(network: Network) -> list[int]:
     """Return the IDs listed in the network's driver option, one for each subnet."""
-    text = network.spec.driver_opts.get(VXLAN_IDS_WANTED)
+    text = network.spec.driver_opts.get(VXLAN_IDS_OPTION)
     if text is None:
         return []
     for part in text.split(","):
@@ -235,8 +235,8 @@ class NetworkAllocator:
             return network
         if driver not in GLOBAL_DRIVERS and not self._is_installed(driver):
             raise AllocationError(f"network driver {driver} not found")
-        pools = self._pools(network)
-        first, *more = self._subnets(network, pools)
+        pools = self._create_pools(network)
+        first, *more = self._assign_vxlan_ids(network, pools)
         self.networks[network.id] = AddressPools(pools)
         return network.evolve(subnet=first.subnet, gateway=first.gateway, vni=first.vni, more_subnets=tuple(more))
 
@@ -245,7 +245,7 @@ class NetworkAllocator:
         managers = (node for node in self.store.nodes.values() if node.role is NodeRole.MANAGER)
         return any(("Network", driver) in node.description.plugins for node in managers if node.description)
 
-    def _pools(self, network: Network) -> list[AddressPool]:
+    def _create_pools(self, network: Network) -> list[AddressPool]:
         """Create a pool for each stored or specified subnet, or else for a default subnet (`allocatePools`)."""
         specs = network.spec.ipam or (IpamConfig(),)
         stored = _subnets_of(network)
@@ -261,9 +261,9 @@ class NetworkAllocator:
             pools.append(AddressPool(IpamConfig(subnet or free_subnet(swarm, taken), spec.range, gateway)))
         return pools
 
-    def _subnets(self, network: Network, pools: list[AddressPool]) -> list[Subnet]:
+    def _assign_vxlan_ids(self, network: Network, pools: list[AddressPool]) -> list[Subnet]:
         """Assign a VXLAN ID to every subnet, or to none if one fails (ovmanager.go `NetworkAllocate`)."""
-        requested = [subnet.vni for subnet in _subnets_of(network)] or vxlan_ids_wanted(network)
+        requested = [subnet.vni for subnet in _subnets_of(network)] or requested_vxlan_ids(network)
         subnets = []
         for i, pool in enumerate(pools):
             try:
@@ -383,7 +383,7 @@ class NetworkAllocator:
         try:
             vips = tuple((network, self._vip(owner, network, service)) for network in vip_networks)
         except AllocationError:
-            self.ports.put_back(service.id, ports_before)
+            self.ports.roll_back(service.id, ports_before)
             self.release(owner, [n for n in self.held(owner) if n not in before])
             raise
         self.release(owner, [n for n in self.held(owner) if n not in vip_networks])

@@ -16,7 +16,7 @@ DYNAMIC_PORT_END = 32767
 MAX_PORT = 65535  # `masterPortEnd`
 
 PortKey = tuple[str, str, int, PublishMode]  # a port's fields, except for its published number
-Taken = tuple[str, int]  # (protocol, published port)
+PublishedPort = tuple[str, int]  # (protocol, published port)
 
 
 class AllocationError(Exception):
@@ -59,7 +59,7 @@ class PortAllocator:
 
     def __init__(self) -> None:
         self._spaces = {protocol: PortSpace() for protocol in ("tcp", "udp", "sctp")}
-        self._held: dict[str, list[Taken]] = {}
+        self._held: dict[str, list[PublishedPort]] = {}
 
     def allocate(self, service: Service) -> tuple[PortConfig, ...]:
         """Replace the service's ports, and return them with their numbers (`serviceAllocatePorts`)."""
@@ -68,15 +68,15 @@ class PortAllocator:
             return ()
         before = self.held(service.id)
         self.free(service.id)
-        held: list[Taken] = []
+        held: list[PublishedPort] = []
         self._held[service.id] = held
         try:
-            return tuple(self._allocate_one(service.id, p, held) for p in reconcile(service))
+            return tuple(self._allocate_one(service.id, p, held) for p in reconcile_ports(service))
         except AllocationError:
-            self.put_back(service.id, before)
+            self.roll_back(service.id, before)
             raise
 
-    def _allocate_one(self, owner: str, port: PortConfig, held: list[Taken]) -> PortConfig:
+    def _allocate_one(self, owner: str, port: PortConfig, held: list[PublishedPort]) -> PortConfig:
         if port.publish_mode is not PublishMode.INGRESS:
             return port
         space = self._spaces[port.protocol]
@@ -88,21 +88,21 @@ class PortAllocator:
         held.append((port.protocol, number))
         return with_number(port, number)
 
-    def _take_back(self, owner: str, ports: Iterable[Taken]) -> None:
+    def _reserve_ports(self, owner: str, ports: Iterable[PublishedPort]) -> None:
         for protocol, number in ports:
             self._spaces[protocol].take(number, owner)
             self._held.setdefault(owner, []).append((protocol, number))
 
-    def held(self, service_id: str) -> tuple[Taken, ...]:
+    def held(self, service_id: str) -> tuple[PublishedPort, ...]:
         return tuple(self._held.get(service_id, ()))
 
-    def owners(self) -> dict[Taken, str]:
+    def owners(self) -> dict[PublishedPort, str]:
         return {(protocol, n): id for protocol, space in self._spaces.items() for n, id in space.owners.items()}
 
-    def put_back(self, service_id: str, before: Iterable[Taken]) -> None:
+    def roll_back(self, service_id: str, before: Iterable[PublishedPort]) -> None:
         """Give the service its earlier ports again, and free any that it has acquired since."""
         self.free(service_id)
-        self._take_back(service_id, before)
+        self._reserve_ports(service_id, before)
 
     def restore(self, service: Service) -> None:
         """Reserve the service's ports as recorded in the store. If two services have a number, the first one wins."""
@@ -110,7 +110,7 @@ class PortAllocator:
             if port.publish_mode is PublishMode.INGRESS and port.published_port:
                 space = self._spaces[port.protocol]
                 if space.owner(port.published_port) is None:
-                    self._take_back(service.id, [(port.protocol, port.published_port)])
+                    self._reserve_ports(service.id, [(port.protocol, port.published_port)])
 
     def holds(self, service: Service) -> bool:
         """Return whether all ingress ports of the service's endpoint are reserved for it."""
@@ -137,7 +137,7 @@ def _key(port: PortConfig) -> PortKey:
     return port.name, port.protocol, port.target_port, port.publish_mode
 
 
-class _Allocated:
+class _AllocatedPorts:
     """The ports of an endpoint, to be matched one by one with those of a spec (`allocatedPorts`)."""
 
     def __init__(self, ports: Iterable[PortConfig], mode: PublishMode) -> None:
@@ -160,7 +160,7 @@ def _is_dynamic(port: PortConfig) -> bool:
     return port.publish_mode is PublishMode.INGRESS and not port.published_port
 
 
-def reconcile(service: Service) -> list[PortConfig]:
+def reconcile_ports(service: Service) -> list[PortConfig]:
     """Return the ports to allocate: fixed ones first, then dynamic ones with their current numbers.
 
     Follows `reconcilePortConfigs`. If the number of ports changed, the spec's ports are used, so dynamic ports move.
@@ -169,7 +169,7 @@ def reconcile(service: Service) -> list[PortConfig]:
     requested, endpoint = service.spec.endpoint.ports, service.endpoint
     if endpoint is None or len(requested) != len(endpoint.ports):
         return list(requested)
-    allocated = _Allocated(endpoint.ports, PublishMode.INGRESS)
+    allocated = _AllocatedPorts(endpoint.ports, PublishMode.INGRESS)
     ports = []
     for port in requested:
         if not _is_dynamic(port):
@@ -186,7 +186,7 @@ def is_ports_allocated(service: Service) -> bool:
         return spec is None and endpoint is None
     if len(spec.ports) != len(endpoint.ports):
         return False
-    ingress = _Allocated(endpoint.ports, PublishMode.INGRESS)
+    ingress = _AllocatedPorts(endpoint.ports, PublishMode.INGRESS)
     host_targets = {p.target_port for p in endpoint.ports if p.publish_mode is PublishMode.HOST}
     fixed_first = sorted(spec.ports, key=_is_dynamic)
     return all(
@@ -199,7 +199,7 @@ def host_publish_ports_need_update(service: Service) -> bool:
     """Return whether the endpoint lacks a numbered host-mode port of the spec (`hostPublishPortsNeedUpdate`)."""
     if service.spec.endpoint is None:
         return False
-    host = _Allocated(service.endpoint.ports if service.endpoint is not None else (), PublishMode.HOST)
+    host = _AllocatedPorts(service.endpoint.ports if service.endpoint is not None else (), PublishMode.HOST)
     return any(
         port.publish_mode is PublishMode.HOST and port.published_port and host.match(port) is None
         for port in service.spec.endpoint.ports

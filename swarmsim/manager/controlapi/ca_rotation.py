@@ -11,18 +11,18 @@ from ...api.objects import Cluster, RootCa, RootRotation
 from ...api.specs import YEAR, ClusterSpec, ExternalCa, RootCertificate
 from ...api.values import Micros
 from ...ca.renewal import OUT_OF_DATE
-from ...ca.signing import Reachable
+from ...ca.signing import IsCaReachable
 from ...errors import ApiError
 from .lookup import invalid_argument
 
 MIN_ROOT_EXPIRATION: Micros = YEAR
 
 
-class CaConfig:
+class CaConfigUpdate:
     """The CA settings of a new spec, applied to a cluster. `generated` is the root to use for a forced rotation."""
 
     def __init__(
-        self, cluster: Cluster, spec: ClusterSpec, generated: RootCertificate, reachable: Reachable, now: Micros
+        self, cluster: Cluster, spec: ClusterSpec, generated: RootCertificate, reachable: IsCaReachable, now: Micros
     ) -> None:
         self.root = cluster.root
         self.spec = spec
@@ -30,7 +30,7 @@ class CaConfig:
         self.reachable = reachable
         self.now = now
 
-    def wanted_root(self) -> RootCa:
+    def desired_root(self) -> RootCa:
         """Return the cluster's new root, or raise `ApiError` if the settings are invalid (`validateCAConfig`)."""
         spec, root = self.spec, self.root
         certificate, key = spec.signing_ca_cert, spec.signing_ca_key
@@ -41,24 +41,24 @@ class CaConfig:
             if certificate == root.ca_cert and key:
                 self._check_certificate(certificate, key)
                 return self._with_key(key)
-            signers = self._external(root.ca_cert, "current")
+            signers = self._require_external_cas(root.ca_cert, "current")
         if certificate is None:
-            return self._without_wish(signers)
+            return self._root_if_unspecified(signers)
         self._check_certificate(certificate, key)
         if not key:
-            self._external(certificate, "desired")
+            self._require_external_cas(certificate, "desired")
         if certificate == root.ca_cert:
             return self._with_key(key)
         if root.rotation is not None and certificate == root.rotation.ca_cert:
             return root.evolve(rotation=root.rotation.evolve(ca_key=key), last_forced_rotation=spec.force_rotate)
         return self._rotate_to(certificate, key, signers)
 
-    def _without_wish(self, signers: list[ExternalCa]) -> RootCa:
+    def _root_if_unspecified(self, signers: list[ExternalCa]) -> RootCa:
         root, rotation = self.root, self.root.rotation
         if root.last_forced_rotation != self.spec.force_rotate:
             return self._rotate_to(self.generated, self.generated.key, signers)
         if rotation is not None and not rotation.ca_key:
-            self._external(rotation.ca_cert, "next")
+            self._require_external_cas(rotation.ca_cert, "next")
         return root
 
     def _with_key(self, key: str) -> RootCa:
@@ -98,7 +98,7 @@ class CaConfig:
         if certificate.not_after < self.now + MIN_ROOT_EXPIRATION:
             raise invalid_argument("CA certificate expires too soon")
 
-    def _external(self, root: RootCertificate, label: str) -> list[ExternalCa]:
+    def _require_external_cas(self, root: RootCertificate, label: str) -> list[ExternalCa]:
         """Return the root's external CAs, of which one must be reachable (`validateHasAtLeastOneExternalCA`)."""
         external_cas = [e for e in self.spec.external_cas if (e.certificate or self.root.ca_cert) == root]
         if any(e.protocol == "cfssl" and self.reachable(e, root) for e in external_cas):

@@ -12,13 +12,13 @@ from typing import Any
 from ...api import messages as m
 from ...api.ids import new_id
 from ...api.objects import Cluster
-from ...api.specs import ROOT_LIFE, ClusterSpec, RootCertificate
-from ...ca.signing import Reachable, nobody
+from ...api.specs import ROOT_CERT_VALIDITY, ClusterSpec, RootCertificate
+from ...ca.signing import IsCaReachable, never_reachable
 from ...errors import ApiError
 from ...machine import SECOND, Micros, Outbox
 from ...store.memory_store import MemoryStore
-from .ca_rotation import CaConfig
-from .lookup import Serves, invalid_argument
+from .ca_rotation import CaConfigUpdate
+from .lookup import RequestHandlers, invalid_argument
 
 HOUR: Micros = 3_600 * SECOND
 MIN_CERT_EXPIRY: Micros = HOUR
@@ -26,13 +26,13 @@ MIN_CERT_EXPIRY: Micros = HOUR
 EXPIRED_CERT_GRACE: Micros = 7 * 24 * HOUR
 
 
-class Clusters:
+class ClustersApi:
     """The handler for cluster updates. `reachable` returns whether an external CA responds."""
 
-    def __init__(self, store: MemoryStore, reachable: Reachable = nobody) -> None:
+    def __init__(self, store: MemoryStore, reachable: IsCaReachable = never_reachable) -> None:
         self.store = store
         self.reachable = reachable
-        self.serve: Serves = {m.UpdateCluster: self.update}
+        self.serve: RequestHandlers = {m.UpdateCluster: self.update}
 
     def update(self, request: m.UpdateCluster, out: Outbox) -> Generator[Any, Any, Any]:
         spec, version = request.spec, request.version
@@ -40,21 +40,21 @@ class Clusters:
             raise invalid_argument()
         check_cluster_spec(spec)
         *secrets, name = (new_id(out.rng) for _ in range(4))
-        generated = RootCertificate(f"root-{name}", f"key-{name}", out.now + ROOT_LIFE, out.now)
+        generated = RootCertificate(f"root-{name}", f"key-{name}", out.now + ROOT_CERT_VALIDITY, out.now)
 
         def change(tx: Any) -> Cluster:
             existing = next(iter(tx.all(Cluster)), None)
             if existing is None:
                 raise ApiError("NotFound", "cluster default not found")
             cluster: Cluster = without_expired(existing, tx.now)
-            root = CaConfig(cluster, spec, generated, self.reachable, tx.now).wanted_root()
+            root = CaConfigUpdate(cluster, spec, generated, self.reachable, tx.now).desired_root()
             worker, manager = cluster.join_token_worker, cluster.join_token_manager
             written: Cluster = tx.update(
                 cluster.evolve(
                     spec=spec,
                     root=root,
-                    join_token_worker=_rotated(worker, secrets[0]) if request.rotate_worker_token else worker,
-                    join_token_manager=_rotated(manager, secrets[1]) if request.rotate_manager_token else manager,
+                    join_token_worker=_rotate_token(worker, secrets[0]) if request.rotate_worker_token else worker,
+                    join_token_manager=_rotate_token(manager, secrets[1]) if request.rotate_manager_token else manager,
                     unlock_key=_unlock_key(cluster, spec, request.rotate_unlock_key, secrets[2]),
                     version=version,
                 )
@@ -73,7 +73,7 @@ def check_cluster_spec(spec: ClusterSpec) -> None:
         raise invalid_argument("modification of cluster name is not allowed")
 
 
-def _rotated(token: str, secret: str) -> str:
+def _rotate_token(token: str, secret: str) -> str:
     """Return the join token with a new secret and the same root CA digest."""
     return f"{token.rpartition('-')[0]}-{secret}"
 

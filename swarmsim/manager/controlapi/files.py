@@ -17,17 +17,17 @@ from ...errors import ApiError
 from ...machine import Outbox
 from ...store.memory_store import MemoryStore
 from ...store.transaction import NameConflictError
-from ..validation import CONFIGS, SECRETS, Rules, check_file_spec
-from .lookup import Serves, find, invalid_argument, still
+from ..validation import CONFIGS, SECRETS, FileRules, check_file_spec
+from .lookup import RequestHandlers, find, invalid_argument, refetch
 
-Serving = Generator[Any, Any, Any]
+PendingResponse = Generator[Any, Any, Any]
 Spec = SecretSpec | ConfigSpec
 
 
-class Files:
+class SecretsAndConfigsApi:
     def __init__(self, store: MemoryStore) -> None:
         self.store = store
-        self.serve: Serves = {
+        self.serve: RequestHandlers = {
             m.CreateSecret: lambda r, out: self._create(SECRETS, r.spec, out),
             m.CreateConfig: lambda r, out: self._create(CONFIGS, r.spec, out),
             m.UpdateSecret: lambda r, out: self._update(SECRETS, r.secret_id, r.version, r.spec, out),
@@ -36,7 +36,7 @@ class Files:
             m.RemoveConfig: lambda r, out: self._remove(CONFIGS, r.config_id, out),
         }
 
-    def _create(self, rules: Rules, spec: Spec | None, out: Outbox) -> Serving:
+    def _create(self, rules: FileRules, spec: Spec | None, out: Outbox) -> PendingResponse:
         if spec is None:
             raise invalid_argument()
         check_file_spec(rules, spec)
@@ -46,18 +46,20 @@ class Files:
             try:
                 return without_data(tx.create(rules.kind(id, spec)))
             except NameConflictError:
-                raise ApiError("AlreadyExists", f"{rules.word} {spec.name} already exists") from None
+                raise ApiError("AlreadyExists", f"{rules.noun} {spec.name} already exists") from None
 
         return (yield out.update(change))
 
-    def _update(self, rules: Rules, target: str, version: int | None, spec: Spec | None, out: Outbox) -> Serving:
+    def _update(
+        self, rules: FileRules, target: str, version: int | None, spec: Spec | None, out: Outbox
+    ) -> PendingResponse:
         """Update the labels, which are the only mutable field. The request may omit the data."""
         if not target or version is None or spec is None:
             raise invalid_argument()
         existing = find(self.store, rules.kind, target)
 
         def change(tx: Any) -> Any:
-            current = still(tx, rules.kind, existing.id, target)
+            current = refetch(tx, rules.kind, existing.id, target)
             if spec.name != current.name or (spec.data and spec.data != current.spec.data):
                 raise invalid_argument("only updates to Labels are allowed")
             written = current.evolve(spec=replace(current.spec, labels=spec.labels), version=version)
@@ -65,13 +67,13 @@ class Files:
 
         return (yield out.update(change))
 
-    def _remove(self, rules: Rules, target: str, out: Outbox) -> Serving:
+    def _remove(self, rules: FileRules, target: str, out: Outbox) -> PendingResponse:
         if not target:
-            raise invalid_argument(f"{rules.word} ID must be provided")
+            raise invalid_argument(f"{rules.noun} ID must be provided")
         existing = find(self.store, rules.kind, target)
 
         def change(tx: Any) -> None:
-            still(tx, rules.kind, existing.id, target)
+            refetch(tx, rules.kind, existing.id, target)
             _check_unused(rules, existing.name, tx)
             tx.delete(rules.kind, existing.id)
 
@@ -83,13 +85,13 @@ def without_data(file: Any) -> Any:
     return file.evolve(spec=replace(file.spec, data=b"")) if isinstance(file, Secret) else file
 
 
-def _check_unused(rules: Rules, name: str, tx: Any) -> None:
+def _check_unused(rules: FileRules, name: str, tx: Any) -> None:
     users = [s.name for s in by_id(tx.all(Service)) if name in _references(rules, s)]
     if users:
         noun = "service" if len(users) == 1 else "services"
-        raise invalid_argument(f"{rules.word} '{name}' is in use by the following {noun}: {', '.join(users)}")
+        raise invalid_argument(f"{rules.noun} '{name}' is in use by the following {noun}: {', '.join(users)}")
 
 
-def _references(rules: Rules, service: Service) -> list[str]:
+def _references(rules: FileRules, service: Service) -> list[str]:
     container = service.spec.task.container
     return [r.name for r in (container.secrets if rules is SECRETS else container.configs)]

@@ -14,7 +14,7 @@ from ...machine import Outbox
 from ...store.memory_store import MemoryStore
 from .clusters import redacted
 from .files import without_data
-from .lookup import Serves, find, known_as
+from .lookup import RequestHandlers, find, lookup_name
 
 KINDS: dict[str, type] = {
     "service": Service,
@@ -30,10 +30,10 @@ KINDS: dict[str, type] = {
 Labels = Mapping[str, str]
 
 
-class Listing:
+class ListingApi:
     def __init__(self, store: MemoryStore) -> None:
         self.store = store
-        self.serve: Serves = {
+        self.serve: RequestHandlers = {
             m.ListObjects: self.list,
             m.GetNetwork: lambda r, out: self._get(Network, r.network),
             m.GetSecret: lambda r, out: self._get(Secret, r.secret),
@@ -42,25 +42,25 @@ class Listing:
         }
 
     def _get(self, kind: type, reference: str) -> Any:
-        return shown(find(self.store, kind, reference))
+        return for_client(find(self.store, kind, reference))
 
     def list(self, request: m.ListObjects, out: Outbox) -> tuple[Any, ...]:
         """Return the matching objects, sorted by ID as in the store's index."""
         table = self.store.tables[KINDS[request.kind]]
-        return tuple(shown(table[id]) for id in sorted(table) if all(_answers(request, table[id])))
+        return tuple(for_client(table[id]) for id in sorted(table) if all(_filter_results(request, table[id])))
 
 
-def shown(obj: Any) -> Any:
+def for_client(obj: Any) -> Any:
     """Return the object without its keys or secret data."""
     return redacted(obj) if isinstance(obj, Cluster) else without_data(obj)
 
 
-def _answers(request: m.ListObjects, obj: Any) -> Iterator[bool]:
+def _filter_results(request: m.ListObjects, obj: Any) -> Iterator[bool]:
     """Yield whether the object passes each filter. An empty filter matches everything (common.go `filterContains`)."""
-    name = known_as(obj)
+    name = lookup_name(obj)
     yield not request.names or name in request.names
-    yield _begins(name, request.name_prefixes)
-    yield _begins(obj.id, request.id_prefixes)
+    yield _has_prefix(name, request.name_prefixes)
+    yield _has_prefix(obj.id, request.id_prefixes)
     yield _has_labels(_labels(obj), request.labels)
     if isinstance(obj, Node):
         yield _has_labels(obj.spec.labels, request.node_labels)
@@ -72,7 +72,7 @@ def _answers(request: m.ListObjects, obj: Any) -> Iterator[bool]:
         yield not request.desired_states or obj.desired_state in request.desired_states
 
 
-def _begins(text: str, prefixes: tuple[str, ...]) -> bool:
+def _has_prefix(text: str, prefixes: tuple[str, ...]) -> bool:
     return not prefixes or any(text.startswith(prefix) for prefix in prefixes)
 
 

@@ -13,12 +13,12 @@ from typing import Any
 from ...api.objects import Cluster, Config, Network, Node, Secret, Service, Task, Volume
 from ...errors import ApiError, EngineError
 from ...machine import Outbox
-from ...store.memory_store import NAMED, MemoryStore
+from ...store.memory_store import UNIQUELY_NAMED_KINDS, MemoryStore
 
 #: The handler for each request type. It returns a response, or a generator that waits for a commit.
-Serves = dict[type, Callable[[Any, Outbox], Any]]
+RequestHandlers = dict[type, Callable[[Any, Outbox], Any]]
 
-WORDS: dict[type, str] = {
+KIND_NAMES: dict[type, str] = {
     Service: "service",
     Node: "node",
     Task: "task",
@@ -35,7 +35,7 @@ def invalid_argument(text: str = "invalid argument") -> ApiError:
 
 
 def not_found(kind: type, reference: str) -> ApiError:
-    return ApiError("NotFound", f"{WORDS[kind]} {reference} not found")
+    return ApiError("NotFound", f"{KIND_NAMES[kind]} {reference} not found")
 
 
 def find(store: MemoryStore, kind: type, reference: str) -> Any:
@@ -49,16 +49,16 @@ def find(store: MemoryStore, kind: type, reference: str) -> Any:
     match = table.get(reference)
     if match is not None:
         return match
-    matches = _named(store, kind, reference) or [obj for id, obj in table.items() if id.startswith(reference)]
+    matches = _find_by_name(store, kind, reference) or [obj for id, obj in table.items() if id.startswith(reference)]
     if not matches:
         raise EngineError(not_found(kind, reference).text, "NotFound")
     if len(matches) > 1:
-        text = f"{WORDS[kind]} {reference} is ambiguous ({len(matches)} matches found)"
+        text = f"{KIND_NAMES[kind]} {reference} is ambiguous ({len(matches)} matches found)"
         raise EngineError(text, "InvalidArgument")
     return matches[0]
 
 
-def still(tx: Any, kind: type, id: str, reference: str) -> Any:
+def refetch(tx: Any, kind: type, id: str, reference: str) -> Any:
     """Read an object again inside a transaction. Raise `ApiError` if it was deleted in the meantime."""
     match = tx.get(kind, id)
     if match is None:
@@ -66,14 +66,14 @@ def still(tx: Any, kind: type, id: str, reference: str) -> Any:
     return match
 
 
-def _named(store: MemoryStore, kind: type, reference: str) -> list[Any]:
-    if kind in NAMED:
+def _find_by_name(store: MemoryStore, kind: type, reference: str) -> list[Any]:
+    if kind in UNIQUELY_NAMED_KINDS:
         match = store.by_name(kind, reference)
         return [] if match is None or match.name != reference else [match]
-    return [obj for obj in store.tables[kind].values() if known_as(obj) == reference]
+    return [obj for obj in store.tables[kind].values() if lookup_name(obj) == reference]
 
 
-def known_as(obj: Any) -> str:
+def lookup_name(obj: Any) -> str:
     """Return the name under which an object is indexed. For a node, that is its hostname."""
     name: str = obj.hostname if isinstance(obj, Node) else obj.name
     return name

@@ -15,7 +15,7 @@ from ...errors import ApiError
 from ...machine import Outbox
 from ...store.memory_store import MemoryStore
 from ..validation import PREDEFINED, check_name, needs_ingress
-from .lookup import Serves, find, invalid_argument, still
+from .lookup import RequestHandlers, find, invalid_argument, refetch
 
 #: The built-in drivers (libnetwork/cnmallocator drivers_network_linux.go). An empty name selects overlay.
 DRIVERS = ("", "bridge", "host", "ipvlan", "macvlan", "overlay")
@@ -23,16 +23,16 @@ DRIVERS = ("", "bridge", "host", "ipvlan", "macvlan", "overlay")
 #: The built-in IPAM drivers (libnetwork/ipams). An empty name selects the default driver.
 IPAM_DRIVERS = ("", "default", "null")
 
-Serving = Generator[Any, Any, Any]
+PendingResponse = Generator[Any, Any, Any]
 
 
-class Networks:
+class NetworksApi:
     def __init__(self, store: MemoryStore, node: str = "") -> None:
         self.store = store
         self.node = node  # the host of this manager
-        self.serve: Serves = {m.CreateNetwork: self.create, m.RemoveNetwork: self.remove}
+        self.serve: RequestHandlers = {m.CreateNetwork: self.create, m.RemoveNetwork: self.remove}
 
-    def create(self, request: m.CreateNetwork, out: Outbox) -> Serving:
+    def create(self, request: m.CreateNetwork, out: Outbox) -> PendingResponse:
         spec = request.spec
         check_network_spec(spec, self._plugins())
         id = new_id(out.rng)
@@ -50,13 +50,13 @@ class Networks:
         description = next((n.description for n in self.store.nodes.values() if n.hostname == self.node), None)
         return description.plugins if description is not None else ()
 
-    def remove(self, request: m.RemoveNetwork, out: Outbox) -> Serving:
+    def remove(self, request: m.RemoveNetwork, out: Outbox) -> PendingResponse:
         network: Network = find(self.store, Network, request.network_id)
         if network.predefined:
             raise _in_use(f"network {network.id} ({network.name}) is a swarm predefined network and cannot be removed")
 
         def change(tx: Any) -> None:
-            still(tx, Network, network.id, request.network_id)
+            refetch(tx, Network, network.id, request.network_id)
             if network.spec.ingress:
                 _check_ingress_unused(tx)
             else:
@@ -117,11 +117,11 @@ def check_ipam(config: IpamConfig | None) -> None:
     """Check that the subnet is valid and contains the optional range and gateway (`validateIPAMConfiguration`)."""
     if config is None:
         raise invalid_argument("ipam configuration: cannot be empty")
-    subnet = _cidr(config.subnet)
+    subnet = _parse_cidr(config.subnet)
     if subnet is None:
         raise invalid_argument(f"ipam configuration: invalid subnet {config.subnet}")
     if config.range:
-        ip_range = _cidr(config.range)
+        ip_range = _parse_cidr(config.range)
         if ip_range is None:
             raise invalid_argument(f"ipam configuration: invalid range {config.range}")
         if ip_range.ip not in subnet.network:
@@ -137,7 +137,7 @@ def check_ipam(config: IpamConfig | None) -> None:
             raise invalid_argument(text)
 
 
-def _cidr(text: str) -> ipaddress.IPv4Interface | ipaddress.IPv6Interface | None:
+def _parse_cidr(text: str) -> ipaddress.IPv4Interface | ipaddress.IPv6Interface | None:
     """Parse `address/bits` like Go's net.ParseCIDR. Return None if the text is invalid."""
     if not text.partition("/")[2].isdecimal():
         return None

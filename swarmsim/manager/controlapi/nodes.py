@@ -12,15 +12,15 @@ from ...errors import ApiError
 from ...machine import Outbox
 from ...store.memory_store import MemoryStore
 from .clusters import without_expired
-from .lookup import Serves, find, invalid_argument, still
+from .lookup import RequestHandlers, find, invalid_argument, refetch
 
 REMOVED_NODE = "Task belonged to a node that has been deleted"
 
-Serving = Generator[Any, Any, Any]
+PendingResponse = Generator[Any, Any, Any]
 Reachability = tuple[tuple[str, bool], ...]
 
 
-class Nodes:
+class NodesApi:
     """The handlers for node requests.
 
     `members()` returns the node IDs of the Raft members. `can_remove(id)` returns whether a quorum would remain without
@@ -37,7 +37,7 @@ class Nodes:
         self.store = store
         self.members = members
         self.can_remove = can_remove
-        self.serve: Serves = {
+        self.serve: RequestHandlers = {
             m.UpdateNode: self.update,
             m.RemoveNode: self.remove,
             m.GetNode: self.get,
@@ -48,14 +48,14 @@ class Nodes:
         node: Node = find(self.store, Node, request.node)
         return node
 
-    def update(self, request: m.UpdateNode, out: Outbox) -> Serving:
+    def update(self, request: m.UpdateNode, out: Outbox) -> PendingResponse:
         spec, version = request.spec, request.version
         if not request.node_id or version is None or spec is None:
             raise invalid_argument()
         existing: Node = find(self.store, Node, request.node_id)
 
         def change(tx: Any) -> Node:
-            node: Node = still(tx, Node, existing.id, request.node_id)
+            node: Node = refetch(tx, Node, existing.id, request.node_id)
             if node.spec.desired_role is NodeRole.MANAGER and spec.desired_role is NodeRole.WORKER:
                 self._check_demotion(node, tx)
             written: Node = tx.update(node.evolve(spec=spec, version=version))
@@ -73,12 +73,12 @@ class Nodes:
             text = "can't remove member from the raft: this would result in a loss of quorum"
             raise ApiError("FailedPrecondition", text)
 
-    def remove(self, request: m.RemoveNode, out: Outbox) -> Serving:
+    def remove(self, request: m.RemoveNode, out: Outbox) -> PendingResponse:
         """Blacklist the node's certificate, orphan its tasks and delete the node, all in one transaction."""
         existing: Node = find(self.store, Node, request.node_id)
 
         def change(tx: Any) -> None:
-            node: Node = still(tx, Node, existing.id, request.node_id)
+            node: Node = refetch(tx, Node, existing.id, request.node_id)
             self._check_removal(node, request.force)
             _blacklist(node, tx)
             _orphan_tasks(node, tx)

@@ -11,15 +11,15 @@ from ...machine import Call, Handler, Machine, Outbox
 from ...store.memory_store import MemoryStore
 from ...trace.events import RequestRefused
 from ..resourceapi import ResourceAllocator
-from .clusters import Clusters
-from .files import Files
-from .listing import Listing
-from .lookup import Serves
-from .networks import Networks
-from .nodes import Nodes, Reachability
-from .services import Services
-from .tasks import Tasks
-from .volumes import Volumes
+from .clusters import ClustersApi
+from .files import SecretsAndConfigsApi
+from .listing import ListingApi
+from .lookup import RequestHandlers
+from .networks import NetworksApi
+from .nodes import NodesApi, Reachability
+from .services import ServicesApi
+from .tasks import TasksApi
+from .volumes import VolumesApi
 
 
 class ControlApi(Machine):
@@ -36,23 +36,23 @@ class ControlApi(Machine):
         self.node = node
         self.store = store
         apis = (
-            Services(store),
-            Nodes(store, members, can_remove, reachable),
-            Tasks(store),
-            Networks(store, node),
-            Files(store),
-            Clusters(store),
-            Volumes(store),
+            ServicesApi(store),
+            NodesApi(store, members, can_remove, reachable),
+            TasksApi(store),
+            NetworksApi(store, node),
+            SecretsAndConfigsApi(store),
+            ClustersApi(store),
+            VolumesApi(store),
             ResourceAllocator(store),
-            Listing(store),
+            ListingApi(store),
         )
-        self._serve: Serves = {}
+        self._handlers: RequestHandlers = {}
         for api in apis:
-            self._serve |= api.serve
+            self._handlers |= api.serve
 
     def read(self, request: Any) -> Any:
         """Answer a read-only request without recording any event. Raise `ApiError` if it fails."""
-        result = self._serve[type(request)](request, None)  # type: ignore[arg-type]
+        result = self._handlers[type(request)](request, None)  # type: ignore[arg-type]
         assert not isinstance(result, Generator), f"{request!r} is not a read"
         return result
 
@@ -62,7 +62,7 @@ class ControlApi(Machine):
 
     def _answer(self, call: Call, out: Outbox) -> Generator[Any, Any, None]:
         request = call.request.request if type(call.request) is m.Forwarded else call.request
-        handler = self._serve.get(type(request))
+        handler = self._handlers.get(type(request))
         try:
             if handler is None:
                 raise ApiError("Unimplemented", f"unknown method {type(request).__name__}")

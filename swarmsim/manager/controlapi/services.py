@@ -15,15 +15,15 @@ from ...machine import Outbox
 from ...store.memory_store import MemoryStore
 from ...store.transaction import NameConflictError
 from .. import validation
-from .lookup import Serves, find, invalid_argument, still
+from .lookup import RequestHandlers, find, invalid_argument, refetch
 
-Serving = Generator[Any, Any, Any]
+PendingResponse = Generator[Any, Any, Any]
 
 
-class Services:
+class ServicesApi:
     def __init__(self, store: MemoryStore) -> None:
         self.store = store
-        self.serve: Serves = {
+        self.serve: RequestHandlers = {
             m.CreateService: self.create,
             m.UpdateService: self.update,
             m.RemoveService: self.remove,
@@ -31,7 +31,7 @@ class Services:
             m.ListServiceStatuses: self.statuses,
         }
 
-    def create(self, request: m.CreateService, out: Outbox) -> Serving:
+    def create(self, request: m.CreateService, out: Outbox) -> PendingResponse:
         spec = request.spec
         validation.check_service_spec(spec)
         self._check_networks(spec)
@@ -63,7 +63,7 @@ class Services:
         if validation.needs_ingress(spec) and not any(n.spec.ingress for n in self.store.networks.values()):
             raise ApiError("FailedPrecondition", "service needs ingress network, but no ingress network is present")
 
-    def update(self, request: m.UpdateService, out: Outbox) -> Serving:
+    def update(self, request: m.UpdateService, out: Outbox) -> PendingResponse:
         spec, version = request.spec, request.version
         if not request.service_id or version is None or (spec is None and not request.rollback):
             raise invalid_argument()
@@ -75,7 +75,7 @@ class Services:
             validation.check_port_conflicts(spec, service.id, self.store.services.values())
 
         def change(tx: Any) -> Service:
-            current: Service = still(tx, Service, service.id, request.service_id)
+            current: Service = refetch(tx, Service, service.id, request.service_id)
             if spec is not None:
                 validation.check_references(spec, tx)
                 validation.check_update(current.spec, spec)
@@ -83,19 +83,19 @@ class Services:
                 new = rolled_back(current, tx.now)
             else:
                 assert spec is not None, "neither a rollback nor a spec"
-                new = updated(current, spec, version)
+                new = with_new_spec(current, spec, version)
             self._check_ingress(new.spec)
-            written: Service = tx.update(_run_again(new, tx.now).evolve(version=version))
+            written: Service = tx.update(_next_job_iteration(new, tx.now).evolve(version=version))
             return written
 
         return (yield out.update(change))
 
-    def remove(self, request: m.RemoveService, out: Outbox) -> Serving:
+    def remove(self, request: m.RemoveService, out: Outbox) -> PendingResponse:
         """Delete the service immediately. The orchestrators clean up its tasks later."""
         service = find(self.store, Service, request.service_id)
 
         def change(tx: Any) -> None:
-            still(tx, Service, service.id, request.service_id)
+            refetch(tx, Service, service.id, request.service_id)
             tx.delete(Service, service.id)
 
         return (yield out.update(change))
@@ -117,10 +117,10 @@ class Services:
         if service is None:
             return m.ServiceStatus(id, 0, running)
         completed = sum(t.status.state is TaskState.COMPLETE for t in tasks) if validation.is_job(service.spec) else 0
-        return m.ServiceStatus(id, _desired(service, tasks), running, completed)
+        return m.ServiceStatus(id, _desired_task_count(service, tasks), running, completed)
 
 
-def _desired(service: Service, tasks: list[Task]) -> int:
+def _desired_task_count(service: Service, tasks: list[Task]) -> int:
     match service.spec.mode:
         case Replicated(replicas):
             return replicas
@@ -133,7 +133,7 @@ def _desired(service: Service, tasks: list[Task]) -> int:
             return sum(t.desired_state is TaskState.COMPLETE for t in unfinished)
 
 
-def updated(current: Service, spec: ServiceSpec, version: int) -> Service:
+def with_new_spec(current: Service, spec: ServiceSpec, version: int) -> Service:
     """Return the service with a new spec at the caller's `version`, keeping the old spec for a rollback."""
     return current.evolve(
         previous_spec=current.spec,
@@ -157,7 +157,7 @@ def rolled_back(current: Service, now: int) -> Service:
     )
 
 
-def _run_again(service: Service, now: int) -> Service:
+def _next_job_iteration(service: Service, now: int) -> Service:
     """Start a new iteration if the service is a job, because any update runs a job again."""
     if service.job_iteration is None:
         return service

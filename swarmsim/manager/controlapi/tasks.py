@@ -9,13 +9,13 @@ from ...api import messages as m
 from ...api.objects import Task
 from ...machine import Outbox
 from ...store.memory_store import MemoryStore
-from .lookup import Serves, find, still
+from .lookup import RequestHandlers, find, refetch
 
 
-class Tasks:
+class TasksApi:
     def __init__(self, store: MemoryStore) -> None:
         self.store = store
-        self.serve: Serves = {m.GetTask: self.get, m.RemoveTask: self.remove}
+        self.serve: RequestHandlers = {m.GetTask: self.get, m.RemoveTask: self.remove}
 
     def get(self, request: m.GetTask, out: Outbox) -> Task:
         task: Task = find(self.store, Task, request.task_id)
@@ -25,7 +25,7 @@ class Tasks:
         task: Task = find(self.store, Task, request.task_id)
 
         def change(tx: Any) -> None:
-            still(tx, Task, task.id, request.task_id)
+            refetch(tx, Task, task.id, request.task_id)
             tx.delete(Task, task.id)
 
         return (yield out.update(change))

@@ -17,9 +17,9 @@ from ...api.specs import VolumeSpec
 from ...errors import ApiError
 from ...machine import Outbox
 from ...store.memory_store import MemoryStore
-from .lookup import Serves, find, invalid_argument, still
+from .lookup import RequestHandlers, find, invalid_argument, refetch
 
-Serving = Generator[Any, Any, Any]
+PendingResponse = Generator[Any, Any, Any]
 
 #: The fields that cannot be updated and their names in error messages, in the order in which they are checked.
 IMMUTABLE = {
@@ -33,17 +33,17 @@ IMMUTABLE = {
 }
 
 
-class Volumes:
+class VolumesApi:
     def __init__(self, store: MemoryStore) -> None:
         self.store = store
-        self.serve: Serves = {
+        self.serve: RequestHandlers = {
             m.CreateVolume: self.create,
             m.UpdateVolume: self.update,
             m.RemoveVolume: self.remove,
             m.GetVolume: self.get,
         }
 
-    def create(self, request: m.CreateVolume, out: Outbox) -> Serving:
+    def create(self, request: m.CreateVolume, out: Outbox) -> PendingResponse:
         spec = check_volume_spec(request.spec)
         id = new_id(out.rng)
 
@@ -57,14 +57,14 @@ class Volumes:
 
         return (yield out.update(change))
 
-    def update(self, request: m.UpdateVolume, out: Outbox) -> Serving:
+    def update(self, request: m.UpdateVolume, out: Outbox) -> PendingResponse:
         spec, version = request.spec, request.version
         if not request.volume_id or version is None or spec is None:
             raise invalid_argument()
         existing: Volume = find(self.store, Volume, request.volume_id)
 
         def change(tx: Any) -> Volume:
-            volume: Volume = still(tx, Volume, existing.id, request.volume_id)
+            volume: Volume = refetch(tx, Volume, existing.id, request.volume_id)
             for name, api_name in IMMUTABLE.items():
                 if getattr(spec, name) != getattr(volume.spec, name):
                     raise invalid_argument(f"{api_name} cannot be updated")
@@ -74,11 +74,11 @@ class Volumes:
 
         return (yield out.update(change))
 
-    def remove(self, request: m.RemoveVolume, out: Outbox) -> Serving:
+    def remove(self, request: m.RemoveVolume, out: Outbox) -> PendingResponse:
         existing: Volume = find(self.store, Volume, request.volume_id)
 
         def change(tx: Any) -> None:
-            volume: Volume = still(tx, Volume, existing.id, request.volume_id)
+            volume: Volume = refetch(tx, Volume, existing.id, request.volume_id)
             if request.force:
                 tx.delete(Volume, volume.id)
             elif volume.publish_status:

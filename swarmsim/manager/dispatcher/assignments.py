@@ -17,7 +17,7 @@ from ...api.messages import AssignmentsMessage
 from ...api.objects import Config, Secret, Task, Volume, VolumePublishStatus
 from ...api.states import PublishState, TaskState
 from ...store.memory_store import MemoryStore
-from ..drivers import NO_DRIVERS, DriverError, SecretDrivers, value_of
+from ..drivers import NO_DRIVERS, DriverError, SecretDrivers, fetch_secret_value
 
 ASSIGNED, RUNNING = TaskState.ASSIGNED, TaskState.RUNNING
 
@@ -32,15 +32,15 @@ class AssignmentSet:
         self._node_id = node_id
         self._drivers = drivers
         self._tasks: dict[str, Task] = {}
-        self._needs: dict[str, list[Dependency]] = {}  # task ID -> its dependencies when it was added
+        self._task_dependencies: dict[str, list[Dependency]] = {}  # task ID -> its dependencies when it was added
         self._users: dict[Dependency, dict[str, None]] = {}  # dependency -> tasks (and volumes) that use it
-        self._given: dict[Dependency, Secret] = {}  # values from secret drivers, until they are sent
+        self._driver_secrets: dict[Dependency, Secret] = {}  # values from secret drivers, until they are sent
         self._volumes: dict[str, PublishState] = {}  # the volumes that were sent to the node
-        self._volume_news: dict[str, tuple[VolumeAssignment, bool]] = {}  # True to send, False to remove
+        self._volume_changes: dict[str, tuple[VolumeAssignment, bool]] = {}  # True to send, False to remove
         self._sequence = 0
         self._results_in = ""  # the previous message's ID, which is empty before the first message
-        self._changed: dict[str, tuple[Task | None, int]] = {}  # (task or None if removed, causing event)
-        self._new: dict[Dependency, bool] = {}  # True to send, False to remove
+        self._task_changes: dict[str, tuple[Task | None, int]] = {}  # (task or None if removed, causing event)
+        self._dependency_changes: dict[Dependency, bool] = {}  # True to send, False to remove
         self.modifications = 0  # the number of changes since the last message, even if they cancel out
 
     def add_or_update(self, task: Task, cause: int) -> bool:
@@ -57,8 +57,8 @@ class AssignmentSet:
         if previous is not None and task.status.state > ASSIGNED and _equal_stable(previous, task):
             return self._release(task) if task.status.state > RUNNING else False
         if previous is None and task.status.state <= RUNNING:
-            self._use(task)
-        self._changed[task.id] = (task, cause)
+            self._add_dependencies(task)
+        self._task_changes[task.id] = (task, cause)
         return True
 
     def remove(self, task: Task, cause: int) -> bool:
@@ -66,8 +66,8 @@ class AssignmentSet:
         if self._tasks.pop(task.id, None) is None:
             return False
         self._release(task)
-        self._needs.pop(task.id, None)
-        self._changed[task.id] = (None, cause)
+        self._task_dependencies.pop(task.id, None)
+        self._task_changes[task.id] = (None, cause)
         self.modifications += 1
         return True
 
@@ -82,57 +82,57 @@ class AssignmentSet:
                     dependencies.append((kind, reference.id or obj.id))
         return dependencies
 
-    def _use(self, task: Task) -> None:
+    def _add_dependencies(self, task: Task) -> None:
         """Register the task as a user of each dependency, and send those that exist (`addTaskDependencies`)."""
         keys: list[Dependency] = []
         for key in self._dependencies(task):
             secret: Secret | None = self._store.secrets.get(key[1]) if key[0] is Secret else None
             keys.append(key)
             if secret is None:
-                self._use_one(key, task.id)
+                self._add_user(key, task.id)
                 continue
             self._users.setdefault(key, {})[task.id] = None
-            key_to_send = key if secret.spec.driver is None else self._ask_driver(secret, task)
+            key_to_send = key if secret.spec.driver is None else self._fetch_from_driver(secret, task)
             if key_to_send is not None:
-                self._new[key_to_send] = True
+                self._dependency_changes[key_to_send] = True
                 if key_to_send != key:
                     self._users[key_to_send] = {task.id: None}
                     keys.append(key_to_send)
         if keys:
-            self._needs[task.id] = keys
+            self._task_dependencies[task.id] = keys
 
-    def _use_one(self, key: Dependency, user: str) -> None:
+    def _add_user(self, key: Dependency, user: str) -> None:
         users = self._users.setdefault(key, {})
         if not users and self._store.get(*key) is not None:
-            self._new[key] = True
+            self._dependency_changes[key] = True
         users[user] = None
 
-    def _ask_driver(self, secret: Secret, task: Task) -> Dependency | None:
+    def _fetch_from_driver(self, secret: Secret, task: Task) -> Dependency | None:
         """Get the secret's value for a task from its driver (`assignSecret`). Return its key, or None on failure.
 
         A value that must not be reused gets its own ID, `<secret ID>.<task ID>`.
         """
         try:
-            value = value_of(secret, task, self._drivers)
+            value = fetch_secret_value(secret, task, self._drivers)
         except DriverError:
             return None
         id = f"{secret.id}.{task.id}" if value.do_not_reuse else secret.id
         spec = replace(secret.spec, data=value.data)
-        self._given[Secret, id] = secret.evolve(id=id, spec=spec, internal=value.do_not_reuse)
+        self._driver_secrets[Secret, id] = secret.evolve(id=id, spec=spec, internal=value.do_not_reuse)
         return Secret, id
 
     def _release(self, task: Task) -> bool:
         """Remove each dependency that has no other user, even if it was never sent (`releaseTaskDependencies`)."""
-        keys = self._needs.get(task.id) or self._dependencies(task)
-        return sum([self._release_one(key, task.id) for key in keys]) > 0
+        keys = self._task_dependencies.get(task.id) or self._dependencies(task)
+        return sum([self._remove_user(key, task.id) for key in keys]) > 0
 
-    def _release_one(self, key: Dependency, user: str) -> bool:
+    def _remove_user(self, key: Dependency, user: str) -> bool:
         users = self._users.get(key, {})
         users.pop(user, None)
         if users:
             return False
         self._users.pop(key, None)
-        self._new[key] = False
+        self._dependency_changes[key] = False
         return True
 
     # -- cluster volumes --
@@ -152,12 +152,12 @@ class AssignmentSet:
             if previous is None:
                 return False
             del self._volumes[volume.id]
-            return sum([self._release_one(key, volume.id) for key in secrets]) > 0
+            return sum([self._remove_user(key, volume.id) for key in secrets]) > 0
         self._volumes[volume.id] = status.state
         for key in secrets:
             if key[1] in self._store.secrets:
-                self._use_one(key, volume.id)
-        self._volume_news[volume.id] = (_assignment(volume, status), status.state is PublishState.PUBLISHED)
+                self._add_user(key, volume.id)
+        self._volume_changes[volume.id] = (_assignment(volume, status), status.state is PublishState.PUBLISHED)
         return True
 
     def message(self, complete: bool) -> AssignmentsMessage:
@@ -165,11 +165,11 @@ class AssignmentSet:
         applies_to, self._sequence = self._results_in, self._sequence + 1
         self._results_in = str(self._sequence)
         self.modifications = 0
-        changed, self._changed = self._changed, {}
-        new, self._new = self._new, {}
+        changed, self._task_changes = self._task_changes, {}
+        new, self._dependency_changes = self._dependency_changes, {}
         tables: Any = self._store.tables
-        driver_secrets, self._given = self._given, {}
-        volumes, self._volume_news = self._volume_news, {}
+        driver_secrets, self._driver_secrets = self._driver_secrets, {}
+        volumes, self._volume_changes = self._volume_changes, {}
         sent = [driver_secrets.get(key) or tables[key[0]].get(key[1]) for key, add in new.items() if add]
         return AssignmentsMessage(
             complete,

@@ -12,7 +12,7 @@ from typing import Any
 from ...api.objects import Node, NodeDescription, NodeStatus, Task, TaskStatus, Volume
 from ...api.states import NodeState, PublishState, TaskState
 
-Change = Callable[[Any], None]
+BatchCallback = Callable[[Any], None]
 
 MOVED_TO_UNKNOWN = 'Node moved to "unknown" state due to leadership change in cluster'
 
@@ -28,7 +28,7 @@ class NodeUpdate:
     addr: str = ""
 
 
-def node_change(id: str, update: NodeUpdate) -> Change:
+def node_change(id: str, update: NodeUpdate) -> BatchCallback:
     def change(tx: Any) -> None:
         node: Node | None = tx.get(Node, id)
         if node is None:
@@ -39,7 +39,7 @@ def node_change(id: str, update: NodeUpdate) -> Change:
     return change
 
 
-def unknown_change(node_id: str) -> Change:
+def unknown_change(node_id: str) -> BatchCallback:
     """Mark a node UNKNOWN after a change of leader, unless it is DOWN (`markNodesUnknown`)."""
 
     def change(tx: Any) -> None:
@@ -51,7 +51,7 @@ def unknown_change(node_id: str) -> Change:
     return change
 
 
-def status_change(task_id: str, status: TaskStatus, cause: int, leader: str) -> Change:
+def status_change(task_id: str, status: TaskStatus, cause: int, leader: str) -> BatchCallback:
     """Store a task's reported status, unless it is unchanged or has an earlier state than the stored one."""
 
     def change(tx: Any) -> None:
@@ -68,7 +68,7 @@ def status_change(task_id: str, status: TaskStatus, cause: int, leader: str) -> 
     return change
 
 
-def unpublished_change(volume_id: str, nodes: tuple[str, ...]) -> Change:
+def unpublished_change(volume_id: str, nodes: tuple[str, ...]) -> BatchCallback:
     """Record that nodes have released a volume, so that the CSI manager can unpublish it (`processUpdates`)."""
 
     def change(tx: Any) -> None:
@@ -83,7 +83,7 @@ def unpublished_change(volume_id: str, nodes: tuple[str, ...]) -> Change:
     return change
 
 
-def orphaned_change(task_id: str) -> Change:
+def orphaned_change(task_id: str) -> BatchCallback:
     """Set an active task's state to ORPHANED. Any other task is rewritten unchanged (`moveTasksToOrphaned`)."""
 
     def change(tx: Any) -> None:

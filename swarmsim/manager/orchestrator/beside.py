@@ -20,7 +20,7 @@ from .restart import task_name
 from .update import shut_down
 from .waiting import Work
 
-POLL: Micros = 1_000_000  # how often `move` checks whether the replacement is running
+MOVE_POLL_INTERVAL: Micros = 1_000_000  # how often `move` checks whether the replacement is running
 
 
 class Orchestrator(EventLoop):
@@ -57,7 +57,7 @@ class Orchestrator(EventLoop):
         if not moved:
             return None
         name = task_name(task, self.store.nodes.get(task.node_id))
-        out.emit(RestartScheduled(task.id, moved[0].id, name, 0, moved_by(type(self))))
+        out.emit(RestartScheduled(task.id, moved[0].id, name, 0, move_reason(type(self))))
         while True:
             current: Task | None = self.store.tasks.get(moved[0].id)
             if (
@@ -66,9 +66,9 @@ class Orchestrator(EventLoop):
                 or current.desired_state > TaskState.RUNNING
             ):
                 return current
-            yield out.sleep(POLL)
+            yield out.sleep(MOVE_POLL_INTERVAL)
 
 
-def moved_by(cls: type) -> str:
+def move_reason(cls: type) -> str:
     """Return the `reason` for the event that records a move by this class."""
     return f"moved by {cls.__name__}"

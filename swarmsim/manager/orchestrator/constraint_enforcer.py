@@ -25,7 +25,7 @@ class ConstraintEnforcer(Enforcer):
     message = MESSAGE
     error = ERROR
 
-    def _evicted_by(self, node: Node, /) -> list[Task]:
+    def _tasks_to_evict(self, node: Node, /) -> list[Task]:
         """Return the tasks that no longer fit the node (`rejectNoncompliantTasks`).
 
         Tasks are checked in the order of their random IDs, and each task that stays uses up some of the node's
@@ -35,14 +35,14 @@ class ConstraintEnforcer(Enforcer):
         if node.spec.availability is not Availability.ACTIVE:
             return []  # the orchestrators handle drained nodes, and paused nodes keep their tasks
         offered = node.description.resources if node.description else NO_RESOURCES
-        cpus, memory, free = offered.nano_cpus, offered.memory_bytes, generic.free(offered.generic)
-        tasks = [task for task in self.store.tasks_on_node(node.id) if _is_here(task)]
+        cpus, memory, free = offered.nano_cpus, offered.memory_bytes, generic.all_free(offered.generic)
+        tasks = [task for task in self.store.tasks_on_node(node.id) if _is_active(task)]
         misplaced: set[str] = set()
         for task in by_id(tasks):
             reserved = task.spec.resources.reservations if task.spec.resources else NO_RESOURCES
-            if not self._suits(task, node) or reserved.memory_bytes > memory or reserved.nano_cpus > cpus:
+            if not self._meets_constraints(task, node) or reserved.memory_bytes > memory or reserved.nano_cpus > cpus:
                 misplaced.add(task.id)
-            elif any(not _has(free, held) for held in task.assigned_generic):
+            elif any(not _is_available(free, held) for held in task.assigned_generic):
                 misplaced.add(task.id)
                 break
             else:
@@ -51,7 +51,7 @@ class ConstraintEnforcer(Enforcer):
                 generic.consume(free, task.assigned_generic)
         return [task for task in tasks if task.id in misplaced]
 
-    def _suits(self, task: Task, node: Node) -> bool:
+    def _meets_constraints(self, task: Task, node: Node) -> bool:
         """Check the node against the service's current constraints, because the task's own may be outdated."""
         service: Service | None = self.store.services.get(task.service_id)
         placement: Placement | None = service.spec.task.placement if service is not None else task.spec.placement
@@ -61,12 +61,12 @@ class ConstraintEnforcer(Enforcer):
         return task.desired_state <= TaskState.COMPLETE
 
 
-def _is_here(task: Task) -> bool:
+def _is_active(task: Task) -> bool:
     is_desired = TaskState.ASSIGNED <= task.desired_state <= TaskState.COMPLETE
     return is_desired and task.status.state < TaskState.COMPLETE
 
 
-def _has(free: generic.Free, held: GenericResource) -> bool:
+def _is_available(free: generic.FreeResources, held: GenericResource) -> bool:
     """Return whether the node still offers the task's generic resource: the full count, or every name."""
     offered = free.get(held.kind)
     if offered is None:

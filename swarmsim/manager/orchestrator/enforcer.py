@@ -16,7 +16,7 @@ from ...api.states import TaskState
 from ...machine import Address, Handler, Machine, Outbox
 from ...store import MemoryStore, Transaction
 from ...store.actions import UPDATE
-from .task import StoreChange, write
+from .task import StoreChange, commit_changes
 from .waiting import Work
 
 
@@ -37,7 +37,7 @@ class Enforcer(Machine):
         self.store = store
 
     @abstractmethod
-    def _evicted_by(self, obj: Any, /) -> list[Task]:
+    def _tasks_to_evict(self, obj: Any, /) -> list[Task]:
         """Return the tasks whose requirements the object no longer meets."""
 
     @abstractmethod
@@ -46,7 +46,7 @@ class Enforcer(Machine):
 
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
         watched = list(self.store.tables[self.watched].values())
-        return self._evict([Eviction(t, out.cause) for obj in watched for t in self._evicted_by(obj)], out)
+        return self._evict([Eviction(t, out.cause) for obj in watched for t in self._tasks_to_evict(obj)], out)
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
         assert isinstance(message, Committed), f"an enforcer got {message!r}"
@@ -54,13 +54,15 @@ class Enforcer(Machine):
             Eviction(task, change.cause)
             for change in message.changes
             if type(change.new) is self.watched and change.kind is UPDATE
-            for task in self._evicted_by(change.new)
+            for task in self._tasks_to_evict(change.new)
         ]
         return self._evict(evictions, out) if evictions else None
 
     def _evict(self, evictions: list[Eviction], out: Outbox) -> Work:
         if evictions:
-            yield from write([self._reject(task.id, cause) for task, cause in evictions], evictions[0].cause, out)
+            yield from commit_changes(
+                [self._reject(task.id, cause) for task, cause in evictions], evictions[0].cause, out
+            )
 
     def _reject(self, task_id: str, cause: int) -> StoreChange:
         def change(tx: Transaction) -> None:

@@ -18,7 +18,7 @@ from ...store import MemoryStore
 from ...store.actions import Change
 from .restart import RestartSupervisor
 from .update import Updater, UpdateSupervisor
-from .waiting import Work, carry
+from .waiting import Work, run_with_signals
 
 
 class EventLoop(Machine):
@@ -46,7 +46,7 @@ class EventLoop(Machine):
 
     # -- incoming events --
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
-        self._carry_out(self.begin(out), out)
+        self._start_loop(self.begin(out), out)
         return None
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
@@ -57,25 +57,25 @@ class EventLoop(Machine):
         # rolls back the update. However, an updater with an earlier failure still to evaluate goes before the loop.
         updater_first: Container[str] = ()
         if self.updates.updates:
-            updater_first = self.updates.with_unjudged_failures(map(_service_of, message.changes))
+            updater_first = self.updates.with_pending_failures(map(_service_of, message.changes))
         if updater_first:
             for change in message.changes:
                 if _service_of(change) in updater_first:
                     self.updates.follow(change, out)
-        self._take_up(message.changes, out)
+        self._handle_or_queue(message.changes, out)
         if self.updates.updates:
             for change in message.changes:
                 if _service_of(change) not in updater_first:
                     self.updates.follow(change, out)
         return None
 
-    def _take_up(self, changes: tuple[Change, ...], out: Outbox) -> None:
+    def _handle_or_queue(self, changes: tuple[Change, ...], out: Outbox) -> None:
         if self._busy:
             self._backlog.append(changes)
             return
         work = self.handle(changes, out)
         if work is not None:
-            self._carry_out(work, out)
+            self._start_loop(work, out)
 
     def on_timer(self, name: Any, out: Outbox) -> Handler:
         if name[0] == "start":
@@ -85,9 +85,9 @@ class EventLoop(Machine):
         return None
 
     # -- the loop --
-    def _carry_out(self, work: Work | None, out: Outbox) -> None:
+    def _start_loop(self, work: Work | None, out: Outbox) -> None:
         self._busy = True
-        out.start(carry(self._loop(work, out), out))
+        out.start(run_with_signals(self._loop(work, out), out))
 
     def _loop(self, work: Work | None, out: Outbox) -> Work:
         if work is not None:

@@ -18,25 +18,25 @@ from ...store import MemoryStore, Transaction
 from ...store.actions import REMOVE, UPDATE, Change
 from ..scheduler.spread import map_order
 from .event_loop import EventLoop
-from .restart import tell
+from .restart import emit_events
 from .slot import Slot
 from .task import (
     StoreChange,
+    commit_changes,
     constraints_of,
-    delete,
+    delete_task,
     is_global,
-    is_invalid,
+    is_invalid_node,
     is_task_dirty,
-    move_to,
     new_task,
+    set_desired_state,
     set_service_tasks_remove,
-    write,
 )
 from .task_init import check_tasks
 from .waiting import Work
 
 
-class Known(NamedTuple):
+class GlobalService(NamedTuple):
     """A global service and its parsed constraints."""
 
     service: Service
@@ -47,7 +47,7 @@ class GlobalOrchestrator(EventLoop):
     def __init__(self, node: str, store: MemoryStore) -> None:
         super().__init__(node, store)
         self.nodes: dict[str, Node] = {}  # the nodes that are neither drained nor down
-        self.services: dict[str, Known] = {}
+        self.services: dict[str, GlobalService] = {}
         self._to_restart: dict[str, int] = {}  # task ID -> causing event
 
     # -- starting --
@@ -70,19 +70,19 @@ class GlobalOrchestrator(EventLoop):
         """Shut down a task on an invalid node, and queue a restart for one that ended (global.go `FixTask`)."""
         if task.desired_state > TaskState.RUNNING:
             return None
-        if is_invalid(self.nodes.get(task.node_id)):
-            return move_to(task.id, TaskState.SHUTDOWN, out.cause)
+        if is_invalid_node(self.nodes.get(task.node_id)):
+            return set_desired_state(task.id, TaskState.SHUTDOWN, out.cause)
         self._check_task(task, out.cause)
         return None
 
     def _remember_node(self, node: Node) -> None:
-        if is_invalid(node):
+        if is_invalid_node(node):
             self.nodes.pop(node.id, None)
         else:
             self.nodes[node.id] = node
 
-    def _remember_service(self, service: Service) -> Known:
-        tracked = self.services[service.id] = Known(service, constraints_of(service.spec.task.placement))
+    def _remember_service(self, service: Service) -> GlobalService:
+        tracked = self.services[service.id] = GlobalService(service, constraints_of(service.spec.task.placement))
         return tracked
 
     def _check_task(self, task: Task, cause: int) -> bool:
@@ -95,10 +95,10 @@ class GlobalOrchestrator(EventLoop):
 
     # -- commits --
     def handle(self, changes: tuple[Change, ...], out: Outbox) -> Work | None:
-        relevant = [change for change in changes if self._concerns(change)]
-        return self._work(relevant, out) if relevant else None
+        relevant = [change for change in changes if self._is_relevant(change)]
+        return self._process_changes(relevant, out) if relevant else None
 
-    def _concerns(self, change: Change) -> bool:
+    def _is_relevant(self, change: Change) -> bool:
         obj = change.new
         if type(obj) is Service:
             return is_global(obj)
@@ -107,7 +107,7 @@ class GlobalOrchestrator(EventLoop):
         ended = type(obj) is Task and change.kind is UPDATE and obj.status.state > TaskState.RUNNING
         return ended and obj.desired_state <= TaskState.RUNNING
 
-    def _work(self, changes: list[Change], out: Outbox) -> Work:
+    def _process_changes(self, changes: list[Change], out: Outbox) -> Work:
         for change in changes:
             out.cause = change.cause
             if type(change.new) is Service:
@@ -130,17 +130,19 @@ class GlobalOrchestrator(EventLoop):
     def _node_changed(self, change: Change, out: Outbox) -> Work:
         node: Node = change.new
         if change.kind is REMOVE:
-            yield from write([delete(t.id, change.cause) for t in self._tasks_on(node)], change.cause, out)
+            yield from commit_changes(
+                [delete_task(t.id, change.cause) for t in self._tasks_on(node)], change.cause, out
+            )
             self.nodes.pop(node.id, None)
             return
         self._remember_node(node)
-        yield from write(self._reconcile_node(node, change.cause, out), change.cause, out)
+        yield from commit_changes(self._reconcile_node(node, change.cause, out), change.cause, out)
 
     def _tasks_on(self, node: Node) -> list[Task]:
         return [task for task in self.store.tasks_on_node(node.id) if task.service_id in self.services]
 
     # -- one service on all nodes --
-    def _reconcile_service(self, tracked: Known, cause: int, out: Outbox) -> Work:
+    def _reconcile_service(self, tracked: GlobalService, cause: int, out: Outbox) -> Work:
         """Add, update or shut down the service's task on every node (global.go `reconcileServices`)."""
         service = tracked.service
         out.cause = cause
@@ -150,16 +152,16 @@ class GlobalOrchestrator(EventLoop):
         for node in map_order(list(self.nodes.values()), out.rng):
             tasks = live.pop(node.id, [])
             if not node_matches(tracked.constraints, node):
-                changes += _shutdowns(tasks, cause)
+                changes += _shut_down_tasks(tasks, cause)
             elif node.spec.availability is Availability.PAUSE:
                 continue  # tasks are neither added nor updated on a paused node
             elif tasks:
                 to_update.append(tasks)
             else:
-                changes.append(self._addition(service, node, cause, out))
+                changes.append(self._add_task(service, node, cause, out))
         for tasks in live.values():  # these are on nodes that are drained, down or deleted
-            changes += _shutdowns(tasks, cause)
-        yield from write(changes, cause, out)
+            changes += _shut_down_tasks(tasks, cause)
+        yield from commit_changes(changes, cause, out)
         if to_update:
             yield from self.updates.update(service, to_update, out)
 
@@ -170,7 +172,7 @@ class GlobalOrchestrator(EventLoop):
         live = {node_id: self.restarts.updatable(slot, service) for node_id, slot in by_node.items()}
         return {node_id: slot for node_id, slot in live.items() if slot}
 
-    def _addition(self, service: Service, node: Node, cause: int, out: Outbox) -> StoreChange:
+    def _add_task(self, service: Service, node: Node, cause: int, out: Outbox) -> StoreChange:
         id = new_id(out.rng)
 
         def change(tx: Transaction) -> None:
@@ -182,22 +184,22 @@ class GlobalOrchestrator(EventLoop):
     # -- all services on one node --
     def _reconcile_node(self, node: Node, cause: int, out: Outbox) -> list[StoreChange]:
         """Reconcile one node. Outdated tasks are replaced without a rolling update (global.go `reconcileOneNode`)."""
-        if is_invalid(node):
-            return _shutdowns(self._tasks_on(node), cause)
+        if is_invalid_node(node):
+            return _shut_down_tasks(self._tasks_on(node), cause)
         if node.spec.availability is Availability.PAUSE:
             return []
         changes: list[StoreChange] = []
         for service, constraints in map_order(list(self.services.values()), out.rng):
             if node_matches(constraints, node):
-                changes += self._reconcile_on(node, service, cause, out)
+                changes += self._reconcile_slot(node, service, cause, out)
         return changes
 
-    def _reconcile_on(self, node: Node, service: Service, cause: int, out: Outbox) -> list[StoreChange]:
+    def _reconcile_slot(self, node: Node, service: Service, cause: int, out: Outbox) -> list[StoreChange]:
         tasks = self.restarts.updatable(self.store.tasks_in_slot((service.id, node.id)), service)
         clean = [task for task in tasks if not is_task_dirty(service, task, node)]
         kept = by_id(clean)[:1]
-        changes = [] if kept else [self._addition(service, node, cause, out)]
-        return changes + _shutdowns([task for task in tasks if task not in kept], cause)
+        changes = [] if kept else [self._add_task(service, node, cause, out)]
+        return changes + _shut_down_tasks([task for task in tasks if task not in kept], cause)
 
     # -- restarts --
     def _restart_tasks(self, out: Outbox) -> Work:
@@ -207,8 +209,8 @@ class GlobalOrchestrator(EventLoop):
         waiting, self._to_restart = self._to_restart, {}
         events: list[tuple[int, Any]] = []
         order = map_order(list(waiting.items()), out.rng)
-        yield from write([self._restart(id, cause, events, out) for id, cause in order], order[0][1], out)
-        tell(events, out)
+        yield from commit_changes([self._restart(id, cause, events, out) for id, cause in order], order[0][1], out)
+        emit_events(events, out)
 
     def _restart(self, task_id: str, cause: int, events: list[tuple[int, Any]], out: Outbox) -> StoreChange:
         """Return a change that restarts a task, or only shuts it down if its node is paused or no longer matches."""
@@ -226,5 +228,9 @@ class GlobalOrchestrator(EventLoop):
         return self.restarts.attempt(task_id, service_of, cause, events, out)
 
 
-def _shutdowns(tasks: list[Task], cause: int) -> list[StoreChange]:
-    return [move_to(task.id, TaskState.SHUTDOWN, cause) for task in tasks if task.desired_state < TaskState.SHUTDOWN]
+def _shut_down_tasks(tasks: list[Task], cause: int) -> list[StoreChange]:
+    return [
+        set_desired_state(task.id, TaskState.SHUTDOWN, cause)
+        for task in tasks
+        if task.desired_state < TaskState.SHUTDOWN
+    ]

@@ -18,9 +18,18 @@ from ...store import MemoryStore, Transaction
 from ...store.actions import REMOVE, Change
 from ..scheduler.spread import map_order
 from .event_loop import EventLoop
-from .restart import tell
+from .restart import emit_events
 from .slot import Slot, by_slot, shuffled, survivors_first
-from .task import StoreChange, delete, is_invalid, is_replicated, move_to, new_task, set_service_tasks_remove, write
+from .task import (
+    StoreChange,
+    commit_changes,
+    delete_task,
+    is_invalid_node,
+    is_replicated,
+    new_task,
+    set_desired_state,
+    set_service_tasks_remove,
+)
 from .task_init import check_tasks
 from .waiting import Work
 
@@ -30,7 +39,7 @@ class ReplicatedOrchestrator(EventLoop):
         super().__init__(node, store)
         self._to_restart: dict[str, int] = {}  # task ID -> causing event
         self._to_reconcile: dict[str, tuple[Service, int]] = {}
-        self._removed: list[tuple[str, int]] = []
+        self._removed_services: list[tuple[str, int]] = []
 
     # -- starting --
     def begin(self, out: Outbox) -> Work:
@@ -58,7 +67,7 @@ class ReplicatedOrchestrator(EventLoop):
                 self._note_service(change)
             elif kind is Node:
                 self._note_node(change)
-        return self._tick(out) if self._to_restart or self._to_reconcile or self._removed else None
+        return self._tick(out) if self._to_restart or self._to_reconcile or self._removed_services else None
 
     def _note_service(self, change: Change) -> None:
         service: Service = change.new
@@ -66,7 +75,7 @@ class ReplicatedOrchestrator(EventLoop):
             return
         if change.kind is REMOVE:
             self._to_reconcile.pop(service.id, None)
-            self._removed.append((service.id, change.cause))
+            self._removed_services.append((service.id, change.cause))
         else:
             self._to_reconcile[service.id] = (service, change.cause)
 
@@ -86,18 +95,18 @@ class ReplicatedOrchestrator(EventLoop):
         if task.desired_state > task_state.RUNNING:
             return
         if task.status.state <= task_state.RUNNING:
-            if not task.node_id or not is_invalid(self.store.nodes.get(task.node_id)):
+            if not task.node_id or not is_invalid_node(self.store.nodes.get(task.node_id)):
                 return
         if is_replicated(self.store.services.get(task.service_id)):
             self._to_restart.setdefault(task.id, cause)
 
     def _note_node(self, change: Change) -> None:
         node: Node = change.new
-        if change.kind is not REMOVE and not is_invalid(node):
+        if change.kind is not REMOVE and not is_invalid_node(node):
             return
         tasks = [task for task in self.store.tasks_on_node(node.id) if task.desired_state <= task_state.RUNNING]
         # If the replacements may compete for resources, the order decides which one wins. SwarmKit's order is by ID.
-        if any(_needs_room(task) for task in tasks):
+        if any(_needs_resources(task) for task in tasks):
             tasks = by_id(tasks)
         for task in tasks:
             if is_replicated(self.store.services.get(task.service_id)):
@@ -105,7 +114,7 @@ class ReplicatedOrchestrator(EventLoop):
 
     # -- doing the work --
     def _tick(self, out: Outbox) -> Work:
-        removed, self._removed = self._removed, []
+        removed, self._removed_services = self._removed_services, []
         for service_id, cause in removed:
             yield from set_service_tasks_remove(self.store, service_id, cause, out)
             self.restarts.forget_service(service_id)
@@ -126,8 +135,8 @@ class ReplicatedOrchestrator(EventLoop):
         events: list[tuple[int, Any]] = []
         order = map_order(list(waiting.items()), out.rng)
         attempts = [self.restarts.attempt(id, service_of, cause, events, out) for id, cause in order]
-        yield from write(attempts, order[0][1], out)
-        tell(events, out)
+        yield from commit_changes(attempts, order[0][1], out)
+        emit_events(events, out)
 
     def _reconcile(self, service: Service, cause: int, out: Outbox) -> Work:
         """Scale the service up or down, and update its outdated slots (services.go `reconcile`)."""
@@ -139,18 +148,18 @@ class ReplicatedOrchestrator(EventLoop):
         changes: list[StoreChange]
         if len(live) < mode.replicas:
             yield from self.updates.update(service, slots, out)
-            changes = self._additions(service, live, dead, mode.replicas - len(live), cause, out)
-            changes += _deletions(dead, cause)
-            yield from write(changes, cause, out)
+            changes = self._add_tasks(service, live, dead, mode.replicas - len(live), cause, out)
+            changes += _delete_slots(dead, cause)
+            yield from commit_changes(changes, cause, out)
         elif len(live) > mode.replicas:
             order = survivors_first(slots)
             yield from self.updates.update(service, order[: mode.replicas], out)
             surplus = [task for slot in order[mode.replicas :] for task in slot]
-            changes = _deletions(dead, cause)
-            changes += [move_to(task.id, task_state.REMOVE, cause) for task in surplus]
-            yield from write(changes, cause, out)
+            changes = _delete_slots(dead, cause)
+            changes += [set_desired_state(task.id, task_state.REMOVE, cause) for task in surplus]
+            yield from commit_changes(changes, cause, out)
         else:
-            yield from write(_deletions(dead, cause), cause, out)
+            yield from commit_changes(_delete_slots(dead, cause), cause, out)
             yield from self.updates.update(service, slots, out)
 
     def _live_and_dead(self, service: Service) -> tuple[dict[int, Slot], dict[int, Slot]]:
@@ -165,7 +174,7 @@ class ReplicatedOrchestrator(EventLoop):
                 dead[number] = slot
         return live, dead
 
-    def _additions(
+    def _add_tasks(
         self, service: Service, live: dict[int, Slot], dead: dict[int, Slot], count: int, cause: int, out: Outbox
     ) -> list[StoreChange]:
         """Return changes that create tasks in the lowest free slots. A reused dead slot keeps its task history."""
@@ -176,20 +185,20 @@ class ReplicatedOrchestrator(EventLoop):
             while number in live:
                 number += 1
             dead.pop(number, None)
-            changes.append(self._addition(service, number, cause, out))
+            changes.append(self._add_task(service, number, cause, out))
         return changes
 
-    def _addition(self, service: Service, number: int, cause: int, out: Outbox) -> StoreChange:
+    def _add_task(self, service: Service, number: int, cause: int, out: Outbox) -> StoreChange:
         id = new_id(out.rng)
         return lambda tx: tx.create(new_task(self.store.cluster, service, number, "", tx.now, id), cause)
 
 
-def _needs_room(task: Task) -> bool:
+def _needs_resources(task: Task) -> bool:
     """Return whether the task reserves resources or publishes a host port."""
     resources, ports = task.spec.resources, task.endpoint.ports if task.endpoint else ()
     reserves = resources is not None and resources.reservations != NO_RESOURCES
     return reserves or any(port.publish_mode is PublishMode.HOST for port in ports)
 
 
-def _deletions(dead: dict[int, Slot], cause: int) -> list[StoreChange]:
-    return [delete(task.id, cause) for slot in dead.values() for task in slot]
+def _delete_slots(dead: dict[int, Slot], cause: int) -> list[StoreChange]:
+    return [delete_task(task.id, cause) for slot in dead.values() for task in slot]

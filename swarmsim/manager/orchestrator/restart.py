@@ -23,18 +23,18 @@ from ...store.actions import CREATE, REMOVE, Change
 from ...trace.events import RestartRefused, RestartScheduled
 from .slot import Slot, SlotTuple, slot_tuple
 from .task import StoreChange, is_global, is_job, new_task, restart_condition, restart_delay, task_time
-from .waiting import Signal, Work, carry, caused_by
+from .waiting import Signal, Work, caused_by, run_with_signals
 
 #: How long a replacement waits for the old task to stop (restart.go `defaultOldTaskTimeout`).
 OLD_TASK_TIMEOUT: Micros = 60_000_000
 
-Outcome = RestartScheduled | RestartRefused | None
+RestartEvent = RestartScheduled | RestartRefused | None
 
 
 class DelayedStart:
     """A task that is waiting to be released: first for its restart delay, then possibly for the old task to stop."""
 
-    __slots__ = ("again", "delay_over", "done", "old", "old_gone", "over", "scheduled_at", "task_id")
+    __slots__ = ("delay_over", "done", "has_left_ready", "old", "old_gone", "restart_cause", "scheduled_at", "task_id")
 
     def __init__(self, task_id: str, old: Task | None, scheduled_at: Micros) -> None:
         self.task_id = task_id
@@ -42,9 +42,9 @@ class DelayedStart:
         self.scheduled_at = scheduled_at
         self.delay_over = False
         self.old_gone = old is None
-        self.over = False  # the task's desired state in the store is already past READY
+        self.has_left_ready = False  # the task's desired state in the store is already past READY
         self.done = Signal()  # fires when the task is released or the wait is canceled
-        self.again: int | None = None  # set if the task has already ended, so that it is restarted afterward
+        self.restart_cause: int | None = None  # set if the task has already ended, so that it is restarted afterward
 
 
 class RestartHistory:
@@ -69,16 +69,18 @@ class RestartSupervisor:
         self._awaited_nodes: dict[str, dict[str, DelayedStart]] = {}
 
     # -- replacing a task --
-    def restart(self, tx: Transaction, service: Service, task: Task, cause: int, out: Outbox) -> Outcome:
+    def restart(self, tx: Transaction, service: Service, task: Task, cause: int, out: Outbox) -> RestartEvent:
         """Shut `task` down and, if its policy allows, create a replacement in its slot (restart.go `Restart`).
 
         This runs in the caller's transaction, and the caller emits the returned event after the commit. The replacement
         uses the service's current spec, so an old task that fails during a paused update comes back updated.
         """
         pending = self.delays.get(task.id)
-        if pending is not None and not pending.over:  # it ended before its release, so wait for its delay first
-            if pending.again is None:
-                pending.again = cause
+        if (
+            pending is not None and not pending.has_left_ready
+        ):  # it ended before its release, so wait for its delay first
+            if pending.restart_cause is None:
+                pending.restart_cause = cause
             return None
         assert task.desired_state <= TaskState.COMPLETE, f"{task.name} was shut down already"
         task = tx.update(task.evolve(desired_state=TaskState.SHUTDOWN), cause)
@@ -95,7 +97,7 @@ class RestartSupervisor:
         node_down = node is not None and node.status.state is NodeState.DOWN
         old = None if node_down or task.status.state > TaskState.RUNNING else task
         self.delay_start(old, successor.id, delay, tx.now, cause, out)
-        return RestartScheduled(task.id, successor.id, task_name(task, node), delay, _why(task, node))
+        return RestartScheduled(task.id, successor.id, task_name(task, node), delay, _restart_reason(task, node))
 
     def delay_of(self, task: Task) -> Micros:
         """Return how long the task's replacement waits before it starts (api/types.proto `RestartPolicy.Delay`)."""
@@ -197,7 +199,7 @@ class RestartSupervisor:
             old = None
         start = self.delays[task_id] = DelayedStart(task_id, old, now)
         if pending is not None:
-            start.again = pending.again  # the pending restart now waits for the new delay
+            start.restart_cause = pending.restart_cause  # the pending restart now waits for the new delay
         if old is not None:
             self._awaited_tasks.setdefault(old.id, {})[task_id] = start
             if old.node_id:
@@ -206,7 +208,7 @@ class RestartSupervisor:
             if delay > 0:
                 out.set_timer(("start", task_id), delay)
             else:
-                self._delay_over(start, now, out)
+                self._on_delay_over(start, now, out)
         return start
 
     def cancel(self, task_id: str, out: Outbox) -> None:
@@ -222,7 +224,7 @@ class RestartSupervisor:
         if start.delay_over:  # the wait for the old task has timed out
             self._release(start, out)
         else:
-            self._delay_over(start, out.now, out)
+            self._on_delay_over(start, out.now, out)
 
     def follow(self, change: Change, out: Outbox) -> None:
         """Update the delayed starts after a change to a task or node that they are waiting for."""
@@ -233,21 +235,21 @@ class RestartSupervisor:
                 self.cancel(obj.id, out)
                 return
             if start is not None and obj.desired_state > TaskState.READY:
-                start.over = True
+                start.has_left_ready = True
             if obj.id in self._awaited_tasks and obj.status.state > TaskState.RUNNING and change.kind is not CREATE:
-                self._old_gone(self._awaited_tasks[obj.id], change.cause, out)
+                self._on_old_task_gone(self._awaited_tasks[obj.id], change.cause, out)
         elif type(obj) is Node and obj.id in self._awaited_nodes:
             if change.kind is REMOVE or obj.status.state is NodeState.DOWN:
-                self._old_gone(self._awaited_nodes[obj.id], change.cause, out)
+                self._on_old_task_gone(self._awaited_nodes[obj.id], change.cause, out)
 
-    def _old_gone(self, waiting: dict[str, DelayedStart], cause: int, out: Outbox) -> None:
+    def _on_old_task_gone(self, waiting: dict[str, DelayedStart], cause: int, out: Outbox) -> None:
         for start in list(waiting.values()):
             start.old_gone = True
             if start.delay_over:
                 with caused_by(out, cause):
                     self._release(start, out)
 
-    def _delay_over(self, start: DelayedStart, now: Micros, out: Outbox) -> None:
+    def _on_delay_over(self, start: DelayedStart, now: Micros, out: Outbox) -> None:
         start.delay_over = True
         remaining = start.scheduled_at + self.task_timeout - now
         if start.old_gone or remaining <= 0:
@@ -257,7 +259,7 @@ class RestartSupervisor:
 
     def _release(self, start: DelayedStart, out: Outbox) -> None:
         self._stop_waiting(start, out)
-        out.start(carry(self._released(start, out), out))
+        out.start(run_with_signals(self._commit_release(start, out), out))
 
     def _stop_waiting(self, start: DelayedStart, out: Outbox) -> None:
         out.cancel_timer(("start", start.task_id))
@@ -265,13 +267,13 @@ class RestartSupervisor:
             _discard(self._awaited_tasks, start.old.id, start.task_id)
             _discard(self._awaited_nodes, start.old.node_id, start.task_id)
 
-    def _released(self, start: DelayedStart, out: Outbox) -> Work:
+    def _commit_release(self, start: DelayedStart, out: Outbox) -> Work:
         yield out.update(start_now(start.task_id))
         if self.delays.get(start.task_id) is start:
             del self.delays[start.task_id]
         start.done.fire(out)
-        if start.again is not None:
-            yield from self._restart_again(start.task_id, start.again, out)
+        if start.restart_cause is not None:
+            yield from self._restart_again(start.task_id, start.restart_cause, out)
 
     def _restart_again(self, task_id: str, cause: int, out: Outbox) -> Work:
         """Restart a task that ended while it was waiting to be released (restart.go `waitRestart`)."""
@@ -283,7 +285,7 @@ class RestartSupervisor:
         events: list[tuple[int, Any]] = []
         out.cause = cause
         yield out.update(self.attempt(task_id, service_of, cause, events, out))
-        tell(events, out)
+        emit_events(events, out)
 
 
 def start_now(task_id: str) -> StoreChange:
@@ -298,7 +300,7 @@ def start_now(task_id: str) -> StoreChange:
     return change
 
 
-def tell(events: list[tuple[int, Any]], out: Outbox) -> None:
+def emit_events(events: list[tuple[int, Any]], out: Outbox) -> None:
     """Emit the (cause, event) pairs of a transaction that has been committed."""
     for cause, event in events:
         with caused_by(out, cause):
@@ -329,7 +331,7 @@ def task_name(task: Task, node: Node | None) -> str:
     return task.name if task.slot or node is None else f"{task.service_name}.{node.hostname}"
 
 
-def _why(task: Task, node: Node | None) -> str:
+def _restart_reason(task: Task, node: Node | None) -> str:
     if task.status.state > TaskState.RUNNING:
         return task.status.state.name.lower()
     if node is None:

@@ -51,7 +51,7 @@ def survivors_first(slots: list[Slot]) -> list[Slot]:
     are not running, and the highest numbers. SwarmKit's second sort is not stable, so with more than twelve slots it
     breaks ties arbitrarily. This sort is stable.
     """
-    order = sorted(slots, key=lambda slot: (not _runs(slot), slot[0].slot))
+    order = sorted(slots, key=lambda slot: (not _is_running(slot), slot[0].slot))
     on_node: dict[str, int] = {}
     ranked: list[tuple[bool, int, Slot]] = []
     for slot in order:
@@ -62,5 +62,5 @@ def survivors_first(slots: list[Slot]) -> list[Slot]:
     return [slot for _, _, slot in sorted(ranked, key=lambda entry: entry[:2])]
 
 
-def _runs(slot: Slot) -> bool:
+def _is_running(slot: Slot) -> bool:
     return any(task.status.state is TaskState.RUNNING for task in slot)

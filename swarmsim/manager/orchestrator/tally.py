@@ -16,7 +16,7 @@ from ...api.states import TaskState
 from ...store import MemoryStore
 
 
-class Tally:
+class JobProgress:
     """The complete, running and failed tasks of a job's current iteration, and its free slots.
 
     It becomes invalid if the service changes, or if a task is deleted, is rejected after completing, or is created by
@@ -35,19 +35,19 @@ class Tally:
         self._free = list(range(mode.total_completions))  # a heap that may also contain occupied slots
 
     @classmethod
-    def scan(cls, service: Service, store: MemoryStore) -> Tally:
+    def scan(cls, service: Service, store: MemoryStore) -> JobProgress:
         """Count all tasks of the job, as jobs/replicated/reconciler.go `ReconcileService` does."""
         progress = cls(service)
         for task in store.tasks_of_service(service.id):
-            if progress.is_present(task):
+            if progress.in_current_iteration(task):
                 progress.add(task.id, task.slot)
         progress.refresh(store)
         return progress
 
-    def is_present(self, task: Task) -> bool:
+    def in_current_iteration(self, task: Task) -> bool:
         return task.job_iteration == self.service.job_iteration
 
-    def has(self, task_id: str) -> bool:
+    def is_open(self, task_id: str) -> bool:
         return task_id in self._open
 
     def add(self, task_id: str, slot: int) -> None:
@@ -66,13 +66,13 @@ class Tally:
                 self.complete += 1
                 del self._open[task_id]
             elif task.desired_state > TaskState.COMPLETE:
-                self._give_back(task_id)
+                self._release_slot(task_id)
             else:
                 self.running += 1
                 if task.status.state > TaskState.COMPLETE:
                     self.failed.append(task)
 
-    def _give_back(self, task_id: str) -> None:
+    def _release_slot(self, task_id: str) -> None:
         """Free the slot of a task that was shut down before it completed."""
         slot = self._open.pop(task_id)
         self._holders[slot] -= 1

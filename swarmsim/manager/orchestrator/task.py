@@ -60,7 +60,7 @@ def is_job(service: Service | None) -> bool:
 
 
 # -- nodes --
-def is_invalid(node: Node | None) -> bool:
+def is_invalid_node(node: Node | None) -> bool:
     """Return whether tasks must leave the node: it is deleted, DOWN or drained (task.go `InvalidNode`).
 
     Tasks stay on nodes that are UNKNOWN, DISCONNECTED or paused.
@@ -102,7 +102,7 @@ def new_task(
     )
 
 
-def move_to(task_id: str, desired: TaskState, cause: int) -> StoreChange:
+def set_desired_state(task_id: str, desired: TaskState, cause: int) -> StoreChange:
     """Return a change that advances a task's desired state. It never lowers the state, and ignores a deleted task."""
 
     def change(tx: Transaction) -> None:
@@ -113,7 +113,7 @@ def move_to(task_id: str, desired: TaskState, cause: int) -> StoreChange:
     return change
 
 
-def delete(task_id: str, cause: int) -> StoreChange:
+def delete_task(task_id: str, cause: int) -> StoreChange:
     """Return a change that deletes a task in any state. The agent then stops its container."""
 
     def change(tx: Transaction) -> None:
@@ -123,7 +123,7 @@ def delete(task_id: str, cause: int) -> StoreChange:
     return change
 
 
-def write(changes: list[StoreChange], cause: int, out: Outbox) -> Work:
+def commit_changes(changes: list[StoreChange], cause: int, out: Outbox) -> Work:
     """Commit the changes in as few transactions as possible. None of them may fail."""
     if changes:
         out.cause = cause
@@ -134,7 +134,7 @@ def write(changes: list[StoreChange], cause: int, out: Outbox) -> Work:
 def set_service_tasks_remove(store: MemoryStore, service_id: str, cause: int, out: Outbox) -> Work:
     """Mark all tasks of a deleted service for removal, even old ones (service.go `SetServiceTasksRemove`)."""
     tasks = store.tasks_of_service(service_id)
-    yield from write([move_to(task.id, task_state.REMOVE, cause) for task in tasks], cause, out)
+    yield from commit_changes([set_desired_state(task.id, task_state.REMOVE, cause) for task in tasks], cause, out)
 
 
 # -- restart policy --
@@ -162,14 +162,14 @@ def is_task_dirty(service: Service, task: Task, node: Node | None) -> bool:
     if task.spec_version is not None and service.spec_version == task.spec_version:
         return False
     desired, actual = service.spec.task, task.spec
-    if placement_alone_differs(desired, actual) and _node_suits(desired, node):
+    if only_placement_differs(desired, actual) and _node_meets_constraints(desired, node):
         return False
     if task.desired_state <= task_state.RUNNING and task_state.READY <= task.status.state <= task_state.RUNNING:
         desired, actual = _without_pull_options(desired), _without_pull_options(actual)
     return desired != actual or service.spec.endpoint != task.endpoint_spec
 
 
-def placement_alone_differs(desired: TaskSpec, actual: TaskSpec) -> bool:
+def only_placement_differs(desired: TaskSpec, actual: TaskSpec) -> bool:
     """Return whether two specs differ only in their placement (task.go `IsTaskDirtyPlacementConstraintsOnly`).
 
     Despite SwarmKit's name, this covers placement preferences and limits as well as constraints.
@@ -179,7 +179,7 @@ def placement_alone_differs(desired: TaskSpec, actual: TaskSpec) -> bool:
     return replace(desired, placement=actual.placement) == actual
 
 
-def _node_suits(spec: TaskSpec, node: Node | None) -> bool:
+def _node_meets_constraints(spec: TaskSpec, node: Node | None) -> bool:
     return node is not None and node_matches(constraints_of(spec.placement), node)
 
 

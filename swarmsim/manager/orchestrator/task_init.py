@@ -14,7 +14,7 @@ from ...machine import Micros, Outbox
 from ...store import MemoryStore, Transaction
 from .restart import RestartSupervisor, start_now
 from .slot import SlotTuple, slot_tuple
-from .task import StoreChange, delete, task_time, write
+from .task import StoreChange, commit_changes, delete_task, task_time
 from .waiting import Work
 
 
@@ -36,7 +36,7 @@ def check_tasks(store: MemoryStore, handler: InitHandler, restarts: RestartSuper
             continue
         service = store.services.get(task.service_id)
         if service is None:
-            changes.append(delete(task.id, out.cause))
+            changes.append(delete_task(task.id, out.cause))
         elif handler.is_related(service):
             slot = slot_tuple(service, task)
             related.setdefault((service.id, slot), (service, []))[1].append(task)
@@ -44,13 +44,13 @@ def check_tasks(store: MemoryStore, handler: InitHandler, restarts: RestartSuper
             if fix is not None:
                 changes.append(fix)
             if task.desired_state is TaskState.READY and task.status.state <= TaskState.COMPLETE:
-                changes.append(_resume(task, restarts, out))
-    yield from write(changes, out.cause, out)
+                changes.append(_resume_delayed_start(task, restarts, out))
+    yield from commit_changes(changes, out.cause, out)
     for (_, slot), (service, tasks) in related.items():
         _rebuild_history(service, slot, tasks, restarts)
 
 
-def _resume(task: Task, restarts: RestartSupervisor, out: Outbox) -> StoreChange:
+def _resume_delayed_start(task: Task, restarts: RestartSupervisor, out: Outbox) -> StoreChange:
     """Return a change that releases the task after the rest of its delay, without waiting for an old task."""
     delay: Micros = min(restarts.delay_of(task), task_time(task) + restarts.delay_of(task) - out.now)
     if delay <= 0:

@@ -18,7 +18,7 @@ from ...api.values import Micros
 from ...machine import Address, Handler, Machine, Outbox
 from ...store import MemoryStore
 from ...store.actions import CREATE, REMOVE, Change
-from .task import delete, task_time, write
+from .task import commit_changes, delete_task, task_time
 from .waiting import Work
 
 BATCHING_INTERVAL: Micros = 250_000  # task_reaper.go `reaperBatchingInterval`
@@ -43,13 +43,13 @@ class TaskReaper(Machine):
         if self.store.cluster is not None:
             self.history_limit = self.store.cluster.spec.task_history_limit
         for task in self.store.tasks.values():
-            if _is_refuse(task):
+            if _is_garbage(task):
                 self.cleanup[task.id] = out.cause
         return self._tick(out) if self.cleanup else None
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
         assert isinstance(message, Committed), f"the task reaper got {message!r}"
-        relevant = [self._note(change) for change in message.changes]
+        relevant = [self._note_change(change) for change in message.changes]
         if not any(relevant):
             return None
         if len(self.dirty) + len(self.cleanup) > MAX_DIRTY:
@@ -65,7 +65,7 @@ class TaskReaper(Machine):
         self._armed = False
         return self._tick(out) if self.dirty or self.cleanup else None
 
-    def _note(self, change: Change) -> bool:
+    def _note_change(self, change: Change) -> bool:
         """Record any work that the change causes, and return whether it starts the batch timer."""
         obj = change.new
         if change.kind is REMOVE:
@@ -73,7 +73,7 @@ class TaskReaper(Machine):
         if type(obj) is Task:
             if change.kind is CREATE:
                 self.dirty[obj.service_id, obj.slot, obj.node_id] = change.cause
-            elif _is_refuse(obj):
+            elif _is_garbage(obj):
                 self.cleanup[obj.id] = change.cause
             return True
         if type(obj) is Cluster and change.kind is not CREATE:
@@ -85,20 +85,20 @@ class TaskReaper(Machine):
     def _tick(self, out: Outbox) -> Work:
         to_delete, self.cleanup = self.cleanup, {}
         for slot, cause in list(self.dirty.items()):
-            for task_id in self._beyond_limit(slot):
+            for task_id in self._excess_tasks(slot):
                 to_delete.setdefault(task_id, cause)
         if to_delete:
-            changes = [delete(task_id, cause) for task_id, cause in to_delete.items()]
-            yield from write(changes, max(to_delete.values()), out)
+            changes = [delete_task(task_id, cause) for task_id, cause in to_delete.items()]
+            yield from commit_changes(changes, max(to_delete.values()), out)
 
-    def _beyond_limit(self, slot: DirtySlot) -> list[str]:
+    def _excess_tasks(self, slot: DirtySlot) -> list[str]:
         """Return the IDs of the oldest finished tasks that must be deleted for the slot to meet the history limit.
 
         The slot stays dirty only if it has several live tasks, because one of them may stop later.
         """
         service = self.store.services.get(slot[0])
         tasks = self._tasks_of(service, slot)
-        limit = self._limit(service)
+        limit = self._history_limit_for(service)
         surplus = len(tasks) - limit
         if service is None or limit < 0 or surplus <= 0:
             del self.dirty[slot]
@@ -108,7 +108,7 @@ class TaskReaper(Machine):
         for task in sorted(tasks, key=task_time):
             if len(to_delete) == surplus:
                 break
-            if _may_go(task):
+            if _is_finished(task):
                 to_delete.append(task.id)
             else:
                 live_count += 1
@@ -126,13 +126,13 @@ class TaskReaper(Machine):
             return self.store.tasks_in_slot((service.id, slot[2]))
         return []
 
-    def _limit(self, service: Service | None) -> int:
+    def _history_limit_for(self, service: Service | None) -> int:
         """Return the history limit. `max_attempts` overrides it, because a new leader counts restarts from history."""
         policy = service.spec.task.restart if service is not None else None
         return policy.max_attempts + 1 if policy is not None and policy.max_attempts > 0 else self.history_limit
 
 
-def _is_refuse(task: Task) -> bool:
+def _is_garbage(task: Task) -> bool:
     """Return whether the task is orphaned without a service, or is marked for removal and no agent is running it."""
     state = task.status.state
     if state >= task_state.ORPHANED and not task.service_id:
@@ -140,7 +140,7 @@ def _is_refuse(task: Task) -> bool:
     return task.desired_state is task_state.REMOVE and (state < task_state.ASSIGNED or state >= task_state.COMPLETE)
 
 
-def _may_go(task: Task) -> bool:
+def _is_finished(task: Task) -> bool:
     """Return whether the task has ended or will never start."""
     state = task.status.state
     return state > task_state.RUNNING or (state < task_state.ASSIGNED and task.desired_state > task_state.RUNNING)

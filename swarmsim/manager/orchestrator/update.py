@@ -34,7 +34,7 @@ from ...store.actions import UPDATE, Change
 from .restart import DelayedStart, RestartSupervisor
 from .slot import Slot
 from .task import is_global, is_task_dirty, new_task
-from .waiting import Signal, Work, carry, caused_by, either
+from .waiting import Signal, Work, caused_by, either, run_with_signals
 
 #: api/defaults/service.go `Service.Update`, `Service.Rollback`.
 DEFAULT_CONFIG = UpdateConfig()
@@ -72,7 +72,7 @@ class UpdateSupervisor:
                 return
         self._serial += 1
         updater = self.updates[service.id] = self.updater(self.store, self.restarts, service, self._serial)
-        out.start(carry(self._run(updater, slots, out), out))
+        out.start(run_with_signals(self._run(updater, slots, out), out))
 
     def _run(self, updater: Updater, slots: list[Slot], out: Outbox) -> Work:
         yield from updater.run(slots, out) or ()  # a component's method need not be a generator
@@ -80,7 +80,7 @@ class UpdateSupervisor:
             del self.updates[updater.service.id]
         updater.done.fire(out)
 
-    def with_unjudged_failures(self, service_ids: Iterable[str]) -> set[str]:
+    def with_pending_failures(self, service_ids: Iterable[str]) -> set[str]:
         """Return the services whose updater saw a failure while waiting for its workers, and has not evaluated it."""
         return {id for id in service_ids if id in self.updates and self.updates[id].has_unjudged_failures}
 
@@ -110,8 +110,8 @@ class Updater:
         self.config = DEFAULT_CONFIG
         self.monitor = monitor_period(self.config)
         self._queue: deque[Slot] = deque()  # dirty slots that no worker has taken yet
-        self._dirty = 0  # the initial number of dirty slots
-        self._feeding = True
+        self._dirty_count = 0  # the initial number of dirty slots
+        self._dispatching = True
         self._stopped = False  # canceled, paused or rolled back
         self._cancelled = Signal()
         self._all_taken = Signal()  # fires when the queue is empty
@@ -122,7 +122,7 @@ class Updater:
         self._watching = False
         self._failures: deque[tuple[Task, int]] = deque()  # (task, causing event), not yet evaluated
         self._failed: dict[str, None] = {}
-        self._nudge = Signal()  # fires when `run` should check its conditions again
+        self._wakeup = Signal()  # fires when `run` should check its conditions again
 
     # -- methods that a component may override --
     def order(self, slots: list[Slot]) -> list[Slot]:
@@ -146,24 +146,24 @@ class Updater:
         if status is not None and status.state in PAUSED:
             return
         self._queue.extend(self._ordered([slot for slot in slots if self._is_slot_dirty(slot)]))
-        self._dirty = len(self._queue)
+        self._dirty_count = len(self._queue)
         if not self._queue:
             if status is not None and status.state in IN_PROGRESS:
-                yield from self._write(_completed, out)
+                yield from self._write_status(_mark_completed, out)
             return
         if status is None:
-            yield from self._write(_started, out)
+            yield from self._write_status(_mark_started, out)
         self._configure(status)
         self._start_workers(out)
-        yield from self._feed(out)
+        yield from self._watch_while_dispatching(out)
         while self._workers:
-            yield self._next()
+            yield self._next_wakeup()
         if not self._stopped:
             yield from self._keep_monitoring(out)
         if not self._stopped:
             # This write triggers a reconciliation, which must wait for this updater to exit and then recheck all slots.
             self.finishing = True
-            yield from self._write(_completed, out)
+            yield from self._write_status(_mark_completed, out)
 
     def _configure(self, status: UpdateStatus | None) -> None:
         """Choose the settings. The rollback settings apply only if the rollback had started before this updater."""
@@ -174,19 +174,19 @@ class Updater:
         self._watching = self.config.failure_action is not FailureAction.CONTINUE
 
     def _start_workers(self, out: Outbox) -> None:
-        count = min(self.config.parallelism or self._dirty, self._dirty)
+        count = min(self.config.parallelism or self._dirty_count, self._dirty_count)
         self._workers = count
         for number in range(count):
-            out.start(carry(self._work(number, out), out))
+            out.start(run_with_signals(self._work(number, out), out))
 
-    def _feed(self, out: Outbox) -> Work:
+    def _watch_while_dispatching(self, out: Outbox) -> Work:
         """Evaluate failures for as long as slots remain in the queue."""
-        while self._queue and self._feeding:
+        while self._queue and self._dispatching:
             if not self._failures:
-                yield self._next()
-            elif (yield from self._judge(*self._failures.popleft(), out)):
+                yield self._next_wakeup()
+            elif (yield from self._evaluate_failure(*self._failures.popleft(), out)):
                 break
-        self._feeding = False
+        self._dispatching = False
 
     def _keep_monitoring(self, out: Outbox) -> Work:
         """Watch for failures for one more monitor period, which is first extended to be longer than the delay."""
@@ -195,18 +195,18 @@ class Updater:
         timer = self._set_timer("monitor", self.monitor, out)
         while not self._stopped:
             if self._failures:
-                if (yield from self._judge(*self._failures.popleft(), out)):
+                if (yield from self._evaluate_failure(*self._failures.popleft(), out)):
                     break
             elif timer.fired:
                 return
             else:
-                yield self._next()
+                yield self._next_wakeup()
         self._cancel_timer("monitor", out)
 
     def cancel(self, out: Outbox) -> Work:
         """Stop the update and wait until it exits. Tasks that it created are kept, and released as usual."""
         self._stopped = True
-        self._feeding = False
+        self._dispatching = False
         self._cancelled.fire(out)
         self._wake(out)
         yield self.done
@@ -228,14 +228,14 @@ class Updater:
             signal.fire(out)
             self._wake(out)
 
-    def _next(self) -> Signal:
+    def _next_wakeup(self) -> Signal:
         """Return the signal that `run` yields to wait for the next event of any kind."""
-        if self._nudge.fired:
-            self._nudge = Signal()
-        return self._nudge
+        if self._wakeup.fired:
+            self._wakeup = Signal()
+        return self._wakeup
 
     def _wake(self, out: Outbox) -> None:
-        self._nudge.fire(out)
+        self._wakeup.fire(out)
 
     def _set_timer(self, key: Any, duration: Micros, out: Outbox) -> Signal:
         signal = self._timers[key] = Signal()
@@ -251,7 +251,7 @@ class Updater:
     def has_unjudged_failures(self) -> bool:
         return bool(self._failures)
 
-    def _judge(self, task: Task, cause: int, out: Outbox) -> Generator[Any, Any, bool]:
+    def _evaluate_failure(self, task: Task, cause: int, out: Outbox) -> Generator[Any, Any, bool]:
         """Count a failed task. If there are too many failures, apply the failure action and return True."""
         if task.id in self._failed:
             return False
@@ -259,24 +259,24 @@ class Updater:
         if ran_since is not None and out.now - ran_since > self.monitor:
             return False
         self._failed[task.id] = None
-        if _single(len(self._failed) / self._dirty) <= _single(self.config.max_failure_ratio):
+        if _to_float32(len(self._failed) / self._dirty_count) <= _to_float32(self.config.max_failure_ratio):
             return False
         out.cause = cause
-        self._feeding = False
+        self._dispatching = False
         reason = f"due to failure or early termination of task {task.id}"
         status = self.service.update_status
         if self.config.failure_action is FailureAction.PAUSE:
             self._stopped = True
-            yield from self._write(lambda s, now: _paused(s, f"update paused {reason}"), out)
+            yield from self._write_status(lambda s, now: _mark_paused(s, f"update paused {reason}"), out)
         elif status is not None and status.state is UpdateState.ROLLBACK_STARTED:
             # Never roll back a rollback. The update is not marked as stopped, so it still ends as COMPLETED.
-            yield from self._write(lambda s, now: _paused(s, f"rollback paused {reason}"), out)
+            yield from self._write_status(lambda s, now: _mark_paused(s, f"rollback paused {reason}"), out)
         else:
             self._stopped = True
-            yield from self._write(lambda s, now: _rolled_back(s, f"update rolled back {reason}"), out)
+            yield from self._write_status(lambda s, now: _start_rollback(s, f"update rolled back {reason}"), out)
         return True
 
-    def _write(self, evolve: Callable[[Service, Micros], Service | None], out: Outbox) -> Work:
+    def _write_status(self, evolve: Callable[[Service, Micros], Service | None], out: Outbox) -> Work:
         """Commit the change that `evolve` makes to the service, unless the service was deleted."""
 
         def change(tx: Transaction) -> None:
@@ -290,7 +290,7 @@ class Updater:
     # -- workers --
     def _work(self, number: int, out: Outbox) -> Work:
         """Update slots one at a time, waiting for the delay after each (updater.go `worker`)."""
-        while self._feeding and self._queue:
+        while self._dispatching and self._queue:
             slot = self._queue.popleft()
             if not self._queue:
                 self._wake(out)
@@ -378,7 +378,7 @@ class Updater:
         return is_task_dirty(self.service, task, node)
 
 
-def _single(ratio: float) -> float:
+def _to_float32(ratio: float) -> float:
     """Round to a `float32` as SwarmKit does, so that a ratio of 1/3 does not exceed a limit of 0.33333333."""
     rounded: float = struct.unpack("f", struct.pack("f", ratio))[0]
     return rounded
@@ -408,13 +408,13 @@ def shut_down(tx: Transaction, tasks: list[Task]) -> Task | None:
 
 
 # -- update status transitions; None means that there is nothing to write --
-def _started(service: Service, now: Micros) -> Service | None:
+def _mark_started(service: Service, now: Micros) -> Service | None:
     if service.update_status is not None:
         return None
     return service.evolve(update_status=UpdateStatus(UpdateState.UPDATING, "update in progress", started_at=now))
 
 
-def _completed(service: Service, now: Micros) -> Service | None:
+def _mark_completed(service: Service, now: Micros) -> Service | None:
     status = service.update_status
     if status is None:
         return None
@@ -425,7 +425,7 @@ def _completed(service: Service, now: Micros) -> Service | None:
     return service.evolve(update_status=status.evolve(state=state, message=message, completed_at=now))
 
 
-def _paused(service: Service, message: str) -> Service | None:
+def _mark_paused(service: Service, message: str) -> Service | None:
     status = service.update_status
     if status is None:
         return None
@@ -434,7 +434,7 @@ def _paused(service: Service, message: str) -> Service | None:
     return service.evolve(update_status=status.evolve(state=state, message=message))
 
 
-def _rolled_back(service: Service, message: str) -> Service | None:
+def _start_rollback(service: Service, message: str) -> Service | None:
     """Restore the previous spec and its version, and discard the current ones."""
     status = service.update_status
     if status is None or service.previous_spec is None:

@@ -15,7 +15,7 @@ class VolumeEnforcer(Enforcer):
     message = "task rejected by volume enforcer"
     error = "attached to volume which is being drained"
 
-    def _evicted_by(self, volume: Volume, /) -> list[Task]:
+    def _tasks_to_evict(self, volume: Volume, /) -> list[Task]:
         """Return the live tasks that use the volume, if it is drained (`rejectNoncompliantTasks`)."""
         if volume.spec.availability is not Availability.DRAIN:
             return []

@@ -1,7 +1,7 @@
 """Lets a handler wait for another handler of the same machine, as SwarmKit's goroutines do with channels.
 
 A handler is a generator that yields effects, such as store writes, to the simulation. It can also yield a `Signal`, and
-is then resumed when the signal fires. The simulation never sees signals, because `carry` intercepts them.
+is then resumed when the signal fires. The simulation never sees signals, because `run_with_signals` intercepts them.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ class Signal:
         self.fired, self.value = True, value
         parked, self._parked = self._parked, []
         for handler in parked:
-            out.start(carry(handler, out, value))
+            out.start(run_with_signals(handler, out, value))
         linked, self._linked = self._linked, []
         for signal in linked:
             signal.fire(out, value)
@@ -55,7 +55,7 @@ def either(first: Signal, second: Signal) -> Signal:
     return combined
 
 
-def carry(handler: Generator[Any, Any, Any], out: Outbox, value: Any = None) -> Work:
+def run_with_signals(handler: Generator[Any, Any, Any], out: Outbox, value: Any = None) -> Work:
     """Run `handler` until it ends or yields a signal that has not fired. The signal resumes it later."""
     error: ApiError | None = None
     while True:

@@ -24,7 +24,7 @@ changes. The differences from SwarmKit are:
   matters when a firewall blocks port 2377 in one direction.
 """
 
-from .formation import FIRST_TERM, form
+from .formation import FIRST_TERM, form_group
 from .node import RaftNode
 
-__all__ = ["FIRST_TERM", "RaftNode", "form"]
+__all__ = ["FIRST_TERM", "RaftNode", "form_group"]

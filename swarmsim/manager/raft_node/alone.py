@@ -9,10 +9,10 @@ from __future__ import annotations
 
 from ...raft.membership import ConfChange, ConfChangeType
 from ...raft.messages import Entry, EntryType
-from .storage import Recovered, Storage, Writes
+from .storage import RaftStorage, Recovered, Writes
 
 
-def left_alone(storage: Storage, id: int) -> Writes:
+def remove_other_members(storage: RaftStorage, id: int) -> Writes:
     """Make member `id` the only one in the state that `storage` recovered, and return the disk writes."""
     recovered = storage.recovered
     commit = recovered.hard_state.commit_index
@@ -22,14 +22,14 @@ def left_alone(storage: Storage, id: int) -> Writes:
     term = recovered.hard_state.current_term
     removals = [
         Entry(term, last + i, EntryType.CONF_CHANGE, ConfChange(ConfChangeType.REMOVE_NODE, other), 64)
-        for i, other in enumerate(_others(recovered, kept, id), 1)
+        for i, other in enumerate(_other_members(recovered, kept, id), 1)
     ]
     state = recovered.hard_state._replace(commit_index=last + len(removals))
     storage.recovered = recovered._replace(entries=[*kept, *removals], hard_state=state)
     return storage.save(None, removals, state, 0)
 
 
-def _others(recovered: Recovered, entries: list[Entry], id: int) -> list[int]:
+def _other_members(recovered: Recovered, entries: list[Entry], id: int) -> list[int]:
     """Return the IDs of the other members, according to the snapshot and the entries after it."""
     members = dict.fromkeys(recovered.snapshot.conf_state.voters if recovered.snapshot is not None else ())
     for entry in entries:
@@ -42,4 +42,4 @@ def _others(recovered: Recovered, entries: list[Entry], id: int) -> list[int]:
     return [other for other in members if other != id]
 
 
-__all__ = ["left_alone"]
+__all__ = ["remove_other_members"]

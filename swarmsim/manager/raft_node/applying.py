@@ -7,7 +7,14 @@ from __future__ import annotations
 
 from typing import Any
 
-from ...api.messages import Committed, LogRewritten, MembersChanged, RemovedFromRaft, StoreNews, UnlockKeyNews
+from ...api.messages import (
+    Committed,
+    LogRewritten,
+    MembersChanged,
+    RemovedFromRaft,
+    UnlockKeyChanged,
+    WatchedStoreChanged,
+)
 from ...api.objects import Cluster
 from ...api.specs import ClusterSpec
 from ...errors import ApiError, Panic
@@ -16,22 +23,22 @@ from ...raft.membership import ConfChange, ConfChangeError, ConfChangeType, Conf
 from ...raft.messages import NONE, Compacted, Entry, EntryType, Snapshot
 from ...store.actions import Action, Change, Proposal
 from ...trace.events import EntriesApplied, MembershipChanged, SnapshotInstalled, TicksDiffer
-from .facts import Facts
+from .facts import RoleEventsLayer
 from .storage import Keys
 
 
-class Applying(Facts):
+class ApplyingLayer(RoleEventsLayer):
     def _install(self, snapshot: Snapshot, out: Outbox) -> None:
-        changes = self._take_over(snapshot)
+        changes = self._restore_snapshot(snapshot)
         out.emit(SnapshotInstalled(self.node, snapshot.index, snapshot.term))
         self._publish(snapshot.index, changes, out)
-        self._tell_watchers(out)
+        self._notify_watchers(out)
 
-    def _take_over(self, snapshot: Snapshot) -> list[Change]:
+    def _restore_snapshot(self, snapshot: Snapshot) -> list[Change]:
         """Replace the store and the membership with the snapshot's contents, and return the changes to the store."""
         content, group = snapshot.data
         self.group.restore(group)
-        self._belongs = self.id in self.group.members
+        self._is_member = self.id in self.group.members
         self._snapshot_index = snapshot.index
         return self.store.restore(content)
 
@@ -48,24 +55,24 @@ class Applying(Facts):
             self.store.index = entry.index
         cluster = self.store.cluster
         if cluster is not None and cluster.unlock_key != self._unlock_key:
-            self._tell_unlock_key(cluster, out)
+            self._notify_unlock_key(cluster, out)
         out.cause = cause
 
-    def _tell_unlock_key(self, cluster: Cluster, out: Outbox) -> None:
+    def _notify_unlock_key(self, cluster: Cluster, out: Outbox) -> None:
         """Pass a changed unlock key to the node. Every manager does this (manager.go `watchForClusterChanges`)."""
         self._unlock_key = cluster.unlock_key
-        out.tell("node", UnlockKeyNews(cluster.unlock_key, cluster.version))
+        out.send_local("node", UnlockKeyChanged(cluster.unlock_key, cluster.version))
 
     def _apply_proposal(self, entry: Entry, out: Outbox) -> None:
         proposal: Proposal = entry.data
-        waiting = self._waiting.pop(id(proposal), None)
+        waiting = self._pending_proposals.pop(id(proposal), None)
         version = entry.index if waiting is not None and proposal.single else None
         changes = self.store.apply(proposal.actions, entry.index, version)
-        changes = self.chronicle.tell(out, entry.index, changes, proposal.component)
-        self._tell_watchers(out)
+        changes = self.recorder.record(out, entry.index, changes, proposal.component)
+        self._notify_watchers(out)
         if waiting is not None:
             waiting[1](out.cause)
-        if self.signalled:
+        if self.leadership_signaled:
             self._publish(entry.index, changes, out)
 
     def _publish(self, index: int, changes: list[Change], out: Outbox) -> None:
@@ -74,11 +81,11 @@ class Applying(Facts):
         message = Committed(index, tuple(changes))
         for name, watched in self.watches.items():
             if not kinds.isdisjoint(watched):
-                out.tell(name, message)
+                out.send_local(name, message)
 
-    def _tell_watchers(self, out: Outbox) -> None:
+    def _notify_watchers(self, out: Outbox) -> None:
         if self.store.watchers:
-            out.tell("watchapi", StoreNews())
+            out.send_local("watchapi", WatchedStoreChanged())
 
     def changes_between(self, after: int, last: int) -> list[tuple[int, tuple[Action, ...]]]:
         """Return the actions in the log entries (after, last], or raise `ApiError` (raft.go `ChangesBetween`)."""
@@ -127,7 +134,7 @@ class Applying(Facts):
             self.raw.compact(keep_from)
         out.save(self.storage.save_snapshot(snapshot, 0 if ends_rotation else settings.keep_old_snapshots))
         if ends_rotation:
-            self._rewritten(out)
+            self._finish_key_rotation(out)
 
     # -- rotating the log's encryption key --
     def rotate_key(self, pending: str, out: Outbox) -> None:
@@ -140,10 +147,10 @@ class Applying(Facts):
         out.save(self.storage.rotate(pending))
         self._compact(out)
 
-    def _rewritten(self, out: Outbox) -> None:
+    def _finish_key_rotation(self, out: Outbox) -> None:
         self._rewrite_from = None
-        self.storage.keys = Keys(self.storage.keys.writing)
-        out.tell("node", LogRewritten(self.storage.keys.current))
+        self.storage.keys = Keys(self.storage.keys.for_writing)
+        out.send_local("node", LogRewritten(self.storage.keys.current))
 
     # -- membership --
     def _apply_membership(self, entry: Entry, out: Outbox) -> None:
@@ -154,21 +161,21 @@ class Applying(Facts):
         except ConfChangeError as error:
             raise Panic(str(error)) from None  # etcd raft.go `applyConfChange`
         removed_ids = self.group.apply(change)
-        if self._brings_me(change):
-            self._belongs = True
-        if self._belongs:
+        if self._adds_this_member(change):
+            self._is_member = True
+        if self._is_member:
             out.emit(MembershipChanged(self.node, entry.index, *self._configuration()))
-        self.group.applied(change, out)
-        if self._dozing_since is not None:
+        self.group.on_change_applied(change, out)
+        if self._skipping_since is not None:
             self._wake(out)
-        if self.signalled:
-            out.tell("dispatcher", MembersChanged(self.members()))
+        if self.leadership_signaled:
+            out.send_local("dispatcher", MembersChanged(self.members()))
         if self.id in removed_ids:
-            self._was_removed(out)
+            self._on_removed(out)
         elif leader in removed_ids:
             self.raw.campaign()  # a SwarmKit quirk: the core refuses, as this entry is not yet marked applied
 
-    def _brings_me(self, change: ConfChange | ConfChangeV2 | None) -> bool:
+    def _adds_this_member(self, change: ConfChange | ConfChangeV2 | None) -> bool:
         if isinstance(change, ConfChange):
             return change.type is ConfChangeType.ADD_NODE and change.node_id == self.id
         return self.id in self.raw.progress
@@ -181,8 +188,8 @@ class Applying(Facts):
         new, old = (tuple(sorted(map(self.group.host, half))) for half in (self.raw.conf.voters, outgoing))
         return new, old
 
-    def _was_removed(self, out: Outbox) -> None:
+    def _on_removed(self, out: Outbox) -> None:
         """Notify the node's supervisor, once, that this member was removed. The supervisor stops the manager."""
         if not self._removed:
             self._removed = True
-            out.tell("node", RemovedFromRaft())
+            out.send_local("node", RemovedFromRaft())

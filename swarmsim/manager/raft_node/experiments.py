@@ -12,44 +12,44 @@ from collections.abc import Callable, Collection, Sequence
 from math import ceil
 from typing import Any
 
-from ...api.messages import AskToRead, ChangeMembers, ProposeEntries, SetElectionTimer, StartElection, WakeUp
+from ...api.messages import AskToRead, ChangeMembers, ProposeEntries, ResumeHeartbeats, SetElectionTimer, StartElection
 from ...errors import ApiError, LeadershipLost
-from ...machine import ASIDE, Address, Call, Micros, Outbox
+from ...machine import OUT_OF_BAND, Address, Call, Micros, Outbox
 from ...raft.membership import ConfChange, ConfChangeError, ConfChangeSingle, ConfChangeType, ConfChangeV2, as_v2
 from ...raft.messages import RaftError, ReadState
 from ...raft.raft import RawNode
 from ...raft.state import LEADER
 from ...trace.events import ReadAnswered, ReadAsked
-from .applying import Applying
+from .applying import ApplyingLayer
 
-REQUESTS = (StartElection, SetElectionTimer, ProposeEntries, ChangeMembers, AskToRead)
+EXPERIMENT_REQUESTS = (StartElection, SetElectionTimer, ProposeEntries, ChangeMembers, AskToRead)
 
 
-class Experiments(Applying):
-    def _experiment(self, call: Call, request: Any, out: Outbox) -> None:
+class ExperimentsLayer(ApplyingLayer):
+    def _serve_experiment(self, call: Call, request: Any, out: Outbox) -> None:
         """Serve one of `EXPERIMENT_REQUESTS`. Raise `LeadershipLost` if the request needs a leader."""
         if type(request) is AskToRead:
-            self._reads += 1
-            read_id = out.now, self._reads  # the time keeps IDs unique, because the count restarts with the node
-            self._reading[read_id] = call
-            out.emit(ReadAsked(self.node, self._reads))
-            self._ask(lambda raw: raw.read_index(read_id), out)
+            self._read_count += 1
+            read_id = out.now, self._read_count  # the time keeps IDs unique, because the count restarts with the node
+            self._pending_reads[read_id] = call
+            out.emit(ReadAsked(self.node, self._read_count))
+            self._call_core(lambda raw: raw.read_index(read_id), out)
             return
         if type(request) is StartElection:
-            self._ask(RawNode.campaign, out)
+            self._call_core(RawNode.campaign, out)
             out.reply(call, 0)
             return
         if type(request) is SetElectionTimer:
-            self._set_election_timer(request.left, out)
+            self._set_election_timer(request.remaining, out)
             out.reply(call, 0)
             return
         if not self.is_raft_leader:
             raise LeadershipLost
         if type(request) is ChangeMembers:
-            self._propose_members(_change(request, self.group.removed), out)
+            self._propose_members(_conf_change(request, self.group.removed), out)
         else:
             for _ in range(request.entries):
-                self._ask(lambda raw: raw.propose(request.value, size=64), out)
+                self._call_core(lambda raw: raw.propose(request.value, size=64), out)
         out.reply(call, self.raw.log.last_index)
 
     def _set_election_timer(self, remaining: Micros, out: Outbox) -> None:
@@ -60,7 +60,7 @@ class Experiments(Applying):
         def set_timer(raw: RawNode) -> None:
             raw.election_elapsed = raw.randomized_election_timeout - max(1, ceil(remaining / self.tick))
 
-        self._ask(set_timer, out)
+        self._call_core(set_timer, out)
 
     def _propose_members(self, change: ConfChange | ConfChangeV2, out: Outbox) -> None:
         """Propose a membership change, and raise `ApiError` with the reason if it is not allowed.
@@ -74,32 +74,32 @@ class Experiments(Applying):
                 self.raw.next_configuration(as_v2(change))
             except ConfChangeError as error:
                 raise ApiError("FailedPrecondition", f"raft: {error}") from None
-        self._ask(lambda raw: raw.propose_conf_change(change, size=64), out)
+        self._call_core(lambda raw: raw.propose_conf_change(change, size=64), out)
         if reason:
             raise ApiError("FailedPrecondition", f"raft: ignoring conf change: {reason}")
 
-    def _ask(self, operation: Callable[[RawNode], None], out: Outbox) -> None:
+    def _call_core(self, operation: Callable[[RawNode], None], out: Outbox) -> None:
         self.now = out.now
-        if self._dozing_since is not None:
+        if self._skipping_since is not None:
             self._wake(out)  # the next heartbeats must not be skipped
             leader = self.group.host(self.raw.leader_id)
             if leader and leader != self.node:  # this member now needs the leader's heartbeats
-                out.send(Address(leader, "raft"), WakeUp(), ASIDE)
+                out.send(Address(leader, "raft"), ResumeHeartbeats(), OUT_OF_BAND)
         try:
             operation(self.raw)
         except RaftError:
             raise LeadershipLost from None
-        self._pump(out)
+        self._process_ready(out)
 
-    def _reads_answered(self, states: Sequence[ReadState], out: Outbox) -> None:
+    def _answer_reads(self, states: Sequence[ReadState], out: Outbox) -> None:
         for index, read_id in states:
-            call = self._reading.pop(read_id, None)
+            call = self._pending_reads.pop(read_id, None)
             if call is not None:
                 out.emit(ReadAnswered(self.node, read_id[1], index))
                 out.reply(call, index)
 
 
-def _change(request: ChangeMembers, removed: Collection[int]) -> ConfChange | ConfChangeV2:
+def _conf_change(request: ChangeMembers, removed: Collection[int]) -> ConfChange | ConfChangeV2:
     """Return a simple change as in SwarmKit or, for several members, a joint change that ends automatically.
 
     Adding a removed member again also needs a joint change, because SwarmKit's rules forbid it.

@@ -7,22 +7,22 @@ from typing import Any
 from ...machine import Outbox
 from ...raft.state import LEADER
 from ...trace.events import BecameCandidate, BecameFollower, BecameLeader, BecamePreCandidate, SteppedDown
-from .ticks import Ticks
+from .ticks import TickingLayer
 
 
-class Facts(Ticks):
-    def _situation(self) -> tuple[Any, int, int]:
+class RoleEventsLayer(TickingLayer):
+    def _role_term_leader(self) -> tuple[Any, int, int]:
         raw = self.raw
         return (raw.role, raw.current_term, raw.leader_id)
 
-    def _observe(self, out: Outbox) -> None:
+    def _record_role_change(self, out: Outbox) -> None:
         """Record an event if the role, term or leader has changed since the last call."""
         raw = self.raw
-        role, term, leader = self._seen
+        role, term, leader = self._last_observed
         if raw.role is role and raw.current_term == term and raw.leader_id == leader:
             return
-        self._seen = self._situation()
-        if self._dozing_since is not None:
+        self._last_observed = self._role_term_leader()
+        if self._skipping_since is not None:
             self._wake(out)
         was_leader = role is not None and role.name == "LEADER"
         if was_leader and raw.role is not LEADER:

@@ -11,34 +11,34 @@ from ...raft.messages import ConfState, Entry, HardState, Snapshot
 from ...raft.raft import RawNode
 from ...store.actions import Action
 from ...store.memory_store import MemoryStore
-from ..membership import Group, Member
+from ..membership import Member, MembershipSnapshot
 from .state import recover
-from .storage import Keys, Recovered, Storage
+from .storage import Keys, RaftStorage, Recovered
 
 
-class Disk(Protocol):
+class PreloadableDisk(Protocol):
     def preload(self, machine: str, content: Mapping[Any, Any]) -> None: ...
 
 
-class Host(Protocol):
+class FormationHost(Protocol):
     """The parts of a host that `form_group` uses: its disk, and the random stream of its Raft member."""
 
     @property
-    def disk(self) -> Disk: ...
+    def disk(self) -> PreloadableDisk: ...
 
     def stream(self, machine: str) -> Any: ...
 
 
-class _Disk:
+class _DiskImage:
     """The contents of a member's disk, collected while the group forms."""
 
     def __init__(self, raft_id: int, keys: Keys, snapshot: Snapshot, state: HardState) -> None:
-        self.storage = Storage(keys)
+        self.storage = RaftStorage(keys)
         self.content: dict[Any, Any] = {}
         self.storage.raft_id = raft_id
         self.content.update(self.storage.begin_at(snapshot, state))
 
-    def keep(self, entries: Sequence[Entry], state: HardState | None) -> None:
+    def save(self, entries: Sequence[Entry], state: HardState | None) -> None:
         self.content.update(self.storage.save(None, entries, state, 0))
 
 
@@ -46,8 +46,8 @@ class _Disk:
 FIRST_TERM = 1
 
 
-def form(
-    hosts: Mapping[str, Host],
+def form_group(
+    hosts: Mapping[str, FormationHost],
     store: MemoryStore,
     actions: list[Action],
     spec: ClusterSpec,
@@ -62,36 +62,36 @@ def form(
     ids = {name: i + 1 for i, name in enumerate(hosts)}
     store.apply(actions, 1)
     members = tuple((id, Member(name, name)) for name, id in ids.items())
-    content = (store.save(), Group(members, ()))
+    content = (store.save(), MembershipSnapshot(members, ()))
     snapshot = Snapshot(1, FIRST_TERM, ConfState(tuple(ids.values())), content)
     state = HardState(FIRST_TERM, 0, 1)
-    disks = {name: _Disk(ids[name], keys[name], snapshot, state) for name in hosts}
+    disks = {name: _DiskImage(ids[name], keys[name], snapshot, state) for name in hosts}
     recovered = Recovered(0, snapshot, (), state)
     group = {name: recover(recovered, ids[name], hosts[name].stream("raft"), spec, differences) for name in hosts}
     leader = group[next(iter(hosts))]
     if spec.raft.elected:
         leader.campaign()
-        _settle(group, disks)
+        _deliver_all(group, disks)
         leader.heartbeat_elapsed = leader.election_elapsed = spec.heartbeat_tick - 1
         leader.tick()  # a heartbeat, so that the followers learn the commit index
-        _settle(group, disks)
-        _lengthen(group, disks, leader, spec.raft.behind)
+        _deliver_all(group, disks)
+        _make_followers_lag(group, disks, leader, spec.raft.behind)
     for name, host in hosts.items():
         host.disk.preload("raft", disks[name].content)
     store.index = leader.commit_index
     return group
 
 
-def _lengthen(
-    group: Mapping[str, RawNode], disks: Mapping[str, _Disk], leader: RawNode, behind: Mapping[str, int]
+def _make_followers_lag(
+    group: Mapping[str, RawNode], disks: Mapping[str, _DiskImage], leader: RawNode, behind: Mapping[str, int]
 ) -> None:
     """Append empty entries to the log, and withhold the last `behind[name]` of them from each member."""
     for remaining in reversed(range(max(behind.values(), default=0))):
         leader.propose(None)
-        _settle(group, disks, [name for name in group if behind.get(name, 0) > remaining])
+        _deliver_all(group, disks, [name for name in group if behind.get(name, 0) > remaining])
 
 
-def _settle(group: Mapping[str, RawNode], disks: Mapping[str, _Disk], cut_off: Sequence[str] = ()) -> None:
+def _deliver_all(group: Mapping[str, RawNode], disks: Mapping[str, _DiskImage], cut_off: Sequence[str] = ()) -> None:
     """Deliver messages until there are none left. Messages to the members in `cut_off` are dropped."""
     by_id = {i + 1: name for i, name in enumerate(group)}
     messages: list[Any] = []
@@ -99,7 +99,7 @@ def _settle(group: Mapping[str, RawNode], disks: Mapping[str, _Disk], cut_off: S
         for name, raw in group.items():
             while raw.has_ready():
                 ready = raw.ready()
-                disks[name].keep(ready.entries, ready.hard_state)
+                disks[name].save(ready.entries, ready.hard_state)
                 messages += ready.messages
                 raw.advance()
         if not messages:

@@ -1,64 +1,68 @@
 """The ticker of a Raft member, and an optimization that skips heartbeats whose outcome is certain.
 
 While no fault affects the managers, every heartbeat is answered and nothing changes. The leader then tells its
-followers to sleep (`Doze`), and stops its own ticker. It wakes them when it loses leadership or the membership changes,
-and any network change wakes all members. A member that wakes advances its Raft core as if all the skipped ticks had
-happened.
+followers to sleep (`SkipHeartbeats`), and stops its own ticker. It wakes them when it loses leadership or the
+membership changes, and any network change wakes all members. A member that wakes advances its Raft core as if all the
+skipped ticks had happened.
 """
 
 from __future__ import annotations
 
-from ...api.messages import Doze, WakeUp
-from ...machine import ASIDE, Address, Micros, Outbox
+from ...api.messages import ResumeHeartbeats, SkipHeartbeats
+from ...machine import OUT_OF_BAND, Address, Micros, Outbox
 from ...raft.messages import NONE
 from ...raft.raft import RawNode
 from ...raft.state import LEADER
-from .state import MemberState
+from .state import RaftNodeState
 
 
-class Ticks(MemberState):
-    def _settled(self, out: Outbox) -> bool:
-        if self._pumping or not (self.is_raft_leader and self.signalled and self._all_caught_up()):
+class TickingLayer(RaftNodeState):
+    def _can_skip_heartbeats(self, out: Outbox) -> bool:
+        if self._processing_ready or not (self.is_raft_leader and self.leadership_signaled and self._all_caught_up()):
             return False
-        if self.proposer.held:
+        if self.proposer.is_locked:
             return False  # ticks are needed to detect a lock that is never released
         members = self.members()  # a removed leader keeps leading, but the others ignore it
         return self.node in members and out.quiet(*members)
 
-    def _doze(self, out: Outbox) -> None:
-        self._dozing_since = self._last_tick
+    def _start_skipping(self, out: Outbox) -> None:
+        self._skipping_since = self._last_tick
         out.cancel_timer("tick")
         if self.is_raft_leader:
-            self._put_to_sleep = tuple(host for host in self.members() if host != self.node)
-            for host in self._put_to_sleep:
-                out.send(Address(host, "raft"), Doze(self.raw.current_term, self.raw.commit_index, out.now), ASIDE)
+            self._sleeping_followers = tuple(host for host in self.members() if host != self.node)
+            for host in self._sleeping_followers:
+                out.send(
+                    Address(host, "raft"),
+                    SkipHeartbeats(self.raw.current_term, self.raw.commit_index, out.now),
+                    OUT_OF_BAND,
+                )
 
-    def _told_to_doze(self, src: Address, message: Doze, out: Outbox) -> None:
+    def _on_skip_request(self, src: Address, message: SkipHeartbeats, out: Outbox) -> None:
         """Sleep if this follower has the same leader, term and commit index. Otherwise, wake the leader."""
-        if self._dozing_since is not None:
+        if self._skipping_since is not None:
             return
         leader, raw = self.group.find(src.node), self.raw
         in_sync = (raw.leader_id, raw.current_term, raw.commit_index) == (leader, message.term, message.commit)
-        if in_sync and message.at > self._disturbed_at and not self._pumping and out.quiet(*self.members()):
-            self._heard[leader] = out.now
-            self._doze(out)
+        if in_sync and message.at > self._disturbed_at and not self._processing_ready and out.quiet(*self.members()):
+            self._last_contact[leader] = out.now
+            self._start_skipping(out)
         else:
-            out.send(src, WakeUp(), ASIDE)
+            out.send(src, ResumeHeartbeats(), OUT_OF_BAND)
 
     def _all_caught_up(self) -> bool:
         """Return whether every member is connected and has the whole log."""
-        last_index, disconnected = self.raw.log.last_index, self._lost
+        last_index, disconnected = self.raw.log.last_index, self._disconnected
         return all(
             record.match_index == last_index and id not in disconnected for id, record in self.raw.progress.items()
         )
 
     def _wake(self, out: Outbox) -> None:
         """Resume ticking, and advance the core as if every skipped tick and heartbeat had happened."""
-        assert self._dozing_since is not None, "awake already"
-        since, self._dozing_since = self._dozing_since, None
-        for host in self._put_to_sleep:
-            out.send(Address(host, "raft"), WakeUp(), ASIDE)
-        self._put_to_sleep = ()
+        assert self._skipping_since is not None, "awake already"
+        since, self._skipping_since = self._skipping_since, None
+        for host in self._sleeping_followers:
+            out.send(Address(host, "raft"), ResumeHeartbeats(), OUT_OF_BAND)
+        self._sleeping_followers = ()
         tick = self.tick
         skipped = (out.now - since) // tick
         leader = self.raw.leader_id
@@ -66,17 +70,19 @@ class Ticks(MemberState):
         if leader == self.id:
             skip_healthy_ticks(self.raw, skipped, 0)
             for id in self.raw.progress:
-                self._heard[id] = max(self._heard.get(id, 0), since + skipped * tick // interval * interval)
+                self._last_contact[id] = max(
+                    self._last_contact.get(id, 0), since + skipped * tick // interval * interval
+                )
         elif leader:
-            last_contact = self._heard[leader]
+            last_contact = self._last_contact[leader]
             last_contact += (out.now - last_contact) // interval * interval
-            self._heard[leader] = last_contact
+            self._last_contact[leader] = last_contact
             skip_healthy_ticks(self.raw, skipped, skipped - max(last_contact - since, 0) // tick)
         out.set_timer("tick", since + (skipped + 1) * tick - out.now)
 
     @property
     def skips_heartbeats(self) -> bool:
-        return self._dozing_since is not None
+        return self._skipping_since is not None
 
     def election_deadline(self, next_tick: Micros | None) -> Micros | None:
         """Return when this member starts an election unless a leader contacts it, or None if no timer is running."""
@@ -94,7 +100,7 @@ class Ticks(MemberState):
             # The election timeout expired. In the trace, its cause is the event that silenced the leader.
             host = self.group.host(leader)
             if host:  # otherwise the leader was removed, and no fault is to blame
-                out.blame(host, self._heard.get(leader, 0))
+                out.blame(host, self._last_contact.get(leader, 0))
 
 
 def skip_healthy_ticks(raw: RawNode, ticks: int, since_heartbeat: int) -> None:

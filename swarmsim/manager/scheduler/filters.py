@@ -17,13 +17,13 @@ from ...api.specs import Mount, Platform
 from ...store import MemoryStore
 from . import generic_resources as generic
 from .node_info import NodeInfo, host_ports, reservations
-from .volumes import Wanted, cluster_mounts
+from .volumes import VolumeRequest, cluster_mounts
 
 Check = Callable[[NodeInfo], bool]
-Wants = tuple[Hashable, ...]  # one for each filter; None if the filter does not apply
+TaskRequirements = tuple[Hashable, ...]  # one for each filter; None if the filter does not apply
 
 
-class Reads(Enum):
+class FilterInput(Enum):
     """The data that a filter reads, which determines when its result can change."""
 
     NODE = "the node object"
@@ -35,14 +35,14 @@ class Filter(NamedTuple):
     """A node filter. `singular` and `plural` are its messages for one rejected node and for `{n}` of them."""
 
     name: str
-    reads: Reads
-    want: Callable[[Task, MemoryStore], Hashable]
+    reads: FilterInput
+    requirement: Callable[[Task, MemoryStore], Hashable]
     check: Callable[[Any], Check]
-    one: str
-    many: str
+    singular: str
+    plural: str
 
     def explain(self, nodes: int) -> str:
-        return self.one if nodes == 1 else self.many.format(n=nodes)
+        return self.singular if nodes == 1 else self.plural.format(n=nodes)
 
 
 # -- ReadyFilter: status READY and availability ACTIVE --
@@ -64,7 +64,7 @@ def resources(task: Task, store: MemoryStore) -> Hashable:
     return required.nano_cpus, required.memory_bytes, required.generic
 
 
-def check_resources(required: tuple[int, int, generic.Held]) -> Check:
+def check_resources(required: tuple[int, int, generic.HeldResources]) -> Check:
     cpus, memory, kinds = required
     if not kinds:
         return lambda info: cpus <= info.nano_cpus and memory <= info.memory_bytes
@@ -141,10 +141,10 @@ def platforms(task: Task, store: MemoryStore) -> Hashable:
     placement = task.spec.placement
     if placement is None or not placement.platforms:
         return None
-    return tuple(map(_normal, placement.platforms))
+    return tuple(map(_normalize, placement.platforms))
 
 
-def _normal(platform: Platform) -> tuple[str, str]:
+def _normalize(platform: Platform) -> tuple[str, str]:
     return platform.os, _ARCHITECTURES.get(platform.architecture, platform.architecture)
 
 
@@ -152,7 +152,7 @@ def check_platforms(required: tuple[tuple[str, str], ...]) -> Check:
     def check(info: NodeInfo) -> bool:
         if info.node.description is None or info.node.description.platform == Platform():
             return False  # an unknown platform matches nothing, not even an empty part
-        node_os, node_arch = _normal(info.node.description.platform)
+        node_os, node_arch = _normalize(info.node.description.platform)
         return any(os in ("", node_os) and arch in ("", node_arch) for os, arch in required)
 
     return check
@@ -183,11 +183,11 @@ def check_max_replicas(required: tuple[str, int]) -> Check:
 # -- VolumesFilter: at least one of the task's cluster volumes is usable on the node (a SwarmKit quirk) --
 def volumes(task: Task, store: MemoryStore) -> Hashable:
     mounts = cluster_mounts(task)
-    return tuple(Wanted(m.source, m.read_only) for m in mounts) if mounts else None
+    return tuple(VolumeRequest(m.source, m.read_only) for m in mounts) if mounts else None
 
 
-def check_volumes(required: tuple[Wanted, ...]) -> Check:
-    return lambda info: any(info.volumes.usable(mount, info.node) for mount in required)
+def check_volumes(required: tuple[VolumeRequest, ...]) -> Check:
+    return lambda info: any(info.volumes.find_usable(mount, info.node) for mount in required)
 
 
 def _on_nodes(text: str) -> tuple[str, str]:
@@ -200,24 +200,26 @@ _MAX_REPLICAS = "max replicas per node limit exceed"
 
 #: pipeline.go `defaultFilters`, in order.
 FILTERS: tuple[Filter, ...] = (
-    Filter("ready", Reads.NODE, ready, check_ready, *_NOT_AVAILABLE),
-    Filter("resources", Reads.TASKS, resources, check_resources, *_on_nodes("insufficient resources")),
-    Filter("plugins", Reads.NODE, plugins, check_plugins, *_on_nodes("missing plugin")),
-    Filter("constraints", Reads.NODE, constraints, check_constraints, *_on_nodes(_CONSTRAINTS)),
-    Filter("platforms", Reads.NODE, platforms, check_platforms, *_on_nodes("unsupported platform")),
-    Filter("host_port", Reads.TASKS, host_port, check_host_port, *_on_nodes("host-mode port already in use")),
-    Filter("max_replicas", Reads.SERVICE, max_replicas, check_max_replicas, _MAX_REPLICAS, _MAX_REPLICAS),
-    Filter("volumes", Reads.TASKS, volumes, check_volumes, *_on_nodes("cannot fulfill requested CSI volume mounts")),
+    Filter("ready", FilterInput.NODE, ready, check_ready, *_NOT_AVAILABLE),
+    Filter("resources", FilterInput.TASKS, resources, check_resources, *_on_nodes("insufficient resources")),
+    Filter("plugins", FilterInput.NODE, plugins, check_plugins, *_on_nodes("missing plugin")),
+    Filter("constraints", FilterInput.NODE, constraints, check_constraints, *_on_nodes(_CONSTRAINTS)),
+    Filter("platforms", FilterInput.NODE, platforms, check_platforms, *_on_nodes("unsupported platform")),
+    Filter("host_port", FilterInput.TASKS, host_port, check_host_port, *_on_nodes("host-mode port already in use")),
+    Filter("max_replicas", FilterInput.SERVICE, max_replicas, check_max_replicas, _MAX_REPLICAS, _MAX_REPLICAS),
+    Filter(
+        "volumes", FilterInput.TASKS, volumes, check_volumes, *_on_nodes("cannot fulfill requested CSI volume mounts")
+    ),
 )
 
-_WANT = [f.want for f in FILTERS]
+_REQUIREMENT_FUNCTIONS = [f.requirement for f in FILTERS]
 
 
-def wants(task: Task, store: MemoryStore) -> Wants:
+def requirements_of(task: Task, store: MemoryStore) -> TaskRequirements:
     """Return the task's requirement for each filter."""
-    return tuple([extract(task, store) for extract in _WANT])
+    return tuple([extract(task, store) for extract in _REQUIREMENT_FUNCTIONS])
 
 
-def of_nodes(required: Wants) -> Wants:
+def shared_requirements(required: TaskRequirements) -> TaskRequirements:
     """Return the requirements without those that depend on the service."""
-    return tuple([None if f.reads is Reads.SERVICE else w for f, w in zip(FILTERS, required, strict=True)])
+    return tuple([None if f.reads is FilterInput.SERVICE else w for f, w in zip(FILTERS, required, strict=True)])

@@ -10,8 +10,8 @@ from collections.abc import Iterable
 
 from ...api.specs import GenericResource
 
-Free = dict[str, int | tuple[str, ...]]
-Held = tuple[GenericResource, ...]
+FreeResources = dict[str, int | tuple[str, ...]]
+HeldResources = tuple[GenericResource, ...]
 
 
 class ParseError(ValueError):
@@ -49,12 +49,12 @@ def _is_integer(text: str) -> bool:
     return digits.isascii() and digits.isdigit() and -(2**63) <= int(text) < 2**63
 
 
-def free(described: Iterable[GenericResource]) -> Free:
+def all_free(described: Iterable[GenericResource]) -> FreeResources:
     """Return the free resources of a node that runs no tasks."""
     return {r.kind: r.names or r.count for r in described}
 
 
-def has_enough(available: Free, request: GenericResource) -> bool:
+def has_enough(available: FreeResources, request: GenericResource) -> bool:
     """Return whether the request can be met. A missing kind fails even a request for 0 (validate.go `HasEnough`)."""
     if request.names:
         return False  # a task may reserve only counts
@@ -64,7 +64,7 @@ def has_enough(available: Free, request: GenericResource) -> bool:
     return request.count <= (offered if isinstance(offered, int) else len(offered))
 
 
-def select(available: Free, reservations: Iterable[GenericResource]) -> Held:
+def select(available: FreeResources, reservations: Iterable[GenericResource]) -> HeldResources:
     """Return the resources that these reservations would get: a count, or the first free names.
 
     A reservation of 0 gets nothing from a count, but gets all names. That is because resource_management.go
@@ -82,7 +82,7 @@ def select(available: Free, reservations: Iterable[GenericResource]) -> Held:
     return tuple(selected)
 
 
-def claim(available: Free, reservations: Iterable[GenericResource]) -> Held:
+def claim(available: FreeResources, reservations: Iterable[GenericResource]) -> HeldResources:
     """Take all the reservations from `available` and return them, or take nothing if any is short (`Claim`)."""
     reservations = tuple(reservations)
     if not all(has_enough(available, request) for request in reservations):
@@ -92,7 +92,7 @@ def claim(available: Free, reservations: Iterable[GenericResource]) -> Held:
     return selected
 
 
-def consume(available: Free, held: Iterable[GenericResource]) -> None:
+def consume(available: FreeResources, held: Iterable[GenericResource]) -> None:
     """Subtract `held` from `available`, and delete any kind that is used up (`ConsumeNodeResources`)."""
     for resource in held:
         offered = available.get(resource.kind)
@@ -109,7 +109,7 @@ def consume(available: Free, held: Iterable[GenericResource]) -> None:
             del available[resource.kind]
 
 
-def reclaim(available: Free, held: Iterable[GenericResource], described: Iterable[GenericResource]) -> None:
+def reclaim(available: FreeResources, held: Iterable[GenericResource], described: Iterable[GenericResource]) -> None:
     """Add `held` back to `available`, up to the node's current totals (`Reclaim`, `sanitize`)."""
     for resource in held:
         offered = available.get(resource.kind)
@@ -121,9 +121,9 @@ def reclaim(available: Free, held: Iterable[GenericResource], described: Iterabl
     sanitize(available, described)
 
 
-def sanitize(available: Free, described: Iterable[GenericResource]) -> None:
+def sanitize(available: FreeResources, described: Iterable[GenericResource]) -> None:
     """Drop kinds and names that the node no longer has, cap the counts, and reset a kind whose type changed."""
-    offers = free(described)
+    offers = all_free(described)
     for kind in list(available):
         offered, total = available[kind], offers.get(kind)
         if not total:

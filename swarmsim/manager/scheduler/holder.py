@@ -12,14 +12,14 @@ from ...api.objects import Task
 from ...api.states import TaskState
 from ...store import MemoryStore
 from ...store.memory_store import slot_key
-from .filters import wants
+from .filters import requirements_of
 from .node_info import NodeInfo
-from .pipeline import PASSED, Pipeline
+from .pipeline import PASSED, FilterPipeline
 
 
-def holder_of(task: Task, infos: Mapping[str, NodeInfo], store: MemoryStore) -> str:
+def blocked_on_node(task: Task, infos: Mapping[str, NodeInfo], store: MemoryStore) -> str:
     """Return the hostname of the node that would accept `task` if its slot's old task were not there, or ""."""
-    pipeline = Pipeline(wants(task, store))
+    pipeline = FilterPipeline(requirements_of(task, store))
     for old in store.tasks_in_slot(slot_key(task)):
         info = infos.get(old.node_id)
         if info is None or old.id == task.id or old.id not in info.tasks or old.desired_state > TaskState.RUNNING:

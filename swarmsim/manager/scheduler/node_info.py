@@ -45,7 +45,7 @@ def is_active(task: Task) -> bool:
     return task.desired_state <= task_state.COMPLETE
 
 
-def _described(node: Node) -> Resources:
+def _total_resources(node: Node) -> Resources:
     return node.description.resources if node.description is not None else NO_RESOURCES
 
 
@@ -73,12 +73,12 @@ class NodeInfo:
     )
 
     def __init__(self, node: Node, tasks: Iterable[Task] = ()) -> None:
-        total = _described(node)
+        total = _total_resources(node)
         self.node = node
         self.ready = _is_schedulable(node)
         self.nano_cpus = total.nano_cpus
         self.memory_bytes = total.memory_bytes
-        self.generic = generic.free(total.generic)
+        self.generic = generic.all_free(total.generic)
         self.tasks: dict[str, Task] = {}
         self.active = 0
         self.active_by_service: dict[str, int] = {}
@@ -91,12 +91,12 @@ class NodeInfo:
 
     def set_node(self, node: Node) -> None:
         """Replace the node object, and recompute the free resources from its new totals."""
-        before, total = _described(self.node), _described(node)
+        before, total = _total_resources(self.node), _total_resources(node)
         self.node = node
         self.ready = _is_schedulable(node)
         self.nano_cpus += total.nano_cpus - before.nano_cpus
         self.memory_bytes += total.memory_bytes - before.memory_bytes
-        self.generic = generic.free(total.generic)
+        self.generic = generic.all_free(total.generic)
         if self.generic:
             for task in self.tasks.values():
                 generic.consume(self.generic, task.assigned_generic)
@@ -148,7 +148,7 @@ class NodeInfo:
         held = reservations(tracked)
         self.nano_cpus += held.nano_cpus
         self.memory_bytes += held.memory_bytes
-        total = _described(self.node)
+        total = _total_resources(self.node)
         assert self.nano_cpus <= total.nano_cpus, f"{self.node.hostname}: more processors are free than there are"
         assert self.memory_bytes <= total.memory_bytes, f"{self.node.hostname}: more memory is free than there is"
         if tracked.assigned_generic:

@@ -19,7 +19,7 @@ from ...api.values import Micros
 from .node_info import NodeInfo, VersionedService
 from .volumes import VolumeSet
 
-GAP = 1 << 40  # the distance between adjacent places, which leaves room for insertions
+PLACE_GAP = 1 << 40  # the distance between adjacent places, which leaves room for insertions
 GO_MAP_GROUP = 8  # a Go map with at most this many items keeps their insertion order
 
 
@@ -54,24 +54,24 @@ class NodeSet:
         """Add a node. Beyond eight nodes it gets a random place, because a Go map then loses its insertion order."""
         n = len(self.order)
         index = n if n < GO_MAP_GROUP else rng.randrange(n + 1)
-        before = self.places[index - 1] if index else (self.places[0] if n else 0) - 2 * GAP
-        after = self.places[index] if index < n else before + 2 * GAP
+        before = self.places[index - 1] if index else (self.places[0] if n else 0) - 2 * PLACE_GAP
+        after = self.places[index] if index < n else before + 2 * PLACE_GAP
         info.place = (before + after) // 2
         info.volumes = self.volumes
         self.infos[info.node.id] = info
         self.order.insert(index, info)
         self.places.insert(index, info.place)
         if info.place == before:
-            self._number_anew()
+            self._renumber()
         for service in info.active_by_service:
             self._of_service.setdefault(service, {})[info] = None
         self._touch(info)
 
-    def _number_anew(self) -> None:
+    def _renumber(self) -> None:
         """Space all places evenly again, because there was no room left between two of them."""
         self.layout += 1
         for i, info in enumerate(self.order):
-            info.place = self.places[i] = i * GAP
+            info.place = self.places[i] = i * PLACE_GAP
 
     def remove(self, node_id: str) -> None:
         info = self.infos.pop(node_id, None)
@@ -90,14 +90,14 @@ class NodeSet:
     def add_task(self, task: Task) -> None:
         info = self.infos.get(task.node_id)
         if info is not None and info.add_task(task):
-            self._note(info, task.service_id)
+            self._on_tasks_changed(info, task.service_id)
 
     def remove_task(self, task: Task) -> bool:
         """Free the task's resources on its node, and return whether the node was tracking it."""
         info = self.infos.get(task.node_id)
         if info is None or not info.remove_task(task):
             return False
-        self._note(info, task.service_id)
+        self._on_tasks_changed(info, task.service_id)
         return True
 
     def task_failed(self, task: Task, now: Micros) -> None:
@@ -106,7 +106,7 @@ class NodeSet:
             self._failing.setdefault(info.task_failed(task, now), {})[info] = None
             self._touch(info)
 
-    def _note(self, info: NodeInfo, service: str) -> None:
+    def _on_tasks_changed(self, info: NodeInfo, service: str) -> None:
         """Update the indexes after a task of the service was added, removed or marked for shutdown."""
         if service in info.active_by_service:
             self._of_service.setdefault(service, {})[info] = None

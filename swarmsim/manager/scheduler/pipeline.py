@@ -6,45 +6,47 @@ part of a group was placed, the explanation therefore covers only the nodes that
 
 from __future__ import annotations
 
-from .filters import FILTERS, Check, Reads, Wants
+from .filters import FILTERS, Check, FilterInput, TaskRequirements
 from .node_info import NodeInfo
 
 PASSED = len(FILTERS)  # the verdict if no filter rejects the node
 
-Counts = list[int]  # the number of nodes that each filter rejected
+RefusalCounts = list[int]  # the number of nodes that each filter rejected
 Checks = list[tuple[int, Check]]
 
 
-class Pipeline:
+class FilterPipeline:
     """The filters for tasks with the same requirements (pipeline.go `SetTask`).
 
     A *verdict* is the index of the first filter that rejects a node, or `PASSED`. The filters are grouped into three
     stages by the data that they read, so that callers can cache the results of the early stages.
     """
 
-    __slots__ = ("_of_node", "_of_service", "_of_tasks")
+    __slots__ = ("_node_checks", "_service_checks", "_task_checks")
 
-    def __init__(self, requirements: Wants) -> None:
-        self._of_node, self._of_tasks, self._of_service = (checks(requirements, reads) for reads in Reads)
+    def __init__(self, requirements: TaskRequirements) -> None:
+        self._node_checks, self._task_checks, self._service_checks = (
+            build_checks(requirements, reads) for reads in FilterInput
+        )
 
-    def fixed(self, info: NodeInfo) -> int:
+    def node_verdict(self, info: NodeInfo) -> int:
         """Return the verdict of the filters that read only the node object."""
-        return first_refusing(self._of_node, info, PASSED)
+        return first_refusing(self._node_checks, info, PASSED)
 
     def verdict(self, info: NodeInfo, fixed: int) -> int:
         """Combine `fixed`, the result of `node_verdict`, with the filters that read the node's tasks."""
-        return first_refusing(self._of_tasks, info, fixed) if self._of_tasks else fixed
+        return first_refusing(self._task_checks, info, fixed) if self._task_checks else fixed
 
-    def of_service(self, info: NodeInfo, verdict: int) -> int:
+    def service_verdict(self, info: NodeInfo, verdict: int) -> int:
         """Combine the verdict of the first two stages with the filters that depend on the service."""
-        return first_refusing(self._of_service, info, verdict) if self._of_service else verdict
+        return first_refusing(self._service_checks, info, verdict) if self._service_checks else verdict
 
     def process(self, info: NodeInfo) -> int:
         """Run all filters on the node and return the verdict (pipeline.go `Process`)."""
-        return self.of_service(info, self.verdict(info, self.fixed(info)))
+        return self.service_verdict(info, self.verdict(info, self.node_verdict(info)))
 
 
-def checks(requirements: Wants, reads: Reads) -> Checks:
+def build_checks(requirements: TaskRequirements, reads: FilterInput) -> Checks:
     """Return (filter index, predicate) for each applicable filter that reads this kind of data."""
     indexed = enumerate(zip(FILTERS, requirements, strict=True))
     return [(i, f.check(required)) for i, (f, required) in indexed if required is not None and f.reads is reads]
@@ -60,11 +62,11 @@ def first_refusing(checks: Checks, info: NodeInfo, verdict: int) -> int:
     return verdict
 
 
-def no_counts() -> Counts:
+def zero_counts() -> RefusalCounts:
     return [0] * len(FILTERS)
 
 
-def explanation(refused: Counts) -> str:
+def explanation(refused: RefusalCounts) -> str:
     """Format the counts, largest first: `insufficient resources on 2 nodes; missing plugin on 1 node`."""
     by_count = sorted((-n, i) for i, n in enumerate(refused) if n)
     return "; ".join(FILTERS[i].explain(-n) for n, i in by_count)

@@ -11,9 +11,9 @@ from random import Random
 from ...api.objects import Task
 from ...errors import ComponentError
 from .node_info import NodeInfo
-from .pipeline import PASSED, explanation, no_counts
-from .spread import Choice, Put, map_order
-from .tree import Tree
+from .pipeline import PASSED, explanation, zero_counts
+from .spread import AssignTask, Choice, map_order
+from .tree import DecisionTree
 
 
 class Placement:
@@ -24,19 +24,19 @@ class Placement:
         raise NotImplementedError
 
 
-class OneByOne:
+class CustomPlacer:
     """Places a group of identical tasks by calling a `Placement` for each. It has the same interface as `Spread`."""
 
-    def __init__(self, placement: Placement, group: list[Task], tree: Tree, rng: Random) -> None:
+    def __init__(self, placement: Placement, group: list[Task], tree: DecisionTree, rng: Random) -> None:
         self.choices: list[Choice] = []
         self._placement = placement
         self._name = type(placement).__name__
         self._group = group
         self._tree = tree
-        self._candidates = [tree.suitable.candidates[place] for place in map_order(tree.nodes.places, rng)]
-        self._why_not = ""
+        self._candidates = [tree.shared.candidates[place] for place in map_order(tree.nodes.places, rng)]
+        self._last_refusal = ""
 
-    def place(self, put: Put) -> list[Task]:
+    def place(self, put: AssignTask) -> list[Task]:
         """Assign each task to the node that the placement chooses, and return the tasks that got no node."""
         unplaced = []
         for task in self._group:
@@ -51,23 +51,23 @@ class OneByOne:
 
     def explain(self) -> str:
         """Return the reason why the last unplaced task got no node."""
-        return self._why_not
+        return self._last_refusal
 
     def _node_for(self, task: Task) -> NodeInfo | None:
-        refused = no_counts()
+        refused = zero_counts()
         suitable = []
         for candidate in self._candidates:
-            verdict = self._tree.judge(candidate)
+            verdict = self._tree.current_verdict(candidate)
             if verdict == PASSED:
                 suitable.append(candidate.info)
             else:
                 refused[verdict] += 1
         if not suitable:
-            self._why_not = explanation(refused)
+            self._last_refusal = explanation(refused)
             return None
         node = self._placement.choose(task, suitable)
         if node is None:
-            self._why_not = f"{self._name} chose none of {len(suitable)} that suit"
+            self._last_refusal = f"{self._name} chose none of {len(suitable)} that suit"
         elif not any(node is offered for offered in suitable):
             raise ComponentError.at(self._placement.choose, f"`choose` gave {node!r}; return one of `nodes`, or None")
         return node

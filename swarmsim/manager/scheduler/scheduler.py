@@ -26,15 +26,15 @@ from ...store import MemoryStore, Transaction
 from ...store.actions import CREATE, REMOVE, UPDATE, Change
 from ...trace.events import TaskNotPlaced, TaskPlaced
 from . import generic_resources as generic
-from .filters import FILTERS, Wants, wants
-from .holder import holder_of
+from .filters import FILTERS, TaskRequirements, requirements_of
+from .holder import blocked_on_node
 from .node_info import NodeInfo, reservations
 from .node_set import NodeSet
-from .pipeline import PASSED, Pipeline
-from .placement import OneByOne, Placement
+from .pipeline import PASSED, FilterPipeline
+from .placement import CustomPlacer, Placement
 from .spread import Choice, Spread, map_order
 from .starts_on import first_node
-from .tree import Refusals, Tree, Trees
+from .tree import DecisionTree, Refusals, TreeCache
 from .volumes import MissingVolumeError, cluster_mounts, publish_on
 
 COMMIT_DEBOUNCE_GAP: Micros = 50_000  # scheduler.go `commitDebounceGap`
@@ -55,7 +55,7 @@ class Decision(NamedTuple):
     cause: int
 
 
-Outcome = tuple[list[Decision], list[Decision]]  # applied, failed
+DecisionResults = tuple[list[Decision], list[Decision]]  # applied, failed
 
 
 class Scheduler(Machine):
@@ -77,7 +77,7 @@ class Scheduler(Machine):
         self.pending_preassigned: dict[str, Task] = {}
         self._causes: dict[str, int] = {}  # pending task ID -> the event that made it pending
         self._trigger = 0  # the event behind the latest change that may have freed resources
-        self._trees = Trees(self.nodes, store)
+        self._trees = TreeCache(self.nodes, store)
         self._placement = self.placement()  # a user's subclass, or the base class if there is none
         self._tick_required = False
         self._debouncing_since: Micros | None = None
@@ -138,17 +138,17 @@ class Scheduler(Machine):
                 continue
             self.tasks[task.id] = task
             self._causes[task.id] = out.cause
-            self.volumes.reserve_of(task)
+            self.volumes.reserve_for_task(task)
             if not task.node_id:
                 self.unassigned[task.id] = task
             elif pending:
-                self._await_node(task)
+                self._queue_preassigned(task)
             else:
                 by_node.setdefault(task.node_id, []).append(task)
         for node in self.store.nodes.values():
             self.nodes.add(NodeInfo(node, by_node.get(node.id, ())), out.rng)
 
-    def _await_node(self, task: Task) -> None:
+    def _queue_preassigned(self, task: Task) -> None:
         self.preassigned[task.id] = None
         self.pending_preassigned[task.id] = task
 
@@ -202,7 +202,7 @@ class Scheduler(Machine):
         if not task.node_id:
             self.unassigned[task.id] = task
             return True
-        self._await_node(task)
+        self._queue_preassigned(task)
         return False
 
     def _task_ended(self, task: Task, out: Outbox) -> bool:
@@ -225,20 +225,22 @@ class Scheduler(Machine):
         self.preassigned.pop(task.id, None)
         self.pending_preassigned.pop(task.id, None)
         self._causes.pop(task.id, None)
-        self.volumes.release_of(task)
+        self.volumes.release_for_task(task)
         return self.nodes.remove_task(task)
 
     # -- preassigned tasks --
     def _process_preassigned(self, out: Outbox) -> Work:
         """Confirm each preassigned task on its node, or record why it does not fit (`processPreassignedTasks`)."""
-        pipelines: dict[Wants, Pipeline] = {}
+        pipelines: dict[TaskRequirements, FilterPipeline] = {}
         decisions = []
         for task in map_order(list(self.pending_preassigned.values()), out.rng):
             info = self.nodes.infos.get(task.node_id)
             if info is not None:
-                requirements = wants(task, self.store)
-                pipeline = pipelines.get(requirements) or pipelines.setdefault(requirements, Pipeline(requirements))
-                decisions.append(self._fit(task, info, pipeline.process(info), out.now))
+                requirements = requirements_of(task, self.store)
+                pipeline = pipelines.get(requirements) or pipelines.setdefault(
+                    requirements, FilterPipeline(requirements)
+                )
+                decisions.append(self._decide_preassigned(task, info, pipeline.process(info), out.now))
         applied, failed = yield from self._apply(decisions, out)
         for decision in applied:
             if decision.new.status.state == task_state.ASSIGNED:
@@ -246,9 +248,9 @@ class Scheduler(Machine):
         for decision in failed:
             self._undo(decision)
 
-    def _fit(self, task: Task, info: NodeInfo, verdict: int, now: Micros) -> Decision:
+    def _decide_preassigned(self, task: Task, info: NodeInfo, verdict: int, now: Micros) -> Decision:
         """Confirm or refuse a preassigned task, given the filters' verdict (scheduler.go `taskFitNode`)."""
-        name, host = _name(task, info), info.node.hostname
+        name, host = _task_name(task, info), info.node.hostname
         if verdict != PASSED:
             failed_filter = FILTERS[verdict]
             reason = failed_filter.explain(1)
@@ -258,19 +260,19 @@ class Scheduler(Machine):
             return Decision(task, new, event, self._cause_of(task))
         service_tasks = info.active_by_service.get(task.service_id, 0)
         try:
-            new = self._book(CONFIRMED_MESSAGE, now, task, info)
+            new = self._assign(CONFIRMED_MESSAGE, now, task, info)
         except MissingVolumeError as error:
-            return self._without_volume(task, error.text, now)
+            return self._decide_missing_volume(task, error.text, now)
         placed = TaskPlaced(task.id, name, host, 1, service_tasks, "", "bound to this node")
         return Decision(task, new, placed, self._cause_of(task))
 
-    def _without_volume(self, task: Task, text: str, now: Micros) -> Decision:
+    def _decide_missing_volume(self, task: Task, text: str, now: Micros) -> Decision:
         """Keep a preassigned task pending. The filter passed because it found one volume, but another is missing."""
         new = task.evolve(status=task.status.evolve(timestamp=now, err=text))
         self.tasks[task.id] = new
         return Decision(task, new, TaskNotPlaced(task.id, task.name, text, ()), self._cause_of(task))
 
-    def _book(self, message: str, now: Micros, task: Task, info: NodeInfo) -> Task:
+    def _assign(self, message: str, now: Micros, task: Task, info: NodeInfo) -> Task:
         """Assign the task to the node in the scheduler's own view, and return the updated task.
 
         If a volume is missing, raise `MissingVolumeError` for a preassigned task. Any other task is assigned anyway,
@@ -286,7 +288,7 @@ class Scheduler(Machine):
                 if task.node_id:
                     raise
                 task = task.evolve(volumes=())
-            self.volumes.reserve_of(task)
+            self.volumes.reserve_for_task(task)
         requested = reservations(task).generic
         if requested:
             held = generic.select(info.generic, requested)
@@ -302,7 +304,7 @@ class Scheduler(Machine):
         """Place all unassigned tasks (scheduler.go `tick`)."""
         queue, self.unassigned = self.unassigned, {}
         decisions = self._place_first_tasks(queue, out.now)
-        for group in _groups(queue, out.rng):
+        for group in _group_tasks(queue, out.rng):
             decisions += self._place_group(map_order(group, out.rng), out)
         _, failed = yield from self._apply(decisions, out)
         for decision in failed:
@@ -314,12 +316,12 @@ class Scheduler(Machine):
         decisions = []
         for task in [task for task in queue.values() if task.spec.container.behaviour.starts_on]:
             info = self.nodes.infos.get(first_node(task, self.store) or "")
-            if info is not None and Pipeline(wants(task, self.store)).process(info) == PASSED:
+            if info is not None and FilterPipeline(requirements_of(task, self.store)).process(info) == PASSED:
                 del queue[task.id]
                 service_tasks = info.active_by_service.get(task.service_id, 0)
-                new = self._book(ASSIGNED_MESSAGE, now, task, info)
+                new = self._assign(ASSIGNED_MESSAGE, now, task, info)
                 event = TaskPlaced(
-                    task.id, _name(new, info), info.node.hostname, 1, service_tasks, "", "set by starts_on"
+                    task.id, _task_name(new, info), info.node.hostname, 1, service_tasks, "", "set by starts_on"
                 )
                 decisions.append(Decision(task, new, event, self._cause_of(task)))
         return decisions
@@ -330,8 +332,8 @@ class Scheduler(Machine):
         tree = self._trees.tree(group[0], out.now)
         refused, refusals = tree.refusals()
         placer = self._placer(group, tree, out.rng)
-        unplaced = placer.place(partial(self._book, ASSIGNED_MESSAGE, out.now))
-        decisions = [self._chosen(choice, refused, refusals) for choice in placer.choices]
+        unplaced = placer.place(partial(self._assign, ASSIGNED_MESSAGE, out.now))
+        decisions = [self._decision_for(choice, refused, refusals) for choice in placer.choices]
         if unplaced:
             reason = placer.explain()
             last_checked = placer.asked_last() if isinstance(placer, Spread) else ""
@@ -340,14 +342,14 @@ class Scheduler(Machine):
             decisions += self._no_suitable_node(unplaced, reason, tree.refusals()[1], last_checked, out.now)
         return decisions
 
-    def _placer(self, group: list[Task], tree: Tree, rng: Random) -> Spread | OneByOne:
+    def _placer(self, group: list[Task], tree: DecisionTree, rng: Random) -> Spread | CustomPlacer:
         if type(self._placement) is Placement:
             return self.spread(group, tree, rng)
-        return OneByOne(self._placement, group, tree, rng)
+        return CustomPlacer(self._placement, group, tree, rng)
 
-    def _chosen(self, choice: Choice, refused: str, refusals: Refusals) -> Decision:
+    def _decision_for(self, choice: Choice, refused: str, refusals: Refusals) -> Decision:
         old, new, info, tied, service_tasks, reason, ranks = choice
-        name, host = _name(new, info), info.node.hostname
+        name, host = _task_name(new, info), info.node.hostname
         event = TaskPlaced(new.id, name, host, tied, service_tasks, refused, reason, ranks, refusals)
         return Decision(old, new, event, self._cause_of(old))
 
@@ -363,7 +365,7 @@ class Scheduler(Machine):
                 continue
             event = None
             if task.spec_version is not None and service.spec_version > task.spec_version:
-                new = _outdated(task, now)
+                new = _settle_outdated(task, now)
             else:
                 # An unchanged error is not written to the store, so the timestamp must not change either.
                 unchanged = task.status.err == text
@@ -388,7 +390,7 @@ class Scheduler(Machine):
         failed: list[Decision] = []
         written: dict[str, bool] = {}  # task ID -> whether the store changed
         changes: list[Callable[[Any], Any]] = [partial(self._write, d, written) for d in decisions]
-        changes += [partial(self._free, id) for id in self.volumes.ids() if self._is_to_free(id)]
+        changes += [partial(self._unpublish_unused, id) for id in self.volumes.ids() if self._needs_unpublish(id)]
         if not changes:
             return applied, failed
         results = yield out.batch(changes)
@@ -397,16 +399,16 @@ class Scheduler(Machine):
                 failed.append(decision)
             elif written[decision.old.id]:
                 applied.append(decision)
-                self._announce(decision, out)
+                self._emit_decision(decision, out)
         return applied, failed
 
-    def _announce(self, decision: Decision, out: Outbox) -> None:
+    def _emit_decision(self, decision: Decision, out: Outbox) -> None:
         if decision.new.status.state == task_state.ASSIGNED:
             self._causes.pop(decision.old.id, None)
         event = decision.event
         if event is not None:
             if type(event) is TaskNotPlaced:
-                event = event._replace(holder=holder_of(decision.new, self.nodes.infos, self.store))
+                event = event._replace(holder=blocked_on_node(decision.new, self.nodes.infos, self.store))
             out.cause = decision.cause
             out.emit(event)
 
@@ -423,38 +425,40 @@ class Scheduler(Machine):
             status.state == new_status.state and status.message == new_status.message and status.err == new_status.err
         )
         if not unchanged:
-            published = [self._published(volume.id, decision.new.node_id, tx) for volume in decision.new.volumes]
+            published = [
+                self._volume_to_publish(volume.id, decision.new.node_id, tx) for volume in decision.new.volumes
+            ]
             tx.update(decision.new, decision.cause)
             for volume in filter(None, published):
                 tx.update(volume, decision.cause)
         written[id] = not unchanged
 
-    def _published(self, id: str, node_id: str, tx: Transaction) -> Volume | None:
+    def _volume_to_publish(self, id: str, node_id: str, tx: Transaction) -> Volume | None:
         """Return the volume with a publish request for the node, or None if it has one. Raise if it is unavailable."""
         volume: Volume | None = tx.get(Volume, id)
         if volume is None or volume.spec.availability is not Availability.ACTIVE:
             raise ApiError("FailedPrecondition", f"volume {id} is gone, or not for new tasks any more")
         return publish_on(volume, node_id)
 
-    def _is_to_free(self, id: str) -> bool:
+    def _needs_unpublish(self, id: str) -> bool:
         volume: Volume | None = self.store.volumes.get(id)
-        return volume is not None and self.volumes.unused_on(volume) is not None
+        return volume is not None and self.volumes.unpublish_unused(volume) is not None
 
-    def _free(self, id: str, tx: Transaction) -> None:
+    def _unpublish_unused(self, id: str, tx: Transaction) -> None:
         """Start unpublishing a volume from the nodes that no longer use it (volumes.go `freeVolumes`)."""
         volume: Volume | None = tx.get(Volume, id)
-        freed = self.volumes.unused_on(volume) if volume is not None else None
+        freed = self.volumes.unpublish_unused(volume) if volume is not None else None
         if freed is not None:
             tx.update(freed)
 
     def _undo(self, decision: Decision) -> None:
         """Release the resources of a decision that the store rejected."""
         self.tasks[decision.old.id] = decision.old
-        self.volumes.release_of(decision.new)
+        self.volumes.release_for_task(decision.new)
         self.nodes.remove_task(decision.new)
 
 
-def _outdated(task: Task, now: Micros) -> Task:
+def _settle_outdated(task: Task, now: Micros) -> Task:
     """Handle an unplaced task with an old spec. If it should stop, mark it SHUTDOWN so it cannot block an update."""
     status = task.status.evolve(timestamp=now)
     if status.state == task_state.PENDING and task.desired_state >= task_state.SHUTDOWN:
@@ -462,7 +466,7 @@ def _outdated(task: Task, now: Micros) -> Task:
     return task.evolve(status=status)
 
 
-def _groups(queue: Mapping[str, Task], rng: Random) -> list[list[Task]]:
+def _group_tasks(queue: Mapping[str, Task], rng: Random) -> list[list[Task]]:
     """Group tasks by service and spec version. Tasks without a spec version come last, each in its own group."""
     groups: dict[tuple[str, int], list[Task]] = {}
     singles = []
@@ -474,5 +478,5 @@ def _groups(queue: Mapping[str, Task], rng: Random) -> list[list[Task]]:
     return map_order(list(groups.values()), rng) + map_order(singles, rng)
 
 
-def _name(task: Task, info: NodeInfo) -> str:
+def _task_name(task: Task, info: NodeInfo) -> str:
     return f"{task.service_name}.{task.slot or info.node.hostname}"

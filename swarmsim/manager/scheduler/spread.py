@@ -22,19 +22,19 @@ from typing import Any, NamedTuple, TypeVar
 from ...api.objects import Task
 from .node_info import NodeInfo
 from .node_set import GO_MAP_GROUP
-from .pipeline import PASSED, Counts, explanation, no_counts
-from .suitable import Branch, Candidate, Leaf
-from .tree import Rank, Tree, rank_of, read_rank
+from .pipeline import PASSED, RefusalCounts, explanation, zero_counts
+from .suitable import Candidate, LabelBranch, Leaf
+from .tree import DecisionTree, Rank, pack_rank, unpack_rank
 from .volumes import cluster_mounts
 
 T = TypeVar("T")
 
 #: (penalized failures, tasks of the service, all tasks, number of nodes with this rank)
-Standing = tuple[int, int, int, int]
-SHOWN_RANKS = 3
-WORST: Rank = 1 << 128  # worse than any real rank
+RankSummary = tuple[int, int, int, int]
+MAX_TRACED_RANKS = 3
+INFINITE_RANK: Rank = 1 << 128  # worse than any real rank
 
-Put = Callable[[Task, NodeInfo], Task]  # assigns a task to a node, and returns the updated task
+AssignTask = Callable[[Task, NodeInfo], Task]  # assigns a task to a node, and returns the updated task
 
 
 class Choice(NamedTuple):
@@ -45,8 +45,8 @@ class Choice(NamedTuple):
     info: NodeInfo
     tied: int
     service_tasks: int
-    why: str
-    ranks: tuple[Standing, ...]
+    reason: str
+    ranks: tuple[RankSummary, ...]
 
 
 def map_order(items: Sequence[T], rng: Random) -> list[T]:
@@ -55,18 +55,18 @@ def map_order(items: Sequence[T], rng: Random) -> list[T]:
     The offset is one of at least 8. As in Go, the first of fewer items therefore comes first more often than the
     others.
     """
-    start = _start(len(items), rng)
+    start = _random_offset(len(items), rng)
     return [*items[start:], *items[:start]] if start else [*items]
 
 
-def _start(n: int, rng: Random) -> int:
+def _random_offset(n: int, rng: Random) -> int:
     if n < 2:
         return 0
     start = rng.randrange(max(n, GO_MAP_GROUP))
     return start if start < n else 0
 
 
-class Kept:
+class RankedNode:
     """A node that a group of tasks may use. While the group is placed, only its own assignments change the node."""
 
     __slots__ = ("candidate", "failures", "info", "rank", "verdict")
@@ -75,11 +75,11 @@ class Kept:
         self.candidate = candidate
         self.info = candidate.info
         self.rank = rank
-        self.failures = read_rank(rank)[0]
+        self.failures = unpack_rank(rank)[0]
         self.verdict = PASSED
 
 
-class Tally:
+class RankCounts:
     """The number of passing nodes with each rank in a leaf. It reads `ranked`, best rank first, only as needed."""
 
     __slots__ = ("_read_to", "_unread", "counts", "ranks", "total")
@@ -91,13 +91,13 @@ class Tally:
         self.ranks: list[Rank] = []  # in ascending order
         self.total = 0
 
-    def standings(self) -> tuple[Standing, ...]:
-        while len(self.ranks) < SHOWN_RANKS and self._read():
+    def best_ranks(self) -> tuple[RankSummary, ...]:
+        while len(self.ranks) < MAX_TRACED_RANKS and self._read():
             pass
         counts = self.counts
-        return tuple([(*read_rank(rank), counts[rank]) for rank in self.ranks[:SHOWN_RANKS]])
+        return tuple([(*unpack_rank(rank), counts[rank]) for rank in self.ranks[:MAX_TRACED_RANKS]])
 
-    def is_alone(self) -> bool:
+    def has_single_node(self) -> bool:
         """Return whether exactly one node passes. This is valid only after a call to `best_ranks`."""
         return self.total == 1
 
@@ -106,14 +106,14 @@ class Tally:
             pass
         return self.counts[rank]
 
-    def leave(self, rank: Rank) -> None:
+    def remove(self, rank: Rank) -> None:
         self.total -= 1
         if self.counts[rank] == 1:
             del self.counts[rank], self.ranks[bisect_left(self.ranks, rank)]
         else:
             self.counts[rank] -= 1
 
-    def enter(self, rank: Rank) -> None:
+    def add(self, rank: Rank) -> None:
         while self._read_to < rank and self._read():
             pass
         self._add(rank, 1)
@@ -121,7 +121,7 @@ class Tally:
     def _read(self) -> bool:
         following = next(self._unread, None)
         if following is None:
-            self._read_to = WORST
+            self._read_to = INFINITE_RANK
             return False
         rank, count, _, _ = following
         self._read_to = rank
@@ -140,7 +140,7 @@ class Tally:
 class Spread:
     """Places one group of identical tasks on the nodes of `tree`."""
 
-    def __init__(self, group: list[Task], tree: Tree, rng: Random) -> None:
+    def __init__(self, group: list[Task], tree: DecisionTree, rng: Random) -> None:
         self._waiting = group[::-1]  # reversed, so that `pop` takes the first task
         self._size = len(group)
         self._tree = tree
@@ -148,39 +148,39 @@ class Spread:
         self._service = group[0].service_id
         self._shares_volumes = bool(cluster_mounts(group[0]))  # if so, one assignment can disqualify any other node
         places = tree.nodes.places
-        self._start = places[_start(len(places), rng)] if places else 0
-        self._kept: dict[Leaf, list[Kept]] = {}
-        self._tallies: dict[Leaf, Tally] = {}
-        root = tree.suitable.root
-        self._children: dict[Branch, list[Branch]] = {}
-        self._tasks: dict[Branch, int] = {root: tree.tasks_below(root)}  # the service's tasks before this group
-        self._counts = no_counts()  # rejections by filter, since a node last passed or the tree was built
-        self._refused = False  # whether `_counts` has a nonzero entry
-        self._passed = False  # whether a node has passed since the tree was built
+        self._start = places[_random_offset(len(places), rng)] if places else 0
+        self._best_nodes: dict[Leaf, list[RankedNode]] = {}
+        self._rank_counts: dict[Leaf, RankCounts] = {}
+        root = tree.shared.root
+        self._children: dict[LabelBranch, list[LabelBranch]] = {}
+        self._tasks: dict[LabelBranch, int] = {root: tree.tasks_below(root)}  # the service's tasks before this group
+        self._counts = zero_counts()  # rejections by filter, since a node last passed or the tree was built
+        self._any_refused = False  # whether `_counts` has a nonzero entry
+        self._any_passed = False  # whether a node has passed since the tree was built
         self.choices: list[Choice] = []
 
-    def place(self, put: Put) -> list[Task]:
+    def place(self, put: AssignTask) -> list[Task]:
         """Assign as many tasks as possible by calling `put`, and return the remaining tasks."""
         self._put = put
-        root = self._tree.suitable.root
+        root = self._tree.shared.root
         if self._size == 1 and isinstance(root, Leaf):
             self._place_one(root)
         else:
-            self._on_branch(root, self._size)
+            self._place_on_branch(root, self._size)
         return self._waiting[::-1]
 
     def _place_one(self, leaf: Leaf) -> None:
         """Put a single task on the first of the best nodes. This fast path does not need to update the ranks."""
         tree = self._tree
-        ranked = list(islice(tree.ranked(leaf), SHOWN_RANKS))
+        ranked = list(islice(tree.ranked(leaf), MAX_TRACED_RANKS))
         if not ranked:
             return
         _, tied, bucket, skip = ranked[0]
-        info = tree.suitable.candidates[tree.first(bucket, self._start, skip)].info
-        ranks = tuple([(*read_rank(rank), count) for rank, count, _, _ in ranked])
-        self._choose(info, tied, ONLY if tied == len(ranked) == 1 else SPREAD, ranks)
+        info = tree.shared.candidates[tree.first(bucket, self._start, skip)].info
+        ranks = tuple([(*unpack_rank(rank), count) for rank, count, _, _ in ranked])
+        self._choose(info, tied, REASON_ONLY_NODE if tied == len(ranked) == 1 else REASON_SPREAD, ranks)
 
-    def _choose(self, info: NodeInfo, tied: int, reason: str, ranks: tuple[Standing, ...]) -> None:
+    def _choose(self, info: NodeInfo, tied: int, reason: str, ranks: tuple[RankSummary, ...]) -> None:
         """Assign the next task to the node, and record the numbers from just before the assignment."""
         service_tasks = info.active_by_service.get(self._service, 0)
         old = self._waiting.pop()
@@ -191,18 +191,18 @@ class Spread:
         """Explain why tasks are left, counting the nodes rejected since one last passed (pipeline.go `Explain`)."""
         if not self.choices:
             return explanation(self._tree.counts())
-        if self._passed:
+        if self._any_passed:
             return explanation(self._counts)
-        return explanation([a + b for a, b in zip(self._refused_at_first(), self._counts, strict=True)])
+        return explanation([a + b for a, b in zip(self._refusals_while_building(), self._counts, strict=True)])
 
     def asked_last(self) -> str:
         """Return the last node that SwarmKit would add to the tree. It affects `explain` only if a task was placed."""
         if not self.choices:
             return ""
         places = self._tree.nodes.places
-        return self._tree.suitable.candidates[places[bisect_left(places, self._start) - 1]].info.node.hostname
+        return self._tree.shared.candidates[places[bisect_left(places, self._start) - 1]].info.node.hostname
 
-    def _refused_at_first(self) -> Counts:
+    def _refusals_while_building(self) -> RefusalCounts:
         """Replay how SwarmKit builds the tree, and count the rejections after the last node that passed.
 
         A leaf runs the filters on a node only if it has room, or the node is better than its worst (nodeset.go `tree`).
@@ -210,9 +210,9 @@ class Spread:
         tree, places = self._tree, self._tree.nodes.places
         start = bisect_left(places, self._start)
         worst: dict[Leaf, list[Rank]] = {}  # heaps of negated ranks
-        counts = no_counts()
+        counts = zero_counts()
         for place in (*places[start:], *places[:start]):
-            rank, heap = tree.rank(place), worst.setdefault(tree.suitable.candidates[place].leaf, [])
+            rank, heap = tree.rank(place), worst.setdefault(tree.shared.candidates[place].leaf, [])
             is_full = len(heap) == self._size
             if is_full and rank >= -heap[0]:
                 continue
@@ -220,7 +220,7 @@ class Spread:
             if verdict != PASSED:
                 counts[verdict] += 1
                 continue
-            counts = no_counts()
+            counts = zero_counts()
             if is_full:
                 heapreplace(heap, -rank)
             else:
@@ -228,10 +228,10 @@ class Spread:
         return counts
 
     # -- branches --
-    def _on_branch(self, branch: Branch, n: int) -> int:
+    def _place_on_branch(self, branch: LabelBranch, n: int) -> int:
         """Place up to `n` tasks below `branch`, balancing its children (`scheduleNTasksOnSubtree`)."""
         if isinstance(branch, Leaf):
-            return self._on_leaf(branch, n)
+            return self._place_on_leaf(branch, n)
         usable = dict.fromkeys(self._children_of(branch))
         before = self._tasks
         existing, placed, tried_any = before[branch], 0, True
@@ -244,7 +244,7 @@ class Spread:
                     continue
                 tried_any = True
                 quota = desired - current + (1 if remainder > 0 else 0)
-                accepted = self._on_branch(child, quota)
+                accepted = self._place_on_branch(child, quota)
                 placed += accepted
                 if accepted < quota:
                     del usable[child]
@@ -253,7 +253,7 @@ class Spread:
                     remainder -= 1
         return placed
 
-    def _children_of(self, branch: Branch) -> list[Branch]:
+    def _children_of(self, branch: LabelBranch) -> list[LabelBranch]:
         children = self._children.get(branch)
         if children is None:
             children = self._children[branch] = branch.children_in_order(self._start)
@@ -261,20 +261,20 @@ class Spread:
         return children
 
     # -- leaves --
-    def _nodes_of(self, leaf: Leaf) -> list[Kept]:
+    def _nodes_of(self, leaf: Leaf) -> list[RankedNode]:
         """Return the leaf's best nodes, best first. Later calls drop the nodes that no longer pass (`orderedNodes`)."""
-        nodes = self._kept.get(leaf)
+        nodes = self._best_nodes.get(leaf)
         if nodes is None:
-            tree, candidates = self._tree, self._tree.suitable.candidates
-            nodes = [Kept(candidates[p], tree.rank(p)) for p in tree.best(leaf, self._size, self._start)]
-            self._tallies[leaf] = Tally(tree.ranked(leaf))
+            tree, candidates = self._tree, self._tree.shared.candidates
+            nodes = [RankedNode(candidates[p], tree.rank(p)) for p in tree.best(leaf, self._size, self._start)]
+            self._rank_counts[leaf] = RankCounts(tree.ranked(leaf))
         else:
             nodes = [node for node in nodes if self._passes(node)]
             nodes.sort(key=lambda node: node.rank)
-        self._kept[leaf] = nodes
+        self._best_nodes[leaf] = nodes
         return nodes
 
-    def _on_leaf(self, leaf: Leaf, n: int) -> int:
+    def _place_on_leaf(self, leaf: Leaf, n: int) -> int:
         """Place up to `n` tasks on a leaf's nodes (`scheduleNTasksOnNodes`)."""
         nodes = self._nodes_of(leaf)
         count = len(nodes)
@@ -282,7 +282,7 @@ class Spread:
             return 0
         skips: dict[int, int] = {}
         current = placed = 0
-        reason = SPREAD
+        reason = REASON_SPREAD
         while self._waiting:
             node = nodes[current % count]
             self._put_on(leaf, node, reason)
@@ -294,13 +294,13 @@ class Spread:
             if following is None:
                 break
             if following >= count:
-                reason = IN_TURN
+                reason = REASON_ROUND_ROBIN
             else:
-                reason = STAYS if following == current else SPREAD
+                reason = REASON_NEXT_NOT_BETTER if following == current else REASON_SPREAD
             current = following
         return placed
 
-    def _next_passing(self, nodes: list[Kept], start: int, skips: dict[int, int]) -> int | None:
+    def _next_passing(self, nodes: list[RankedNode], start: int, skips: dict[int, int]) -> int | None:
         """Return the first position from `start`, wrapping around, whose node still passes the filters.
 
         A node that failed is not checked again. `skips` maps its index to the distance to a later node.
@@ -308,52 +308,52 @@ class Spread:
         count = len(nodes)
         position = start
         while len(skips) < count:
-            position = _skip(position, count, skips) if skips else position
+            position = _follow_skips(position, count, skips) if skips else position
             index = position % count
             if self._passes(nodes[index]):
                 return position
             skips[index] = 1
         return None
 
-    def _passes(self, node: Kept) -> bool:
+    def _passes(self, node: RankedNode) -> bool:
         """Return whether the node still passes the filters, and update the rejection counts (pipeline.go `Process`)."""
         if self._shares_volumes and node.verdict == PASSED:
-            self._judge_again(node)
+            self._recheck(node)
         if node.verdict != PASSED:
             self._counts[node.verdict] += 1
-            self._refused = True
+            self._any_refused = True
             return False
-        if self._refused:
-            self._counts, self._refused = no_counts(), False
-        self._passed = True
+        if self._any_refused:
+            self._counts, self._any_refused = zero_counts(), False
+        self._any_passed = True
         return True
 
-    def _judge_again(self, node: Kept) -> None:
-        node.verdict = self._tree.judge(node.candidate)
+    def _recheck(self, node: RankedNode) -> None:
+        node.verdict = self._tree.current_verdict(node.candidate)
         if node.verdict != PASSED:
-            self._tallies[node.candidate.leaf].leave(node.rank)
+            self._rank_counts[node.candidate.leaf].remove(node.rank)
 
-    def _put_on(self, leaf: Leaf, node: Kept, reason: str) -> None:
-        info, rank_counts = node.info, self._tallies[leaf]
-        ranks, tied = rank_counts.standings(), rank_counts.tied(node.rank)
-        if rank_counts.is_alone():
-            reason = ONLY
+    def _put_on(self, leaf: Leaf, node: RankedNode, reason: str) -> None:
+        info, rank_counts = node.info, self._rank_counts[leaf]
+        ranks, tied = rank_counts.best_ranks(), rank_counts.tied(node.rank)
+        if rank_counts.has_single_node():
+            reason = REASON_ONLY_NODE
         self._choose(info, tied, f"{leaf.name}: {reason}" if leaf.name else reason, ranks)
-        rank_counts.leave(node.rank)
-        node.rank = rank_of(node.failures, info.active_by_service.get(self._service, 0), info.active)
-        node.verdict = self._tree.judge(node.candidate)
+        rank_counts.remove(node.rank)
+        node.rank = pack_rank(node.failures, info.active_by_service.get(self._service, 0), info.active)
+        node.verdict = self._tree.current_verdict(node.candidate)
         if node.verdict == PASSED:
-            rank_counts.enter(node.rank)
+            rank_counts.add(node.rank)
 
 
 #: The reasons for choosing a node, as they appear in the trace.
-ONLY = "the only node that fits"
-SPREAD = "fewest tasks of the service, then fewest tasks"
-STAYS = "the next node is not better"
-IN_TURN = "next in turn"
+REASON_ONLY_NODE = "the only node that fits"
+REASON_SPREAD = "fewest tasks of the service, then fewest tasks"
+REASON_NEXT_NOT_BETTER = "the next node is not better"
+REASON_ROUND_ROBIN = "next in turn"
 
 
-def _skip(position: int, count: int, skips: dict[int, int]) -> int:
+def _follow_skips(position: int, count: int, skips: dict[int, int]) -> int:
     """Follow `skips` from `position` to a node that has not failed, and compress the path for the next call."""
     begin = position
     while (step := skips.get(position % count)) is not None:

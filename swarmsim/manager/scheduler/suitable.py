@@ -14,18 +14,18 @@ from bisect import bisect_left, insort
 from collections.abc import Iterator
 
 from ...api.objects import Node, Task
-from .filters import FILTERS, Wants
+from .filters import FILTERS, TaskRequirements
 from .node_info import NodeInfo
 from .node_set import NodeSet
-from .pipeline import PASSED, Pipeline
+from .pipeline import PASSED, FilterPipeline
 
 _NODE_LABEL = "node.labels."
 _ENGINE_LABEL = "engine.labels."
 
-Level = tuple[bool, str]  # (True for a node label and False for an engine label, the label's name)
+SpreadLevel = tuple[bool, str]  # (True for a node label and False for an engine label, the label's name)
 
 
-def levels(task: Task) -> tuple[Level, ...]:
+def spread_levels(task: Task) -> tuple[SpreadLevel, ...]:
     """Return the task's spread preferences over node or engine labels. Others are ignored (nodeset.go)."""
     placement = task.spec.placement
     if placement is None or not placement.preferences:
@@ -38,7 +38,7 @@ def levels(task: Task) -> tuple[Level, ...]:
     return tuple(preferences)
 
 
-def _label(node: Node, level: Level) -> str:
+def _label(node: Node, level: SpreadLevel) -> str:
     """Return the node's value for a label, or "" if it does not have the label."""
     is_node_label, name = level
     if is_node_label:
@@ -46,7 +46,7 @@ def _label(node: Node, level: Level) -> str:
     return node.description.engine_labels.get(name, "") if node.description is not None else ""
 
 
-def discard(sorted_places: list[int], place: int) -> None:
+def remove_sorted(sorted_places: list[int], place: int) -> None:
     """Remove a value from a sorted list, which must contain it."""
     del sorted_places[bisect_left(sorted_places, place)]
 
@@ -60,7 +60,7 @@ class Buckets:
         self.ranks: list[int] = []
         self.buckets: dict[int, list[int]] = {}
 
-    def enter(self, rank: int, place: int) -> None:
+    def add(self, rank: int, place: int) -> None:
         bucket = self.buckets.get(rank)
         if bucket is None:
             self.buckets[rank] = [place]
@@ -68,54 +68,54 @@ class Buckets:
         else:
             insort(bucket, place)
 
-    def leave(self, rank: int, place: int) -> None:
+    def remove(self, rank: int, place: int) -> None:
         bucket = self.buckets[rank]
         if len(bucket) == 1:
             del self.buckets[rank]
-            discard(self.ranks, rank)
+            remove_sorted(self.ranks, rank)
         else:
-            discard(bucket, place)
+            remove_sorted(bucket, place)
 
 
-class Branch:
+class LabelBranch:
     """A subtree, which holds all nodes with particular label values."""
 
     __slots__ = ("children", "name", "parent", "places", "value")
 
-    def __init__(self, parent: Branch | None = None, label: str = "", value: str = "") -> None:
+    def __init__(self, parent: LabelBranch | None = None, label: str = "", value: str = "") -> None:
         self.parent = parent
         self.value = value
         self.name: str = ""
         if parent is not None:
             self.name = f"{parent.name}, {label}={value}" if parent.name else f"{label}={value}"
-        self.children: dict[str, Branch] = {}
+        self.children: dict[str, LabelBranch] = {}
         self.places: list[int] = []  # the sorted places of all nodes in the subtree
 
-    def up(self) -> Iterator[Branch]:
-        branch: Branch | None = self
+    def path_to_root(self) -> Iterator[LabelBranch]:
+        branch: LabelBranch | None = self
         while branch is not None:
             yield branch
             branch = branch.parent
 
-    def children_in_order(self, start: int) -> list[Branch]:
+    def children_in_order(self, start: int) -> list[LabelBranch]:
         """Return the children in the order in which a walk over the nodes from place `start` reaches them."""
         children = list(self.children.values())
         if len(children) > 1:
-            children.sort(key=lambda child: _first(child.places, start))
+            children.sort(key=lambda child: _walk_order_key(child.places, start))
         return children
 
 
-def _first(places: list[int], start: int) -> tuple[bool, int]:
+def _walk_order_key(places: list[int], start: int) -> tuple[bool, int]:
     i = bisect_left(places, start)
     return (False, places[i]) if i < len(places) else (True, places[0])
 
 
-class Leaf(Branch):
+class Leaf(LabelBranch):
     """A branch at the last level. `passing` holds its nodes that pass the filters, by number of active tasks."""
 
     __slots__ = ("passing",)
 
-    def __init__(self, parent: Branch | None = None, label: str = "", value: str = "") -> None:
+    def __init__(self, parent: LabelBranch | None = None, label: str = "", value: str = "") -> None:
         super().__init__(parent, label, value)
         self.passing = Buckets()
 
@@ -138,28 +138,28 @@ class Candidate:
         self.load = 0
 
 
-class Suitable:
+class SharedTree:
     """The tree of all nodes, for tasks with the same requirements and the same spread preferences."""
 
-    def __init__(self, nodes: NodeSet, requirements: Wants, levels: tuple[Level, ...]) -> None:
+    def __init__(self, nodes: NodeSet, requirements: TaskRequirements, levels: tuple[SpreadLevel, ...]) -> None:
         self.nodes = nodes
-        self.pipeline = Pipeline(requirements)
+        self.pipeline = FilterPipeline(requirements)
         self.changes = 0  # incremented whenever `refused` changes
         self._levels = levels
         self._stamp = self._removals = 0
-        self._grow()
+        self._rebuild()
 
     # -- updating the tree --
-    def _grow(self) -> None:
-        self.root: Branch = Branch() if self._levels else Leaf()
+    def _rebuild(self) -> None:
+        self.root: LabelBranch = LabelBranch() if self._levels else Leaf()
         self.candidates: dict[int, Candidate] = {}  # by place
         self.refused: list[list[int]] = [[] for _ in FILTERS]  # for each filter, the sorted places that it rejects
         for info in self.nodes.order:
             self._add(info)
         self._layout = self.nodes.layout
-        self._seen()
+        self._mark_up_to_date()
 
-    def _seen(self) -> None:
+    def _mark_up_to_date(self) -> None:
         self._stamp, self._removals = self.nodes.clock, len(self.nodes.removed)
 
     def refresh(self) -> None:
@@ -168,50 +168,50 @@ class Suitable:
         if self._stamp == nodes.clock:
             return
         if self._layout != nodes.layout:
-            self._grow()
+            self._rebuild()
             return
         for place in nodes.removed[self._removals :]:
             if place in self.candidates:
                 self._remove(self.candidates.pop(place))
         for info in nodes.changed_since(self._stamp):
-            self._follow(info)
-        self._seen()
+            self._update_node(info)
+        self._mark_up_to_date()
 
-    def _follow(self, info: NodeInfo) -> None:
+    def _update_node(self, info: NodeInfo) -> None:
         candidate = self.candidates.get(info.place)
         if candidate is None:
             self._add(info)
             return
         if candidate.node is not info.node:
-            self._describe(candidate)
-        self._judge(candidate)
+            self._on_new_node_object(candidate)
+        self._evaluate(candidate)
 
     def _add(self, info: NodeInfo) -> None:
-        values = self._values(info.node)
-        candidate = Candidate(info, self._leaf(values), values, self.pipeline.fixed(info))
+        values = self._label_values(info.node)
+        candidate = Candidate(info, self._leaf(values), values, self.pipeline.node_verdict(info))
         self.candidates[info.place] = candidate
-        self._hang(candidate)
-        self._judge(candidate)
+        self._attach(candidate)
+        self._evaluate(candidate)
 
     def _remove(self, candidate: Candidate) -> None:
         self._withdraw(candidate)
-        for branch in candidate.leaf.up():
-            discard(branch.places, candidate.place)
+        for branch in candidate.leaf.path_to_root():
+            remove_sorted(branch.places, candidate.place)
             if not branch.places and branch.parent is not None:
                 del branch.parent.children[branch.value]
 
-    def _describe(self, candidate: Candidate) -> None:
+    def _on_new_node_object(self, candidate: Candidate) -> None:
         """Recheck a node whose object has changed, and move it to another leaf if its labels require that."""
         candidate.node = candidate.info.node
-        candidate.fixed = self.pipeline.fixed(candidate.info)
-        values = self._values(candidate.node)
+        candidate.fixed = self.pipeline.node_verdict(candidate.info)
+        values = self._label_values(candidate.node)
         if values != candidate.values:
             self._remove(candidate)
             candidate.values, candidate.leaf = values, self._leaf(values)
-            self._hang(candidate)
+            self._attach(candidate)
 
     # -- finding a node's leaf --
-    def _values(self, node: Node) -> tuple[str, ...]:
+    def _label_values(self, node: Node) -> tuple[str, ...]:
         return tuple([_label(node, level) for level in self._levels]) if self._levels else ()
 
     def _leaf(self, values: tuple[str, ...]) -> Leaf:
@@ -219,18 +219,18 @@ class Suitable:
         for depth, ((_, label), value) in enumerate(zip(self._levels, values, strict=True), 1):
             child = branch.children.get(value)
             if child is None:
-                kind = Leaf if depth == len(self._levels) else Branch
+                kind = Leaf if depth == len(self._levels) else LabelBranch
                 child = branch.children[value] = kind(branch, label, value)
             branch = child
         assert isinstance(branch, Leaf)
         return branch
 
-    def _hang(self, candidate: Candidate) -> None:
-        for branch in candidate.leaf.up():
+    def _attach(self, candidate: Candidate) -> None:
+        for branch in candidate.leaf.path_to_root():
             insort(branch.places, candidate.place)
 
     # -- verdicts and loads --
-    def _judge(self, candidate: Candidate) -> None:
+    def _evaluate(self, candidate: Candidate) -> None:
         """Recompute the node's verdict and load, and move it to the matching list."""
         info = candidate.info
         verdict, load = self.pipeline.verdict(info, candidate.fixed), info.active
@@ -240,15 +240,15 @@ class Suitable:
         self._withdraw(candidate)
         candidate.verdict, candidate.load = verdict, load
         if verdict == PASSED:
-            candidate.leaf.passing.enter(load, candidate.place)
+            candidate.leaf.passing.add(load, candidate.place)
         else:
             insort(self.refused[verdict], candidate.place)
             self.changes += 1
 
     def _withdraw(self, candidate: Candidate) -> None:
         if candidate.verdict == PASSED:
-            candidate.leaf.passing.leave(candidate.load, candidate.place)
+            candidate.leaf.passing.remove(candidate.load, candidate.place)
         elif candidate.verdict >= 0:
-            discard(self.refused[candidate.verdict], candidate.place)
+            remove_sorted(self.refused[candidate.verdict], candidate.place)
             self.changes += 1
         candidate.verdict = -1

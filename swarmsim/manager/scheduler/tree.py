@@ -19,49 +19,49 @@ from typing import Any, NamedTuple
 from ...api.objects import Task
 from ...api.values import Micros
 from ...store import MemoryStore
-from .filters import FILTERS, Reads, Wants, of_nodes, wants
+from .filters import FILTERS, FilterInput, TaskRequirements, requirements_of, shared_requirements
 from .node_info import MAX_FAILURES, NodeInfo
 from .node_set import NodeSet
-from .pipeline import PASSED, Counts, checks, explanation, first_refusing
-from .suitable import Branch, Buckets, Candidate, Leaf, Level, Suitable, discard, levels
+from .pipeline import PASSED, RefusalCounts, build_checks, explanation, first_refusing
+from .suitable import Buckets, Candidate, LabelBranch, Leaf, SharedTree, SpreadLevel, remove_sorted, spread_levels
 
 #: A node's rank for a task; lower is better (scheduler.go `nodeLess`). It packs three numbers, most significant first:
 #: recent failures (0 below `MAX_FAILURES`), active tasks of the service, and all active tasks.
 Rank = int
-_FAILURES, _SERVICE, _LOW = 64, 32, (1 << 32) - 1
+_FAILURES_SHIFT, _SERVICE_SHIFT, _FIELD_MASK = 64, 32, (1 << 32) - 1
 
 
-def rank_of(failures: int, service_tasks: int, tasks: int) -> Rank:
-    return (failures << _FAILURES) + (service_tasks << _SERVICE) + tasks
+def pack_rank(failures: int, service_tasks: int, tasks: int) -> Rank:
+    return (failures << _FAILURES_SHIFT) + (service_tasks << _SERVICE_SHIFT) + tasks
 
 
 @lru_cache(maxsize=1024)
-def read_rank(rank: Rank) -> tuple[int, int, int]:
-    return rank >> _FAILURES, rank >> _SERVICE & _LOW, rank & _LOW
+def unpack_rank(rank: Rank) -> tuple[int, int, int]:
+    return rank >> _FAILURES_SHIFT, rank >> _SERVICE_SHIFT & _FIELD_MASK, rank & _FIELD_MASK
 
 
 #: (filter name, number of nodes that it rejects, hostnames of the first few)
 Refusal = tuple[str, int, tuple[str, ...]]
 Refusals = tuple[Refusal, ...]
 
-SHOWN_NAMES = 8
+MAX_TRACED_NAMES = 8
 
 
-class Own:
+class ServiceNode:
     """A node with tasks of the service or too many failures. It ranks below every node that has neither."""
 
-    __slots__ = ("leaf", "load", "rank", "tasks", "verdict", "without")
+    __slots__ = ("leaf", "load", "rank", "shared_verdict", "tasks", "verdict")
 
     def __init__(self, candidate: Candidate, rank: Rank, tasks: int, verdict: int) -> None:
         self.leaf = candidate.leaf
         self.load = candidate.load
-        self.without = candidate.verdict  # the verdict without the filters that depend on the service
+        self.shared_verdict = candidate.verdict  # the verdict without the filters that depend on the service
         self.rank = rank
         self.tasks = tasks
         self.verdict = verdict
 
 
-class Share:
+class LeafOverlay:
     """The service nodes of one leaf. `hidden` counts them by load, to subtract them from the shared leaf."""
 
     __slots__ = ("hidden", "passing")
@@ -74,129 +74,129 @@ class Share:
         return not self.hidden and not self.passing.ranks
 
 
-class Tree:
+class DecisionTree:
     """The tree for tasks with the same service, spec version and requirements."""
 
-    def __init__(self, shared: Suitable, task: Task, requirements: Wants) -> None:
+    def __init__(self, shared: SharedTree, task: Task, requirements: TaskRequirements) -> None:
         self.nodes = shared.nodes
-        self.suitable = shared
+        self.shared = shared
         self._service = task.service_id
         self._versioned = (task.service_id, task.spec_version)
-        self._checks = checks(requirements, Reads.SERVICE)
+        self._checks = build_checks(requirements, FilterInput.SERVICE)
         self._now: Micros = 0
-        self._root: Branch | None = None
+        self._root: LabelBranch | None = None
         self._stamp = self._removals = 0
         self._clear()
 
     def _clear(self) -> None:
-        self._own: dict[int, Own] = {}  # by place
-        self._shares: dict[Leaf, Share] = {}
-        self._tasks: dict[Branch, int] = {}
+        self._service_nodes: dict[int, ServiceNode] = {}  # by place
+        self._overlays: dict[Leaf, LeafOverlay] = {}
+        self._tasks: dict[LabelBranch, int] = {}
         self._blocked: dict[int, list[int]] = {}  # filter -> the places that it rejects for this service only
         self._blocked_changes = 0
-        self._counts: Counts = []
+        self._counts: RefusalCounts = []
         self._refusals: tuple[str, Refusals] = "", ()
         self._refusals_at = (-1, -1)
 
     # -- updating the tree --
     def refresh(self, now: Micros) -> None:
         """Apply the changes since the last refresh, or rebuild from the service's nodes if that is less work."""
-        self.suitable.refresh()
+        self.shared.refresh()
         self._now = now
         nodes = self.nodes
-        if self._root is not self.suitable.root or nodes.clock - self._stamp > nodes.count_of(self._service):
-            if self._own:
+        if self._root is not self.shared.root or nodes.clock - self._stamp > nodes.count_of(self._service):
+            if self._service_nodes:
                 self._clear()
-            self._root = self.suitable.root
+            self._root = self.shared.root
             for info in nodes.of_service(self._service):
-                self._follow(info)
+                self._update_node(info)
         else:
             for place in nodes.removed[self._removals :]:
                 self._forget(place)
             for info in nodes.changed_since(self._stamp):
-                self._follow(info)
+                self._update_node(info)
         for info in nodes.failing(self._versioned):
-            self._follow(info)
+            self._update_node(info)
         self._stamp, self._removals = nodes.clock, len(nodes.removed)
 
-    def _follow(self, info: NodeInfo) -> None:
+    def _update_node(self, info: NodeInfo) -> None:
         tasks = info.active_by_service.get(self._service, 0)
         failures = self._failures(info) if info.recent_failures else 0
         self._forget(info.place)
         if tasks or failures:
-            candidate = self.suitable.candidates[info.place]
-            rank = rank_of(failures, tasks, info.active)
+            candidate = self.shared.candidates[info.place]
+            rank = pack_rank(failures, tasks, info.active)
             verdict = first_refusing(self._checks, info, candidate.verdict)
-            self._remember(info.place, Own(candidate, rank, tasks, verdict))
+            self._remember(info.place, ServiceNode(candidate, rank, tasks, verdict))
 
     def _failures(self, info: NodeInfo) -> int:
         """Return the node's number of recent failures, or 0 if that is below `MAX_FAILURES`."""
         failures = info.count_recent_failures(self._versioned, self._now)
         return failures if failures >= MAX_FAILURES else 0
 
-    def _remember(self, place: int, entry: Own) -> None:
-        self._own[place] = entry
+    def _remember(self, place: int, entry: ServiceNode) -> None:
+        self._service_nodes[place] = entry
         self._count(entry.leaf, entry.tasks)
-        if entry.without == PASSED:
-            overlay = self._shares.get(entry.leaf)
+        if entry.shared_verdict == PASSED:
+            overlay = self._overlays.get(entry.leaf)
             if overlay is None:
-                overlay = self._shares[entry.leaf] = Share()
+                overlay = self._overlays[entry.leaf] = LeafOverlay()
             overlay.hidden[entry.load] = overlay.hidden.get(entry.load, 0) + 1
             if entry.verdict == PASSED:
-                overlay.passing.enter(entry.rank, place)
-        if entry.verdict != entry.without:
+                overlay.passing.add(entry.rank, place)
+        if entry.verdict != entry.shared_verdict:
             insort(self._blocked.setdefault(entry.verdict, []), place)
             self._blocked_changes += 1
 
     def _forget(self, place: int) -> None:
-        entry = self._own.pop(place, None)
+        entry = self._service_nodes.pop(place, None)
         if entry is None:
             return
         self._count(entry.leaf, -entry.tasks)
-        if entry.without == PASSED:
-            overlay = self._shares[entry.leaf]
+        if entry.shared_verdict == PASSED:
+            overlay = self._overlays[entry.leaf]
             if overlay.hidden[entry.load] == 1:
                 del overlay.hidden[entry.load]
             else:
                 overlay.hidden[entry.load] -= 1
             if entry.verdict == PASSED:
-                overlay.passing.leave(entry.rank, place)
+                overlay.passing.remove(entry.rank, place)
             if overlay.is_empty():
-                del self._shares[entry.leaf]
-        if entry.verdict != entry.without:
-            discard(self._blocked[entry.verdict], place)
+                del self._overlays[entry.leaf]
+        if entry.verdict != entry.shared_verdict:
+            remove_sorted(self._blocked[entry.verdict], place)
             if not self._blocked[entry.verdict]:
                 del self._blocked[entry.verdict]
             self._blocked_changes += 1
 
     def _count(self, leaf: Leaf, tasks: int) -> None:
         if tasks and leaf.parent is not None:
-            for branch in leaf.up():
+            for branch in leaf.path_to_root():
                 total = self._tasks.pop(branch, 0) + tasks
                 if total:
                     self._tasks[branch] = total
 
     # -- queries --
-    def tasks_below(self, branch: Branch) -> int:
+    def tasks_below(self, branch: LabelBranch) -> int:
         """Count the service's active tasks in a subtree, even on rejected nodes. Returns 0 if the root is a leaf."""
         return self._tasks.get(branch, 0)
 
     def verdict(self, place: int) -> int:
-        entry = self._own.get(place)
-        return entry.verdict if entry is not None else self.suitable.candidates[place].verdict
+        entry = self._service_nodes.get(place)
+        return entry.verdict if entry is not None else self.shared.candidates[place].verdict
 
     def rank(self, place: int) -> Rank:
-        entry = self._own.get(place)
-        return entry.rank if entry is not None else self.suitable.candidates[place].load
+        entry = self._service_nodes.get(place)
+        return entry.rank if entry is not None else self.shared.candidates[place].load
 
-    def judge(self, candidate: Candidate) -> int:
+    def current_verdict(self, candidate: Candidate) -> int:
         """Run the filters on the node's current state, even if the tree has not been refreshed."""
         info = candidate.info
-        return first_refusing(self._checks, info, self.suitable.pipeline.verdict(info, candidate.fixed))
+        return first_refusing(self._checks, info, self.shared.pipeline.verdict(info, candidate.fixed))
 
     def ranked(self, leaf: Leaf) -> Iterator[tuple[Rank, int, list[int], bool]]:
         """Yield (rank, node count, places, whether to skip service nodes among the places), best rank first."""
-        overlay = self._shares.get(leaf)
+        overlay = self._overlays.get(leaf)
         hidden = overlay.hidden if overlay is not None else {}
         for load in leaf.passing.ranks:
             bucket = leaf.passing.buckets[load]
@@ -214,11 +214,11 @@ class Tree:
         for _, count, bucket, skip in self.ranked(leaf):
             room = k - len(best)
             if count <= room:
-                best += self._met(bucket, start, count, skip)
+                best += self._in_walk_order(bucket, start, count, skip)
             elif best:
-                best += _last_to_stay(self._met(bucket, start, k, skip), best, room, start)
+                best += _surviving_ties(self._in_walk_order(bucket, start, k, skip), best, room, start)
             else:
-                best += self._met(bucket, start, room, skip)
+                best += self._in_walk_order(bucket, start, room, skip)
             if len(best) == k:
                 break
         return best
@@ -226,22 +226,22 @@ class Tree:
     def first(self, bucket: list[int], start: int, skip: bool) -> int:
         """Return the first place in the bucket that a walk from `start` reaches."""
         if skip:
-            return self._met(bucket, start, 1, skip)[0]
+            return self._in_walk_order(bucket, start, 1, skip)[0]
         i = bisect_left(bucket, start)
         return bucket[i if i < len(bucket) else 0]
 
-    def _met(self, bucket: list[int], start: int, limit: int, skip: bool) -> list[int]:
+    def _in_walk_order(self, bucket: list[int], start: int, limit: int, skip: bool) -> list[int]:
         """Return the bucket's first `limit` places in a walk from `start`. With `skip`, leave out service nodes."""
         i = bisect_left(bucket, start)
         if not skip:
             return bucket[i : i + limit] + bucket[: min(i, max(0, i + limit - len(bucket)))]
-        service_nodes = self._own
+        service_nodes = self._service_nodes
         return list(islice((p for p in chain(bucket[i:], bucket[:i]) if p not in service_nodes), limit))
 
     # -- refusals --
     def refusals(self) -> tuple[str, Refusals]:
         """Return the current rejections as a message, and by filter with some hostnames."""
-        version = (self.suitable.changes, self._blocked_changes)
+        version = (self.shared.changes, self._blocked_changes)
         if version != self._refusals_at:
             self._refusals_at = version
             by_filter = [self._refusal(i, self._refused(i)) for i in range(len(FILTERS))]
@@ -249,26 +249,26 @@ class Tree:
             self._refusals = explanation(self._counts), tuple([refusal for refusal in by_filter if refusal[1]])
         return self._refusals
 
-    def counts(self) -> Counts:
+    def counts(self) -> RefusalCounts:
         """Return the number of nodes that each filter currently rejects."""
         self.refusals()
         return list(self._counts)
 
     def _refused(self, index: int) -> list[int]:
         """Return the places of the nodes that the filter at `index` rejects."""
-        refused = self.suitable.refused[index]
+        refused = self.shared.refused[index]
         if not self._blocked or index < min(self._blocked):
             return refused
         blocked = self._blocked.get(index, [])
         return sorted([p for p in refused if self.verdict(p) == index] + blocked) if refused else blocked
 
     def _refusal(self, index: int, places: list[int]) -> Refusal:
-        candidates = self.suitable.candidates
-        names = [candidates[place].node.hostname for place in places[:SHOWN_NAMES]]
+        candidates = self.shared.candidates
+        names = [candidates[place].node.hostname for place in places[:MAX_TRACED_NAMES]]
         return FILTERS[index].name, len(places), tuple(sorted(names))
 
 
-def _last_to_stay(tied: list[int], better: list[int], room: int, start: int) -> list[int]:
+def _surviving_ties(tied: list[int], better: list[int], room: int, start: int) -> list[int]:
     """Return which `room` of the `tied` nodes stay in the heap of k nodes, along with all `better` nodes.
 
     The walk first fills the heap. Each better node that it reaches later replaces the earliest tied node. `tied` holds
@@ -280,16 +280,16 @@ def _last_to_stay(tied: list[int], better: list[int], room: int, start: int) -> 
     return tied[: k - better_early][-room:]
 
 
-class Key(NamedTuple):
+class TreeKey(NamedTuple):
     """Tasks with equal keys share a tree."""
 
     service: str
     spec_version: int | None
-    wants: Wants
-    levels: tuple[Level, ...]
+    wants: TaskRequirements
+    levels: tuple[SpreadLevel, ...]
 
 
-class Trees:
+class TreeCache:
     """A cache of the most recently used trees. It is bounded, because a tree's size grows with the cluster."""
 
     MAX_CANDIDATES = 200_000
@@ -298,41 +298,43 @@ class Trees:
     def __init__(self, nodes: NodeSet, store: MemoryStore) -> None:
         self._nodes = nodes
         self._store = store
-        self._suitable: dict[tuple[Wants, tuple[Level, ...]], Suitable] = {}
-        self._trees: dict[Key, Tree] = {}  # least recently used first
-        self._latest: tuple[Task, Tree] | None = None  # the last request and its result
+        self._shared_trees: dict[tuple[TaskRequirements, tuple[SpreadLevel, ...]], SharedTree] = {}
+        self._trees: dict[TreeKey, DecisionTree] = {}  # least recently used first
+        self._latest: tuple[Task, DecisionTree] | None = None  # the last request and its result
 
-    def tree(self, task: Task, now: Micros) -> Tree:
+    def tree(self, task: Task, now: Micros) -> DecisionTree:
         """Return the up-to-date tree for tasks like this one."""
-        tree = self._latest[1] if self._latest is not None and _alike(self._latest[0], task) else self._find(task)
+        tree = (
+            self._latest[1] if self._latest is not None and _have_same_key(self._latest[0], task) else self._find(task)
+        )
         self._latest = task, tree
         tree.refresh(now)
         return tree
 
-    def _find(self, task: Task) -> Tree:
-        key = Key(task.service_id, task.spec_version, wants(task, self._store), levels(task))
+    def _find(self, task: Task) -> DecisionTree:
+        key = TreeKey(task.service_id, task.spec_version, requirements_of(task, self._store), spread_levels(task))
         tree = self._trees.pop(key, None)
         if tree is None:
-            tree = Tree(self._suitable_for(key), task, key.wants)
+            tree = DecisionTree(self._shared_tree_for(key), task, key.wants)
         self._trees[key] = tree
-        self._shrink(self._trees)
+        self._evict_oldest(self._trees)
         return tree
 
-    def _suitable_for(self, key: Key) -> Suitable:
-        shared_key = of_nodes(key.wants), key.levels
-        shared = self._suitable.pop(shared_key, None) or Suitable(self._nodes, *shared_key)
-        self._suitable[shared_key] = shared
-        self._shrink(self._suitable)
+    def _shared_tree_for(self, key: TreeKey) -> SharedTree:
+        shared_key = shared_requirements(key.wants), key.levels
+        shared = self._shared_trees.pop(shared_key, None) or SharedTree(self._nodes, *shared_key)
+        self._shared_trees[shared_key] = shared
+        self._evict_oldest(self._shared_trees)
         return shared
 
-    def _shrink(self, cache: dict[Any, Any]) -> None:
+    def _evict_oldest(self, cache: dict[Any, Any]) -> None:
         """Evict the oldest entries until the cache is within its limit, but always keep the newest."""
         capacity = min(self.MAX_TREES, self.MAX_CANDIDATES // max(1, len(self._nodes)))
         while len(cache) > max(1, capacity):
             del cache[next(iter(cache))]
 
 
-def _alike(a: Task, b: Task) -> bool:
+def _have_same_key(a: Task, b: Task) -> bool:
     """Return True if the tasks certainly have the same key. With networks, the key also depends on the store."""
     return (
         a.spec is b.spec

@@ -19,10 +19,10 @@ from ...api.objects import Node, Task, Volume, VolumeAttachment, VolumePublishSt
 from ...api.specs import Mount, Topology, VolumeScope, VolumeSharing
 from ...api.states import Availability, PublishState
 
-GROUP = "group:"
+GROUP_PREFIX = "group:"
 
 
-class Wanted(NamedTuple):
+class VolumeRequest(NamedTuple):
     """The relevant part of a mount. `source` is a volume's name, or `group:NAME` for any volume in a group."""
 
     source: str
@@ -45,7 +45,7 @@ def cluster_mounts(task: Task) -> list[Mount]:
     return [m for m in mounts if m.type == "cluster"] if mounts else []
 
 
-class Known:
+class TrackedVolume:
     """One volume, and the tasks that use it."""
 
     __slots__ = ("tasks", "volume")
@@ -63,7 +63,7 @@ class VolumeSet:
 
     def __init__(self) -> None:
         self.stamp = 0
-        self._known: dict[str, Known] = {}
+        self._volumes: dict[str, TrackedVolume] = {}
         self._by_name: dict[str, str] = {}
         self._by_group: dict[str, dict[str, None]] = {}
 
@@ -72,9 +72,9 @@ class VolumeSet:
         """Track a volume if its driver has created it, and return whether it is tracked."""
         if volume.info is None or not volume.info.volume_id:
             return False
-        tracked = self._known.get(volume.id)
+        tracked = self._volumes.get(volume.id)
         if tracked is None:
-            self._known[volume.id] = Known(volume)
+            self._volumes[volume.id] = TrackedVolume(volume)
         else:
             tracked.volume = volume
         self._by_name[volume.name] = volume.id
@@ -83,7 +83,7 @@ class VolumeSet:
         return True
 
     def remove(self, volume: Volume) -> None:
-        if self._known.pop(volume.id, None) is None:
+        if self._volumes.pop(volume.id, None) is None:
             return
         del self._by_group[volume.spec.group][volume.id]
         if self._by_name.get(volume.name) == volume.id:
@@ -92,24 +92,24 @@ class VolumeSet:
 
     # -- reservations --
     def reserve(self, volume_id: str, task_id: str, usage: Usage) -> None:
-        tracked = self._known.get(volume_id)
+        tracked = self._volumes.get(volume_id)
         if tracked is not None:
             tracked.tasks[task_id] = usage
             self.stamp += 1
 
     def release(self, volume_id: str, task_id: str) -> None:
-        tracked = self._known.get(volume_id)
+        tracked = self._volumes.get(volume_id)
         if tracked is not None and tracked.tasks.pop(task_id, None) is not None:
             self.stamp += 1
 
-    def reserve_of(self, task: Task) -> None:
+    def reserve_for_task(self, task: Task) -> None:
         """Reserve all volumes that were assigned to the task (`reserveTaskVolumes`)."""
         for attachment in task.volumes:
             for mount in task.spec.container.mounts:
                 if (mount.source, mount.target) == (attachment.source, attachment.target):
                     self.reserve(attachment.id, task.id, Usage(task.node_id, mount.read_only))
 
-    def release_of(self, task: Task) -> None:
+    def release_for_task(self, task: Task) -> None:
         for attachment in task.volumes:
             self.release(attachment.id, task.id)
 
@@ -123,7 +123,7 @@ class VolumeSet:
         chosen: list[VolumeAttachment] = []
         try:
             for mount in cluster_mounts(task):
-                id = self.usable(Wanted(mount.source, mount.read_only), node)
+                id = self.find_usable(VolumeRequest(mount.source, mount.read_only), node)
                 if not id:
                     raise MissingVolumeError(mount.source)
                 self.reserve(id, task.id, Usage(node.id, mount.read_only))
@@ -133,17 +133,17 @@ class VolumeSet:
                 self.release(attachment.id, task.id)
         return tuple(chosen)
 
-    def usable(self, request: Wanted, node: Node) -> str:
+    def find_usable(self, request: VolumeRequest, node: Node) -> str:
         """Return the ID of a volume that satisfies the mount on the node, or "" (`isVolumeAvailableOnNode`)."""
-        if request.source.startswith(GROUP):
-            ids: Sequence[str] = tuple(self._by_group.get(request.source.removeprefix(GROUP), ()))
+        if request.source.startswith(GROUP_PREFIX):
+            ids: Sequence[str] = tuple(self._by_group.get(request.source.removeprefix(GROUP_PREFIX), ()))
         else:
             ids = (self._by_name[request.source],) if request.source in self._by_name else ()
         return next((id for id in ids if self.is_usable(id, node, request.read_only)), "")
 
     def is_usable(self, id: str, node: Node, read_only: bool) -> bool:
         """Return whether another task can use the volume on the node (volumes.go `checkVolume`)."""
-        tracked = self._known[id]
+        tracked = self._volumes[id]
         spec = tracked.volume.spec
         if spec.availability is not Availability.ACTIVE:
             return False
@@ -157,28 +157,28 @@ class VolumeSet:
         return is_in_topology(_topology(node, tracked.volume), info.topologies if info is not None else ())
 
     # -- changes to write to the store --
-    def unused_on(self, volume: Volume) -> Volume | None:
+    def unpublish_unused(self, volume: Volume) -> Volume | None:
         """Return the volume with PENDING_NODE_UNPUBLISH on each node that no longer uses it, or None if none.
 
         Follows volumes.go `freeVolumes`.
         """
-        tracked = self._known.get(volume.id)
+        tracked = self._volumes.get(volume.id)
         if tracked is None:
             return None
-        statuses = tuple(_freed(status, tracked) for status in volume.publish_status)
+        statuses = tuple(_unpublish_if_unused(status, tracked) for status in volume.publish_status)
         return None if statuses == volume.publish_status else volume.evolve(publish_status=statuses)
 
     def ids(self) -> tuple[str, ...]:
-        return tuple(self._known)
+        return tuple(self._volumes)
 
 
-def _freed(status: VolumePublishStatus, tracked: Known) -> VolumePublishStatus:
+def _unpublish_if_unused(status: VolumePublishStatus, tracked: TrackedVolume) -> VolumePublishStatus:
     if status.state is not PublishState.PUBLISHED or tracked.is_used_on(status.node_id):
         return status
     return status.evolve(state=PublishState.PENDING_NODE_UNPUBLISH)
 
 
-def _may_share(sharing: VolumeSharing, tracked: Known, read_only: bool) -> bool:
+def _may_share(sharing: VolumeSharing, tracked: TrackedVolume, read_only: bool) -> bool:
     if sharing is VolumeSharing.NONE:
         return not tracked.tasks
     if sharing is VolumeSharing.ONE_WRITER:

@@ -49,7 +49,7 @@ def test_a_task_refers_to_its_node_service_and_networks_by_their_ids() -> None:
 
 def test_only_the_whole_unlock_key_unlocks() -> None:
     key = "k" * 25
-    shown, wanted = dj.unlock_key_to_json(key), UnlockKey(key, 0).shown
+    shown, wanted = dj.unlock_key_to_json(key), UnlockKey(key, 0).human_readable
 
     assert len(base64.b64decode(shown.removeprefix("SWMKEY-1-") + "=")) == 32
     assert dj.unlock_key_from_json({"UnlockKey": shown}) == wanted

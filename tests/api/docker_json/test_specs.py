@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 from swarmsim.api import docker_json as dj
 from swarmsim.api.docker_json import shapes
 from swarmsim.api.docker_json.services import SERVICE_SPEC
-from swarmsim.api.docker_json.swarm import _settings
+from swarmsim.api.docker_json.swarm import _settings_to_json
 from swarmsim.api.objects import Network, Secret, Service
 from swarmsim.api.specs import ClusterSpec, NetworkSpec, Replicated, ReplicatedJob, SecretSpec, ServiceSpec
 from swarmsim.compose import load_stack
@@ -38,7 +38,7 @@ def stored(data: Any, **options: Any) -> Any:
 
 
 def swarm_spec_to_json(spec: ClusterSpec) -> Any:
-    return _settings(spec)["Spec"]
+    return _settings_to_json(spec)["Spec"]
 
 
 def is_outdated(old: ServiceSpec, data: Any) -> bool:
