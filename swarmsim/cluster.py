@@ -40,20 +40,30 @@ from .manager.key_manager import with_initial_keys
 from .manager.manager import new_cluster, predefined_spec
 from .manager.membership import Member
 from .manager.raft_node import form_group
-from .node import SWARM_STATE, Formed, Guard, Identity, Join, Keyrings, Lock, RaftServer, SwarmNode
+from .node import (
+    SWARM_STATE,
+    AccessGuard,
+    Identity,
+    JoinOptions,
+    KeyEncryptionKey,
+    Keyrings,
+    PreformedNode,
+    RaftOnlyNode,
+    SwarmNode,
+)
 from .raft.raft import RawNode
 from .sim import rng
-from .sim.clock import Clock
+from .sim.clock import SimClock
 from .sim.container import Container
 from .sim.dependencies import Dependencies
-from .sim.driver import Driver, Failure
+from .sim.driver import Driver, EffectFailure
 from .sim.engine import Engine
 from .sim.external_ca import ExternalCas
 from .sim.host import Host
-from .sim.links import Latency, Way
+from .sim.links import Latency, LinkOverride
 from .sim.network import Network as Wires
 from .sim.registry import Images, Registry
-from .sim.storage import Storage
+from .sim.storage import CsiBackend
 from .store import MemoryStore
 from .store.actions import CREATE, Action
 from .store.chronicle import StoreRecorder
@@ -61,13 +71,13 @@ from .trace.events import DiskWiped, HostsReady, NewClusterForced, NodeLeft, Swa
 from .trace.recorder import Trace
 
 #: The duration of an fsync, fitted to the recorded cluster, whose proposals take 5 to 7 ms.
-FSYNC: tuple[Micros, Micros] = (1_000, 3_000)
+FSYNC_TIME: tuple[Micros, Micros] = (1_000, 3_000)
 #: The time from the launch of dockerd until it starts its node, spent on containerd, storage, old containers, networks
 #: and firewall rules. Engine 28.2.2 took about 1 s on an idle machine and up to 6 s on an overloaded one.
-ENGINE_START: tuple[Micros, Micros] = (1 * SECOND, 6 * SECOND)
-POLL: Micros = 10_000  # for `await_ready`
-LEAVING: Micros = 20_000  # the time that a leaving node's agent and manager take to stop, as recorded
-FORMED_AT = 1  # the Raft index at which a pre-formed cluster's objects were written
+ENGINE_START_TIME: tuple[Micros, Micros] = (1 * SECOND, 6 * SECOND)
+POLL_INTERVAL: Micros = 10_000  # for `await_ready`
+LEAVE_TIME: Micros = 20_000  # the time that a leaving node's agent and manager take to stop, as recorded
+FORMED_INDEX = 1  # the Raft index at which a pre-formed cluster's objects were written
 CLIENT_TIMEOUT: Micros = 20_000_000  # daemon/cluster `swarmRequestTimeout`
 
 #: An engine's errors for commands that need a manager (daemon/cluster/errors.go).
@@ -75,8 +85,8 @@ NOT_A_MANAGER = "This node is not a swarm manager. "
 NO_SWARM = NOT_A_MANAGER + (
     'Use "docker swarm init" or "docker swarm join" to connect this node to swarm and try again.'
 )
-PREPARING = NOT_A_MANAGER + "Manager is being prepared or has trouble connecting to the cluster."
-A_WORKER = NOT_A_MANAGER + (
+MANAGER_NOT_READY = NOT_A_MANAGER + "Manager is being prepared or has trouble connecting to the cluster."
+NODE_IS_WORKER = NOT_A_MANAGER + (
     "Worker nodes can't be used to view or modify cluster state. "
     "Please run this command on a manager node or promote the current node to a manager."
 )
@@ -109,11 +119,11 @@ class ClusterDescription:
     latency: Latency = (200, 1_000)
     loss: float = 0.0
     swarm: ClusterSpec = field(default_factory=ClusterSpec)
-    fsync: tuple[Micros, Micros] = FSYNC
+    fsync: tuple[Micros, Micros] = FSYNC_TIME
     probes: str = "lazy"
     gossip: bool = True  # simulate the gossip about membership and endpoints
     newcomer: HostSpec = HostSpec("", "worker")  # the template for hosts that join later
-    ways: tuple[Way, ...] = ()  # links with their own latency or loss
+    ways: tuple[LinkOverride, ...] = ()  # links with their own latency or loss
     without: tuple[str, ...] = ()  # disabled rules, by their names in `ablation.RULES`
     components: tuple[type, ...] = ()  # users' classes that replace or extend parts of SwarmKit (`swarmsim.components`)
     only: str = ""  # "raft" for a Raft-only cluster, whose managers run Raft without a swarm
@@ -144,21 +154,21 @@ class Cluster:
     ) -> None:
         self.spec = spec
         self.seed = seed
-        self.env = Clock(0)
+        self.env = SimClock(0)
         self.trace = trace if trace is not None else Trace()
         self.network = Wires(self.env, self.trace, seed, spec.latency, spec.loss, spec.ways)
-        self.network.trusted = not spec.differences
+        self.network.panic_is_bug = not spec.differences
         self.network.exact = spec.probes == "exact" or needs_exact_heartbeats(spec.differences)
         self.image_registry = Registry(spec.images, spec.digests, spec.private_images)
         self.dependencies = Dependencies(self.env, self.trace)
         self.external_cas = ExternalCas()
-        self.storages: dict[str, Storage] = {}  # by the name of their CSI plugin
+        self.storages: dict[str, CsiBackend] = {}  # by the name of their CSI plugin
         self.names = [host_spec.name for host_spec in spec.hosts]
         self.all_names = tuple(self.names)  # one tuple that all nodes share
-        self.common = SharedGossipState()
+        self.shared_gossip_state = SharedGossipState()
         self.keyrings = Keyrings(self.network)
-        self._endings: dict[str, simpy.Event] = {}
-        self.chronicle = StoreRecorder()
+        self._node_stops: dict[str, simpy.Event] = {}
+        self.store_recorder = StoreRecorder()
         self.hosts: dict[str, Host] = {
             name: Host(self.env, self.trace, self.network, name, seed, spec.fsync) for name in self.names
         }
@@ -166,21 +176,21 @@ class Cluster:
             host_spec.name: self._make_node(i, host_spec) for i, host_spec in enumerate(spec.hosts)
         }
         if not spec.only:
-            self.network.guard = Guard(self.network, self.nodes)
-        self.network.acknowledged = not spec.only
+            self.network.guard = AccessGuard(self.network, self.nodes)
+        self.network.needs_acks = not spec.only
         self.engines: dict[str, Engine] = {name: node.engine for name, node in self.nodes.items()}
         self.founder = ""  # the host that initialized the swarm
-        self.begun = simpy.Event(self.env)  # fires when `docker swarm init` has returned
+        self.initialized = simpy.Event(self.env)  # fires when `docker swarm init` has returned
         if spec.bare:
             swarm = spec.swarm
             self.trace.record(HostsReady(tuple(self.names), swarm.heartbeat_period, self._election_seconds), 0, 0)
         elif formed:
-            self._hand_over()
+            self._preform()
 
     @property
     def managers(self) -> list[str]:
         """The nodes that currently consider themselves members of the Raft group."""
-        former = self.chronicle.former_managers
+        former = self.store_recorder.former_managers
         return [name for name in self.names if self.nodes[name].is_manager and name not in former]
 
     @property
@@ -193,31 +203,31 @@ class Cluster:
         return -(-self.spec.swarm.election_tick * self.spec.swarm.raft.tick // SECOND)
 
     def _make_node(self, index: int, host_spec: HostSpec) -> SwarmNode:
-        node_class = RaftServer if self.spec.only == "raft" else SwarmNode
+        node_class = RaftOnlyNode if self.spec.only == "raft" else SwarmNode
         node = node_class(
             self.hosts[host_spec.name],
-            _description(host_spec),
+            _node_description(host_spec),
             _address(index),
             self.spec.swarm,
             self.all_names if self.spec.gossip else (),
-            self.chronicle,
+            self.store_recorder,
             self.spec.probes == "exact",
             self.spec.differences,
-            self.common,
+            self.shared_gossip_state,
             self.keyrings,
         )
-        node.host.start_time = self.spec.engine_start
+        node.host.startup_time = self.spec.engine_start
         node.engine.registry = self.image_registry
         node.engine.dependencies = self.dependencies
         node.engine.memory.total = host_spec.memory
         for image in host_spec.images:
             node.engine.cache(image)
         if host_spec.csi:
-            node.engine.storage = self.storages.setdefault(host_spec.csi[0].plugin, Storage(host_spec.csi[0].plugin))
+            node.engine.storage = self.storages.setdefault(host_spec.csi[0].plugin, CsiBackend(host_spec.csi[0].plugin))
         node.external_cas = self.external_cas
         return node
 
-    def _hand_over(self) -> None:
+    def _preform(self) -> None:
         """Set up the store, the Raft group and the agents' sessions, without any simulated time passing."""
         spare = self.spec.swarm.raft.spare
         managers = tuple(
@@ -231,7 +241,7 @@ class Cluster:
         out = RecordingOutbox(Address("", "form"))
         out.rng = stream
         store = MemoryStore()
-        actions = [Action(CREATE, obj, 0) for obj in self._objects(out)] if not self.spec.only else []
+        actions = [Action(CREATE, obj, 0) for obj in self._initial_objects(out)] if not self.spec.only else []
         differences = raft_differences(self.spec.differences)
         keys = {name: self.nodes[name].keys() for name in managers}
         group = form_group(
@@ -253,9 +263,9 @@ class Cluster:
             )
         )
         if self.spec.only:
-            self._hand_over_raft(managers, group)
+            self._preform_raft(managers, group)
             return
-        self.chronicle.record_initial_state(recorder, store)
+        self.store_recorder.record_initial_state(recorder, store)
         swarm = store.cluster
         assert swarm is not None, "a store without a cluster object"
         ids = {name: new_id(stream) for name in self.names}
@@ -263,20 +273,20 @@ class Cluster:
         sessions = {name: (ids[name], leader if name in managers else stream.choice(managers)) for name in self.names}
         on_ingress = tuple(name for name in self.names if store.nodes[name].attachments)
         for name, node in self.nodes.items():
-            formed = Formed(store.nodes[name], sessions, leader, group.get(name), on_ingress, swarm.network_keys)
+            formed = PreformedNode(store.nodes[name], sessions, leader, group.get(name), on_ingress, swarm.network_keys)
             role = NodeRole.MANAGER if name in managers else NodeRole.WORKER
             raft_id = managers.index(name) + 1 if name in managers else 0
             certificate = store.nodes[name].certificate
-            identity = Identity(name, role, managers, raft_id, root=certificate.issuer).certified(certificate)
+            identity = Identity(name, role, managers, raft_id, root=certificate.issuer).with_certificate(certificate)
             if role is NodeRole.MANAGER and swarm.unlock_key:
-                node.host.disk.store("node", {"kek": Lock(swarm.unlock_key, swarm.version)})
-            node.boot_formed(identity, formed)
+                node.host.disk.store("node", {"kek": KeyEncryptionKey(swarm.unlock_key, swarm.version)})
+            node.boot_preformed(identity, formed)
 
-    def _hand_over_raft(self, managers: tuple[str, ...], group: Mapping[str, RawNode]) -> None:
+    def _preform_raft(self, managers: tuple[str, ...], group: Mapping[str, RawNode]) -> None:
         members = tuple((i, Member(name, name)) for i, name in enumerate(managers, 1))
         for i, name in enumerate((*managers, *self.spec.swarm.raft.spare), 1):
             node = self.nodes[name]
-            assert isinstance(node, RaftServer), f"{name} runs more than Raft"
+            assert isinstance(node, RaftOnlyNode), f"{name} runs more than Raft"
             node.boot_with(Identity(name, NodeRole.MANAGER, managers, i), members, group.get(name))
 
     # -- forming and changing the swarm node by node --
@@ -305,7 +315,7 @@ class Cluster:
 
     def token_for(self, role: str) -> str:
         """Return the current join token. This works while no manager is up, as if an operator had saved it."""
-        swarm = self.chronicle.swarm
+        swarm = self.store_recorder.swarm
         assert swarm is not None, "no manager has written the cluster object yet"
         return swarm.join_token_manager if role == "manager" else swarm.join_token_worker
 
@@ -326,10 +336,10 @@ class Cluster:
         remote = via or self.leader() or self.first_manager()
         node = self.nodes[name]
         if availability is None:
-            availability = Availability.ACTIVE if node.was_member else self._host(name).availability
-        node.join(Join(token, remote, availability), cause)
+            availability = Availability.ACTIVE if node.was_member else self._host_spec(name).availability
+        node.join(JoinOptions(token, remote, availability), cause)
 
-    def take_out(self, name: str, cause: int = 0) -> Generator[simpy.Event, Any, None]:
+    def leave(self, name: str, cause: int = 0) -> Generator[simpy.Event, Any, None]:
         """Make a node leave the swarm, and wait until it has (daemon/cluster/swarm.go `Leave`).
 
         Other nodes see only that their connections are reset. The agent and manager stop within milliseconds, and the
@@ -338,28 +348,28 @@ class Cluster:
         node = self.nodes[name]
         node.begin_leaving(cause)
         seq = self.trace.record(NodeLeft(name), self.env.now, cause)
-        yield from self._hang_up(name, seq)
+        yield from self._stop_node(name, seq)
         node.end_leaving(seq)
         self.trace.record(DiskWiped(name, SWARM_STATE), self.env.now, seq)
 
     def await_engine(self, name: str) -> Generator[simpy.Event, Any, None]:
         """Wait until the engine has started and no command is stopping its node (daemon/cluster `controlMutex`)."""
         yield from self.await_start(name)
-        while name in self._endings and not self._endings[name].processed:
-            yield self._endings[name]
+        while name in self._node_stops and not self._node_stops[name].processed:
+            yield self._node_stops[name]
 
     def await_start(self, name: str) -> Generator[simpy.Event, Any, None]:
         """Wait while the engine starts. It opens its socket first, so commands block instead of failing."""
         if name and (starting := self.hosts[name].starting) is not None:
             yield starting
 
-    def _hang_up(self, name: str, cause: int) -> Generator[simpy.Event, Any, None]:
+    def _stop_node(self, name: str, cause: int) -> Generator[simpy.Event, Any, None]:
         """Reset all connections to a node and wait for it to stop."""
         self.hosts[name].serves = False
-        self.network.silence(name, cause)
+        self.network.record_silence(name, cause)
         self.network.reset_connections(name, cause)
-        self.network.disturb(name, cause)
-        ending = self._endings[name] = simpy.Timeout(self.env, LEAVING)
+        self.network.wake_sleepers(name, cause)
+        ending = self._node_stops[name] = simpy.Timeout(self.env, LEAVE_TIME)
         yield ending
         if not self.hosts[name].up:  # it crashed, so its swarm state is still on its disk
             raise ApiError("Unavailable", "error during connect: the engine went away")
@@ -367,12 +377,12 @@ class Cluster:
     def force_new_cluster(self, name: str, cause: int = 0) -> Generator[simpy.Event, Any, None]:
         """Restart a manager as the only member of its Raft group (`docker swarm init --force-new-cluster`)."""
         node = self.nodes[name]
-        node.on_new_cluster = partial(self.follow_alone, name)
+        node.on_new_cluster = partial(self.follow_new_cluster, name)
         node.begin_leaving(cause)
-        yield from self._hang_up(name, cause)
-        node.begin_anew(cause)
+        yield from self._stop_node(name, cause)
+        node.restart_as_new_cluster(cause)
 
-    def follow_alone(self, name: str, cause: int) -> int:
+    def follow_new_cluster(self, name: str, cause: int) -> int:
         """Make the trace follow a new cluster with `name` as its only manager, once that can write its log.
 
         The other managers are ignored until they join again.
@@ -380,8 +390,8 @@ class Cluster:
         former = tuple(other for other in self.managers if other != name)
         seq = self.trace.record(NewClusterForced(name, former), self.env.now, cause)
         for other in (*former, name):
-            self.nodes[other].follow(other == name)
-        self.chronicle.awaited_leader = name
+            self.nodes[other].set_traced(other == name)
+        self.store_recorder.awaited_leader = name
         return seq
 
     def await_ready(self, name: str, within: Micros = 60_000_000) -> None:
@@ -390,7 +400,7 @@ class Cluster:
         while not self._is_ready(name):
             if self.env.now >= limit:
                 raise TimeoutError(f"{name} is not READY after {within / 1e6:g} s")
-            self.run(self.env.now + POLL)
+            self.run(self.env.now + POLL_INTERVAL)
 
     def _is_ready(self, name: str) -> bool:
         leader = self.leader()
@@ -403,10 +413,10 @@ class Cluster:
         assert raft is not None, f"{leader} leads without a Raft member"
         return node.role is NodeRole.WORKER or name in raft.members()
 
-    def _host(self, name: str) -> HostSpec:
+    def _host_spec(self, name: str) -> HostSpec:
         return next(host_spec for host_spec in self.spec.hosts if host_spec.name == name)
 
-    def _objects(self, out: RecordingOutbox) -> list[Any]:
+    def _initial_objects(self, out: RecordingOutbox) -> list[Any]:
         """Return the objects that `swarm init` and the joins would have written to the store."""
         pool = AddressPool(IpamConfig(free_subnet(self.spec.swarm)))
         subnet, gateway = str(pool.subnet), pool.gateway.partition("/")[0]
@@ -425,7 +435,7 @@ class Cluster:
         for i, host_spec in enumerate(self.spec.hosts):
             attachments = _attachments(ingress.id, pool)
             objects.append(_node(host_spec, i, attachments, certificate))
-        return [obj.evolve(version=FORMED_AT) for obj in objects]
+        return [obj.evolve(version=FORMED_INDEX) for obj in objects]
 
     # -- the actual state, regardless of what the nodes believe --
     def leader(self) -> str | None:
@@ -470,10 +480,10 @@ class Cluster:
         if "controlapi" in drivers:
             return ""
         if node.runs_manager:
-            return PREPARING
-        return A_WORKER if "agent" in drivers else NO_SWARM
+            return MANAGER_NOT_READY
+        return NODE_IS_WORKER if "agent" in drivers else NO_SWARM
 
-    def ask(
+    def send(
         self,
         via: str | None,
         request: Any,
@@ -502,7 +512,7 @@ class Cluster:
         yield event | expiry
         if not event.triggered:
             raise ClientError("error during connect: the engine went away")
-        if type(event.value) is Failure:
+        if type(event.value) is EffectFailure:
             raise event.value.error
         return event.value
 
@@ -511,7 +521,7 @@ class Cluster:
         self.env.run(until=until)
 
 
-def _description(host_spec: HostSpec) -> NodeDescription:
+def _node_description(host_spec: HostSpec) -> NodeDescription:
     resources = Resources(round(host_spec.cpus * 1e9), host_spec.memory, host_spec.generic)
     csi = tuple(info.evolve(node_id=info.node_id or host_spec.name) for info in host_spec.csi)
     plugins = (*BUILT_IN_PLUGINS, *host_spec.plugins)
@@ -542,7 +552,7 @@ def _node(
         NodeSpec(dict(host_spec.labels), role, availability=host_spec.availability),
         role,
         NodeStatus(NodeState.READY, "", _address(index)),
-        _description(host_spec).evolve(tls_issuer=certificate.issuer),
+        _node_description(host_spec).evolve(tls_issuer=certificate.issuer),
         certificate.evolve(role=role),
         attachments,
     )

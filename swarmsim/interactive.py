@@ -300,7 +300,7 @@ class Cluster:
         cluster = self.simulation.cluster
         if role not in ("worker", "manager"):
             raise SwarmsimError(f"{describe_value(role)} is not a valid role; write worker or manager")
-        if cluster.chronicle.swarm is None:
+        if cluster.store_recorder.swarm is None:
             raise SwarmsimError("there is no swarm yet, and so no join token")
         return cluster.token_for(role)
 

@@ -23,7 +23,7 @@ def test_an_idle_hour_costs_at_most_60_000_events() -> None:
 
     cluster.run(HOUR)
 
-    assert cluster.env.scheduled() <= 200  # of 60,000 allowed: 75 when this was written
+    assert cluster.env.count_scheduled() <= 200  # of 60,000 allowed: 75 when this was written
 
 
 def test_an_idle_swarm_costs_the_same_however_long_it_is_idle() -> None:
@@ -32,7 +32,7 @@ def test_an_idle_swarm_costs_the_same_however_long_it_is_idle() -> None:
     short.run(60_000_000)
     long.run(11 * HOUR)
 
-    assert short.env.scheduled() == long.env.scheduled()
+    assert short.env.count_scheduled() == long.env.count_scheduled()
 
 
 def test_a_year_of_renewed_certificates_and_keys_costs_at_most_60_000_events() -> None:
@@ -47,7 +47,7 @@ def test_a_year_of_renewed_certificates_and_keys_costs_at_most_60_000_events() -
     assert after is not None
     assert after.lamport - before.lamport >= 2 * 729, "gossip and IPsec have new keys every twelve hours"
     assert all(5 <= node.certificate.serial - 1 <= 8 for node in cluster.store().nodes.values())
-    assert cluster.env.scheduled() <= 60_000  # 24,742 when this was written
+    assert cluster.env.count_scheduled() <= 60_000  # 24,742 when this was written
 
 
 def test_when_every_heartbeat_and_probe_is_sent_an_idle_minute_costs_more() -> None:
@@ -57,7 +57,7 @@ def test_when_every_heartbeat_and_probe_is_sent_an_idle_minute_costs_more() -> N
     lazy.run(60_000_000)
     exact.run(60_000_000)
 
-    assert exact.env.scheduled() > 20 * lazy.env.scheduled()
+    assert exact.env.count_scheduled() > 20 * lazy.env.count_scheduled()
 
 
 @pytest.mark.parametrize("seed", [1, 2, 3])

@@ -23,7 +23,7 @@ from importlib import invalidate_caches
 from typing import Any, ParamSpec, TypeVar
 from uuid import uuid4
 
-from ..components.modules import forget
+from ..components.modules import unload_user_modules
 from ..compose.reader import take_standard_input
 from ..errors import SwarmsimError, missing_extra_message
 from .fingerprint import Fingerprint, Load, fingerprint, program
@@ -190,7 +190,7 @@ def _work(context: _Order, fn: bytes, args: bytes, kwargs: bytes) -> Any:
 
 def _prepare(context: _Order) -> None:
     """Reload and verify the user's code. A worker outlives the command, so its imports may be out of date."""
-    forget()
+    unload_user_modules()
     for hashes in context.fingerprints:
         for name in hashes.modules if isinstance(hashes, Fingerprint) else ():
             sys.modules.pop(name, None)

@@ -13,21 +13,21 @@ from functools import wraps
 from typing import Any
 
 from ..raft.raft import RawNode, resolve_handlers
-from .named import base_of, hooks_of, unreferenced, written_in
+from .named import base_of, hooks_of, unreferenced_methods, user_attributes
 
-Counts = dict[tuple[type, str], int]
+CallCounts = dict[tuple[type, str], int]
 
 
-def counts(classes: Sequence[type]) -> Counts:
+def call_counts(classes: Sequence[type]) -> CallCounts:
     """Return how often each method of these classes has been called so far."""
-    totals = {(cls, name): _counter(cls, name)[0] for cls in classes for name in written_in(cls, base_of(cls))}
+    totals = {(cls, name): _counter(cls, name)[0] for cls in classes for name in user_attributes(cls, base_of(cls))}
     for cls in classes:
         if issubclass(cls, RawNode):
             cls.HANDLERS = resolve_handlers(cls)  # the table was built with the class, so it held the unwrapped methods
     return totals
 
 
-def never_called(before: Counts) -> Iterator[tuple[str, str]]:
+def never_called(before: CallCounts) -> Iterator[tuple[str, str]]:
     """Yield ("Class.method", hint) for each method that was not called since the counts `before` were taken.
 
     A helper method is skipped, because the method that should have called it is reported instead.
@@ -36,10 +36,10 @@ def never_called(before: Counts) -> Iterator[tuple[str, str]]:
         if count < 0 or _counter(cls, name)[0] > count or name == "__init__":
             continue
         base = base_of(cls)
-        defined = written_in(cls, base)
+        defined = user_attributes(cls, base)
         if hasattr(base, name):
             yield f"{cls.__name__}.{name}", ""
-        elif name in unreferenced(defined):
+        elif name in unreferenced_methods(defined):
             close = get_close_matches(name, [hook for hook in hooks_of(base) if hook not in defined], n=1)
             hint = f"; did you mean `{close[0]}`?" if close else ""
             if close or not name.startswith("_"):
@@ -55,13 +55,13 @@ def _counter(cls: type, name: str) -> list[int]:
     if not inspect.isfunction(function) or name == "__init__":
         return [-1]
     if not hasattr(function, "swarmsim_calls"):
-        function = _counting(function)
+        function = _wrap_with_counter(function)
         setattr(owner, name, type(attribute)(function) if is_decorated else function)
     counter: list[int] = vars(function)["swarmsim_calls"]
     return counter
 
 
-def _counting(function: Callable[..., Any]) -> Callable[..., Any]:
+def _wrap_with_counter(function: Callable[..., Any]) -> Callable[..., Any]:
     calls = [0]
 
     @wraps(function)
@@ -73,4 +73,4 @@ def _counting(function: Callable[..., Any]) -> Callable[..., Any]:
     return counted
 
 
-__all__ = ["Counts", "counts", "never_called"]
+__all__ = ["CallCounts", "call_counts", "never_called"]

@@ -13,7 +13,7 @@ from ..sim.container import Container
 from ..store import MemoryStore
 
 #: The result of an `Invariant` method: None or True if the invariant holds; otherwise False or messages.
-Answer = bool | str | Iterable[str] | None
+InvariantAnswer = bool | str | Iterable[str] | None
 
 
 @dataclass(frozen=True)
@@ -59,14 +59,14 @@ class Invariant:
     #: Situations that exercise the rule. Record each with `swarm.reach`; `explore` lists those never reached.
     situations: Sequence[str] = ()
 
-    def check(self, swarm: Swarm) -> Answer:
+    def check(self, swarm: Swarm) -> InvariantAnswer:
         """Called after every commit, and whenever a container starts or exits."""
         return None
 
-    def on_event(self, event: Any, swarm: Swarm) -> Answer:
+    def on_event(self, event: Any, swarm: Swarm) -> InvariantAnswer:
         """Called for every event of the trace; `swarmsim list events` describes them."""
         return None
 
-    def at_end(self, swarm: Swarm) -> Answer:
+    def at_end(self, swarm: Swarm) -> InvariantAnswer:
         """Called once, when the run is over."""
         return None

@@ -20,7 +20,7 @@ from ..bugs import SOURCE_PREFIX
 from ..errors import ComponentError, Problem, display_path
 
 #: The directories of the standard library and of installed packages.
-INSTALLED = tuple({sysconfig.get_path(name) for name in ("stdlib", "platstdlib", "purelib", "platlib")})
+INSTALL_DIRECTORIES = tuple({sysconfig.get_path(name) for name in ("stdlib", "platstdlib", "purelib", "platlib")})
 
 
 def load_module(module: str, scenario_file: str) -> ModuleType:
@@ -51,11 +51,11 @@ def load_module(module: str, scenario_file: str) -> ModuleType:
             sys.path.append(home)  # appended, so that later imports prefer Python's own modules
 
 
-def forget() -> None:
+def unload_user_modules() -> None:
     """Remove the user's modules from `sys.modules`, so that they are read again when they are needed."""
-    for name in _FINDER.found:
+    for name in _FINDER.specs:
         sys.modules.pop(name, None)
-    _FINDER.found.clear()
+    _FINDER.specs.clear()
 
 
 class _SourceOnly(SourceFileLoader):
@@ -67,7 +67,7 @@ class _SourceOnly(SourceFileLoader):
         self.source = self.get_data(self.path)
         return compile(self.source, self.path, "exec", dont_inherit=True)
 
-    def edited(self) -> bool:
+    def is_edited(self) -> bool:
         try:
             return self.source not in (None, self.get_data(self.path))
         except OSError:
@@ -80,28 +80,28 @@ class _Finder:
     def __init__(self) -> None:
         self.home = ""
         self.importing = False
-        self.found: dict[str, ModuleSpec] = {}
+        self.specs: dict[str, ModuleSpec] = {}
 
     def use(self, home: str) -> None:
         """Switch to the folder `home`, and unload all user modules if the folder changed or a module was edited."""
-        loaders = (spec.loader for spec in self.found.values())
-        if home != self.home or any(isinstance(loader, _SourceOnly) and loader.edited() for loader in loaders):
-            forget()
+        loaders = (spec.loader for spec in self.specs.values())
+        if home != self.home or any(isinstance(loader, _SourceOnly) and loader.is_edited() for loader in loaders):
+            unload_user_modules()
         self.home = home
         if self not in sys.meta_path:
             sys.meta_path.insert(sys.meta_path.index(PathFinder), self)
 
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
-        if not self.importing and name.partition(".")[0] not in self.found:
+        if not self.importing and name.partition(".")[0] not in self.specs:
             return None
         spec = PathFinder.find_spec(name, path, target)
         if spec is None:
             return None
         location = spec.origin or next(iter(spec.submodule_search_locations or ()), "")
-        if Path(location).is_relative_to(self.home) and not location.startswith((SOURCE_PREFIX, *INSTALLED)):
+        if Path(location).is_relative_to(self.home) and not location.startswith((SOURCE_PREFIX, *INSTALL_DIRECTORIES)):
             if isinstance(spec.loader, SourceFileLoader):
                 spec.loader = _SourceOnly(name, location)
-            self.found[name] = spec
+            self.specs[name] = spec
         return spec
 
 
@@ -116,16 +116,16 @@ def _import(module: str, folders: list[str]) -> ModuleType:
             places = ", ".join(display_path(folder) for folder in folders)
             text = f"there is no module `{error.name}` in {places} or among installed packages"
             raise ValueError(f"{text}; write module:Class, and make sure that module.py exists") from None
-        raise _raised_on_import(module, error) from error
+        raise _import_error(module, error) from error
     except (Exception, SystemExit) as error:
-        raise _raised_on_import(module, error) from error
+        raise _import_error(module, error) from error
 
 
-def _raised_on_import(module: str, error: BaseException) -> ComponentError:
+def _import_error(module: str, error: BaseException) -> ComponentError:
     if isinstance(error, SyntaxError):
         return ComponentError(Problem(display_path(error.filename or module), error.lineno or 0, error_text(error)))
     frames = [f for f in traceback.extract_tb(error.__traceback__) if not f.filename.startswith(("<", SOURCE_PREFIX))]
-    frames = [f for f in frames if not f.filename.startswith(INSTALLED)]
+    frames = [f for f in frames if not f.filename.startswith(INSTALL_DIRECTORIES)]
     if not frames:
         return ComponentError(Problem(module, 0, error_text(error)))
     return ComponentError(Problem(display_path(frames[-1].filename), frames[-1].lineno or 0, error_text(error)))

@@ -26,20 +26,20 @@ from .modules import error_text, load_module
 _NAME = re.compile(r"([A-Za-z_]\w*(?:\.[A-Za-z_]\w*)*):([A-Za-z_]\w*)")
 
 #: The method that a subclass of each of these classes must override.
-NEEDED: dict[type, str] = {Placement: "choose", Orchestrator: "handle"}
+REQUIRED_METHODS: dict[type, str] = {Placement: "choose", Orchestrator: "handle"}
 
 
-def components(names: Sequence[Any], file: str) -> tuple[type, ...]:
+def load_components(names: Sequence[Any], file: str) -> tuple[type, ...]:
     """Return the validated classes for a list of names or classes. `file` is the scenario that lists them."""
-    classes = tuple([component(name, file) for name in names])
-    check_together(classes)
+    classes = tuple([load_component(name, file) for name in names])
+    check_compatible(classes)
     return classes
 
 
-def component(name: Any, file: str) -> type:
+def load_component(name: Any, file: str) -> type:
     """Return the validated class for a name or a class."""
-    cls = name if isinstance(name, type) else _find(name, file)
-    check(cls)
+    cls = name if isinstance(name, type) else _find_class(name, file)
+    validate_component(cls)
     return cls
 
 
@@ -51,13 +51,13 @@ def name_of(cls: type) -> str:
     return f"{home}:{cls.__qualname__}"
 
 
-def described(cls: type) -> str:
+def describe_component(cls: type) -> str:
     """Return the component's name and the first line of its docstring."""
     text = (cls.__doc__ or "").strip().split("\n")[0]
     return name_of(cls) + (f": {text}" if text else "")
 
 
-def has_name(cls: type) -> bool:
+def is_importable(cls: type) -> bool:
     """Return whether another process can import the class by name."""
     return cls.__module__ != "__main__" and "<locals>" not in cls.__qualname__
 
@@ -65,7 +65,7 @@ def has_name(cls: type) -> bool:
 # ---- finding the class -----------------------------------------------------------------------------------
 
 
-def _find(reference: Any, file: str) -> type:
+def _find_class(reference: Any, file: str) -> type:
     match = _NAME.fullmatch(reference) if isinstance(reference, str) else None
     if match is None:
         raise ValueError(
@@ -94,7 +94,7 @@ def hooks_of(base: type) -> list[str]:
     return [name for name, _ in inspect.getmembers(base, inspect.isfunction) if not name.startswith("_")]
 
 
-def check(cls: type) -> None:
+def validate_component(cls: type) -> None:
     """Raise `ComponentError` if the class would have no effect, or would fail when it is first called."""
     base = base_of(cls)
     if base is object or cls is base:
@@ -102,17 +102,17 @@ def check(cls: type) -> None:
         raise ComponentError.at(
             cls, f"`{cls.__name__}` is not a component; derive it from {bases} of swarmsim.components"
         )
-    defined = written_in(cls, base)
+    defined = user_attributes(cls, base)
     overrides = {name: method for name, method in defined.items() if hasattr(base, name)}
-    needed = NEEDED.get(base)
+    needed = REQUIRED_METHODS.get(base)
     if needed and needed not in overrides:
-        raise ComponentError.at(cls, f"`{cls.__name__}` has no method `{needed}`; write {_header(base, needed)}")
+        raise ComponentError.at(cls, f"`{cls.__name__}` has no method `{needed}`; write {_def_line(base, needed)}")
     if not overrides or (base is Invariant and overrides.keys() == {"__init__"}):
         methods = hooks_of(base)
         close = [match for name in defined for match in get_close_matches(name, methods, n=1)]
         hint = f"did you mean `{close[0]}`?" if close else f"override one of its methods: {', '.join(methods[:8])} …"
         raise ComponentError.at(cls, f"`{cls.__name__}` overrides nothing in {base.__name__}; {hint}")
-    if base is Invariant and (typo := _misspelt(defined, base)):
+    if base is Invariant and (typo := _find_misspelled_hook(defined, base)):
         raise ComponentError.at(cls, f"`{typo[0]}` of `{cls.__name__}` is never called; did you mean `{typo[1]}`?")
     if isinstance(getattr(cls, "waives", ()), str):
         raise ComponentError.at(cls, f"`waives` of `{cls.__name__}` must be a list of names; write it in brackets")
@@ -120,20 +120,20 @@ def check(cls: type) -> None:
         if name == "__init__" and base is Invariant:
             continue
         if inspect.iscoroutinefunction(method) or inspect.isasyncgenfunction(method):
-            raise ComponentError.at(method, f"`{name}` may not be `async`; write {_header(base, name)}")
-        if not _takes_the_same(method, getattr(base, name)):
-            raise ComponentError.at(method, f"`{name}` has the wrong signature; write {_header(base, name)}")
+            raise ComponentError.at(method, f"`{name}` may not be `async`; write {_def_line(base, name)}")
+        if not _has_compatible_signature(method, getattr(base, name)):
+            raise ComponentError.at(method, f"`{name}` has the wrong signature; write {_def_line(base, name)}")
 
 
-def _misspelt(defined: dict[str, Any], base: type) -> tuple[str, str] | None:
+def _find_misspelled_hook(defined: dict[str, Any], base: type) -> tuple[str, str] | None:
     """Return an unused method whose name resembles a hook's, and that hook. Such a typo would pass silently."""
     hooks = [name for name in vars(base) if not name.startswith("_") and name not in defined]
-    unused = [name for name in unreferenced(defined) if not name.startswith("_") and not hasattr(base, name)]
+    unused = [name for name in unreferenced_methods(defined) if not name.startswith("_") and not hasattr(base, name)]
     close = ((name, get_close_matches(name, hooks, n=2, cutoff=0.5)) for name in unused)
     return next(((name, "` or `".join(matches)) for name, matches in close if matches), None)
 
 
-def unreferenced(defined: dict[str, Any]) -> list[str]:
+def unreferenced_methods(defined: dict[str, Any]) -> list[str]:
     """Return the names of the methods that no method of the class refers to."""
     methods = {name: value for name, value in defined.items() if callable(value) or isinstance(value, classmethod)}
     functions = [method for method in map(inspect.unwrap, methods.values()) if inspect.isfunction(method)]
@@ -148,7 +148,7 @@ def _names_in(code: CodeType) -> Iterator[str]:
             yield from _names_in(inner)
 
 
-def written_in(cls: type, base: type) -> dict[str, Any]:
+def user_attributes(cls: type, base: type) -> dict[str, Any]:
     """Return the attributes defined in `cls` and its superclasses below `base`. The most derived class wins."""
     user_classes = cls.__mro__[: cls.__mro__.index(base)]
     return {
@@ -159,7 +159,7 @@ def written_in(cls: type, base: type) -> dict[str, Any]:
     }
 
 
-def _takes_the_same(method: Any, original: Any) -> bool:
+def _has_compatible_signature(method: Any, original: Any) -> bool:
     """Return whether `method` accepts the positional arguments of `original`."""
     if not callable(method) or not callable(original) or isinstance(original, type):
         return True
@@ -172,12 +172,12 @@ def _takes_the_same(method: Any, original: Any) -> bool:
     return True
 
 
-def _header(base: type, name: str) -> str:
+def _def_line(base: type, name: str) -> str:
     """Return the first line of a method's definition, such as `def choose(self, task, nodes):`."""
     return f"def {name}({', '.join(inspect.signature(getattr(base, name)).parameters)}):"
 
 
-def check_together(classes: Sequence[type]) -> None:
+def check_compatible(classes: Sequence[type]) -> None:
     """Raise `ValueError` if two components share a name or override one method, which would hide one of them."""
     for i, cls in enumerate(classes):
         for other in classes[:i]:
@@ -187,7 +187,9 @@ def check_together(classes: Sequence[type]) -> None:
             if base is None or base is not replaced_class(other):
                 continue
             conflicts = [
-                name for name in written_in(cls, base) if name in written_in(other, base) and hasattr(base, name)
+                name
+                for name in user_attributes(cls, base)
+                if name in user_attributes(other, base) and hasattr(base, name)
             ]
             if conflicts:
                 raise ValueError(
@@ -199,7 +201,7 @@ def check_together(classes: Sequence[type]) -> None:
 
 
 @contextmanager
-def blaming(classes: Sequence[type]) -> Iterator[None]:
+def attribute_errors_to(classes: Sequence[type]) -> Iterator[None]:
     """Report an unexpected exception as an error of the user's components, with the line in the user's file."""
     user_classes = [cls for cls in classes if not cls.__module__.startswith("swarmsim.")]
     try:
@@ -209,11 +211,11 @@ def blaming(classes: Sequence[type]) -> Iterator[None]:
     except (Exception, SystemExit) as error:
         if not user_classes:
             raise
-        raise _blamed(error, user_classes) from error
+        raise _component_error(error, user_classes) from error
 
 
-def _blamed(error: BaseException, classes: Sequence[type]) -> SwarmsimError:
-    files = {_file(base): cls for cls in reversed(classes) for base in cls.__mro__ if base not in REPLACEABLE}
+def _component_error(error: BaseException, classes: Sequence[type]) -> SwarmsimError:
+    files = {_user_file(base): cls for cls in reversed(classes) for base in cls.__mro__ if base not in REPLACEABLE}
     cause: BaseException | None = error
     while cause is not None:
         frames = [f for f in traceback.extract_tb(cause.__traceback__) if f.filename in files]
@@ -229,7 +231,7 @@ def _blamed(error: BaseException, classes: Sequence[type]) -> SwarmsimError:
     )
 
 
-def _file(cls: type) -> str:
+def _user_file(cls: type) -> str:
     """Return the class's source file, or "" if the class is part of swarmsim or was typed at a prompt."""
     try:
         file = inspect.getfile(cls)

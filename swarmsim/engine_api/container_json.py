@@ -131,7 +131,7 @@ def _mounts(container: Container) -> list[Json]:
 def networks_of(cluster: Cluster, container: Container) -> list[tuple[Network, str]]:
     """Return each overlay network of the container, with the container's address on it in CIDR notation."""
     attached = [
-        (cluster.chronicle.last_recorded(Network, attachment.network_id), attachment.addresses)
+        (cluster.store_recorder.last_recorded(Network, attachment.network_id), attachment.addresses)
         for attachment in container.spec.networks
     ]
     return [(network, addresses[0] if addresses else "") for network, addresses in attached if network is not None]

@@ -52,7 +52,7 @@ def x_sim(call: Call, image: str, *labels: Mapping[str, str]) -> Json:
 
 def settings_of(call: Call, container: Container) -> Json:
     """Return a container's `x-sim` settings. They use the service's current labels, so a test can change them."""
-    service = call.daemon.cluster.chronicle.last_recorded(Service, container.spec.service_id)
+    service = call.daemon.cluster.store_recorder.last_recorded(Service, container.spec.service_id)
     spec = container.spec.spec.container
     return x_sim(call, spec.image, service.spec.labels if service else {}, spec.labels)
 

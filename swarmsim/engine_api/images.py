@@ -13,7 +13,7 @@ from ..api import docker_json as dj
 from ..api.docker_json.shapes import read
 from ..api.specs import Platform
 from ..errors import EngineError
-from ..sim.registry import PATIENCE, kept_as, repository
+from ..sim.registry import REGISTRY_TIMEOUT, repository, stored_name
 from ..workload.api_filters import Filters
 from ..workload.api_local import DENIED, PullImage, PushImage, TagImage, unreachable
 from ..workload.api_writes import Request
@@ -70,7 +70,7 @@ async def image(call: Call) -> Any:
         local_image = find_image(engine, call.id)
     except EngineError:
         # `docker inspect NAME` tries images before swarm objects, so a name without a tag must not match.
-        name = kept_as(image_name(call.id))
+        name = stored_name(image_name(call.id))
         digest = engine.registry.digest(name)
         if (
             ":" not in call.id
@@ -131,7 +131,7 @@ async def push(call: Call) -> Response:
 
 async def tag(call: Call) -> Response:
     name = TagImage(Request(call.id, call.query, None)).image
-    await _make_present(call, kept_as(image_name(call.id)))
+    await _make_present(call, stored_name(image_name(call.id)))
     tagged = await perform(call, "POST /images/{id}/tag")
     call.local.events.publish("image", "tag", tagged.id, {"name": name})
     return Response(status_code=201)
@@ -149,7 +149,7 @@ async def _remove(call: Call, reference: str, query: dict[str, str] | None = Non
 
 
 async def remove(call: Call) -> Any:
-    await _make_present(call, kept_as(image_name(call.id)))
+    await _make_present(call, stored_name(image_name(call.id)))
     return await _remove(call, call.id)
 
 
@@ -166,8 +166,8 @@ async def prune(call: Call) -> Any:
 
 
 async def _reach_registry(call: Call, image: str) -> None:
-    if not call.daemon.cluster.image_registry.reaches(call.daemon.name):
-        await call.pacer.until(bool, PATIENCE)
+    if not call.daemon.cluster.image_registry.is_reachable_from(call.daemon.name):
+        await call.pacer.until(bool, REGISTRY_TIMEOUT)
         raise unreachable(image)
 
 
@@ -187,7 +187,7 @@ async def distribution(call: Call) -> Any:
     await _reach_registry(call, image)
     credentials_at = cluster.env.now if call.has_credentials else None
     digest = registry.digest(image)
-    if not digest or registry.denies(host, image, credentials_at):
+    if not digest or registry.denial(host, image, credentials_at):
         raise EngineError(f"errors:\n{DENIED}\n", "PermissionDenied")
     # If the scenario lists no platforms for an image, it runs on every node.
     default_platforms = (Platform("linux", "amd64"), Platform("linux", "arm64"))

@@ -9,7 +9,7 @@ from ..api.behaviour import CommandResult
 from ..api.values import Micros
 from ..cluster import Cluster
 from ..sim.container import Container
-from ..sim.engine import FOUND_DEAD
+from ..sim.engine import EXIT_FOUND_DEAD
 from .container_json import ROOT, labels_of, name_of, networks_of, volumes_of
 from .event_log import EventLog
 
@@ -109,7 +109,7 @@ class LocalState:
 
     def _crashed(self, kind: str, cause: int) -> None:
         for command in list(self.runs.values()):
-            self.end(command, FOUND_DEAD)
+            self.end(command, EXIT_FOUND_DEAD)
 
     # -- events --
     def publish(self, action: str, container: Container, **attributes: str) -> None:

@@ -105,7 +105,11 @@ def _attached(call: Call, network: Network) -> dict[str, Any]:
     """Return an overlay network's endpoints on this host and its peers, or {} if this host is not attached."""
     cluster, addresses = call.daemon.cluster, {}
     for name, host in cluster.nodes.items():
-        node = cluster.chronicle.last_recorded(Node, host.identity.node_id) if host.identity and host.host.up else None
+        node = (
+            cluster.store_recorder.last_recorded(Node, host.identity.node_id)
+            if host.identity and host.host.up
+            else None
+        )
         for attachment in node.attachments if node else ():
             if attachment.network_id == network.id and attachment.addresses:
                 addresses[name] = attachment.addresses[0]

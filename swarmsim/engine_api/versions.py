@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from ..errors import ApiError
-from ..sim.registry import PATIENCE
+from ..sim.registry import REGISTRY_TIMEOUT
 from ..workload import api_writes as writes
 from ..workload.api_filters import invalid
 from ..workload.local_images import image_name
@@ -69,8 +69,8 @@ async def _pinned(call: Call, text: str) -> str:
         return ""
     if "@" in image:
         return image
-    if not registry.reaches(host):
-        await call.pacer.until(bool, PATIENCE)
+    if not registry.is_reachable_from(host):
+        await call.pacer.until(bool, REGISTRY_TIMEOUT)
         return ""
-    denied = registry.denies(host, image, call.local.now if call.has_credentials else None)
+    denied = registry.denial(host, image, call.local.now if call.has_credentials else None)
     return f"{image}@{registry.digest(image)}" if registry.has(image) and not denied else ""

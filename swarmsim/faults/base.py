@@ -180,7 +180,7 @@ class HostFault(Fault):
         for name in injection.nodes:
             injection.holds[name] = injection.holds.get(name, 0) + 1
             host = cluster.hosts[name]
-            if host.up or injection.holds[name] == 1 or (self.off == "power" and host.refuses):
+            if host.up or injection.holds[name] == 1 or (self.off == "power" and host.refuses_connections):
                 outage.hits += 1
             if host.up:
                 self.take_away(host, injection)
@@ -241,7 +241,7 @@ class LinkFault(Fault):
     def begin(self, cluster: Cluster, injection: Hit) -> LinkRule:
         rule = self.rule(cluster, injection)
         if not cluster.spec.gossip and rule.port in (0, PORT_GOSSIP) and getattr(self, "share", 1) != 0:
-            rule.may_hit_skipped_gossip = rule.touches([name for name, host in cluster.hosts.items() if host.up])
+            rule.may_hit_skipped_gossip = rule.affects([name for name, host in cluster.hosts.items() if host.up])
         cluster.network.install(rule)
         return rule
 
@@ -254,7 +254,7 @@ class LinkFault(Fault):
 
     def missed(self, cluster: Cluster, injection: Hit) -> str:
         rule: LinkRule = injection.done
-        return "" if rule.hits or rule.may_hit_skipped_gossip else "it affected no packet"
+        return "" if rule.effect_count or rule.may_hit_skipped_gossip else "it affected no packet"
 
     def way(self) -> str:
         return {"both": "", "in": "in only", "out": "out only"}[self.direction]
@@ -264,7 +264,7 @@ class LinkRule:
     """The rule that a link fault installs in `sim.network`. Direction `in` selects packets sent to the nodes."""
 
     def __init__(self, injection: Hit, names: list[str], direction: str, port: int = 0, protocol: str = "") -> None:
-        self.hits = 0
+        self.effect_count = 0
         self.may_hit_skipped_gossip = False  # gossip packets cannot be counted in a run that skips gossip
         self.port = port
         self.protocol = protocol
@@ -296,7 +296,7 @@ class LinkRule:
     def blocks(self, src: str, dst: str) -> bool:
         return False
 
-    def touches(self, nodes: Collection[str]) -> bool:
+    def affects(self, nodes: Collection[str]) -> bool:
         return not (self.nodes.isdisjoint(nodes) or self.peers.isdisjoint(nodes))
 
 

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 from pydantic import Field
 
 from ..sim import rng
-from ..sim.external_ca import Trouble
+from ..sim.external_ca import SigningFault
 from .base import Aim, Hit, SlowFault
 
 if TYPE_CHECKING:
@@ -32,15 +32,15 @@ class ExternalCaFault(SlowFault):
     is_: Literal["slow", "unreachable", "endless"] = Field(alias="is")
 
     def missed(self, cluster: Cluster, injection: Hit) -> str:
-        fault: Trouble = injection.done
-        return "" if fault.hits else "none of its nodes asked an external CA for a certificate"
+        fault: SigningFault = injection.done
+        return "" if fault.effect_count else "none of its nodes asked an external CA for a certificate"
 
-    def begin(self, cluster: Cluster, injection: Hit) -> Trouble:
-        fault = Trouble(
+    def begin(self, cluster: Cluster, injection: Hit) -> SigningFault:
+        fault = SigningFault(
             frozenset(injection.nodes), self.is_, self.by, rng.stream(injection.seed, "ca", injection.entry)
         )
-        cluster.external_cas.troubles.append(fault)
+        cluster.external_cas.faults.append(fault)
         return fault
 
-    def undo(self, cluster: Cluster, injection: Hit, state: Trouble, cause: int) -> None:
-        cluster.external_cas.troubles.remove(state)
+    def undo(self, cluster: Cluster, injection: Hit, state: SigningFault, cause: int) -> None:
+        cluster.external_cas.faults.remove(state)

@@ -49,7 +49,7 @@ class Corrupt(Fault):
     def begin(self, cluster: Cluster, injection: Hit) -> int:
         from ..manager.raft_node.storage import live_record_seqs, snapshot_indices
 
-        cluster.network.trusted = False
+        cluster.network.panic_is_bug = False
         for name in injection.nodes:
             disk = cluster.hosts[name].disk
             saved = disk.peek("raft")

@@ -16,7 +16,7 @@ from .base import Aim, Hit, SlowFault
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
-    from ..sim.disk import Trouble
+    from ..sim.disk import DiskFault
 
 
 class Disk(SlowFault):
@@ -34,18 +34,18 @@ class Disk(SlowFault):
     is_: Literal["slow", "stalled", "full"] = Field(alias="is")
 
     def missed(self, cluster: Cluster, injection: Hit) -> str:
-        faults: dict[str, Trouble] = injection.done
-        return "" if any(fault.hits for fault in faults.values()) else "it affected no write"
+        faults: dict[str, DiskFault] = injection.done
+        return "" if any(fault.effect_count for fault in faults.values()) else "it affected no write"
 
-    def begin(self, cluster: Cluster, injection: Hit) -> dict[str, Trouble]:
+    def begin(self, cluster: Cluster, injection: Hit) -> dict[str, DiskFault]:
         faults = {}
         for name in injection.nodes:
             random_source = rng.stream(injection.seed, "disk", injection.entry, name)
-            faults[name] = cluster.hosts[name].disk.trouble(self.is_, self.by, random_source)
-            cluster.network.disturb(name, injection.started)
+            faults[name] = cluster.hosts[name].disk.add_fault(self.is_, self.by, random_source)
+            cluster.network.wake_sleepers(name, injection.started)
         return faults
 
-    def undo(self, cluster: Cluster, injection: Hit, state: dict[str, Trouble], cause: int) -> None:
+    def undo(self, cluster: Cluster, injection: Hit, state: dict[str, DiskFault], cause: int) -> None:
         for name, fault in state.items():
-            cluster.hosts[name].disk.relieve(fault)
-            cluster.network.disturb(name, cause)
+            cluster.hosts[name].disk.remove_fault(fault)
+            cluster.network.wake_sleepers(name, cause)

@@ -33,13 +33,13 @@ class Freeze(Fault):
         return f"{off[0]} is off" if off else ""
 
     def begin(self, cluster: Cluster, injection: Hit) -> None:
-        from ..sim.tempo import Tempo
+        from ..sim.tempo import Throttle
 
         for name in injection.nodes:
-            Tempo.of(cluster.hosts[name]).freeze(injection.started)
+            Throttle.of(cluster.hosts[name]).freeze(injection.started)
 
     def undo(self, cluster: Cluster, injection: Hit, state: None, cause: int) -> None:
         for name in injection.nodes:
-            tempo = cluster.hosts[name].tempo
+            tempo = cluster.hosts[name].throttle
             assert tempo is not None, f"{name} was never frozen"
             tempo.thaw(cause)

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 from pydantic import Field
 
 from ..sim import rng
-from ..sim.registry import Expiry, Trouble
+from ..sim.registry import CredentialExpiry, PullFault
 from .base import Aim, Hit, SlowFault
 
 if TYPE_CHECKING:
@@ -28,20 +28,20 @@ class RegistryFault(SlowFault):
     is_: Literal["slow", "unreachable", "unauthorized"] = Field(alias="is")
 
     def missed(self, cluster: Cluster, injection: Hit) -> str:
-        fault: Trouble | Expiry = injection.done
-        return "" if fault.hits else "it affected no pull of an image"
+        fault: PullFault | CredentialExpiry = injection.done
+        return "" if fault.effect_count else "it affected no pull of an image"
 
-    def begin(self, cluster: Cluster, injection: Hit) -> Trouble | Expiry:
+    def begin(self, cluster: Cluster, injection: Hit) -> PullFault | CredentialExpiry:
         if self.is_ == "unauthorized":
-            expiry = Expiry(frozenset(injection.nodes), int(cluster.env.now), injection.started)
+            expiry = CredentialExpiry(frozenset(injection.nodes), int(cluster.env.now), injection.started)
             cluster.image_registry.expiries.append(expiry)
             return expiry
-        fault = Trouble(frozenset(injection.nodes), self.by, rng.stream(injection.seed, "registry", injection.entry))
-        cluster.image_registry.troubles.append(fault)
+        fault = PullFault(frozenset(injection.nodes), self.by, rng.stream(injection.seed, "registry", injection.entry))
+        cluster.image_registry.faults.append(fault)
         return fault
 
-    def undo(self, cluster: Cluster, injection: Hit, state: Trouble | Expiry, cause: int) -> None:
-        if isinstance(state, Expiry):
+    def undo(self, cluster: Cluster, injection: Hit, state: PullFault | CredentialExpiry, cause: int) -> None:
+        if isinstance(state, CredentialExpiry):
             cluster.image_registry.expiries.remove(state)
         else:
-            cluster.image_registry.troubles.remove(state)
+            cluster.image_registry.faults.remove(state)

@@ -15,7 +15,7 @@ from .base import Aim, Fault, Hit, LinkRule, Times, format_times
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
-    from ..sim.tempo import Slowness, Tempo
+    from ..sim.tempo import Slowdown, Throttle
 
 
 class Slow(Fault):
@@ -36,23 +36,27 @@ class Slow(Fault):
         return f"by {format_times(self.by)}"
 
     def missed(self, cluster: Cluster, injection: Hit) -> str:
-        slowdowns: list[tuple[Tempo, Slowness]] = injection.done[1]
-        return "" if any(slowness.hits and slowness.by[1] for _, slowness in slowdowns) else "it delayed no message"
+        slowdowns: list[tuple[Throttle, Slowdown]] = injection.done[1]
+        return (
+            ""
+            if any(slowness.effect_count and slowness.by[1] for _, slowness in slowdowns)
+            else "it delayed no message"
+        )
 
-    def begin(self, cluster: Cluster, injection: Hit) -> tuple[Unsteady, list[tuple[Tempo, Slowness]]]:
-        from ..sim.tempo import Tempo
+    def begin(self, cluster: Cluster, injection: Hit) -> tuple[Unsteady, list[tuple[Throttle, Slowdown]]]:
+        from ..sim.tempo import Throttle
 
         rule = Unsteady(injection, cluster.names, "both")
         slowdowns = []
         for name in injection.nodes:
-            tempo = Tempo.of(cluster.hosts[name])
+            tempo = Throttle.of(cluster.hosts[name])
             random_source = rng.stream(injection.seed, "slow", injection.entry, name)
             slowdowns.append((tempo, tempo.slow_down(self.by, random_source)))
         cluster.network.install(rule)
         return rule, slowdowns
 
     def undo(
-        self, cluster: Cluster, injection: Hit, state: tuple[Unsteady, list[tuple[Tempo, Slowness]]], cause: int
+        self, cluster: Cluster, injection: Hit, state: tuple[Unsteady, list[tuple[Throttle, Slowdown]]], cause: int
     ) -> None:
         rule, slowdowns = state
         for tempo, slowness in slowdowns:

@@ -54,13 +54,13 @@ class Wipe(Fault):
         )
 
     def begin(self, cluster: Cluster, injection: Hit) -> int:
-        cluster.network.trusted = False
+        cluster.network.panic_is_bug = False
         wiped = machines(self.what)
         for name in injection.nodes:
             host = cluster.hosts[name]
             for machine in wiped:
                 host.disk.wipe(machine, while_open=host.up)
             if self.what == "swarm":
-                cluster.nodes[name].forget()
+                cluster.nodes[name].forget_join()
             cluster.trace.record(DiskWiped(name, wiped), cluster.env.now, injection.started)
         return disk_reads(cluster, injection)

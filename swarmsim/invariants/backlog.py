@@ -66,7 +66,7 @@ class Backlog(Monitor):
         self._led_from = 0  # the index of the last write before this leader took over
         self._checked = 0  # the index at which the store was last checked
         network = cluster.network
-        self._in_doubt = bool(network.lossy or network.ways)
+        self._in_doubt = bool(network.lossy or network.overrides)
         self._commit_time = HOPS * max(*network.latency, *cluster.spec.fsync)
         self._newest: Counter[str] = Counter()  # the highest spec version that each service has had
         self._spec_index: dict[str, int] = {}  # service -> the index at which its spec was written

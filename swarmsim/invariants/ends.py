@@ -176,7 +176,7 @@ def _copies(cluster: Cluster) -> Iterator[Violation]:
             name == leader
             or node.raft is None
             or not cluster.hosts[name].up
-            or name in cluster.chronicle.former_managers
+            or name in cluster.store_recorder.former_managers
         ):
             continue
         copy = cluster.store(name)

@@ -70,7 +70,7 @@ class Observer:
         self._found = [*(monitor.found for monitor in self._monitors), *(check.violations for check in self._checks)]
 
     def _add_monitors(self, scenario: Scenario, scope: Scope) -> None:
-        faults, view = Troubles(), Stored(self._cluster.chronicle)
+        faults, view = Troubles(), Stored(self._cluster.store_recorder)
         self._monitors = [Elections(scenario.cluster)]
         if not scenario.cluster.only:
             self._monitors.append(Placements(view, scope.spreads))

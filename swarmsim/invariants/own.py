@@ -11,7 +11,7 @@ from ..api.values import Micros
 from ..checks.verdict import FAIL, PASS, UNKNOWN, Broken, Verdict
 from ..checks.violation import Violation, violation
 from ..cluster import Cluster
-from ..components.invariant import Answer, Invariant, Swarm
+from ..components.invariant import Invariant, InvariantAnswer, Swarm
 from ..errors import ComponentError
 from ..scenario.loader import Scenario
 from ..trace.events import (
@@ -90,7 +90,7 @@ class OwnInvariant:
         self._asked[service] = None
         return self._services.get(service, service)
 
-    def _ask(self, method: Callable[..., Answer], at: Micros, cause: int, *arguments: Any) -> None:
+    def _ask(self, method: Callable[..., InvariantAnswer], at: Micros, cause: int, *arguments: Any) -> None:
         if self._found is not None:
             return
         cluster = self._cluster
@@ -111,7 +111,7 @@ def _failures() -> tuple[type[BaseException], ...]:
     return (AssertionError,) if pytest is None else (AssertionError, pytest.fail.Exception)
 
 
-def _message(method: Callable[..., Answer], answer: object) -> str:
+def _message(method: Callable[..., InvariantAnswer], answer: object) -> str:
     """Return the first message in a hook's return value, or "" if the invariant holds."""
     if answer is None or isinstance(answer, bool):
         return f"`{method.__name__}` returned False" if answer is False else ""

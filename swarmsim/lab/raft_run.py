@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any
 from ..api.values import Micros, parse_duration
 from ..machine import DATAGRAM, MILLISECOND, SECOND, Address, Machine, Outbox
 from ..sim import rng
-from ..sim.clock import Clock
+from ..sim.clock import SimClock
 from ..sim.host import Host
 from ..sim.network import Network
 from ..trace.events import FaultEnded, FaultStarted, SteadyReached, StepAnswered, StepSent, SwarmReady
@@ -104,7 +104,7 @@ def scenario(stage: str, seed: int) -> Words:
 class _LinkFault:
     """A rule for `sim.network`. A partition separates `nodes` from `peers`; the other kinds affect all links."""
 
-    port, protocol, hits = 0, "", 0
+    port, protocol, effect_count = 0, "", 0
 
     def __init__(self, fault: FaultStarted, cause: int, random_source: random.Random) -> None:
         self.fault, self.entry, self.cause, self.dice = fault, fault.entry, cause, random_source
@@ -121,7 +121,7 @@ class _LinkFault:
         _, kind, nodes, peers, *_ = self.fault
         return kind == "partition" and ((src in nodes and dst in peers) or (src in peers and dst in nodes))
 
-    def touches(self, nodes: Collection[str]) -> bool:
+    def affects(self, nodes: Collection[str]) -> bool:
         return True
 
 
@@ -269,7 +269,7 @@ class Run:
         self.submission, self.stage, self.seed = submission, stage, seed
         self.timeline: list[dict[str, Any]] = data["timeline"]
         self.names = [f"m{i + 1}" for i in range(data["cluster"]["managers"])]
-        self.env, self.trace = Clock(), Trace()
+        self.env, self.trace = SimClock(), Trace()
         self.network = Network(self.env, self.trace, seed, LATENCY)
         self.rules = Rules(self.names, self.fail)
         self.results = Results()
@@ -412,7 +412,7 @@ class Run:
         step = StepSent(f"{client} #{number}" if client else "submit", "submit", str(command), "", "the cluster")
         seq = self._commands[command] = self.trace.record(step, self.env.now, 0)
         if client:
-            self.hosts[client].drivers["client"].serve(self.clients[client].submit, (command,), seq)
+            self.hosts[client].drivers["client"].deliver(self.clients[client].submit, (command,), seq)
         else:
             for name in self._up():
                 self.hosts[name].wake("raft", command, seq)

@@ -18,21 +18,21 @@ As in SwarmKit, the Raft group can be left with a dead member in two ways:
   new Raft ID, which is not removed when it gets a worker certificate (node.go `superviseManager` admits this).
 """
 
-from .body import SWARM_STATE, RaftServer, SwarmNode
-from .guard import Guard
-from .identity import Formed, Identity, Join, Lock
+from .body import SWARM_STATE, RaftOnlyNode, SwarmNode
+from .guard import AccessGuard
+from .identity import Identity, JoinOptions, KeyEncryptionKey, PreformedNode
 from .keyrings import Keyrings
 from .supervisor import Supervisor
 
 __all__ = [
     "SWARM_STATE",
-    "Formed",
-    "Guard",
+    "PreformedNode",
+    "AccessGuard",
     "Identity",
-    "Join",
+    "JoinOptions",
     "Keyrings",
-    "Lock",
-    "RaftServer",
+    "KeyEncryptionKey",
+    "RaftOnlyNode",
     "Supervisor",
     "SwarmNode",
 ]

@@ -44,7 +44,7 @@ from ..manager.role_manager import RoleManager
 from ..manager.scheduler import Scheduler
 from ..manager.watchapi import WatchApi
 from ..raft.raft import RawNode
-from ..sim.driver import performer
+from ..sim.driver import make_performer
 from ..sim.engine import Engine
 from ..sim.external_ca import ExternalCas
 from ..sim.host import Host
@@ -53,10 +53,10 @@ from ..store.chronicle import StoreRecorder
 from ..store.memory_store import CommitObserver
 from ..trace.events import ManagerStopped
 from ..trace.recorder import NullTrace, Trace
-from .identity import Formed, Identity, Join, Lock
-from .keeper import Keeper
-from .keyrings import Keyrings, ring_of
-from .noderunner import NodeRunner, Restart
+from .identity import Identity, JoinOptions, KeyEncryptionKey, PreformedNode
+from .keeper import RaftRestarter
+from .keyrings import Keyrings, gossip_keyring
+from .noderunner import DelayedNodeRestart, NodeRunner
 from .supervisor import Supervisor
 
 #: The machines whose data is in /var/lib/docker/swarm.
@@ -64,7 +64,7 @@ SWARM_STATE = ("raft", "node", "agent")
 #: The syntax of an unlock key: base64 without padding (SwarmKit manager/encryption).
 UNLOCK_KEY = re.compile(r"SWMKEY-1-[A-Za-z0-9+/]*")
 FOREVER: Micros = 1 << 62
-OF_EVERY_NODE = ("node", "noderunner", "agent", "gossip", "client")
+COMMON_MACHINES = ("node", "noderunner", "agent", "gossip", "client")
 MANAGER_MACHINES = ("manager", "controlapi", "watchapi", "raft")
 
 
@@ -91,14 +91,14 @@ class SwarmNode:
         self.swarm_number = 1  # how many swarms the cluster has had
         self.spec = spec
         self.peers = peers
-        self.chronicle = recorder
+        self.recorder = recorder
         self.exact_probes = exact_probes
         self.common = common or SharedGossipState()  # shared by the gossip of all nodes
         self.keyrings = keyrings or Keyrings(host.network)  # shared by all nodes
         self.engine = Engine(host)
         self.engine.cpus = -(-description.resources.nano_cpus // 10**9)
         self.engine.os = description.platform.os
-        self.engine.follows = lambda task: self.swarm_number == 1 or recorder.last_recorded(Task, task) is not None
+        self.engine.is_followed = lambda task: self.swarm_number == 1 or recorder.last_recorded(Task, task) is not None
         self.external_cas = ExternalCas()
         self._identity: Identity | None = None
         self.was_member = False  # whether the host has ever been in a swarm
@@ -108,42 +108,42 @@ class SwarmNode:
         self.manager: Manager | None = None
         self.store: MemoryStore | None = None
         self.differences = differences  # from SwarmKit: disabled rules and the user's components
-        self.own = {
+        self.custom_orchestrators = {
             cls.__name__: cls for cls in differences if not isinstance(cls, str) and issubclass(cls, Orchestrator)
         }
         self.unlocked_with = ""  # the unlock key in memory; lost when the engine restarts
-        self.forced = False  # set by `docker swarm init --force-new-cluster` until the manager starts
+        self.force_new_cluster = False  # set by `docker swarm init --force-new-cluster` until the manager starts
         self.on_new_cluster: Callable[[int], int] = lambda cause: cause  # called when forcing a new cluster succeeds
         self.on_commit: CommitObserver | None = None  # for `docker events`
-        self._formed: Formed | None = None
-        self._join: Join | None = None
-        self._keys_made = 0
+        self._preformed: PreformedNode | None = None
+        self._join: JoinOptions | None = None
+        self._log_key_count = 0
         self._socket_until: Micros = 0  # until this time, the agent uses the socket of a manager that is shutting down
         self._awaits_keys = False  # gossip has not tried to join yet, because it has no keys
         self._runner = NodeRunner()
         host.boot = self.boot
         host.on_crash.append(lambda kind, cause: self.keyrings.forget(host.name))
-        host.listener = self._listener
+        host.listener = self._trace_for
         for name in ("raft", "agent", "dispatcher", *(("gossip",) if peers else ())):
             host.network.sleepers[Address(host.name, name)] = None
 
-    def _listener(self, machine: str) -> Trace | NullTrace:
+    def _trace_for(self, machine: str) -> Trace | NullTrace:
         """Return where a machine's events go. Manager events of an abandoned swarm are discarded."""
-        abandoned = self.host.name in self.chronicle.former_managers and machine not in OF_EVERY_NODE
+        abandoned = self.host.name in self.recorder.former_managers and machine not in COMMON_MACHINES
         return NullTrace() if abandoned else self.host.trace
 
-    def follow(self, traced: bool) -> None:
+    def set_traced(self, traced: bool) -> None:
         """Set whether this node's manager is traced. It is not once another manager forces a new cluster."""
         if traced:
-            self.chronicle.former_managers.pop(self.host.name, None)
+            self.recorder.former_managers.pop(self.host.name, None)
         else:
-            self.chronicle.former_managers[self.host.name] = None
+            self.recorder.former_managers[self.host.name] = None
         for name, driver in self.host.drivers.items():
-            driver.out.trace = self._listener(name)
+            driver.out.trace = self._trace_for(name)
 
-    def let_in_by(self, manager: str) -> None:
+    def joined_through(self, manager: str) -> None:
         """Record that this node joined the swarm of `manager`, and is traced only if that manager is."""
-        self.follow(manager not in self.chronicle.former_managers)
+        self.set_traced(manager not in self.recorder.former_managers)
 
     @property
     def identity(self) -> Identity | None:
@@ -182,7 +182,7 @@ class SwarmNode:
         return self._join is not None
 
     @property
-    def is_in(self) -> bool:
+    def has_joined(self) -> bool:
         """True if the agent is registered and, on a manager, the control API is running."""
         agent = self.host.drivers.get("agent")
         if self.identity is None or agent is None or not isinstance(agent.machine, Agent) or not agent.machine.manager:
@@ -190,7 +190,7 @@ class SwarmNode:
         return self.identity.role is NodeRole.WORKER or "controlapi" in self.host.drivers
 
     @property
-    def has_manager(self) -> bool:
+    def runs_raft(self) -> bool:
         """True if the manager's Raft member is running."""
         return "raft" in self.host.drivers
 
@@ -200,8 +200,8 @@ class SwarmNode:
         return bool(self.host.disk.peek("raft"))
 
     @property
-    def lock(self) -> Lock:
-        kek: Lock = self.host.disk.peek("node").get("kek", Lock())
+    def lock(self) -> KeyEncryptionKey:
+        kek: KeyEncryptionKey = self.host.disk.peek("node").get("kek", KeyEncryptionKey())
         return kek
 
     @property
@@ -223,11 +223,11 @@ class SwarmNode:
         if key != UnlockKey(self.lock.key, 0).human_readable:
             raise EngineError("swarm could not be unlocked: invalid key provided", "Unauthenticated")
         self.unlocked_with, self.error = self.lock.key, None
-        self._start_again(cause)
+        self._restart_node(cause)
 
     def new_log_key(self) -> str:
-        self._keys_made += 1
-        return f"{self.host.name}/dek-{self._keys_made}"
+        self._log_key_count += 1
+        return f"{self.host.name}/dek-{self._log_key_count}"
 
     def keys(self) -> Keys:
         """Return the keys that encrypt the Raft log, creating one if needed (manager/deks.go `NewRaftDEKManager`)."""
@@ -243,15 +243,15 @@ class SwarmNode:
         """True if a manager is listening, even if it has not joined the Raft group yet."""
         return self.host.proxy is not None
 
-    def begin_anew(self, cause: int) -> None:
+    def restart_as_new_cluster(self, cause: int) -> None:
         """Run `docker swarm init --force-new-cluster`: stop the node and restart it as the only manager."""
         for name in ("node", "noderunner", "agent"):
             self.host.halt(name, cause)
         self.engine.clear(cause)
         self.host.disk.wipe("agent")
         self.error = None
-        self.forced = True
-        self._start_again(cause)
+        self.force_new_cluster = True
+        self._restart_node(cause)
 
     def begin_leaving(self, cause: int) -> None:
         """Stop the manager without notifying its peers, and make the agent drop its tasks without waiting."""
@@ -272,16 +272,16 @@ class SwarmNode:
         for machine in SWARM_STATE:
             self.host.disk.wipe(machine)
         self.identity = self._join = self.error = None
-        self.chronicle.former_managers.pop(self.host.name, None)
+        self.recorder.former_managers.pop(self.host.name, None)
 
-    def joined(self) -> None:
+    def mark_ready(self) -> None:
         """Record that the node is ready, so that a restarted engine does not resume `docker swarm join`.
 
         This also clears the error of an earlier attempt (noderunner.go `handleReadyEvent`).
         """
         self._join = self.error = None
 
-    def forget(self) -> None:
+    def forget_join(self) -> None:
         """Forget an unfinished join after the disk was wiped, so that the node does not rejoin automatically."""
         self._join = None
 
@@ -290,8 +290,8 @@ class SwarmNode:
         """Start the engine and its node from the state on disk."""
         self._runner = NodeRunner()
         self.error = None
-        self.unlocked_with = self.lock.key if self._formed else ""
-        self.forced = False
+        self.unlocked_with = self.lock.key if self._preformed else ""
+        self.force_new_cluster = False
         self._start_node(cause)
 
     def _start_node(self, cause: int) -> None:
@@ -301,11 +301,11 @@ class SwarmNode:
         self.host.serves = has_identity or self._join is not None
         self.host.spawn("node", Supervisor(self, self._join), None, cause)
 
-    def _start_again(self, cause: int) -> None:
+    def _restart_node(self, cause: int) -> None:
         self._start_node(cause)
-        self.host.network.disturb(self.host.name, cause)
+        self.host.network.wake_sleepers(self.host.name, cause)
 
-    def ended(self, error: ApiError, ready: bool, out: Outbox) -> None:
+    def stop_with_error(self, error: ApiError, ready: bool, out: Outbox) -> None:
         """Stop the manager and the agent, and schedule a restart if one is due. Containers keep running.
 
         `ready` is whether the node was ready before it failed.
@@ -315,22 +315,22 @@ class SwarmNode:
         self.halt_manager(out)
         out.halt("agent")
         host.serves = False
-        host.network.silence(host.name, out.cause)
-        host.network.disturb(host.name, out.cause)
-        delay = self._runner.ended(ready)
+        host.network.record_silence(host.name, out.cause)
+        host.network.wake_sleepers(host.name, out.cause)
+        delay = self._runner.on_node_exit(ready)
         if delay is not None:
-            out.spawn("noderunner", Restart(delay, self._start_again), {})
+            out.spawn("noderunner", DelayedNodeRestart(delay, self._restart_node), {})
         out.halt("node")
 
-    def boot_formed(self, identity: Identity, formed: Formed) -> None:
+    def boot_preformed(self, identity: Identity, formed: PreformedNode) -> None:
         """Start as part of a pre-formed cluster, which is ready without simulating `init` and `join`."""
-        self._formed = formed
-        self._remember(identity)
+        self._preformed = formed
+        self._store_identity(identity)
         self.boot(0)
         if formed.leader == self.host.name:
             assert self.manager is not None
             self.manager.start_components(self.host.drivers["manager"].out)
-        self._formed = None
+        self._preformed = None
 
     @property
     def new_id(self) -> str:
@@ -344,17 +344,17 @@ class SwarmNode:
         valid = (self.wall_clock - BACKDATE, self.wall_clock + self.spec.node_cert_expiry)
         organisation = new_id(self.host.stream("swarm init"))
         founder = Identity(self.new_id, NodeRole.MANAGER, managers, raft_id=1, first=True, organisation=organisation)
-        self._remember(founder._replace(issuer=issuer, root=issuer, valid=valid))
+        self._store_identity(founder._replace(issuer=issuer, root=issuer, valid=valid))
         self.host.halt("node", cause)  # a supervisor runs if the engine was restarted outside a swarm
         self.boot(cause)
 
-    def join(self, options: Join, cause: int) -> None:
+    def join(self, options: JoinOptions, cause: int) -> None:
         """Run `docker swarm join`."""
         self._join = options
         self.host.halt("node", cause)  # a supervisor runs if the engine was restarted outside a swarm
         self.boot(cause)
 
-    def _remember(self, identity: Identity) -> None:
+    def _store_identity(self, identity: Identity) -> None:
         self.identity = identity
         self.host.disk.store("node", {"identity": identity})
 
@@ -362,27 +362,27 @@ class SwarmNode:
     def start_gossip(self, identity: Identity, cause: int) -> None:
         if "gossip" in self.host.drivers:
             return  # gossip belongs to the engine, and has outlived the node
-        self.take_keys(self._formed.keys if self._formed else (), cause)
+        self.set_gossip_keys(self._preformed.keys if self._preformed else (), cause)
         if not self.peers:
             self.host.spawn("gossip", OwnEndpoints(self.host.name, ()), None, cause)
             return
-        self._awaits_keys = not self._formed
-        peers, managers = (self.peers, tuple(identity.managers)) if self._formed else ((), ())
+        self._awaits_keys = not self._preformed
+        peers, managers = (self.peers, tuple(identity.managers)) if self._preformed else ((), ())
         gossip = Gossip(self.host.name, peers, exact=self.exact_probes, common=self.common, bootstrap=managers)
         self.host.spawn("gossip", gossip, None, cause)
 
-    def take_keys(self, keys: tuple[EncryptionKey, ...], cause: int) -> None:
+    def set_gossip_keys(self, keys: tuple[EncryptionKey, ...], cause: int) -> None:
         """Set gossip's encryption keys. When the first keys arrive, gossip joins the managers known so far.
 
         Those managers may not have keys yet themselves (moby libnetwork/controller.go `clusterAgentInit`).
         """
-        self.keyrings.take(self.host.name, ring_of(keys), cause)
+        self.keyrings.set_keyring(self.host.name, gossip_keyring(keys), cause)
         if keys and self._awaits_keys:
             self._awaits_keys = False
             self.host.wake("gossip", JoinCluster(tuple(self.remotes.weights)), cause)
 
     def start_agent(self, identity: Identity, cause: int) -> None:
-        formed = self._formed
+        formed = self._preformed
         agent = Agent(
             identity.node_id,
             self.host.name,
@@ -396,7 +396,7 @@ class SwarmNode:
             self.spec.heartbeat_period,
             tracker=FirstSessionTracker(had_session=self._join is None),
             remotes=self.remotes,
-            set_keys=self.take_keys,
+            set_keys=self.set_gossip_keys,
             starts_remote=self.spec.raft.rules == "swarmkit",
         )
         self.host.spawn("agent", agent, None, cause)
@@ -419,24 +419,36 @@ class SwarmNode:
         if identity.first:
             members = ((identity.raft_id, Member(node_id, host.name)),)
         storage = self._open_log()
-        if self.forced:
-            self.forced = False  # later restarts are normal ones
+        if self.force_new_cluster:
+            self.force_new_cluster = False  # later restarts are normal ones
             cause = self.on_new_cluster(cause)
         store = self.store = MemoryStore()
         store.observer = self.on_commit
-        raft = self.raft = self._member(identity, members, store, storage, self._formed.raft if self._formed else None)
+        raft = self.raft = self._create_raft_node(
+            identity, members, store, storage, self._preformed.raft if self._preformed else None
+        )
         manager_class = without(Manager, self.differences)
         manager = self.manager = manager_class(
-            host.name, node_id, store, self.spec, self._component, identity.organisation, tuple(self.own)
+            host.name,
+            node_id,
+            store,
+            self.spec,
+            self._create_component,
+            identity.organisation,
+            tuple(self.custom_orchestrators),
         )
-        host.performers[Update] = performer(self._timely(raft.proposer.update), lambda effect: effect.change)
-        host.performers[Batch] = performer(self._timely(raft.proposer.batch), lambda effect: effect.changes)
+        host.performers[Update] = make_performer(
+            self._with_current_time(raft.proposer.update), lambda effect: effect.change
+        )
+        host.performers[Batch] = make_performer(
+            self._with_current_time(raft.proposer.batch), lambda effect: effect.changes
+        )
         host.spawn("raft", raft, {}, cause)
         self.listen(cause)
         proxy = self._proxy
         proxy.raft = raft
-        if self._formed:
-            proxy.adopt_sessions(self._formed.sessions, self._formed.leader)
+        if self._preformed:
+            proxy.adopt_sessions(self._preformed.sessions, self._preformed.leader)
         group = raft.group
         host.spawn(
             "controlapi", ControlApi(host.name, store, group.node_ids, raft.can_remove, group.statuses), {}, cause
@@ -449,16 +461,16 @@ class SwarmNode:
         if not self.has_log and self.host.disk.full:
             raise LogRefused(f"failed to create WAL: {DiskFull()}")
         storage, repair = RaftStorage.open(self.host.disk.read("raft"), self.keys())
-        if self.forced and self.host.disk.full:
+        if self.force_new_cluster and self.host.disk.full:
             raise LogRefused(f"failed to save entries to storage: {DiskFull()}")
-        if self.forced:
+        if self.force_new_cluster:
             assert self.identity is not None, "a manager without a certificate"
             repair |= remove_other_members(storage, self.identity.raft_id)
         if repair:
             self.host.disk.store("raft", repair)
         return storage
 
-    def _timely(self, submit: Callable[..., None]) -> Callable[..., None]:
+    def _with_current_time(self, submit: Callable[..., None]) -> Callable[..., None]:
         """Wrap `submit` so that it first updates the Raft member's clock, which is stale after an idle period."""
         raft = self.raft
         assert raft is not None, "a proposer without a Raft member"
@@ -469,7 +481,7 @@ class SwarmNode:
 
         return submit_now
 
-    def _member(
+    def _create_raft_node(
         self,
         identity: Identity,
         members: Iterable[tuple[int, Member]],
@@ -483,7 +495,7 @@ class SwarmNode:
             identity.raft_id,
             members,
             store,
-            self.chronicle,
+            self.recorder,
             self.spec,
             storage,
             formed,
@@ -491,7 +503,7 @@ class SwarmNode:
             raft_differences(self.differences),
         )
 
-    def stop_manager(self, out: Outbox, keep_listening: bool = False) -> None:
+    def remove_manager(self, out: Outbox, keep_listening: bool = False) -> None:
         """Stop the manager, and delete its Raft data and the keys that encrypt the data (`clearData`)."""
         self.halt_manager(out, keep_listening)
         self.host.disk.wipe("raft")
@@ -536,22 +548,22 @@ class SwarmNode:
         self.host.network.reset_connections(self.host.name, out.cause)
         for driver in list(self.host.drivers.values()):
             if all(call.src != driver.address for call in waiting):  # the others wait until their requests time out
-                driver.lost(self.host.name, out.cause)
+                driver.on_connection_reset(self.host.name, out.cause)
 
-    def _component(self, name: str) -> Machine | None:
+    def _create_component(self, name: str) -> Machine | None:
         """Create the named leader-only machine for a new leadership. `NAME.2` is a second instance of `NAME`."""
         assert self.store is not None
         assert self.raft is not None
         node, store, raft = self.host.name, self.store, self.raft
-        formed = self._formed.sessions if self._formed else None
+        formed = self._preformed.sessions if self._preformed else None
         differences = self.differences
         kind, _, nth = name.partition(".")
-        if nth or kind in self.own:
+        if nth or kind in self.custom_orchestrators:
             raft.watches[name] = WATCHES.get(kind, WATCHES["orchestrator"])
         factories: dict[str, Callable[[], Machine]] = {
             "dispatcher": lambda: without(Dispatcher, differences)(node, store, raft.members, formed, AllDrivers()),
             "ca": lambda: Authority(
-                node, store, lambda external, root: self.external_cas.takes(node), lambda: self.wall_clock
+                node, store, lambda external, root: self.external_cas.response_time(node), lambda: self.wall_clock
             ),
             "allocator": lambda: Allocator(node, store),
             "scheduler": lambda: without(Scheduler, differences)(node, store),
@@ -561,11 +573,11 @@ class SwarmNode:
         }
         if kind in factories:
             return factories[kind]()
-        orchestrator = ORCHESTRATORS.get(kind) or self.own.get(kind)
+        orchestrator = ORCHESTRATORS.get(kind) or self.custom_orchestrators.get(kind)
         return without(orchestrator, differences)(node, store) if orchestrator else None
 
 
-class RaftServer(SwarmNode):
+class RaftOnlyNode(SwarmNode):
     """A node that runs only a Raft member, for experiments with Raft. It has no agent, gossip or manager.
 
     The member, its disk and its network are the same as in a swarm, but its store is empty.
@@ -575,16 +587,16 @@ class RaftServer(SwarmNode):
     group: tuple[tuple[int, Member], ...] = ()
 
     def boot(self, cause: int) -> None:
-        self._begin(None, cause)
+        self._start_supervised(None, cause)
 
     def boot_with(self, identity: Identity, group: tuple[tuple[int, Member], ...], core: RawNode | None) -> None:
         """Start as a member of a pre-formed group or, if `core` is None, as a server outside the group."""
         self.group = group
-        self._remember(identity)
-        self._begin(core, 0)
+        self._store_identity(identity)
+        self._start_supervised(core, 0)
 
-    def _begin(self, core: RawNode | None, cause: int) -> None:
-        self.host.spawn("node", Keeper(lambda cause: self._start(None, cause)), {}, cause)
+    def _start_supervised(self, core: RawNode | None, cause: int) -> None:
+        self.host.spawn("node", RaftRestarter(lambda cause: self._start(None, cause)), {}, cause)
         self._start(core, cause)
 
     def _start(self, core: RawNode | None, cause: int) -> bool:
@@ -596,9 +608,9 @@ class RaftServer(SwarmNode):
             self.host.trace.record(stopped, self.host.env.now, cause)
             return False
         self.store = MemoryStore()
-        self.raft = self._member(self.identity, self.group, self.store, storage, core)
+        self.raft = self._create_raft_node(self.identity, self.group, self.store, storage, core)
         self.host.spawn("raft", self.raft, {}, cause)
         return True
 
 
-__all__ = ["SWARM_STATE", "RaftServer", "SwarmNode"]
+__all__ = ["SWARM_STATE", "RaftOnlyNode", "SwarmNode"]

@@ -36,7 +36,7 @@ class Identity(NamedTuple):
         fields = (self.node_id, self.role, self.organisation, self.issuer, self.vouched_by, self.valid, self.root)
         return Credentials(*fields)
 
-    def certified(self, certificate: Certificate) -> Identity:
+    def with_certificate(self, certificate: Certificate) -> Identity:
         return self._replace(
             role=certificate.role,
             issuer=certificate.issuer,
@@ -46,7 +46,7 @@ class Identity(NamedTuple):
         )
 
 
-class Lock(NamedTuple):
+class KeyEncryptionKey(NamedTuple):
     """The key that encrypts a manager's own key on disk (the KEK of SwarmKit's ca/keyreadwriter.go)."""
 
     #: Empty if autolock is off.
@@ -54,7 +54,7 @@ class Lock(NamedTuple):
     version: int = 0  # the version of the cluster object that the key came from
 
 
-class Join(NamedTuple):
+class JoinOptions(NamedTuple):
     """The arguments of `docker swarm join --token TOKEN REMOTE`."""
 
     token: str
@@ -63,7 +63,7 @@ class Join(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Formed:
+class PreformedNode:
     """The initial state of a node in a pre-formed cluster, which is ready at time 0 without simulating joins."""
 
     node: Node
@@ -74,4 +74,4 @@ class Formed:
     keys: tuple[EncryptionKey, ...]  # the encryption keys for gossip and the data plane
 
 
-__all__ = ["Formed", "Identity", "Join", "Lock"]
+__all__ = ["PreformedNode", "Identity", "JoinOptions", "KeyEncryptionKey"]

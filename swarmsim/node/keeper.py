@@ -8,10 +8,10 @@ from typing import Any
 from ..api.messages import ManagerFailed
 from ..machine import Address, Handler, Machine, Outbox
 from ..trace.events import ManagerStopped
-from .supervisor import ROLE_CHANGE_LIMIT
+from .supervisor import ROLE_CHANGE_TIMEOUT
 
 
-class Keeper(Machine):
+class RaftRestarter(Machine):
     """A machine that keeps calling `start` after a failure, until `start` returns True because the server runs."""
 
     def __init__(self, start: Callable[[int], bool]) -> None:
@@ -21,13 +21,13 @@ class Keeper(Machine):
         if type(message) is ManagerFailed:
             out.emit(ManagerStopped(out.address.node, f"manager stopped: {message.why}"))
             out.halt("raft")
-            out.set_timer("start", ROLE_CHANGE_LIMIT)
+            out.set_timer("start", ROLE_CHANGE_TIMEOUT)
         return None
 
     def on_timer(self, name: Any, out: Outbox) -> Handler:
         if not self.start(out.cause):
-            out.set_timer("start", ROLE_CHANGE_LIMIT)
+            out.set_timer("start", ROLE_CHANGE_TIMEOUT)
         return None
 
 
-__all__ = ["Keeper"]
+__all__ = ["RaftRestarter"]

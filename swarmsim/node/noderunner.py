@@ -12,7 +12,7 @@ from typing import Any
 
 from ..machine import MILLISECOND, SECOND, Handler, Machine, Micros, Outbox
 
-DELAY: Micros = 100 * MILLISECOND
+INITIAL_DELAY: Micros = 100 * MILLISECOND
 MAX_DELAY: Micros = 30 * SECOND
 
 
@@ -20,10 +20,10 @@ class NodeRunner:
     """The restart backoff. Each start of the engine creates a new instance."""
 
     def __init__(self) -> None:
-        self._delay = DELAY
+        self._delay = INITIAL_DELAY
         self._was_ready = False
 
-    def ended(self, ready: bool) -> Micros | None:
+    def on_node_exit(self, ready: bool) -> Micros | None:
         """Return the delay before the stopped node is restarted, or None if it is not restarted."""
         self._was_ready = self._was_ready or ready
         if not self._was_ready:
@@ -32,7 +32,7 @@ class NodeRunner:
         return self._delay
 
 
-class Restart(Machine):
+class DelayedNodeRestart(Machine):
     """A machine that waits and then calls `start(cause)`. A host crash or `swarm leave` cancels it."""
 
     def __init__(self, delay: Micros, start: Callable[[int], None]) -> None:
@@ -48,4 +48,4 @@ class Restart(Machine):
         self.start(out.cause)
 
 
-__all__ = ["NodeRunner", "Restart"]
+__all__ = ["NodeRunner", "DelayedNodeRestart"]

@@ -222,10 +222,10 @@ def rules_off(result: Result) -> list[str]:
     Lists the user's components, the purpose of each disabled rule, and the effect that the scenario's author expects.
     """
     from ..ablation import RULES
-    from ..components.named import described
+    from ..components.named import describe_component
 
     scenario = result.scenario
-    texts = [f"with {described(kind)}" for kind in scenario.components]
+    texts = [f"with {describe_component(kind)}" for kind in scenario.components]
     texts += [f"without {name}: {RULES[name].description}" for name in scenario.without]
     texts += [f"with {name}, which the file disables: {RULES[name].description}" for name in scenario.restored]
     if scenario.without and scenario.expectation and not scenario.restored:

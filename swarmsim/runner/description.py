@@ -7,7 +7,7 @@ from dataclasses import replace
 from ..api.objects import NodeCsiInfo
 from ..api.specs import ClusterSpec
 from ..api.states import Availability
-from ..cluster import ENGINE_START, FSYNC, ClusterDescription, HostSpec
+from ..cluster import ENGINE_START_TIME, FSYNC_TIME, ClusterDescription, HostSpec
 from ..faults import Fault
 from ..scenario.loader import Scenario
 from ..scenario.physics import numbers
@@ -63,7 +63,7 @@ def describe(scenario: Scenario) -> ClusterDescription:
         network.latency,
         network.loss,
         swarm,
-        config.raft.fsync or FSYNC,
+        config.raft.fsync or FSYNC_TIME,
         probes=config.probes,
         newcomer=newcomer,
         without=scenario.without,
@@ -76,7 +76,7 @@ def describe(scenario: Scenario) -> ClusterDescription:
         or bool(config.images or config.private_images)
         or any(entry.verb in USE_DIGESTS for entry in scenario.timeline),
         bare=not config.swarm.ready,
-        engine_start=config.engine_start or (ENGINE_START if runs_docker else (0, 0)),
+        engine_start=config.engine_start or (ENGINE_START_TIME if runs_docker else (0, 0)),
     )
 
 

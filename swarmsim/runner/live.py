@@ -28,8 +28,8 @@ from simpy.events import URGENT
 
 from ..api.values import Micros, format_duration
 from ..cluster import Cluster
-from ..components.calls import counts
-from ..components.named import blaming
+from ..components.calls import call_counts
+from ..components.named import attribute_errors_to
 from ..errors import SwarmsimError
 from ..scenario.loader import Scenario
 from ..scenario.schema import TEN_YEARS
@@ -81,7 +81,7 @@ class Simulation:
         self.scenario = scenario
         self.seed = scenario.seed if seed is None else seed
         self.live = live
-        self._calls = counts(scenario.components)
+        self._calls = call_counts(scenario.components)
         self.stopped = ""  # the reason why a live simulation cannot continue, or ""
         self.trace = Trace(verbose=verbose)
         if hear is not None:
@@ -199,7 +199,7 @@ class Simulation:
             raise SwarmsimError("a process cannot advance the simulation or take its result; use `yield` to wait")
         start_time = time.perf_counter()
         try:
-            with collecting_seldom(), blaming(self.scenario.components):
+            with collecting_seldom(), attribute_errors_to(self.scenario.components):
                 try:
                     yield
                 except StopSimulation as stop:
@@ -245,7 +245,7 @@ class Simulation:
         elif self._turn_at != self.now:
             raise SwarmsimError("a process must `yield simulation.next_turn()` before it acts")
         self.check_running()
-        with blaming(self.scenario.components):
+        with attribute_errors_to(self.scenario.components):
             return self._actions.begin(words)
 
     def active(self, host: str | None = None) -> list[Fate]:
@@ -325,7 +325,7 @@ def _run(
     until: Callable[[Recorded], bool] | None = None,
 ) -> Result:
     """Run a scenario to its end. `observe` is called with the cluster before any time has passed."""
-    with collecting_seldom(), blaming(scenario.components):
+    with collecting_seldom(), attribute_errors_to(scenario.components):
         simulation = Simulation(scenario, seed, live=False, gossip=gossip or needs_gossip(scenario))
         if observe is not None:
             observe(simulation.cluster)

@@ -73,7 +73,7 @@ class Result:
     @cached_property
     def sim_events(self) -> int:
         """The number of SimPy events in the run: a measure of its cost that is the same on every computer."""
-        return self.cluster.env.scheduled()
+        return self.cluster.env.count_scheduled()
 
     @cached_property
     def history(self) -> History:

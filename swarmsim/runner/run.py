@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Sequence
 
-from ..components.named import blaming
+from ..components.named import attribute_errors_to
 from ..scenario.loader import Scenario
 from ..scenario.run_spec import load
 from ..trace.recorder import Recorded
@@ -43,7 +43,7 @@ def run(
         scenario = load(scenario)
     if components:
         scenario = scenario.using(components)
-    with collecting_seldom(), blaming(scenario.components):
+    with collecting_seldom(), attribute_errors_to(scenario.components):
         gossip = gossip or needs_gossip(scenario)
         if scenario.is_session:
             from .replay import replay

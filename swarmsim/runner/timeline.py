@@ -29,7 +29,7 @@ from ..scenario.moments import STEADY, Moment
 from ..scenario.schema import Entry
 from ..scenario.selectors import NODE_OF_EVENT
 from ..sim import rng
-from ..sim.clock import Clock, ImmediateProcess, trigger
+from ..sim.clock import ImmediateProcess, SimClock, trigger
 from ..trace.events import DrawMade, EntryNotFired
 from ..workload.base import Book, Order, Step
 from ..workload.create import Create, CreateObject
@@ -66,7 +66,7 @@ class Fate:
         "started",
     )
 
-    def __init__(self, env: Clock, entry: Entry) -> None:
+    def __init__(self, env: SimClock, entry: Entry) -> None:
         self.entry = entry
         self.answer: Any = None  # for a step: the daemon's response
         self.begun = simpy.Event(env)
@@ -144,7 +144,7 @@ class Timeline:
     def _create(self) -> Life:
         has_init_step = any(isinstance(entry.what, InitSwarm) for entry in self.scenario.timeline)
         if has_init_step and not self.cluster.founder:
-            yield self.cluster.begun
+            yield self.cluster.initialized
         yield from self._external()
         for step, name in self._first_steps():
             yield from step.carry_out(self.cluster, Order("", (name,), book=self.book))

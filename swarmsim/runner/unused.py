@@ -1,8 +1,8 @@
 """Finds the faults, `x-sim` values and component methods that had no effect on a run (docs/checks.md#warnings).
 
 Each fault decides whether it had an effect (`Fault.missed`). `x-sim` values describe how a service's containers behave.
-Engines record each *act* on a container, such as a pull or a stop (`Engine.acts`), and an `x-sim` value counts as used
-if an act that reads it took place.
+Engines record each *act* on a container, such as a pull or a stop (`Engine.performed_actions`), and an `x-sim` value
+counts as used if an act that reads it took place.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from ..api.behaviour import DEFAULT_JOB_RUN_TIME, SERVE_READERS, settings_for_image
 from ..api.specs import DEFAULT_BEHAVIOUR, ContainerBehaviour, ContainerSpec, GlobalJob, ReplicatedJob, is_within
-from ..components.calls import Counts, never_called
+from ..components.calls import CallCounts, never_called
 from ..faults.base import Fault
 from ..report.unused import FAULT, METHOD, X_SIM, Unused
 from ..workload.request import Request
@@ -53,7 +53,7 @@ _KEYS = [field.name for field in fields(ContainerBehaviour)]
 Acts = dict[str, list[tuple[str, ContainerSpec]]]
 
 
-def find_unused(scenario: Scenario, timeline: Timeline, calls: Counts) -> tuple[Unused, ...]:
+def find_unused(scenario: Scenario, timeline: Timeline, calls: CallCounts) -> tuple[Unused, ...]:
     """Return all warnings. `calls` has the call counts of the components' methods at the start of the run."""
     has_requests = any(isinstance(entry.what, Request) for entry in scenario.timeline)
     acts = acts_of(timeline.cluster)
@@ -63,7 +63,7 @@ def find_unused(scenario: Scenario, timeline: Timeline, calls: Counts) -> tuple[
 
 
 def acts_of(cluster: Cluster) -> Acts:
-    merged = {key: spec for engine in cluster.engines.values() for key, spec in engine.acts.items()}
+    merged = {key: spec for engine in cluster.engines.values() for key, spec in engine.performed_actions.items()}
     acts: Acts = {}
     for (service, act, _), spec in merged.items():
         acts.setdefault(service, []).append((act, spec))

@@ -28,7 +28,7 @@ from ..errors import (
     quoted_number_error,
     relative_path,
 )
-from ..sim.links import Way
+from ..sim.links import LinkOverride
 from ..workload import RaftStep
 from ..workload.deploy import Deploy
 from ..workload.push import Push
@@ -84,7 +84,7 @@ class Scenario:
     name: str
     cluster: ClusterWords
     hosts: list[HostWords]
-    ways: tuple[Way, ...]  # overrides for some links, from `cluster.network.links`
+    ways: tuple[LinkOverride, ...]  # overrides for some links, from `cluster.network.links`
     behind: dict[str, int]  # manager -> the number of entries that its log lacks at 0s
     spare: tuple[str, ...]  # managers that are not Raft members at 0s
     stack: Any  # the compose.Stack that is deployed at 0s, with its networks, secrets and configs
@@ -237,13 +237,13 @@ class Scenario:
 
     def using(self, components: Sequence[Any]) -> Scenario:
         """Return a copy with more components, given as classes or as `module:Class`. Duplicates are skipped."""
-        from ..components.named import check_together, component, has_name, name_of
+        from ..components.named import check_compatible, is_importable, load_component, name_of
 
-        added = [kind for item in components if (kind := component(item, self.file)) not in self.components]
-        check_together([*self.components, *added])
+        added = [kind for item in components if (kind := load_component(item, self.file)) not in self.components]
+        check_compatible([*self.components, *added])
         scenario = copy(self)
         scenario.components = (*self.components, *added)
-        references = [name_of(kind) if has_name(kind) else kind for kind in added]
+        references = [name_of(kind) if is_importable(kind) else kind for kind in added]
         scenario._record({"components": [*(self.words.get("components") or []), *references]}, with_component=added)
         return scenario
 
@@ -700,16 +700,16 @@ def _components(data: Mapping[Any, Any], file: str, problems: Problems) -> tuple
         text = f"`components` must be a list, not {describe_value(items)}; write components: [{example}]"
         problems.add(("components",), text)
         return ()
-    from ..components.named import check_together, component
+    from ..components.named import check_compatible, load_component
 
     classes: list[type] = []
     for i, item in enumerate(items):
         try:
-            kind = problems.check(("components", i), partial(keyed, "components", partial(component, item, file)))
+            kind = problems.check(("components", i), partial(keyed, "components", partial(load_component, item, file)))
             classes += [kind] if kind else []
         except ComponentError as error:
             problems.found.append(error.problem)
-    problems.check(("components",), partial(keyed, "components", partial(check_together, classes)))
+    problems.check(("components",), partial(keyed, "components", partial(check_compatible, classes)))
     return tuple(classes)
 
 
@@ -750,9 +750,9 @@ def _hosts(cluster: ClusterWords, problems: Problems) -> list[HostWords]:
 
 def _physics(
     cluster: ClusterWords, known: Known, problems: Problems
-) -> tuple[tuple[Way, ...], dict[str, int], tuple[str, ...]]:
+) -> tuple[tuple[LinkOverride, ...], dict[str, int], tuple[str, ...]]:
     """Resolve the node names in `network.links`, `raft.behind` and `raft.spare`."""
-    links: list[Way] = []
+    links: list[LinkOverride] = []
     for i, link in enumerate(cluster.network.links):
         override = problems.check(("cluster", "network", "links", i), partial(way, link, known))
         links += [override] if override else []

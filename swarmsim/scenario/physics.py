@@ -17,7 +17,7 @@ from ..api.values import Micros, format_duration, parse_duration, parse_times
 from ..errors import quoted_number_error
 from ..faults.base import Direction, Times, format_times
 from ..faults.loss import Share
-from ..sim.links import Latency, Normal, Way
+from ..sim.links import Latency, LinkOverride, Normal
 from . import selectors
 from .selectors import Known
 
@@ -94,13 +94,13 @@ def parse_network(value: Any) -> Any:
 NetworkWord = Annotated[NetworkWords, BeforeValidator(parse_network)]
 
 
-def way(link: LinkWords, known: Known) -> Way:
+def way(link: LinkWords, known: Known) -> LinkOverride:
     """Resolve the nodes of a link override. Raise `ValueError` for selectors that depend on the run."""
     peers = None if link.peers is None else frozenset(_names(link.peers, known))
     nodes = frozenset(_names(link.nodes, known))
     if peers is not None and not peers - nodes and not nodes - peers and len(nodes) == 1:
         raise ValueError(f"`{link.nodes}` has no link to itself; write peers: nodes")
-    return Way(nodes, peers, link.direction, link.latency, link.loss)
+    return LinkOverride(nodes, peers, link.direction, link.latency, link.loss)
 
 
 def spare(value: Any, known: Known) -> tuple[str, ...]:

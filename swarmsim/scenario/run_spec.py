@@ -163,11 +163,11 @@ def load(path: str | os.PathLike[str], more: Sequence[Keys] = (), **options: Any
 
 def repeat(scenario: Scenario, seed: int, strict: bool = False) -> str:
     """Return the command that repeats a run of this scenario, or a Python call if no command can express it."""
-    from ..components.named import has_name
+    from ..components.named import is_importable
 
     file, overrides, is_changed = scenario.origin
     classes = [kind for kind in overrides.with_component if isinstance(kind, type)]
-    if file != IN_PYTHON and all(map(has_name, scenario.components)):
+    if file != IN_PYTHON and all(map(is_importable, scenario.components)):
         spec = RunSpec.of(scenario) if is_changed else RunSpec(file, overrides)
         if spec.keys is None:
             return spec.command(seed, "--strict") if strict else spec.command(seed)

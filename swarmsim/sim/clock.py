@@ -22,7 +22,7 @@ from simpy.events import NORMAL, PENDING
 from ..api.values import Micros
 
 
-class Happening:
+class LightEvent:
     """The minimal event that SimPy can process. No process can wait for it: set `callbacks` before posting it."""
 
     __slots__ = ("callbacks",)
@@ -31,7 +31,7 @@ class Happening:
     _value = None
 
 
-class Clock(simpy.Environment):
+class SimClock(simpy.Environment):
     """A SimPy environment whose `now` is the number of microseconds since the swarm was ready."""
 
     if TYPE_CHECKING:
@@ -42,10 +42,10 @@ class Clock(simpy.Environment):
     else:
         now = property(attrgetter("_now"))  # read three times per event, so avoid running Python code
 
-    def post(self, event: Happening, delay: Micros) -> None:
+    def post(self, event: LightEvent, delay: Micros) -> None:
         """Schedule a `LightEvent`, as `schedule` does for a SimPy event."""
         if type(delay) is not int:
-            delay = _whole(delay)
+            delay = _round_delay(delay)
         heappush(self._queue, (self._now + delay, NORMAL, next(self._eid), event))  # type: ignore[misc]
 
     def schedule(self, event: simpy.Event, priority: int = NORMAL, delay: Micros = 0) -> None:  # type: ignore[override]
@@ -54,7 +54,7 @@ class Clock(simpy.Environment):
             event.callbacks = None  # type: ignore[assignment]
         else:
             if type(delay) is not int:
-                delay = _whole(delay)
+                delay = _round_delay(delay)
             heappush(self._queue, (self._now + delay, priority, next(self._eid), event))  # type: ignore[misc]
 
     def pending(self) -> list[tuple[Micros, Any]]:
@@ -72,16 +72,16 @@ class Clock(simpy.Environment):
 
         self.step = observed_step  # type: ignore[method-assign]
 
-    def scheduled(self) -> int:
+    def count_scheduled(self) -> int:
         """Return the number of events scheduled so far, which is an exact measure of a run's cost."""
-        number = next(self._eid) - self._asked  # each call of this method uses up an event ID too
-        self._asked += 1
+        number = next(self._eid) - self._count_calls  # each call of this method uses up an event ID too
+        self._count_calls += 1
         return number
 
-    _asked = 0
+    _count_calls = 0
 
 
-def _whole(delay: Any) -> Any:
+def _round_delay(delay: Any) -> Any:
     """Round to whole microseconds. A positive delay is at least 1, so that loops make progress."""
     return delay if delay == inf else max(round(delay), int(delay > 0))
 
@@ -96,7 +96,7 @@ def fire(event: simpy.Event, value: Any, cause: int = 0) -> None:
         callback(event)
 
 
-def trigger(env: Clock, event: simpy.Event, priority: int, delay: Micros = 0, value: Any = None) -> None:
+def trigger(env: SimClock, event: simpy.Event, priority: int, delay: Micros = 0, value: Any = None) -> None:
     """Schedule `event` with the given priority. `Event.succeed` always uses SimPy's normal priority."""
     event._ok = True
     event._value = value
@@ -114,7 +114,7 @@ class Wakeup(simpy.Event):
             self.callbacks.pop()(self)
 
 
-_START = Happening()
+_START = LightEvent()
 _resume = simpy.Process._resume
 
 
@@ -128,7 +128,7 @@ class ImmediateProcess(simpy.Process):
 
     _ok = True
 
-    def __init__(self, env: Clock, generator: Generator[simpy.Event, Any, None], name: str) -> None:
+    def __init__(self, env: SimClock, generator: Generator[simpy.Event, Any, None], name: str) -> None:
         self.env = env
         self.callbacks = []
         generator.__name__ = name  # type: ignore[attr-defined]  # what `Process.name` and `repr` show

@@ -38,8 +38,8 @@ class Container:
     health: Health = Health.STARTING
     watchers: list[simpy.Event] = field(default_factory=list)  # fire with the new health, or None on exit
     start_event: int = 0  # the seq of its ContainerStarted
-    life: int = 0  # of the engine process that started it; only that process runs its health checks
-    able: Micros = 0  # the time from its start until its health checks can succeed
+    incarnation: int = 0  # of the engine process that started it; only that process runs its health checks
+    healthy_after: Micros = 0  # the time from its start until its health checks can succeed
     program: Any = None  # its `Program`, if it depends on other services or has been made to hang
 
     @property
@@ -54,11 +54,11 @@ class Runtime(Protocol):
 
     def running(self) -> list[Container]: ...
 
-    def draw(self, action: str, task: Task, times: Times) -> Micros: ...
+    def draw_duration(self, action: str, task: Task, times: Times) -> Micros: ...
 
     def record(self, event: Any, cause: int) -> int: ...
 
-    def probes(self, container: Container) -> bool: ...
+    def is_probing(self, container: Container) -> bool: ...
 
     def set_health(self, container: Container, health: Health, cause: int) -> None: ...
 

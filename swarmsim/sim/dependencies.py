@@ -33,7 +33,7 @@ from ..trace.events import (
 from ..trace.recorder import Recorded, Trace
 from .program import Program
 
-VXLAN = "4789"
+VXLAN_PORT = "4789"
 
 
 @dataclass
@@ -85,34 +85,34 @@ class Dependencies:
         self._peers: list[str] = []  # the services that need themselves, directly or through others
         self._changed: dict[str, int] = {}  # service to recheck -> the event that changed it
         self._handlers: dict[type, Callable[[Recorded], None]] = {
-            ServiceChanged: self._service,
-            ContainerBoots: self._booting,
-            ContainerStarted: self._started,
-            ContainerExited: self._exited,
-            ContainerHealthChanged: lambda r: self._obstacle(r, "health", r.event.health != "healthy"),
-            ContainerFailing: lambda r: self._obstacle(r, "failing", True),
-            ContainerRecovered: lambda r: self._obstacle(r, "failing", False),
-            EndpointDropped: self._withdrawn,
-            FaultStarted: self._fault,
-            PortBlocked: self._port,
-            FaultEnded: self._fault_ended,
+            ServiceChanged: self._on_service_changed,
+            ContainerBoots: self._on_boot,
+            ContainerStarted: self._on_start,
+            ContainerExited: self._on_exit,
+            ContainerHealthChanged: lambda r: self._set_obstacle(r, "health", r.event.health != "healthy"),
+            ContainerFailing: lambda r: self._set_obstacle(r, "failing", True),
+            ContainerRecovered: lambda r: self._set_obstacle(r, "failing", False),
+            EndpointDropped: self._on_endpoint_dropped,
+            FaultStarted: self._on_fault_started,
+            PortBlocked: self._on_port_blocked,
+            FaultEnded: self._on_fault_ended,
         }
 
     def add(self, program: Program, cause: int) -> None:
         """Register a container with needs that is about to start."""
         if not self._dependents:
             for recorded in self.trace.of(*self._handlers):
-                self._hear(recorded)
-            self.trace.listeners.append(self._hear)
+                self._on_event(recorded)
+            self.trace.listeners.append(self._on_event)
         known, needed = self._needs.setdefault(program.container.service, set()), dict(program.behaviour.needs)
         if not known.issuperset(needed):
             known.update(needed)
             self._peers = [name for cycle in dependency_cycles(self._needs) for name in cycle]
         for service, _ in program.behaviour.needs:
             self._dependents.setdefault(service, {})[program.container.task] = program
-            self._check(program, service, self._reason(service) or cause)
+            self._check(program, service, self._unavailable_cause(service) or cause)
 
-    def _reason(self, service: str) -> int:
+    def _unavailable_cause(self, service: str) -> int:
         """Return the event that made the service unavailable. If it is serving somewhere, that is a partition."""
         if self._serving.get(service) and self._partitions:
             return max(partition.seq for partition in self._partitions.values())
@@ -121,9 +121,9 @@ class Dependencies:
     def _check(self, program: Program, service: str, cause: int) -> None:
         side = self._side(program.container.node)
         met = service in self._finished or any(_reaches(side, other) for other in self._sides.get(service, ()))
-        self._tell(program, service, met, cause)
+        self._notify(program, service, met, cause)
 
-    def _tell(self, program: Program, service: str, met: bool, cause: int) -> None:
+    def _notify(self, program: Program, service: str, met: bool, cause: int) -> None:
         if met and program.has_problem(service):
             program.recover(service, service, cause)
         elif not met and not program.has_problem(service):
@@ -132,14 +132,14 @@ class Dependencies:
     def _side(self, node: str) -> _Side:
         return tuple((node in partition.nodes, node in partition.peers) for partition in self._partitions.values())
 
-    def _look_again(self, service: str, cause: int) -> None:
+    def _schedule_recheck(self, service: str, cause: int) -> None:
         """Recheck the service later in this microsecond, because a trace listener must not record events."""
         if self._dependents.get(service):
             if not self._changed:
-                self.env.timeout(0).callbacks.append(self._look)
+                self.env.timeout(0).callbacks.append(self._recheck)
             self._changed[service] = cause
 
-    def _look(self, _: object) -> None:
+    def _recheck(self, _: object) -> None:
         changed, self._changed = self._changed, {}
         for service, cause in changed.items():
             for program in self._dependents[service].values() if service not in self._peers else ():
@@ -174,51 +174,51 @@ class Dependencies:
         while lacking := {task: None for task, service in needs if task in candidates and not is_met(task, service)}:
             counts.subtract(candidates.pop(task) for task in lacking)
         for task, service in needs:
-            self._tell(programs[task], service, is_met(task, service), cause)
+            self._notify(programs[task], service, is_met(task, service), cause)
 
     # -- trace events --
-    def _hear(self, recorded: Recorded) -> None:
+    def _on_event(self, recorded: Recorded) -> None:
         handler = self._handlers.get(type(recorded.event))
         if handler is not None:
             handler(recorded)
 
-    def _service(self, recorded: Recorded) -> None:
+    def _on_service_changed(self, recorded: Recorded) -> None:
         e: ServiceChanged = recorded.event
         self._services[e.service] = e
         self._reasons.setdefault(e.service, recorded.seq)
 
-    def _booting(self, recorded: Recorded) -> None:
+    def _on_boot(self, recorded: Recorded) -> None:
         self._boots[recorded.event.task] = recorded
 
-    def _started(self, recorded: Recorded) -> None:
+    def _on_start(self, recorded: Recorded) -> None:
         e: ContainerStarted = recorded.event
         self._providers[e.task] = _Provider(e.service, e.node)
         boot = self._boots.pop(e.task, None)
         remaining = 0 if boot is None else boot.at + boot.event.takes - self.env.now
         if boot is not None and remaining > 0:
-            self._obstacle(boot, "booting", True)
-            self.env.timeout(remaining).callbacks.append(lambda _: self._obstacle(boot, "booting", False))
+            self._set_obstacle(boot, "booting", True)
+            self.env.timeout(remaining).callbacks.append(lambda _: self._set_obstacle(boot, "booting", False))
         else:
             self._update(e.task, recorded.seq)
 
-    def _exited(self, recorded: Recorded) -> None:
+    def _on_exit(self, recorded: Recorded) -> None:
         e: ContainerExited = recorded.event
         service = self._services.get(e.service)
         runs_to_completion = service is not None and (service.mode.endswith("job") or service.condition != "any")
         if runs_to_completion and e.why == "exited" and not e.code:
             self._finished.add(e.service)
-            self._look_again(e.service, recorded.seq)
-        self._obstacle(recorded, "exited", True)
+            self._schedule_recheck(e.service, recorded.seq)
+        self._set_obstacle(recorded, "exited", True)
         del self._providers[e.task], self._obstacles[e.task]
         for dependents in self._dependents.values():
             dependents.pop(e.task, None)
 
-    def _withdrawn(self, recorded: Recorded) -> None:
+    def _on_endpoint_dropped(self, recorded: Recorded) -> None:
         provider = self._providers.get(recorded.event.task)
         if provider is not None and provider.node == recorded.event.node:
-            self._obstacle(recorded, "withdrawn", True)
+            self._set_obstacle(recorded, "withdrawn", True)
 
-    def _obstacle(self, recorded: Recorded, obstacle: str, present: bool) -> None:
+    def _set_obstacle(self, recorded: Recorded, obstacle: str, present: bool) -> None:
         task = recorded.event.task
         if present:
             self._obstacles.setdefault(task, set()).add(obstacle)
@@ -245,24 +245,24 @@ class Dependencies:
         if not (before and serving):
             self._reasons[provider.service] = seq
         if before != len(sides) or provider.service in self._peers:
-            self._look_again(provider.service, seq)
+            self._schedule_recheck(provider.service, seq)
 
-    def _fault(self, recorded: Recorded) -> None:
+    def _on_fault_started(self, recorded: Recorded) -> None:
         e: FaultStarted = recorded.event
         if e.is_partition:
             self._partitions[e.entry] = _Partition(recorded.seq, frozenset(e.nodes), frozenset(e.peers))
             self._links_changed(recorded.seq)
 
-    def _port(self, recorded: Recorded) -> None:
-        if recorded.event.port.partition("/")[0] != VXLAN:
+    def _on_port_blocked(self, recorded: Recorded) -> None:
+        if recorded.event.port.partition("/")[0] != VXLAN_PORT:
             self._partitions.pop(recorded.event.entry, None)
             self._count_sides()
 
-    def _fault_ended(self, recorded: Recorded) -> None:
+    def _on_fault_ended(self, recorded: Recorded) -> None:
         if self._partitions.pop(recorded.event.entry, None) is not None:
             self._links_changed(recorded.seq)
         for service in self._peers:  # while a container also lacks a peer, the end of its hang records no event
-            self._look_again(service, recorded.seq)
+            self._schedule_recheck(service, recorded.seq)
 
     def _count_sides(self) -> None:
         self._sides = {service: Counter(map(self._side, tasks.values())) for service, tasks in self._serving.items()}
@@ -270,4 +270,4 @@ class Dependencies:
     def _links_changed(self, cause: int) -> None:
         self._count_sides()
         for service in self._dependents:
-            self._look_again(service, cause)
+            self._schedule_recheck(service, cause)

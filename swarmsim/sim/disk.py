@@ -20,74 +20,74 @@ import simpy
 
 from ..api.values import Micros
 from ..machine import CorruptedValue, TornValue
-from .clock import Clock
+from .clock import SimClock
 
 
 @dataclass(eq=False)
-class Trouble:
+class DiskFault:
     """An active fault on a disk: `slow` (each sync takes `by` longer), `stalled` or `full`."""
 
     kind: str
     by: tuple[Micros, Micros]
     rng: Random
-    hits: int = 0  # the number of operations affected
+    effect_count: int = 0  # the number of operations affected
 
 
 Unsynced = tuple[str, Mapping[Any, Any]]  # machine, writes
 
 
-class Disk:
+class HostDisk:
     """The disk of one host. The duration of a sync is drawn uniformly from `fsync`, in microseconds.
 
     `on_change` is called whenever a fault starts or ends.
     """
 
     def __init__(
-        self, env: Clock, rng: Random, fsync: tuple[Micros, Micros], on_change: Callable[[], None] = lambda: None
+        self, env: SimClock, rng: Random, fsync: tuple[Micros, Micros], on_change: Callable[[], None] = lambda: None
     ) -> None:
         self.env = env
-        self._told = on_change
+        self._on_change = on_change
         self.fsync = fsync
         self._rng = rng
         self.reads = 0
         self._durable: dict[str, dict[Any, Any]] = {}
         self._unsynced: list[Unsynced] = []
-        self._troubles: list[Trouble] = []
+        self._faults: list[DiskFault] = []
         self._held: list[tuple[Unsynced, simpy.Event]] = []  # syncs that do not return while the disk is stalled
         self._deleted: dict[str, None] = {}  # machines whose files were deleted while they had them open
 
     # -- faults --
     @property
-    def troubled(self) -> bool:
-        return bool(self._troubles)
+    def has_faults(self) -> bool:
+        return bool(self._faults)
 
     @property
     def full(self) -> bool:
         """True if the disk is full. Only writers check this, so each check counts as a refused write."""
-        return bool(self._troubles) and self._hit("full")
+        return bool(self._faults) and self._count_effect("full")
 
     @property
     def stalled(self) -> bool:
-        return any(fault.kind == "stalled" for fault in self._troubles)
+        return any(fault.kind == "stalled" for fault in self._faults)
 
-    def _hit(self, kind: str) -> bool:
+    def _count_effect(self, kind: str) -> bool:
         """Count one effect for each active fault of this kind, and return whether there is any."""
-        faults = [fault for fault in self._troubles if fault.kind == kind]
+        faults = [fault for fault in self._faults if fault.kind == kind]
         for fault in faults:
-            fault.hits += 1
+            fault.effect_count += 1
         return bool(faults)
 
-    def trouble(self, kind: str, by: tuple[Micros, Micros] | None, random_source: Random) -> Trouble:
+    def add_fault(self, kind: str, by: tuple[Micros, Micros] | None, random_source: Random) -> DiskFault:
         """Start a fault. Several can be active at the same time."""
-        fault = Trouble(kind, by or (0, 0), random_source)
-        self._troubles.append(fault)
-        self._told()
+        fault = DiskFault(kind, by or (0, 0), random_source)
+        self._faults.append(fault)
+        self._on_change()
         return fault
 
-    def relieve(self, fault: Trouble) -> None:
+    def remove_fault(self, fault: DiskFault) -> None:
         """End a fault, and resume the stalled syncs unless another fault stalls them."""
-        self._troubles = [other for other in self._troubles if other is not fault]
-        self._told()
+        self._faults = [other for other in self._faults if other is not fault]
+        self._on_change()
         if self.stalled:
             return
         held, self._held = self._held, []
@@ -99,31 +99,31 @@ class Disk:
         """Write and sync, and return an event that fires once the data is durable. A value of None deletes its key."""
         pending = (machine, writes)
         self._unsynced.append(pending)
-        if not self._troubles:
-            event: simpy.Event = simpy.Timeout(self.env, self._draw(), pending)
+        if not self._faults:
+            event: simpy.Event = simpy.Timeout(self.env, self._draw_sync_time(), pending)
             event.callbacks.append(self._synced)
             return event
         event = simpy.Event(self.env)
-        if self._hit("stalled"):
+        if self._count_effect("stalled"):
             self._held.append((pending, event))
         else:
             self._sync(pending, event)
         return event
 
-    def _draw(self) -> Micros:
+    def _draw_sync_time(self) -> Micros:
         low, high = self.fsync
         return low + int(self._rng.random() * (high - low + 1))
 
     def _sync(self, pending: Unsynced, event: simpy.Event) -> None:
         """Sync with the delays of the active faults, and then fire `event`."""
-        delay = self._draw()
-        for fault in self._troubles:
+        delay = self._draw_sync_time()
+        for fault in self._faults:
             if fault.kind == "slow":
-                fault.hits += 1
+                fault.effect_count += 1
                 delay += fault.rng.randint(*fault.by)
         timeout = simpy.Timeout(self.env, delay, pending)
         timeout.callbacks.append(self._synced)
-        timeout.callbacks.append(partial(_returned, event))
+        timeout.callbacks.append(partial(_forward_result, event))
 
     def _synced(self, event: Any) -> None:
         pending = event.value
@@ -137,7 +137,7 @@ class Disk:
         before = True
         for pending in unsynced:
             if before and pending[0] == last[0]:
-                self._keep(*pending)  # accepted before the disk filled up, so its space is allocated
+                self._apply(*pending)  # accepted before the disk filled up, so its space is allocated
             else:
                 self._unsynced.append(pending)
             before = before and pending is not last
@@ -145,9 +145,9 @@ class Disk:
     def store(self, machine: str, writes: Mapping[Any, Any]) -> None:
         """Make writes durable immediately. They are lost if the disk is full or the file was deleted."""
         if not self.full:
-            self._keep(machine, writes)
+            self._apply(machine, writes)
 
-    def _keep(self, machine: str, writes: Mapping[Any, Any]) -> None:
+    def _apply(self, machine: str, writes: Mapping[Any, Any]) -> None:
         if machine in self._deleted:
             return
         space = self._durable.setdefault(machine, {})
@@ -166,7 +166,7 @@ class Disk:
         torn: dict[str, None] = {}
         for machine, writes in self._unsynced:
             if not power:
-                self._keep(machine, writes)
+                self._apply(machine, writes)
             elif tearing is not None and machine not in torn and self._tear(machine, writes, tearing):
                 torn[machine] = None
         self._unsynced.clear()
@@ -219,5 +219,5 @@ class Disk:
             self._unsynced = [pending for pending in self._unsynced if pending[0] != machine]
 
 
-def _returned(event: simpy.Event, timeout: simpy.Event) -> None:
+def _forward_result(event: simpy.Event, timeout: simpy.Event) -> None:
     event.succeed(timeout.value)

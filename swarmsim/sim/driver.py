@@ -36,14 +36,14 @@ from ..machine import (
     Transport,
 )
 from . import rng
-from .clock import Happening, ImmediateProcess, Wakeup, fire
+from .clock import ImmediateProcess, LightEvent, Wakeup, fire
 from .network import CALL, MESSAGE, Packet, port_of
 
 if TYPE_CHECKING:
     from .host import Host
 
 
-class Failure(NamedTuple):
+class EffectFailure(NamedTuple):
     """The result of a failed effect: the error to raise in the handler."""
 
     error: Exception
@@ -58,9 +58,29 @@ class Driver:
     """The SimPy process, inbox and timers of one machine."""
 
     __slots__ = (
-        "_beside", "_calls", "_heap", "_order", "_pending", "_ringing", "_rung", "_scheduled", "_timers",
-        "_wakeup", "address", "busy", "env", "host", "inbox", "machine", "name", "on_call", "on_message", "out",
-        "paused", "process", "stopped",
+        "_calls",
+        "_concurrent",
+        "_expired",
+        "_heap",
+        "_order",
+        "_scheduled",
+        "_timeout_callbacks",
+        "_timeout_times",
+        "_timers",
+        "_wakeup",
+        "address",
+        "busy",
+        "env",
+        "host",
+        "inbox",
+        "machine",
+        "name",
+        "on_call",
+        "on_message",
+        "out",
+        "paused",
+        "process",
+        "stopped",
     )  # fmt: skip
 
     def __init__(self, host: Host, name: str, machine: Machine) -> None:
@@ -78,15 +98,15 @@ class Driver:
         # While frozen: the event that resumes each waiting handler, and the value to resume it with.
         self.paused: list[tuple[simpy.Event, Any]] | None = None
         self._wakeup = Wakeup(self.env)  # the process waits for this while the inbox is empty
-        self._beside: dict[Generator[Any, Any, Any], ImmediateProcess] = {}  # started with `out.start`
+        self._concurrent: dict[Generator[Any, Any, Any], ImmediateProcess] = {}  # started with `out.start`
         self._calls: dict[int, tuple[simpy.Event, str]] = {}
         self._timers: dict[Any, Timer] = {}
-        self._rung: dict[Any, Timer] = {}  # timers that expired while the machine was busy
+        self._expired: dict[Any, Timer] = {}  # timers that expired while the machine was busy
         self._scheduled: dict[Any, Micros] = {}
         self._heap: list[tuple[Micros, int, Any]] = []
         self._order = count()
-        self._pending: list[Micros] = []  # the times of the outstanding SimPy timeouts, earliest last
-        self._ringing: list[Callable[[Any], None]] = [self._ring]  # the callbacks of all timers
+        self._timeout_times: list[Micros] = []  # the times of the outstanding SimPy timeouts, earliest last
+        self._timeout_callbacks: list[Callable[[Any], None]] = [self._on_timeout]  # the callbacks of all timers
         self.process = ImmediateProcess(self.env, self._run(), f"{host.name}/{name}")
         self.process.start()
 
@@ -109,10 +129,10 @@ class Driver:
                 continue
             if handler is not None:
                 self.busy = True
-                yield from self._wait_for_effects(handler, beside=False)
+                yield from self._wait_for_effects(handler, concurrent=False)
                 self.busy = self.stopped
 
-    def _wait_for_effects(self, handler: Generator[Any, Any, Any], beside: bool) -> Steps:
+    def _wait_for_effects(self, handler: Generator[Any, Any, Any], concurrent: bool) -> Steps:
         """Run a handler to its end: perform each effect that it yields, and resume it with the result."""
         out = self.out
         event = self.advance(handler, None)
@@ -125,27 +145,27 @@ class Driver:
             outer, out.cause = out.cause, getattr(event, "cause", 0) or cause
             event = self.advance(handler, result)
             cause = out.cause
-            if beside:
+            if concurrent:
                 out.cause = outer  # a concurrent handler has its own chain of causes
         handler.close()
-        self._beside.pop(handler, None)
+        self._concurrent.pop(handler, None)
 
-    def beside(self, handler: Generator[Any, Any, Any]) -> None:
+    def start_concurrently(self, handler: Generator[Any, Any, Any]) -> None:
         """Run `handler` in a process of its own."""
         cause = self.out.cause
         name = f"{self.host.name}/{self.name}/{handler.__name__}"  # type: ignore[attr-defined]
-        process = self._beside[handler] = ImmediateProcess(self.env, self._wait_for_effects(handler, True), name)
+        process = self._concurrent[handler] = ImmediateProcess(self.env, self._wait_for_effects(handler, True), name)
         process.start()
         self.out.cause = cause
 
     # -- stimuli --
-    def serve(self, stimulus: Callable[..., Handler], args: tuple[Any, ...], cause: int) -> None:
+    def deliver(self, stimulus: Callable[..., Handler], args: tuple[Any, ...], cause: int) -> None:
         """Put a stimulus into the inbox, and wake the process if it is idle."""
         self.inbox.append((stimulus, args, cause))
         if not self.busy:
             self._wakeup.wake()
 
-    def open(self) -> None:
+    def open_inbox(self) -> None:
         """Resume an idle machine that was frozen, and handle the stimuli that arrived in the meantime."""
         self.busy = self.stopped
         if self.inbox and not self.busy:
@@ -159,7 +179,7 @@ class Driver:
             return resume_event
         self.out.now = self.env.now
         try:
-            effect = handler.throw(value.error) if type(value) is Failure else handler.send(value)
+            effect = handler.throw(value.error) if type(value) is EffectFailure else handler.send(value)
         except StopIteration:
             return None
         except LeadershipLost:
@@ -175,13 +195,13 @@ class Driver:
             self.host.panic(panic, self.out.cause)
             return None
 
-    def lost(self, node: str, cause: int) -> None:
+    def on_connection_reset(self, node: str, cause: int) -> None:
         """Fail all pending calls to `node`, and then notify the machine that the connection was reset."""
         for id, (_, dst) in list(self._calls.items()):
             if dst == node and id in self._calls:
-                self.answered(id, Failure(ApiError("Unavailable", f"connection error: reset by {node}")), cause)
+                self.on_reply(id, EffectFailure(ApiError("Unavailable", f"connection error: reset by {node}")), cause)
         if type(self.machine).on_lost is not Machine.on_lost and not self.stopped:
-            self.serve(self.machine.on_lost, (node,), cause)
+            self.deliver(self.machine.on_lost, (node,), cause)
 
     # -- calls --
     def request(self, request: SendRequest) -> simpy.Event:
@@ -196,10 +216,10 @@ class Driver:
         self.host.network.carry(packet, STREAM)
         return event
 
-    def awaits(self, id: int) -> bool:
+    def is_awaiting(self, id: int) -> bool:
         return id in self._calls
 
-    def answered(self, id: int, value: Any, cause: int) -> None:
+    def on_reply(self, id: int, value: Any, cause: int) -> None:
         pending = self._calls.pop(id, None)
         if pending is None:
             return  # too late: the caller has given up
@@ -211,7 +231,7 @@ class Driver:
         now = self.env.now
         when = now + delay
         self._timers[name] = (when, self.out.cause, awaits, now)
-        self._rung.pop(name, None)
+        self._expired.pop(name, None)
         scheduled = self._scheduled.get(name)
         if scheduled is None or when < scheduled:
             self._schedule(when, name)
@@ -228,7 +248,7 @@ class Driver:
 
     def cancel_timer(self, name: Any) -> None:
         self._timers.pop(name, None)
-        self._rung.pop(name, None)
+        self._expired.pop(name, None)
 
     def _schedule(self, when: Micros, name: Any) -> None:
         self._scheduled[name] = when
@@ -236,18 +256,18 @@ class Driver:
 
     def _arm(self, when: Micros) -> None:
         """Schedule a SimPy timeout for `when`, unless an outstanding one fires by then."""
-        pending = self._pending
+        pending = self._timeout_times
         if pending and pending[-1] <= when:
             return
         pending.append(when)
-        timeout = Happening()
-        timeout.callbacks = self._ringing
+        timeout = LightEvent()
+        timeout.callbacks = self._timeout_callbacks
         self.env.post(timeout, when - self.env.now)
 
-    def _ring(self, timeout: Happening) -> None:
+    def _on_timeout(self, timeout: LightEvent) -> None:
         if self.stopped:
             return
-        self._pending.pop()
+        self._timeout_times.pop()
         now = self.env.now
         heap = self._heap
         while heap and heap[0][0] <= now:
@@ -262,36 +282,36 @@ class Driver:
                 self._schedule(timer[0], name)  # it was moved to a later time
                 continue
             del self._timers[name]
-            if not self._rang(name, timer):
+            if not self._on_timer_expired(name, timer):
                 return
         if heap:
             self._arm(heap[0][0])
 
-    def _rang(self, name: Any, timer: Timer) -> bool:
+    def _on_timer_expired(self, name: Any, timer: Timer) -> bool:
         """Handle an expired timer. Return False if that stopped the driver."""
         _, cause, awaits, since = timer
         if awaits is not None:
-            cause = self.host.network.silenced(awaits, self.host.name, since, port_of(self.name)) or cause
+            cause = self.host.network.silence_cause(awaits, self.host.name, since, port_of(self.name)) or cause
         if type(name) is int:
             pending = self._calls.pop(name, None)
             if pending is not None:
-                fire(pending[0], Failure(ApiError("DeadlineExceeded", "context deadline exceeded")), cause)
+                fire(pending[0], EffectFailure(ApiError("DeadlineExceeded", "context deadline exceeded")), cause)
         elif self.busy:
-            self._rung[name] = timer
-            self.inbox.append((self._late, (name, timer), cause))
+            self._expired[name] = timer
+            self.inbox.append((self._deliver_late_timer, (name, timer), cause))
         else:
-            self.serve(self.machine.on_timer, (name,), cause)
+            self.deliver(self.machine.on_timer, (name,), cause)
         return not self.stopped
 
-    def _late(self, name: Any, timer: Timer, out: DriverOutbox) -> Handler:
+    def _deliver_late_timer(self, name: Any, timer: Timer, out: DriverOutbox) -> Handler:
         """Deliver a timer that expired while the machine was busy, unless it has since been reset or cancelled."""
-        if self._rung.get(name) is not timer:
+        if self._expired.get(name) is not timer:
             return None
-        del self._rung[name]
+        del self._expired[name]
         return self.machine.on_timer(name, out)
 
     # -- resuming after a freeze (see `throttle`) --
-    def go_on(self) -> None:
+    def resume(self) -> None:
         """Resume the handlers whose effects completed while the process was frozen."""
         paused, self.paused = self.paused or [], None
         for resume_event, value in paused:
@@ -303,9 +323,9 @@ class Driver:
         self.busy = True  # no more stimuli are handled
         self.inbox.clear()
         self._timers.clear()
-        self._rung.clear()
+        self._expired.clear()
         self._calls.clear()
-        for process in (self.process, *self._beside.values()):
+        for process in (self.process, *self._concurrent.values()):
             process.interrupt()  # a handler that stops its own machine continues until its next `yield`
 
 
@@ -335,7 +355,7 @@ class DriverOutbox(Outbox):
         self.network.carry(Packet(self.address, dst, MESSAGE, message, self.cause), transport)
 
     def acknowledge(self, dst: Address, message: Any) -> None:
-        if self.network.acknowledged:
+        if self.network.needs_acks:
             self.send(dst, message, REPLY)
 
     def send_local(self, machine: str, message: Any) -> None:
@@ -346,7 +366,7 @@ class DriverOutbox(Outbox):
         self.host.answer(self.address, call, response, self.cause)
 
     def fail(self, call: Call, error: Exception) -> None:
-        self.host.answer(self.address, call, Failure(error), self.cause)
+        self.host.answer(self.address, call, EffectFailure(error), self.cause)
 
     def set_timer(self, name: Any, delay: Micros, awaits: str | None = None) -> None:
         self.driver.set_timer(name, delay, awaits)
@@ -363,7 +383,7 @@ class DriverOutbox(Outbox):
 
     def start(self, handler: Handler) -> None:
         if handler is not None:
-            self.driver.beside(handler)
+            self.driver.start_concurrently(handler)
 
     def spawn(self, name: str, machine: Machine, saved: Mapping[Any, Any] | None = None) -> None:
         self.host.spawn(name, machine, saved, self.cause)
@@ -375,22 +395,22 @@ class DriverOutbox(Outbox):
         self.host.disk.store(self.driver.name, writes)
 
     def blame(self, node: str, since: Micros) -> None:
-        self.cause = self.network.silenced(node, self.host.name, since, port_of(self.driver.name)) or self.cause
+        self.cause = self.network.silence_cause(node, self.host.name, since, port_of(self.driver.name)) or self.cause
 
     def quiet(self, *nodes: str) -> bool:
-        return self.network.quiet(self.host.name, *nodes)
+        return self.network.is_quiet(self.host.name, *nodes)
 
     def can_send(self, node: str) -> bool:
         return not self.network.peers.has_failed(self.host.name, node)
 
     def disturbed_hosts(self) -> Collection[str] | None:
-        return self.network.unwell_in_gossip(self.host.name)
+        return self.network.disturbed_for_gossip(self.host.name)
 
     def stream(self, name: str) -> Random:
         return rng.stream(self.host.seed, name)
 
 
-def performer(submit: Callable[..., None], payload: Callable[[Any], Any]) -> Performer:
+def make_performer(submit: Callable[..., None], payload: Callable[[Any], Any]) -> Performer:
     """Build a performer: a function that starts an effect and returns an event for its completion.
 
     It calls `submit(machine, payload, cause, done)`. Calling `done(result, error, cause)` resumes the handler with the
@@ -402,7 +422,7 @@ def performer(submit: Callable[..., None], payload: Callable[[Any], Any]) -> Per
 
         def done(result: Any, error: Exception | None, cause: int) -> None:
             event.cause = cause  # type: ignore[attr-defined]
-            event.succeed(result if error is None else Failure(error))
+            event.succeed(result if error is None else EffectFailure(error))
 
         submit(driver.name, payload(effect), driver.out.cause, done)
         return event
@@ -413,7 +433,7 @@ def performer(submit: Callable[..., None], payload: Callable[[Any], Any]) -> Per
 def _persist(driver: Driver, effect: Persist) -> simpy.Event:
     disk = driver.host.disk
     if disk.full:
-        return simpy.Event(driver.env).succeed(Failure(DiskFull()))
+        return simpy.Event(driver.env).succeed(EffectFailure(DiskFull()))
     return disk.write(driver.name, effect.writes)
 
 
@@ -428,4 +448,4 @@ def _request(driver: Driver, effect: SendRequest) -> simpy.Event:
 #: The effects that every host performs. `SwarmNode` registers others.
 EFFECTS: Mapping[type, Performer] = {Persist: _persist, Sleep: _sleep, SendRequest: _request}
 
-__all__ = ["EFFECTS", "Driver", "Failure", "Performer", "performer"]
+__all__ = ["EFFECTS", "Driver", "EffectFailure", "Performer", "make_performer"]

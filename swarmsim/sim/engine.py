@@ -46,12 +46,12 @@ from . import rng
 from .clock import fire
 from .container import Container
 from .dependencies import Dependencies
-from .driver import Driver, Failure
+from .driver import Driver, EffectFailure
 from .host import Host
 from .memory import Memory
 from .program import Program
-from .registry import DENIED_AFTER, PATIENCE, Registry, kept_as
-from .storage import COMMANDS, Storage, driver_of
+from .registry import DENIAL_DELAY, REGISTRY_TIMEOUT, Registry, stored_name
+from .storage import COMMANDS, CsiBackend, driver_of
 
 #: The engine's grace period for `docker stop`, if the service sets none (api/defaults/service.go).
 STOP_GRACE: Micros = 10_000_000
@@ -64,10 +64,10 @@ START_FAILED = (
 )
 
 #: The exit codes of a container killed by SIGKILL (128 + 9), and of one that a restarted engine finds dead.
-KILLED, FOUND_DEAD = 137, 255
+EXIT_KILLED, EXIT_FOUND_DEAD = 137, 255
 
 
-class Waiting(NamedTuple):
+class PullWaiter(NamedTuple):
     """A task that is waiting for a pull to finish."""
 
     task: Task
@@ -81,7 +81,7 @@ class Pull:
 
     fails: bool  # The registry cannot provide the image. A cached copy may still be used (controller.go `Prepare`).
     digest: str  # of the version being pulled, or ""
-    waiting: dict[str, list[Waiting]] = field(default_factory=dict)  # by task
+    waiting: dict[str, list[PullWaiter]] = field(default_factory=dict)  # by task
 
 
 class Engine:
@@ -98,17 +98,17 @@ class Engine:
         #: Called with the name of Docker's event for each change of a container. `kill` is followed by the signal.
         self.observer: Callable[[str, Container], None] = lambda action, container: None
         # Returns whether a task belongs to the swarm that the trace follows.
-        self.follows: Callable[[str], bool] = lambda task: True
+        self.is_followed: Callable[[str], bool] = lambda task: True
         self.registry = Registry()
         self.memory = Memory(self)
         self.storage_outages: list[StorageOutage] = []
         self.unmountable: set[str] = set()  # the tasks that failed because of a storage outage
         self.refused: set[str] = set()  # the tasks whose settings are not valid on this host
         #: The actions performed so far, for `runner.unused`: (service, action, id of the spec) -> spec.
-        self.acts: dict[tuple[str, str, int], ContainerSpec] = {}
+        self.performed_actions: dict[tuple[str, str, int], ContainerSpec] = {}
         self._unfollowed: set[str] = set()
         self._pulling: dict[str, Pull] = {}
-        self._life = 0  # incremented each time the engine process ends
+        self._incarnation = 0  # incremented each time the engine process ends
         self._commands: dict[type, Callable[[Driver, Any], simpy.Event]] = {
             Prepare: self._prepare,
             Start: self._start,
@@ -116,11 +116,11 @@ class Engine:
             WatchHealth: self._watch_health,
             Stop: self._stop,
             Remove: self._remove,
-            **dict.fromkeys(COMMANDS, self._ask_storage),
+            **dict.fromkeys(COMMANDS, self._call_storage),
         }
-        self.storage: Storage | None = None  # the backend of the CSI plugin on this host, if any
+        self.storage: CsiBackend | None = None  # the backend of the CSI plugin on this host, if any
         host.performers[Execute] = self._perform
-        host.on_crash.append(self._ended)
+        host.on_crash.append(self._on_engine_end)
         host.restore = self._restore
 
     @cached_property
@@ -139,12 +139,12 @@ class Engine:
     def _perform(self, driver: Driver, effect: Execute) -> simpy.Event:
         return self._commands[type(effect.command)](driver, effect.command)
 
-    def _note(self, action: str, task: Task) -> None:
+    def _note_action(self, action: str, task: Task) -> None:
         spec = task.spec.container
-        self.acts[task.service_name, action, id(spec)] = spec
+        self.performed_actions[task.service_name, action, id(spec)] = spec
 
-    def draw(self, action: str, task: Task, times: Times) -> Micros:
-        self._note(action, task)
+    def draw_duration(self, action: str, task: Task, times: Times) -> Micros:
+        self._note_action(action, task)
         low, high = times
         if low == high:
             return low
@@ -153,53 +153,55 @@ class Engine:
     def _prepare(self, driver: Driver, command: Prepare) -> simpy.Event:
         task = command.task
         done = simpy.Event(self.env)
-        self._note("prepare", task)
-        if self._has(task):
+        self._note_action("prepare", task)
+        if self._has_image(task):
             return done.succeed(self._create(task))
         pull = self._pulling.get(task.spec.container.image) or self._pull(task, driver.out.cause)
-        pull.waiting.setdefault(task.id, []).append(Waiting(task, done, driver.out.cause))
+        pull.waiting.setdefault(task.id, []).append(PullWaiter(task, done, driver.out.cause))
         return done
 
     def cache(self, image: str) -> None:
         """Preload an image, in the version that the registry has now."""
-        self.keep(image, self.registry.digest(image))
+        self.store_image(image, self.registry.digest(image))
 
-    def _has(self, task: Task) -> bool:
+    def _has_image(self, task: Task) -> bool:
         """Return whether the task's image is available without a pull."""
         image, credentials = task.spec.container.image, task.spec.container.credentials
         if "@" in image:
-            return kept_as(image) in self.images
-        if not self.registry.reaches(self.host.name) or self.registry.denies(self.host.name, image, credentials):
+            return stored_name(image) in self.images
+        if not self.registry.is_reachable_from(self.host.name) or self.registry.denial(
+            self.host.name, image, credentials
+        ):
             return False
         digest = self.registry.digest(image)
         if not digest:
             return image in self.images
-        if kept_as(f"{image}@{digest}") not in self.images:
+        if stored_name(f"{image}@{digest}") not in self.images:
             return False
-        self.keep(image, digest)
+        self.store_image(image, digest)
         return True
 
-    def keep(self, image: str, digest: str) -> None:
-        self.images.add(kept_as(image))
+    def store_image(self, image: str, digest: str) -> None:
+        self.images.add(stored_name(image))
         if digest and "@" not in image:
-            self.images.add(kept_as(f"{image}@{digest}"))
+            self.images.add(stored_name(f"{image}@{digest}"))
             self.tags[image] = digest
 
-    def _create(self, task: Task) -> Failure | None:
+    def _create(self, task: Task) -> EffectFailure | None:
         """Create the task's container unless it already exists. Return the failure, if any."""
         if task.id in self.containers:
             return None
         if self.os == "linux" and (text := creation_error(task.spec, self.cpus)):
             self.refused.add(task.id)
-            return Failure(ContainerError(text))
+            return EffectFailure(ContainerError(text))
         if text := self._mount_error(task):
-            return Failure(ContainerError(text))
+            return EffectFailure(ContainerError(text))
         image = task.spec.container.image
         version = f"{image}@{self.tags[image]}" if image in self.tags else ""
         container = Container(task.id, task.name, task.service_name, task.slot, self.host.name, task, version=version)
         self.containers[task.id], container.created_at = container, self.env.now
         self.observer("create", container)
-        if not self.follows(task.id):
+        if not self.is_followed(task.id):
             self._unfollowed.add(task.id)
         return None
 
@@ -219,48 +221,48 @@ class Engine:
 
     def _pull(self, task: Task, cause: int) -> Pull:
         image, behaviour = task.spec.container.image, task.spec.container.behaviour
-        reachable = self.registry.reaches(self.host.name)
-        denial = self.registry.denies(self.host.name, image, task.spec.container.credentials) if reachable else None
+        reachable = self.registry.is_reachable_from(self.host.name)
+        denial = self.registry.denial(self.host.name, image, task.spec.container.credentials) if reachable else None
         fails = behaviour.fail == "pull" or not reachable or denial is not None or not self.registry.has(image)
         pull = self._pulling[image] = Pull(fails, self.registry.digest(image))
-        times = behaviour.pull if reachable else (PATIENCE, PATIENCE)
+        times = behaviour.pull if reachable else (REGISTRY_TIMEOUT, REGISTRY_TIMEOUT)
         if denial is not None:
-            times = (DENIED_AFTER, DENIED_AFTER)
-            denied = PullDenied(self.host.name, image, denial.why)
+            times = (DENIAL_DELAY, DENIAL_DELAY)
+            denied = PullDenied(self.host.name, image, denial.reason)
             cause = self.host.trace.record(denied, self.env.now, denial.cause or cause)
         elif reachable:
-            self._note("pull", task)
-        delay = times[0] + self.registry.slower(self.host.name)
+            self._note_action("pull", task)
+        delay = times[0] + self.registry.draw_extra_delay(self.host.name)
         if times[0] != times[1]:
             delay += rng.stream(self.host.seed, "pull", self.host.name, image).randint(*times) - times[0]
         timeout = simpy.Timeout(self.env, delay, (image, pull, cause))
-        timeout.callbacks.append(self._pulled)
+        timeout.callbacks.append(self._on_pulled)
         return pull
 
-    def _pulled(self, event: Any) -> None:
+    def _on_pulled(self, event: Any) -> None:
         pull: Pull
         image, pull, cause = event.value
         if self._pulling.get(image) is not pull:
             return  # the pull was cancelled, or the host went down and will start a new one
         del self._pulling[image]
-        missing = pull.fails and kept_as(image) not in self.images
-        failure = Failure(ContainerError(f"No such image: {image}")) if missing else None
+        missing = pull.fails and stored_name(image) not in self.images
+        failure = EffectFailure(ContainerError(f"No such image: {image}")) if missing else None
         if not pull.fails:
-            self.keep(image, pull.digest)
+            self.store_image(image, pull.digest)
             version = f"{image}@{pull.digest}" if pull.digest and "@" not in image else image
             cause = self.host.trace.record(ImagePulled(self.host.name, version), self.env.now, cause)
         for waiters in pull.waiting.values():
             for task, done, waiter_cause in waiters:
                 fire(done, failure or self._create(task), cause or waiter_cause)
 
-    def _give_up_pull(self, task: Task) -> None:
+    def _cancel_pull(self, task: Task) -> None:
         """Stop waiting for an image, and cancel a pull without waiters (controller.go `Shutdown`, `cancelPull`)."""
         image = task.spec.container.image
         pull = self._pulling.get(image)
         if pull is None or task.id not in pull.waiting:
             return
         for _, done, _ in pull.waiting.pop(task.id):
-            done.succeed(Failure(ContainerError("context canceled")))  # not `fire`: this agent is still running
+            done.succeed(EffectFailure(ContainerError("context canceled")))  # not `fire`: this agent is still running
         if not pull.waiting:
             del self._pulling[image]
 
@@ -269,44 +271,44 @@ class Engine:
         done = simpy.Event(self.env)
         container = self.containers.get(task.id)
         if container is None:
-            return done.succeed(_no_container(task))
+            return done.succeed(_no_such_container(task))
         if container.started_at is not None:
             return done.succeed(STARTED_BEFORE)
-        delay = self.draw("start", task, task.spec.container.behaviour.start)
-        timeout = simpy.Timeout(self.env, delay, (container, done, self._life, driver.out.cause))
-        timeout.callbacks.append(self._started)
+        delay = self.draw_duration("start", task, task.spec.container.behaviour.start)
+        timeout = simpy.Timeout(self.env, delay, (container, done, self._incarnation, driver.out.cause))
+        timeout.callbacks.append(self._on_started)
         return done
 
-    def _started(self, event: Any) -> None:
+    def _on_started(self, event: Any) -> None:
         container: Container
         container, done, incarnation, cause = event.value
-        if incarnation == self._life and container.deleted:
-            fire(done, _no_container(container.spec), cause)
-        if incarnation != self._life or self.containers.get(container.task) is not container:
+        if incarnation == self._incarnation and container.deleted:
+            fire(done, _no_such_container(container.spec), cause)
+        if incarnation != self._incarnation or self.containers.get(container.task) is not container:
             return
         if container.stopping:  # stopped before it could start
-            fire(done, Failure(ContainerError("container was stopped before it started")), cause)
+            fire(done, EffectFailure(ContainerError("container was stopped before it started")), cause)
             return
         if container.started_at is not None:  # a duplicate Start command
             fire(done, None, cause)
             return
         if container.spec.spec.container.behaviour.fail == "start":
-            text = START_FAILED.format(command=_command(container.spec))
-            fire(done, Failure(ContainerError(text)), cause)
+            text = START_FAILED.format(command=_executable(container.spec))
+            fire(done, EffectFailure(ContainerError(text)), cause)
             return
         if self.storage_outages and (text := self._mount_error(container.spec)):
-            fire(done, Failure(ContainerError(f"starting container failed: {text}")), cause)
+            fire(done, EffectFailure(ContainerError(f"starting container failed: {text}")), cause)
             return
-        container.started_at, container.life = self.env.now, self._life
+        container.started_at, container.incarnation = self.env.now, self._incarnation
         behaviour = container.spec.spec.container.behaviour
         if health_check(container.spec.spec.container) is not None:
-            self._tell_health(container, cause)
-            container.able = self.draw("health", container.spec, behaviour.health or behaviour.listen)
-        self._tell_data(container, cause)
+            self._record_health(container, cause)
+            container.healthy_after = self.draw_duration("health", container.spec, behaviour.health or behaviour.listen)
+        self._record_mounts(container, cause)
         if container.version:
             tag_event = TagFollowed(self.host.name, container.task, container.name, container.version)
             self.record(tag_event, cause)
-        boot_time = self.draw("listen", container.spec, container.spec.spec.container.behaviour.listen)
+        boot_time = self.draw_duration("listen", container.spec, container.spec.spec.container.behaviour.listen)
         if boot_time:
             boot_event = ContainerBoots(self.host.name, container.task, container.name, boot_time)
             self.record(boot_event, cause)
@@ -315,15 +317,15 @@ class Engine:
         start_event = ContainerStarted(self.host.name, container.task, container.name, container.service)
         seq = container.start_event = self.record(start_event, cause)
         self.observer("start", container)
-        self.memory.started(container, seq)
+        self.memory.on_start(container, seq)
         if behaviour.run is not None:
-            delay = self.draw("run", container.spec, behaviour.run)
+            delay = self.draw_duration("run", container.spec, behaviour.run)
             timeout = simpy.Timeout(self.env, delay, (container, behaviour.exit, seq))
-            timeout.callbacks.append(self._ran_out)
+            timeout.callbacks.append(self._on_run_time_over)
         self._probe(container, seq)
         fire(done, None, seq)
 
-    def _tell_data(self, container: Container, cause: int) -> None:
+    def _record_mounts(self, container: Container, cause: int) -> None:
         spec = container.spec.spec.container
         sources = tuple(m.local_data for m in spec.mounts if m.local_data and not spec.behaviour.is_shared(m.source))
         if sources:
@@ -333,27 +335,27 @@ class Engine:
     def _probe(self, container: Container, cause: int) -> None:
         check = health_check(container.spec.spec.container)
         if check is not None:
-            verdict = first_verdict(check, container.able)
+            verdict = first_verdict(check, container.healthy_after)
             timeout = simpy.Timeout(self.env, verdict.after, (container, verdict.health, cause))
-            timeout.callbacks.append(self._judged)
+            timeout.callbacks.append(self._on_probe_result)
 
-    def _judged(self, event: Any) -> None:
+    def _on_probe_result(self, event: Any) -> None:
         container: Container
         container, health, cause = event.value
-        if self.probes(container) and container.program is None:
+        if self.is_probing(container) and container.program is None:
             self.set_health(container, health, cause)
 
-    def probes(self, container: Container) -> bool:
+    def is_probing(self, container: Container) -> bool:
         """Return whether the container's health is still checked.
 
         Checks end with the engine process that started it.
         """
-        return container.running and container.life == self._life
+        return container.running and container.incarnation == self._incarnation
 
     def set_health(self, container: Container, health: Health, cause: int) -> None:
         container.health = health
         self.observer(f"health_status: {health.value}", container)
-        self._tell_watchers(container, self._tell_health(container, cause))
+        self._notify_watchers(container, self._record_health(container, cause))
 
     def program(self, task_id: str) -> Program:
         """Return the `Program` of a running container, through which it can be made to fail."""
@@ -362,13 +364,13 @@ class Engine:
         container.program = program
         return program
 
-    def _tell_health(self, container: Container, cause: int) -> int:
+    def _record_health(self, container: Container, cause: int) -> int:
         event = ContainerHealthChanged(
             self.host.name, container.task, container.name, container.service, container.health.value
         )
         return self.record(event, cause)
 
-    def _tell_watchers(self, container: Container, cause: int) -> None:
+    def _notify_watchers(self, container: Container, cause: int) -> None:
         watchers, container.watchers = container.watchers, []
         health = container.health if container.running else None
         for done in watchers:
@@ -384,35 +386,35 @@ class Engine:
         container.watchers.append(done)
         return done
 
-    def _ran_out(self, event: Any) -> None:
+    def _on_run_time_over(self, event: Any) -> None:
         container, code, cause = event.value
         if container.running:
-            self._note("exit", container.spec)
+            self._note_action("exit", container.spec)
             self.end(container, code, "exited", cause)
 
     def _wait(self, driver: Driver, command: Wait) -> simpy.Event:
         done = simpy.Event(self.env)
         container = self.containers.get(command.task.id)
         if container is None:
-            return done.succeed(_no_container(command.task))
+            return done.succeed(_no_such_container(command.task))
         if container.exit_code is not None:
             return done.succeed(container.exit_code)
-        self._tell_end(container, done)
+        self._notify_on_exit(container, done)
         return done
 
     def _stop(self, driver: Driver, command: Stop) -> simpy.Event:
         done = simpy.Event(self.env)
-        self._give_up_pull(command.task)
+        self._cancel_pull(command.task)
         container = self.containers.get(command.task.id)
         if container is None or not container.running:
             if container is not None:
                 container.stopping = True
             return done.succeed(container.exit_code if container else None)
-        self.signal(container, driver.out.cause)
-        self._tell_end(container, done)
+        self.stop_gracefully(container, driver.out.cause)
+        self._notify_on_exit(container, done)
         return done
 
-    def signal(self, container: Container, cause: int, grace: Micros | None = None) -> None:
+    def stop_gracefully(self, container: Container, cause: int, grace: Micros | None = None) -> None:
         """Send SIGTERM, and then SIGKILL after the grace period if this engine process is still running."""
         if container.stopping:
             return
@@ -423,24 +425,27 @@ class Engine:
         code = behaviour.stop_exit
         if behaviour.on_stop == "complete" and not container.adopted:
             code = 0
-        delay, grace = self.draw("stop", task, behaviour.stop), _grace(task) if grace is None else grace
+        delay, grace = (
+            self.draw_duration("stop", task, behaviour.stop),
+            _stop_grace_period(task) if grace is None else grace,
+        )
         self._end_after(delay, container, code, None, cause)
         if delay > grace:
-            self._end_after(grace, container, KILLED, self._life, cause)
+            self._end_after(grace, container, EXIT_KILLED, self._incarnation, cause)
 
     def _end_after(self, delay: Micros, container: Container, code: int, incarnation: int | None, cause: int) -> None:
         timeout = simpy.Timeout(self.env, delay, (container, code, incarnation, cause))
-        timeout.callbacks.append(self._stopped)
+        timeout.callbacks.append(self._on_stopped)
 
-    def _tell_end(self, container: Container, done: simpy.Event) -> None:
+    def _notify_on_exit(self, container: Container, done: simpy.Event) -> None:
         """Fire `done` with the exit code when the container exits."""
         if container.ended is None:
             container.ended = simpy.Event(self.env)
         container.ended.callbacks.append(lambda e: fire(done, e.value, e.cause))
 
-    def _stopped(self, event: Any) -> None:
+    def _on_stopped(self, event: Any) -> None:
         container, code, incarnation, cause = event.value
-        if container.running and incarnation in (None, self._life):
+        if container.running and incarnation in (None, self._incarnation):
             self.end(container, code, "stopped", cause)
 
     def _remove(self, driver: Driver, command: Remove) -> simpy.Event:
@@ -452,14 +457,14 @@ class Engine:
         container = self.containers.pop(task_id, None)
         if container is not None:
             if container.running:
-                self.end(container, KILLED, "killed", cause)
+                self.end(container, EXIT_KILLED, "killed", cause)
             self.observer("destroy", container)
 
-    def _ask_storage(self, driver: Driver, command: Any) -> simpy.Event:
+    def _call_storage(self, driver: Driver, command: Any) -> simpy.Event:
         name = driver_of(command)
         if self.storage is None:
-            return simpy.Event(self.env).succeed(Failure(CsiError(f"plugin {name} not found")))
-        return self.storage.ask(driver, command, name)
+            return simpy.Event(self.env).succeed(EffectFailure(CsiError(f"plugin {name} not found")))
+        return self.storage.call(driver, command, name)
 
     # -- exits, faults and restarts --
     def end(self, container: Container, code: int, reason: str, cause: int) -> None:
@@ -467,14 +472,14 @@ class Engine:
         if container.out_of_memory:
             self.observer("oom", container)
         self.observer("die", container)
-        self.memory.ended(container)
+        self.memory.on_exit(container)
         event = ContainerExited(self.host.name, container.task, container.name, container.service, code, reason)
         seq = self.record(event, cause)
-        self._tell_watchers(container, seq)
+        self._notify_watchers(container, seq)
         if container.ended is not None:
             fire(container.ended, code, seq)
 
-    def kill(self, task_id: str, code: int = KILLED, cause: int = 0) -> None:
+    def kill(self, task_id: str, code: int = EXIT_KILLED, cause: int = 0) -> None:
         """Kill a container's process, as the `kill` fault does."""
         container = self.containers[task_id]
         assert container.running, f"{container.name} does not run on {self.host.name}"
@@ -487,12 +492,12 @@ class Engine:
         for container in containers.values():
             container.ended = None
             if container.running:
-                self.end(container, KILLED, "killed", cause)
+                self.end(container, EXIT_KILLED, "killed", cause)
             self.observer("destroy", container)
 
-    def _ended(self, crash_kind: str, cause: int) -> None:
+    def _on_engine_end(self, crash_kind: str, cause: int) -> None:
         """Handle the end of the engine process."""
-        self._life += 1
+        self._incarnation += 1
         self._pulling.clear()
         for container in list(self.containers.values()):
             container.ended = None
@@ -500,7 +505,7 @@ class Engine:
             container.stopping = False
             container.adopted = True
             if container.running and crash_kind == "power":
-                self.end(container, FOUND_DEAD, "crash", cause)
+                self.end(container, EXIT_FOUND_DEAD, "crash", cause)
             elif crash_kind == "stopped":
                 self._stop_and_remove(container, cause)
 
@@ -511,7 +516,7 @@ class Engine:
         if not container.running:
             remove(None)
             return
-        self.signal(container, cause)
+        self.stop_gracefully(container, cause)
         container.ended = simpy.Event(self.env)
         container.ended.callbacks.append(remove)
 
@@ -523,23 +528,23 @@ class Engine:
         containers = [c for c in self.running() if c.spec.spec.container.behaviour.on_stop != "complete"]
         ends = [simpy.Event(self.env) for _ in containers]
         for container, end in zip(containers, ends, strict=True):
-            self._tell_end(container, end)
-            self.signal(container, cause)
+            self._notify_on_exit(container, end)
+            self.stop_gracefully(container, cause)
         return simpy.AllOf(self.env, ends) if ends else None
 
 
-def _grace(task: Task) -> Micros:
+def _stop_grace_period(task: Task) -> Micros:
     """Return the time from SIGTERM to SIGKILL, in whole seconds (moby executor/container/adapter.go `shutdown`)."""
     period = task.spec.container.stop_grace_period
     return STOP_GRACE if period is None else period // SECOND * SECOND
 
 
-def _no_container(task: Task) -> Failure:
+def _no_such_container(task: Task) -> EffectFailure:
     """Return the error for a missing container, named as in executor/container/container.go `name`."""
-    return Failure(ContainerError(f"No such container: {task.name}.{task.id}"))
+    return EffectFailure(ContainerError(f"No such container: {task.name}.{task.id}"))
 
 
-def _command(task: Task) -> str:
+def _executable(task: Task) -> str:
     """Return the container's executable. If the spec has no command, guess it from the image's name."""
     container = task.spec.container
     argv = (*container.command, *container.args)

@@ -13,12 +13,12 @@ from ..api.values import Micros
 PORT_CONTROL, PORT_GOSSIP, PORT_DATA = 2377, 7946, 4789
 
 # A lost segment is sent again after the retransmission timeout, which doubles (RFC 6298; Linux's minimum).
-RETRANSMIT: Micros = 200_000
-RETRANSMITS = 6
+RETRANSMIT_TIMEOUT: Micros = 200_000
+MAX_RETRANSMITS = 6
 #: TCP closes a connection after retransmitting for this long (tcp_retries2).
-GIVE_UP: Micros = 924_600_000
+TCP_GIVE_UP_TIMEOUT: Micros = 924_600_000
 #: The times at which an unacknowledged segment is retransmitted, counted from its first transmission.
-RESEND_TIMES = tuple(RETRANSMIT * 2**doublings for doublings in range(10))
+RESEND_TIMES = tuple(RETRANSMIT_TIMEOUT * 2**doublings for doublings in range(10))
 #: The times at which a SYN is sent: every second at first (tcp_syn_linear_timeouts), then with a doubling timeout.
 SYN_TIMES = tuple(seconds * 1_000_000 for seconds in (0, 1, 2, 3, 4, 5, 7, 11, 19))
 
@@ -26,7 +26,7 @@ SYN_TIMES = tuple(seconds * 1_000_000 for seconds in (0, 1, 2, 3, 4, 5, 7, 11, 1
 # (transport/peer.go, 2 s). A call to a manager waits until its own deadline instead.
 STALL_LIMIT: Micros = 2_000_000
 # A message that a manager pushes to an agent's session has no deadline, so it waits until TCP gives up.
-PUSH_LIMIT: Micros = GIVE_UP
+PUSH_LIMIT: Micros = TCP_GIVE_UP_TIMEOUT
 
 
 class Normal(NamedTuple):
@@ -45,7 +45,7 @@ class Normal(NamedTuple):
 Latency = tuple[Micros, Micros] | Normal  # a uniform range of whole microseconds, or a normal distribution
 
 
-class Way(NamedTuple):
+class LinkOverride(NamedTuple):
     """The latency and loss of the links between two sets of hosts. A setting of None keeps the default."""
 
     nodes: frozenset[str]
@@ -55,28 +55,28 @@ class Way(NamedTuple):
     latency: Latency | None = None
     loss: float | None = None
 
-    def concerns(self, src: str, dst: str) -> bool:
-        inward = self.direction != "out" and dst in self.nodes and self._other(src)
-        return inward or (self.direction != "in" and src in self.nodes and self._other(dst))
+    def applies_to(self, src: str, dst: str) -> bool:
+        inward = self.direction != "out" and dst in self.nodes and self._is_peer(src)
+        return inward or (self.direction != "in" and src in self.nodes and self._is_peer(dst))
 
-    def _other(self, name: str) -> bool:
+    def _is_peer(self, name: str) -> bool:
         return name not in self.nodes if self.peers is None else name in self.peers
 
 
-class Link:
+class NetworkLink:
     """The path from `src` to one port of `dst`. `latency` is the one-way time of a packet.
 
     Losses use a separate random stream, so that they do not change latencies. `make_loss_rng` creates it on first use.
     """
 
     __slots__ = (
-        "_dice",
-        "_make_dice",
+        "_loss_rng",
+        "_make_loss_rng",
         "blocked",
         "dst",
-        "high",
+        "latency_min",
+        "latency_span",
         "loss",
-        "low",
         "normal",
         "port",
         "pushed",
@@ -100,23 +100,23 @@ class Link:
         self.dst = dst
         self.port = port
         self.rng = rng
-        self._make_dice = make_loss_rng
-        self._dice: Random | None = None
+        self._make_loss_rng = make_loss_rng
+        self._loss_rng: Random | None = None
         self.normal = latency if type(latency) is Normal else None
-        self.low = latency[0]
-        self.high = latency[1] - latency[0] + 1
+        self.latency_min = latency[0]
+        self.latency_span = latency[1] - latency[0] + 1
         self.loss = loss
         self.stream_free_at = 0  # no later message of a stream arrives before this
         self.blocked = False  # a fault's rule dropped the last packet
         self.stalled: deque[tuple[Micros, Any]] = deque()  # stream messages waiting for the link to unblock
         self.pushed: deque[tuple[Micros, Any]] = deque()  # the same, for messages of agents' sessions
 
-    def draw(self) -> Micros:
+    def draw_latency(self) -> Micros:
         if self.normal is not None:
             return self.normal.draw(self.rng)
-        return self.low + int(self.rng.random() * self.high)
+        return self.latency_min + int(self.rng.random() * self.latency_span)
 
-    def in_order(self, now: Micros, delay: Micros) -> Micros:
+    def ordered_delay(self, now: Micros, delay: Micros) -> Micros:
         """Return `delay`, increased if necessary so that the message does not overtake an earlier one."""
         at = now + delay
         if at < self.stream_free_at:
@@ -127,14 +127,14 @@ class Link:
     # -- loss --
     def passes(self, loss: float) -> bool:
         """Decide at random whether one packet gets through."""
-        if self._dice is None:
-            self._dice = self._make_dice()
-        return self._dice.random() >= loss
+        if self._loss_rng is None:
+            self._loss_rng = self._make_loss_rng()
+        return self._loss_rng.random() >= loss
 
-    def resends(self, loss: float) -> Micros:
+    def draw_retransmit_delay(self, loss: float) -> Micros:
         """Draw the extra time that a stream message spends on retransmissions at the given loss rate."""
-        extra, timeout = 0, RETRANSMIT
-        for _ in range(RETRANSMITS):
+        extra, timeout = 0, RETRANSMIT_TIMEOUT
+        for _ in range(MAX_RETRANSMITS):
             if self.passes(loss):
                 break
             extra += timeout
@@ -159,7 +159,7 @@ class Link:
                 (waiting if blocked(entry[1]) else released).append(entry)
         return [message for _, message in sorted(released, key=lambda entry: entry[0])]
 
-    def hang_up(self) -> None:
+    def close_connections(self) -> None:
         """The connections are gone, with all that would have been sent again."""
         self.pushed.clear()
         self.stalled.clear()

@@ -23,17 +23,19 @@ class Memory:
         self._shortages: dict[int, int] = {}  # the seq of each `memory` fault -> the bytes that it leaves
         self.killed_by: dict[int, None] = {}  # the seq of each `memory` fault that has killed a container
         self._used = 0  # by the running containers
-        self._in_use = False  # a container has declared its use; until then only reservations count, and they fit
+        self._has_declared_usage = (
+            False  # a container has declared its use; until then only reservations count, and they fit
+        )
 
-    def started(self, container: Container, seq: int) -> None:
+    def on_start(self, container: Container, seq: int) -> None:
         """Allocate the container's memory, right after its start has been reported."""
-        self._used += _uses(container)
-        self._in_use = self._in_use or bool(container.spec.spec.container.behaviour.memory)
-        if self._in_use or self._shortages:
+        self._used += _usage(container)
+        self._has_declared_usage = self._has_declared_usage or bool(container.spec.spec.container.behaviour.memory)
+        if self._has_declared_usage or self._shortages:
             self.engine.host.env.timeout(0).callbacks.append(lambda _: self._allocate(container, seq))
 
-    def ended(self, container: Container) -> None:
-        self._used -= _uses(container)
+    def on_exit(self, container: Container) -> None:
+        self._used -= _usage(container)
 
     def leak(self, container: Container, cause: int) -> None:
         """Kill a container that grows until it reaches its limit or fills the host."""
@@ -53,7 +55,7 @@ class Memory:
         return min([self.total, *self._shortages.values()])
 
     def _allocate(self, container: Container, cause: int) -> None:
-        if container.running and 0 < _limit(container) < _uses(container):
+        if container.running and 0 < _limit(container) < _usage(container):
             self._kill(container, "limit", _limit(container), cause)
         self._reclaim(max(self._shortages, default=cause))
 
@@ -69,7 +71,7 @@ class Memory:
     def _score(self, container: Container) -> int:
         """Rank a container as Linux's `oom_badness` does. `oom_score_adj` is in thousandths of the host's memory."""
         adjustment = int(container.spec.spec.container.options.get("oom_score_adj", 0))
-        return _uses(container) + adjustment * self.total // 1000
+        return _usage(container) + adjustment * self.total // 1000
 
     def _kill(self, container: Container, scope: str, size: int, cause: int) -> None:
         if scope == "node":
@@ -83,6 +85,6 @@ def _limit(container: Container) -> int:
     return (container.spec.spec.resources or _UNSET).limits.memory_bytes
 
 
-def _uses(container: Container) -> int:
+def _usage(container: Container) -> int:
     spec = container.spec.spec
     return spec.container.behaviour.memory or (spec.resources or _UNSET).reservations.memory_bytes

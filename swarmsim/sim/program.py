@@ -29,7 +29,7 @@ class Program:
         self._cause = 0  # the event of its last recovery
         self._probing = False
         check = health_check(container.spec.spec.container)
-        self._probes = None if check is None else HealthProbes.at_age(check, container.able, self._age)
+        self._probes = None if check is None else HealthProbes.at_age(check, container.healthy_after, self._age)
         if container.health is Health.STARTING:
             self._schedule_probe()
 
@@ -50,7 +50,7 @@ class Program:
             reaction = FAIL
         within = 0
         if reaction == EXIT:
-            within = self.engine.draw("needs", container.spec, self.behaviour.needs_timeout)
+            within = self.engine.draw_duration("needs", container.spec, self.behaviour.needs_timeout)
         elif reaction == UNHEALTHY and self._probes is not None:
             within = self._probes.max_detection_time
         event = ContainerFailing(
@@ -80,7 +80,7 @@ class Program:
 
     # -- health probes: simulated one by one, but only while their result is in doubt --
     def _schedule_probe(self) -> None:
-        if self._probes is not None and not self._probing and self.engine.probes(self.container):
+        if self._probes is not None and not self._probing and self.engine.is_probing(self.container):
             self._probing = True
             self.env.timeout(self._probes.next_after(self._age) - self._age).callbacks.append(self._probe)
 
@@ -88,10 +88,10 @@ class Program:
         container, probes = self.container, self._probes
         assert probes is not None
         self._probing = False
-        if not self.engine.probes(container) or container.health is Health.UNHEALTHY:
+        if not self.engine.is_probing(container) or container.health is Health.UNHEALTHY:
             return
         problem = next((seq for reaction, seq in self._problems.values() if reaction != FAIL), 0)
-        passed = not problem and self._age >= container.able
+        passed = not problem and self._age >= container.healthy_after
         health = probes.record(self._age, passed)
         if health is not container.health:
             self.engine.set_health(container, health, problem or self._cause or container.start_event)

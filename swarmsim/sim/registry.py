@@ -23,36 +23,36 @@ Images = Mapping[str, tuple[Platform, ...] | None]
 
 
 #: An engine gives up on an unreachable registry after this long (moby registry/auth.go `PingV2Registry`).
-PATIENCE: Micros = 15_000_000
+REGISTRY_TIMEOUT: Micros = 15_000_000
 #: The time that a denied pull takes.
-DENIED_AFTER: Micros = 500_000
+DENIAL_DELAY: Micros = 500_000
 
 
 @dataclass(eq=False)
-class Trouble:
+class PullFault:
     """An active fault that slows the pulls of `nodes` by `by`, or makes the registry unreachable if `by` is None."""
 
     nodes: frozenset[str]
     by: Times | None
-    dice: Random
-    hits: int = 0  # the number of requests affected
+    rng: Random
+    effect_count: int = 0  # the number of requests affected
 
 
 @dataclass(eq=False)
-class Expiry:
+class CredentialExpiry:
     """An active fault that denies the pulls of `nodes` if the service's credentials were sent before `at`."""
 
     nodes: frozenset[str]
     at: Micros
     #: The seq of the fault's event.
     cause: int
-    hits: int = 0  # the number of requests affected
+    effect_count: int = 0  # the number of requests affected
 
 
 class Denial(NamedTuple):
     """The reason why a pull is denied, and the seq of the event that caused it, or 0."""
 
-    why: str
+    reason: str
     cause: int = 0
 
 
@@ -63,18 +63,18 @@ class Registry:
         self.images = dict(images or {})
         self.digests = digests
         self.private = tuple(private)
-        self.troubles: list[Trouble] = []
-        self.expiries: list[Expiry] = []
-        self._pushed: Counter[str] = Counter()
-        self._copied: dict[str, str] = {}  # the digests of tags that a host has pushed
+        self.faults: list[PullFault] = []
+        self.expiries: list[CredentialExpiry] = []
+        self._push_counts: Counter[str] = Counter()
+        self._pushed_digests: dict[str, str] = {}  # the digests of tags that a host has pushed
 
     def has(self, image: str) -> bool:
-        return self._known(image) is not None
+        return self._lookup(image) is not None
 
     def platforms(self, image: str) -> tuple[Platform, ...]:
-        return self._known(image) or ()
+        return self._lookup(image) or ()
 
-    def _known(self, image: str) -> tuple[Platform, ...] | None:
+    def _lookup(self, image: str) -> tuple[Platform, ...] | None:
         """Look up an image's platforms. A name with a digest falls back to the entry for the name without it."""
         return self.images.get(image, self.images.get(image.partition("@")[0], ()))
 
@@ -85,24 +85,24 @@ class Registry:
             return ""
         return (
             explicit_digest
-            or self._copied.get(name)
-            or f"sha256:{sha256(f'{name} {self._pushed[name]}'.encode()).hexdigest()}"
+            or self._pushed_digests.get(name)
+            or f"sha256:{sha256(f'{name} {self._push_counts[name]}'.encode()).hexdigest()}"
         )
 
     def push(self, image: str, platforms: tuple[Platform, ...] = (), digest: str = "") -> str:
         """Point the name at `digest` or at a new version, and return its digest. Platforms are kept by default."""
-        self._copied[image] = digest
-        self._pushed[image] += 1
+        self._pushed_digests[image] = digest
+        self._push_counts[image] += 1
         self.images[image] = platforms or self.platforms(image)
         return self.digest(image)
 
-    def reaches(self, node: str) -> bool:
-        blocking = [fault for fault in self.troubles if node in fault.nodes and fault.by is None]
+    def is_reachable_from(self, node: str) -> bool:
+        blocking = [fault for fault in self.faults if node in fault.nodes and fault.by is None]
         for fault in blocking:
-            fault.hits += 1
+            fault.effect_count += 1
         return not blocking
 
-    def denies(self, node: str, image: str, credentials: Micros | None) -> Denial | None:
+    def denial(self, node: str, image: str, credentials: Micros | None) -> Denial | None:
         """Return the reason to deny a pull, or None. `credentials` is the time at which they were sent.
 
         If no image is declared private, credentials expire for all images.
@@ -112,17 +112,17 @@ class Registry:
             return Denial("no credentials")
         for expiry in self.expiries if private or not self.private else ():
             if node in expiry.nodes and (credentials is None or credentials <= expiry.at):
-                expiry.hits += 1
+                expiry.effect_count += 1
                 return Denial("expired credentials", expiry.cause)
         return None
 
-    def slower(self, node: str) -> Micros:
+    def draw_extra_delay(self, node: str) -> Micros:
         """Draw the extra time that faults add to a pull that this node starts now."""
         extra = 0
-        for fault in self.troubles:
+        for fault in self.faults:
             if fault.by and node in fault.nodes:
-                fault.hits += 1
-                extra += fault.dice.randint(*fault.by)
+                fault.effect_count += 1
+                extra += fault.rng.randint(*fault.by)
         return extra
 
 
@@ -137,7 +137,7 @@ def is_within(image: str, prefix: str) -> bool:
     return prefix in (image.partition("@")[0], repository(image)) or image.startswith(f"{prefix}/")
 
 
-def kept_as(image: str) -> str:
+def stored_name(image: str) -> str:
     """Return the name under which an engine stores an image. A digest replaces the tag, as in `docker images`."""
     _, at, digest = image.partition("@")
     return f"{repository(image)}@{digest}" if at else image

@@ -27,14 +27,14 @@ from ..api.objects import VolumeInfo
 from ..api.specs import Times, Topology
 from . import rng
 from .clock import fire
-from .driver import Driver, Failure
+from .driver import Driver, EffectFailure
 
 COMMANDS = (MakeVolume, DestroyVolume, ControllerPublish, ControllerUnpublish, NodePublish, NodeUnpublish)
-TOO_LATE = "rpc error: code = DeadlineExceeded desc = context deadline exceeded"
+DEADLINE_EXCEEDED = "rpc error: code = DeadlineExceeded desc = context deadline exceeded"
 
 
 @dataclass
-class Storage:
+class CsiBackend:
     """The volumes of one CSI plugin, and the nodes on which they are published and mounted."""
 
     driver: str
@@ -43,32 +43,38 @@ class Storage:
     accessible: Mapping[str, tuple[Topology, ...]] = field(default_factory=dict)
     #: Type of call that fails -> its error text.
     broken: dict[type, str] = field(default_factory=dict)
-    made: dict[str, VolumeInfo] = field(default_factory=dict)  # by the volume's name
+    volumes: dict[str, VolumeInfo] = field(default_factory=dict)  # by the volume's name
     published: dict[tuple[str, str], None] = field(default_factory=dict)  # (volume, the driver's id of a node)
     mounted: dict[tuple[str, str], None] = field(default_factory=dict)  # (volume, host)
 
-    def ask(self, driver: Driver, command: Any, name: str) -> simpy.Event:
+    def call(self, driver: Driver, command: Any, name: str) -> simpy.Event:
         """Handle a call after a random latency. It fails immediately if `name` is another plugin."""
         env, host = driver.host.env, driver.host
         done = simpy.Event(env)
         if name != self.driver:
-            return done.succeed(Failure(CsiError(f"plugin {name} not found")))
+            return done.succeed(EffectFailure(CsiError(f"plugin {name} not found")))
         delay = rng.stream(host.seed, "storage", host.name, type(command).__name__, str(env.now)).randint(*self.latency)
         timeout = simpy.Timeout(env, min(delay, RPC_TIMEOUT))
         cause = driver.out.cause
 
         def answer(event: simpy.Event) -> None:
-            fire(done, Failure(CsiError(TOO_LATE)) if delay > RPC_TIMEOUT else self._do(command, host.name), cause)
+            fire(
+                done,
+                EffectFailure(CsiError(DEADLINE_EXCEEDED))
+                if delay > RPC_TIMEOUT
+                else self._execute(command, host.name),
+                cause,
+            )
 
         timeout.callbacks.append(answer)
         return done
 
-    def _do(self, command: Any, host: str) -> Any:
+    def _execute(self, command: Any, host: str) -> Any:
         kind = type(command)
         if kind in self.broken:
-            return Failure(CsiError(self.broken[kind]))
+            return EffectFailure(CsiError(self.broken[kind]))
         if kind is MakeVolume:
-            return self._make(command)
+            return self._create_volume(command)
         if kind is ControllerPublish:
             self.published[command.volume.info.volume_id, command.csi_node] = None
             return {}
@@ -79,18 +85,18 @@ class Storage:
         elif kind is ControllerUnpublish:
             self.published.pop((command.volume.info.volume_id, command.csi_node), None)
         else:
-            self.made.pop(command.volume.name, None)
+            self.volumes.pop(command.volume.name, None)
         return None
 
-    def _make(self, command: MakeVolume) -> VolumeInfo:
+    def _create_volume(self, command: MakeVolume) -> VolumeInfo:
         name = command.volume.name
-        if name not in self.made:
+        if name not in self.volumes:
             capacity = command.volume.spec.capacity_range
             size = capacity.required_bytes if capacity is not None else 0
             requirement = command.volume.spec.accessibility
             topologies = self.accessible.get(name, requirement.requisite if requirement is not None else ())
-            self.made[name] = VolumeInfo(f"{self.driver}/{name}", size, {}, topologies)
-        return self.made[name]
+            self.volumes[name] = VolumeInfo(f"{self.driver}/{name}", size, {}, topologies)
+        return self.volumes[name]
 
 
 def driver_of(command: Any) -> str:

@@ -60,7 +60,7 @@ def _end_after(events: int, simulation: Simulation) -> Generator[Any, Any, None]
     """End the run after this many events. Poll less often while little happens, to keep very long runs cheap."""
     env = simulation.cluster.env
     interval, previous_count = 1_000_000, 0
-    while (count := env.scheduled()) <= events:
+    while (count := env.count_scheduled()) <= events:
         interval = min(2 * interval, MAX_PAUSE) if count - previous_count < events // 100 else 1_000_000
         previous_count = count
         yield env.timeout(interval)

@@ -25,7 +25,7 @@ from ..report.summary import writers_said
 from ..runner.run import Result
 from ..scenario.failure_cases import LATE_CRASH, Group, kind_of
 from ..scenario.stacks import deadlocked
-from ..sim.engine import KILLED, STOP_GRACE
+from ..sim.engine import EXIT_KILLED, STOP_GRACE
 from ..trace.events import ContainerExited, ContainerFailing, RestartRefused
 from .facts import Facts
 from .groups import without_quorum
@@ -282,7 +282,7 @@ class _Diagnosis:
     def killed(self) -> Iterator[ServiceProblem]:
         """Yield the services whose containers were killed because they stop more slowly than their grace period."""
         exits = (recorded.event for recorded in self.history.trace.of(ContainerExited))
-        for name in dict.fromkeys(e.service for e in exits if e.why == "stopped" and e.code == KILLED):
+        for name in dict.fromkeys(e.service for e in exits if e.why == "stopped" and e.code == EXIT_KILLED):
             container = self.scenario.services[name].task.container if name in self.scenario.services else None
             grace = (
                 STOP_GRACE if container is None or container.stop_grace_period is None else container.stop_grace_period

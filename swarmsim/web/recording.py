@@ -148,7 +148,7 @@ class Recording:
         self._dispatcher_acted = True
 
     def _look_at_task(self, id: str) -> None:
-        task = self._cluster.chronicle.last_recorded(Task, id)
+        task = self._cluster.store_recorder.last_recorded(Task, id)
         addresses = [address for attachment in task.networks for address in attachment.addresses] if task else []
         if addresses:
             self._add("addresses", id, [address.partition("/")[0] for address in addresses])

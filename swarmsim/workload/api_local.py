@@ -8,7 +8,7 @@ from ..api.specs import DEFAULT_BEHAVIOUR
 from ..errors import EngineError
 from ..sim import rng
 from ..sim.container import Container
-from ..sim.registry import PATIENCE, kept_as, repository
+from ..sim.registry import REGISTRY_TIMEOUT, repository, stored_name
 from .api_filters import flag, invalid
 from .api_writes import Request, Summary, Write
 from .base import Asking
@@ -30,10 +30,10 @@ class LocalWrite(Write):
         """Ask the registry whether the client is denied access to the image."""
         daemon.check_up()
         env, registry = daemon.cluster.env, daemon.cluster.image_registry
-        if not registry.reaches(daemon.name):
-            yield env.timeout(PATIENCE)
+        if not registry.is_reachable_from(daemon.name):
+            yield env.timeout(REGISTRY_TIMEOUT)
             raise unreachable(image)
-        return registry.denies(daemon.name, image, env.now if self.request.with_registry_auth else None) is not None
+        return registry.denial(daemon.name, image, env.now if self.request.with_registry_auth else None) is not None
 
 
 def unreachable(image: str) -> EngineError:
@@ -65,13 +65,13 @@ class PullImage(LocalWrite):
         if not registry.has(image) or settings.get("fail") == "pull":
             raise EngineError(f"manifest for {image} not found: manifest unknown: manifest unknown", "NotFound")
         digest = registry.digest(image)
-        was_cached = (f"{repository(image)}@{digest}" if digest else kept_as(image)) in engine.images
+        was_cached = (f"{repository(image)}@{digest}" if digest else stored_name(image)) in engine.images
         if not was_cached:
             random_source = rng.stream(daemon.host.seed, "pull", daemon.name, image)
             pull_time = random_source.randint(*settings.get("pull", DEFAULT_BEHAVIOUR.pull))
-            yield daemon.cluster.env.timeout(pull_time + registry.slower(daemon.name))
+            yield daemon.cluster.env.timeout(pull_time + registry.draw_extra_delay(daemon.name))
             daemon.check_up()
-        engine.keep(image, digest)
+        engine.store_image(image, digest)
         return digest, was_cached
 
 
@@ -92,7 +92,7 @@ class PushImage(LocalWrite):
         if (yield from self.is_denied(daemon, image)):
             raise EngineError(DENIED, "PermissionDenied")
         digest = daemon.cluster.image_registry.push(image, digest=engine.tags.get(image, ""))
-        engine.keep(image, digest)
+        engine.store_image(image, digest)
         return digest
 
 
@@ -173,7 +173,7 @@ class KillContainer(ContainerWrite):
     def change(self, daemon: Daemon, container: Container) -> Asking:
         engine = daemon.node.engine
         if container.running and self.signal in (SIGINT, SIGQUIT, SIGTERM):
-            engine.signal(container, daemon.cause)
+            engine.stop_gracefully(container, daemon.cause)
         elif container.running:
             engine.observer(f"kill {self.signal}", container)
             if self.signal == SIGKILL:
@@ -196,7 +196,7 @@ class StopContainer(ContainerWrite):
 
     def change(self, daemon: Daemon, container: Container) -> Asking:
         if container.running:
-            daemon.node.engine.signal(container, daemon.cause, self.grace)
+            daemon.node.engine.stop_gracefully(container, daemon.cause, self.grace)
         while container.running:
             yield daemon.cluster.env.timeout(POLL)
             daemon.check_up()

@@ -48,7 +48,7 @@ def _ids_in(line: str, body: Any) -> dict[str, str]:
 def _current_names(daemon: Daemon, kind: str) -> dict[str, str]:
     """Return ID -> name for all existing objects of one kind. A container is named after its service."""
     store = daemon.cluster.store()
-    swarm = store.cluster or daemon.cluster.chronicle.swarm  # the store is closed while all managers are locked
+    swarm = store.cluster or daemon.cluster.store_recorder.swarm  # the store is closed while all managers are locked
     if kind == "container":
         containers = sorted(daemon.node.engine.containers.values(), key=lambda container: not container.running)
         return {dj.container_id(c.task): f"container {c.service}{'' if c.running else ' exited'}" for c in containers}

@@ -141,7 +141,7 @@ class JoinSwarm(Write):
         self.asked = dj.join_request_from_json(request.body)
 
     def summary(self, daemon: Daemon) -> Summary:
-        swarm = daemon.cluster.chronicle.swarm
+        swarm = daemon.cluster.store_recorder.swarm
         roles = {swarm.join_token_manager: "as manager", swarm.join_token_worker: "as worker"} if swarm else {}
         return Summary("join", daemon.name, roles.get(self.asked.token, "another token"), (daemon.name,))
 

@@ -244,8 +244,8 @@ def call(cluster: Cluster, context: Order, request: Any) -> Asking:
         check_pools(request.spec)
     if isinstance(request, CreateService | UpdateService) and request.spec is not None:
         for attachment in request.spec.task.networks:
-            yield from cluster.ask(context.via, GetNetwork(attachment.target), CLIENT_TIMEOUT, context.cause)
-    return (yield from cluster.ask(context.via, request, CLIENT_TIMEOUT, context.cause))
+            yield from cluster.send(context.via, GetNetwork(attachment.target), CLIENT_TIMEOUT, context.cause)
+    return (yield from cluster.send(context.via, request, CLIENT_TIMEOUT, context.cause))
 
 
 def find_files(cluster: Cluster, context: Order, spec: ServiceSpec, current: ServiceSpec | None = None) -> Asking:

@@ -24,7 +24,7 @@ from ..ca.tokens import FINGERPRINT_MISMATCH, parse_join_token
 from ..errors import LOCKED, NO_DAEMON, ApiError, ClientError, EngineError
 from ..machine import Micros
 from ..manager.proxy import LOST_QUORUM_TICKS, NO_LEADER
-from ..node import Join
+from ..node import JoinOptions
 from .base import CLIENT_TIMEOUT, Asking
 
 if TYPE_CHECKING:
@@ -87,7 +87,7 @@ class Daemon:
 
     @property
     def frozen(self) -> bool:
-        return self.host.tempo is not None and self.host.tempo.frozen
+        return self.host.throttle is not None and self.host.throttle.frozen
 
     @property
     def address(self) -> str:
@@ -123,7 +123,7 @@ class Daemon:
                 raise ApiError("Unknown", NO_LEADER)
             return None
         leader = Daemon(self.cluster, name)
-        reachable = name == self.name or self.cluster.network.open(self.name, name)
+        reachable = name == self.name or self.cluster.network.can_connect(self.name, name)
         serves = leader.is_manager and leader.node.raft is not None and leader.node.raft.leader_host() == name
         return View(leader) if reachable and serves and not leader.frozen else None
 
@@ -139,7 +139,7 @@ class Daemon:
     # -- writing --
     def ask(self, request: Any) -> Asking:
         """Send a request to the control API, through the network and Raft."""
-        return (yield from self.cluster.ask(self.name, request, CLIENT_TIMEOUT, self.cause))
+        return (yield from self.cluster.send(self.name, request, CLIENT_TIMEOUT, self.cause))
 
     # -- membership --
     def init(self, spec: ClusterSpec | None = None, advertise: str = "", listen: str = "") -> Asking:
@@ -154,13 +154,13 @@ class Daemon:
                 number = cluster.nodes[cluster.founder].swarm_number + 1
                 for node in cluster.nodes.values():
                     node.swarm_number = number
-                cause = cluster.follow_alone(self.name, cause)
+                cause = cluster.follow_new_cluster(self.name, cause)
             cluster.founder = self.name
             self.node.init(cause)
             yield from awaited(cluster, (self.name,), self.cause)
         finally:
-            if not cluster.begun.triggered:  # the scenario's services wait for this, even if init fails
-                cluster.begun.succeed()
+            if not cluster.initialized.triggered:  # the scenario's services wait for this, even if init fails
+                cluster.initialized.succeed()
 
     def force_new_cluster(self) -> Asking:
         if self.node.is_locked:
@@ -185,7 +185,7 @@ class Daemon:
             raise ApiError("Unavailable", f'connection error: desc = "transport: Error while dialing: {reason}"')
         self._advertise(advertise, listen)
         self.node.spec = self.cluster.spec.swarm
-        self.node.join(Join(token, manager, availability), self.cause)
+        self.node.join(JoinOptions(token, manager, availability), self.cause)
         try:
             yield from awaited(self.cluster, (self.name,), self.cause)
         except EngineError as error:
@@ -217,14 +217,14 @@ class Daemon:
             raise EngineError(LEAVE_LOCKED)
         if self.node.runs_manager and not force:
             raise EngineError((yield from self._why_not_leave()))
-        yield from self.cluster.take_out(self.name, self.cause)
+        yield from self.cluster.leave(self.name, self.cause)
 
     def _why_not_leave(self) -> Asking:
         """Return the error that a manager gives for `docker swarm leave` without `--force`."""
         if not self.is_manager:
             return A_MANAGER + NOT_ACTIVE + ONLY_WAY
         try:
-            managers = yield from self.cluster.ask(self.name, ListManagers(), STATS_TIMEOUT, self.cause)
+            managers = yield from self.cluster.send(self.name, ListManagers(), STATS_TIMEOUT, self.cause)
         except ApiError:
             return A_MANAGER + ONLY_WAY
         reachable = sum(active for _, active in managers)
@@ -308,7 +308,7 @@ class View:
 
 
 def awaited(cluster: Cluster, names: tuple[str, ...], cause: int, clears: bool = True) -> Asking:
-    """Wait until starting nodes are ready. With `reset_on_error`, a node that fails leaves (cluster.go `Join`)."""
+    """Wait until starting nodes are ready. With `reset_on_error`, a node that fails leaves (cluster.go `JoinOptions`)."""
     env = cluster.env
     limit = env.now + CLIENT_TIMEOUT
     first_error: ApiError | None = None
@@ -322,7 +322,7 @@ def awaited(cluster: Cluster, names: tuple[str, ...], cause: int, clears: bool =
                 if clears:
                     node.end_leaving(cause)
                 waiting.remove(name)
-            elif node.is_in:
+            elif node.has_joined:
                 waiting.remove(name)
         if waiting and env.now >= limit:
             raise EngineError(JOIN_TIMED_OUT)

@@ -39,7 +39,7 @@ class RaftStep(DirectStep):
     def ask(self, cluster: Cluster, context: Order) -> Asking:
         request = self.request(cluster, context)
         for name in context.targets:
-            answer = yield from cluster.ask(name, request, CLIENT_TIMEOUT, context.cause, machine="raft")
+            answer = yield from cluster.send(name, request, CLIENT_TIMEOUT, context.cause, machine="raft")
             text = self.said(answer)
             if text:
                 cluster.trace.record(
@@ -146,4 +146,4 @@ class SetTimer(RaftStep):
     def ask(self, cluster: Cluster, context: Order) -> Asking:
         for position, name in enumerate(context.targets):
             request = SetElectionTimer(self.left + position * self.apart)
-            yield from cluster.ask(name, request, CLIENT_TIMEOUT, context.cause, machine="raft")
+            yield from cluster.send(name, request, CLIENT_TIMEOUT, context.cause, machine="raft")

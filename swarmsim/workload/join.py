@@ -48,7 +48,7 @@ class Join(Step):
         remote = context.via or first_up(cluster)
         if not remote:
             raise EngineError("rpc error: code = Unavailable desc = connection error: no manager is up")
-        if cluster.chronicle.swarm is None and not self.token:
+        if cluster.store_recorder.swarm is None and not self.token:
             raise ClientError("there is no swarm yet, and so no token to join with")
         availability = Availability[self.availability.upper()] if "availability" in self.model_fields_set else None
         token = context.book.printed.get(self.token or "", self.token or "")

@@ -10,7 +10,7 @@ from ..api.image_names import normalize_reference
 from ..errors import EngineError
 from ..sim.container import Container
 from ..sim.engine import Engine
-from ..sim.registry import kept_as, repository
+from ..sim.registry import repository, stored_name
 from .api_filters import invalid
 
 
@@ -56,7 +56,7 @@ def image_of(container: Container) -> Image:
 
 def find_image(engine: Engine, text: str) -> Image:
     """Find an image by name, else by ID prefix."""
-    name, images = kept_as(image_name(text)), images_of(engine)
+    name, images = stored_name(image_name(text)), images_of(engine)
     matches = [image for image in images if name in image.names] or [image for image in images if image.has_id(text)]
     if len(matches) != 1:
         raise EngineError(f"No such image: {name}", "NotFound")
@@ -69,7 +69,7 @@ def names_to_remove(image: Image, text: str, force: bool, containers: list[Conta
     users.sort(key=lambda container: not container.running)
     user, short_id = container_id(users[0].task)[:12] if users else "", image.id[7:19]
     is_single = len(image.tags) <= 1 and len(set(map(repository, image.names))) == 1
-    name = kept_as(image_name(text))
+    name = stored_name(image_name(text))
     if name in image.names:
         if users and is_single and not force:
             reason = f"container {user} is using its referenced image {short_id}"

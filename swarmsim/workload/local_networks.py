@@ -31,7 +31,7 @@ def swarm_networks(daemon: Daemon, view: View | None) -> list[Network]:
     """Return the swarm's networks: all of them on a manager, and otherwise those that the node is attached to."""
     if view is not None:
         return [network for network in view.all("network") if not network.predefined]
-    identity, recorder = daemon.node.identity, daemon.cluster.chronicle
+    identity, recorder = daemon.node.identity, daemon.cluster.store_recorder
     if identity is None or recorder.swarm is None or recorder.swarm.id != identity.organisation:
         return []
     node = recorder.last_recorded(Node, identity.node_id)

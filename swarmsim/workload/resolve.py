@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from ..api.specs import Placement, Platform, ServiceSpec
 from ..api.values import Micros
-from ..sim.registry import PATIENCE
+from ..sim.registry import REGISTRY_TIMEOUT
 from ..trace.events import ClientSaid
 from .base import Asking, Order
 
@@ -32,12 +32,12 @@ def resolve(cluster: Cluster, context: Order, spec: ServiceSpec) -> Asking:
     registry, container = cluster.image_registry, spec.task.container
     if not registry.digests:
         return spec, ""
-    if not registry.reaches(context.via or cluster.first_manager()):
+    if not registry.is_reachable_from(context.via or cluster.first_manager()):
         import simpy  # imported late, because validating a file does not need it
 
-        yield simpy.Timeout(cluster.env, PATIENCE)
+        yield simpy.Timeout(cluster.env, REGISTRY_TIMEOUT)
         return spec, NO_DIGEST.format(image=container.image)
-    denied = registry.denies(context.via or cluster.first_manager(), container.image, container.credentials)
+    denied = registry.denial(context.via or cluster.first_manager(), container.image, container.credentials)
     digest = registry.digest(container.image) if container.behaviour.fail != "pull" and not denied else ""
     if not digest:
         return spec, NO_DIGEST.format(image=container.image)

@@ -222,7 +222,7 @@ def run(health: tuple[int, int], seconds: float, **settings: Any) -> Cluster:
 
     def client() -> Generator[Any, Any, None]:
         request = CreateService(ServiceSpec("web", TaskSpec(container, restart=restart), Replicated(1)))
-        yield from cluster.ask(None, request)
+        yield from cluster.send(None, request)
 
     cluster.env.process(client())
     cluster.run(int(seconds * SECOND))
@@ -262,9 +262,9 @@ def test_a_container_that_ignores_sigterm_is_killed_after_its_grace() -> None:
     spec = ServiceSpec("web", TaskSpec(container), Replicated(1))
 
     def client() -> Generator[Any, Any, None]:
-        yield from cluster.ask(None, CreateService(spec))
+        yield from cluster.send(None, CreateService(spec))
         yield cluster.env.timeout(5 * SECOND)
-        yield from cluster.ask(None, RemoveService("web"))
+        yield from cluster.send(None, RemoveService("web"))
 
     cluster.env.process(client())
     cluster.run(20 * SECOND)

@@ -22,7 +22,7 @@ from distributed import Client, LocalCluster
 from swarmsim import cli
 from swarmsim.batch.processes import on_dask, pool_of, processors
 from swarmsim.batch.time_limit import limited
-from swarmsim.components.modules import forget
+from swarmsim.components.modules import unload_user_modules
 from swarmsim.errors import SwarmsimError
 from swarmsim.explore.search import search
 
@@ -299,7 +299,7 @@ def test_a_sweep_gives_the_same_on_a_cluster_with_the_current_measure(folder: Pa
     asked += ["--measure", "starts,own_measure:value", "--csv"]
     for value in ("1", "result.seed"):
         (folder / "own_measure.py").write_text(f"def value(result): return {value}")
-        forget()
+        unload_user_modules()
         assert cli.main([*asked, "cluster.csv", "--dask", address]) == 0
 
     assert cli.main([*asked, "here.csv", "--jobs", "1"]) == 0

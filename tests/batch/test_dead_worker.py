@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from swarmsim import cli
-from swarmsim.components.modules import forget
+from swarmsim.components.modules import unload_user_modules
 from swarmsim.explore import matrix, run_grid
 from swarmsim.runner.live import Simulation
 
@@ -55,7 +55,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     Path("deadly").touch()
     Path("shop.yml").write_text("services: {web: {image: nginx, deploy: {replicas: 2}}}")
     yield
-    forget()
+    unload_user_modules()
 
 
 @pytest.mark.parametrize("command", ["test", "survive --failure gone:w1", "explore", "explore --matrix", "sweep"])

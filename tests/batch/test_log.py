@@ -14,7 +14,7 @@ import pytest
 import swarmsim
 from swarmsim import cli
 from swarmsim.components import BinPack
-from swarmsim.components.modules import forget
+from swarmsim.components.modules import unload_user_modules
 from swarmsim.errors import SwarmsimError
 from swarmsim.explore.search import GeneratedRun, open_log
 from swarmsim.scenario.run_spec import RunSpec
@@ -58,12 +58,12 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     for name, text in FILES.items():
         Path(name).write_text(text)
     yield
-    forget()
+    unload_user_modules()
 
 
 def saved(*seeds: int) -> list[int]:
     """Save these seeds as a new command would; returns the seeds that the log had."""
-    forget()
+    unload_user_modules()
     log = open_log("log", swarmsim.load("small.yaml"))
     known = [seed for seed in range(10) if log.get(seed)]
     list(log.keep(GeneratedRun(RunSpec("small.yaml"), seed) for seed in seeds))

@@ -31,7 +31,7 @@ def idle_hour(probes: str) -> Callable[[], int]:
     def run() -> int:
         cluster = Cluster(describe(3, 5, probes=probes), 1)
         cluster.run(3_600_000_000)
-        return cluster.env.scheduled()
+        return cluster.env.count_scheduled()
 
     return run
 

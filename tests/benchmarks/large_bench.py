@@ -23,7 +23,7 @@ def idle(nodes: int) -> int:
     with collecting_seldom():  # as in a run
         cluster = Cluster(describe(3, nodes - 3), 1)
         cluster.run(TEN_MINUTES)
-    return cluster.env.scheduled()
+    return cluster.env.count_scheduled()
 
 
 def one_crash(nodes: int) -> int:

@@ -81,7 +81,7 @@ def simulated_election() -> int:
         host.start(0)
     while cluster.leader() is None:
         cluster.run(cluster.env.now + SECOND)
-    return cluster.env.scheduled()
+    return cluster.env.count_scheduled()
 
 
 def transactions() -> int:
@@ -98,10 +98,10 @@ def transactions() -> int:
         for first in range(0, PROPOSALS, BATCH):
             yield creating(first)
 
-    leader.beside(all_of_them())
+    leader.start_concurrently(all_of_them())
     cluster.run(cluster.env.now + 60 * SECOND)
     assert all(len(cluster.store(name).configs) == PROPOSALS for name in cluster.names)
-    return cluster.env.scheduled()
+    return cluster.env.count_scheduled()
 
 
 #: What is run, its name, what it counts, how often at most.

@@ -28,7 +28,7 @@ from swarmsim.manager.orchestrator.replicated import ReplicatedOrchestrator
 from swarmsim.manager.orchestrator.restart import RestartSupervisor
 from swarmsim.manager.scheduler import Scheduler
 from swarmsim.raft.raft import RawNode
-from swarmsim.sim.disk import Disk
+from swarmsim.sim.disk import HostDisk
 from swarmsim.sim.engine import Engine
 from swarmsim.trace.recorder import Recorded
 
@@ -118,7 +118,7 @@ def wins_alone(patch: pytest.MonkeyPatch) -> None:
 
 def has_a_lying_disk(patch: pytest.MonkeyPatch) -> None:
     """It says that all is durable, and writes nothing (a cache without a battery)."""
-    patch.setattr(Disk, "_settle", lambda self, last: None)
+    patch.setattr(HostDisk, "_settle", lambda self, last: None)
 
 
 @pytest.mark.parametrize(

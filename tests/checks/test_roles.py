@@ -10,7 +10,7 @@ import swarmsim
 from swarmsim.api.states import NodeRole
 from swarmsim.checks import FAIL, ConvergenceWatch
 from swarmsim.machine import Outbox
-from swarmsim.node import Guard, Supervisor
+from swarmsim.node import AccessGuard, Supervisor
 from swarmsim.trace.events import HostCrashed, MembershipChanged, RoleTaken
 from tests.checks.story import Story
 
@@ -71,7 +71,7 @@ def test_it_fails_where_a_promoted_node_asks_a_dead_manager_for_ever(monkeypatch
     replaced: tuple[dict[str, Any], ...] = ({"at": "1s", "crash": "m1"}, {"at": "60s", "promote": "w1"})
     assert convergence(*replaced) == ""
 
-    monkeypatch.setattr(Supervisor, "_other_than", lambda self, manager, out: "m1")
+    monkeypatch.setattr(Supervisor, "_pick_after_failure", lambda self, manager, out: "m1")
     monkeypatch.setattr("swarmsim.agent.session.Remotes.pick", lambda self, rng, but="": "m1")
 
     assert "w1 should be a manager but has a worker's certificate" in convergence(*replaced)
@@ -81,14 +81,14 @@ def test_it_fails_where_a_demoted_node_joins_the_group_again(monkeypatch: pytest
     """With a worker's certificate, at a leader that lets anybody in."""
     demoted = {"at": "5s", "demote": "m3"}
     assert convergence(demoted) == ""
-    certified = Supervisor._certified
+    certified = Supervisor._install_certificate
 
     def goes_on(self: Supervisor, certificate: Any, out: Outbox) -> None:
         certified(self, certificate, out)
         if certificate.role is WORKER:
             self._start_manager(out)
 
-    monkeypatch.setattr(Supervisor, "_certified", goes_on)
-    monkeypatch.setattr(Guard, "refusal", lambda self, packet: None)
+    monkeypatch.setattr(Supervisor, "_install_certificate", goes_on)
+    monkeypatch.setattr(AccessGuard, "refusal", lambda self, packet: None)
 
     assert "m3 is a member of the Raft group but is not a manager" in convergence(demoted)

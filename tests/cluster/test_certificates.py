@@ -20,7 +20,7 @@ from swarmsim.ca.tokens import check_fingerprint, parse_join_token
 from swarmsim.cluster import Cluster, describe
 from swarmsim.errors import ApiError
 from swarmsim.machine import RecordingOutbox, SendRequest
-from swarmsim.node import Join, Supervisor
+from swarmsim.node import JoinOptions, Supervisor
 from swarmsim.trace.events import NodeRegistered, SessionFailed
 
 from .test_joining import ask, desire, members, run_for
@@ -70,7 +70,7 @@ def test_a_token_that_is_none_is_refused_at_once(token: str) -> None:
     swarm = Cluster(describe(1, 0))
     swarm.add_host("w9")
 
-    swarm.nodes["w9"].join(Join(token, "m1"), 0)
+    swarm.nodes["w9"].join(JoinOptions(token, "m1"), 0)
 
     error = swarm.nodes["w9"].error
     assert error is not None
@@ -84,7 +84,7 @@ def test_a_token_of_another_root_is_no_way_in(form: str) -> None:
     swarm.add_host("w9")
     secret = stored(swarm).join_token_worker.rpartition("-")[2]
 
-    swarm.nodes["w9"].join(Join(form.format(DIGEST, secret), "m1"), 0)
+    swarm.nodes["w9"].join(JoinOptions(form.format(DIGEST, secret), "m1"), 0)
     run_for(swarm, 9.5)
     early = swarm.nodes["w9"].error
     run_for(swarm, 2)
@@ -196,7 +196,7 @@ def test_a_node_goes_on_asking_another_manager_for_its_certificate() -> None:
         """Whom a node asks; each of `broken` refuses from its n-th call on, others say that it is pending."""
         asked: list[str] = []
         body: Any = SimpleNamespace(remotes=Remotes(managers), has_manager=False)
-        handler = Supervisor(body, None)._certificate("w1", managers[0], RecordingOutbox())
+        handler = Supervisor(body, None)._poll_certificate("w1", managers[0], RecordingOutbox())
         answer: Any = None
         try:
             while len(asked) < 12:

@@ -14,7 +14,7 @@ from swarmsim.api.specs import ContainerSpec, Replicated, ServiceSpec, TaskSpec
 from swarmsim.api.states import NodeRole, NodeState, TaskState
 from swarmsim.cluster import Cluster, describe
 from swarmsim.errors import ApiError
-from swarmsim.node import Join
+from swarmsim.node import JoinOptions
 from swarmsim.raft import ConfChange, ConfChangeType
 from swarmsim.store import MemoryStore
 from swarmsim.trace.events import BecameLeader, MembershipChanged
@@ -28,7 +28,7 @@ def ask(cluster: Cluster, request: Any, via: str | None = None) -> Any:
 
     def client() -> Any:
         try:
-            answer.append((yield from cluster.ask(via, request)))
+            answer.append((yield from cluster.send(via, request)))
         except ApiError as error:
             answer.append(error)
 
@@ -123,7 +123,7 @@ def test_a_wrong_token_is_refused_and_tried_five_times() -> None:
     swarm_object = swarm.store().cluster
     assert swarm_object is not None
 
-    swarm.nodes["w9"].join(Join(f"SWMTKN-1-{swarm_object.ca_digest}-{'x' * 25}", "m1"), 0)
+    swarm.nodes["w9"].join(JoinOptions(f"SWMTKN-1-{swarm_object.ca_digest}-{'x' * 25}", "m1"), 0)
     run_for(swarm, 9.5)
     early = swarm.nodes["w9"].error
     run_for(swarm, 2)

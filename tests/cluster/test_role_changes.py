@@ -97,7 +97,7 @@ def test_a_node_that_was_demoted_never_votes_or_leads_again(seed: int) -> None:
     )
 
     assert result.cluster.leader() is None
-    assert not result.cluster.nodes["m5"].has_manager
+    assert not result.cluster.nodes["m5"].runs_raft
     for kind in (VoteGranted, BecameCandidate, BecameLeader):
         assert "m5" not in {r.event.node for r in result.trace.of(kind) if r.at > 2 * SECOND}
     last = list(result.trace.of(MembershipChanged))[-1].event

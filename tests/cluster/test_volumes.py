@@ -33,7 +33,7 @@ from swarmsim.api.specs import (
 )
 from swarmsim.api.states import Availability, PublishState, TaskState
 from swarmsim.cluster import Cluster, describe
-from swarmsim.sim.storage import Storage
+from swarmsim.sim.storage import CsiBackend
 
 from .test_joining import ask, run_for
 
@@ -41,7 +41,7 @@ SPEC = VolumeSpec("data", Driver("csi"), VolumeAccessMode(VolumeScope.SINGLE_NOD
 PUBLISHED = PublishState.PUBLISHED
 
 
-def swarm(zones: tuple[str, ...] = ("Z1", "Z1"), **storage: Any) -> tuple[Cluster, Storage]:
+def swarm(zones: tuple[str, ...] = ("Z1", "Z1"), **storage: Any) -> tuple[Cluster, CsiBackend]:
     """Three managers and a worker for each zone; all have the plugin, and the same storage behind it."""
     plan = describe(3, len(zones))
     hosts = [
@@ -51,7 +51,7 @@ def swarm(zones: tuple[str, ...] = ("Z1", "Z1"), **storage: Any) -> tuple[Cluste
         for h, zone in zip(plan.hosts, ("", "", "", *zones), strict=True)
     ]
     cluster = Cluster(replace(plan, hosts=tuple(hosts)))
-    system = Storage("csi", **storage)
+    system = CsiBackend("csi", **storage)
     for node in cluster.nodes.values():
         node.engine.storage = system
     return cluster, system
@@ -120,7 +120,7 @@ def test_a_volume_follows_its_service_to_another_node_and_goes_with_it() -> None
     run_for(cluster, 5)
 
     assert not cluster.store().volumes
-    assert storage.made == {}
+    assert storage.volumes == {}
 
 
 def test_a_drained_volume_evicts_what_uses_it() -> None:
@@ -167,4 +167,4 @@ def test_a_new_leader_finishes_what_the_old_one_had_asked_of_the_storage() -> No
 
     assert cluster.leader() not in (None, leader)
     assert len(tasks(cluster)) == 1
-    assert len(storage.made) == len(storage.mounted) == 1
+    assert len(storage.volumes) == len(storage.mounted) == 1

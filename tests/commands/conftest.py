@@ -10,7 +10,7 @@ from typing import NamedTuple
 import pytest
 
 from swarmsim import cli
-from swarmsim.components.modules import forget
+from swarmsim.components.modules import unload_user_modules
 
 TESTDATA = Path(__file__).parent / "testdata"
 FILES = {
@@ -47,7 +47,7 @@ Command = Callable[[str], Ran]
 @pytest.fixture
 def command(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]) -> Command:
     monkeypatch.chdir(tmp_path)
-    forget()
+    unload_user_modules()
     for name, text in FILES.items():
         (tmp_path / name).write_text(text)
 

@@ -15,7 +15,7 @@ import pytest
 
 import swarmsim
 from swarmsim import cli
-from swarmsim.components.modules import forget
+from swarmsim.components.modules import unload_user_modules
 from swarmsim.errors import SwarmsimError
 from swarmsim.explore import run_grid
 from swarmsim.explore.axes import Axis
@@ -41,7 +41,7 @@ def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     monkeypatch.setattr(sys, "path", [*sys.path])
     Path("crash.yaml").write_text(SCENARIO)
     yield
-    forget()
+    unload_user_modules()
 
 
 def main(command: str) -> int:
@@ -112,7 +112,7 @@ def test_a_function_of_the_user_is_a_measure_and_a_change_to_it_voids_the_log() 
     assert [row["twice"] for row in rows("c")] == ["6", "8"]
     assert main(f"{command} mine:nothing") == 2
     Path("mine.py").write_text("def twice(result):\n    return 0\n")
-    forget()
+    unload_user_modules()
     assert main(f"{command} mine:twice --log log") == 2
 
 

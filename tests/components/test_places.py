@@ -8,7 +8,7 @@ from typing import Any
 import swarmsim
 from swarmsim.api.values import Micros
 from swarmsim.components import NodeInfo, Orchestrator, Placement, RawNode, RestartSupervisor, Task, Updater
-from swarmsim.components.named import check
+from swarmsim.components.named import validate_component
 from swarmsim.manager.dispatcher import Dispatcher
 from swarmsim.trace.events import BecameLeader, ContainerStarted, HeartbeatExpired, RestartScheduled, TaskPlaced
 
@@ -94,7 +94,7 @@ def test_the_dispatcher_decides_when_a_node_is_down() -> None:
         def grace(self, period: Micros) -> Micros:
             return 10 * period
 
-    check(Generous)
+    validate_component(Generous)
     scenario = swarmsim.Scenario(
         cluster={"managers": 1, "workers": 1}, timeline=[{"at": "5s", "crash": "w1"}], duration="70s"
     )

@@ -47,7 +47,7 @@ def ask(cluster: Cluster, *requests: Any, via: str | None = None) -> list[Any]:
     def client() -> Generator[Any, Any, None]:
         for request in requests:
             try:
-                answers.append((yield from cluster.ask(via, request)))
+                answers.append((yield from cluster.send(via, request)))
             except ApiError as error:
                 answers.append(error)
 

@@ -58,7 +58,7 @@ def ask(cluster: Cluster, request: Any, via: str | None = None) -> Any:
 
     def client() -> Any:
         try:
-            answers.append((yield from cluster.ask(via, request)))
+            answers.append((yield from cluster.send(via, request)))
         except ApiError as error:
             answers.append(error)
 

@@ -67,10 +67,10 @@ def test_an_idle_swarm_needs_almost_no_wake_ups() -> None:
     pacer = Pacer(Simulation(empty_swarm(3, 5, None)), 1, print, wall)
     wall.now += 60 * SECOND
     pacer.sync()
-    before = pacer.simulation.env.scheduled()
+    before = pacer.simulation.env.count_scheduled()
 
     wall.now += 3600 * SECOND
     pacer.sync()
 
     assert pacer._sleep() == IDLE
-    assert pacer.simulation.env.scheduled() - before < 100
+    assert pacer.simulation.env.count_scheduled() - before < 100

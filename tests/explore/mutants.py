@@ -54,8 +54,8 @@ from swarmsim.report.page import lines
 from swarmsim.runner import targets
 from swarmsim.runner.run import collecting_seldom
 from swarmsim.scenario import entries
-from swarmsim.sim.disk import Disk
-from swarmsim.sim.links import Link
+from swarmsim.sim.disk import HostDisk
+from swarmsim.sim.links import NetworkLink
 from swarmsim.sim.peers import Peers
 from swarmsim.workload import base as steps
 from tests.slips import Slip
@@ -74,8 +74,8 @@ _ASKS = "self._certificate(identity.node_id, "
 PUT_BACK: dict[str, tuple[Slip, ...]] = {
     "connections-outlive-their-manager": (Slip(SwarmNode, "close_connections", _HANGS_UP, "return"),),
     "certificate-awaited-from-a-dead-manager": (
-        Slip(Supervisor, "_renewed", f"{_ASKS}manager,", f"{_ASKS}identity.managers[0],"),
-        Slip(Supervisor, "_certificate", "self._other_than(manager, out)", "manager"),
+        Slip(Supervisor, "_request_renewal", f"{_ASKS}manager,", f"{_ASKS}identity.managers[0],"),
+        Slip(Supervisor, "_poll_certificate", "self._other_than(manager, out)", "manager"),
     ),
     "demoted-manager-starts-again": (
         Slip(Supervisor, "_manager_ended", _SAME_LIFE, "if True:\n        self._awaits_role"),
@@ -100,8 +100,8 @@ PUT_BACK: dict[str, tuple[Slip, ...]] = {
         ),
     ),
     "update-demanded-on-a-paused-node": (Slip(ConvergenceWatch, "_why_not", "self._is_paused(slot.key)", "False"),),
-    "assignments-lost-in-a-short-cut": (Slip(Link, "stall", "if pushed else", "if False else"),),
-    "write-lost-when-the-disk-fills": (Slip(Disk, "_settle", "self._keep(", "self.store("),),
+    "assignments-lost-in-a-short-cut": (Slip(NetworkLink, "stall", "if pushed else", "if False else"),),
+    "write-lost-when-the-disk-fills": (Slip(HostDisk, "_settle", "self._keep(", "self.store("),),
     "rollback-before-restart": (
         Slip(
             EventLoop, "on_message", "self.restarts.follow(", "self.updates.follow(change, out); self.restarts.follow("

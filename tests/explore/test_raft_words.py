@@ -248,7 +248,7 @@ def test_editors_know_the_words() -> None:
 
 def latency(cluster: Cluster, src: str, dst: str) -> Any:
     link = cluster.network.link(src, dst)
-    return link.normal or (link.low, link.low + link.high - 1)
+    return link.normal or (link.latency_min, link.latency_min + link.latency_span - 1)
 
 
 def test_links_differ_where_they_are_said_to_and_later_ones_win() -> None:
@@ -290,15 +290,15 @@ def test_a_link_that_loses_packets_leaves_nothing_certain() -> None:
     sure = Cluster(describe(scenario()), 1)
     lossy = Cluster(describe(scenario(network={"links": [{"nodes": "m1", "loss": "1%"}]})), 1)
 
-    assert sure.network.quiet("m1", "m2")
-    assert not lossy.network.quiet("m2", "m3")
+    assert sure.network.is_quiet("m1", "m2")
+    assert not lossy.network.is_quiet("m2", "m3")
 
 
 def test_a_normal_latency_is_never_negative_and_has_its_mean() -> None:
     cluster = Cluster(describe(scenario(network={"latency": "normal 5ms 3ms"})), 1)
     link = cluster.network.link("m1", "m2")
 
-    drawn = [link.draw() for _ in range(4_000)]
+    drawn = [link.draw_latency() for _ in range(4_000)]
 
     assert min(drawn) >= 0
     # What is negative is drawn again: the mean of N(5, 3) cut at 0 is 5.31.

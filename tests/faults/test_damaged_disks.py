@@ -234,7 +234,7 @@ def test_a_node_that_lost_all_starts_and_nothing_crashes(seed: int) -> None:
     stop(cluster, "m3")
     for machine in ("raft", "node", "agent"):
         cluster.hosts["m3"].disk.wipe(machine)
-    cluster.nodes["m3"].forget()
+    cluster.nodes["m3"].forget_join()
     run_for(cluster, 5)
     start(cluster, "m3")
     run_for(cluster, 10)

@@ -9,8 +9,8 @@ import simpy
 
 import swarmsim
 from swarmsim.machine import DiskFull, Machine, Outbox
-from swarmsim.sim.clock import Clock
-from swarmsim.sim.disk import Disk
+from swarmsim.sim.clock import SimClock
+from swarmsim.sim.disk import HostDisk
 from swarmsim.sim.host import Host
 from swarmsim.sim.network import Network
 from swarmsim.trace.events import BecameLeader, ManagerStopped, RaftRestarted
@@ -19,12 +19,12 @@ from swarmsim.trace.recorder import Trace
 MS = 1_000
 
 
-def disk() -> tuple[Clock, Disk]:
-    env = Clock(0)
-    return env, Disk(env, Random(1), (MS, MS))
+def disk() -> tuple[SimClock, HostDisk]:
+    env = SimClock(0)
+    return env, HostDisk(env, Random(1), (MS, MS))
 
 
-def returned_at(env: Clock, event: simpy.Event) -> list[int]:
+def returned_at(env: SimClock, event: simpy.Event) -> list[int]:
     times: list[int] = []
     event.callbacks.append(lambda _: times.append(env.now))
     return times
@@ -32,10 +32,10 @@ def returned_at(env: Clock, event: simpy.Event) -> list[int]:
 
 def test_a_slow_disk_takes_that_much_longer() -> None:
     env, it = disk()
-    trouble = it.trouble("slow", (50 * MS, 50 * MS), Random(1))
+    trouble = it.add_fault("slow", (50 * MS, 50 * MS), Random(1))
     first = returned_at(env, it.write("raft", {1: "a"}))
     env.run()
-    it.relieve(trouble)
+    it.remove_fault(trouble)
 
     second = returned_at(env, it.write("raft", {2: "b"}))
     env.run()
@@ -46,12 +46,12 @@ def test_a_slow_disk_takes_that_much_longer() -> None:
 
 def test_a_stalled_disk_returns_nothing_until_it_is_well() -> None:
     env, it = disk()
-    trouble = it.trouble("stalled", None, Random(1))
+    trouble = it.add_fault("stalled", None, Random(1))
     times = returned_at(env, it.write("raft", {1: "a"}))
     env.run(until=500 * MS)
     while_stalled = (list(times), it.read("raft"))
 
-    it.relieve(trouble)
+    it.remove_fault(trouble)
     env.run()
 
     assert while_stalled == ([], {})
@@ -61,11 +61,11 @@ def test_a_stalled_disk_returns_nothing_until_it_is_well() -> None:
 
 def test_what_a_stalled_disk_held_back_is_lost_with_the_power() -> None:
     env, it = disk()
-    trouble = it.trouble("stalled", None, Random(1))
+    trouble = it.add_fault("stalled", None, Random(1))
     times = returned_at(env, it.write("raft", {1: "a"}))
 
     it.crash(power=True)
-    it.relieve(trouble)
+    it.remove_fault(trouble)
     env.run()
 
     assert times == []
@@ -83,17 +83,17 @@ def test_a_write_to_a_full_disk_fails_where_the_handler_waits() -> None:
             except DiskFull as error:
                 self.seen = str(error)
 
-    env, trace = Clock(0), Trace()
+    env, trace = SimClock(0), Trace()
     host = Host(env, trace, Network(env, trace, 1), "m1", 1, (MS, MS))
     writer = Writer()
     driver = host.spawn("writer", writer, {}, 0)
-    trouble = host.disk.trouble("full", None, Random(1))
-    driver.serve(writer.on_message, (driver.address, "write"), 0)
+    trouble = host.disk.add_fault("full", None, Random(1))
+    driver.deliver(writer.on_message, (driver.address, "write"), 0)
     env.run()
     when_full = writer.seen
 
-    host.disk.relieve(trouble)
-    driver.serve(writer.on_message, (driver.address, "write"), 0)
+    host.disk.remove_fault(trouble)
+    driver.deliver(writer.on_message, (driver.address, "write"), 0)
     env.run()
 
     assert (when_full, writer.seen) == ("no space left on device", "durable")
@@ -121,7 +121,7 @@ def test_a_leader_that_cannot_write_its_log_ends_and_another_takes_over() -> Non
     assert stopped[0].why == "manager stopped: failed to save entries to storage: no space left on device"
     assert led
     assert "m1" not in led
-    assert result.cluster.nodes["m1"].has_manager
+    assert result.cluster.nodes["m1"].runs_raft
 
 
 def test_a_full_disk_forever_does_not_hang_the_run() -> None:
@@ -164,7 +164,7 @@ def test_what_a_disk_took_before_it_was_full_is_there_after_a_restart() -> None:
     env, tried = disk()
     tried.write("raft", {"a": 1})
     env.run(until=MS // 2)
-    tried.trouble("full", None, Random(1))
+    tried.add_fault("full", None, Random(1))
     env.run(until=2 * MS)
 
     assert tried.peek("raft") == {"a": 1}

@@ -8,7 +8,7 @@ from swarmsim.api.messages import RaftEnvelope
 from swarmsim.cluster import Cluster, describe
 from swarmsim.faults import Hit
 from swarmsim.faults.drop_message import DropMessage
-from swarmsim.sim.clock import Clock
+from swarmsim.sim.clock import SimClock
 
 
 def heartbeats_in_flight() -> tuple[Cluster, list[str]]:
@@ -35,8 +35,8 @@ def test_position_counts_the_messages_to_all_peers_in_the_order_of_arrival() -> 
 
 def test_the_queue_is_searched_once_however_many_nodes_are_named(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster, _ = heartbeats_in_flight()
-    searches, pending = [], Clock.pending
-    monkeypatch.setattr(Clock, "pending", lambda clock: searches.append(1) or pending(clock))
+    searches, pending = [], SimClock.pending
+    monkeypatch.setattr(SimClock, "pending", lambda clock: searches.append(1) or pending(clock))
     everyone = tuple(cluster.names)
 
     assert not DropMessage(drop_message="all").unfit(cluster, Hit("drop", 1, nodes=everyone, peers=everyone))

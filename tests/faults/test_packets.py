@@ -13,7 +13,7 @@ from swarmsim.faults import Fault, Hit
 from swarmsim.faults.duplicate import Duplicate
 from swarmsim.faults.reorder import Reorder
 from swarmsim.machine import DATAGRAM, STREAM, Address, Transport
-from swarmsim.sim.clock import Clock
+from swarmsim.sim.clock import SimClock
 from swarmsim.sim.network import MESSAGE, Network, Packet
 from swarmsim.trace.events import SteppedDown
 from swarmsim.trace.recorder import Trace
@@ -37,7 +37,7 @@ class Ear:
 
 def heard(fault: Fault, transport: Transport) -> list[int]:
     """What arrives of numbers that are sent one a millisecond, while the fault lasts."""
-    env: Any = Clock(0)
+    env: Any = SimClock(0)
     network, ear = Network(env, Trace(), 1, latency=(100, 100)), Ear()
     network.hosts = {"w1": ear, "m1": Ear()}  # type: ignore[dict-item]
     hit = Hit("fault", 1, ("w1",), ("m1",))

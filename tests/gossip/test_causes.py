@@ -2,7 +2,7 @@
 
 from swarmsim.gossip import AddEndpoint, Gossip, JoinNetwork
 from swarmsim.machine import SECOND, Address
-from swarmsim.sim.clock import Clock
+from swarmsim.sim.clock import SimClock
 from swarmsim.sim.host import Host
 from swarmsim.sim.network import Network
 from swarmsim.trace.events import (
@@ -19,8 +19,8 @@ from tests.gossip.load_balancer import LoadBalancer
 from .world import endpoint
 
 
-def cluster(n: int) -> tuple[Clock, Trace, list[Host]]:
-    env, trace = Clock(), Trace()
+def cluster(n: int) -> tuple[SimClock, Trace, list[Host]]:
+    env, trace = SimClock(), Trace()
     network = Network(env, trace, seed=1)
     names = tuple(f"w{i}" for i in range(n))
     hosts = [Host(env, trace, network, name, 1, (1000, 2000)) for name in names]
@@ -29,7 +29,7 @@ def cluster(n: int) -> tuple[Clock, Trace, list[Host]]:
 
         def boot(cause: int, host: Host = host) -> None:
             host.spawn("gossip", Gossip(host.name, names, balancer=LoadBalancer()), None, cause)
-            host.drivers["gossip"].serve(
+            host.drivers["gossip"].deliver(
                 host.drivers["gossip"].on_message,
                 (Address(host.name, "agent"), JoinNetwork("ingress", formed=names if env.now == 0 else ())),
                 cause,

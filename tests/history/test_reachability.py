@@ -50,7 +50,7 @@ def arrives(network: Network, src: str, dst: str, machine: str, transport: Trans
     """Send a packet through the simulated network of a finished run."""
     delivered: list[Packet] = []
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(network, "_bring", lambda packet, delay: delivered.append(packet))
+        patch.setattr(network, "_schedule_arrival", lambda packet, delay: delivered.append(packet))
         patch.setattr(network, "ciphers", None)  # a packet that cannot be decrypted has still arrived
         network.carry(Packet(Address(src, machine), Address(dst, machine), MESSAGE, None, 0), transport)
     return bool(delivered) and network.hosts[src].up and network.hosts[dst].up

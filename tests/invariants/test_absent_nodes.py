@@ -32,12 +32,12 @@ def test_a_node_that_has_given_up_is_a_named_limitation(name: str, checks: str) 
 def test_a_node_that_gives_up_for_no_known_reason_is_not_excused(
     checks: str, outcome: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    begin = Supervisor._begin
+    begin = Supervisor._resume
 
     def fails_after_a_restart(self: Supervisor, identity: Any, out: Any) -> None:
-        return self._end(EngineError("no"), out) if out.now else begin(self, identity, out)
+        return self._fail(EngineError("no"), out) if out.now else begin(self, identity, out)
 
-    monkeypatch.setattr(Supervisor, "_begin", fails_after_a_restart)
+    monkeypatch.setattr(Supervisor, "_resume", fails_after_a_restart)
 
     result = run(checks, [{"at": "10s", "crash": "w1", "for": "30s"}])
 

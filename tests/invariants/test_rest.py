@@ -9,7 +9,7 @@ import pytest
 import swarmsim
 from swarmsim.explore.search import observed
 from swarmsim.invariants import wrong_in
-from swarmsim.sim.links import Link
+from swarmsim.sim.links import NetworkLink
 from tests.slips import Slip
 
 CUT_OFF = {"at": "10s", "partition": "w1", "for": "3s"}
@@ -33,6 +33,6 @@ def test_what_a_node_missed_while_it_was_cut_off_it_hears_without_another_comman
     timeline = (CUT_OFF, {"at": "10100ms", "scale": "web", "replicas": replicas})
     assert not _found(*timeline)
 
-    Slip(Link, "stall", "if pushed else", "if False else").plant(monkeypatch)
+    Slip(NetworkLink, "stall", "if pushed else", "if False else").plant(monkeypatch)
 
     assert any(said in text for text in _found(*timeline))

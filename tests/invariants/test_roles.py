@@ -44,9 +44,9 @@ def test_a_worker_is_promoted_while_a_manager_is_off(monkeypatch: pytest.MonkeyP
 
     asked = "self._certificate(identity.node_id, manager, out)"
     first = "self._certificate(identity.node_id, identity.managers[0], out)"
-    Slip(Supervisor, "_renewed", asked, first).plant(monkeypatch)
+    Slip(Supervisor, "_request_renewal", asked, first).plant(monkeypatch)
     other = "manager, heard = self._other_than(manager, out), out.now"
-    Slip(Supervisor, "_certificate", other, "heard = out.now").plant(monkeypatch)
+    Slip(Supervisor, "_poll_certificate", other, "heard = out.now").plant(monkeypatch)
 
     assert _seen(*timeline)[0] == "w1 was promoted, but is not a manager after 50 s without a disturbance"
 

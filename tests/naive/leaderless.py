@@ -39,7 +39,7 @@ def committer(cluster: Any) -> str | None:
 
 
 def _works(node: Any) -> bool:
-    frozen = node.host.tempo is not None and node.host.tempo.frozen
+    frozen = node.host.throttle is not None and node.host.throttle.frozen
     return node.host.up and node.raft is not None and not frozen
 
 
@@ -48,6 +48,6 @@ def _connected(cluster: Any, one: str, other: str) -> bool:
     for pair in ((one, other), (other, one)) if one != other else ():
         # A manager that restarts has new connections, but the old one stays in `down` until it is next looked up.
         backs_off = pair in peers.down and peers.down[pair].peer == peers.peer(*pair)
-        if backs_off or peers.blocking(*pair):
+        if backs_off or peers.blocking_rules(*pair):
             return False
     return True

@@ -121,13 +121,13 @@ def observe(words: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
 
         return patch.object(ServiceBinding, method.__name__, call)
 
-    def ran_out(engine: Engine, event: Any, method: Any = Engine._ran_out) -> None:
+    def ran_out(engine: Engine, event: Any, method: Any = Engine._on_run_time_over) -> None:
         container, code, _ = event.value
         if container.running:
             sampler.seen.exits.append(Exit(engine.env.now, container.service, sampler.version(container), code))
         method(engine, event)
 
-    exits = patch.object(Engine, "_ran_out", ran_out)
+    exits = patch.object(Engine, "_on_run_time_over", ran_out)
     with spy(ServiceBinding.activate, True), spy(ServiceBinding.disable, False), exits:
         simulation = swarmsim.Simulation(swarmsim.Scenario(**words), live=False, gossip=False)
         sampler = _Sampler(simulation.cluster, balanced)
@@ -175,7 +175,9 @@ class _Sampler:
                 if container.started_at is None:
                     continue
                 if container.task not in self.listens_at:
-                    listen = engine.draw("listen", container.spec, container.spec.spec.container.behaviour.listen)
+                    listen = engine.draw_duration(
+                        "listen", container.spec, container.spec.spec.container.behaviour.listen
+                    )
                     self.listens_at[container.task] = container.started_at + listen
                     self.seen.starts.append((now, container.service))
                 if container.exit_code is None:

@@ -142,7 +142,7 @@ class Operators(RuleBasedStateMachine):
     def managers_have_managers_certificates(self) -> None:
         for name, node in self.swarm.nodes.items():
             role = node.identity.role if node.identity is not None else None
-            assert not node.has_manager or role is NodeRole.MANAGER, f"{name} runs a manager as {role}"
+            assert not node.runs_raft or role is NodeRole.MANAGER, f"{name} runs a manager as {role}"
 
     @invariant()
     def somebody_shall_be_a_manager(self) -> None:

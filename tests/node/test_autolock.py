@@ -32,7 +32,7 @@ def test_a_manager_that_restarts_waits_for_its_key(how: str) -> None:
     swarm = locked(how=how, for_="3s")
     swarm.run_for("40s")
 
-    assert (swarm.nodes["m3"].is_locked, swarm.nodes["m3"].has_manager) == (True, False)
+    assert (swarm.nodes["m3"].is_locked, swarm.nodes["m3"].runs_raft) == (True, False)
     assert "Down" in next(line for line in swarm.node_ls().splitlines() if line.startswith("m3"))
     with pytest.raises(SwarmsimError, match=r"needs to be unlocked before it can be used"):
         swarm.drain("m1", via="m3")

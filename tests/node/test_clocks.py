@@ -115,4 +115,4 @@ def test_a_swarm_with_short_certificates_lives_for_long() -> None:
 
     assert all(node.status.state is NodeState.READY for node in swarm.store().nodes.values())
     assert min(node.certificate.serial for node in swarm.store().nodes.values()) > 70
-    assert swarm.network.apart == {}
+    assert swarm.network.refused_pairs == {}

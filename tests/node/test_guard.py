@@ -171,11 +171,11 @@ def test_managers_that_could_not_connect_do_as_soon_as_their_clocks_allow_it() -
     swarm.clock("m3", ahead="100d", for_="2m")
     swarm.partition("m3", for_="10s")
     swarm.run_for("1m")
-    assert ("m3", "m1") in swarm.network.apart
+    assert ("m3", "m1") in swarm.network.refused_pairs
 
     swarm.run_for("2m")
 
-    assert swarm.network.apart == {}
+    assert swarm.network.refused_pairs == {}
     assert swarm.store("m3").index == swarm.store().index
 
 
@@ -190,7 +190,7 @@ def test_a_connection_outlives_the_certificates_that_it_was_made_with() -> None:
 
     swarm.update_swarm("default", task_history_limit=3)
 
-    assert swarm.network.apart == {}
+    assert swarm.network.refused_pairs == {}
 
 
 def test_a_node_with_an_expired_certificate_says_so() -> None:
@@ -217,7 +217,7 @@ def test_in_the_good_case_nobody_is_looked_at_twice() -> None:
         swarm.do(verb, node, for_="30s")
         swarm.run_for("60s")
 
-    assert swarm.network.apart == {}
+    assert swarm.network.refused_pairs == {}
     assert list(swarm.trace.of(ConnectionRefused)) == []
 
 

@@ -9,7 +9,7 @@ import pytest
 import swarmsim
 from swarmsim.api.objects import EncryptionKey
 from swarmsim.manager.key_manager import GOSSIP
-from swarmsim.node.keyrings import NO_KEYS, Ring, ring_of
+from swarmsim.node.keyrings import NO_KEYS, Keyring, gossip_keyring
 from swarmsim.trace.events import (
     EndpointDropped,
     FaultStarted,
@@ -34,10 +34,10 @@ def run(*timeline: dict[str, Any], hours: int, workers: int = 2, gossip: bool = 
     return swarmsim.run(scenario, seed=1, gossip=gossip)
 
 
-def after(rotations: int) -> Ring:
+def after(rotations: int) -> Keyring:
     """The ring of a node that has heard of so many rotations."""
     keys = [EncryptionKey(subsystem, n, f"{subsystem} {n}") for n in range(3) for subsystem in (GOSSIP, "ipsec")]
-    return ring_of(
+    return gossip_keyring(
         tuple(key.__class__(key.subsystem, key.lamport + rotations, f"{key.lamport + rotations}") for key in keys)
     )
 
@@ -45,9 +45,9 @@ def after(rotations: int) -> Ring:
 @pytest.mark.parametrize(("missed", "understood"), [(0, True), (1, True), (2, False), (3, False)])
 def test_who_missed_one_rotation_is_understood_and_who_missed_two_is_not(missed: int, understood: bool) -> None:
     """Both have a key in common after two rotations, but neither sends with it (agent.go `getPrimaryKeyTag`)."""
-    assert after(0).understands(after(missed)) is understood
-    assert after(missed).understands(after(0)) is understood
-    assert not NO_KEYS.understands(after(missed))
+    assert after(0).is_compatible(after(missed)) is understood
+    assert after(missed).is_compatible(after(0)) is understood
+    assert not NO_KEYS.is_compatible(after(missed))
 
 
 def test_a_node_that_missed_two_rotations_is_cut_off_from_gossip_until_its_next_session() -> None:

@@ -12,7 +12,7 @@ import swarmsim
 from swarmsim.api import messages
 from swarmsim.api.states import NodeRole
 from swarmsim.machine import Call, Transport
-from swarmsim.sim.driver import Failure
+from swarmsim.sim.driver import EffectFailure
 from swarmsim.sim.network import ANSWER, CALL, Packet
 
 ANY_NODE = frozenset(NodeRole)
@@ -52,7 +52,7 @@ class Witness:
             elif packet.kind == ANSWER:
                 id, answer = packet.body
                 objection = self._objections.pop((packet.dst, id), "")
-                if type(answer) is not Failure:
+                if type(answer) is not EffectFailure:
                     self.answered += 1
                     if objection:
                         self.wrong.append(f"{packet.src.node} answered {packet.dst.node}: {objection}")

@@ -55,8 +55,8 @@ def test_a_demoted_manager_loses_log_and_key_and_makes_another_when_promoted_aga
 
     def desire(role: NodeRole) -> None:
         def operator() -> Any:
-            node = yield from cluster.ask("m1", GetNode("m3"))
-            yield from cluster.ask("m1", UpdateNode("m3", node.version, replace(node.spec, desired_role=role)))
+            node = yield from cluster.send("m1", GetNode("m3"))
+            yield from cluster.send("m1", UpdateNode("m3", node.version, replace(node.spec, desired_role=role)))
 
         cluster.env.run(until=cluster.env.process(operator()))
         run_for(cluster, 20)

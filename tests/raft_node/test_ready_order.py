@@ -21,7 +21,7 @@ def test_leadership_that_is_lost_during_a_write_is_lost_with_the_next_ready() ->
 
     def client() -> Any:
         try:
-            yield from cluster.ask(
+            yield from cluster.send(
                 "m1", CreateService(ServiceSpec("web", TaskSpec(ContainerSpec("nginx")), Replicated(0)))
             )
             told.append("done")

@@ -23,7 +23,7 @@ def update(cluster: Cluster, **settings: Any) -> None:
     def client() -> Any:
         known = cluster.store().cluster
         assert known is not None
-        yield from cluster.ask(cluster.leader(), UpdateCluster(known.version, replace(known.spec, **settings)))
+        yield from cluster.send(cluster.leader(), UpdateCluster(known.version, replace(known.spec, **settings)))
 
     cluster.env.run(until=cluster.env.process(client()))
     run_for(cluster, 3)

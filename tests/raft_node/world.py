@@ -35,7 +35,7 @@ def propose(cluster: Cluster, name: str, via: str | None = None, wait: float = 1
     def client() -> Any:
         spec = ServiceSpec(name, TaskSpec(ContainerSpec("nginx")), Replicated(0))
         try:
-            yield from cluster.ask(via or cluster.leader(), CreateService(spec))
+            yield from cluster.send(via or cluster.leader(), CreateService(spec))
         except ApiError as error:
             told.append(error.text)
         else:

@@ -10,13 +10,13 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from swarmsim.machine import CorruptedValue, TornValue
-from swarmsim.sim.clock import Clock
-from swarmsim.sim.disk import Disk
+from swarmsim.sim.clock import SimClock
+from swarmsim.sim.disk import HostDisk
 
 
-def disk(fsync: tuple[int, int] = (1_000, 3_000), seed: int = 1) -> tuple[Clock, Disk]:
-    env = Clock(0)
-    return env, Disk(env, Random(seed), fsync)
+def disk(fsync: tuple[int, int] = (1_000, 3_000), seed: int = 1) -> tuple[SimClock, HostDisk]:
+    env = SimClock(0)
+    return env, HostDisk(env, Random(seed), fsync)
 
 
 def test_a_write_is_durable_when_its_fsync_is_over() -> None:
@@ -141,7 +141,7 @@ def test_a_crash_leaves_a_prefix_of_what_each_machine_wrote(
 
 
 def _write(
-    d: Disk, machine: str, write: dict[int, int], written: dict[str, list[dict[int, int]]], told: Counter[str]
+    d: HostDisk, machine: str, write: dict[int, int], written: dict[str, list[dict[int, int]]], told: Counter[str]
 ) -> None:
     written[machine].append(write)
     number = len(written[machine])
@@ -162,7 +162,7 @@ def _applied(writes: list[dict[int, int]]) -> dict[int, int]:
 # ---- torn, damaged, deleted --------------------------------------------------------------------------------------
 
 
-def unsynced() -> Disk:
+def unsynced() -> HostDisk:
     _, d = disk((2_000, 2_000))
     d.write("raft", {1: "a", 2: "b", 3: "c", 4: None})
     d.write("raft", {5: "e"})

@@ -10,7 +10,7 @@ import simpy
 
 from swarmsim.errors import ApiError, LeadershipLost
 from swarmsim.machine import Address, Call, Handler, Machine, Outbox, Update
-from swarmsim.sim.driver import Failure, performer
+from swarmsim.sim.driver import EffectFailure, make_performer
 from swarmsim.trace.events import HostCrashed, NodeRegistered, RunEnded
 from tests.sim.world import Script, World, always
 
@@ -145,7 +145,7 @@ def cost_of(messages: int) -> int:
         driver.out.send(B, i)
     world.until(1_000)
     assert peer.heard == list(range(messages))
-    return world.env.scheduled()
+    return world.env.count_scheduled()
 
 
 def test_a_stimulus_of_an_idle_machine_is_served_within_the_delivery() -> None:
@@ -288,7 +288,7 @@ def test_the_deadline_of_a_call_was_caused_by_what_silenced_the_callee() -> None
 
     world.run(Script(message=handler))
     world.run(Script(), "b")
-    world.hosts["b"].refuses = False
+    world.hosts["b"].refuses_connections = False
 
     world.tell("go")
     world.hosts["b"].crash("power", 0)
@@ -398,7 +398,7 @@ class Lock:
 
     def __init__(self, world: World, node: str = "a") -> None:
         self.waiting: list[Any] = []
-        world.hosts[node].performers[Update] = performer(self.submit, lambda effect: effect.change)
+        world.hosts[node].performers[Update] = make_performer(self.submit, lambda effect: effect.change)
 
     def submit(self, machine: str, change: Any, cause: int, done: Any) -> None:
         self.waiting.append(done)
@@ -677,7 +677,7 @@ def test_a_stimulus_that_a_machine_does_not_know_is_a_bug(stimulus: str) -> None
     args = {"on_message": (A, "?"), "on_call": (Call(A, 1, "?", 0, "x"),), "on_timer": ("?",)}[stimulus]
 
     with pytest.raises(NotImplementedError, match="Machine"):
-        driver.serve(getattr(driver.machine, stimulus), args, 0)
+        driver.deliver(getattr(driver.machine, stimulus), args, 0)
 
 
 def test_an_effect_that_is_ready_already_needs_no_time() -> None:
@@ -688,7 +688,7 @@ def test_an_effect_that_is_ready_already_needs_no_time() -> None:
     def at_once(driver: Any, effect: Any) -> simpy.Event:
         event = simpy.Event(driver.env)
         event.callbacks.append(lambda e: None)
-        event._ok, event._value = True, Failure(ApiError("Unavailable", "gone")) if effect == 2 else effect
+        event._ok, event._value = True, EffectFailure(ApiError("Unavailable", "gone")) if effect == 2 else effect
         event.callbacks = None
         return event
 
@@ -709,7 +709,7 @@ def test_an_effect_that_is_ready_already_needs_no_time() -> None:
     world.tell("go")
 
     assert log == [1, "gone", 3]
-    assert driver._beside == {}
+    assert driver._concurrent == {}
 
 
 def test_always_is_a_rule_of_one_verdict() -> None:

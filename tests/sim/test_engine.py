@@ -630,6 +630,6 @@ def test_draws_lie_within_their_range_ends_included() -> None:
     docker = Docker()
     t = [task(f"t{i}", start=(3, 5)) for i in range(100)]
 
-    drawn = {docker.engine.draw("start", one, (3, 5)) for one in t}
+    drawn = {docker.engine.draw_duration("start", one, (3, 5)) for one in t}
 
     assert drawn == {3, 4, 5}

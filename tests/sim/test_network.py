@@ -13,7 +13,15 @@ from hypothesis import strategies as st
 
 from swarmsim.errors import ApiError
 from swarmsim.machine import DATAGRAM, REPLY, STREAM, Address, Call, Disturbed, Handler, Outbox, Transport
-from swarmsim.sim.links import PORT_CONTROL, PORT_GOSSIP, RETRANSMIT, STALL_LIMIT, Link, Normal, Way
+from swarmsim.sim.links import (
+    PORT_CONTROL,
+    PORT_GOSSIP,
+    RETRANSMIT_TIMEOUT,
+    STALL_LIMIT,
+    LinkOverride,
+    NetworkLink,
+    Normal,
+)
 from swarmsim.sim.rng import stream
 from swarmsim.trace.events import FaultEnded, FaultStarted, HostCrashed, MessageDropped, RunEnded
 from tests.sim.world import Script, Verdicts, World, always
@@ -129,23 +137,23 @@ def test_each_way_draws_from_a_stream_of_its_own() -> None:
     ],
 )
 def test_a_way_concerns_packets_between_its_nodes_and_their_peers(direction: str, peers: Any, concerned: Any) -> None:
-    way = Way(frozenset("a"), peers, direction)
+    way = LinkOverride(frozenset("a"), peers, direction)
 
-    assert [src + dst for src in "abc" for dst in "abc" if src != dst and way.concerns(src, dst)] == concerned
+    assert [src + dst for src in "abc" for dst in "abc" if src != dst and way.applies_to(src, dst)] == concerned
 
 
 def test_where_ways_differ_the_later_one_wins_and_what_it_leaves_open_is_as_everywhere() -> None:
     world = World("a", "b", "c")
-    slow = Way(frozenset("a"), None, latency=(7, 7), loss=0.1)
-    world.network.ways = (
+    slow = LinkOverride(frozenset("a"), None, latency=(7, 7), loss=0.1)
+    world.network.overrides = (
         slow,
-        Way(frozenset("a"), frozenset("b"), latency=(9, 9)),
-        Way(frozenset("c"), None, loss=0.2),
+        LinkOverride(frozenset("a"), frozenset("b"), latency=(9, 9)),
+        LinkOverride(frozenset("c"), None, loss=0.2),
     )
 
     links = {src + dst: world.network.link(src, dst) for src, dst in ("ab", "ac", "bc", "bb")}
 
-    assert {name: (link.low, link.loss) for name, link in links.items()} == {
+    assert {name: (link.latency_min, link.loss) for name, link in links.items()} == {
         "ab": (9, 0.1),
         "ac": (7, 0.2),
         "bc": (500, 0.2),
@@ -182,7 +190,7 @@ def test_a_stream_loses_nothing_and_resends_after_200_ms_doubling() -> None:
     late = Counter(at - 1 - i * 100 * SECOND for at, i in pair.peer.diary)
 
     assert pair.peer.heard == list(range(200))
-    assert sorted(late)[:4] == [0, RETRANSMIT, 3 * RETRANSMIT, 7 * RETRANSMIT]
+    assert sorted(late)[:4] == [0, RETRANSMIT_TIMEOUT, 3 * RETRANSMIT_TIMEOUT, 7 * RETRANSMIT_TIMEOUT]
     assert 70 < late[0] < 130
 
 
@@ -214,8 +222,8 @@ def test_only_what_can_be_lost_takes_dice() -> None:
         made.append(stream(1, "loss"))
         return made[-1]
 
-    link = Link("a", "b", stream(1, "latency"), dice, (1, 1), 0.0)
-    link.draw()
+    link = NetworkLink("a", "b", stream(1, "latency"), dice, (1, 1), 0.0)
+    link.draw_latency()
     before = len(made)
     drawn = [link.passes(0.5) for _ in range(20)]
 
@@ -226,10 +234,10 @@ def test_only_what_can_be_lost_takes_dice() -> None:
 
 def test_total_loss_ends_a_stream_s_resending_after_six_times() -> None:
     """The sender gives up waiting: 200 ms doubled five times in all."""
-    link = Link("a", "b", stream(1, "latency"), lambda: stream(1, "loss"), (1, 1), 0.0)
+    link = NetworkLink("a", "b", stream(1, "latency"), lambda: stream(1, "loss"), (1, 1), 0.0)
 
-    assert link.resends(1.0) == RETRANSMIT * (2**6 - 1)
-    assert link.resends(0.0) == 0
+    assert link.draw_retransmit_delay(1.0) == RETRANSMIT_TIMEOUT * (2**6 - 1)
+    assert link.draw_retransmit_delay(0.0) == 0
 
 
 # ---- rules -----------------------------------------------------------------------------------------------------
@@ -270,7 +278,7 @@ def test_a_rule_for_one_direction_stops_the_other_only_where_acknowledgements_ar
     transport: Transport, acknowledged: bool, heard: list[str]
 ) -> None:
     world = World("a", "b")
-    world.network.acknowledged = acknowledged
+    world.network.needs_acks = acknowledged
     a, b = Script(), Script()
     da, db = world.run(a), world.run(b, "b")
     world.network.install(Verdicts(lambda src, dst, stream: ("drop", "in") if dst == "b" else None))
@@ -510,7 +518,7 @@ def test_an_engine_that_is_killed_resets_its_connections_too() -> None:
     pair.world.until(5_000)
 
     assert lost(pair.peer) == [(500, "lost", "a")]
-    assert pair.world.hosts["a"].refuses
+    assert pair.world.hosts["a"].refuses_connections
 
 
 def test_a_power_loss_is_silent() -> None:
@@ -704,7 +712,7 @@ def test_only_machines_that_asked_for_it_and_are_on_are_told() -> None:
 
 def test_all_is_quiet_while_no_rule_no_loss_and_no_dead_host_could_touch_an_exchange() -> None:
     world = World("a", "b", "c")
-    quiet = world.network.quiet
+    quiet = world.network.is_quiet
     rule = always("lose", 0.0)
 
     found = [quiet("a", "b")]
@@ -717,7 +725,7 @@ def test_all_is_quiet_while_no_rule_no_loss_and_no_dead_host_could_touch_an_exch
     found.append(quiet("a", "b"))
 
     assert found == [True, False, True, False, False]
-    assert not World("a", "b", loss=0.1).network.quiet("a", "b")
+    assert not World("a", "b", loss=0.1).network.is_quiet("a", "b")
 
 
 def test_a_rule_disturbs_only_those_whom_it_can_befall_and_only_at_its_port() -> None:
@@ -725,13 +733,15 @@ def test_a_rule_disturbs_only_those_whom_it_can_befall_and_only_at_its_port() ->
     world = World("m1", "m2", "w1")
     network = world.network
     firewall = always("drop", "firewall")
-    firewall.touches = lambda nodes: "w1" in nodes  # type: ignore[method-assign]
+    firewall.affects = lambda nodes: "w1" in nodes  # type: ignore[method-assign]
 
     found = []
     for port in (0, 2377, 7946):
         firewall.port = port
         network.install(firewall)
-        found.append((network.quiet("m1", "m2"), network.quiet("m1", "w1"), network.unwell_in_gossip("m1") is None))
+        found.append(
+            (network.is_quiet("m1", "m2"), network.is_quiet("m1", "w1"), network.disturbed_for_gossip("m1") is None)
+        )
         network.remove(firewall)
 
     assert found == [(True, False, True), (True, False, False), (True, True, True)]
@@ -750,18 +760,18 @@ def test_an_outbox_asks_for_its_own_host_too() -> None:
 def test_silence_on_the_way_to_somebody_else_is_the_cause_where_no_other_is_found() -> None:
     """A worker's heartbeats go through m2: the packet that was lost was lost on the way to m2."""
     world = World("m1", "m2", "w1")
-    world.network.silence("w1", 7, "m2")
+    world.network.record_silence("w1", 7, "m2")
 
-    assert world.network.silenced("w1", "m1", 0) == 7
-    assert world.network.silenced("w1", "m1", 1) == 0
+    assert world.network.silence_cause("w1", "m1", 0) == 7
+    assert world.network.silence_cause("w1", "m1", 1) == 0
 
 
 def test_of_several_silences_the_latest_that_concerns_the_listener_counts() -> None:
     world = World("m1", "m2", "w1")
     for seq, by in ((5, "m1"), (6, "m1"), (7, "m2")):
-        world.network.silence("w1", seq, by)
+        world.network.record_silence("w1", seq, by)
 
-    assert world.network.silenced("w1", "m1", 0) == 6
+    assert world.network.silence_cause("w1", "m1", 0) == 6
 
 
 @pytest.mark.parametrize(
@@ -778,21 +788,21 @@ def test_a_silence_that_began_earlier_counts_while_it_lasts(
 ) -> None:
     world = World("m1", "w1")
     world.env.run(10)
-    world.network.silence("w1", 7)
+    world.network.record_silence("w1", 7)
     world.hosts["w1"].up = node_up
     world.network.link("w1", "m1").blocked = not way_open
 
-    assert world.network.silenced("w1", "m1", since) == found
+    assert world.network.silence_cause("w1", "m1", since) == found
 
 
 @pytest.mark.parametrize(("way_open", "since", "found"), [(True, 10, 7), (True, 11, 0), (False, 11, 7)])
 def test_so_does_a_way_that_is_closed(way_open: bool, since: int, found: int) -> None:
     world = World("m1", "w1")
     world.env.run(10)
-    world.network.silence("w1", 7, "m1")
+    world.network.record_silence("w1", 7, "m1")
     world.network.link("w1", "m1").blocked = not way_open
 
-    assert world.network.silenced("w1", "m1", since) == found
+    assert world.network.silence_cause("w1", "m1", since) == found
 
 
 def test_blame_sets_the_cause_of_what_follows() -> None:

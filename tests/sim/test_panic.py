@@ -8,7 +8,7 @@ import pytest
 
 from swarmsim.errors import Panic
 from swarmsim.machine import Machine, Outbox
-from swarmsim.sim.clock import Clock
+from swarmsim.sim.clock import SimClock
 from swarmsim.sim.host import Host
 from swarmsim.sim.network import Network
 from swarmsim.trace.events import HostCrashed, HostStarted, ProcessPanicked
@@ -44,9 +44,9 @@ class Fragile(Machine):
 
 class World:
     def __init__(self, trusted: bool = False) -> None:
-        self.env, self.trace = Clock(0), Trace()
+        self.env, self.trace = SimClock(0), Trace()
         self.network = Network(self.env, self.trace, 1)
-        self.network.trusted = trusted
+        self.network.panic_is_bug = trusted
         self.host = Host(self.env, self.trace, self.network, "m1", 1, (0, 0))
         self.other = Machine()
         self.doomed = False

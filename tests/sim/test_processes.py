@@ -13,7 +13,7 @@ import simpy
 import swarmsim
 from swarmsim.cluster import Cluster, describe
 from swarmsim.machine import Machine, Outbox
-from swarmsim.sim.clock import Clock, ImmediateProcess
+from swarmsim.sim.clock import ImmediateProcess, SimClock
 from swarmsim.sim.driver import DriverOutbox
 
 STAGES = ("controlapi", "orchestrator", "allocator", "scheduler", "dispatcher")
@@ -99,7 +99,7 @@ def test_a_crash_ends_processes_that_wait_for_an_effect() -> None:
 
 
 def test_the_end_of_a_process_takes_an_event_only_if_another_waits_for_it() -> None:
-    env = Clock(0)
+    env = SimClock(0)
 
     def nap() -> Any:
         yield env.timeout(5)
@@ -111,7 +111,7 @@ def test_the_end_of_a_process_takes_an_event_only_if_another_waits_for_it() -> N
 
     assert env.run(awaited) == "rested"
     assert env.run(alone) == "rested"
-    assert env.scheduled() == 3  # two timeouts and one end
+    assert env.count_scheduled() == 3  # two timeouts and one end
 
 
 def test_a_process_that_wakes_a_machine_is_the_active_one_afterwards() -> None:

@@ -6,7 +6,7 @@ import os
 import subprocess
 import sys
 
-from swarmsim.sim.clock import Clock
+from swarmsim.sim.clock import SimClock
 from swarmsim.sim.rng import stream
 from tests.sim.world import Script, World
 
@@ -49,7 +49,7 @@ def test_two_machines_that_ask_for_one_name_draw_the_same_numbers() -> None:
 
 
 def test_time_is_counted_in_whole_microseconds() -> None:
-    clock = Clock(0)
+    clock = SimClock(0)
     seen = []
     for delay in (1, 2_500, 10**13):
         clock.timeout(delay).callbacks.append(lambda e: seen.append(clock.now))
@@ -60,10 +60,10 @@ def test_time_is_counted_in_whole_microseconds() -> None:
 
 
 def test_asking_what_a_run_costs_costs_nothing() -> None:
-    clock = Clock(0)
+    clock = SimClock(0)
     for _ in range(3):
         clock.timeout(5)
 
-    assert [clock.scheduled() for _ in range(4)] == [3, 3, 3, 3]
+    assert [clock.count_scheduled() for _ in range(4)] == [3, 3, 3, 3]
     clock.timeout(5)
-    assert clock.scheduled() == 4
+    assert clock.count_scheduled() == 4

@@ -124,7 +124,7 @@ def cost_of(moves: int, step: int) -> tuple[int, list[Any]]:
     for i in range(moves):
         driver.out.set_timer("heartbeat", 1_000_000 + i * step)
     world.until(100_000_000)
-    return world.env.scheduled(), machine.diary
+    return world.env.count_scheduled(), machine.diary
 
 
 def test_moving_a_timer_later_costs_nothing_until_it_rings_early() -> None:
@@ -147,14 +147,14 @@ def test_a_timeout_under_way_serves_whatever_is_due_by_then() -> None:
 
     machine, driver = made(world, timer=tick)
     world.until(0)
-    before = world.env.scheduled()
+    before = world.env.count_scheduled()
     driver.out.set_timer("deadline", 20_000_000)
     driver.out.set_timer("tick", 1_000_000)
     world.env.run(19_999_999)
 
     assert len(machine.diary) == 19
     # Both timers, 18 ticks set again, the end of `run` (2); the twentieth tick is due with the deadline, and shares it.
-    assert world.env.scheduled() - before == 2 + 18 + 2
+    assert world.env.count_scheduled() - before == 2 + 18 + 2
 
 
 #: (pause before it, timer, delay or None to cancel). Pauses are even and delays odd: nothing is set as it rings.

@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Mapping
 from typing import Any
 
 from swarmsim.machine import Address, Call, Handler, Machine, Outbox
-from swarmsim.sim.clock import Clock
+from swarmsim.sim.clock import SimClock
 from swarmsim.sim.driver import Driver
 from swarmsim.sim.host import Host
 from swarmsim.sim.network import Network
@@ -74,7 +74,7 @@ class World:
         fsync: tuple[Micros, Micros] = (2_000, 2_000),
         loss: float = 0.0,
     ) -> None:
-        self.env = Clock(0)
+        self.env = SimClock(0)
         self.trace = Trace()
         self.network = Network(self.env, self.trace, seed, latency, loss)
         self.hosts = {name: Host(self.env, self.trace, self.network, name, seed, fsync) for name in names}
@@ -101,7 +101,7 @@ class Verdicts:
     """A rule of a function: (src, dst, stream) -> verdict."""
 
     entry = "rule"
-    hits = 0
+    effect_count = 0
     port = 0
     protocol = ""
 
@@ -117,7 +117,7 @@ class Verdicts:
     def blocks(self, src: str, dst: str) -> bool:
         return (self._verdict(src, dst, True) or ("",))[0] == "drop"
 
-    def touches(self, nodes: Collection[str]) -> bool:
+    def affects(self, nodes: Collection[str]) -> bool:
         return True
 
 

@@ -65,7 +65,7 @@ def test_a_volume_can_be_removed_once_it_is_drained() -> None:
     result = run(SHARED, early, {"update_volume": "data", "availability": "drain"}, {"remove_volume": "data"})
 
     assert not hosts(result)
-    assert not result.cluster.storages["ebs"].made
+    assert not result.cluster.storages["ebs"].volumes
 
 
 def test_a_host_that_joins_has_the_plugin_of_the_defaults() -> None:

@@ -40,7 +40,7 @@ VARIANTS = {
 class Anomaly:
     """A network rule that holds back all packets to and from the slow nodes until `end`."""
 
-    entry, cause, port, protocol, hits = "anomaly", 0, 0, "", 0
+    entry, cause, port, protocol, effect_count = "anomaly", 0, 0, "", 0
 
     def __init__(self, slow: dict[str, None], end: Micros) -> None:
         self.slow = slow
@@ -52,7 +52,7 @@ class Anomaly:
     def blocks(self, src: str, dst: str) -> bool:
         return False
 
-    def touches(self, nodes: Collection[str]) -> bool:
+    def affects(self, nodes: Collection[str]) -> bool:
         return any(node in self.slow for node in nodes)
 
 

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from ...gossip import Gossip, GossipConfig, JoinNetwork, SharedGossipState
 from ...gossip.state import GossipState
 from ...machine import MILLISECOND, Address, Micros
-from ...sim.clock import Clock
+from ...sim.clock import SimClock
 from ...sim.host import Host
 from ...sim.network import Network
 from ...trace.recorder import Trace
@@ -39,7 +39,7 @@ class GossipCluster:
         exact: bool = False,
         in_step: bool = False,
     ) -> None:
-        self.env, self.trace, self.common = Clock(0), Trace(), SharedGossipState()
+        self.env, self.trace, self.common = SimClock(0), Trace(), SharedGossipState()
         self.network = Network(self.env, self.trace, seed, (latency, latency))
         self.network.exact = exact
         self.config = config or GossipConfig()

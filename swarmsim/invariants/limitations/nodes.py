@@ -87,7 +87,7 @@ def can_elect(cluster: Cluster) -> bool:
 def _running(cluster: Cluster) -> dict[str, SwarmNode]:
     """Return the hosts that run a manager of this swarm."""
     nodes = {name: node for name, node in cluster.nodes.items() if cluster.hosts[name].up and node.raft is not None}
-    return {name: node for name, node in nodes.items() if name not in cluster.chronicle.former_managers}
+    return {name: node for name, node in nodes.items() if name not in cluster.store_recorder.former_managers}
 
 
 def _members(cluster: Cluster) -> tuple[str, ...]:
