@@ -32,9 +32,9 @@ from .report.why import placement_or_causes
 from .runner.live import Simulation
 from .runner.replay import up_to_date
 from .runner.run import Result, Scenario, load
-from .scenario.selectors import flat, nodes
-from .scenario.words import VERBS, did_you_mean, listed
-from .scenario.writer import as_file, as_flow, moved
+from .scenario.selectors import flatten, parse_nodes
+from .scenario.words import VERBS, did_you_mean, format_names
+from .scenario.writer import as_file, as_flow, relocate_paths
 from .sim.links import Normal
 from .trace.events import StepSent
 from .workload.base import DirectStep
@@ -186,7 +186,7 @@ class Cluster:
         """Suggest `via=` if the command went to a manager that is cut off from the leader, or else return ""."""
         trace, leader = self.simulation.trace, self.simulation.cluster.leader()
         via = [recorded.event.via for recorded in trace.of(StepSent) if recorded.event.entry == state.entry.label][-1:]
-        if not via or leader is None or isinstance(state.entry.what, DirectStep):
+        if not via or leader is None or isinstance(state.entry.action, DirectStep):
             return ""
         raft = self.simulation.cluster.nodes[via[0]].raft if via[0] else None
         if raft is None or raft.leader_host() == leader:
@@ -248,7 +248,7 @@ class Cluster:
 
     def start(self, node: Any) -> Any:
         """Start hosts that are off, given as a name, list, range or group. The other hosts of a fault stay off."""
-        parts = flat(_checked(lambda: nodes(node, self.simulation.known)))
+        parts = flatten(_checked(lambda: parse_nodes(node, self.simulation.known)))
         if not all(hasattr(part, "names") for part in parts):
             raise SwarmsimError(f"`start` needs names of nodes, a range or a group, not {describe_value(node)}")
         return self._perform(self._start([name for part in parts for name in part.names]))
@@ -260,17 +260,17 @@ class Cluster:
         faults = [
             state
             for state in simulation.timeline.lives.values()
-            if isinstance(state.entry.what, HostFault) and state.begun_at is not None and state.ended_at is None
+            if isinstance(state.entry.action, HostFault) and state.begun_at is not None and state.ended_at is None
             if any(name in names for name in targets[state.entry.label])
         ]
         for state in faults:
-            if state.entry.lasts is not None:
+            if state.entry.duration_range is not None:
                 name = next(name for name in names if name in targets[state.entry.label])
                 raise SwarmsimError(f"`{name}` starts by itself when its fault is over, because that has a duration")
         for state in faults:  # a fault ends for all its nodes, so a new one keeps the others off
             others = [name for name in targets[state.entry.label] if name not in names]
             if others:
-                settings = {"how": state.entry.what.how} if isinstance(state.entry.what, Crash) else {}
+                settings = {"how": state.entry.action.how} if isinstance(state.entry.action, Crash) else {}
                 simulation.act({state.entry.verb: others, **settings})
         yield simulation.end(faults)
 
@@ -291,7 +291,7 @@ class Cluster:
         cluster = self.simulation.cluster
         if manager is not None and (manager not in cluster.nodes or cluster.nodes[manager].store is None):
             raise SwarmsimError(
-                f"{describe_value(manager)} is not a manager; the managers are {listed(cluster.managers)}"
+                f"{describe_value(manager)} is not a manager; the managers are {format_names(cluster.managers)}"
             )
         return cluster.store(manager)
 
@@ -317,7 +317,9 @@ class Cluster:
     def _raft(self, manager: str) -> RawNode:
         servers = dict(raft_state.servers(self.simulation.cluster))
         if manager not in servers:
-            raise SwarmsimError(f"{describe_value(manager)} is not a manager; the managers are {listed(list(servers))}")
+            raise SwarmsimError(
+                f"{describe_value(manager)} is not a manager; the managers are {format_names(list(servers))}"
+            )
         raft = servers[manager]
         if raft is None:
             raise SwarmsimError(f"`{manager}` is not running Raft now; start it first")
@@ -396,7 +398,7 @@ class Cluster:
     def _check_exportable(self) -> None:
         if self._overrides:
             raise SwarmsimError(
-                f"a scenario cannot express how {listed([f'`{key}`' for key in self._overrides])} was given; "
+                f"a scenario cannot express how {format_names([f'`{key}`' for key in self._overrides])} was given; "
                 'use the keys of `cluster:`, such as network={"latency": "1ms"}'
             )
 
@@ -407,7 +409,7 @@ class Cluster:
             raise SwarmsimError(f"{file} exists; choose another name, or pass overwrite=True")
         comments = [f"Question: {scenario.question or 'what happens?'}", "Recorded from a live simulation."]
         Path(file).parent.mkdir(parents=True, exist_ok=True)
-        data = moved(scenario.words, scenario.file, file, same_digest=True)
+        data = relocate_paths(scenario.data, scenario.file, file, same_digest=True)
         replace_file(file, [as_file(data, comments, self.simulation.result().stamp)])
 
 

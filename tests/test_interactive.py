@@ -169,7 +169,7 @@ def test_start_starts_only_the_hosts_that_it_names(swarm: swarmsim.Cluster, faul
     assert off() == ["m3"]
     swarm.heal()
     assert off() == []
-    assert swarmsim.run(swarmsim.Scenario(**swarm.export().words)).digest == swarm.result().digest
+    assert swarmsim.run(swarmsim.Scenario(**swarm.export().data)).digest == swarm.result().digest
 
 
 def test_a_cluster_takes_the_settings_of_a_scenario() -> None:

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from swarmsim.scenario.finding import collect
+from swarmsim.scenario.finding import collect_files
 from swarmsim.scenario.kinds import kind_of
 
 GOOD = 'cluster: {managers: 1}\nservices: {web: {image: "nginx:1.27"}}\nexpect: [{service: web, running: 1}]\n'
@@ -85,7 +85,7 @@ def test_a_scenario_is_recognised_however_it_is_written(tmp_path: Path, name: st
     (tmp_path / name).write_bytes(SCENARIOS[name])
 
     assert kind_of(str(tmp_path / name)) == "scenario"
-    assert collect([str(tmp_path)]) == ([str(tmp_path / name)], [])
+    assert collect_files([str(tmp_path)]) == ([str(tmp_path / name)], [])
 
 
 @pytest.mark.parametrize("name", UNRELATED)
@@ -102,7 +102,7 @@ def test_a_linked_folder_is_searched_once(tmp_path: Path) -> None:
     (tmp_path / "tests/more").symlink_to(tmp_path / "shared")
     (tmp_path / "shared/back").symlink_to(tmp_path / "tests")
 
-    assert collect([str(tmp_path / "tests")]) == ([str(tmp_path / "tests/more/a.yaml")], [])
+    assert collect_files([str(tmp_path / "tests")]) == ([str(tmp_path / "tests/more/a.yaml")], [])
 
 
 @pytest.mark.slow

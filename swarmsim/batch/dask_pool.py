@@ -24,7 +24,7 @@ from typing import Any, ParamSpec, TypeVar
 from uuid import uuid4
 
 from ..components.modules import unload_user_modules
-from ..compose.reader import take_standard_input
+from ..compose.reader import set_standard_input
 from ..errors import SwarmsimError, missing_extra_message
 from .fingerprint import Fingerprint, Load, fingerprint, program
 
@@ -196,7 +196,7 @@ def _prepare(context: _Order) -> None:
             sys.modules.pop(name, None)
     invalidate_caches()
     if context.piped is not None:
-        take_standard_input(context.piped)
+        set_standard_input(context.piped)
     prepare, loaders, code = _unpickled(context.setup)
     for on_client, on_worker in zip(context.fingerprints, _fingerprints(loaders, code), strict=True):
         if isinstance(on_client, str):

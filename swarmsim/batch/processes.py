@@ -21,7 +21,7 @@ from contextlib import contextmanager
 from multiprocessing.connection import wait
 from typing import Any
 
-from ..compose.reader import _PIPED, take_standard_input
+from ..compose.reader import _PIPED, set_standard_input
 from .fingerprint import Load
 
 #: Python allows no more processes in one pool on Windows.
@@ -122,7 +122,7 @@ def _begin(prepare: Callable[[], object] | None, piped: bytes | None) -> None:
     if parent is not None:
         threading.Thread(target=_watch, args=(parent.sentinel,), daemon=True).start()
     if piped is not None:
-        take_standard_input(piped)
+        set_standard_input(piped)
     if prepare is not None:
         prepare()
 

@@ -117,7 +117,7 @@ def _downtime(result: Result) -> dict[str, dict[str, float]] | None:
     if history.why_not_measured and history.longest_outage is None:
         return None
     return {
-        result.scenario.stack.short(name): {
+        result.scenario.stack.short_name(name): {
             "longest_down": downtime.down / 1e6,
             "total_down": downtime.total_down / 1e6,
             "longest_degraded": downtime.degraded / 1e6,

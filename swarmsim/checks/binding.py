@@ -59,7 +59,7 @@ class ScenarioLike(Protocol):
     @property
     def timeline(self) -> Sequence[Any]: ...
     @property
-    def moments(self) -> Any: ...
+    def anchors(self) -> Any: ...
 
 
 class Binding:
@@ -72,7 +72,7 @@ class Binding:
 
     def entries(self) -> list[Entry]:
         timeline = self.scenario.timeline
-        return [Entry(e.label, e.line, getattr(e.what, "refused", None) or "", e.verb == "api") for e in timeline]
+        return [Entry(e.label, e.line, getattr(e.action, "refused", None) or "", e.verb == "api") for e in timeline]
 
     def expectations(self) -> list[Expectation]:
         return [replace(self._bind(source), batches=self._batches(source)) for source in self.scenario.expect]
@@ -129,7 +129,7 @@ class Binding:
             return None
         at: Micros | None = 0
         if point.entry is not None:
-            label = self.scenario.moments.find(point.entry).label
+            label = self.scenario.anchors.find(point.entry).label
             at = (self.happened.ended if point.at_end else self.happened.began).get(label)
             if at is None:
                 missing.append(self._never(label, point))
@@ -155,7 +155,7 @@ class Binding:
             if entry is None:
                 names.update(dict.fromkeys(part.names))
                 continue
-            label = self.scenario.moments.find(entry).label
+            label = self.scenario.anchors.find(entry).label
             label = renamed.get(label, label)
             if label in self.happened.hit:
                 names.update(dict.fromkeys(self.happened.hit[label]))

@@ -18,7 +18,7 @@ def examples(
 ) -> int:
     """Copy the example scenarios, notebooks and scripts into a folder. Existing files are never overwritten."""
     from ..scenario.shipped import FOLDER, example_files
-    from ..scenario.words import count_of, listed
+    from ..scenario.words import count_of, format_names
 
     if not folder:
         raise SwarmsimError("the name of the folder is empty; write . for the current one")
@@ -33,7 +33,7 @@ def examples(
     unchanged = len(sources) - len(new) - len(changed)
     say(f"copied {count_of(len(new), 'file')} to {folder}" + (f"; {unchanged} already there" if unchanged else ""))
     if changed:
-        say(f"kept your version of {listed(changed, 5)}")
+        say(f"kept your version of {format_names(changed, 5)}")
 
     def path(name: str) -> str:
         return shlex.quote(os.path.normpath(os.path.join(folder, name)))

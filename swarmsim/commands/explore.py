@@ -73,7 +73,7 @@ def explore(
     from ..explore.situations import Situations, unrelated_to
     from ..report.outcomes import tally_lines
     from ..report.unused import Unused, in_all
-    from ..scenario.run_spec import after_dashes
+    from ..scenario.run_spec import script_suffix
     from ..scenario.words import count_of
 
     started = time.perf_counter()
@@ -129,7 +129,7 @@ def explore(
     for records in sorted(causes.values(), key=len, reverse=True):
         if records[0].worker_died:  # minimizing this failure would kill the main process too
             for failure in records:
-                again = f"{_command(file, overrides)} --seeds {failure.seed}{after_dashes(command or ())}"
+                again = f"{_command(file, overrides)} --seeds {failure.seed}{script_suffix(command or ())}"
                 say("\n".join(failure.report(again)))
         elif script is not None and base is not None:
             _report_script(records, base, script, out)
@@ -157,7 +157,7 @@ def explore(
 
 def _report_ignored(file: str, base: Scenario) -> None:
     """Name the keys of the file that are ignored, because the search generates its own timelines."""
-    ignored = [key for key in ("timeline", "expect", "duration", "stop_at", "seed") if base.words.get(key)]
+    ignored = [key for key in ("timeline", "expect", "duration", "stop_at", "seed") if base.data.get(key)]
     if ignored:
         keys = ", ".join(f"`{key}`" for key in ignored)
         say(f"{file}: ignoring {keys}, because `explore` generates its own timelines")
@@ -184,7 +184,7 @@ def _matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, starte
     """Run and print the crash matrix, with a row for each step, and then the cases that did not recover."""
     from ..explore.matrix import matrix as cells
     from ..scenario.words import count_of
-    from ..scenario.writer import as_file, moved
+    from ..scenario.writer import as_file, relocate_paths
 
     rows: dict[str, dict[str, MatrixRun]] = {}
     for cell in cells(base, seeds, jobs):
@@ -201,7 +201,7 @@ def _matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, starte
         path = str(Path(out) / f"explore-{cell.step.replace(' ', '-')}-{cell.role.replace(' ', '-')}.yaml")
         question = f"Question: does the swarm recover when {cell.role} crashes right after: {cell.step}?"
         keys = {**(cell.spec.keys or {}), "seed": cell.seed}
-        path = write_numbered(path, as_file(moved(keys, base.file, path), [question]))
+        path = write_numbered(path, as_file(relocate_paths(keys, base.file, path), [question]))
         command = f"swarmsim run {shell_path(path)}"
         for line in cell.report(command) if cell.worker_died else [f"{_outcome(cell)}: {command}"]:
             say(line)
@@ -256,7 +256,7 @@ def _report_cause(failures: list[GeneratedRun], base: Scenario | None, out: str)
     """Report the failures with one cause: their number, their description, and the smallest scenario for them."""
     from ..explore.smallest import smallest
     from ..scenario.words import count_of
-    from ..scenario.writer import as_file, moved
+    from ..scenario.writer import as_file, relocate_paths
 
     failure, data = smallest(base, failures)
     text = failure.judgement.findings[0].text
@@ -266,7 +266,7 @@ def _report_cause(failures: list[GeneratedRun], base: Scenario | None, out: str)
         f"Question: {COMPARED if base is not None and base.compares else QUESTION}",
         f"Found:    {text}",
     ]
-    path = write_numbered(path, as_file(data if base is None else moved(data, base.file, path), comments))
+    path = write_numbered(path, as_file(data if base is None else relocate_paths(data, base.file, path), comments))
     say(f"  swarmsim run {shell_path(path)}" + ("" if failure.lines else " --strict"))
 
 
@@ -294,7 +294,7 @@ def _report_script(failures: list[GeneratedRun], base: Scenario, script: Script,
     from ..explore.scripts import confirmed, violations_of
     from ..scenario.run_spec import RunSpec
     from ..scenario.words import count_of
-    from ..scenario.writer import as_file, as_flow, moved, recording
+    from ..scenario.writer import as_file, as_flow, relocate_paths, with_recorded_command
 
     generated = [script.drawn(failure.seed, base) for failure in failures]
     minimal = confirmed(script, min(generated, key=lambda data: len(data["timeline"])), base.file, failures[0].cause)
@@ -315,7 +315,9 @@ def _report_script(failures: list[GeneratedRun], base: Scenario, script: Script,
         say(f"  the command is not deterministic: its requests differ from run to run; {rate}")
     path = str(Path(out) / f"explore-{seed}.yaml")
     comments = ["Question: does the command's exit code tell the truth?", f"Found:    {text}"]
-    path = write_numbered(path, as_file(moved(recording(minimal.words, script.command), base.file, path), comments))
+    path = write_numbered(
+        path, as_file(relocate_paths(with_recorded_command(minimal.words, script.command), base.file, path), comments)
+    )
     say(f"  {RunSpec(path, script=script.command).command()}")
 
 

@@ -33,7 +33,7 @@ def import_(
     """Turn a real swarm into a scenario: its nodes, services, networks and current task placement."""
     from ..report.columns import WIDTH, wrap
     from ..scenario.imported import import_swarm
-    from ..scenario.inspect_output import Inspected
+    from ..scenario.inspect_output import InspectedObjects
     from .docker_cli import inspect_swarm
 
     if bool(files) == from_docker:
@@ -43,7 +43,7 @@ def import_(
     for file in files or ():
         note_input(file)
     outputs = Outputs({"scenario": output}, force)
-    inspected = Inspected()
+    inspected = InspectedObjects()
     for source, text in inspect_swarm() if from_docker else _read(files or []):
         inspected.add(text, source)
     imported = import_swarm(inspected, keep_text)

@@ -165,7 +165,7 @@ def _save(server: Server, outputs: Outputs) -> None:
 def _report(ended: Ended, strict: bool) -> int:
     from ..engine_api.control import report_lines, scenario_text
     from ..report.page import print_run, spell
-    from ..scenario.writer import recording
+    from ..scenario.writer import with_recorded_command
 
     script_run = ended.judged(FAILED, as_test=True)
     result = script_run.result
@@ -176,7 +176,7 @@ def _report(ended: Ended, strict: bool) -> int:
         say(spell("\n".join(report_lines(result)), sys.stdout))
         return 0
     images = {"images": ended.server.images} if ended.server.images else {}
-    data = recording(result.scenario.words, script_run.command, exit=script_run.returncode, **images)
+    data = with_recorded_command(result.scenario.data, script_run.command, exit=script_run.returncode, **images)
     result.scenario = result.scenario.saved_as(write_numbered(FAILED, scenario_text(result, data)))
     if not ended.judged().verdict.violations and (script_run.returncode or ended.is_dissolved):
         result.repeated_by = "serve"  # `run` accepts a failure that the command reports itself

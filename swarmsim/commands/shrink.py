@@ -53,13 +53,13 @@ def shrink(
     """
     from ..explore.shrink import left
     from ..explore.shrink import shrink as smaller
-    from ..scenario.run_spec import RunSpec, after_dashes
-    from ..scenario.writer import as_file, moved, recording
+    from ..scenario.run_spec import RunSpec, script_suffix
+    from ..scenario.writer import as_file, relocate_paths, with_recorded_command
 
     script = script_of(ctx)
     scenario = RunSpec(file, with_images(overrides, x_sim, script), script=script).load()
     if not script and scenario.command is not None and scenario.command.run:
-        raise SwarmsimError(f"{file}: fails with a command; to run it, add{after_dashes(scenario.command.run)}")
+        raise SwarmsimError(f"{file}: fails with a command; to run it, add{script_suffix(scenario.command.run)}")
     if len(flags := [flag for flag, value in (("--save", save), ("--out", out), ("--output", output)) if value]) > 1:
         raise SwarmsimError(f"{flags[0]} and {flags[1]} cannot be used together")
     name = Path(file).name if Path(file).suffix else f"{Path(file).name}.yaml"
@@ -71,7 +71,7 @@ def shrink(
     # Paths in a scenario written to a stream are relative to the current folder.
     path = path if is_file_name(path) else "-"
     # Fails early if a component cannot be found from there.
-    scenario.of_words(moved(scenario.words, scenario.file, path), path)
+    scenario.from_data(relocate_paths(scenario.data, scenario.file, path), path)
     seed = scenario.seed if seed is None else seed
     with progress_line() as show:
         minimal = smaller(
@@ -79,15 +79,18 @@ def shrink(
         )
     if minimal is None:
         raise SwarmsimError(f"{file}: does not fail with seed {seed}; use --seed to give a seed that fails")
-    summary = left(scenario.words, minimal.words)
+    summary = left(scenario.data, minimal.words)
     question = [f"Question: {scenario.question}"] if scenario.question else []
     failure = next((str(verdict) for verdict in minimal.result.verdicts if not verdict.passed), "")
     source = " ".join([file, *overrides.arguments()])
     comments = [*question, f"Source:   {source} with seed {seed}, {summary}", f"Failed:   {' '.join(failure.split())}"]
-    outputs.write("scenario", [as_file(moved(recording(minimal.words, script), scenario.file, path), comments)])
+    outputs.write(
+        "scenario",
+        [as_file(relocate_paths(with_recorded_command(minimal.words, script), scenario.file, path), comments)],
+    )
     for verdict in minimal.result.verdicts:
         if not verdict.passed:
             say(verdict)
     print(f"{path} written after {minimal.runs} runs: {summary}")
-    print(f"again: {RunSpec(path).command(seed)}{' --strict' if strict else ''}{after_dashes(script or ())}")
+    print(f"again: {RunSpec(path).command(seed)}{' --strict' if strict else ''}{script_suffix(script or ())}")
     return 0

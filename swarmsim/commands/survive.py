@@ -26,7 +26,7 @@ from .where import Dask, Jobs, runs_on
 
 if TYPE_CHECKING:
     from ..compose.findings import Category
-    from ..scenario.failure_cases import Failure, Placement
+    from ..scenario.failure_cases import FailureCase, Placement
     from ..scenario.loader import Scenario
     from ..scenario.run_spec import RunSpec
     from ..survive.report import Report
@@ -95,10 +95,10 @@ def survive(
 ) -> int:
     """Try common failures on a stack file, report what each does to the services, and test fixes."""
     from ..batch.junit import junit as as_junit
-    from ..scenario.failure_cases import check_starting_state, chosen
+    from ..scenario.failure_cases import cases_by_name, check_starting_state
     from ..scenario.loader import is_stack
     from ..scenario.run_spec import RunSpec
-    from ..scenario.shipped import found
+    from ..scenario.shipped import resolve_file
     from ..survive import text
     from ..survive.baseline import compare, read_baseline
     from ..survive.findings import Surveyor
@@ -112,8 +112,10 @@ def survive(
 
     started = time.perf_counter()
     if role:
-        overrides = overrides.adding(set=_role_settings(role, RunSpec(found(file, stack=True), overrides).load()))
-    typed, spec = RunSpec(file, overrides), RunSpec(found(file, stack=True), overrides)
+        overrides = overrides.adding(
+            set=_role_settings(role, RunSpec(resolve_file(file, stack=True), overrides).load())
+        )
+    typed, spec = RunSpec(file, overrides), RunSpec(resolve_file(file, stack=True), overrides)
     seed_list = parse_seeds("1..3" if seeds is None else seeds)
     policy = Policy(parse_time("--within", within), _categories(fail_on), all_kinds_decide=bool(failure))
     if fix is not None and not is_stack(spec.file):
@@ -121,7 +123,7 @@ def survive(
     scenario = spec.load()
     if not is_stack(spec.file):
         check_starting_state(scenario)
-    chosen(scenario, failure or [])
+    cases_by_name(scenario, failure or [])
     paths = {"junit": junit, "survive json": json_, "markdown": markdown, "survive html": html, "override": fix}
     if update_baseline and baseline is None:
         raise SwarmsimError("--update-baseline needs --baseline; for example, write --baseline baseline.json")
@@ -179,7 +181,7 @@ def _role_settings(texts: list[str], scenario: Scenario) -> Iterator[str]:
     from ..compose.findings import read_role
 
     stack = scenario.stack
-    names = [stack.short(name) for name in scenario.services if stack.of(name).name == stack.name]
+    names = [stack.short_name(name) for name in scenario.services if stack.part_defining(name).name == stack.name]
     for text in texts:
         name, _, role = text.partition("=")
         if name not in names or not role:
@@ -203,10 +205,10 @@ def _categories(texts: list[str] | None) -> frozenset[Category] | None:
     return frozenset(category for name in names for category in choices[name])
 
 
-def _failures(names: list[str], scenario: Scenario, placement: Placement) -> list[Failure]:
-    from ..scenario.failure_cases import chosen, failures
+def _failures(names: list[str], scenario: Scenario, placement: Placement) -> list[FailureCase]:
+    from ..scenario.failure_cases import cases_by_name, default_cases
 
-    return chosen(scenario, names) if names else failures(scenario, placement)
+    return cases_by_name(scenario, names) if names else default_cases(scenario, placement)
 
 
 def _fixed(spec: RunSpec, path: str, labels: tuple[str, ...]) -> Scenario:
@@ -225,7 +227,7 @@ def _with_override(scenario: Scenario, path: str, labels: tuple[str, ...]) -> Sc
     override = {key: value for key, value in read_yaml(path, version="1.1")[0].items() if key != "version"}
     for name, body in override["services"].items():
         placement = body.get("deploy", {}).get("placement", {})
-        original = scenario.words.get("services", {}).get(name, {}).get("deploy", {}).get("placement", {})
+        original = scenario.data.get("services", {}).get(name, {}).get("deploy", {}).get("placement", {})
         if "constraints" in placement:
             placement["constraints"] = [*original.get("constraints", ()), *placement["constraints"]]
     return scenario.but(cluster={"nodes": Overrides(label=labels).node_keys()}, **override)
@@ -240,7 +242,7 @@ def _check_runs_folder(folder: Path, failures: list[str], seeds: list[int], forc
     from ..scenario.failure_cases import KINDS
 
     room_in(str(folder))
-    names = "|".join(re.escape(file_name(name)) for name in ["start", *(failures or (kind.word for kind in KINDS))])
+    names = "|".join(re.escape(file_name(name)) for name in ["start", *(failures or (kind.prefix for kind in KINDS))])
     for page in sorted(folder.iterdir()):
         if (match := re.fullmatch(rf"(?:{names})(?:-.*)?-(\d+)\.html", page.name)) and int(match[1]) in seeds:
             Outputs({"html": str(page)}, force)

@@ -75,8 +75,8 @@ def test(
     from ..batch.junit import junit as as_junit
     from ..batch.record import exit_code
     from ..report.outcomes import tally_lines
-    from ..scenario.finding import choose, is_stack_file
-    from ..scenario.shipped import found
+    from ..scenario.finding import is_stack_file, select_files
+    from ..scenario.shipped import resolve_file
     from ..suite.reports import as_json, summary, tally
     from ..suite.runs import run_all
 
@@ -90,7 +90,7 @@ def test(
     updated = baseline if check.writes else None
     if baseline is not None and not check.writes:
         note_input(baseline)
-    chosen = choose([found(path) for path in paths])
+    chosen = select_files([resolve_file(path) for path in paths])
     if not chosen.files:
         raise SwarmsimError(f"nothing to run: no scenario and no stack file in {', '.join(paths)}")
     if not any(map(is_stack_file, chosen.files)):
@@ -135,11 +135,11 @@ class _Kept:
     @classmethod
     def of(cls, path: str | None, seeds: list[int] | None, tolerance: str, update: bool) -> _Kept:
         from ..batch.record import seeds_argument
-        from ..faults.loss import parse_share
+        from ..faults.loss import parse_percentage
         from ..suite.baseline import Baseline, read_baseline
 
         try:
-            fraction = parse_share(tolerance)
+            fraction = parse_percentage(tolerance)
         except ValueError as error:
             raise SwarmsimError(f"--tolerance: {error}") from None
         if path is None:
@@ -184,7 +184,7 @@ def _note_inputs(files: list[str], overrides: Overrides) -> None:
         note_input(path)
     for file in files:
         with suppress(Exception):  # the worker reports it as the result of that file
-            RunSpec.one_of_many(file, overrides).load()
+            RunSpec.for_one_of_many_files(file, overrides).load()
 
 
 def _tell(report: FileReport, width: int) -> None:

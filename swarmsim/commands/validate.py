@@ -29,17 +29,17 @@ def validate(
 ) -> int:
     """Check files without running them, and report all errors."""
     from ..batch.record import MISTAKE
-    from ..scenario.finding import collect
+    from ..scenario.finding import collect_files
     from ..scenario.run_spec import RunSpec
-    from ..scenario.shipped import found
+    from ..scenario.shipped import resolve_file
 
-    scenarios, stacks = collect([found(file) for file in files])
+    scenarios, stacks = collect_files([resolve_file(file) for file in files])
     if not scenarios and not stacks:
         raise SwarmsimError(f"nothing to check: no file in {', '.join(files)}")
     invalid = 0
     for file in [*scenarios, *stacks]:
         try:
-            scenario = RunSpec.one_of_many(file, overrides).load()
+            scenario = RunSpec.for_one_of_many_files(file, overrides).load()
             _check_deployment(scenario)
         except SwarmsimError as error:
             say(error, file=sys.stderr)

@@ -54,12 +54,12 @@ from ..api.specs import (
 )
 from ..api.values import format_duration
 from . import env_file, images, units
-from .decode import Body, Config
-from .findings import READERS
+from .decode import Body, ComposeConfig
+from .findings import SURVIVE_KEY_PARSERS
 from .source import KeyPath
 
-NAMESPACE = "com.docker.stack.namespace"
-IMAGE = "com.docker.stack.image"
+NAMESPACE_LABEL = "com.docker.stack.namespace"
+IMAGE_LABEL = "com.docker.stack.image"
 
 #: The placeholder content of external secrets and configs and of missing files. A manager rejects an empty secret.
 STAND_IN = b"\n"
@@ -71,7 +71,7 @@ _GATEWAY = "docker_gwbridge"
 #: Drivers of networks that are local to one daemon.
 _LOCAL_DRIVERS = ("bridge", "host", "none", "macvlan", "ipvlan", "null")
 
-Tell = Callable[[KeyPath, str], None]
+ProblemCallback = Callable[[KeyPath, str], None]
 
 
 @dataclass(frozen=True)
@@ -85,7 +85,7 @@ class Naming:
 
     def labels(self, labels: Mapping[str, str] | None, **more: str) -> dict[str, str]:
         """Return the labels with the stack's namespace label added, sorted."""
-        stack_labels = {NAMESPACE: self.stack} if self.stack else {}
+        stack_labels = {NAMESPACE_LABEL: self.stack} if self.stack else {}
         return dict(sorted({**(labels or {}), **stack_labels}.items()))
 
 
@@ -98,10 +98,10 @@ def external_warning(kind: str, name: str) -> str:
 class Converter:
     """A converter for one configuration. It calls `report` with each problem and `warn` with each warning."""
 
-    config: Config
+    config: ComposeConfig
     naming: Naming
     stand_in: bool
-    tell: Tell
+    report: ProblemCallback
     warn: Callable[[str], None]
     external: dict[str, dict[str, None]] = field(
         default_factory=lambda: {kind: {} for kind in ("network", "secret", "config")}
@@ -112,7 +112,7 @@ class Converter:
         return tuple(self.service(name) for name in self.config.services)
 
     def service(self, name: str) -> ServiceSpec:
-        return _Service(self, name, self.config.services[name]).spec()
+        return _ServiceConverter(self, name, self.config.services[name]).spec()
 
     # -- networks --
     def networks(self) -> tuple[NetworkSpec, ...]:
@@ -147,7 +147,7 @@ class Converter:
         if driver in _LOCAL_DRIVERS:
             text = f"The network {scoped} cannot be used with services. Only networks scoped to the swarm can be used"
             rest = "such as those created with the overlay driver; write driver: overlay"
-            self.tell((*path, "driver"), f"{text}, {rest}")
+            self.report((*path, "driver"), f"{text}, {rest}")
         ipam = keys.get("ipam") or {}
         return NetworkSpec(
             scoped,
@@ -163,12 +163,12 @@ class Converter:
     def external_network(self, name: str, full_name: str) -> NetworkSpec | None:
         if full_name == "none":
             text = "The network none cannot be used with services. Only networks scoped to the swarm can be used"
-            self.tell(("networks", name), f"{text}, such as those created with the overlay driver; write another one")
+            self.report(("networks", name), f"{text}, such as those created with the overlay driver; write another one")
         if full_name in (*_PREDEFINED, "ingress"):
             return None
         if full_name == _GATEWAY:
             text = f'network "{full_name}" is declared as external, but it is not in the right scope: "local"'
-            self.tell(("networks", name), f'{text} instead of "swarm"; write a network of driver overlay')
+            self.report(("networks", name), f'{text} instead of "swarm"; write a network of driver overlay')
         self.external["network"][full_name] = None
         self.warn(external_warning("network", full_name))
         return NetworkSpec(full_name, attachable=True)
@@ -232,47 +232,47 @@ class Converter:
             return env_file.read_side_file(file)
         except FileNotFoundError as error:
             if not self.stand_in:
-                self.tell(path, f"{error}; {env_file.WRITE_INSTEAD}")
+                self.report(path, f"{error}; {env_file.MISSING_FILE_HINT}")
         except ValueError as error:
-            self.tell(path, f"{error}; write file: and the path of a file")
+            self.report(path, f"{error}; write file: and the path of a file")
         return STAND_IN
 
 
-class _Service:
+class _ServiceConverter:
     """A converter from one service's Compose keys to its spec."""
 
     def __init__(self, converter: Converter, name: str, keys: Body) -> None:
-        self.all = converter
+        self.converter = converter
         self.name = name
-        self.words = keys
+        self.keys = keys
         self.deploy: Body = keys.get("deploy") or {}
         self.path: KeyPath = ("services", name)
 
-    def wrong(self, text: str, *key: Any) -> None:
+    def report(self, text: str, *key: Any) -> None:
         """Report a problem at a key of the service, with the prefix that Docker's client uses."""
-        self.all.tell((*self.path, *key), f"service {self.name}: {text}")
+        self.converter.report((*self.path, *key), f"service {self.name}: {text}")
 
-    def wrong_item(self, keys: Body, text: str) -> None:
+    def report_item(self, keys: Body, text: str) -> None:
         """Report a problem with a decoded list item, which has its own location under the key `at`."""
         source, path = keys["at"]
-        source.wrong(path, f"service {self.name}: {text}")
+        source.report(path, f"service {self.name}: {text}")
 
     @property
-    def runs_for_ever(self) -> bool:
+    def is_job_without_run_time(self) -> bool:
         """True if the service is a job and `x-sim` does not set how long it runs."""
         is_job = self.deploy.get("mode") in ("replicated-job", "global-job")
-        return is_job and "run" not in self.simulated
+        return is_job and "run" not in self.x_sim
 
     @cached_property
-    def simulated(self) -> dict[str, Any]:
+    def x_sim(self) -> dict[str, Any]:
         """The service's `x-sim` settings. Settings given as labels take precedence."""
         labelled: dict[str, Any] = {}
-        for path, owner in ((["deploy"], self.deploy), ([], self.words)):
+        for path, owner in ((["deploy"], self.deploy), ([], self.keys)):
             try:
-                labelled |= settings_from_labels(owner.get("labels") or {}, **READERS)
+                labelled |= settings_from_labels(owner.get("labels") or {}, **SURVIVE_KEY_PARSERS)
             except ValueError as error:
-                self.wrong(str(error), *path, "labels")
-        return {**(self.words.get("x-sim") or {}), **labelled}
+                self.report(str(error), *path, "labels")
+        return {**(self.keys.get("x-sim") or {}), **labelled}
 
     def behaviour(self) -> ContainerBehaviour:
         """Return the container's behaviour.
@@ -281,34 +281,34 @@ class _Service:
         """
         assumed = (
             {"run": (DEFAULT_JOB_RUN_TIME, DEFAULT_JOB_RUN_TIME)}
-            if self.runs_for_ever and self.all.naming.stack
+            if self.is_job_without_run_time and self.converter.naming.stack
             else {}
         )
-        settings = {key: value for key, value in self.simulated.items() if key not in READERS}
+        settings = {key: value for key, value in self.x_sim.items() if key not in SURVIVE_KEY_PARSERS}
         return ContainerBehaviour(**{**assumed, **settings, "needs": self.needs()})
 
     def needs(self) -> tuple[tuple[str, str], ...]:
         """Return the dependencies by full name. A name that is not in this file must be another stack's service."""
-        local = self.all.config.services
-        implied = self.words.get("depends_on") or () if self.all.depends_on_as_needs else ()
+        local = self.converter.config.services
+        implied = self.keys.get("depends_on") or () if self.converter.depends_on_as_needs else ()
         effects = {name: "exit" for name in implied if name in local}
-        effects |= dict(self.simulated.get("needs", ()))
+        effects |= dict(self.x_sim.get("needs", ()))
         return tuple(
-            (self.all.naming.scope(name) if name in local else name, effect) for name, effect in effects.items()
+            (self.converter.naming.scope(name) if name in local else name, effect) for name, effect in effects.items()
         )
 
     def spec(self) -> ServiceSpec:
-        labels = self.all.naming.labels(self.deploy.get("labels"))
-        if self.runs_for_ever:
+        labels = self.converter.naming.labels(self.deploy.get("labels"))
+        if self.is_job_without_run_time:
             text = "is a job, but its containers never exit; write x-sim: {run: 10s}"
-            if self.all.naming.stack:
+            if self.converter.naming.stack:
                 time = format_duration(DEFAULT_JOB_RUN_TIME)
                 text = f"is a job and is assumed to run for {time}; write x-sim: {{run: 5m}} to change that"
-            self.all.warn(f"service {self.name} {text}")
-        if self.all.naming.stack:
-            labels = dict(sorted({**labels, IMAGE: self.words.get("image") or ""}.items()))
+            self.converter.warn(f"service {self.name} {text}")
+        if self.converter.naming.stack:
+            labels = dict(sorted({**labels, IMAGE_LABEL: self.keys.get("image") or ""}.items()))
         return ServiceSpec(
-            self.all.naming.scope(self.name),
+            self.converter.naming.scope(self.name),
             self.task(),
             self.mode(),
             labels,
@@ -318,7 +318,7 @@ class _Service:
         )
 
     def task(self) -> TaskSpec:
-        logging = self.words.get("logging")
+        logging = self.keys.get("logging")
         driver = None
         if logging is not None:
             driver = Driver(logging.get("driver") or "", _sorted(logging.get("options")))
@@ -338,7 +338,7 @@ class _Service:
 
     # -- the container --
     def container(self) -> ContainerSpec:
-        keys = self.words
+        keys = self.keys
         return ContainerSpec(
             self.image(),
             tuple(keys.get("entrypoint") or ()),
@@ -347,7 +347,7 @@ class _Service:
             tuple(sorted(n if v is None else f"{n}={v}" for n, v in (keys.get("environment") or {}).items())),
             keys.get("working_dir") or "",
             keys.get("user") or "",
-            self.all.naming.labels(keys.get("labels")),
+            self.converter.naming.labels(keys.get("labels")),
             self.mounts(),
             self.references("secrets"),
             self.references("configs"),
@@ -361,26 +361,30 @@ class _Service:
         )
 
     def image(self) -> str:
-        text = self.words.get("image") or ""
+        text = self.keys.get("image") or ""
         try:
             return images.normalize_reference(text)
         except ValueError as error:
             # This message has no service prefix, because the client checks all images first.
             hint = "write image: nginx:1.27"
-            others = [name for name, keys in self.all.config.services.items() if keys.get("image")]
+            others = [name for name, keys in self.converter.config.services.items() if keys.get("image")]
             if not text and difflib.get_close_matches(self.name, others, n=1):  # probably a typo in an override
                 hint += f", or did you mean {difflib.get_close_matches(self.name, others, n=1)[0]}?"
-            self.all.tell((*self.path, "image"), f"invalid image reference for service {self.name}: {error}; {hint}")
+            self.converter.report(
+                (*self.path, "image"), f"invalid image reference for service {self.name}: {error}; {hint}"
+            )
             return text
 
     def options(self) -> dict[str, Any]:
         """Return the options that the control plane never reads, under their Compose keys."""
-        keys = self.words
+        keys = self.keys
         options = {key: keys[key] for key in ("tty", "stdin_open", "read_only", "oom_score_adj") if keys.get(key)}
         options |= {key: tuple(keys[key]) for key in ("dns", "dns_search") if keys.get(key)}
         hosts = [host.partition(":") for host in keys.get("extra_hosts") or ()]
         # As in cli/compose/convert `convertExtraHosts`, a name without an address is dropped.
-        options["extra_hosts"] = tuple(f"{_bare(address)} {name}" for name, colon, address in hosts if colon)
+        options["extra_hosts"] = tuple(
+            f"{_without_brackets(address)} {name}" for name, colon, address in hosts if colon
+        )
         options["sysctls"] = _sorted(keys.get("sysctls"))
         options["ulimits"] = {name: dict(limit) for name, limit in sorted((keys.get("ulimits") or {}).items())}
         options["cap_add"], options["cap_drop"] = _capabilities(keys.get("cap_add") or [], keys.get("cap_drop") or [])
@@ -388,7 +392,7 @@ class _Service:
         return {key: options[key] for key in sorted(options) if options[key]}
 
     def credentials(self) -> dict[str, str]:
-        spec = {key: text for key, text in (self.words.get("credential_spec") or {}).items() if text}
+        spec = {key: text for key, text in (self.keys.get("credential_spec") or {}).items() if text}
         present = [key.capitalize() for key in ("config", "file", "registry") if key in spec]
         if len(present) > 1:
             names = (
@@ -396,21 +400,21 @@ class _Service:
                 if len(present) > 2
                 else "both " + " and ".join(f'"{g}"' for g in present)
             )
-            self.wrong(f"invalid credential spec: cannot specify {names}; keep only one", "credential_spec")
-        elif "config" in spec and spec["config"] not in self.all.config.configs:
-            self.wrong(f'undefined config "{spec["config"]}"; define it under configs:', "credential_spec", "config")
+            self.report(f"invalid credential spec: cannot specify {names}; keep only one", "credential_spec")
+        elif "config" in spec and spec["config"] not in self.converter.config.configs:
+            self.report(f'undefined config "{spec["config"]}"; define it under configs:', "credential_spec", "config")
         elif "config" in spec:
-            keys = self.all.config.configs[spec["config"]]
-            spec["config"] = str(keys.get("name") or self.all.naming.scope(spec["config"]))
+            keys = self.converter.config.configs[spec["config"]]
+            spec["config"] = str(keys.get("name") or self.converter.naming.scope(spec["config"]))
         return dict(sorted(spec.items()))
 
     def healthcheck(self) -> HealthConfig | None:
-        keys = self.words.get("healthcheck")
+        keys = self.keys.get("healthcheck")
         if keys is None:
             return None
         if keys.get("disable"):
             if keys.get("test"):
-                self.wrong("test and disable can't be set at the same time; remove one of them", "healthcheck")
+                self.report("test and disable can't be set at the same time; remove one of them", "healthcheck")
             return HealthConfig(("NONE",))
         return HealthConfig(
             tuple(keys.get("test") or ()),
@@ -424,11 +428,11 @@ class _Service:
     # -- volumes --
     def mounts(self) -> tuple[Mount, ...]:
         mounts = []
-        for keys in self.words.get("volumes") or ():
+        for keys in self.keys.get("volumes") or ():
             try:
                 mounts.append(self.mount(keys))
             except ValueError as error:
-                self.wrong_item(keys, str(error))
+                self.report_item(keys, str(error))
         return tuple(mounts)
 
     def mount(self, keys: Body) -> Mount:
@@ -442,11 +446,11 @@ class _Service:
         if kind == "tmpfs":
             if source:
                 raise ValueError("invalid tmpfs source, source must be empty; remove source")
-            options = _given(size=(keys.get("tmpfs") or {}).get("size"))
+            options = _non_empty(size=(keys.get("tmpfs") or {}).get("size"))
         elif kind in ("bind", "npipe"):
             if not source:
                 raise ValueError(f"invalid {kind} source, source cannot be empty; write source: …")
-            options = _given(propagation=(keys.get("bind") or {}).get("propagation"))
+            options = _non_empty(propagation=(keys.get("bind") or {}).get("propagation"))
         elif source:
             return self.named_volume(kind, source, keys)
         elif kind == "cluster":
@@ -467,36 +471,36 @@ class _Service:
     def named_volume(self, kind: str, source: str, keys: Body) -> Mount:
         """Convert the mount of a declared volume. The client only describes the volume; the agent creates it."""
         volume_options = keys.get("volume") or {}
-        options = _given(nocopy=volume_options.get("nocopy"), subpath=volume_options.get("subpath"))
+        options = _non_empty(nocopy=volume_options.get("nocopy"), subpath=volume_options.get("subpath"))
         if kind == "cluster" and source.startswith("group:"):
             return self.plain_mount(kind, source, keys, options)
-        volume = self.all.config.volumes.get(source)
+        volume = self.converter.config.volumes.get(source)
         if volume is None:
             raise ValueError(f'undefined volume "{source}"; define it under volumes: at the top')
-        full_name = str(volume.get("name") or self.all.naming.scope(source))
+        full_name = str(volume.get("name") or self.converter.naming.scope(source))
         if volume.get("external") or kind == "cluster":
             return self.plain_mount(kind, full_name, keys, options)
-        options |= _given(
-            labels=self.all.naming.labels(volume.get("labels")), driver_opts=_sorted(volume.get("driver_opts"))
+        options |= _non_empty(
+            labels=self.converter.naming.labels(volume.get("labels")), driver_opts=_sorted(volume.get("driver_opts"))
         )
         return self.plain_mount(kind, full_name, keys, options, volume.get("driver") or "")
 
     # -- secrets and configs --
     def references(self, section: str) -> tuple[FileReference, ...]:
         noun = section.removesuffix("s")
-        declared: dict[str, Body] = getattr(self.all.config, section)
+        declared: dict[str, Body] = getattr(self.converter.config, section)
         references: list[FileReference] = []
         targets: dict[str, str] = {}
-        for keys in self.words.get(section) or ():
+        for keys in self.keys.get(section) or ():
             source = keys.get("source", "")
             if source not in declared:
-                self.wrong_item(keys, f'undefined {noun} "{source}"; define it under {section}: at the top')
+                self.report_item(keys, f'undefined {noun} "{source}"; define it under {section}: at the top')
                 continue
-            full_name = str(declared[source].get("name") or self.all.naming.scope(source))
+            full_name = str(declared[source].get("name") or self.converter.naming.scope(source))
             target = keys.get("target") or source
             if target in targets:
                 text = f"duplicate {noun} target for {full_name} not allowed; write another target:"
-                self.wrong_item(keys, text)
+                self.report_item(keys, text)
             targets[target] = full_name
             mode = keys.get("mode", 0o444)
             references.append(FileReference(full_name, target, keys.get("uid") or "0", keys.get("gid") or "0", mode))
@@ -508,13 +512,13 @@ class _Service:
         if mode in ("global", "global-job"):
             if replicas is not None:
                 text = "replicas can only be used with replicated or replicated-job mode; remove replicas"
-                self.wrong(text, "deploy", "replicas")
+                self.report(text, "deploy", "replicas")
             return Global() if mode == "global" else GlobalJob()
         if mode == "replicated-job":
             return ReplicatedJob() if replicas is None else ReplicatedJob(replicas, replicas)
         if mode not in ("", "replicated"):
             text = f"Unknown mode: {mode}; write replicated, global, replicated-job or global-job"
-            self.wrong(text, "deploy", "mode")
+            self.report(text, "deploy", "mode")
         return Replicated() if replicas is None else Replicated(replicas)
 
     def resources(self) -> ResourceRequirements:
@@ -532,17 +536,17 @@ class _Service:
             try:
                 cpus = units.nano_cpus(keys["cpus"])
             except ValueError as error:
-                self.wrong(f'{error}; write "0.5"', "deploy", "resources", section, "cpus")
+                self.report(f'{error}; write "0.5"', "deploy", "resources", section, "cpus")
         return Resources(cpus, keys.get("memory") or 0, generic, keys.get("pids") or 0)
 
     def restart(self) -> RestartPolicy | None:
         keys = self.deploy.get("restart_policy")
         if keys is None:
-            return self.restart_of_compose(self.words.get("restart") or "")
+            return self.legacy_restart(self.keys.get("restart") or "")
         condition = keys.get("condition") or "any"
         if condition not in _CONDITIONS:
             text = f'invalid RestartCondition: "{condition}"; write none, on-failure or any'
-            self.wrong(text, "deploy", "restart_policy", "condition")
+            self.report(text, "deploy", "restart_policy", "condition")
         return RestartPolicy(
             _CONDITIONS.get(condition, RestartCondition.ANY),
             keys.get("delay"),
@@ -550,24 +554,24 @@ class _Service:
             keys.get("window"),
         )
 
-    def restart_of_compose(self, text: str) -> RestartPolicy | None:
+    def legacy_restart(self, text: str) -> RestartPolicy | None:
         """Convert `restart:`. Docker warns that it is ignored, but uses it if there is no `restart_policy`."""
         name, colon, count = text.partition(":")
         attempts = 0
         if colon and not name:
-            self.wrong("invalid restart policy format: no policy provided before colon; write on-failure:3", "restart")
+            self.report("invalid restart policy format: no policy provided before colon; write on-failure:3", "restart")
         elif count:
             try:
                 attempts = units.parse_int(count) % (1 << 64)
             except ValueError:
                 text = "invalid restart policy format: maximum retry count must be an integer; write on-failure:3"
-                self.wrong(text, "restart")
+                self.report(text, "restart")
         if name in ("", "no"):
             return None
         if name in ("always", "unless-stopped"):
             return RestartPolicy(RestartCondition.ANY)
         if name != "on-failure":
-            self.wrong(f"unknown restart policy: {name}; write on-failure, or deploy.restart_policy", "restart")
+            self.report(f"unknown restart policy: {name}; write on-failure, or deploy.restart_policy", "restart")
         return RestartPolicy(RestartCondition.ON_FAILURE, max_attempts=attempts)
 
     def update(self, section: str) -> UpdateConfig | None:
@@ -577,7 +581,7 @@ class _Service:
         action, parallelism = keys.get("failure_action") or "pause", keys.get("parallelism")
         if action not in _ACTIONS:
             text = f"unrecognized update failure action {action}; write pause, continue or rollback"
-            self.wrong(text, "deploy", section, "failure_action")
+            self.report(text, "deploy", section, "failure_action")
         return UpdateConfig(
             1 if parallelism is None else parallelism,
             keys.get("delay") or 0,
@@ -590,13 +594,13 @@ class _Service:
     # -- networks and ports --
     def networks(self) -> tuple[NetworkAttachmentConfig, ...]:
         attachments = []
-        keys = self.words.get("networks") or {}
-        for name in self.all.attached(self.words):
+        keys = self.keys.get("networks") or {}
+        for name in self.converter.attached(self.keys):
             body = keys.get(name) or {}
-            if name != "default" and name not in self.all.config.networks:
-                self.wrong(f'undefined network "{name}"; define it under networks: at the top', "networks")
+            if name != "default" and name not in self.converter.config.networks:
+                self.report(f'undefined network "{name}"; define it under networks: at the top', "networks")
                 continue
-            target = self.all.network_name(name)
+            target = self.converter.network_name(name)
             attachments.append(
                 NetworkAttachmentConfig(target, self.aliases(target, body), _sorted(body.get("driver_opts")))
             )
@@ -604,23 +608,23 @@ class _Service:
 
     def aliases(self, target: str, body: Body) -> tuple[str, ...]:
         """Return the user's aliases, then the service's short name. An inline service already has that name."""
-        implicit = [self.name] if self.all.naming.stack and target not in _PREDEFINED else []
+        implicit = [self.name] if self.converter.naming.stack and target not in _PREDEFINED else []
         return (*(body.get("aliases") or ()), *implicit)
 
     def endpoint(self) -> EndpointSpec:
         mode = (self.deploy.get("endpoint_mode") or "vip").lower()
         if mode not in ("vip", "dnsrr"):
-            self.wrong(f'invalid resolution mode: "{mode}"; write vip or dnsrr', "deploy", "endpoint_mode")
-        ports = [self.port(port) for port in self.words.get("ports") or ()]
+            self.report(f'invalid resolution mode: "{mode}"; write vip or dnsrr', "deploy", "endpoint_mode")
+        ports = [self.port(port) for port in self.keys.get("ports") or ()]
         resolution = ResolutionMode.DNSRR if mode == "dnsrr" else ResolutionMode.VIP
         return EndpointSpec(resolution, tuple(sorted(ports, key=lambda port: port.published_port)))
 
     def port(self, keys: Body) -> PortConfig:
         protocol, mode = (keys.get("protocol") or "tcp").lower(), (keys.get("mode") or "ingress").lower()
         if protocol not in ("tcp", "udp", "sctp"):
-            self.wrong_item(keys, f'invalid protocol "{protocol}" of a port; write tcp, udp or sctp')
+            self.report_item(keys, f'invalid protocol "{protocol}" of a port; write tcp, udp or sctp')
         if mode not in ("ingress", "host"):
-            self.wrong_item(keys, f'invalid mode "{mode}" of a port; write ingress or host')
+            self.report_item(keys, f'invalid mode "{mode}" of a port; write ingress or host')
         publish = PublishMode.HOST if mode == "host" else PublishMode.INGRESS
         return PortConfig("", protocol, keys.get("target") or 0, keys.get("published") or 0, publish)
 
@@ -649,12 +653,12 @@ def _sorted(keys: Mapping[str, str] | None) -> dict[str, str]:
     return dict(sorted((keys or {}).items()))
 
 
-def _bare(address: str) -> str:
+def _without_brackets(address: str) -> str:
     """Remove the brackets from an IPv6 address."""
     return address[1:-1] if len(address) > 2 and address.startswith("[") and address.endswith("]") else address
 
 
-def _given(**options: Any) -> dict[str, Any]:
+def _non_empty(**options: Any) -> dict[str, Any]:
     """Return the options that are set, sorted by name."""
     return {key: options[key] for key in sorted(options) if options[key]}
 

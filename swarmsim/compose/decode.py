@@ -15,7 +15,7 @@ from typing import Any
 
 from ..api import behaviour
 from . import env_file, short_forms, units
-from .findings import READERS
+from .findings import SURVIVE_KEY_PARSERS
 from .source import KeyPath, Source
 
 Body = dict[str, Any]
@@ -23,7 +23,7 @@ SECTIONS = ("services", "networks", "volumes", "secrets", "configs")
 
 
 @dataclass
-class Config:
+class ComposeConfig:
     """One decoded file, or several merged files. Each section maps names to their keys."""
 
     services: dict[str, Body] = field(default_factory=dict)
@@ -42,49 +42,49 @@ class Decoder:
         self.stand_in = stand_in
         self.warnings: list[str] = []
 
-    def config(self, data: Mapping[str, Any]) -> Config:
+    def config(self, data: Mapping[str, Any]) -> ComposeConfig:
         """Decode the whole file."""
-        config = Config()
+        config = ComposeConfig()
         for name, body in (data.get("services") or {}).items():
             config.services[name] = self.service(body, ("services", name))
         for section in SECTIONS[1:]:
             decoded = getattr(config, section)
             for name, body in (data.get(section) or {}).items():
-                decoded[name] = self.declared(section, name, body or {})
+                decoded[name] = self.top_level_object(section, name, body or {})
         return config
 
-    def tell(self, path: KeyPath, text: str) -> None:
-        self.source.wrong(path, text)
+    def report(self, path: KeyPath, text: str) -> None:
+        self.source.report(path, text)
 
     # -- services --
     def service(self, data: Mapping[str, Any], path: KeyPath) -> Body:
         body: Body = {}
         for key, value in data.items():
-            decode = _SERVICE.get(key)
+            decode = _SERVICE_DECODERS.get(key)
             if decode is not None:
-                decoded = self.one(decode, value, (*path, key))
+                decoded = self.try_decode(decode, value, (*path, key))
                 if decoded is not None:
                     body[key] = decoded
             elif key == "x-sim":
-                body[key] = behaviour.parse_settings(value, (*path, key), self.tell, **READERS)
+                body[key] = behaviour.parse_settings(value, (*path, key), self.report, **SURVIVE_KEY_PARSERS)
             elif not key.startswith("x-"):
                 body[key] = value
         self.environment(data, body, path)
         return body
 
-    def one(self, decode: Callable[[Decoder, Any, KeyPath], Any], value: Any, path: KeyPath) -> Any:
+    def try_decode(self, decode: Callable[[Decoder, Any, KeyPath], Any], value: Any, path: KeyPath) -> Any:
         """Return the decoded value. If it is invalid, report the problem at `path` and return None."""
         try:
             return decode(self, value, path)
         except ValueError as error:
-            self.tell(path, _two_parts(str(error)))
+            self.report(path, _with_hint(str(error)))
             return None
 
-    def whole(self, value: Any, path: KeyPath) -> int:
+    def unsigned(self, value: Any, path: KeyPath) -> int:
         """Decode a number that Docker stores as an unsigned integer."""
         if value < 0:
             raise ValueError(
-                f"cannot parse '{_field(path)}', {units.plain(value)} overflows uint; write a number that "
+                f"cannot parse '{_go_field_name(path)}', {units.format_scalar(value)} overflows uint; write a number that "
                 "is not negative"
             )
         return int(value)
@@ -115,26 +115,26 @@ class Decoder:
             return env_file.parse(env_file.read_side_file(file), self.env)
         except FileNotFoundError as error:
             if not self.stand_in:
-                self.tell(path, f"{error}; {env_file.WRITE_INSTEAD}")
+                self.report(path, f"{error}; {env_file.MISSING_FILE_HINT}")
         except ValueError as error:
-            self.tell(path, f"invalid env file ({file}): {error}; write NAME=VALUE lines")
+            self.report(path, f"invalid env file ({file}): {error}; write NAME=VALUE lines")
         return {}
 
     # -- networks, volumes, secrets, configs --
-    def declared(self, section: str, name: str, data: Mapping[str, Any]) -> Body:
+    def top_level_object(self, section: str, name: str, data: Mapping[str, Any]) -> Body:
         path = (section, name)
         body: Body = {key: value for key, value in data.items() if not key.startswith("x-")}
         body["base"] = self.source.base
         for key in ("labels", "driver_opts"):
             if key in body:
-                body[key] = self.one(_PAIRS if key == "labels" else _OPTIONS, body[key], (*path, key))
+                body[key] = self.try_decode(_PAIRS if key == "labels" else _OPTIONS, body[key], (*path, key))
         external = body.pop("external", False)
         if external is not False and external is not None:
             body["external"] = True
             self.external(section, name, external, body)
         elif section == "secrets" and body.get("driver") and body.get("file"):
             text = f"secret {name}: secret.driver and secret.file conflict; only use secret.driver"
-            self.tell((*path, "file"), text)
+            self.report((*path, "file"), text)
         return body
 
     def external(self, section: str, name: str, external: Any, body: Body) -> None:
@@ -144,22 +144,22 @@ class Decoder:
             for key in ("driver", "driver_opts", "labels"):
                 if body.get(key):
                     text = f'conflicting parameters "external" and "{key}" specified for volume "{name}"'
-                    self.tell((*path, key), f"{text}; remove {key}")
+                    self.report((*path, key), f"{text}; remove {key}")
         inner = external.get("name", "") if isinstance(external, Mapping) else ""
         if inner and body.get("name"):
             text = f"{noun} {name}: {noun}.external.name and {noun}.name conflict; only use {noun}.name"
-            self.tell((*path, "external"), text)
+            self.report((*path, "external"), text)
         elif inner and (self.source.minor or 0) >= (4 if section == "volumes" else 5):
             self.warnings.append(f"{noun} {name}: {noun}.external.name is deprecated in favor of {noun}.name")
         body["name"] = inner or body.get("name") or name
 
 
-def _two_parts(text: str) -> str:
+def _with_hint(text: str) -> str:
     """Append a generic hint to a message that has none, because every problem must suggest a fix."""
     return text if ";" in text else f"{text}; compare it with Docker's reference"
 
 
-def _field(path: KeyPath) -> str:
+def _go_field_name(path: KeyPath) -> str:
     """Format a path as Docker's decoder does, such as `Deploy.restart_policy.max_attempts` or `Ports[0].Target`."""
     text = ""
     for step in path[2:]:
@@ -182,7 +182,7 @@ def _command(decoder: Decoder, value: Any, path: KeyPath) -> list[str]:
     if isinstance(value, list):
         return list(value)
     try:
-        return units.words(value)
+        return units.split_command(value)
     except ValueError as error:
         name = "Command" if path[-1] == "command" else "Entrypoint"
         hint = "close the quotation mark" if "quote" in str(error) else "write \\\\ for a backslash"
@@ -194,7 +194,7 @@ def _pairs(default: str | None) -> Callable[[Decoder, Any, KeyPath], dict[str, s
 
     def decode(decoder: Decoder, value: Any, path: KeyPath) -> dict[str, str | None]:
         if isinstance(value, Mapping):
-            return {key: default if item is None else units.plain(item) for key, item in value.items()}
+            return {key: default if item is None else units.format_scalar(item) for key, item in value.items()}
         split = [item.partition("=") for item in value]
         return {name: rest if equals else default for name, equals, rest in split}
 
@@ -205,7 +205,7 @@ _PAIRS, _VARIABLES = _pairs(""), _pairs(None)
 
 
 def _options(decoder: Decoder, value: Any, path: KeyPath) -> dict[str, str]:
-    return {key: "" if item is None else units.plain(item) for key, item in value.items()}
+    return {key: "" if item is None else units.format_scalar(item) for key, item in value.items()}
 
 
 _OPTIONS = _options
@@ -228,21 +228,23 @@ def _hosts(decoder: Decoder, value: Any, path: KeyPath) -> list[str]:
 def _as_text(value: Any) -> str:
     if isinstance(value, str):
         return value
-    return f"%!s({'float64' if isinstance(value, float) else 'int'}={units.plain(value)})"
+    return f"%!s({'float64' if isinstance(value, float) else 'int'}={units.format_scalar(value)})"
 
 
 def _duration(decoder: Decoder, value: Any, path: KeyPath) -> int:
     try:
         return units.duration(value)
     except ValueError as error:
-        raise ValueError(f"error decoding '{_field(path)}': {error}; write a number with its unit, as 10s") from None
+        raise ValueError(
+            f"error decoding '{_go_field_name(path)}': {error}; write a number with its unit, as 10s"
+        ) from None
 
 
 def _size(decoder: Decoder, value: Any, path: KeyPath) -> int:
     try:
         return units.size(value)
     except ValueError as error:
-        raise ValueError(f"error decoding '{_field(path)}': {error}; write 512M or 2G") from None
+        raise ValueError(f"error decoding '{_go_field_name(path)}': {error}; write 512M or 2G") from None
 
 
 def _shared_memory(decoder: Decoder, value: Any, path: KeyPath) -> Any:
@@ -250,12 +252,12 @@ def _shared_memory(decoder: Decoder, value: Any, path: KeyPath) -> Any:
     if isinstance(value, str):
         return value
     kind = "float64" if isinstance(value, float) else "int"
-    text = f"'shm_size' expected type 'string', got unconvertible type '{kind}', value: '{units.plain(value)}'"
+    text = f"'shm_size' expected type 'string', got unconvertible type '{kind}', value: '{units.format_scalar(value)}'"
     raise ValueError(f'{text}; write "64M"')
 
 
-def _whole(decoder: Decoder, value: Any, path: KeyPath) -> int:
-    return decoder.whole(value, path)
+def _unsigned(decoder: Decoder, value: Any, path: KeyPath) -> int:
+    return decoder.unsigned(value, path)
 
 
 #: A host has no more ports than this.
@@ -266,7 +268,7 @@ def _ports(decoder: Decoder, value: Any, path: KeyPath) -> list[Body]:
     all_ports: list[Body] = []
     for index, item in enumerate(value):
         item_path = (*path, index)
-        ports = decoder.one(_port, item, item_path) or []
+        ports = decoder.try_decode(_port, item, item_path) or []
         all_ports += [{**port, "at": (decoder.source, item_path)} for port in ports]
         if len(all_ports) > _MAX_PORTS:
             raise ValueError(f"a service has more than {_MAX_PORTS} ports, which is the limit")
@@ -276,25 +278,27 @@ def _ports(decoder: Decoder, value: Any, path: KeyPath) -> list[Body]:
 def _port(decoder: Decoder, data: Any, path: KeyPath) -> list[Body]:
     if isinstance(data, Mapping):
         present = [key for key in ("target", "published") if key in data]
-        numbers = {key: decoder.whole(data[key], (*path, key)) & 0xFFFF_FFFF for key in present}
+        numbers = {key: decoder.unsigned(data[key], (*path, key)) & 0xFFFF_FFFF for key in present}
         return [{"protocol": "", "mode": "", "published": 0, "target": 0, **data, **numbers}]
     if isinstance(data, float):
         raise ValueError("error decoding 'Ports': invalid type float64 for port; write an integer")
-    text = units.plain(data)
-    decoder.warnings += short_forms.ignored_ips(text)
-    return short_forms.ports(text)
+    text = units.format_scalar(data)
+    decoder.warnings += short_forms.ignored_ip_warnings(text)
+    return short_forms.parse_ports(text)
 
 
 def _volumes(decoder: Decoder, value: Any, path: KeyPath) -> list[Body]:
-    return _each(decoder, _volume, value, path)
+    return _decode_items(decoder, _volume, value, path)
 
 
-def _each(decoder: Decoder, decode: Callable[[Decoder, Any, KeyPath], Body], value: Any, path: KeyPath) -> list[Body]:
+def _decode_items(
+    decoder: Decoder, decode: Callable[[Decoder, Any, KeyPath], Body], value: Any, path: KeyPath
+) -> list[Body]:
     """Decode each item of a list. Each result gets the key `at`, its source and path, for later error messages."""
     items: list[Body] = []
     for index, item in enumerate(value):
         item_path = (*path, index)
-        body = decoder.one(decode, item, item_path)
+        body = decoder.try_decode(decode, item, item_path)
         if body is not None:
             items.append({**body, "at": (decoder.source, item_path)})
     return items
@@ -305,7 +309,7 @@ def _volume(decoder: Decoder, data: Any, path: KeyPath) -> Body:
         volume = dict(data)
     else:
         try:
-            volume = short_forms.volume(data)
+            volume = short_forms.parse_volume(data)
         except ValueError as error:
             message = f"error decoding 'Volumes[{path[-1]}]': {error}"
             raise ValueError(f"{message}; write data:/var/lib/data or ./folder:/etc/folder:ro") from None
@@ -350,7 +354,7 @@ def _attachment(decoder: Decoder, data: Mapping[str, Any], path: KeyPath) -> Bod
 
 def _references(decoder: Decoder, value: Any, path: KeyPath) -> list[Body]:
     """Decode a service's `secrets` or `configs`."""
-    return _each(decoder, _reference, value, path)
+    return _decode_items(decoder, _reference, value, path)
 
 
 def _reference(decoder: Decoder, data: Any, path: KeyPath) -> Body:
@@ -358,7 +362,7 @@ def _reference(decoder: Decoder, data: Any, path: KeyPath) -> Body:
         return {"source": data}
     reference = {key: data[key] for key in ("source", "target", "uid", "gid") if key in data}
     if "mode" in data:
-        reference["mode"] = decoder.whole(data["mode"], (*path, "mode")) & 0xFFFF_FFFF
+        reference["mode"] = decoder.unsigned(data["mode"], (*path, "mode")) & 0xFFFF_FFFF
     return reference
 
 
@@ -368,9 +372,9 @@ def _healthcheck(decoder: Decoder, value: Any, path: KeyPath) -> Body:
         check["test"] = ["CMD-SHELL", check["test"]] if isinstance(check["test"], str) else list(check["test"])
     for key in ("interval", "timeout", "start_period", "start_interval"):
         if key in check:
-            check[key] = decoder.one(_duration, check[key], (*path, key))
+            check[key] = decoder.try_decode(_duration, check[key], (*path, key))
     if "retries" in check:
-        check["retries"] = decoder.one(_whole, check["retries"], (*path, "retries"))
+        check["retries"] = decoder.try_decode(_unsigned, check["retries"], (*path, "retries"))
     return check
 
 
@@ -405,7 +409,7 @@ def _nested(decoder: Decoder, data: Mapping[str, Any], path: KeyPath, table: Map
         elif isinstance(rule, Mapping):
             body[key] = _nested(decoder, value, (*path, key), rule)
         else:
-            body[key] = decoder.one(rule, value, (*path, key))
+            body[key] = decoder.try_decode(rule, value, (*path, key))
     return body
 
 
@@ -424,14 +428,14 @@ def _real(decoder: Decoder, value: Any, path: KeyPath) -> float:
     return float(value)
 
 
-_UPDATE = {"parallelism": _whole, "delay": _duration, "monitor": _duration, "max_failure_ratio": _real}
+_UPDATE = {"parallelism": _unsigned, "delay": _duration, "monitor": _duration, "max_failure_ratio": _real}
 _DEPLOY: dict[str, Any] = {
-    "replicas": _whole,
+    "replicas": _unsigned,
     "labels": _PAIRS,
     "update_config": _UPDATE,
     "rollback_config": _UPDATE,
-    "restart_policy": {"delay": _duration, "window": _duration, "max_attempts": _whole},
-    "placement": {"max_replicas_per_node": _whole, "constraints": _texts},
+    "restart_policy": {"delay": _duration, "window": _duration, "max_attempts": _unsigned},
+    "placement": {"max_replicas_per_node": _unsigned, "constraints": _texts},
     "resources": {
         "limits": {"memory": _size, "pids": _signed},
         "reservations": {"memory": _size, "generic_resources": _generic},
@@ -439,7 +443,7 @@ _DEPLOY: dict[str, Any] = {
 }
 
 #: The decoder for each key of a service that is not kept as written.
-_SERVICE: dict[str, Callable[[Decoder, Any, KeyPath], Any]] = {
+_SERVICE_DECODERS: dict[str, Callable[[Decoder, Any, KeyPath], Any]] = {
     "cap_add": _texts,
     "cap_drop": _texts,
     "command": _command,

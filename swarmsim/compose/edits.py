@@ -36,10 +36,10 @@ def edited(data: Any, keys: Sequence[str], value: Any, parents: tuple[str, ...] 
         return value
     data = _as_container(data, keys, parents)
     if isinstance(data, list):
-        index = _index(data, keys[0], parents)
+        index = _find_index(data, keys[0], parents)
         item = edited(data[index], keys[1:], value, (*parents, keys[0]))
         return [*data[:index], *([] if item is None else [item]), *data[index + 1 :]]
-    key, rest = _key(data, keys, parents)
+    key, rest = _split_first_key(data, keys, parents)
     if key not in data:
         close = get_close_matches(key, list(map(str, data)), n=1, cutoff=0.6 if rest else 0.8)
         if rest and parents == ("services",):
@@ -64,7 +64,9 @@ def _as_container(data: Any, keys: Sequence[str], parents: tuple[str, ...]) -> l
     return dict(data or {})
 
 
-def _key(data: Mapping[Any, Any], keys: Sequence[str], parents: tuple[str, ...]) -> tuple[Any, Sequence[str]]:
+def _split_first_key(
+    data: Mapping[Any, Any], keys: Sequence[str], parents: tuple[str, ...]
+) -> tuple[Any, Sequence[str]]:
     """Split the path into its first key and the rest. A key that already exists may contain dots."""
     known = {str(key): key for key in data}
     for length in range(len(keys), 0, -1):
@@ -75,7 +77,7 @@ def _key(data: Mapping[Any, Any], keys: Sequence[str], parents: tuple[str, ...])
     return keys[0], keys[1:]
 
 
-def _index(items: Sequence[Any], key: str, parents: tuple[str, ...]) -> int:
+def _find_index(items: Sequence[Any], key: str, parents: tuple[str, ...]) -> int:
     """Find a list item by its index, by its `name`, or by a key that only this item has, such as a verb."""
     if key.isdecimal() and int(key) < len(items):
         return int(key)
@@ -119,14 +121,18 @@ def edit_sources(sources: Sequence[Source], edits: Mapping[str, Any], is_redeplo
                     source.data = edited(source.data, keys, value if i == chosen else None)
         except ValueError as error:
             sources[0].line = lambda path: 0
-            sources[0].wrong((), f"{path}: {error}")
+            sources[0].report((), f"{path}: {error}")
 
 
 def _depth(data: Any, keys: Sequence[str], parents: tuple[str, ...] = ()) -> int:
     """Return how many leading keys of the path exist in the data."""
     try:
         data = _as_container(data, keys, parents) if keys else {}
-        key, rest = (_index(data, keys[0], parents), keys[1:]) if isinstance(data, list) else _key(data, keys, parents)
+        key, rest = (
+            (_find_index(data, keys[0], parents), keys[1:])
+            if isinstance(data, list)
+            else _split_first_key(data, keys, parents)
+        )
         return len(keys) - len(rest) + _depth(data[key], rest, (*parents, str(key)))
     except (ValueError, LookupError):
         return 0

@@ -16,7 +16,7 @@ from ..files import encoding_of, note_input
 #: Neither Docker's client nor a manager accepts a larger file.
 MAX_BYTES = 1 << 20
 #: The hint for a missing side file.
-WRITE_INSTEAD = "check the path, or treat missing files as empty with --stand-in or stack: {stand_in: true}"
+MISSING_FILE_HINT = "check the path, or treat missing files as empty with --stand-in or stack: {stand_in: true}"
 
 
 def read_side_file(path: Path) -> bytes:

@@ -98,7 +98,7 @@ def escaped(value: Any) -> Any:
     return value.replace("$", "$$") if isinstance(value, str) else value
 
 
-def size(count: int) -> str:
+def format_byte_size(count: int) -> str:
     """Format a number of bytes exactly, in the largest unit that divides it."""
     power = next(power for power in (4, 3, 2, 1, 0) if count % 1024**power == 0)
     return f"{count // 1024**power}{('B', 'KiB', 'MiB', 'GiB', 'TiB')[power]}"
@@ -211,7 +211,7 @@ def _amounts(amounts: Resources) -> Keys:
     generic = [{"kind": resource.kind, "value": resource.count or len(resource.names)} for resource in amounts.generic]
     return omit_empty(
         cpus=amounts.nano_cpus and f"{amounts.nano_cpus / 1e9:.9f}".rstrip("0").rstrip("."),
-        memory=amounts.memory_bytes and size(amounts.memory_bytes),
+        memory=amounts.memory_bytes and format_byte_size(amounts.memory_bytes),
         pids=amounts.pids,
         generic_resources=[{"discrete_resource_spec": resource} for resource in generic],
     )

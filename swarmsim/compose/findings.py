@@ -9,7 +9,7 @@ from typing import Any
 from ..errors import describe_value
 
 
-class Role(StrEnum):
+class WorkloadRole(StrEnum):
     STATELESS = "stateless"
     SINGLETON = "singleton"
     STATEFUL = "stateful"
@@ -85,12 +85,12 @@ def read_accepted(value: Any) -> tuple[str, ...]:
     return tuple(names)
 
 
-def read_role(value: Any) -> Role:
+def read_role(value: Any) -> WorkloadRole:
     """Parse `x-sim: {role: ...}`."""
-    if value not in list(Role):
-        raise ValueError(f"{describe_value(value)} is not a role; write one of {', '.join(Role)}")
-    return Role(value)
+    if value not in list(WorkloadRole):
+        raise ValueError(f"{describe_value(value)} is not a role; write one of {', '.join(WorkloadRole)}")
+    return WorkloadRole(value)
 
 
 #: The keys of `x-sim` that only `survive` reads.
-READERS = {"accept": read_accepted, "role": read_role}
+SURVIVE_KEY_PARSERS = {"accept": read_accepted, "role": read_role}

@@ -20,14 +20,14 @@ from typing import Any
 from . import units
 from .source import KeyPath
 
-Tell = Callable[[KeyPath, str], None]
+ProblemCallback = Callable[[KeyPath, str], None]
 
 # Go's (?i) also matches two non-ASCII letters that fold to k and s.
 _NAME = "[_a-zA-Z\u017f\u212a][_a-zA-Z0-9\u017f\u212a]*"
-_WORDS = rf"{_NAME}(?::?[-?][^}}]*)?"
-_VARIABLE = re.compile(rf"\$(?:(\$)|({_WORDS})|\{{({_WORDS})\}}|())")
+_EXPRESSION = rf"{_NAME}(?::?[-?][^}}]*)?"
+_VARIABLE = re.compile(rf"\$(?:(\$)|({_EXPRESSION})|\{{({_EXPRESSION})\}}|())")
 #: The same pattern for text after the last `}`. Searching for a brace from every `$` would take quadratic time.
-_UNBRACED = re.compile(rf"\$(?:(\$)|({_WORDS})|((?!))|())")
+_UNBRACED = re.compile(rf"\$(?:(\$)|({_EXPRESSION})|((?!))|())")
 _TRUE, _FALSE = ("y", "yes", "true", "on"), ("n", "no", "false", "off")
 
 
@@ -40,7 +40,7 @@ def substitute(text: str, env: Mapping[str, str], unset: Callable[[str], None]) 
         if escaped:
             return "$"
         errors.clear()  # the quirk: a later success discards earlier errors
-        value, missing = _value(named or braced, env, unset) if named or braced else ("", text)
+        value, missing = _evaluate(named or braced, env, unset) if named or braced else ("", text)
         if missing:
             errors.append(missing)
         return value
@@ -52,7 +52,7 @@ def substitute(text: str, env: Mapping[str, str], unset: Callable[[str], None]) 
     return result
 
 
-def _value(expression: str, env: Mapping[str, str], unset: Callable[[str], None]) -> tuple[str, str]:
+def _evaluate(expression: str, env: Mapping[str, str], unset: Callable[[str], None]) -> tuple[str, str]:
     """Evaluate an expression such as `NAME:-default`. Return its value and an error message, or ""."""
     for operator in (":-", "-", ":?", "?"):
         if operator not in expression:
@@ -68,19 +68,19 @@ def _value(expression: str, env: Mapping[str, str], unset: Callable[[str], None]
 
 
 def interpolate(
-    data: Mapping[Any, Any], env: Mapping[str, str], report: Tell, unset: Callable[[KeyPath, str], None]
+    data: Mapping[Any, Any], env: Mapping[str, str], report: ProblemCallback, unset: Callable[[KeyPath, str], None]
 ) -> dict[Any, Any]:
     """Return a file's data with variables substituted and cast to their types. `version` is not changed."""
-    interpolator = _Interpolation(env, report, unset)
+    interpolator = _Interpolator(env, report, unset)
     return {key: value if key == "version" else interpolator.value(value, (key,)) for key, value in data.items()}
 
 
-class _Interpolation:
+class _Interpolator:
     """A recursive substitution of variables in one file's data."""
 
-    def __init__(self, env: Mapping[str, str], report: Tell, unset: Callable[[KeyPath, str], None]) -> None:
+    def __init__(self, env: Mapping[str, str], report: ProblemCallback, unset: Callable[[KeyPath, str], None]) -> None:
         self.env = env
-        self.tell = report
+        self.report = report
         self.unset = unset
 
     def value(self, value: Any, path: KeyPath) -> Any:
@@ -96,35 +96,35 @@ class _Interpolation:
     def check_text(self, value: Any, path: KeyPath) -> None:
         """Reject an unpaired surrogate, which a YAML escape can produce but no request could carry."""
         if isinstance(value, str) and not value.isascii() and any("\ud800" <= letter <= "\udfff" for letter in value):
-            self.tell(path, "an unpaired surrogate is not a valid character; write the character itself")
+            self.report(path, "an unpaired surrogate is not a valid character; write the character itself")
 
     def text(self, text: str, path: KeyPath) -> Any:
         try:
             result = substitute(text, self.env, lambda name: self.unset(path, name))
         except ValueError as error:
-            self.tell(path, _invalid(path, str(error)))
+            self.report(path, _invalid_format_message(path, str(error)))
             return text
-        cast = _cast(path)
+        cast = _cast_for(path)
         if cast is None or result == text:
             return result
         try:
             return cast(result)
         except ValueError as error:
             message = f"error while interpolating {_dotted(path)}: failed to cast to expected type: {error}"
-            self.tell(
+            self.report(
                 path, f"{message}; set the variable to a valid value with --env NAME=…, or with env: in a scenario"
             )
             return text
 
 
-def _invalid(path: KeyPath, template: str) -> str:
+def _invalid_format_message(path: KeyPath, template: str) -> str:
     quoted = '"' + template.replace("\\", "\\\\").replace('"', '\\"').replace("\n", "\\n") + '"'
     text = f"invalid interpolation format for {_dotted(path)}: {quoted}; you may need to escape any $ with another $"
     required = re.match(r"required variable (\S+) is missing", template)
-    return f"{text}, or write {set_with(required[1])}" if required else text
+    return f"{text}, or write {how_to_set(required[1])}" if required else text
 
 
-def set_with(name: str) -> str:
+def how_to_set(name: str) -> str:
     """Return a hint on how to set a variable."""
     return f"--env {name}=…, or in a scenario env: {{{name}: …}}"
 
@@ -178,7 +178,7 @@ _CASTS: dict[tuple[str, ...], Callable[[str], Any]] = {
 }
 
 
-def _cast(path: KeyPath) -> Callable[[str], Any] | None:
+def _cast_for(path: KeyPath) -> Callable[[str], Any] | None:
     shape = ["[]" if isinstance(step, int) else str(step) for step in path]
     if len(shape) > 1:
         shape[1] = "*"

@@ -21,11 +21,11 @@ from ..api.specs import ConfigSpec, NetworkSpec, SecretSpec, ServiceSpec
 from ..errors import Problem, ScenarioError
 from . import schema
 from .convert import Converter, Naming, external_warning
-from .decode import Config, Decoder
+from .decode import ComposeConfig, Decoder
 from .edits import edit_sources
-from .interpolation import interpolate, set_with
+from .interpolation import how_to_set, interpolate
 from .merge import merge
-from .source import KeyPath, Line, Source, stop
+from .source import KeyPath, LineLookup, Source, raise_problems
 
 
 class Stack:
@@ -38,12 +38,12 @@ class Stack:
     `combined_with` returns a `Stack` that represents several. Its lists have the objects of all its `parts`.
     """
 
-    def __init__(self, loaded: Loaded, naming: Naming) -> None:
+    def __init__(self, loaded: LoadedSources, naming: Naming) -> None:
         self._loaded = loaded
         self._naming = naming
         self.name = naming.stack
         self.others: tuple[Stack, ...] = ()
-        self._alone: Stack | None = None  # for a combined stack: the first stack without the others
+        self._first_part: Stack | None = None  # for a combined stack: the first stack without the others
         self._depends_on_as_needs = False
         if naming.stack:
             # As recorded, `docker stack deploy` does not send this key, unlike `docker service create` and `update`.
@@ -56,14 +56,14 @@ class Stack:
         self.secrets: tuple[SecretSpec, ...] = converter.secrets()
         self.configs: tuple[ConfigSpec, ...] = converter.configs()
         self.external: dict[str, tuple[str, ...]] = {kind: tuple(names) for kind, names in converter.external.items()}
-        stop(loaded.sources)
+        raise_problems(loaded.sources)
 
-    def beside(self, others: Sequence[Stack]) -> Stack:
+    def combined_with(self, others: Sequence[Stack]) -> Stack:
         """Combine this stack with others on the same cluster. An object that any of them creates is not external."""
         if not others:
             return self
         combined = copy.copy(self)
-        combined._alone, combined.others = self, tuple(others)
+        combined._first_part, combined.others = self, tuple(others)
         parts = (self, *others)
         combined.services = tuple(spec for part in parts for spec in part.services)
         combined.external, shared = {}, set()
@@ -82,7 +82,7 @@ class Stack:
     @property
     def parts(self) -> list[Stack]:
         """The individual stacks in deployment order: each after the stacks that create its external objects."""
-        waiting = [self._alone or self, *self.others]
+        waiting = [self._first_part or self, *self.others]
         ordered = []
         while waiting:
             ready = (stack for stack in waiting if not any(stack._uses(other) for other in waiting))
@@ -94,17 +94,17 @@ class Stack:
         created = ((kind, spec.name) for kind in self.external for spec in other._objects(kind, external=False))
         return any(name in self.external[kind] for kind, name in created)
 
-    def of(self, service: str) -> Stack:
+    def part_defining(self, service: str) -> Stack:
         """Return the individual stack that defines the service with this full name."""
         matches = (other for other in self.others if any(spec.name == service for spec in other.services))
-        return next(matches, self._alone or self)
+        return next(matches, self._first_part or self)
 
     def treat_depends_on_as_needs(self) -> None:
         """Make a service exit while a service that it `depends_on` is not serving, unless its `needs` override that."""
-        if self._alone is not None:
+        if self._first_part is not None:
             for part in self.parts:
                 part.treat_depends_on_as_needs()
-            self.services = tuple(spec for part in (self._alone, *self.others) for spec in part.services)
+            self.services = tuple(spec for part in (self._first_part, *self.others) for spec in part.services)
         elif not self._depends_on_as_needs:
             self._depends_on_as_needs = True
             self.services = self._converter(self._loaded).services()
@@ -122,15 +122,15 @@ class Stack:
 
     def declares_needs(self, service: str) -> bool:
         """Return True if the service has `x-sim: {needs: ...}` as a key or as a label, even if it is empty."""
-        part = self.of(service)
-        body = part._loaded.config.services.get(part.short(service), {})
+        part = self.part_defining(service)
+        body = part._loaded.config.services.get(part.short_name(service), {})
         labels = {**((body.get("deploy") or {}).get("labels") or {}), **(body.get("labels") or {})}
         return "needs" in (body.get("x-sim") or {}) or "needs" in settings_from_labels(labels)
 
     def problem_with_needs(self, service: str, text: str) -> Problem:
         """Return a problem that points at the service's `needs` or `depends_on`."""
-        part = self.of(service)
-        name = part.short(service)
+        part = self.part_defining(service)
+        name = part.short_name(service)
         has_needs = "needs" in (part._loaded.config.services[name].get("x-sim") or {})
         return part.problem_at(("services", name, *(("x-sim", "needs") if has_needs else ("depends_on",))), text)
 
@@ -150,10 +150,10 @@ class Stack:
         changed = copy.copy(self)
         changed.services = tuple(map(change, self.services))
         changed.others = tuple(other.with_specs(change) for other in self.others)
-        changed._alone = self._alone and self._alone.with_specs(change)
+        changed._first_part = self._first_part and self._first_part.with_specs(change)
         return changed
 
-    def short(self, name: str) -> str:
+    def short_name(self, name: str) -> str:
         """Return a service's name in the file, without the stack prefix. Services of `others` keep their full names."""
         return next((n for n in self._loaded.config.services if self._naming.scope(n) == name), name)
 
@@ -164,11 +164,11 @@ class Stack:
         `earlier` has the individual updates that `patch` accumulates. A list or mapping that one of them emptied starts
         empty. Problems have no line number, because only the caller knows where the patch is.
         """
-        if self._alone is not None:
-            return self.of(name).update(name, patch, earlier)
+        if self._first_part is not None:
+            return self.part_defining(name).update(name, patch, earlier)
         original = self._loaded
         first = original.sources[0]
-        short_name = self.short(name)
+        short_name = self.short_name(name)
         if short_name not in original.config.services:
             message = f"unknown service `{name}`; name a service that the file defines"
             raise ScenarioError([Problem(first.file, 0, message)])
@@ -180,48 +180,48 @@ class Stack:
         loaded.sources = [*original.sources, patch_source]
         try:
             spec = self._converter(loaded).service(short_name)
-            stop(loaded.sources)
+            raise_problems(loaded.sources)
         finally:
             for source in original.sources:
-                source.forget()
-        self._say(*loaded.warnings())
+                source.clear_problems()
+        self._warn(*loaded.warnings())
         return spec
 
-    def _converter(self, loaded: Loaded) -> Converter:
-        converter = Converter(loaded.config, self._naming, loaded.stand_in, loaded.tell, self._say)
+    def _converter(self, loaded: LoadedSources) -> Converter:
+        converter = Converter(loaded.config, self._naming, loaded.stand_in, loaded.report, self._warn)
         converter.depends_on_as_needs = self._depends_on_as_needs
         return converter
 
-    def _say(self, *texts: str) -> None:
+    def _warn(self, *texts: str) -> None:
         self.warnings += [text for text in texts if text not in self.warnings]
 
 
 @dataclass
-class Loaded:
+class LoadedSources:
     """The sources of a stack, and the configuration that results from merging them."""
 
     sources: list[Source]
     env: Mapping[str, str]
     stand_in: bool
-    config: Config = field(default_factory=Config)
+    config: ComposeConfig = field(default_factory=ComposeConfig)
     #: The keys that occur in any service.
     keys: list[str] = field(default_factory=list)
     #: The warnings that Docker's client prints while decoding.
-    said: list[str] = field(default_factory=list)
+    client_warnings: list[str] = field(default_factory=list)
     #: The name of each unset variable, and its warning.
     unset: dict[str, str] = field(default_factory=dict)
 
-    def tell(self, path: KeyPath, text: str) -> None:
+    def report(self, path: KeyPath, text: str) -> None:
         """Record a problem in the last source that has the longest part of its path."""
         best = self.sources[0]
         for source in self.sources:
             if source.depth(path) >= best.depth(path):
                 best = source
-        best.wrong(path, text)
+        best.report(path, text)
 
     def warnings(self) -> list[str]:
         """Return the warnings of Docker's client, followed by our own about unset variables."""
-        warnings = list(dict.fromkeys(self.said))
+        warnings = list(dict.fromkeys(self.client_warnings))
         unsupported = sorted({*schema.UNSUPPORTED} & {*self.keys})
         if unsupported:
             warnings.append(f"Ignoring unsupported options: {', '.join(unsupported)}")
@@ -233,21 +233,21 @@ class Loaded:
 # ---- the steps -------------------------------------------------------------------------------------------
 
 
-def _load(sources: list[Source], env: Mapping[str, str], stand_in: bool) -> Loaded:
+def _load(sources: list[Source], env: Mapping[str, str], stand_in: bool) -> LoadedSources:
     """Validate, decode and merge the sources. The caller must raise any problems from decoding."""
-    stop(sources)
-    loaded = Loaded(sources, env, stand_in)
-    _versions(sources)
-    validated = [_words(source, loaded) for source in sources]
-    stop(sources)
+    raise_problems(sources)
+    loaded = LoadedSources(sources, env, stand_in)
+    _check_versions(sources)
+    validated = [_validate_source(source, loaded) for source in sources]
+    raise_problems(sources)
     for source, data in zip(sources, validated, strict=True):
         decoder = Decoder(source, env, stand_in)
         loaded.config = merge(loaded.config, decoder.config(data))
-        loaded.said += decoder.warnings
+        loaded.client_warnings += decoder.warnings
     return loaded
 
 
-def _merge_update(base: Config, override: Config, data: Mapping[str, Any]) -> Config:
+def _merge_update(base: ComposeConfig, override: ComposeConfig, data: Mapping[str, Any]) -> ComposeConfig:
     """Merge the Compose keys of an update, including empty values. `data` has the keys before decoding."""
     services = dict(base.services)
     for name, body in override.services.items():
@@ -258,36 +258,36 @@ def _merge_update(base: Config, override: Config, data: Mapping[str, Any]) -> Co
     return merge(replace(base, services=services), override)
 
 
-def _versions(sources: list[Source]) -> None:
+def _check_versions(sources: list[Source]) -> None:
     """Check that all files have the same version. A scenario's inline sections always use the newest version."""
     files = [source for source in sources if not source.inline]
     for source in files:
-        source.minor = schema.minor_version(source.data, source.wrong)
+        source.minor = schema.minor_version(source.data, source.report)
         if source.minor != files[0].minor and None not in (source.minor, files[0].minor):
             text = f"version mismatched between two composefiles : 3.{files[0].minor} and 3.{source.minor}"
-            source.wrong(("version",), f'{text}; write version: "3.{files[0].minor}"')
+            source.report(("version",), f'{text}; write version: "3.{files[0].minor}"')
 
 
-def _words(source: Source, loaded: Loaded) -> Mapping[str, Any]:
+def _validate_source(source: Source, loaded: LoadedSources) -> Mapping[str, Any]:
     """Return a source's data with variables substituted, after checking it against its version's schema."""
-    schema.check_forbidden(source.data, source.wrong)
+    schema.check_forbidden(source.data, source.report)
 
     def on_unset(path: KeyPath, name: str) -> None:
         line = source.line(path)
         location = f" ({Path(source.file).name}:{line})" if line else ""
         text = (
             f"variable {name} is not set and defaults to an empty string, as in docker stack deploy{location}; "
-            f"write {set_with(name)}"
+            f"write {how_to_set(name)}"
         )
         loaded.unset.setdefault(name, text)
-        source.unset.setdefault(path, f"{name} is not set, write {set_with(name)}")
+        source.unset.setdefault(path, f"{name} is not set, write {how_to_set(name)}")
 
-    data = interpolate(source.data, loaded.env, source.wrong, on_unset)
-    reported = set(source.troubled)
+    data = interpolate(source.data, loaded.env, source.report, on_unset)
+    reported = set(source.problem_paths)
 
     def report(path: KeyPath, text: str) -> None:
         if not any(path[:steps] in reported for steps in range(len(path) + 1)):
-            source.wrong(path, text)
+            source.report(path, text)
 
     if source.minor is not None:
         schema.check(data, source.minor, report)
@@ -308,8 +308,8 @@ def load_stack(
     stand_in: bool = False,
     overlay: Mapping[str, Any] | None = None,
     file: str = "",
-    lines: Line | None = None,
-    again: bool = False,
+    lines: LineLookup | None = None,
+    is_redeploy: bool = False,
     edits: Mapping[str, Any] | None = None,
 ) -> Stack:
     """Load stack files as `docker stack deploy -c … NAME` would, or raise `ScenarioError`.
@@ -325,18 +325,18 @@ def load_stack(
     assert files, "a stack has at least one file"
     if not name.strip(" \t\n'\""):
         raise ScenarioError([Problem(files[0], 0, f'invalid stack name: "{name}"; write stack: {{name: shop}}')])
-    sources = _read(files)
-    if overlay and again:
-        overlay = _still_there(overlay, sources)
+    sources = _read_sources(files)
+    if overlay and is_redeploy:
+        overlay = _without_dropped_services(overlay, sources)
     if overlay:
         sources.append(Source.of_sections(overlay, file, lines, Path(file).parent))
     if edits:
-        stop(sources)
-        edit_sources(sources, edits, again)
+        raise_problems(sources)
+        edit_sources(sources, edits, is_redeploy)
     return Stack(_load(sources, env, stand_in), Naming(name))
 
 
-def _still_there(overlay: Mapping[str, Any], sources: list[Source]) -> dict[str, Any]:
+def _without_dropped_services(overlay: Mapping[str, Any], sources: list[Source]) -> dict[str, Any]:
     """Return the overlay without the services that are in no file, unless the overlay gives them an image."""
     sections = [source.data.get("services") for source in sources if isinstance(source.data, Mapping)]
     defined = {name for section in sections if isinstance(section, Mapping) for name in section}
@@ -357,7 +357,7 @@ def load_inline(
     file: str,
     base: str | os.PathLike[str],
     env: Mapping[str, str],
-    lines: Line | None = None,
+    lines: LineLookup | None = None,
     stand_in: bool = False,
 ) -> Stack:
     """Load the Compose sections that a scenario defines inline. Names get no stack prefix or stack labels."""
@@ -365,7 +365,7 @@ def load_inline(
     return Stack(_load([source], env, stand_in), Naming())
 
 
-def _read(files: Sequence[str]) -> list[Source]:
+def _read_sources(files: Sequence[str]) -> list[Source]:
     """Read all files, and report their YAML errors together. Files that they name are relative to the first."""
     sources, problems = [], []
     for file in files:

@@ -14,15 +14,15 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from .decode import Body, Config
+from .decode import Body, ComposeConfig
 
 
-def merge(base: Config, override: Config) -> Config:
+def merge(base: ComposeConfig, override: ComposeConfig) -> ComposeConfig:
     """Return the merged configuration, without changing the arguments."""
     services = dict(base.services)
     for name, body in override.services.items():
-        services[name] = service(services[name], body) if name in services else body
-    return Config(
+        services[name] = merge_service(services[name], body) if name in services else body
+    return ComposeConfig(
         services,
         base.networks | override.networks,
         base.volumes | override.volumes,
@@ -31,11 +31,11 @@ def merge(base: Config, override: Config) -> Config:
     )
 
 
-def service(base: Body, override: Body) -> Body:
+def merge_service(base: Body, override: Body) -> Body:
     """Merge two definitions of a service."""
     result = {}
     for key in [*base, *(key for key in override if key not in base)]:
-        special = _SPECIAL.get(key)
+        special = _SPECIAL_MERGES.get(key)
         if special is not None and key in base:
             result[key] = special(base[key], override.get(key))
         elif key not in override:
@@ -53,7 +53,7 @@ def _merged(key: str, base: Any, override: Any) -> Any:
         return {**base, **{k: _merged(k, base.get(k), value) for k, value in override.items()}}
     if isinstance(base, list) and isinstance(override, list):
         return base + override
-    if override is None or (key not in _POINTERS and not override and base is not None):
+    if override is None or (key not in _POINTER_KEYS and not override and base is not None):
         return base
     return override
 
@@ -61,10 +61,10 @@ def _merged(key: str, base: Any, override: Any) -> Any:
 #: Plain maps, in which a key overrides even if its value is empty.
 _PLAIN_MAPS = ("labels", "sysctls", "options", "driver_opts", "ulimits", "x-sim")
 #: Numbers that Docker stores as pointers, so that an explicit zero overrides.
-_POINTERS = ("replicas", "parallelism", "max_attempts", "retries")
+_POINTER_KEYS = ("replicas", "parallelism", "max_attempts", "retries")
 
 
-def _by(key: str) -> Callable[[list[Body], list[Body] | None], list[Body]]:
+def _merge_by(key: str) -> Callable[[list[Body], list[Body] | None], list[Body]]:
     """Return a merge function for lists that keeps the last item for each value of `key`, sorted by that value."""
 
     def merged(base: list[Body], override: list[Body] | None) -> list[Body]:
@@ -78,12 +78,12 @@ def _replaced(base: Any, override: Any) -> Any:
     return override or base
 
 
-def _variables(base: dict[str, Any], override: dict[str, Any] | None) -> dict[str, Any]:
+def _merge_variables(base: dict[str, Any], override: dict[str, Any] | None) -> dict[str, Any]:
     """Merge environment variables. A variable without a value keeps its earlier value."""
     return {**base, **{name: value or base.get(name, value) for name, value in (override or {}).items()}}
 
 
-def _logging(base: Body, override: Body | None) -> Body:
+def _merge_logging(base: Body, override: Body | None) -> Body:
     """Merge `logging`. A new driver replaces all options. Quirk: if the base has no options, later ones are lost."""
     if override is None:
         return base
@@ -95,7 +95,7 @@ def _logging(base: Body, override: Body | None) -> Body:
     return {"driver": drivers[1] or drivers[0], "options": merged}
 
 
-def _networks(base: dict[str, Body | None], override: dict[str, Body | None] | None) -> dict[str, Body | None]:
+def _merge_networks(base: dict[str, Body | None], override: dict[str, Body | None] | None) -> dict[str, Body | None]:
     """Merge network attachments. Quirk: if both files have an attachment, only the later aliases are taken."""
     result = dict(base)
     for name, body in (override or {}).items():
@@ -106,14 +106,14 @@ def _networks(base: dict[str, Body | None], override: dict[str, Body | None] | N
     return result
 
 
-_SPECIAL: dict[str, Callable[[Any, Any], Any]] = {
-    "ports": _by("published"),
-    "volumes": _by("target"),
-    "secrets": _by("source"),
-    "configs": _by("source"),
+_SPECIAL_MERGES: dict[str, Callable[[Any, Any], Any]] = {
+    "ports": _merge_by("published"),
+    "volumes": _merge_by("target"),
+    "secrets": _merge_by("source"),
+    "configs": _merge_by("source"),
     "command": _replaced,
     "entrypoint": _replaced,
-    "environment": _variables,
-    "logging": _logging,
-    "networks": _networks,
+    "environment": _merge_variables,
+    "logging": _merge_logging,
+    "networks": _merge_networks,
 }

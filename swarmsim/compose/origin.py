@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from ..api.behaviour import settings_from_labels
 from . import schema
-from .findings import READERS, Role
+from .findings import SURVIVE_KEY_PARSERS, WorkloadRole
 from .loader import Stack
 from .reader import STANDARD_INPUT
 from .source import KeyPath
@@ -45,7 +45,7 @@ def version(stack: Stack) -> str | None:
 def required_version(stack: Stack, data: Mapping[str, Any]) -> str:
     """Return the lowest file version that allows these keys if the stack's version is too old, and otherwise ""."""
     current = stack._loaded.sources[0].minor or 0
-    for minor in range(current, schema.NEWEST + 1):
+    for minor in range(current, schema.NEWEST_MINOR + 1):
         problems: list[str] = []
         schema.check(data, minor, lambda path, text, problems=problems: problems.append(text))  # type: ignore[misc]
         if not problems:
@@ -66,23 +66,23 @@ def network_keys(stack: Stack, full_name: str) -> tuple[str, dict[str, Any]] | N
 
 def service_keys(stack: Stack, service: str) -> Mapping[str, Any]:
     """Return the keys that the files set for a service, without defaults."""
-    return stack._loaded.config.services.get(stack.short(service), {})
+    return stack._loaded.config.services.get(stack.short_name(service), {})
 
 
-def simulated(stack: Stack, service: str) -> dict[str, Any]:
+def x_sim_settings(stack: Stack, service: str) -> dict[str, Any]:
     """Return a service's `x-sim` settings. Settings given as labels take precedence."""
     body = service_keys(stack, service)
     labels = {**((body.get("deploy") or {}).get("labels") or {}), **(body.get("labels") or {})}
-    return {**(body.get("x-sim") or {}), **settings_from_labels(labels, **READERS)}
+    return {**(body.get("x-sim") or {}), **settings_from_labels(labels, **SURVIVE_KEY_PARSERS)}
 
 
-def accepted(stack: Stack, service: str) -> tuple[str, ...]:
+def accepted_findings(stack: Stack, service: str) -> tuple[str, ...]:
     """Return the findings of `survive` that a service accepts with `x-sim: {accept: ...}`."""
-    return tuple(simulated(stack, service).get("accept", ()))
+    return tuple(x_sim_settings(stack, service).get("accept", ()))
 
 
-def declared_role(stack: Stack, service: str) -> Role | None:
-    return simulated(stack, service).get("role")
+def declared_role(stack: Stack, service: str) -> WorkloadRole | None:
+    return x_sim_settings(stack, service).get("role")
 
 
 def external_volumes(stack: Stack) -> set[str]:

@@ -43,7 +43,7 @@ from ruamel.yaml.scanner import Scanner
 
 from ..errors import Problem, ScenarioError
 from ..files import OUTPUT_KINDS, encoding_of, note_input, output_kind
-from .slips import explained
+from .slips import with_yaml_hint
 
 KeyPath = tuple[Any, ...]
 Lines = dict[KeyPath, int]
@@ -56,7 +56,7 @@ MAX_DEPTH = 64
 #: The maximum number of nodes that aliases may add.
 MAX_ALIASED = 50_000
 
-_TEXT, _LIST, _MAP = range(3)
+_SCALAR, _LIST, _MAP = range(3)
 _YAML_TAG = "tag:yaml.org,2002:"
 _MERGE = object()
 
@@ -113,10 +113,10 @@ class _Reader:
         assert version in ("1.1", "1.2"), version
         self.text = text
         self.file = file
-        self.docker = version == "1.1"
+        self.is_stack_file = version == "1.1"
         self.lines: Lines = {}
-        self._no_key: _Node | None = None
-        self.aliased = 0
+        self._invalid_key: _Node | None = None
+        self.node_count = 0
 
     def document(self) -> _Node | None:
         """Return the document's root node, or None if it is empty."""
@@ -125,13 +125,13 @@ class _Reader:
             yaml.Scanner = _Scanner
             return self._build(yaml.parse(self.text))
         except MarkedYAMLError as error:
-            self._explain(error)
+            self._fail_on_syntax_error(error)
         except (YAMLError, ValueError, OverflowError, AssertionError, IndexError, AttributeError) as error:
             # ruamel reports an invalid character by its position. Garbage input can also crash its scanner.
             position = getattr(error, "position", None)
             line = self.text.count("\n", 0, position) + 1 if isinstance(position, int) else 0
             message = "control characters are not allowed" if line else "this cannot be read as YAML"
-            self._fail(line, f"{'yaml' if self.docker else 'invalid YAML'}: {message}; write plain UTF-8 text")
+            self._fail(line, f"{'yaml' if self.is_stack_file else 'invalid YAML'}: {message}; write plain UTF-8 text")
 
     def data(self, root: _Node | None) -> tuple[Any, Lines]:
         """Convert the nodes to fresh data that the caller may modify, and return it with the lines."""
@@ -171,7 +171,7 @@ class _Reader:
                 keys.pop()
                 continue
             elif kind is DocumentEndEvent:
-                self._end(events)
+                self._check_no_more_documents(events)
                 break
             elif kind is DocumentStartEvent:
                 self._check_version(event)
@@ -181,7 +181,7 @@ class _Reader:
             if event.anchor and kind is not AliasEvent:
                 anchors[event.anchor] = node
             if open_nodes:
-                self._put(open_nodes[-1], keys, node, event)
+                self._attach(open_nodes[-1], keys, node, event)
             else:
                 root = node
             if kind is MappingStartEvent or kind is SequenceStartEvent:
@@ -191,11 +191,11 @@ class _Reader:
 
     def _check_version(self, event: Any) -> None:
         """Reject any `%YAML` directive other than 1.1, as Docker's parser does."""
-        if self.docker and event.version not in (None, (1, 1)):
+        if self.is_stack_file and event.version not in (None, (1, 1)):
             text = "yaml: found incompatible YAML document; remove the %YAML line"
             self._fail(event.start_mark.line + 1, text)
 
-    def _put(self, parent: _Node, keys: list[Any], node: _Node, event: Any) -> None:
+    def _attach(self, parent: _Node, keys: list[Any], node: _Node, event: Any) -> None:
         """Attach a node to its parent as a list item, a key, or a key's value."""
         if parent.kind == _LIST:
             parent.value.append((event.start_mark.line + 1, node))
@@ -208,8 +208,8 @@ class _Reader:
 
     def _key(self, parent: _Node, node: _Node, event: Any) -> tuple[Any, int]:
         line = event.start_mark.line + 1
-        if node.kind != _TEXT:
-            self._no_key = node  # reported once the whole node has been read
+        if node.kind != _SCALAR:
+            self._invalid_key = node  # reported once the whole node has been read
             if isinstance(event, AliasEvent):
                 self._check_key(node)
             return None, line
@@ -221,24 +221,26 @@ class _Reader:
         identity = key if isinstance(key, str) or key is _MERGE else (type(key), key)
         first_line = parent.seen.setdefault(identity, line)
         if first_line != line or len(parent.seen) == len(parent.value):
-            self._duplicate("<<" if key is _MERGE else key, line, first_line)
+            self._fail_on_duplicate("<<" if key is _MERGE else key, line, first_line)
         return key, line
 
     def _check_key(self, node: _Node) -> None:
         """Reject a list or mapping that is used as a key, as in an unquoted `hostname: {{.Node.Hostname}}`."""
-        if node is self._no_key:
-            shown = _in_go(node) if self.docker else "a list or a mapping"
+        if node is self._invalid_key:
+            shown = _format_as_go(node) if self.is_stack_file else "a list or a mapping"
             hint = "use a string as the key, or quote values that start with {{"
-            self._fail(node.line, f"{'yaml' if self.docker else 'invalid YAML'}: invalid map key: {shown}; {hint}")
+            self._fail(
+                node.line, f"{'yaml' if self.is_stack_file else 'invalid YAML'}: invalid map key: {shown}; {hint}"
+            )
 
-    def _duplicate(self, key: Any, line: int, first_line: int) -> NoReturn:
+    def _fail_on_duplicate(self, key: Any, line: int, first_line: int) -> NoReturn:
         shown = f'"{key}"' if isinstance(key, str) else key
         text = f"line {line}: mapping key {shown} already defined at line {first_line}"
-        self._fail(line, f"{'yaml: unmarshal errors' if self.docker else 'invalid YAML'}: {text}; write it once")
+        self._fail(line, f"{'yaml: unmarshal errors' if self.is_stack_file else 'invalid YAML'}: {text}; write it once")
 
-    def _end(self, events: Iterator[Any]) -> None:
+    def _check_no_more_documents(self, events: Iterator[Any]) -> None:
         """Reject a second document in a scenario. Docker never reads past the first document."""
-        if self.docker:
+        if self.is_stack_file:
             return
         line = 0
         for event in events:
@@ -252,18 +254,18 @@ class _Reader:
         line = event.start_mark.line + 1
         text = event.value
         if event.tag is not None and self._ignores(event.tag):
-            return _Node(_TEXT, line, text)
+            return _Node(_SCALAR, line, text)
         if event.tag is not None:
             self._check_tag(event, ("str", "int", "float", "bool", "null"))
             plain = event.tag != _YAML_TAG + "str" and event.tag != "!"
         else:
             plain = event.implicit[0]
         if not plain:
-            return _Node(_TEXT, line, text)
+            return _Node(_SCALAR, line, text)
         value = resolve(text)
-        if self.docker and value is text and _DATE.fullmatch(text):
-            value = _moment(text)
-        return _Node(_TEXT, line, value)
+        if self.is_stack_file and value is text and _DATE.fullmatch(text):
+            value = _format_date(text)
+        return _Node(_SCALAR, line, value)
 
     def _check_tag(self, event: Any, known: tuple[str, ...]) -> None:
         tag = event.tag
@@ -275,7 +277,7 @@ class _Reader:
 
     def _ignores(self, tag: str) -> bool:
         """Return True for a local tag such as `!reset` or `!override`, which Docker's parser skips."""
-        return self.docker and tag.startswith("!") and len(tag) > 1
+        return self.is_stack_file and tag.startswith("!") and len(tag) > 1
 
     # -- nodes to data --
     def _expand(self, node: _Node, path: KeyPath, depth: int, aliased: bool) -> Any:
@@ -284,7 +286,7 @@ class _Reader:
             self._fail(node.line, f"nested more than {MAX_DEPTH} levels deep; reduce the nesting")
         if node.seen is not None and _MERGE in node.seen:
             return self._merged(node, path, depth, aliased)
-        if node.kind == _TEXT:
+        if node.kind == _SCALAR:
             return node.value
         lines, expand = self.lines, self._expand
         if node.kind == _MAP:
@@ -292,14 +294,14 @@ class _Reader:
             for key, line, child in node.value:
                 child_path = (*path, key)
                 lines[child_path] = line
-                data[key] = child.value if child.kind == _TEXT else expand(child, child_path, depth + 1, aliased)
+                data[key] = child.value if child.kind == _SCALAR else expand(child, child_path, depth + 1, aliased)
             self._count(len(data))
             return data
         items = []
         for index, (line, child) in enumerate(node.value):
             child_path = (*path, index)
             lines[child_path] = line
-            items.append(child.value if child.kind == _TEXT else expand(child, child_path, depth + 1, aliased))
+            items.append(child.value if child.kind == _SCALAR else expand(child, child_path, depth + 1, aliased))
         self._count(len(items))
         return items
 
@@ -334,32 +336,32 @@ class _Reader:
 
     def _count(self, nodes: int) -> None:
         """Count expanded nodes to detect alias bombs. Only aliases can make more nodes than the text has characters."""
-        self.aliased += nodes
-        if self.aliased > MAX_ALIASED + len(self.text):
+        self.node_count += nodes
+        if self.node_count > MAX_ALIASED + len(self.text):
             self._fail(0, "yaml: document contains excessive aliasing; use fewer aliases")
 
     # -- errors --
     def _fail(self, line: int, text: str) -> NoReturn:
-        raise ScenarioError([explained(Problem(self.file, line, text), self.text)])
+        raise ScenarioError([with_yaml_hint(Problem(self.file, line, text), self.text)])
 
-    def _explain(self, error: MarkedYAMLError) -> NoReturn:
+    def _fail_on_syntax_error(self, error: MarkedYAMLError) -> NoReturn:
         """Raise a ruamel syntax error with libyaml's message, which Docker shows, and a suggested fix."""
         problem, context = error.problem or "", error.context or ""
         mark = error.problem_mark or error.context_mark
         line = min(mark.line, max(self.text.count("\n") - self.text.endswith("\n"), 0)) + 1 if mark else 0
         start = error.context_mark.line + 1 if error.context_mark else line
-        known = (row[1:] for row in _SLIPS if re.search(row[0], f"{context}: {problem}"))
+        known = (row[1:] for row in _SYNTAX_ERRORS if re.search(row[0], f"{context}: {problem}"))
         message, hint = next(known, (problem, ""))
-        if "'\\t'" in problem and _ends_plainly(self.text.splitlines()[: line - 1]):
+        if "'\\t'" in problem and _ends_with_plain_scalar(self.text.splitlines()[: line - 1]):
             message = "found a tab character that violates indentation"
         if not message:
             message = "could not find what should be here"
-        prose = _title(self.text)
+        prose = _leading_prose_line(self.text)
         if prose and prose < line:
-            prefix = f"yaml: line {line}" if self.docker else "invalid YAML"
+            prefix = f"yaml: line {line}" if self.is_stack_file else "invalid YAML"
             self._fail(prose, f"{prefix}: {message}; line {prose} is text without a key, so comment it out with #")
         hint = hint.format(start=start) if hint else "compare this line with the one before it"
-        self._fail(line, f"{f'yaml: line {line}' if self.docker else 'invalid YAML'}: {message}; {hint}")
+        self._fail(line, f"{f'yaml: line {line}' if self.is_stack_file else 'invalid YAML'}: {message}; {hint}")
 
 
 _NO_KEY = object()
@@ -391,7 +393,7 @@ def _is_empty(event: Any) -> bool:
     return isinstance(event, ScalarEvent) and event.value == "" and event.implicit[0]
 
 
-def _title(text: str) -> int:
+def _leading_prose_line(text: str) -> int:
     """Return the line number of prose that was written above the YAML, or 0."""
     for number, line in enumerate(text.splitlines(), 1):
         content = line.strip()
@@ -400,18 +402,18 @@ def _title(text: str) -> int:
     return 0
 
 
-def _in_go(node: _Node) -> str:
+def _format_as_go(node: _Node) -> str:
     """Format a node like Go's %#v."""
     if node.kind == _LIST:
-        return f"[]interface {{}}{{{', '.join(_in_go(item) for _, item in node.value)}}}"
+        return f"[]interface {{}}{{{', '.join(_format_as_go(item) for _, item in node.value)}}}"
     if node.kind == _MAP:
         has_string_keys = all(isinstance(key, str) for key, _, _ in node.value)
-        pairs = sorted(f"{_scalar_in_go(key)}:{_in_go(child)}" for key, _, child in node.value)
+        pairs = sorted(f"{_format_scalar_as_go(key)}:{_format_as_go(child)}" for key, _, child in node.value)
         return f"map[{'string' if has_string_keys else 'interface {}'}]interface {{}}{{{', '.join(pairs)}}}"
-    return _scalar_in_go(node.value)
+    return _format_scalar_as_go(node.value)
 
 
-def _scalar_in_go(value: Any) -> str:
+def _format_scalar_as_go(value: Any) -> str:
     if value is None:
         return "interface {}(nil)"
     if isinstance(value, bool):
@@ -419,14 +421,14 @@ def _scalar_in_go(value: Any) -> str:
     return json.dumps(value, ensure_ascii=False) if isinstance(value, str) else str(value)
 
 
-def _ends_plainly(lines: list[str]) -> bool:
+def _ends_with_plain_scalar(lines: list[str]) -> bool:
     """Return True if the last non-empty line ends with a plain scalar, which could continue on the next line."""
     last = next((line.strip() for line in reversed(lines) if line.strip()), "")
     return bool(last) and "#" not in last and last[-1] not in ":\"'>|-]},[{"
 
 
 #: A pattern for ruamel's context and problem, libyaml's message for the same error, and the suggested fix.
-_SLIPS = [
+_SYNTAX_ERRORS = [
     (r"found character '\\t'", "found character that cannot start any token", "indent with spaces, not with tabs"),
     (r"found character '%'", "found character that cannot start any token", "quote values that start with %"),
     (
@@ -472,7 +474,7 @@ _SLIPS = [
 
 # ---- resolving plain scalars -----------------------------------------------------------------------------
 
-_WORDS: dict[str, Any] = {
+_KEYWORDS: dict[str, Any] = {
     **dict.fromkeys(("", "~", "null", "Null", "NULL")),
     **dict.fromkeys(("true", "True", "TRUE"), True),
     **dict.fromkeys(("false", "False", "FALSE"), False),
@@ -490,8 +492,8 @@ _MAX_DIGITS = 80
 
 def resolve(text: str) -> Any:
     """Resolve an unquoted scalar to a string, a number, a boolean or None (yaml.v3 resolve.go)."""
-    if text in _WORDS:
-        return _WORDS[text]
+    if text in _KEYWORDS:
+        return _KEYWORDS[text]
     if text[0] not in _NUMBERISH:
         return text
     plain = text.replace("_", "")
@@ -503,12 +505,12 @@ def resolve(text: str) -> Any:
         return text
     real = float(plain)
     if plain.endswith("0") and "." in plain:
-        real = Real(plain)
+        real = SpelledFloat(plain)
         real.written = text
     return real if math.isfinite(real) else text
 
 
-class Real(float):
+class SpelledFloat(float):
     """A float that remembers its spelling, because `3.10` parses as 3.1 but may have been meant as a string."""
 
     written: str
@@ -523,7 +525,7 @@ def _integer(text: str) -> int:
     return sign * int(digits, 8 if digits[0] == "0" else 10)
 
 
-def _moment(text: str) -> str:
+def _format_date(text: str) -> str:
     """Format a date as Go prints a time.Time, which is what Docker's parser makes of it."""
     try:
         day = datetime.date(*map(int, text.split("-")))
@@ -546,7 +548,7 @@ def standard_input(limit: int = MAX_BYTES) -> bytes:
     return _PIPED[0]
 
 
-def take_standard_input(data: bytes) -> None:
+def set_standard_input(data: bytes) -> None:
     """Set the cached standard input in a worker process, which cannot read its parent's."""
     _PIPED[:] = [data]
 

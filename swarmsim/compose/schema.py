@@ -21,28 +21,28 @@ from . import short_forms, units
 from .source import KeyPath
 
 #: A callback that gets the key path and the message of each problem.
-Tell = Callable[[KeyPath, str], None]
+ProblemCallback = Callable[[KeyPath, str], None]
 
-NEWEST = 13
+NEWEST_MINOR = 13
 
 # ---- versions --------------------------------------------------------------------------------------------
 
 
-def minor_version(data: Mapping[Any, Any], report: Tell) -> int | None:
+def minor_version(data: Mapping[Any, Any], report: ProblemCallback) -> int | None:
     """Return N of a file's version 3.N, or None if it is not supported, in which case no schema applies.
 
     A missing or empty version, or "3", means the newest (docker/cli schema.go, `normalizeVersion`).
     """
     if "version" not in data:
-        return NEWEST
+        return NEWEST_MINOR
     declared = data["version"]
-    text = units.printed(declared)
-    if text in ("", "3") or text in [f"3.{minor}" for minor in range(NEWEST + 1)]:
+    text = units.format_value(declared)
+    if text in ("", "3") or text in [f"3.{minor}" for minor in range(NEWEST_MINOR + 1)]:
         if not isinstance(declared, str):
             written = getattr(declared, "written", text)  # 3.10 is the number 3.1
             report(("version",), f'version must be a string; write version: "{written}"')
-        return NEWEST if text in ("", "3") else int(text[2:])
-    hint = f'write version: "3.0" to "3.{NEWEST}", or remove it'
+        return NEWEST_MINOR if text in ("", "3") else int(text[2:])
+    hint = f'write version: "3.0" to "3.{NEWEST_MINOR}", or remove it'
     report(("version",), f"unsupported Compose file version: {text[:40]}; {hint}")
     return None
 
@@ -62,7 +62,7 @@ FORBIDDEN = {
     ),
     **dict.fromkeys(("cpu_quota", "cpu_shares", "cpuset", "mem_limit", "memswap_limit"), _LIMITS),
 }
-_INSTEAD_OF_FORBIDDEN = {
+_FORBIDDEN_HINTS = {
     "extends": "share keys with an anchor: &name and <<: *name",
     "volume_driver": "write volumes: {data: {driver: NAME}} at the top",
     "volumes_from": "write volumes: {data: {}} at the top, and volumes: [data:/path] in each service",
@@ -99,14 +99,14 @@ DEPRECATED = {
 }
 
 
-def check_forbidden(data: Mapping[Any, Any], report: Tell) -> None:
+def check_forbidden(data: Mapping[Any, Any], report: ProblemCallback) -> None:
     """Report forbidden keys. This runs first, before variables are substituted (loader.go, `validateForbidden`)."""
     services = data.get("services")
     for name, service in services.items() if isinstance(services, Mapping) else ():
         for key in service if isinstance(service, Mapping) else ():
             if key in FORBIDDEN:
                 text = f"Compose file contains unsupported options: {key}: {FORBIDDEN[key]}"
-                report(("services", name, key), f"{text.removesuffix('.')}; {_INSTEAD_OF_FORBIDDEN[key]}")
+                report(("services", name, key), f"{text.removesuffix('.')}; {_FORBIDDEN_HINTS[key]}")
 
 
 # ---- rules -----------------------------------------------------------------------------------------------
@@ -122,7 +122,7 @@ class Scalar:
 
 @dataclass(frozen=True)
 class ListOf:
-    item: Rule
+    item: SchemaRule
     unique: bool = False
     types: tuple[str, ...] = ("list",)
 
@@ -132,16 +132,16 @@ class Fields:
     """A rule for a mapping. Keys that no field below allows are rejected."""
 
     #: The fixed keys and their rules.
-    keys: Mapping[str, Rule] = field(default_factory=dict)
+    keys: Mapping[str, SchemaRule] = field(default_factory=dict)
     #: The rule for user-chosen keys, which must match `pattern`.
-    named: Rule | None = None
+    named: SchemaRule | None = None
     pattern: str = r"[a-zA-Z0-9._-]+"
     #: The first minor version that allows `x-…` keys.
     extensions: int | None = None
     #: Accept any other key without checking it.
     open: bool = False
     #: The rule for all other keys.
-    others: Rule | None = None
+    others: SchemaRule | None = None
     #: `also` and `before` are types allowed instead of a mapping. Messages list them after and before "mapping".
     also: tuple[str, ...] = ()
     before: tuple[str, ...] = ()
@@ -156,7 +156,7 @@ class Fields:
 class Either:
     """A choice of rules. The first that accepts the value's type applies; if none does, the first is reported."""
 
-    forms: tuple[Rule, ...]
+    forms: tuple[SchemaRule, ...]
 
     @property
     def types(self) -> tuple[str, ...]:
@@ -168,37 +168,37 @@ class Since:
     """A rule that applies since version 3.`minor`. In earlier versions, `old` applies, or the key is unknown."""
 
     minor: int
-    rule: Rule
-    old: Rule | None = None
+    rule: SchemaRule
+    old: SchemaRule | None = None
 
     @property
     def types(self) -> tuple[str, ...]:
         return self.rule.types
 
 
-Rule = Scalar | ListOf | Fields | Either | Since
+SchemaRule = Scalar | ListOf | Fields | Either | Since
 
 
-def check(data: Any, minor: int, report: Tell) -> None:
+def check(data: Any, minor: int, report: ProblemCallback) -> None:
     """Report every schema violation in a file of version 3.`minor`."""
-    _Check(minor, report).value(FILE, data, ())
+    _SchemaChecker(minor, report).value(FILE, data, ())
 
 
-class _Check:
+class _SchemaChecker:
     """A recursive schema check of one file."""
 
-    def __init__(self, minor: int, report: Tell) -> None:
+    def __init__(self, minor: int, report: ProblemCallback) -> None:
         self.minor = minor
-        self.tell = report
+        self.report = report
 
-    def value(self, rule: Rule, value: Any, path: KeyPath) -> None:
+    def value(self, rule: SchemaRule, value: Any, path: KeyPath) -> None:
         active = self.at_version(rule)
         assert active is not None, "an unknown key is told by its mapping"
         if isinstance(active, Either):
-            active = next((form for form in active.forms if _takes(form, value)), active.forms[0])
-        if not _takes(active, value):
-            hint = _as_pair(path, value) or _instead(active, value)
-            self.tell(path, f"{dotted(path)} must be a {_or(active.types)}; {hint}")
+            active = next((form for form in active.forms if _accepts_type(form, value)), active.forms[0])
+        if not _accepts_type(active, value):
+            hint = _pair_hint(path, value) or _type_hint(active, value)
+            self.report(path, f"{dotted(path)} must be a {_join_with_or(active.types)}; {hint}")
         elif isinstance(active, Fields) and isinstance(value, Mapping):
             self.fields(active, value, path)
         elif isinstance(active, ListOf):
@@ -206,7 +206,7 @@ class _Check:
         elif isinstance(active, Scalar):
             self.scalar(active, value, path)
 
-    def at_version(self, rule: Rule) -> Rule | None:
+    def at_version(self, rule: SchemaRule) -> SchemaRule | None:
         while isinstance(rule, Since):
             if self.minor >= rule.minor:
                 rule = rule.rule
@@ -218,13 +218,13 @@ class _Check:
 
     def scalar(self, rule: Scalar, value: Any, path: KeyPath) -> None:
         if isinstance(value, float) and not math.isfinite(value):
-            text = f"json: unsupported value: {units.plain(value)}"
-            self.tell(path, f"{text}; put it in quotes if you mean a string")
+            text = f"json: unsupported value: {units.format_scalar(value)}"
+            self.report(path, f"{text}; put it in quotes if you mean a string")
         elif rule.check is not None:
             try:
                 rule.check(value)
             except ValueError as error:
-                self.tell(path, f"{dotted(path)} {error}")
+                self.report(path, f"{dotted(path)} {error}")
 
     def items(self, rule: ListOf, value: list[Any], path: KeyPath) -> None:
         seen: dict[Any, int] = {}
@@ -232,16 +232,16 @@ class _Check:
             first = seen.setdefault(_frozen(item), index) if rule.unique else index
             if first != index:
                 text = f"{dotted(path)} array items[{first},{index}] must be unique; write it once"
-                self.tell((*path, index), text)
+                self.report((*path, index), text)
             else:
                 self.value(rule.item, item, (*path, index))
 
     def fields(self, rule: Fields, value: Mapping[Any, Any], path: KeyPath) -> None:
         for key, child in value.items():
             if not isinstance(key, str):
-                shown = "null" if key is None else units.plain(key)
+                shown = "null" if key is None else units.format_scalar(key)
                 text = "json: unsupported type: map[interface {}]interface {}"
-                self.tell((*path, key), f'{text}; the key {shown} is not a string, so write "{shown}"')
+                self.report((*path, key), f'{text}; the key {shown} is not a string, so write "{shown}"')
                 continue
             known = rule.keys.get(key)
             child_rule = self.at_version(known) if known is not None else None
@@ -255,12 +255,12 @@ class _Check:
                 self.unknown(rule, key, child, path)
             elif not rule.open and _is_ignored_x_sim(key, child, path):
                 hint = "did you mean `x-sim`?" if path[0] == "services" else "write `x-sim` in a service"
-                self.tell((*path, key), f"{dotted(path)}: nothing reads `{key}`; {hint}")
+                self.report((*path, key), f"{dotted(path)}: nothing reads `{key}`; {hint}")
             else:
                 self.plain_data(child, (*path, key))
         for key in rule.required:
             if key not in value:
-                self.tell(path, f"{dotted(path)} {key} is required; write {key}: …")
+                self.report(path, f"{dotted(path)} {key} is required; write {key}: …")
 
     def extension(self, rule: Fields, key: str) -> bool:
         return rule.extensions is not None and self.minor >= rule.extensions and key.startswith("x-")
@@ -277,9 +277,9 @@ class _Check:
 
     def unknown(self, rule: Fields, key: str, child: Any, path: KeyPath) -> None:
         text = f"{dotted(path)} Additional property {key[:60]} is not allowed"
-        self.tell((*path, key), f"{text}; {self._instead_of(rule, key, child)}")
+        self.report((*path, key), f"{text}; {self._unknown_key_hint(rule, key, child)}")
 
-    def _instead_of(self, rule: Fields, key: str, child: Any) -> str:
+    def _unknown_key_hint(self, rule: Fields, key: str, child: Any) -> str:
         later = rule.keys.get(key)
         if isinstance(later, Since):
             return f'write version: "3.{later.minor}" or later, or remove the version'
@@ -294,12 +294,12 @@ class _Check:
         close = difflib.get_close_matches(key, list(rule.keys), n=1, cutoff=0.7)
         if close:
             return f"did you mean {close[0]}?"
-        if rule is FILE and key in _AT_TOP:
-            return _AT_TOP[key]
+        if rule is FILE and key in _TOP_LEVEL_HINTS:
+            return _TOP_LEVEL_HINTS[key]
         if rule is FILE and isinstance(child, Mapping) and ("image" in child or isinstance(child.get("build"), str)):
             return "write services: above the services, and indent them"
-        if rule is SERVICE and key in _COMPOSE_UP:
-            return _COMPOSE_UP[key]
+        if rule is SERVICE and key in _SERVICE_KEY_HINTS:
+            return _SERVICE_KEY_HINTS[key]
         return "docker stack does not support it, so remove it"
 
 
@@ -308,7 +308,7 @@ def dotted(path: KeyPath) -> str:
     return ".".join(str(step) for step in path) or "(root)"
 
 
-def _kind(value: Any) -> tuple[str, ...]:
+def _json_types(value: Any) -> tuple[str, ...]:
     """Return the JSON Schema types that a value has."""
     if value is None:
         return ("null",)
@@ -323,8 +323,8 @@ def _kind(value: Any) -> tuple[str, ...]:
     return ("list",) if isinstance(value, list) else ("string",)
 
 
-def _takes(rule: Rule, value: Any) -> bool:
-    return any(kind in rule.types for kind in _kind(value))
+def _accepts_type(rule: SchemaRule, value: Any) -> bool:
+    return any(kind in rule.types for kind in _json_types(value))
 
 
 def _is_ignored_x_sim(key: str, value: Any, path: KeyPath) -> bool:
@@ -336,22 +336,22 @@ def _frozen(value: Any) -> Any:
     """Return a hashable form of a value, which is equal for values that are equal in JSON."""
     if isinstance(value, Mapping):
         return "mapping", tuple(sorted((repr(key), repr(_frozen(item))) for key, item in value.items()))
-    return ("list", tuple(map(_frozen, value))) if isinstance(value, list) else (_kind(value), value)
+    return ("list", tuple(map(_frozen, value))) if isinstance(value, list) else (_json_types(value), value)
 
 
-def _or(types: tuple[str, ...]) -> str:
+def _join_with_or(types: tuple[str, ...]) -> str:
     return types[0] if len(types) == 1 else f"{', '.join(types[:-1])} or {types[-1]}"
 
 
-def _as_pair(path: KeyPath, value: Any) -> str:
+def _pair_hint(path: KeyPath, value: Any) -> str:
     """Return a hint if a list item was written as `- TZ: UTC` instead of `- TZ=UTC`, and otherwise ""."""
     if len(path) < 2 or path[-2] not in ("environment", "labels", "args") or not isinstance(path[-1], int):
         return ""
     pairs = list(value.items()) if isinstance(value, Mapping) else []
-    return f"write {pairs[0][0]}={units.plain(pairs[0][1])}" if len(pairs) == 1 else ""
+    return f"write {pairs[0][0]}={units.format_scalar(pairs[0][1])}" if len(pairs) == 1 else ""
 
 
-def _instead(rule: Rule, value: Any) -> str:
+def _type_hint(rule: SchemaRule, value: Any) -> str:
     """Return a hint for a value of the wrong type."""
     expected = rule.types[0]
     if value is None and "mapping" not in rule.types and "list" not in rule.types:
@@ -360,8 +360,8 @@ def _instead(rule: Rule, value: Any) -> str:
         if not isinstance(value, int | float):
             return "write a text"
         if rule is _DURATION and not isinstance(value, bool):
-            return f"write {units.plain(value)}s"
-        return f'write "{getattr(value, "written", units.plain(value))}"'
+            return f"write {units.format_scalar(value)}s"
+        return f'write "{getattr(value, "written", units.format_scalar(value))}"'
     if expected in ("integer", "number"):
         number = isinstance(value, str) and re.fullmatch(r"-?\d{1,18}", value, re.ASCII)
         return f"write {value} without quotes" if number else "write a number"
@@ -387,7 +387,7 @@ def _duration(text: Any) -> None:
 
 def _port(value: Any) -> None:
     try:
-        short_forms.check_ports(units.plain(int(value) if isinstance(value, float) else value))
+        short_forms.check_ports(units.format_scalar(int(value) if isinstance(value, float) else value))
     except ValueError as error:
         raise ValueError(f'Does not match format \'ports\'; {error}: write "8080:80" or "8080:80/udp"') from None
 
@@ -419,7 +419,7 @@ _ANYTHING = Fields(open=True)
 #: A network whose name does not match the pattern is accepted, as long as it is a mapping or null.
 _ANY_BODY = Fields(open=True, also=("null",))
 
-_BUILD_KEYS: dict[str, Rule] = {
+_BUILD_KEYS: dict[str, SchemaRule] = {
     "context": _TEXT,
     "dockerfile": _TEXT,
     "args": _PAIRS,
@@ -692,11 +692,11 @@ FILE = Fields(
 )
 
 #: Hints for keys that `docker stack` rejects, at the top level and in a service. Most come from `docker compose`.
-_AT_TOP = {
+_TOP_LEVEL_HINTS = {
     "name": "remove this line, which `docker compose config` adds; set the stack's name with --stack NAME",
     "include": "remove it, and pass each file with -c FILE",
 }
-_COMPOSE_UP = {
+_SERVICE_KEY_HINTS = {
     "scale": "write deploy: {replicas: 3}",
     "cpus": 'write deploy: {resources: {limits: {cpus: "0.5"}}}',
     "mem_reservation": "write deploy: {resources: {reservations: {memory: 512M}}}",

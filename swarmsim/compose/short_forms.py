@@ -17,7 +17,7 @@ _PROPAGATIONS = ("rprivate", "private", "rshared", "shared", "rslave", "slave")
 # ---- ports -----------------------------------------------------------------------------------------------
 
 
-def ports(text: str) -> list[dict[str, Any]]:
+def parse_ports(text: str) -> list[dict[str, Any]]:
     """Expand `[IP:][PUBLISHED:]TARGET[/PROTOCOL]`, which may have ranges, to long-form ports in Docker's order."""
     published, protocol, (first, last), (low, high) = check_ports(text)
     if first == last:
@@ -39,7 +39,7 @@ def check_ports(text: str) -> tuple[str, str, tuple[int, int], tuple[int, int]]:
     return published, protocol, inside, outside
 
 
-def ignored_ips(text: str) -> list[str]:
+def ignored_ip_warnings(text: str) -> list[str]:
     """Return Docker's warnings for a port that has an IP address, one for each port of a range."""
     ip, published, target, protocol = _parts(text)
     address = _check_ip(ip)
@@ -96,7 +96,7 @@ def _check_ip(text: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None
 # ---- volumes ---------------------------------------------------------------------------------------------
 
 
-def volume(text: str) -> dict[str, Any]:
+def parse_volume(text: str) -> dict[str, Any]:
     """Convert `[SOURCE:]TARGET[:OPTIONS]` to the long form."""
     if not text:
         raise ValueError("invalid empty volume spec")

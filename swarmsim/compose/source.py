@@ -16,7 +16,7 @@ from typing import Any
 from ..errors import Problem, ScenarioError, printable
 from .reader import MAX_DEPTH, KeyPath, line_in, read_yaml
 
-Line = Callable[[KeyPath], int]
+LineLookup = Callable[[KeyPath], int]
 
 _NEWEST = 13
 
@@ -24,7 +24,7 @@ _NEWEST = 13
 class Source:
     """The parsed data of one input. `base` is the folder against which the file names in it are resolved."""
 
-    def __init__(self, file: str, data: Any, line: Line, base: Path, *, inline: bool = False) -> None:
+    def __init__(self, file: str, data: Any, line: LineLookup, base: Path, *, inline: bool = False) -> None:
         self.file = file
         self.data = data
         self.line = line
@@ -34,9 +34,9 @@ class Source:
         self.minor: int | None = _NEWEST
         self.problems: list[Problem] = []
         # The paths of `problems`.
-        self.troubled: list[KeyPath] = []
+        self.problem_paths: list[KeyPath] = []
         self.unset: dict[KeyPath, str] = {}  # path of a value with an unset variable -> hint on how to set it
-        self._noted: set[Problem] = set()
+        self._seen: set[Problem] = set()
 
     @classmethod
     def of_file(cls, file: str, base: Path) -> Source:
@@ -44,11 +44,11 @@ class Source:
         data, lines = read_yaml(file, version="1.1")
         source = cls(file, data, line_in(lines), base)
         if not isinstance(data, Mapping):
-            source.wrong((), "top-level object must be a mapping; write services: {web: {image: nginx}}")
+            source.report((), "top-level object must be a mapping; write services: {web: {image: nginx}}")
         return source
 
     @classmethod
-    def of_sections(cls, sections: Mapping[str, Any], file: str, line: Line | None, base: Path) -> Source:
+    def of_sections(cls, sections: Mapping[str, Any], file: str, line: LineLookup | None, base: Path) -> Source:
         """Build a source from sections that come from a scenario file or from Python."""
         source = cls(file, {}, line or (lambda path: 0), base, inline=True)
         source.data = {key: source._plain(value, (key,)) for key, value in sections.items()}
@@ -59,7 +59,7 @@ class Source:
         if value is None or isinstance(value, str | bool | int | float):
             return value
         if len(path) > MAX_DEPTH:
-            self.wrong(path, f"nested more than {MAX_DEPTH} levels deep; reduce the nesting")
+            self.report(path, f"nested more than {MAX_DEPTH} levels deep; reduce the nesting")
         elif isinstance(value, Mapping):
             return {key: self._plain(item, (*path, key)) for key, item in value.items()}
         elif isinstance(value, list | tuple):
@@ -71,22 +71,24 @@ class Source:
         elif isinstance(value, os.PathLike):
             return os.fspath(value)
         else:
-            self.wrong(path, f"a {type(value).__name__} is not supported here; write a string, number, list or mapping")
+            self.report(
+                path, f"a {type(value).__name__} is not supported here; write a string, number, list or mapping"
+            )
         return None
 
-    def wrong(self, path: KeyPath, text: str) -> None:
+    def report(self, path: KeyPath, text: str) -> None:
         """Record a problem at `path`, as a single line. Duplicates are ignored."""
         if path in self.unset and "required variable" not in text:  # that error already names the variable to set
             text = f"{text.rpartition('; ')[0] or text}; {self.unset[path]}"
         problem = Problem(self.file, self.line(path), _one_line(text))
-        if problem not in self._noted:
-            self._noted.add(problem)
+        if problem not in self._seen:
+            self._seen.add(problem)
             self.problems.append(problem)
-            self.troubled.append(path)
+            self.problem_paths.append(path)
 
-    def forget(self) -> None:
+    def clear_problems(self) -> None:
         """Discard the problems, after they have been reported."""
-        self.problems, self.troubled, self._noted = [], [], set()
+        self.problems, self.problem_paths, self._seen = [], [], set()
 
     def depth(self, path: KeyPath) -> int:
         """Return how many leading keys of `path` exist in the data."""
@@ -100,19 +102,19 @@ class Source:
 
 
 #: Longer runs of non-space characters are shortened in messages, because a name can be as long as the whole file.
-_LONG = re.compile(r"\S{160,}")
+_LONG_TOKEN = re.compile(r"\S{160,}")
 
 
 def _one_line(text: str) -> str:
     text = printable(text).replace("\n", "\\n").replace("\t", "\\t")
-    return _LONG.sub(lambda match: f"{match[0][:100]}...", text)
+    return _LONG_TOKEN.sub(lambda match: f"{match[0][:100]}...", text)
 
 
-def stop(sources: Sequence[Source]) -> None:
+def raise_problems(sources: Sequence[Source]) -> None:
     """Raise `ScenarioError` if any of the sources has a problem."""
     problems = [problem for source in sources for problem in source.problems]
     if problems:
         raise ScenarioError(problems)
 
 
-__all__ = ["KeyPath", "Line", "Source", "stop"]
+__all__ = ["KeyPath", "LineLookup", "Source", "raise_problems"]

@@ -24,10 +24,10 @@ _DURATION = re.compile(rf"[-+]?(?:{_PART.pattern})+")
 
 _SUFFIXES = "kmgtp"
 _FLOAT = re.compile(r"[-+]?(?:[0-9][0-9_]*(?:\.[0-9_]*)?|\.[0-9_]+)(?:[eE][-+]?[0-9_]+)?")
-_MAX_LETTERS = 400
+_MAX_NUMBER_LENGTH = 400
 
-_WHOLE = r"0[xX][0-9a-fA-F_]+|0[bB][01_]+|0[oO][0-7_]+|[0-9][0-9_]*"
-_FRACTION = re.compile(rf"([-+]?)({_WHOLE})/({_WHOLE})")
+_INTEGER = r"0[xX][0-9a-fA-F_]+|0[bB][01_]+|0[oO][0-7_]+|[0-9][0-9_]*"
+_FRACTION = re.compile(rf"([-+]?)({_INTEGER})/({_INTEGER})")
 _DECIMAL = re.compile(r"[-+]?(?:[0-9][0-9_]*(?:\.[0-9_]*)?|\.[0-9][0-9_]*)(?:[eE][-+]?[0-9]{1,3})?")
 _PREFIXED = re.compile(r"([-+]?)(0[xX][0-9a-fA-F_]+|0[bB][01_]+|0[oO][0-7_]+)")
 
@@ -37,28 +37,28 @@ def duration(text: str) -> Micros:
     if text in ("0", "+0", "-0"):
         return 0
     if not _DURATION.fullmatch(text):
-        raise ValueError(_no_duration(text))
-    nanos = sum(int(Fraction(_point(number)) * _NANOS[unit]) for number, unit in _PART.findall(text))
+        raise ValueError(_invalid_duration_message(text))
+    nanos = sum(int(Fraction(_pad_decimal(number)) * _NANOS[unit]) for number, unit in _PART.findall(text))
     if nanos >= _INT64:
-        raise ValueError(f'time: invalid duration "{_short(text)}"')
+        raise ValueError(f'time: invalid duration "{_truncate(text)}"')
     micros = nanos // 1000
     return -micros if text.startswith("-") else micros
 
 
-def _no_duration(text: str) -> str:
+def _invalid_duration_message(text: str) -> str:
     """Return Go's message for an invalid duration, based on the first missing or unknown unit."""
     rest = text.removeprefix("-") if text.startswith("-") else text.removeprefix("+")
     while match := _NUMBER.match(rest):
         unit = _UNIT.match(rest, match.end())
         if unit is None:
-            return f'time: missing unit in duration "{_short(text)}"'
+            return f'time: missing unit in duration "{_truncate(text)}"'
         if unit[0] not in _NANOS:
-            return f'time: unknown unit "{_short(unit[0])}" in duration "{_short(text)}"'
+            return f'time: unknown unit "{_truncate(unit[0])}" in duration "{_truncate(text)}"'
         rest = rest[unit.end() :]
-    return f'time: invalid duration "{_short(text)}"'
+    return f'time: invalid duration "{_truncate(text)}"'
 
 
-def _point(number: str) -> str:
+def _pad_decimal(number: str) -> str:
     """Rewrite `.5` and `5.` in a form that `Fraction` accepts."""
     return f"0{number}" if number.startswith(".") else number.rstrip(".")
 
@@ -67,16 +67,16 @@ def size(text: str) -> int:
     """Parse a size like `RAMInBytes` in github.com/docker/go-units."""
     split = max(text.rfind(letter) for letter in "0123456789. ")
     if split < 0:
-        raise ValueError(f"invalid size: '{_short(text)}'")
+        raise ValueError(f"invalid size: '{_truncate(text)}'")
     number, suffix = text[:split] if text[split] == " " else text[: split + 1], text[split + 1 :]
     amount = parse_float(number)
     if amount < 0:
-        raise ValueError(f"invalid size: '{_short(text)}'")
+        raise ValueError(f"invalid size: '{_truncate(text)}'")
     lowercase = suffix.lower()
     if lowercase in ("", "b"):
         return _int64(amount)
     if lowercase[0] not in _SUFFIXES or lowercase[1:] not in ("", "b", "ib"):
-        raise ValueError(f"invalid suffix: '{_short(lowercase if len(suffix) <= 3 else suffix)}'")
+        raise ValueError(f"invalid suffix: '{_truncate(lowercase if len(suffix) <= 3 else suffix)}'")
     return _int64(amount * float(1024 ** (_SUFFIXES.index(lowercase[0]) + 1)))
 
 
@@ -87,26 +87,26 @@ def _int64(amount: float) -> int:
 
 def parse_float(text: str) -> float:
     """Parse a decimal number like Go's strconv.ParseFloat."""
-    if not _FLOAT.fullmatch(text) or len(text) > _MAX_LETTERS:
-        raise ValueError(f'strconv.ParseFloat: parsing "{_short(text)}": invalid syntax')
+    if not _FLOAT.fullmatch(text) or len(text) > _MAX_NUMBER_LENGTH:
+        raise ValueError(f'strconv.ParseFloat: parsing "{_truncate(text)}": invalid syntax')
     try:
         amount = float(text)
     except ValueError:  # misplaced underscores
-        raise ValueError(f'strconv.ParseFloat: parsing "{_short(text)}": invalid syntax') from None
+        raise ValueError(f'strconv.ParseFloat: parsing "{_truncate(text)}": invalid syntax') from None
     if math.isinf(amount):
-        raise ValueError(f'strconv.ParseFloat: parsing "{_short(text)}": value out of range')
+        raise ValueError(f'strconv.ParseFloat: parsing "{_truncate(text)}": value out of range')
     return amount
 
 
 def parse_int(text: str) -> int:
     """Parse an integer like Go's strconv.Atoi."""
     if not re.fullmatch(r"[-+]?[0-9]+", text, re.ASCII):
-        raise ValueError(f'strconv.Atoi: parsing "{_short(text)}": invalid syntax')
+        raise ValueError(f'strconv.Atoi: parsing "{_truncate(text)}": invalid syntax')
     digits = text.lstrip("+-").lstrip("0") or "0"
     number = int(digits) if len(digits) < 20 else _INT64
     number = -number if text.startswith("-") else number
     if not -_INT64 <= number < _INT64:
-        raise ValueError(f'strconv.Atoi: parsing "{_short(text)}": value out of range')
+        raise ValueError(f'strconv.Atoi: parsing "{_truncate(text)}": value out of range')
     return number
 
 
@@ -114,7 +114,7 @@ def nano_cpus(text: str) -> int:
     """Parse a rational number of CPUs into whole billionths, like `ParseCPUs` in docker/cli opts."""
     cpus = _rational(text)
     if cpus is None:
-        raise ValueError(f"failed to parse {_short(text)} as a rational number")
+        raise ValueError(f"failed to parse {_truncate(text)} as a rational number")
     nano = cpus * 10**9
     if nano.denominator != 1:
         raise ValueError("value is too precise")
@@ -123,7 +123,7 @@ def nano_cpus(text: str) -> int:
 
 def _rational(text: str) -> Fraction | None:
     """Parse the decimal, fractional and prefixed forms of Go's big.Rat SetString. Return None if invalid."""
-    if len(text) > _MAX_LETTERS:
+    if len(text) > _MAX_NUMBER_LENGTH:
         return None
     try:
         if match := _FRACTION.fullmatch(text):
@@ -142,23 +142,23 @@ def _integer(text: str) -> int:
     return int(text, 8 if octal else 0)
 
 
-def plain(value: Any) -> str:
+def format_scalar(value: Any) -> str:
     """Format a scalar like Go's fmt.Sprint, which is how numbers become labels and variables."""
     if isinstance(value, bool):
         return "true" if value else "false"
-    return _shortest(value) if isinstance(value, float) else str(value)
+    return _format_float(value) if isinstance(value, float) else str(value)
 
 
-def printed(value: Any) -> str:
+def format_value(value: Any) -> str:
     """Format any value like Go's fmt.Sprint: `[a b]`, `map[a:1]`, `<nil>`."""
     if isinstance(value, dict):
-        return f"map[{' '.join(sorted(f'{printed(key)}:{printed(item)}' for key, item in value.items()))}]"
+        return f"map[{' '.join(sorted(f'{format_value(key)}:{format_value(item)}' for key, item in value.items()))}]"
     if isinstance(value, list):
-        return f"[{' '.join(map(printed, value))}]"
-    return "<nil>" if value is None else plain(value)
+        return f"[{' '.join(map(format_value, value))}]"
+    return "<nil>" if value is None else format_scalar(value)
 
 
-def _shortest(value: float) -> str:
+def _format_float(value: float) -> str:
     """Format a float like Go's %v: with the fewest digits, and an exponent below 0.0001 and from a million up."""
     if not math.isfinite(value):
         return "NaN" if math.isnan(value) else "+Inf" if value > 0 else "-Inf"
@@ -181,7 +181,7 @@ def _decimal(digits: str, power: int) -> str:
     return f"{whole}.{rest}" if rest else whole
 
 
-def words(text: str) -> list[str]:
+def split_command(text: str) -> list[str]:
     """Split a command line like github.com/google/shlex, handling quotes, backslashes and `#` comments."""
     arguments: list[str] = []
     i = 0
@@ -192,7 +192,7 @@ def words(text: str) -> list[str]:
             end = text.find("\n", i)
             i = len(text) if end < 0 else end
         else:
-            word, i = _word(text, i)
+            word, i = _read_argument(text, i)
             arguments.append(word)
     return arguments
 
@@ -200,11 +200,11 @@ def words(text: str) -> list[str]:
 _SPACE = " \t\r\n"
 
 
-def _word(text: str, i: int) -> tuple[str, int]:
+def _read_argument(text: str, i: int) -> tuple[str, int]:
     word = ""
     while i < len(text) and text[i] not in _SPACE:
         if text[i] in "\"'":
-            part, i = _quoted(text, i)
+            part, i = _read_quoted(text, i)
             word += part
             continue
         if text[i] == "\\":
@@ -216,7 +216,7 @@ def _word(text: str, i: int) -> tuple[str, int]:
     return word, i
 
 
-def _quoted(text: str, i: int) -> tuple[str, int]:
+def _read_quoted(text: str, i: int) -> tuple[str, int]:
     quote, word = text[i], ""
     i += 1
     while i < len(text) and text[i] != quote:
@@ -231,5 +231,5 @@ def _quoted(text: str, i: int) -> tuple[str, int]:
     return word, i + 1
 
 
-def _short(text: str) -> str:
+def _truncate(text: str) -> str:
     return text if len(text) <= 60 else text[:57] + "..."

@@ -18,7 +18,7 @@ from ..api.states import NodeState, TaskState, UpdateState
 from ..api.values import Micros
 from ..errors import ApiError
 from ..manager.orchestrator.task import is_task_dirty
-from ..workload.daemon import Daemon, View
+from ..workload.daemon import Daemon, LeaderView
 from .pacer import Pacer
 
 POLL: Micros = 200_000
@@ -75,7 +75,7 @@ class CliWait:
         try:
             view = None if self.daemon.frozen else self.daemon.view()
             if view is not None and view.version != self._version:
-                service: Service = view.ask(GetService(self.service))
+                service: Service = view.read(GetService(self.service))
                 status, settings, tasks = service.update_status, service.spec.update, _converged(view, service)
                 self._version, self._monitor = view.version, (settings and settings.monitor) or DEFAULT_MONITOR
                 self._update = status.state if status else UpdateState.UPDATING
@@ -86,7 +86,7 @@ class CliWait:
         return view is not None
 
 
-def _converged(view: View, service: Service) -> Hashable:
+def _converged(view: LeaderView, service: Service) -> Hashable:
     """Return the IDs of the running tasks if there are enough of them (for a job, the completed tasks), or None."""
     nodes = {node.id: node for node in view.all("node") if node.status.state is not NodeState.DOWN}
     tasks = [

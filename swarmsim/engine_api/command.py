@@ -23,7 +23,7 @@ from ..api.values import Micros
 from ..errors import ScenarioError, SwarmsimError
 from ..runner.description import needs_gossip
 from ..scenario.loader import Scenario
-from ..scenario.schema import TEN_YEARS, CommandWords
+from ..scenario.schema import TEN_YEARS, CommandConfig
 from ..workload.api_request import ApiRequest
 from .command_clock import EPOCH, LATENCY, CommandClock
 from .command_verdict import CommandRun, Ended
@@ -98,7 +98,7 @@ class Session:
 
     async def run(self, command: Sequence[str], output: IO[bytes] | None = None, attended: bool = False) -> Ended:
         """Run the command and let the swarm settle. An `interactive` command gets stdin and has no real-time limit."""
-        clock, config = self.clock, self.simulation.scenario.command or CommandWords()
+        clock, config = self.clock, self.simulation.scenario.command or CommandConfig()
         clock.start_epoch()
         deployments, request_times = Deployments(self.simulation, config), list[Micros]()
 
@@ -197,7 +197,7 @@ def run_command(scenario: Scenario, seed: int, command: Sequence[str], capture: 
     notes, origin = list[str](), scenario.origin
     fault_indexes = [entry.index for entry in scenario.timeline if entry.is_fault]
     if fault_indexes and (scenario.command is None or scenario.command.changes is None):
-        steps = [entry for index, entry in enumerate(scenario.words["timeline"]) if index not in fault_indexes]
+        steps = [entry for index, entry in enumerate(scenario.data["timeline"]) if index not in fault_indexes]
         with suppress(ScenarioError):  # raised if a step's time refers to a fault
             scenario = with_intent(scenario, run_command(scenario.but(timeline=steps, expect=None), seed, command))
     server = Server(servable(scenario), seed, warn=notes.append, listed=False, gossip=needs_gossip(scenario))
@@ -209,8 +209,8 @@ def run_command(scenario: Scenario, seed: int, command: Sequence[str], capture: 
             return await session.run(command, output if capture else sys.__stderr__)  # type: ignore[arg-type]
 
     # A command need not deploy anything if it may be watching the scenario's steps or confirming a declared state.
-    has_steps = any(not entry.is_fault and not isinstance(entry.what, ApiRequest) for entry in scenario.timeline)
-    has_goal = has_steps or scenario.words.get("expect") or (scenario.command and scenario.command.deploys)
+    has_steps = any(not entry.is_fault and not isinstance(entry.action, ApiRequest) for entry in scenario.timeline)
+    has_goal = has_steps or scenario.data.get("expect") or (scenario.command and scenario.command.deploys)
     with tempfile.TemporaryFile() as output:
         command_run = asyncio.run(server.run(work)).judged(scenario.file, must_deploy=not has_goal)
         command_run.result.scenario.origin, command_run.result.scenario.stamp = origin, scenario.stamp

@@ -34,7 +34,7 @@ class CommandRun:
     started_at: Micros
     ended_at: Micros
     requests: list[Micros]  # the arrival time of each API request
-    intent: dict[str, Any]  # the command's `changes` and `drains`, in the format of `CommandWords`
+    intent: dict[str, Any]  # the command's `changes` and `drains`, in the format of `CommandConfig`
     notes: list[str]  # messages about anything that was not simulated or not judged
     output: str = ""  # the end of the output, if it was captured
 
@@ -97,7 +97,7 @@ class Ended:
             return bool(simulation.stopped)
 
         timed_faults = [
-            state for state in simulation.timeline.lives.values() if state.entry.is_fault and state.entry.lasts
+            state for state in simulation.timeline.lives.values() if state.entry.is_fault and state.entry.duration_range
         ]
         while any(state.begun_at is not None and state.ended_at is None for state in timed_faults):
             if observe() or simulation.now > self.ended_at + MAX_FAULT:
@@ -175,7 +175,7 @@ class Ended:
 
 def _before_teardown(result: Result) -> Result:
     """Rerun the scenario without the final requests that dissolve the swarm, until its checks are decided."""
-    entries = list(result.scenario.words["timeline"])
+    entries = list(result.scenario.data["timeline"])
     # Only local networks can be changed after the last host has left.
     for pattern in (r"\w+ /networks/", "POST /swarm/leave|DELETE /nodes/"):
         while entries and ("refused" in entries[-1] or re.match(pattern, str(entries[-1].get("api")))):

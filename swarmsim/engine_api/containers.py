@@ -210,7 +210,7 @@ async def prune(call: Call) -> Any:
     filters = Filters(call.query, ("label", "label!", "until"))
     cutoff, removed = created_before(call, filters), []
     for container in call.local.containers():
-        if not container.running and container.created_at < cutoff and filters.prunes(labels_of(container)):
+        if not container.running and container.created_at < cutoff and filters.allows_prune(labels_of(container)):
             with suppress(EngineError):  # the agent removed it first
                 await _remove(call, container)
                 removed.append(dj.container_id(container.task))

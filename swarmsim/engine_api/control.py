@@ -14,7 +14,7 @@ from ..errors import ApiError, SwarmsimError
 from ..runner.result import Result
 from ..runner.timeline import Fate
 from ..scenario.schema import TEN_YEARS
-from ..scenario.words import did_you_mean, listed
+from ..scenario.words import did_you_mean, format_names
 from ..scenario.writer import as_file
 from .protocol import error_response, json_response, read_body
 from .state import ServerState
@@ -58,7 +58,7 @@ class Control:
         listeners = self.server.listeners
         if host is not None and host not in listeners:
             suggestion = did_you_mean(host, listeners)
-            advice = f"did you mean `{suggestion}`?" if suggestion else f"the hosts are {listed(list(listeners))}"
+            advice = f"did you mean `{suggestion}`?" if suggestion else f"the hosts are {format_names(list(listeners))}"
             raise SwarmsimError(f"there is no host `{host}`; {advice}")
         return listeners[host or next(iter(listeners))].url
 
@@ -87,7 +87,7 @@ class Control:
         await self.pacer.until(lambda: ended.callbacks is None)
         await self.pacer.step(1)
         lines = [f"{self._now()}: ended {self._describe(state)}" for state in faults] or ["no fault to end"]
-        timed = [state for state in self._in_force() if state.entry.lasts is not None]
+        timed = [state for state in self._in_force() if state.entry.duration_range is not None]
         return "\n".join([*lines, *(f"ends by itself: {self._describe(state)}" for state in timed)])
 
     def _in_force(self) -> list[Fate]:
@@ -100,13 +100,13 @@ class Control:
         return self.simulation.timeline.targets.get(state.entry.label, ())
 
     def _describe(self, state: Fate) -> str:
-        duration_range = state.entry.lasts if state.entry.is_fault and state.ended_at is None else None
+        duration_range = state.entry.duration_range if state.entry.is_fault and state.ended_at is None else None
         duration_text = (
             f" for {'..'.join(dict.fromkeys(map(format_duration, duration_range)))}" if duration_range else ""
         )
-        verb, action = state.entry.verb, state.entry.what
-        hosts = listed(list(self._targets(state)))
-        if action.aims[verb] == "nodes":
+        verb, action = state.entry.verb, state.entry.action
+        hosts = format_names(list(self._targets(state)))
+        if action.selector_fields[verb] == "nodes":
             return f"{verb} {hosts}{duration_text}"
         return f"{verb} {getattr(action, verb)}{f' on {hosts}' if hosts else ''}{duration_text}"
 
@@ -186,4 +186,4 @@ def scenario_text(result: Result, data: dict[str, Any] | None = None) -> str:
         f"Question: {result.scenario.question or 'what happens?'}",
         "Recorded by `swarmsim serve`, without the contents of secrets.",
     ]
-    return as_file(data or result.scenario.words, comments, result.stamp)
+    return as_file(data or result.scenario.data, comments, result.stamp)

@@ -18,7 +18,7 @@ from ..checks.verdict import seconds
 from ..checks.violation import Violation, violation
 from ..manager.orchestrator.task import is_task_dirty
 from ..runner.live import Simulation
-from ..scenario.schema import CommandWords
+from ..scenario.schema import CommandConfig
 from ..trace.events import ContainerExited, ServiceChanged, StepAnswered, StepSent, TaskChanged
 from ..trace.recorder import Recorded
 from ..workload.api_request import ApiRequest
@@ -48,7 +48,7 @@ def _is_scaled_to_zero(service: ServiceChanged) -> bool:
 class Deployments:
     """A record of the deployments that one command makes, and of their outcomes."""
 
-    def __init__(self, simulation: Simulation, expected: CommandWords) -> None:
+    def __init__(self, simulation: Simulation, expected: CommandConfig) -> None:
         self.simulation, self.cluster, self.expected = simulation, simulation.cluster, expected
         # By service name.
         self.current: dict[str, Deployment] = {}
@@ -88,7 +88,7 @@ class Deployments:
 
     def _is_request(self, label: str) -> bool:
         state = self.simulation.timeline.lives.get(label)
-        return state is not None and isinstance(state.entry.what, ApiRequest)
+        return state is not None and isinstance(state.entry.action, ApiRequest)
 
     def _service_changed(self, event: ServiceChanged) -> None:
         before, self._latest[event.service] = self._latest.get(event.service), event

@@ -16,7 +16,7 @@ from ..errors import EngineError
 from ..sim.registry import REGISTRY_TIMEOUT, repository, stored_name
 from ..workload.api_filters import Filters
 from ..workload.api_local import DENIED, PullImage, PushImage, TagImage, unreachable
-from ..workload.api_writes import Request
+from ..workload.api_writes import WriteRequest
 from ..workload.local_images import Image, find_image, image_name, image_of, images_of
 from .container_json import Json, unset
 from .protocol import Call, Routes, encode, not_simulated, read_body
@@ -107,7 +107,7 @@ def _progress(*lines: Json) -> Response:
 async def pull(call: Call) -> Response:
     if not call.query.get("fromImage"):
         raise not_simulated("`docker import`")
-    name = PullImage(Request("", call.query, None)).image
+    name = PullImage(WriteRequest("", call.query, None)).image
     digest, was_present = await perform(call, "POST /images/create")
     call.local.events.publish("image", "pull", name, {"name": repository(name)})
     return _progress(
@@ -118,7 +118,7 @@ async def pull(call: Call) -> Response:
 
 
 async def push(call: Call) -> Response:
-    name = PushImage(Request(call.id, call.query, None)).image
+    name = PushImage(WriteRequest(call.id, call.query, None)).image
     await _make_present(call, name)
     digest, tag = await perform(call, "POST /images/{id}/push"), name.rpartition(":")[2]
     call.local.events.publish("image", "push", name, {"name": repository(name)})
@@ -130,7 +130,7 @@ async def push(call: Call) -> Response:
 
 
 async def tag(call: Call) -> Response:
-    name = TagImage(Request(call.id, call.query, None)).image
+    name = TagImage(WriteRequest(call.id, call.query, None)).image
     await _make_present(call, stored_name(image_name(call.id)))
     tagged = await perform(call, "POST /images/{id}/tag")
     call.local.events.publish("image", "tag", tagged.id, {"name": name})
@@ -157,7 +157,7 @@ async def prune(call: Call) -> Any:
     filters = Filters(call.query, ("dangling", "label", "label!", "until"))
     include_tagged, removed = filters.boolean("dangling") is False, []
     used_digests = {image_of(container).digest for container in call.local.containers()}
-    for entry in images_of(call.local.engine) if created_before(call, filters) and filters.prunes({}) else ():
+    for entry in images_of(call.local.engine) if created_before(call, filters) and filters.allows_prune({}) else ():
         if entry.digest not in used_digests and (include_tagged or not entry.tags):
             with suppress(EngineError):  # a task has started to use it
                 removed += await _remove(call, entry.id, {"force": "1"})

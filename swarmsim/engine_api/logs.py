@@ -20,7 +20,7 @@ from ..sim.container import Container
 from ..trace.events import ContainerExited, ContainerHealthChanged, ContainerStarted
 from ..trace.recorder import Recorded
 from ..workload.api_filters import flag
-from ..workload.daemon import View
+from ..workload.daemon import LeaderView
 from .canned import STDOUT, await_exit, frame, output
 from .container_json import command_of
 from .containers import find_container
@@ -38,7 +38,7 @@ _INCOMPLETE = (
 
 async def service_logs(call: Call) -> Stream:
     view = await call.view()
-    service = view.ask(GetService(call.id))
+    service = view.read(GetService(call.id))
     started = [task for task in view.all("task", services=(service.id,)) if task.state >= TaskState.RUNNING]
     return _from_nodes(call, view, started, lambda task: task.service_id == service.id, service.spec.task)
 
@@ -49,7 +49,9 @@ async def task_logs(call: Call) -> Stream:
     return _from_nodes(call, view, [target], lambda task: task.id == target.id, target.spec)
 
 
-def _from_nodes(call: Call, view: View, tasks: list[Task], selects: Callable[[Task], bool], spec: TaskSpec) -> Stream:
+def _from_nodes(
+    call: Call, view: LeaderView, tasks: list[Task], selects: Callable[[Task], bool], spec: TaskSpec
+) -> Stream:
     """Stream the tasks' logs. Without `follow`, end with an error if a node is down (SwarmKit manager/logbroker)."""
     if flag(call.query, "follow"):
         return _logs(call, selects, spec)

@@ -10,7 +10,7 @@ from ..api.states import TaskState
 from ..errors import ApiError
 from ..workload import local_networks as local
 from ..workload.api_filters import Filters, boolean, invalid
-from ..workload.daemon import STATS_TIMEOUT, View
+from ..workload.daemon import STATS_TIMEOUT, LeaderView
 from .container_json import mac_address, name_of, networks_of, task_name
 from .protocol import Call, Routes
 
@@ -27,7 +27,7 @@ _BRIDGE_OPTIONS = {
 }
 
 
-async def _view_if_possible(call: Call) -> View | None:
+async def _view_if_possible(call: Call) -> LeaderView | None:
     """Return the swarm's state, or None if it is unavailable. Local networks are listed even then."""
     try:
         return await call.view(STATS_TIMEOUT)
@@ -132,7 +132,7 @@ def _attached(call: Call, network: Network) -> dict[str, Any]:
     return {"Containers": endpoints, "Peers": peers, "Labels": dict(network.spec.labels)}
 
 
-def _services_on(view: View, network: Network) -> dict[str, Any]:
+def _services_on(view: LeaderView, network: Network) -> dict[str, Any]:
     services, hosts = {}, {node.id: node.status.addr for node in view.all("node")}
     for service in view.all("service"):
         vip = dict(service.endpoint.virtual_ips if service.endpoint else ()).get(network.id, "")

@@ -20,7 +20,7 @@ from ..errors import ApiError, EngineError, SwarmsimError
 from ..loopback import is_same_origin
 from ..workload.api_filters import invalid
 from ..workload.base import CLIENT_TIMEOUT
-from ..workload.daemon import Daemon, View, deadline_exceeded
+from ..workload.daemon import Daemon, LeaderView, deadline_exceeded
 from .connection import Connection
 from .local_state import LocalState
 from .state import ServerState
@@ -81,7 +81,7 @@ class Call:
         """True if the request has registry credentials. A client that has none sends `{}` in base64, or `e30`."""
         return self.request.headers.get("x-registry-auth", "").rstrip("=") not in ("", "e30")
 
-    async def view(self, within: Micros = CLIENT_TIMEOUT) -> View:
+    async def view(self, within: Micros = CLIENT_TIMEOUT) -> LeaderView:
         """Wait for the leader's view of the swarm and return it. The view is valid only until the next `await`."""
         limit = self.server.simulation.now + within
         while (view := self.daemon.view()) is None:

@@ -16,7 +16,7 @@ from ..api.states import Membership, NodeRole, TaskState
 from ..errors import EngineError
 from ..manager.orchestrator.task import is_task_dirty
 from ..workload.api_filters import Filters, boolean
-from ..workload.daemon import View
+from ..workload.daemon import LeaderView
 from .container_json import task_name
 from .protocol import Call, Routes, encode, json_response
 
@@ -83,12 +83,12 @@ async def services(call: Call) -> Any:
     return Response(cache[key], media_type="application/json")
 
 
-def _list_services(call: Call, view: View, filters: Filters, with_status: bool) -> Any:
+def _list_services(call: Call, view: LeaderView, filters: Filters, with_status: bool) -> Any:
     matches = view.all("service", name_prefixes=filters["name"], id_prefixes=filters["id"], labels=filters.labels())
     matches = tuple(match for match in matches if filters.exact("mode", _MODES[type(match.spec.mode)]))
     matches = tuple(match for match in matches if _has_runtime(filters, match.spec.task))
     ids = tuple(match.id for match in matches)
-    statuses = view.ask(m.ListServiceStatuses(ids)) if with_status else [None] * len(matches)
+    statuses = view.read(m.ListServiceStatuses(ids)) if with_status else [None] * len(matches)
     return [
         dj.service_to_json(match, call.clock, view.directory, status=status)
         for match, status in zip(matches, statuses, strict=True)
@@ -103,7 +103,7 @@ def _has_runtime(filters: Filters, spec: Any) -> bool:
 async def service(call: Call) -> Any:
     insert_defaults = boolean(call.query, "insertDefaults")
     view = await call.view()
-    return dj.service_to_json(view.ask(m.GetService(call.id)), call.clock, view.directory, insert_defaults)
+    return dj.service_to_json(view.read(m.GetService(call.id)), call.clock, view.directory, insert_defaults)
 
 
 async def tasks(call: Call) -> Any:
@@ -118,7 +118,7 @@ async def tasks(call: Call) -> Any:
         "task",
         id_prefixes=filters["id"],
         labels=filters.labels(),
-        services=tuple(view.ask(m.GetService(name)).id for name in filters["service"]),
+        services=tuple(view.read(m.GetService(name)).id for name in filters["service"]),
         nodes=tuple(view.node(name).id for name in filters["node"]),
         desired_states=desired,
     )
@@ -135,7 +135,7 @@ async def tasks(call: Call) -> Any:
     return response
 
 
-def _up_to_date(view: View, candidates: tuple[Task, ...]) -> tuple[Task, ...]:
+def _up_to_date(view: LeaderView, candidates: tuple[Task, ...]) -> tuple[Task, ...]:
     """Return the tasks that already match their service's spec, so that an update would not replace them."""
     services = {stored.id: stored for stored in view.all("service")}
     nodes = {stored.id: stored for stored in view.all("node")}
@@ -152,11 +152,11 @@ async def task(call: Call) -> Any:
     return dj.task_to_json(find_task(view, call.id), call.clock, view.directory)
 
 
-def find_task(view: View, reference: str) -> Task:
+def find_task(view: LeaderView, reference: str) -> Task:
     """Find a task by its full name, or else by its ID or an ID prefix."""
     candidates = view.all("task", id_prefixes=(reference.rpartition(".")[2],)) if "." in reference else ()
     named = next((candidate for candidate in candidates if task_name(candidate) == reference), None)
-    match: Task = named or view.ask(m.GetTask(reference))
+    match: Task = named or view.read(m.GetTask(reference))
     return match
 
 
@@ -181,7 +181,7 @@ async def files(kind: str, call: Call) -> Any:
 
 async def file(kind: str, call: Call) -> Any:
     get, to_json = _FILES[kind]
-    return to_json((await call.view()).ask(get(call.id)), call.clock)  # type: ignore[operator]
+    return to_json((await call.view()).read(get(call.id)), call.clock)  # type: ignore[operator]
 
 
 ROUTES: Routes = {

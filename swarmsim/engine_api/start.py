@@ -30,7 +30,7 @@ def empty_swarm(managers: Hosts, workers: Hosts, hosts: Hosts, **cluster: Any) -
             raise SwarmsimError("at least one host is needed")
         swarm = {**cluster.get("swarm", {}), "ready": False}
         cluster = {**cluster, "managers": names[:1], "workers": names[1:], "swarm": swarm}
-    return Scenario.of_words({"name": "served", "cluster": cluster}, "Scenario")
+    return Scenario.from_data({"name": "served", "cluster": cluster}, "Scenario")
 
 
 def starting_scenario(
@@ -46,7 +46,7 @@ def starting_scenario(
         raise SwarmsimError(f"{option} is for a stack file, but no file is named")
     sizes = {"managers": overrides.managers, "workers": overrides.workers, "hosts": hosts}
     empty = empty_swarm(*(count_or_names(option, text) for option, text in sizes.items()))
-    return RunSpec(empty.file, overrides, empty.words, script).load()
+    return RunSpec(empty.file, overrides, empty.data, script).load()
 
 
 def servable(scenario: Scenario) -> Scenario:

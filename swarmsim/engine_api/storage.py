@@ -89,7 +89,9 @@ async def prune(call: Call) -> Any:
         if name not in users and data["Driver"] == "local" and not data["Options"]
     }
     names = [
-        name for name, labels in unused.items() if (include_named or ANONYMOUS in labels) and filters.prunes(labels)
+        name
+        for name, labels in unused.items()
+        if (include_named or ANONYMOUS in labels) and filters.allows_prune(labels)
     ]
     for name in names:
         call.local.remove_volume(name)

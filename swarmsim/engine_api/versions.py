@@ -24,8 +24,8 @@ _ADDED: dict[type[writes.Write], tuple[tuple[int, str], ...]] = {
         (44, f"{_CONTAINER}.Healthcheck.StartInterval"),
         *((46, f"{_CONTAINER}.{key}") for key in ("Mounts.TmpfsOptions.Options", "OomScoreAdj")),
     ),
-    writes.InitSwarm: ((39, "DefaultAddrPool"), (39, "SubnetSize"), (40, "DataPathPort")),
-    writes.CreateNetwork: ((48, "EnableIPv4"),),
+    writes.InitSwarmWrite: ((39, "DefaultAddrPool"), (39, "SubnetSize"), (40, "DataPathPort")),
+    writes.CreateNetworkWrite: ((48, "EnableIPv4"),),
 }
 
 
@@ -44,9 +44,9 @@ async def adjust(call: Call, kind: type[writes.Write], body: Any) -> list[str]:
             for owner, key in _find(body, path) if call.version < (1, minor) else ():
                 del owner[key]
     if (
-        issubclass(kind, writes.CreateSecret)
+        issubclass(kind, writes.CreateSecretWrite)
         and call.version < (1, 37)
-        and writes.field(body, "Templating") is not None
+        and writes.get_field(body, "Templating") is not None
     ):
         version = ".".join(map(str, call.version))
         raise invalid(f"{kind.kind} templating is not supported on the specified API version: {version}")

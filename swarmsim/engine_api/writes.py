@@ -45,11 +45,11 @@ async def write(route: str, call: Call) -> Response:
     if kind.has_body:
         check_content_type(call.request, raw)
         body = dj.parse_body(raw)
-    if kind is writes.PruneNetworks and (filters := Filters(query, None))["until"]:
+    if kind is writes.PruneNetworksWrite and (filters := Filters(query, None))["until"]:
         query = {**query, "before": str(created_before(call, filters))}
     warnings = await adjust(call, kind, body)
     step, result = await _perform(call, route, call.id, query, body)
-    call.connection.removed_a_service |= kind is writes.RemoveService
+    call.connection.removed_a_service |= kind is writes.RemoveServiceWrite
     await call.pacer.until(bool, SETTLE)
     return _response(call, step, result, warnings or None)
 
@@ -62,7 +62,9 @@ async def perform(call: Call, route: str, id: str = "", query: Query | None = No
 async def _perform(call: Call, route: str, id: str, full_query: Query, body: Any) -> tuple[writes.Write, Any]:
     kind, server = _WRITES[route], call.server
     query = {key: full_query[key] for key in kind.parameters if full_query.get(key)}
-    step = kind(writes.Request(id, query, body, images=server.images))  # raises an error if the request is malformed
+    step = kind(
+        writes.WriteRequest(id, query, body, images=server.images)
+    )  # raises an error if the request is malformed
     call.pacer.sync()
     line = route.replace("{id}", quote(id, safe="")) + (f"?{urlencode(query)}" if query else "")
     entry = {"api": line, "via": call.daemon.name, **_settings(call, step)}
@@ -102,12 +104,12 @@ def _settings(call: Call, step: writes.Write) -> dict[str, Any]:
         body = dj.secret_spec_to_json(step.spec)
         # Secrets from the initial scenario have their real contents, which an update must leave unchanged.
         stored = call.daemon.cluster.store().by_name(Secret, step.spec.name)
-        if not (isinstance(step, writes.UpdateSecret) and stored and stored.spec.data == step.spec.data):
+        if not (isinstance(step, writes.UpdateSecretWrite) and stored and stored.spec.data == step.spec.data):
             settings = call.server.stand_ins.of(step.spec.data)
-    elif isinstance(step, writes.InitSwarm | writes.UpdateSwarm):
+    elif isinstance(step, writes.InitSwarmWrite | writes.UpdateSwarmWrite):
         body = _without_signing_key(body)
     elif isinstance(step, writes.ServiceWrite | PullImage | PushImage):
-        if isinstance(step, writes.CreateService) and not step.spec.name:
+        if isinstance(step, writes.CreateServiceWrite) and not step.spec.name:
             body = {key: value for key, value in body.items() if key.lower() != "name"} | {"Name": _new_name(call)}
         if call.has_credentials:
             settings["with_registry_auth"] = True
@@ -145,23 +147,23 @@ def _new_name(call: Call) -> str:
 
 def _response(call: Call, step: writes.Write, result: Any, warnings: list[str] | None) -> Response:
     match step:
-        case writes.InitSwarm():
+        case writes.InitSwarmWrite():
             return json_response(dj.docker_id(result.id))
-        case writes.CreateService():
+        case writes.CreateServiceWrite():
             return json_response({"ID": result.id, "Warnings": warnings}, 201)
-        case writes.UpdateService():
+        case writes.UpdateServiceWrite():
             return json_response({"Warnings": warnings})
-        case writes.CreateSecret():
+        case writes.CreateSecretWrite():
             return json_response({"ID": result.id}, 201)
-        case writes.RemoveSecret() | writes.RemoveConfig():
+        case writes.RemoveSecretWrite() | writes.RemoveConfigWrite():
             return Response(status_code=204)
-        case writes.CreateNetwork():
+        case writes.CreateNetworkWrite():
             _announce(call, "create", [result])
             return json_response({"Id": result.id, "Warning": ""}, 201)
-        case writes.RemoveNetwork():
+        case writes.RemoveNetworkWrite():
             _announce(call, "destroy", [result])
             return Response(status_code=204)
-        case writes.PruneNetworks():
+        case writes.PruneNetworksWrite():
             _announce(call, "destroy", result)
             return json_response({"NetworksDeleted": [network.name for network in result] or None})
     return Response()

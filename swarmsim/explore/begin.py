@@ -86,10 +86,12 @@ class Beginning:
 
 def verbs() -> tuple[Verb, ...]:
     """Return the faults and steps that a swarm can recover from. A verb is repeated to give it more weight."""
-    faults = [fault for fault in FAULTS if ends(fault) or "tasks" in fault.aims.values()]
+    faults = [fault for fault in FAULTS if ends(fault) or "tasks" in fault.selector_fields.values()]
     faults = [fault for fault in faults if fault.generated]
     target_kinds = ("nodes", "service", "host", "cluster")
-    steps = [step for step in STEPS if not issubclass(step, RaftStep) and step.aims.get(step.verb) in target_kinds]
+    steps = [
+        step for step in STEPS if not issubclass(step, RaftStep) and step.selector_fields.get(step.verb) in target_kinds
+    ]
     steps = [step for step in steps if step.generated]
     return *faults, *steps, *2 * [step for step in steps if step.verb in NEW_PARTS]
 
@@ -116,9 +118,9 @@ GROUP_VERBS: tuple[Verb, ...] = tuple(_weighed())
 def begin(rng: Random, base: Scenario | None, raft_only: bool) -> Beginning:
     """Generate a setup. The cluster is Raft-only if `raft_only` is set or the base's cluster is."""
     if base is not None and base.cluster.only:
-        return _group(_taken(base.words), list(base.managers))
+        return _group(_taken(base.data), list(base.managers))
     if raft_only:
-        return _drawn_group(rng, {} if base is None else base.words)
+        return _drawn_group(rng, {} if base is None else base.data)
     setup = _swarm(rng) if base is None else _of_file(base)
     if rng.random() < FAR and "network" not in setup.words["cluster"]:
         setup.words["cluster"] = {**setup.words["cluster"], **FAR_APART}
@@ -162,12 +164,12 @@ def _names(letter: str, count: int) -> list[str]:
 
 
 def _of_file(base: Scenario) -> Beginning:
-    if PROBE in map(base.stack.short, base.services):
+    if PROBE in map(base.stack.short_name, base.services):
         raise SwarmsimError(
             f"{base.file}: `explore` creates its own service `{PROBE}` at the end of each run; rename yours"
         )
-    setup = _probed(_taken(base.words), list(base.managers), list(base.workers), list(base.services))
-    for step in (entry.what for entry in base.timeline):
+    setup = _probed(_taken(base.data), list(base.managers), list(base.workers), list(base.services))
+    for step in (entry.action for entry in base.timeline):
         if isinstance(step, CreateVolume):  # only a timeline can define cluster volumes, and their tasks need them
             settings = step.model_dump(exclude_defaults=True, exclude={"via", "availability"})
             setup.volumes.setdefault(step.create_volume, {"at": "0ms", **settings})

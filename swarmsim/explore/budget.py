@@ -11,8 +11,8 @@ from typing import Any, NamedTuple
 
 from ..faults import BY_VERB as FAULTS
 from ..faults import Fault
-from ..scenario.schema import BudgetWords
-from ..scenario.selectors import NODE_OF_EVENT, how_many
+from ..scenario.schema import BudgetConfig
+from ..scenario.selectors import NODE_OF_EVENT, resolve_count
 from ..workload import BY_VERB, Step
 
 Words = dict[str, Any]
@@ -46,11 +46,11 @@ class Bound(NamedTuple):
 class Budget:
     """Tracks the disruptions generated so far, and decides whether another entry fits the budget."""
 
-    def __init__(self, config: BudgetWords, managers: Sequence[str], workers: Sequence[str]) -> None:
+    def __init__(self, config: BudgetConfig, managers: Sequence[str], workers: Sequence[str]) -> None:
         self.longest = inf if config.for_ is None else config.for_ // 1000
         self.managers = frozenset(managers)
         self.bounds = [
-            Bound(frozenset(names), frozenset(selectors), how_many(limit, len(names)))
+            Bound(frozenset(names), frozenset(selectors), resolve_count(limit, len(names)))
             for names, selectors, limit in (
                 (managers, ("leader", NODE_OF_EVENT, *ONE_OF_MANAGERS), config.managers),
                 (workers, (NODE_OF_EVENT, *ONE_OF_WORKERS), config.workers),
@@ -79,7 +79,7 @@ class Budget:
         """Return an entry's disruption. A fault lasts for its duration, and a forced step lasts forever."""
         verb = next(key for key in entry if key in KINDS)
         kind = KINDS[verb]
-        nodes: frozenset[str] = frozenset(named(entry[verb])) if kind.aims[verb] == "nodes" else frozenset()
+        nodes: frozenset[str] = frozenset(named(entry[verb])) if kind.selector_fields[verb] == "nodes" else frozenset()
         if issubclass(kind, Fault):
             return Harm(nodes, now, now + lasts(entry))
         if entry.get("force_new_cluster"):  # all other managers are abandoned

@@ -20,9 +20,9 @@ def with_clients(data: Words, file: str) -> Words:
     """Return the scenario with a client for each long-running service that has, or can get, a published port."""
     if "only" in data["cluster"]:
         return data
-    scenario = Scenario.of_words(data, file)
+    scenario = Scenario.from_data(data, file)
     for i, (full_name, spec) in enumerate(scenario.services.items()):
-        name = scenario.stack.short(full_name)
+        name = scenario.stack.short_name(full_name)
         if name == PROBE or not isinstance(spec.mode, Replicated | Global):
             continue
         candidate = data if spec.endpoint and spec.endpoint.ports else _published(data, name, spec, FIRST_PORT + i)
@@ -31,7 +31,7 @@ def with_clients(data: Words, file: str) -> Words:
         client = {"at": created or "1s", "request": name, "rate": RATE}
         candidate = {**candidate, "timeline": [*entries, client, probe]}
         with suppress(ScenarioError):  # the service is unreachable from outside, or does not exist at that time
-            Scenario.of_words(candidate, file)
+            Scenario.from_data(candidate, file)
             data = candidate
     return data
 

@@ -16,8 +16,8 @@ from ..errors import SwarmsimError
 from ..invariants import PROBE
 from ..machine import SECOND
 from ..scenario.loader import Scenario
-from ..scenario.physics import numbers
-from ..scenario.schema import BudgetWords
+from ..scenario.physics import timer_ticks
+from ..scenario.schema import BudgetConfig
 from ..sim import rng
 from .begin import GROUP_VERBS, Words, begin, verbs
 from .budget import Budget
@@ -48,12 +48,12 @@ def draw(
     `quiet` adds this many idle milliseconds before the probe.
     """
     random_source = rng.stream(seed, "draw")
-    config = BudgetWords() if base is None else base.budget
-    setup = begin(random_source, base, group and (not config.only or bool(config.of(GROUP_VERBS))))
+    config = BudgetConfig() if base is None else base.budget
+    setup = begin(random_source, base, group and (not config.only or bool(config.allowed(GROUP_VERBS))))
     setup.healed += quiet
-    allowed = config.of(setup.verbs if setup.alone else (*setup.verbs, *timeline.more_verbs))
-    if not (setup.alone or config.of(setup.verbs)):
-        timeline, allowed = Objects, config.of(Objects.more_verbs)
+    allowed = config.allowed(setup.verbs if setup.alone else (*setup.verbs, *timeline.more_verbs))
+    if not (setup.alone or config.allowed(setup.verbs)):
+        timeline, allowed = Objects, config.allowed(Objects.more_verbs)
     if not allowed:
         text = "`budget`: none of the verbs in `only` can be generated for this cluster; write only: [crash, partition]"
         raise SwarmsimError(f"{file_of(base)}: {text}")
@@ -73,7 +73,7 @@ def draw(
 def _at_pace_of(base: Scenario, timeline: list[Words]) -> list[Words]:
     """Scale all times down for a fast cluster. They were generated for election timeouts of a second or more."""
     raft, swarm = base.cluster.raft, base.cluster.swarm
-    timeout = numbers(raft, swarm.heartbeat_tick, swarm.election_tick)[1] * raft.unit
+    timeout = timer_ticks(raft, swarm.heartbeat_tick, swarm.election_tick)[1] * raft.unit
     if timeout >= SECOND:
         return timeline
 

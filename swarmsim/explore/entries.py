@@ -1,7 +1,7 @@
 """Generates single timeline entries: a verb (a fault or step), its target, and valid settings.
 
-The settings are read from the verb's class (`aims` and the JSON schema of its fields), so new verbs are included
-automatically. The subclasses in `sequence` and `phases` build timelines for swarms and for Raft-only clusters.
+The settings are read from the verb's class (`selector_fields` and the JSON schema of its fields), so new verbs are
+included automatically. The subclasses in `sequence` and `phases` build timelines for swarms and for Raft-only clusters.
 """
 
 from __future__ import annotations
@@ -74,7 +74,7 @@ class Entries:
 
     def entry(self, verb: Verb) -> Words:
         choices = _settings(verb)[verb.verb].get("enum")
-        entry: Words = {verb.verb: self.dice.choice(choices) if choices else self._aim(verb.aims[verb.verb])}
+        entry: Words = {verb.verb: self.dice.choice(choices) if choices else self._aim(verb.selector_fields[verb.verb])}
         for name, setting in _settings(verb).items():
             if name in self.not_drawn:
                 continue

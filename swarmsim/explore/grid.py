@@ -33,7 +33,7 @@ from ..runner.run import Result, run
 from ..scenario.loader import Scenario
 from ..scenario.run_spec import RunSpec
 from ..scenario.settings import Setting
-from ..scenario.words import did_you_mean, listed
+from ..scenario.words import did_you_mean, format_names
 from .axes import Axis
 from .grid_results import Grid, SweepRun, Variant
 
@@ -72,7 +72,7 @@ def _spec_of(scenario: Scenario) -> RunSpec:
     options = scenario.origin.overrides
     overrides_axes = options.without or options.with_ or options.with_component or options.missing or options.failure
     return (
-        RunSpec.of(scenario) if scenario.assumed and not overrides_axes else RunSpec(scenario.file, keys=scenario.words)
+        RunSpec.of(scenario) if scenario.assumed and not overrides_axes else RunSpec(scenario.file, keys=scenario.data)
     )
 
 
@@ -115,7 +115,7 @@ class Plan:
             name: repr(getattr(measure, "args", "")) + repr(getattr(measure, "keywords", ""))
             for name, measure in self.measures.items()
         }
-        subject = {"variants": [load().words for load in self._loads], "measures": measures, "service": self.service}
+        subject = {"variants": [load().data for load in self._loads], "measures": measures, "service": self.service}
         return Log(
             path,
             "sweep",
@@ -214,7 +214,9 @@ def _services(scenario: Scenario, service: str | None, present: Iterable[str]) -
     known = scenario.known
     name = service if service in known.services else known.aliases.get(service)
     if not name:
-        raise SwarmsimError(f"--service: there is no service `{service}`; the services are {listed(known.services)}")
+        raise SwarmsimError(
+            f"--service: there is no service `{service}`; the services are {format_names(known.services)}"
+        )
     return [name] if name in present else []
 
 

@@ -68,7 +68,7 @@ class MatrixRun(RunRecord):
 
 
 def scenario(base: Scenario, step: str, role: str) -> Keys:
-    kept = {key: value for key, value in base.words.items() if key not in NOT_OF_BASE}
+    kept = {key: value for key, value in base.data.items() if key not in NOT_OF_BASE}
     return {**kept, "timeline": [{"when": STEPS[step], "crash": ROLES[role], "for": OUTAGE}]}
 
 
@@ -92,7 +92,7 @@ def matrix(base: Scenario, seeds: Sequence[int], jobs: int | None = None) -> Ite
     cells = [(step, role) for step in STEPS for role in roles if _has_node(step) or role != "its node"]
     specs = {cell: RunSpec(base.file, keys=scenario(base, *cell)) for cell in cells}
     items = ((specs[cell], seed, *cell) for cell in cells for seed in seeds)
-    records = InOrder(_run_cell, items, _died, jobs, loads=[RunSpec(base.file, keys=base.words).load])
+    records = InOrder(_run_cell, items, _died, jobs, loads=[RunSpec(base.file, keys=base.data).load])
     for _, cell_records in groupby(records, lambda record: (record.step, record.role)):
         yield max(cell_records, key=lambda record: record.rank)
 

@@ -37,7 +37,7 @@ OF_THE_FILE = 0.7
 
 
 class Objects(Rollouts):
-    more_verbs: ClassVar[tuple[Verb, ...]] = tuple(step for step in STEPS if step.aims[step.verb] in NAMES)
+    more_verbs: ClassVar[tuple[Verb, ...]] = tuple(step for step in STEPS if step.selector_fields[step.verb] in NAMES)
 
     def fill(self, preview: Look | None, file: str) -> None:
         # Omit the probe service. Its tasks would make the scheduler rescan all volumes, which can hide a missed one.
@@ -48,7 +48,7 @@ class Objects(Rollouts):
             self._add_service()
         self._add_one(self._allowed(["create_volume"]), now, file, NAMES["volume"][0])
         kind = self.dice.choice(("volume", "volume", "network"))
-        steps = [verb for verb in self.verbs if verb.aims[verb.verb] == kind]
+        steps = [verb for verb in self.verbs if verb.selector_fields[verb.verb] == kind]
         for _ in range(self.dice.randint(1, ENTRIES)):
             now += self.time(*GAP)
             if self.dice.random() < MISTAKEN:

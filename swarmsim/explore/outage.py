@@ -87,7 +87,7 @@ class Outage(InSequence):
             entry |= {verb.verb: node} if node else {}
             entry |= {"for": f"{duration}ms"} if duration else {}
             if self._try(now, entry, file):
-                self.last = entry[verb.verb] if verb.aims[verb.verb] in ("nodes", "host") else self.last
+                self.last = entry[verb.verb] if verb.selector_fields[verb.verb] in ("nodes", "host") else self.last
                 return
 
     def _try(self, now: int, action: Words, file: str) -> bool:

@@ -68,7 +68,7 @@ class Phases(Entries):
 
     def _weather(self, now: int) -> None:
         """Add a fault that delays, drops or duplicates messages for many phases."""
-        links = [verb for verb in self.verbs if "peers" in verb.aims and not issubclass(verb, Partition)]
+        links = [verb for verb in self.verbs if "peers" in verb.selector_fields and not issubclass(verb, Partition)]
         self.span = self.dice.randint(SHORTEST, self.start.longest)  # long delays deliver messages in a later phase
         fault = self._accepted(links, now, lasting=4 * self.start.longest) if links else None
         if fault is None:
@@ -115,7 +115,7 @@ class Phases(Entries):
 
     def needs(self, verb: Verb, setting: str) -> bool:
         """Always set `by` for link faults, so that delays have the scale of the phase."""
-        return super().needs(verb, setting) or (setting == "by" and "peers" in verb.aims)
+        return super().needs(verb, setting) or (setting == "by" and "peers" in verb.selector_fields)
 
     def node(self) -> Any:
         if self.trouble is not None and self.dice.random() < IN_TROUBLE:
@@ -130,7 +130,7 @@ class Phases(Entries):
 
 def _is_possible(verb: Verb, entry: Words) -> bool:
     """Return whether the entry is valid. A link needs two servers, and none can be both added and dropped."""
-    targets, *others = (named(entry[key]) for key in verb.aims if key in entry)
+    targets, *others = (named(entry[key]) for key in verb.selector_fields if key in entry)
     names = [name for other in others for name in other]
     if len(set(names)) < len(names) or ("peers" in entry and {*names} <= {*targets}):
         return False

@@ -71,12 +71,12 @@ class Script:
                 entries.append((at, entry))
         entries.sort(key=lambda item: item[0])
         # Names keep the anchors of the file's own entries unambiguous.
-        base_entries = base.words.get("timeline") or []
+        base_entries = base.data.get("timeline") or []
         names = [{"name": f"fault-{n}"} if base_entries else {} for n in range(1, len(entries) + 1)]
         faults = [
             {"at": f"{self.anchor}{at}ms", **entry, **name} for (at, entry), name in zip(entries, names, strict=True)
         ]
-        return {**base.words, "timeline": [*base_entries, *faults], "seed": seed}
+        return {**base.data, "timeline": [*base_entries, *faults], "seed": seed}
 
     def _moment(self, random_source: Random) -> int:
         """Pick a time close to an early request, close to any request, or anywhere between the first and the last."""
@@ -96,7 +96,7 @@ class Script:
         )
 
     def run(self, data: Words, file: str) -> CommandRun:
-        return run_command(Scenario.of_words(data, file), data["seed"], self.command)
+        return run_command(Scenario.from_data(data, file), data["seed"], self.command)
 
 
 def first_run(base: Scenario, seed: int, command: Sequence[str]) -> tuple[Scenario, Script, CommandRun]:

@@ -123,7 +123,7 @@ def comparing(base: Scenario | None, wanted: bool | None = None) -> Scenario | N
 
 def look(data: Words | None, file: str, seed: int) -> GeneratedRun:
     """Generate and run the scenario for a seed. `data` is the base scenario as plain data, if there is one."""
-    base = None if data is None else Scenario.of_words(data, file)
+    base = None if data is None else Scenario.from_data(data, file)
     try:
         with limited():
             scenario = drawn(seed, base)
@@ -137,7 +137,7 @@ def look_with(script: Script, data: Words, file: str, seed: int) -> GeneratedRun
     from .scripts import violations_of
 
     try:
-        command_run = script.run(script.drawn(seed, Scenario.of_words(data, file)), file)
+        command_run = script.run(script.drawn(seed, Scenario.from_data(data, file)), file)
     except Exception as error:
         return _crashed(file, seed, error)
     return GeneratedRun.of_judgement(file, seed, Judgement.of(map(Finding.violation, violations_of(command_run))))
@@ -149,7 +149,7 @@ def judged(data: Words, file: str) -> GeneratedRun:
     try:
         with limited():
             # Give it a file name, so that the report does not search for options that derive it from the base.
-            result = observed(Scenario.of_words(data, file).saved_as(f"explore-{seed}.yaml"), seed)
+            result = observed(Scenario.from_data(data, file).saved_as(f"explore-{seed}.yaml"), seed)
             if seed % REPORTED == 0:
                 lines(result)
             uncalled = tuple(item for item in result.unused_in_run if item.kind == METHOD)
@@ -192,7 +192,7 @@ def drawn(seed: int, base: Scenario | None) -> Words:
 
     def preview(data: Words) -> list[tuple[float, str, str]]:
         try:
-            trace = observed(Scenario.of_words(data, file_of(base)), seed).trace
+            trace = observed(Scenario.from_data(data, file_of(base)), seed).trace
         except Exception:
             crashed.append(data)
             raise
@@ -243,13 +243,13 @@ def search(
     `log` saves the results, so that the search can be resumed. No new seed starts after `limit` seconds. `script` is a
     user's command that acts on the swarm in each run.
     """
-    data, file = None if base is None else base.words, file_of(base)
+    data, file = None if base is None else base.data, file_of(base)
     work = partial(look, data, file)
     if script is None or base is None:
         draw(0, base)  # fail early if no scenario can be generated from this base
     else:
         script.drawn(0, base)
-        work = partial(look_with, script, base.words, file)
+        work = partial(look_with, script, base.data, file)
     run_log = open_log(log, base) if isinstance(log, str) else log
     cached = run_log.get if run_log else None
     records = InOrder(work, seeds, partial(_died, file), jobs, cached, limit=limit, loads=_loads(base))
@@ -263,7 +263,7 @@ def _died(file: str, seed: int) -> GeneratedRun:
 
 
 def _loads(base: Scenario | None) -> list[Load]:
-    return [] if base is None else [partial(Scenario.of_words, base.words, base.file)]
+    return [] if base is None else [partial(Scenario.from_data, base.data, base.file)]
 
 
 def open_log(path: str, base: Scenario | None) -> Log[GeneratedRun]:
@@ -271,7 +271,7 @@ def open_log(path: str, base: Scenario | None) -> Log[GeneratedRun]:
     return Log(
         path,
         "explore",
-        None if base is None else base.words,
+        None if base is None else base.data,
         fingerprint(_loads(base)),
         key=lambda record: record.seed,
         encode=lambda record: {**record.to_json(), "uncalled": record.unused},

@@ -65,7 +65,7 @@ class InSequence(Entries):
             if trigger and self.dice.random() < CRASHES:
                 verb = Crash
             entry = {**(trigger or {"at": f"{now}ms"}), **self.entry(verb)}
-            if trigger and verb.aims[verb.verb] == "nodes" and self.dice.random() < 0.7:
+            if trigger and verb.selector_fields[verb.verb] == "nodes" and self.dice.random() < 0.7:
                 entry[verb.verb] = NODE_OF_EVENT
             if self.budget.allows(entry, now) and self.is_possible(entry, file):
                 return entry
@@ -75,7 +75,7 @@ class InSequence(Entries):
         rest = {**self.words, "timeline": []}
         try:
             if self._loaded is None or self._loaded[0] != repr(rest):
-                self._loaded = repr(rest), Scenario.of_words(rest, file)
+                self._loaded = repr(rest), Scenario.from_data(rest, file)
             self._loaded[1].then([*self.words["timeline"], entry])
         except ScenarioError:
             return False

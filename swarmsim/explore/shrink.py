@@ -82,7 +82,7 @@ def shrink(
     def fails(data: Words) -> bool:
         nonlocal result
         try:
-            rerun = replace(run(Scenario.of_words(data, scenario.file), seed), strict=strict)
+            rerun = replace(run(Scenario.from_data(data, scenario.file), seed), strict=strict)
         except SwarmsimError:  # the scenario refers to something that was removed
             return False
         if failure(rerun) == expected and rerun.outcome is outcome:
@@ -90,7 +90,7 @@ def shrink(
         return result is rerun
 
     start = scenario if script else result.scenario  # a replay may have adjusted it
-    data, runs = minimal({**start.words, "seed": seed}, fails, told, timeline_cuts if script else None)
+    data, runs = minimal({**start.data, "seed": seed}, fails, told, timeline_cuts if script else None)
     return Shrunk(data, result, runs)
 
 

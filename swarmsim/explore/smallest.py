@@ -68,7 +68,7 @@ def _shorter(data: Words, file: str) -> Iterator[Words]:
 
 def _as_it_happened(data: Words, file: str) -> list[Words]:
     """Return the timeline with the actual start time and target of each entry, so that none depends on another."""
-    result = observed(Scenario.of_words(data, file), data["seed"])
+    result = observed(Scenario.from_data(data, file), data["seed"])
     started = {r.event.entry: r for r in result.trace.of(FaultStarted, StepSent)}
     timeline = []
     for original, entry in zip(data["timeline"], result.scenario.timeline, strict=True):
@@ -76,7 +76,7 @@ def _as_it_happened(data: Words, file: str) -> list[Words]:
         if (recorded := started.get(entry.label)) is not None:
             resolved.pop("when", None)
             resolved["at"] = format_duration(-(-recorded.at // 1000) * 1000)
-            if entry.what.aims[entry.verb] == "nodes" and len(recorded.event.nodes) == 1:
+            if entry.action.selector_fields[entry.verb] == "nodes" and len(recorded.event.nodes) == 1:
                 resolved[entry.verb] = recorded.event.nodes[0]
         timeline.append(resolved)
     return timeline
@@ -99,10 +99,10 @@ def _without_probe(data: Words, file: str, failure: GeneratedRun) -> tuple[Gener
     shorter = {**data, "services": services, "timeline": timeline}
     if timeline != data["timeline"]:
         with suppress(Exception), limited():  # another entry may refer to the probe, or the failure may be a crash
-            ended_at = observed(Scenario.of_words(data, file), data["seed"]).ended_at
+            ended_at = observed(Scenario.from_data(data, file), data["seed"]).ended_at
             for variant in (shorter, {**shorter, "duration": f"{ended_at // 10_000_000 + 1}0s"}):
                 for candidate in (_judged_alike(variant), variant):  # the standard checks may decide sooner
-                    judgement = run(Scenario.of_words(candidate, file), data["seed"]).judgement
+                    judgement = run(Scenario.from_data(candidate, file), data["seed"]).judgement
                     if judgement.signature == failure.cause:
                         return GeneratedRun.of_judgement(file, failure.seed, judgement), candidate
     record = judged(data, file)

@@ -41,8 +41,8 @@ def sweep(
     `pool` is an executor to reuse, such as one from `workers_pool`. Otherwise `workers` processes are started, by
     default one per processor. With `workers=1`, everything runs in this process.
     """
-    work = partial(_measured, scenario.words, scenario.file, measure)
-    load = partial(type(scenario).of_words, scenario.words, scenario.file)
+    work = partial(_measured, scenario.data, scenario.file, measure)
+    load = partial(type(scenario).from_data, scenario.data, scenario.file)
     return spread(work, seeds, pool=pool, workers=workers, progress=progress, loads=[load])
 
 
@@ -103,6 +103,6 @@ def _scenario(data: dict[str, Any], file: str) -> Scenario:
     from ..scenario.loader import Scenario
 
     if _built.get("words") != data or _built.get("file") != file:
-        _built.update(words=data, file=file, scenario=Scenario.of_words(data, file))
+        _built.update(words=data, file=file, scenario=Scenario.from_data(data, file))
     scenario: Scenario = _built["scenario"]
     return scenario

@@ -5,7 +5,7 @@ Each fault is a pydantic model, selected by its *verb*: the key that names it in
 the cluster depends on this package.
 """
 
-from .base import Fault, Hit
+from .base import Fault, Injection
 from .ca import ExternalCaFault
 from .clock import Clock
 from .corrupt import Corrupt
@@ -59,4 +59,4 @@ FAULTS: tuple[type[Fault], ...] = (
 
 BY_VERB: dict[str, type[Fault]] = {fault.verb: fault for fault in FAULTS}
 
-__all__ = ["BY_VERB", "FAULTS", "Fault", "Hit"]
+__all__ = ["BY_VERB", "FAULTS", "Fault", "Injection"]

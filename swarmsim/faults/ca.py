@@ -12,7 +12,7 @@ from pydantic import Field
 
 from ..sim import rng
 from ..sim.external_ca import SigningFault
-from .base import Aim, Hit, SlowFault
+from .base import Injection, RawSelector, SlowFault
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -22,25 +22,25 @@ class ExternalCaFault(SlowFault):
     """Delay these managers' requests to the external CA (`is: slow`), or fail them (`unreachable`, `endless`)."""
 
     verb: ClassVar[str] = "ca"
-    recovery: ClassVar[tuple[str, str]] = ("can use the external CA again", "can use the external CA again")
-    aims: ClassVar[dict[str, str]] = {"ca": "nodes"}
-    slowed: ClassVar[str] = "each certificate"
+    recovery_text: ClassVar[tuple[str, str]] = ("can use the external CA again", "can use the external CA again")
+    selector_fields: ClassVar[dict[str, str]] = {"ca": "nodes"}
+    slowed_operation: ClassVar[str] = "each certificate"
     independent_of_gossip: ClassVar[bool] = True
     generated: ClassVar[bool] = False  # a generated swarm has no external CA
 
-    ca: Aim
+    ca: RawSelector
     is_: Literal["slow", "unreachable", "endless"] = Field(alias="is")
 
-    def missed(self, cluster: Cluster, injection: Hit) -> str:
-        fault: SigningFault = injection.done
+    def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
+        fault: SigningFault = injection.state
         return "" if fault.effect_count else "none of its nodes asked an external CA for a certificate"
 
-    def begin(self, cluster: Cluster, injection: Hit) -> SigningFault:
+    def begin(self, cluster: Cluster, injection: Injection) -> SigningFault:
         fault = SigningFault(
             frozenset(injection.nodes), self.is_, self.by, rng.stream(injection.seed, "ca", injection.entry)
         )
         cluster.external_cas.faults.append(fault)
         return fault
 
-    def undo(self, cluster: Cluster, injection: Hit, state: SigningFault, cause: int) -> None:
+    def undo(self, cluster: Cluster, injection: Injection, state: SigningFault, cause: int) -> None:
         cluster.external_cas.faults.remove(state)

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Annotated, ClassVar
 from pydantic import BeforeValidator, ConfigDict, Field, WithJsonSchema, model_validator
 
 from ..api.values import Micros, format_duration, parse_duration
-from .base import Aim, Fault, Hit, Times
+from .base import Fault, Injection, RawSelector, Times
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -26,18 +26,18 @@ class Clock(Fault):
     model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True, populate_by_name=True)
 
     verb: ClassVar[str] = "clock"
-    recovery: ClassVar[tuple[str, str]] = ("has the correct time again", "have the correct time again")
-    aims: ClassVar[dict[str, str]] = {"clock": "nodes"}
+    recovery_text: ClassVar[tuple[str, str]] = ("has the correct time again", "have the correct time again")
+    selector_fields: ClassVar[dict[str, str]] = {"clock": "nodes"}
     needs_swarm: ClassVar[bool] = True
 
-    clock: Aim
+    clock: RawSelector
     ahead: Duration | None = None
     behind: Duration | None = None
     per: Duration | None = None
     for_: Times | None = Field(None, alias="for")
 
     @model_validator(mode="after")
-    def _one_way(self) -> Clock:
+    def _check_offset(self) -> Clock:
         if (self.ahead is None) == (self.behind is None):
             raise ValueError("a clock must be either ahead or behind; write ahead: 2h or behind: 2h")
         if self.per == 0:
@@ -54,10 +54,10 @@ class Clock(Fault):
         per = f" per {format_duration(self.per)}" if self.per else ""
         return f"{format_duration(abs(self.offset))} {'ahead' if self.offset >= 0 else 'behind'}{per}"
 
-    def missed(self, cluster: Cluster, injection: Hit) -> str:
+    def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
         return "" if self.offset else "it did not change the time"
 
-    def begin(self, cluster: Cluster, injection: Hit) -> Callable[[Micros], Micros]:
+    def begin(self, cluster: Cluster, injection: Injection) -> Callable[[Micros], Micros]:
         offset, per, since = self.offset, self.per, cluster.env.now
 
         def error(now: Micros) -> Micros:
@@ -67,6 +67,6 @@ class Clock(Fault):
             cluster.hosts[name].clock_errors.append(error)
         return error
 
-    def undo(self, cluster: Cluster, injection: Hit, state: Callable[[Micros], Micros], cause: int) -> None:
+    def undo(self, cluster: Cluster, injection: Injection, state: Callable[[Micros], Micros], cause: int) -> None:
         for name in injection.nodes:
             cluster.hosts[name].clock_errors.remove(state)

@@ -13,7 +13,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, ClassVar, Literal
 
 from ..sim import rng
-from .base import Aim, Fault, Hit, disk_reads
+from .base import Fault, Injection, RawSelector, count_disk_reads
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -23,16 +23,16 @@ class Corrupt(Fault):
     """Damage a manager's log, snapshot or key, so that its next start fails."""
 
     verb: ClassVar[str] = "corrupt"
-    aims: ClassVar[dict[str, str]] = {"corrupt": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"corrupt": "nodes"}
     independent_of_gossip: ClassVar[bool] = True
 
-    corrupt: Aim
+    corrupt: RawSelector
     what: Literal["log", "snapshot", "key"] = "log"
 
     def detail(self) -> str:
         return {"log": "a record of its log", "snapshot": "its newest snapshot", "key": "the key of its log"}[self.what]
 
-    def unfit(self, cluster: Cluster, injection: Hit) -> str:
+    def why_not_applicable(self, cluster: Cluster, injection: Injection) -> str:
         from ..manager.raft_node.storage import snapshot_indices
 
         for name in injection.nodes:
@@ -41,12 +41,14 @@ class Corrupt(Fault):
                 return f"{name} has no {self.what} on its disk"
         return ""
 
-    def missed(self, cluster: Cluster, injection: Hit) -> str:
+    def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
         return (
-            "" if disk_reads(cluster, injection) > injection.done else "a node reads its disk only when it starts again"
+            ""
+            if count_disk_reads(cluster, injection) > injection.state
+            else "a node reads its disk only when it starts again"
         )
 
-    def begin(self, cluster: Cluster, injection: Hit) -> int:
+    def begin(self, cluster: Cluster, injection: Injection) -> int:
         from ..manager.raft_node.storage import live_record_seqs, snapshot_indices
 
         cluster.network.panic_is_bug = False
@@ -61,4 +63,4 @@ class Corrupt(Fault):
                 disk.damage(
                     "raft", rng.stream(injection.seed, "corrupt", injection.entry, name).choice(live_record_seqs(saved))
                 )
-        return disk_reads(cluster, injection)
+        return count_disk_reads(cluster, injection)

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 from pydantic import model_validator
 
 from ..sim import rng
-from .base import Aim, Hit, HostFault
+from .base import HostFault, Injection, RawSelector
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -27,36 +27,36 @@ class Crash(HostFault):
 
     verb: ClassVar[str] = "crash"
     in_raft_viewer: ClassVar[bool] = True
-    aims: ClassVar[dict[str, str]] = {"crash": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"crash": "nodes"}
     independent_of_gossip: ClassVar[bool] = True
 
-    crash: Aim
+    crash: RawSelector
     how: Literal["power", "process", "engine"] = "power"
     torn: bool | None = None
 
     @model_validator(mode="after")
-    def _torn_by_power(self) -> Crash:
+    def _check_torn(self) -> Crash:
         if self.torn is not None and self.how != "power":
             raise ValueError(f"`torn` requires a power loss: with how: {self.how} the disk stays intact; remove it")
         return self
 
     @property
-    def off(self) -> str:
+    def crash_kind(self) -> str:
         return self.how
 
     def detail(self) -> str:
         text = {"process": "process killed", "power": "power off", "engine": "engine killed"}[self.how]
         return f"{text} in the middle of a write" if self.torn else text
 
-    def unfit(self, cluster: Cluster, injection: Hit) -> str:
+    def why_not_applicable(self, cluster: Cluster, injection: Injection) -> str:
         """Refuse `torn: true` unless a write to the Raft log is in progress."""
         idle = [name for name in injection.nodes if self.torn and not cluster.hosts[name].disk.has_unsynced("raft")]
         return f"{idle[0]} is not writing its log" if idle else ""
 
-    def take_away(self, host: Host, injection: Hit) -> None:
+    def turn_off(self, host: Host, injection: Injection) -> None:
         random_source = rng.stream(injection.seed, "torn", injection.entry, host.name)
         is_torn = random_source.random() < 0.5 if self.torn is None else self.torn
-        host.crash(self.how, injection.started, random_source if is_torn else None)
+        host.crash(self.how, injection.start_seq, random_source if is_torn else None)
 
-    def hold(self, host: Host, injection: Hit) -> None:
-        host.stay_off(self.how, injection.started)
+    def keep_off(self, host: Host, injection: Injection) -> None:
+        host.stay_off(self.how, injection.start_seq)

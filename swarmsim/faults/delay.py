@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, ClassVar
 
 from ..api.values import Micros
-from .base import Aim, Hit, LinkFault, LinkRule, Times, format_times
+from .base import Injection, LinkFault, LinkRule, RawSelector, Times, format_times
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -16,28 +16,28 @@ class Delay(LinkFault):
 
     verb: ClassVar[str] = "delay"
     in_raft_viewer: ClassVar[bool] = True
-    aims: ClassVar[dict[str, str]] = {"delay": "nodes", "peers": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"delay": "nodes", "peers": "nodes"}
     delays_work: ClassVar[bool] = True
     holds_messages: ClassVar[bool] = True
 
-    delay: Aim
+    delay: RawSelector
     by: Times
 
     def detail(self) -> str:
-        return " ".join(filter(None, (f"by {format_times(self.by)}", self.way())))
+        return " ".join(filter(None, (f"by {format_times(self.by)}", self.format_direction())))
 
-    def rule(self, cluster: Cluster, injection: Hit) -> DelayRule:
+    def make_rule(self, cluster: Cluster, injection: Injection) -> DelayRule:
         return DelayRule(injection, cluster.names, self.direction, self.by)
 
 
 class DelayRule(LinkRule):
-    def __init__(self, injection: Hit, names: list[str], direction: str, by: tuple[Micros, Micros]) -> None:
+    def __init__(self, injection: Injection, names: list[str], direction: str, by: tuple[Micros, Micros]) -> None:
         super().__init__(injection, names, direction)
         self.low, self.high = by
 
     def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, Micros] | None:
-        if not self.concerns(src, dst):
+        if not self.applies_to(src, dst):
             return None
         if self.low == self.high:
             return ("delay", self.low)
-        return ("delay", self.dice("delay", src, dst).randint(self.low, self.high))
+        return ("delay", self.random_stream("delay", src, dst).randint(self.low, self.high))

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 from pydantic import Field
 
 from ..sim import rng
-from .base import Aim, Hit, SlowFault
+from .base import Injection, RawSelector, SlowFault
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -23,29 +23,29 @@ class Disk(SlowFault):
     """Make disk syncs slow (`is: slow`, with `by`), hang (`stalled`) or fail (`full`)."""
 
     verb: ClassVar[str] = "disk"
-    recovery: ClassVar[tuple[str, str]] = ("can write again", "can write again")
+    recovery_text: ClassVar[tuple[str, str]] = ("can write again", "can write again")
     in_raft_viewer: ClassVar[bool] = True
-    aims: ClassVar[dict[str, str]] = {"disk": "nodes"}
-    slowed: ClassVar[str] = "each sync"
+    selector_fields: ClassVar[dict[str, str]] = {"disk": "nodes"}
+    slowed_operation: ClassVar[str] = "each sync"
     independent_of_gossip: ClassVar[bool] = True
     delays_work: ClassVar[bool] = True
 
-    disk: Aim
+    disk: RawSelector
     is_: Literal["slow", "stalled", "full"] = Field(alias="is")
 
-    def missed(self, cluster: Cluster, injection: Hit) -> str:
-        faults: dict[str, DiskFault] = injection.done
+    def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
+        faults: dict[str, DiskFault] = injection.state
         return "" if any(fault.effect_count for fault in faults.values()) else "it affected no write"
 
-    def begin(self, cluster: Cluster, injection: Hit) -> dict[str, DiskFault]:
+    def begin(self, cluster: Cluster, injection: Injection) -> dict[str, DiskFault]:
         faults = {}
         for name in injection.nodes:
             random_source = rng.stream(injection.seed, "disk", injection.entry, name)
             faults[name] = cluster.hosts[name].disk.add_fault(self.is_, self.by, random_source)
-            cluster.network.wake_sleepers(name, injection.started)
+            cluster.network.wake_sleepers(name, injection.start_seq)
         return faults
 
-    def undo(self, cluster: Cluster, injection: Hit, state: dict[str, DiskFault], cause: int) -> None:
+    def undo(self, cluster: Cluster, injection: Injection, state: dict[str, DiskFault], cause: int) -> None:
         for name, fault in state.items():
             cluster.hosts[name].disk.remove_fault(fault)
             cluster.network.wake_sleepers(name, cause)

@@ -12,7 +12,7 @@ from pydantic import Field, StrictInt
 
 from ..api.messages import RaftEnvelope
 from ..api.values import Micros
-from .base import Aim, Fault, Hit
+from .base import Fault, Injection, RawSelector
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -23,27 +23,27 @@ class DropMessage(Fault):
     """Drop one message that is in flight from the nodes to their peers."""
 
     verb: ClassVar[str] = "drop_message"
-    aims: ClassVar[dict[str, str]] = {"drop_message": "nodes", "peers": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"drop_message": "nodes", "peers": "nodes"}
     generated: ClassVar[bool] = False  # at a random time there is rarely a message to drop
 
-    drop_message: Aim
-    peers: Aim = None
+    drop_message: RawSelector
+    peers: RawSelector = None
     protocol: Literal["raft", "gossip"] = "raft"
     position: Annotated[StrictInt, Field(ge=1)] = 1  # in the order of arrival
 
     def detail(self) -> str:
         return self.protocol
 
-    def _in_flight(self, cluster: Cluster, injection: Hit) -> list[tuple[Micros, Packet]]:
+    def _in_flight(self, cluster: Cluster, injection: Injection) -> list[tuple[Micros, Packet]]:
         arrivals = cluster.network.in_flight(self.protocol, injection.nodes, injection.peers)
         return [arrival for arrival in arrivals if self.protocol == "gossip" or type(arrival[1].body) is RaftEnvelope]
 
-    def unfit(self, cluster: Cluster, injection: Hit) -> str:
+    def why_not_applicable(self, cluster: Cluster, injection: Injection) -> str:
         if len(self._in_flight(cluster, injection)) >= self.position:
             return ""
         senders, receivers = ", ".join(injection.nodes), ", ".join(injection.peers)
         return f"no such {self.protocol} message is on its way from {senders} to {receivers}"
 
-    def begin(self, cluster: Cluster, injection: Hit) -> None:
+    def begin(self, cluster: Cluster, injection: Injection) -> None:
         due, packet = self._in_flight(cluster, injection)[self.position - 1]
         cluster.network.discard(packet, due)

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
 
-from .base import Aim, Hit, LinkFault, Times
-from .loss import Share, format_share
-from .reorder import SomeRule
+from .base import Injection, LinkFault, RawSelector, Times
+from .loss import Percentage, format_percentage
+from .reorder import SamplingRule
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -17,14 +17,14 @@ class Duplicate(LinkFault):
 
     verb: ClassVar[str] = "duplicate"
     in_raft_viewer: ClassVar[bool] = True
-    aims: ClassVar[dict[str, str]] = {"duplicate": "nodes", "peers": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"duplicate": "nodes", "peers": "nodes"}
 
-    duplicate: Aim
-    share: Share
+    duplicate: RawSelector
+    share: Percentage
     by: Times = (0, 10_000)
 
     def detail(self) -> str:
-        return " ".join(filter(None, (format_share(self.share), self.way())))
+        return " ".join(filter(None, (format_percentage(self.share), self.format_direction())))
 
-    def rule(self, cluster: Cluster, injection: Hit) -> SomeRule:
-        return SomeRule(injection, cluster.names, self.direction, "duplicate", self.share, self.by)
+    def make_rule(self, cluster: Cluster, injection: Injection) -> SamplingRule:
+        return SamplingRule(injection, cluster.names, self.direction, "duplicate", self.share, self.by)

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field
 
-from .base import Aim, Fault, Hit, Times
+from .base import Fault, Injection, RawSelector, Times
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -19,15 +19,15 @@ class Eavesdrop(Fault):
     """Capture the traffic on the links of these nodes."""
 
     verb: ClassVar[str] = "eavesdrop"
-    recovery: ClassVar[tuple[str, str]] = ("is no longer eavesdropped on", "are no longer eavesdropped on")
-    aims: ClassVar[dict[str, str]] = {"eavesdrop": "nodes", "peers": "nodes"}
-    among: ClassVar[bool] = True
+    recovery_text: ClassVar[tuple[str, str]] = ("is no longer eavesdropped on", "are no longer eavesdropped on")
+    selector_fields: ClassVar[dict[str, str]] = {"eavesdrop": "nodes", "peers": "nodes"}
+    includes_internal_links: ClassVar[bool] = True
     independent_of_gossip: ClassVar[bool] = True
     generated: ClassVar[bool] = False  # it does no harm
 
-    eavesdrop: Aim
-    peers: Aim = None
+    eavesdrop: RawSelector
+    peers: RawSelector = None
     for_: Times | None = Field(None, alias="for")
 
-    def begin(self, cluster: Cluster, injection: Hit) -> None:
+    def begin(self, cluster: Cluster, injection: Injection) -> None:
         """Do nothing, because eavesdropping does not change any packet."""

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field
 
-from .base import Aim, Fault, Hit, Times
+from .base import Fault, Injection, RawSelector, Times
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -20,25 +20,25 @@ class Freeze(Fault):
     """Suspend engines; after `for` they resume where they left off."""
 
     verb: ClassVar[str] = "freeze"
-    recovery: ClassVar[tuple[str, str]] = ("resumes", "resume")
+    recovery_text: ClassVar[tuple[str, str]] = ("resumes", "resume")
     in_raft_viewer: ClassVar[bool] = True
-    aims: ClassVar[dict[str, str]] = {"freeze": "nodes"}
-    stops: ClassVar[bool] = True  # a node marked DOWN stops its tasks when it resumes, if they were replaced
+    selector_fields: ClassVar[dict[str, str]] = {"freeze": "nodes"}
+    stops_containers: ClassVar[bool] = True  # a node marked DOWN stops its tasks when it resumes, if they were replaced
 
-    freeze: Aim
+    freeze: RawSelector
     for_: Times | None = Field(None, alias="for")
 
-    def unfit(self, cluster: Cluster, injection: Hit) -> str:
+    def why_not_applicable(self, cluster: Cluster, injection: Injection) -> str:
         off = [name for name in injection.nodes if not cluster.hosts[name].up]
         return f"{off[0]} is off" if off else ""
 
-    def begin(self, cluster: Cluster, injection: Hit) -> None:
+    def begin(self, cluster: Cluster, injection: Injection) -> None:
         from ..sim.tempo import Throttle
 
         for name in injection.nodes:
-            Throttle.of(cluster.hosts[name]).freeze(injection.started)
+            Throttle.of(cluster.hosts[name]).freeze(injection.start_seq)
 
-    def undo(self, cluster: Cluster, injection: Hit, state: None, cause: int) -> None:
+    def undo(self, cluster: Cluster, injection: Injection, state: None, cause: int) -> None:
         for name in injection.nodes:
             tempo = cluster.hosts[name].throttle
             assert tempo is not None, f"{name} was never frozen"

@@ -4,26 +4,26 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
 
-from .base import Aim, Fault, Hit
+from .base import Fault, Injection, RawSelector
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
 
-SIGKILLED = 137  # 128 + SIGKILL
+SIGKILL_EXIT_CODE = 137  # 128 + SIGKILL
 
 
 class Kill(Fault):
     """Kill the containers of tasks (exit code 137)."""
 
     verb: ClassVar[str] = "kill"
-    aims: ClassVar[dict[str, str]] = {"kill": "tasks"}
+    selector_fields: ClassVar[dict[str, str]] = {"kill": "tasks"}
     independent_of_gossip: ClassVar[bool] = True
 
-    kill: Aim
+    kill: RawSelector
 
     def detail(self) -> str:
-        return f"exit {SIGKILLED}"
+        return f"exit {SIGKILL_EXIT_CODE}"
 
-    def begin(self, cluster: Cluster, injection: Hit) -> None:
+    def begin(self, cluster: Cluster, injection: Injection) -> None:
         for node, task, _ in injection.tasks:
-            cluster.engines[node].kill(task, code=SIGKILLED, cause=injection.started)
+            cluster.engines[node].kill(task, code=SIGKILL_EXIT_CODE, cause=injection.start_seq)

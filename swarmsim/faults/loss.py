@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 from pydantic import BeforeValidator, WithJsonSchema
 
 from ..api.values import Micros
-from .base import Aim, Hit, LinkFault, LinkRule
+from .base import Injection, LinkFault, LinkRule, RawSelector
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 _PERCENT = re.compile(r"(\d+(?:\.\d+)?)%")
 
 
-def parse_share(value: Any) -> float:
+def parse_percentage(value: Any) -> float:
     """Parse a percentage from 0% to 100% into a fraction."""
     match = _PERCENT.fullmatch(value) if isinstance(value, str) else None
     if match is None:
@@ -32,11 +32,13 @@ def parse_share(value: Any) -> float:
     return percent / 100
 
 
-def format_share(probability: float) -> str:
+def format_percentage(probability: float) -> str:
     return f"{probability * 100:g}%"
 
 
-Share = Annotated[float, BeforeValidator(parse_share), WithJsonSchema({"type": "string", "pattern": r"^\d+(\.\d+)?%$"})]
+Percentage = Annotated[
+    float, BeforeValidator(parse_percentage), WithJsonSchema({"type": "string", "pattern": r"^\d+(\.\d+)?%$"})
+]
 
 
 class Loss(LinkFault):
@@ -44,29 +46,29 @@ class Loss(LinkFault):
 
     verb: ClassVar[str] = "loss"
     in_raft_viewer: ClassVar[bool] = True
-    aims: ClassVar[dict[str, str]] = {"loss": "nodes", "peers": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"loss": "nodes", "peers": "nodes"}
     independent_of_gossip: ClassVar[bool] = True
 
-    loss: Aim
-    share: Share
+    loss: RawSelector
+    share: Percentage
 
     def detail(self) -> str:
-        return " ".join(filter(None, (format_share(self.share), self.way())))
+        return " ".join(filter(None, (format_percentage(self.share), self.format_direction())))
 
-    def rule(self, cluster: Cluster, injection: Hit) -> LossRule:
+    def make_rule(self, cluster: Cluster, injection: Injection) -> LossRule:
         return LossRule(injection, cluster.names, self.direction, self.share)
 
 
 class LossRule(LinkRule):
-    def __init__(self, injection: Hit, names: list[str], direction: str, probability: float) -> None:
+    def __init__(self, injection: Injection, names: list[str], direction: str, probability: float) -> None:
         super().__init__(injection, names, direction)
-        self.share = probability
+        self.probability = probability
 
     def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, Any] | None:
-        if not self.concerns(src, dst):
+        if not self.applies_to(src, dst):
             return None
-        return ("lose", self.share) if self.share < 1 else ("drop", self.entry)
+        return ("lose", self.probability) if self.probability < 1 else ("drop", self.entry)
 
     def blocks(self, src: str, dst: str) -> bool:
         """Treat 100% loss as a partition, because retransmitting cannot help."""
-        return self.share >= 1 and self.concerns(src, dst)
+        return self.probability >= 1 and self.applies_to(src, dst)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
 
-from .base import Aim, Fault, Hit
+from .base import Fault, Injection, RawSelector
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -15,12 +15,12 @@ class Oom(Fault):
 
     verb: ClassVar[str] = "oom"
     independent_of_gossip: ClassVar[bool] = True
-    aims: ClassVar[dict[str, str]] = {"oom": "tasks"}
+    selector_fields: ClassVar[dict[str, str]] = {"oom": "tasks"}
     generated: ClassVar[bool] = False  # the swarm sees only a failed task, and seeds must keep their scenarios
 
-    oom: Aim
+    oom: RawSelector
 
-    def begin(self, cluster: Cluster, injection: Hit) -> None:
+    def begin(self, cluster: Cluster, injection: Injection) -> None:
         for node, task, _ in injection.tasks:
             engine = cluster.engines[node]
-            engine.memory.leak(engine.containers[task], injection.started)
+            engine.memory.leak(engine.containers[task], injection.start_seq)

@@ -8,7 +8,7 @@ from pydantic import Field
 
 from ..sim import rng
 from ..sim.registry import CredentialExpiry, PullFault
-from .base import Aim, Hit, SlowFault
+from .base import Injection, RawSelector, SlowFault
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -18,29 +18,29 @@ class RegistryFault(SlowFault):
     """Make image pulls on these nodes slow (`is: slow`, with `by`), time out (`unreachable`) or be denied."""
 
     verb: ClassVar[str] = "registry"
-    recovery: ClassVar[tuple[str, str]] = ("can pull images again", "can pull images again")
-    aims: ClassVar[dict[str, str]] = {"registry": "nodes"}
-    slowed: ClassVar[str] = "each pull"
+    recovery_text: ClassVar[tuple[str, str]] = ("can pull images again", "can pull images again")
+    selector_fields: ClassVar[dict[str, str]] = {"registry": "nodes"}
+    slowed_operation: ClassVar[str] = "each pull"
     independent_of_gossip: ClassVar[bool] = True
     needs_swarm: ClassVar[bool] = True
 
-    registry: Aim
+    registry: RawSelector
     is_: Literal["slow", "unreachable", "unauthorized"] = Field(alias="is")
 
-    def missed(self, cluster: Cluster, injection: Hit) -> str:
-        fault: PullFault | CredentialExpiry = injection.done
+    def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
+        fault: PullFault | CredentialExpiry = injection.state
         return "" if fault.effect_count else "it affected no pull of an image"
 
-    def begin(self, cluster: Cluster, injection: Hit) -> PullFault | CredentialExpiry:
+    def begin(self, cluster: Cluster, injection: Injection) -> PullFault | CredentialExpiry:
         if self.is_ == "unauthorized":
-            expiry = CredentialExpiry(frozenset(injection.nodes), int(cluster.env.now), injection.started)
+            expiry = CredentialExpiry(frozenset(injection.nodes), int(cluster.env.now), injection.start_seq)
             cluster.image_registry.expiries.append(expiry)
             return expiry
         fault = PullFault(frozenset(injection.nodes), self.by, rng.stream(injection.seed, "registry", injection.entry))
         cluster.image_registry.faults.append(fault)
         return fault
 
-    def undo(self, cluster: Cluster, injection: Hit, state: PullFault | CredentialExpiry, cause: int) -> None:
+    def undo(self, cluster: Cluster, injection: Injection, state: PullFault | CredentialExpiry, cause: int) -> None:
         if isinstance(state, CredentialExpiry):
             cluster.image_registry.expiries.remove(state)
         else:

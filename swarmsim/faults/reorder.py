@@ -8,8 +8,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, ClassVar
 
 from ..api.values import Micros
-from .base import Aim, Hit, LinkFault, LinkRule, Times, format_times
-from .loss import Share, format_share
+from .base import Injection, LinkFault, LinkRule, RawSelector, Times, format_times
+from .loss import Percentage, format_percentage
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -20,26 +20,28 @@ class Reorder(LinkFault):
 
     verb: ClassVar[str] = "reorder"
     in_raft_viewer: ClassVar[bool] = True
-    aims: ClassVar[dict[str, str]] = {"reorder": "nodes", "peers": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"reorder": "nodes", "peers": "nodes"}
     holds_messages: ClassVar[bool] = True
 
-    reorder: Aim
-    share: Share
+    reorder: RawSelector
+    share: Percentage
     by: Times
 
     def detail(self) -> str:
-        return " ".join(filter(None, (f"{format_share(self.share)} by {format_times(self.by)}", self.way())))
+        return " ".join(
+            filter(None, (f"{format_percentage(self.share)} by {format_times(self.by)}", self.format_direction()))
+        )
 
-    def rule(self, cluster: Cluster, injection: Hit) -> SomeRule:
-        return SomeRule(injection, cluster.names, self.direction, "delay", self.share, self.by)
+    def make_rule(self, cluster: Cluster, injection: Injection) -> SamplingRule:
+        return SamplingRule(injection, cluster.names, self.direction, "delay", self.share, self.by)
 
 
-class SomeRule(LinkRule):
+class SamplingRule(LinkRule):
     """A rule that applies `action` (delay or duplicate) to a random sample of packets, with a random delay."""
 
     def __init__(
         self,
-        injection: Hit,
+        injection: Injection,
         names: list[str],
         direction: str,
         action: str,
@@ -47,12 +49,12 @@ class SomeRule(LinkRule):
         by: tuple[Micros, Micros],
     ) -> None:
         super().__init__(injection, names, direction)
-        self.what = action
-        self.share = probability
+        self.action = action
+        self.probability = probability
         self.by = by
 
     def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, Micros] | None:
-        if not self.concerns(src, dst):
+        if not self.applies_to(src, dst):
             return None
-        random_source = self.dice(self.what, src, dst)
-        return (self.what, random_source.randint(*self.by)) if random_source.random() < self.share else None
+        random_source = self.random_stream(self.action, src, dst)
+        return (self.action, random_source.randint(*self.by)) if random_source.random() < self.probability else None

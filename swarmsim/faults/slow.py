@@ -11,7 +11,7 @@ from pydantic import Field
 
 from ..api.values import Micros
 from ..sim import rng
-from .base import Aim, Fault, Hit, LinkRule, Times, format_times
+from .base import Fault, Injection, LinkRule, RawSelector, Times, format_times
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -22,31 +22,31 @@ class Slow(Fault):
     """Make engines handle each message later, by the time given in `by`."""
 
     verb: ClassVar[str] = "slow"
-    recovery: ClassVar[tuple[str, str]] = ("is back to normal speed", "are back to normal speed")
+    recovery_text: ClassVar[tuple[str, str]] = ("is back to normal speed", "are back to normal speed")
     in_raft_viewer: ClassVar[bool] = True
-    aims: ClassVar[dict[str, str]] = {"slow": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"slow": "nodes"}
     delays_work: ClassVar[bool] = True
     holds_messages: ClassVar[bool] = True
 
-    slow: Aim
+    slow: RawSelector
     by: Times
     for_: Times | None = Field(None, alias="for")
 
     def detail(self) -> str:
         return f"by {format_times(self.by)}"
 
-    def missed(self, cluster: Cluster, injection: Hit) -> str:
-        slowdowns: list[tuple[Throttle, Slowdown]] = injection.done[1]
+    def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
+        slowdowns: list[tuple[Throttle, Slowdown]] = injection.state[1]
         return (
             ""
             if any(slowness.effect_count and slowness.by[1] for _, slowness in slowdowns)
             else "it delayed no message"
         )
 
-    def begin(self, cluster: Cluster, injection: Hit) -> tuple[Unsteady, list[tuple[Throttle, Slowdown]]]:
+    def begin(self, cluster: Cluster, injection: Injection) -> tuple[PassThroughRule, list[tuple[Throttle, Slowdown]]]:
         from ..sim.tempo import Throttle
 
-        rule = Unsteady(injection, cluster.names, "both")
+        rule = PassThroughRule(injection, cluster.names, "both")
         slowdowns = []
         for name in injection.nodes:
             tempo = Throttle.of(cluster.hosts[name])
@@ -56,7 +56,11 @@ class Slow(Fault):
         return rule, slowdowns
 
     def undo(
-        self, cluster: Cluster, injection: Hit, state: tuple[Unsteady, list[tuple[Throttle, Slowdown]]], cause: int
+        self,
+        cluster: Cluster,
+        injection: Injection,
+        state: tuple[PassThroughRule, list[tuple[Throttle, Slowdown]]],
+        cause: int,
     ) -> None:
         rule, slowdowns = state
         for tempo, slowness in slowdowns:
@@ -64,7 +68,7 @@ class Slow(Fault):
         cluster.network.remove(rule, cause)
 
 
-class Unsteady(LinkRule):
+class PassThroughRule(LinkRule):
     """A rule that passes every packet. Its presence stops the nodes from skipping heartbeats and probes."""
 
     def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> None:

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
 
-from .base import Aim, Hit, HostFault
+from .base import HostFault, Injection, RawSelector
 
 if TYPE_CHECKING:
     from ..sim.host import Host
@@ -20,17 +20,17 @@ class StopEngine(HostFault):
     """Stop engines gracefully (`systemctl stop docker`); they start again after `for`."""
 
     verb: ClassVar[str] = "stop_engine"
-    aims: ClassVar[dict[str, str]] = {"stop_engine": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"stop_engine": "nodes"}
     independent_of_gossip: ClassVar[bool] = True
 
-    stop_engine: Aim
+    stop_engine: RawSelector
 
     @property
-    def off(self) -> str:
+    def crash_kind(self) -> str:
         return "stopped"
 
     def detail(self) -> str:
         return "in good order"
 
-    def take_away(self, host: Host, injection: Hit) -> None:
-        host.stop_engine(injection.started)
+    def turn_off(self, host: Host, injection: Injection) -> None:
+        host.stop_engine(injection.start_seq)

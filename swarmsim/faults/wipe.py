@@ -11,13 +11,13 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, ClassVar, Literal
 
 from ..trace.events import DiskWiped
-from .base import Aim, Fault, Hit, disk_reads
+from .base import Fault, Injection, RawSelector, count_disk_reads
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
 
 
-def machines(directory: str) -> tuple[str, ...]:
+def machines_stored_in(directory: str) -> tuple[str, ...]:
     """Return the names of the state machines that store their data in the `raft` or `swarm` directory."""
     from ..node import SWARM_STATE
 
@@ -29,17 +29,17 @@ class Wipe(Fault):
 
     verb: ClassVar[str] = "wipe"
     in_raft_viewer: ClassVar[bool] = True
-    aims: ClassVar[dict[str, str]] = {"wipe": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"wipe": "nodes"}
     independent_of_gossip: ClassVar[bool] = True
 
-    wipe: Aim
+    wipe: RawSelector
     what: Literal["raft", "swarm"] = "raft"
 
     def detail(self) -> str:
         return {"raft": "its Raft log and snapshots", "swarm": "all that it knew of the swarm"}[self.what]
 
-    def unfit(self, cluster: Cluster, injection: Hit) -> str:
-        wiped = machines(self.what)
+    def why_not_applicable(self, cluster: Cluster, injection: Injection) -> str:
+        wiped = machines_stored_in(self.what)
         for name in injection.nodes:
             if not any(cluster.hosts[name].disk.peek(machine) for machine in wiped):
                 return f"{name} has nothing of that on its disk"
@@ -48,19 +48,21 @@ class Wipe(Fault):
             return "without a log on any disk there is no swarm left to look at"
         return ""
 
-    def missed(self, cluster: Cluster, injection: Hit) -> str:
+    def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
         return (
-            "" if disk_reads(cluster, injection) > injection.done else "a node reads its disk only when it starts again"
+            ""
+            if count_disk_reads(cluster, injection) > injection.state
+            else "a node reads its disk only when it starts again"
         )
 
-    def begin(self, cluster: Cluster, injection: Hit) -> int:
+    def begin(self, cluster: Cluster, injection: Injection) -> int:
         cluster.network.panic_is_bug = False
-        wiped = machines(self.what)
+        wiped = machines_stored_in(self.what)
         for name in injection.nodes:
             host = cluster.hosts[name]
             for machine in wiped:
                 host.disk.wipe(machine, while_open=host.up)
             if self.what == "swarm":
                 cluster.nodes[name].forget_join()
-            cluster.trace.record(DiskWiped(name, wiped), cluster.env.now, injection.started)
-        return disk_reads(cluster, injection)
+            cluster.trace.record(DiskWiped(name, wiped), cluster.env.now, injection.start_seq)
+        return count_disk_reads(cluster, injection)

@@ -156,7 +156,7 @@ class Conduct(Monitor):
 
     def _step(self, recorded: Recorded) -> None:
         e: StepSent = recorded.event
-        affects_all = BY_VERB[e.verb].aims[e.verb] == "cluster"
+        affects_all = BY_VERB[e.verb].selector_fields[e.verb] == "cluster"
         self._touch(recorded.at, tuple(self._nodes) if affects_all else e.nodes)
 
     def _fault(self, recorded: Recorded) -> None:

@@ -7,8 +7,8 @@ that must not happen in a healthy cluster.
 from __future__ import annotations
 
 from ..api.values import Micros
-from ..scenario.physics import numbers
-from ..scenario.schema import ClusterWords
+from ..scenario.physics import timer_ticks
+from ..scenario.schema import ClusterConfig
 from ..trace.events import (
     BecameCandidate,
     BecameFollower,
@@ -47,12 +47,12 @@ SECOND_TERM = "a former leader is elected again"
 class Elections(Monitor):
     situations = (DEAF_LEADER, RIVALS, TWO_LEADERS, SECOND_TERM)
 
-    def __init__(self, cluster: ClusterWords) -> None:
+    def __init__(self, cluster: ClusterConfig) -> None:
         super().__init__()
         self._raft = cluster.raft
         self._alone = bool(cluster.only)  # without SwarmKit, leadership is never transferred
         self._timeout = cluster.raft.election[1] if cluster.raft.election else TIMEOUT
-        ticks = numbers(cluster.raft, cluster.swarm.heartbeat_tick, cluster.swarm.election_tick)
+        ticks = timer_ticks(cluster.raft, cluster.swarm.heartbeat_tick, cluster.swarm.election_tick)
         self._beat, self._lease = (count * cluster.raft.unit for count in ticks)
         self._contact = Contact()
         self._groups: dict[str, tuple[str, ...]] = {}  # each member's view of the Raft members

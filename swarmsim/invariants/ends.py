@@ -133,7 +133,7 @@ def _unanswered(result: Result) -> Iterator[Violation]:
     """Check that the first command, sent before any fault, does not time out. It may be refused."""
     first = [r.event for r in result.trace.of(FaultStarted, StepSent, StepAnswered) if r.event.entry][:2]
     network = result.scenario.cluster.network
-    if [*map(type, first)] != [StepSent, StepAnswered] or network.loss or result.scenario.ways:
+    if [*map(type, first)] != [StepSent, StepAnswered] or network.loss or result.scenario.link_overrides:
         return
     sent, answer = first
     is_spare = any(name in result.scenario.spare for name in sent.nodes)

@@ -48,7 +48,7 @@ class OwnInvariant:
         event = recorded.event
         if isinstance(event, ServiceChanged):
             self._services[event.service] = event.service
-            self._services.setdefault(self._scenario.stack.short(event.service), event.service)
+            self._services.setdefault(self._scenario.stack.short_name(event.service), event.service)
         if self._hears_all:
             self._ask(self._invariant.on_event, recorded.at, recorded.seq, event)
         if isinstance(event, _WRITES):

@@ -47,7 +47,10 @@ MEMBER_BEHIND = "member-behind"
 
 
 def creates_probe(recorded: Recorded, result: Result) -> bool:
-    event, strip_stack = recorded.event, result.scenario.stack.short  # a stack's services have its name as a prefix
+    event, strip_stack = (
+        recorded.event,
+        result.scenario.stack.short_name,
+    )  # a stack's services have its name as a prefix
     return type(event) is StepSent and event.verb == "create" and strip_stack(event.target) == PROBE
 
 

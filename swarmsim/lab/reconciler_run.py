@@ -167,7 +167,7 @@ class Run:
             "components": [StudentOrchestrator],
         }
         StudentOrchestrator.run = self
-        self.simulation = Simulation(Scenario.of_words(keys, "Scenario"), seed, gossip=False)
+        self.simulation = Simulation(Scenario.from_data(keys, "Scenario"), seed, gossip=False)
 
     def note(self, text: str, *details: object) -> None:
         if self.log is not None:

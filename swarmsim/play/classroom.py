@@ -21,7 +21,7 @@ from ..api.values import Micros, format_duration
 from ..checks import FAIL, Timeline
 from ..checks.outcome import Outcome
 from ..errors import Problem, SwarmsimError, describe_value
-from ..scenario.words import VERBS, listed
+from ..scenario.words import VERBS, format_names
 from ..scenario.writer import as_file
 from ..web.html import Extension, embedded
 from .conditions import Evidence
@@ -57,7 +57,7 @@ class Classroom(Session):
     def read(self, name: str) -> Lesson:
         if name not in self.files:
             raise SwarmsimError(
-                f"there is no lesson {describe_value(name)}; the lessons are {listed(list(self.files), 20)}"
+                f"there is no lesson {describe_value(name)}; the lessons are {format_names(list(self.files), 20)}"
             )
         if name not in self._lessons:
             self._lessons[name] = load_lesson(self.files[name])
@@ -96,7 +96,7 @@ class Classroom(Session):
         keys = self.challenge.keys
         for verb in verbs:
             if verb not in keys.allow:
-                raise SwarmsimError(f"this challenge does not allow `{verb}`; it allows {listed(keys.allow, 20)}")
+                raise SwarmsimError(f"this challenge does not allow `{verb}`; it allows {format_names(keys.allow, 20)}")
         if at < keys.start:
             raise SwarmsimError(f"the challenge begins at {format_duration(keys.start)}; go to a later time")
 

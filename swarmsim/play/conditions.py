@@ -25,9 +25,9 @@ from ..errors import describe_value
 from ..runner.result import Result
 from ..scenario import expectations
 from ..scenario.loader import Scenario
-from ..scenario.problems import Path, Problems, keyed, unknown_key
-from ..scenario.schema import EventAwaited, Expectation, parse_counts
-from ..scenario.words import listed
+from ..scenario.problems import Path, ProblemCollector, unknown_key, with_key_prefix
+from ..scenario.schema import EventCondition, Expectation, parse_counts
+from ..scenario.words import format_names
 from ..trace.recorder import to_json_value
 from ..web.recording import Recording, Server
 
@@ -118,7 +118,7 @@ def _messages(kind: str, counts: Counts, evidence: Evidence) -> str:
     return "" if in_counts(actual, counts) else f"{actual} × {kind}, expected {counts_said(counts)}"
 
 
-def _events(expected: EventAwaited, counts: Counts, evidence: Evidence) -> str:
+def _events(expected: EventCondition, counts: Counts, evidence: Evidence) -> str:
     actual = sum(
         type(recorded.event).__name__ == expected.event
         and recorded.at >= evidence.since
@@ -136,16 +136,18 @@ def _expected(expectation: Expectation, evidence: Evidence) -> str:
     return "" if verdict.passed else f"{verdict.name}: {verdict.seen}"
 
 
-def check_message(kind: Any, path: Path, problems: Problems) -> None:
+def check_message(kind: Any, path: Path, problems: ProblemCollector) -> None:
     if kind not in MESSAGES:
-        problems.add(path, f"unknown message {describe_value(kind)}; there are {listed(MESSAGES, len(MESSAGES))}")
+        problems.add(path, f"unknown message {describe_value(kind)}; there are {format_names(MESSAGES, len(MESSAGES))}")
 
 
-def read_condition(data: Mapping[str, Any], scenario: Scenario, path: Path, problems: Problems) -> Condition | None:
+def read_condition(
+    data: Mapping[str, Any], scenario: Scenario, path: Path, problems: ProblemCollector
+) -> Condition | None:
     """Parse a condition. If it is invalid, add the errors to `problems` and return None."""
 
     def counts(key: str, default: Any = None) -> Any:
-        return problems.check((*path, key), lambda: keyed(key, lambda: parse_counts(data.get(key, default))))
+        return problems.check((*path, key), lambda: with_key_prefix(key, lambda: parse_counts(data.get(key, default))))
 
     def allow(*keys: str) -> None:
         for key in data:
@@ -154,8 +156,8 @@ def read_condition(data: Mapping[str, Any], scenario: Scenario, path: Path, prob
 
     if "event" in data:
         rest = {key: value for key, value in data.items() if key != "count"} | {"event": str(data["event"])}
-        awaited = expectations.condition(rest, scenario.known, path, problems)
-        return partial(_events, awaited, counts("count", "1..")) if isinstance(awaited, EventAwaited) else None
+        awaited = expectations.parse_condition(rest, scenario.known, path, problems)
+        return partial(_events, awaited, counts("count", "1..")) if isinstance(awaited, EventCondition) else None
     if "entry" in data:
         allow("entry", *ENTRY_COUNTS)
         if len(data) == 1:
@@ -174,7 +176,7 @@ def read_condition(data: Mapping[str, Any], scenario: Scenario, path: Path, prob
     if "convergence" in data:
         problems.add(path, "`convergence` cannot be a condition of a lesson; use `service` or `node`")
         return None
-    nested_problems = Problems(problems.file, lambda _: problems.line(path))
-    parsed = expectations.expectations([data], scenario.known, nested_problems, anchors=True)
-    problems.found += nested_problems.found
+    nested_problems = ProblemCollector(problems.file, lambda _: problems.line(path))
+    parsed = expectations.parse_expectations([data], scenario.known, nested_problems, check_anchors=True)
+    problems.collected += nested_problems.collected
     return partial(_expected, parsed[0]) if parsed else None

@@ -55,7 +55,7 @@ def _form(kind: type[Fault] | type[Step]) -> dict[str, Any]:
     return {
         "verb": kind.verb,
         "fault": issubclass(kind, Fault),
-        "target": kind.aims.get(kind.verb, ""),
+        "target": kind.selector_fields.get(kind.verb, ""),
         "via": issubclass(kind, Step) and not issubclass(kind, DirectStep),
         "help": (kind.__doc__ or "").strip().split("\n")[0],
         "fields": fields,

@@ -40,7 +40,7 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
 
     `run` holds the viewer page of the worst run, if there were findings.
     """
-    from ..scenario.failure_cases import failures
+    from ..scenario.failure_cases import default_cases
     from ..survive.findings import Surveyor
     from ..survive.html import html, worst_runs
     from ..survive.repair import repair
@@ -58,7 +58,7 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
             if not is_stack(STACK):
                 raise SwarmsimError("This is not a stack file. Paste a Compose file with a `services:` section.")
             spec = RunSpec(STACK).adding(**sizes, env=env, stand_in=True)
-            surveyor = Surveyor([1], Policy(), failures, progress, jobs=1)
+            surveyor = Surveyor([1], Policy(), default_cases, progress, jobs=1)
             survey = surveyor.survey(spec.load, lambda name: spec.adding(failure=name or None))
             # An assumed cluster automatically gets the labels that an override needs.
             repaired = repair(survey, surveyor, lambda path, labels: spec.adding(over=path).load(), thorough=False)

@@ -20,7 +20,7 @@ from ..errors import ScenarioError, SwarmsimError, describe_value
 from ..scenario import loader, problems
 from ..scenario.loader import Scenario
 from ..scenario.shipped import FOLDER
-from ..scenario.words import VERBS, did_you_mean, listed
+from ..scenario.words import VERBS, did_you_mean, format_names
 from .conditions import Condition, check_message, read_condition
 
 KEY = "x-lesson"
@@ -182,21 +182,21 @@ def lesson_files(paths: Sequence[str] = ()) -> dict[str, str]:
 def load_lesson(file: str) -> Lesson:
     """Load a lesson file. Raise `ScenarioError` with the file and line of each problem."""
     scenario = loader.load(file)
-    errors = problems.Problems(file, line_in(parse_yaml(read_text(file), file=file, version="1.2")[1]))
-    if KEY not in scenario.words:
+    errors = problems.ProblemCollector(file, line_in(parse_yaml(read_text(file), file=file, version="1.2")[1]))
+    if KEY not in scenario.data:
         errors.add((), f"this scenario has no `{KEY}`; `swarmsim docs lessons` explains how to write one")
-        errors.stop()
-    keys = errors.model(LessonKeys, scenario.words[KEY], (KEY,), f"`{KEY}`")
-    errors.stop()
+        errors.raise_if_any()
+    keys = errors.validate(LessonKeys, scenario.data[KEY], (KEY,), f"`{KEY}`")
+    errors.raise_if_any()
     reader = _Reader(scenario, errors)
     steps = reader.steps(keys.steps)
     lesson = Lesson(Path(file).stem, file, keys, steps, keys.challenge and reader.challenge(keys.challenge))
-    errors.stop()
+    errors.raise_if_any()
     return lesson
 
 
 class _Reader:
-    def __init__(self, scenario: Scenario, errors: problems.Problems) -> None:
+    def __init__(self, scenario: Scenario, errors: problems.ProblemCollector) -> None:
         self.story, self.problems = scenario, errors
 
     def _scenario(self, overrides: Words | None, path: problems.Path) -> Scenario:
@@ -206,7 +206,7 @@ class _Reader:
         except ScenarioError as error:
             for problem in error.problems:
                 self.problems.add((*path, "scenario"), f"in `scenario`: {problem.text}")
-            self.problems.stop()
+            self.problems.raise_if_any()
             raise
 
     def _conditions(self, items: list[Words], scenario: Scenario, path: problems.Path) -> list[Condition]:
@@ -239,7 +239,9 @@ class _Reader:
 
     def _check_node(self, name: str | None, scenario: Scenario, path: problems.Path) -> None:
         if name is not None and name not in scenario.nodes:
-            self.problems.add(path, f"unknown node {describe_value(name)}; the cluster has {listed(scenario.nodes)}")
+            self.problems.add(
+                path, f"unknown node {describe_value(name)}; the cluster has {format_names(scenario.nodes)}"
+            )
 
     def _check_highlight(self, keys: HighlightKeys, scenario: Scenario, path: problems.Path) -> None:
         self._check_node(keys.node, scenario, path)

@@ -8,7 +8,7 @@ from typing import Any
 from ..compose.reader import line_in, parse_yaml
 from ..errors import ScenarioError, SwarmsimError
 from ..scenario.loader import Scenario
-from ..scenario.problems import Path, Problems
+from ..scenario.problems import Path, ProblemCollector
 
 #: The name of the text in error messages.
 NAME = "scenario.yaml"
@@ -21,13 +21,13 @@ def scenario_of_text(text: str) -> Scenario:
         raise SwarmsimError(f"the scenario is longer than {MAX_CHARACTERS:,} characters")
     try:
         data, lines = parse_yaml(text, file=NAME, version="1.2")
-        problems = Problems(NAME, line_in(lines))
+        problems = ProblemCollector(NAME, line_in(lines))
         for path in outside(data):
             reason = "loads Python code" if path == ("components",) else "reads another file"
             problems.add(path, f"`{path[-1]}` {reason}, which is not possible here; use `swarmsim play FILE` for that")
-        if problems.found:
-            raise ScenarioError(problems.found)
-        scenario = Scenario._of(data, NAME, problems.line, text)
+        if problems.collected:
+            raise ScenarioError(problems.collected)
+        scenario = Scenario._from_parsed(data, NAME, problems.line, text)
     except ScenarioError as error:
         messages = (
             f"line {problem.line}: {problem.text}" if problem.line else problem.text for problem in error.problems

@@ -36,7 +36,7 @@ from ..runner.replay import up_to_date
 from ..runner.result import Result
 from ..runner.run import run
 from ..scenario.loader import Scenario
-from ..scenario.writer import as_file, as_flow, moved
+from ..scenario.writer import as_file, as_flow, relocate_paths
 from ..web.recording import Recording
 from .viewer import MAX_ROWS, Answer, Request, Viewer, action_of, active_fault, required
 
@@ -373,7 +373,7 @@ class Session(Viewer):
 
     def _as_file(self, result: Result) -> str:
         """Format the scenario file with absolute paths, because the browser decides where it is saved."""
-        data = moved(result.scenario.words, self.scenario.file, None, same_digest=True)
+        data = relocate_paths(result.scenario.data, self.scenario.file, None, same_digest=True)
         comments = [f"Question: {self.scenario.question or 'what happens?'}", "Played by hand."]
         return as_file(data, comments, result.stamp)
 
@@ -399,7 +399,7 @@ class Session(Viewer):
 
     def words(self) -> dict[str, Any]:
         """Return the scenario of `result` as plain data."""
-        return self.result.scenario.words
+        return self.result.scenario.data
 
     def as_file(self) -> str:
         """Return a scenario file with which `swarmsim run` reproduces `result`."""

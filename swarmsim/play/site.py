@@ -88,7 +88,7 @@ def _portable(file: str) -> Lesson:
     lesson = load_lesson(file)
     scenarios = [step.scenario for step in lesson.steps] + ([lesson.challenge.scenario] if lesson.challenge else [])
     for scenario in scenarios:
-        for path in outside(scenario.words):
+        for path in outside(scenario.data):
             raise SwarmsimError(f"{file}: `{path[-1]}` needs another file, so this lesson cannot be part of a site")
     return lesson
 

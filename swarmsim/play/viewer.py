@@ -169,7 +169,7 @@ def active_fault(simulation: Simulation, label: str) -> Fate:
     state = simulation.timeline.lives.get(label)
     if state is None or not state.entry.is_fault or state.begun_at is None or state.ended_at is not None:
         raise SwarmsimError(f"the fault {describe_value(label)} is not active at this time")
-    if state.entry.lasts is not None:
+    if state.entry.duration_range is not None:
         raise SwarmsimError(f"`{label}` has a duration and ends by itself")
     return state
 

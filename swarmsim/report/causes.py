@@ -15,7 +15,7 @@ from ..errors import SwarmsimError
 from ..history import History
 from ..history.missing import Shortfall, shortfall
 from ..history.stages import Stage
-from ..scenario.words import count_of, did_you_mean, listed
+from ..scenario.words import count_of, did_you_mean, format_names
 from ..trace import events as ev
 from ..trace.recorder import Recorded
 from .chain import chain
@@ -172,5 +172,5 @@ def _unknown(history: History, verdicts: Iterable[Verdict], subject: str, at: Mi
         hint = "; ask about a later time" if at < history.end else ""
         return f"nothing has happened to `{subject}` by {seconds(at)}{hint}"
     suggestion = did_you_mean(subject, known)
-    hint = f"did you mean `{suggestion}`?" if suggestion else f"choose from {listed(known)}"
+    hint = f"did you mean `{suggestion}`?" if suggestion else f"choose from {format_names(known)}"
     return f"`{subject}` is not in this run; {hint}"

@@ -15,7 +15,7 @@ from ..api.states import NodeState
 from ..api.values import Micros
 from ..history import History
 from ..history.nodes import Role
-from ..scenario.selectors import Many, Names
+from ..scenario.selectors import NodeNames, SelectorList
 from ..trace.events import FaultStarted
 
 if TYPE_CHECKING:
@@ -204,7 +204,7 @@ def named_nodes(scenario: Scenario) -> list[str]:
     """Return the nodes that the scenario's timeline entries and expectations mention by name."""
     names: list[str] = []
     for entry in scenario.timeline:
-        for selector in entry.aims.values():
+        for selector in entry.targets.values():
             names += _names(selector)
     for expectation in scenario.expect:
         names += _names(expectation.target)
@@ -212,9 +212,9 @@ def named_nodes(scenario: Scenario) -> list[str]:
 
 
 def _names(selector: Any) -> list[str]:
-    if isinstance(selector, Many):
+    if isinstance(selector, SelectorList):
         return [name for part in selector.parts for name in _names(part)]
-    return list(selector.names) if isinstance(selector, Names) else []
+    return list(selector.names) if isinstance(selector, NodeNames) else []
 
 
 def short_names(names: list[str]) -> list[str]:

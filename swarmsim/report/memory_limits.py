@@ -54,10 +54,14 @@ def _specs_sent(scenario: Any, entry: Any, target: str) -> Iterator[ServiceSpec]
     """Yield the service specs that a timeline entry sends, if it can change memory limits."""
     if entry is not None and entry.label in scenario.deploys:
         yield from scenario.deploys[entry.label].services
-    elif entry is not None and isinstance(entry.what, Update) and "resources" in (entry.what.patch.get("deploy") or {}):
+    elif (
+        entry is not None
+        and isinstance(entry.action, Update)
+        and "resources" in (entry.action.patch.get("deploy") or {})
+    ):
         for stack in (scenario.stack, *scenario.deploys.values()):
             try:
-                yield stack.update(target, entry.what.patch)
+                yield stack.update(target, entry.action.patch)
             except ScenarioError:
                 continue  # the service belongs to another stack
             return

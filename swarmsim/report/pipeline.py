@@ -6,7 +6,7 @@ from ..api.values import Micros
 from ..errors import SwarmsimError
 from ..history import History
 from ..history.tasks import Task
-from ..scenario.words import did_you_mean, listed
+from ..scenario.words import did_you_mean, format_names
 from .columns import WIDTH, wrap
 from .phrases import with_short_digests
 from .sentences import WRITES, describe
@@ -47,6 +47,6 @@ def _unknown(history: History, subject: str) -> str:
     services = list(history.services.by_name)
     slots = dict.fromkeys(task.last.name for task in history.tasks.by_id.values())
     suggestion = did_you_mean(subject, [*services, *slots])
-    known = f"the services are {listed(services)}" if services else "it has no services"
+    known = f"the services are {format_names(services)}" if services else "it has no services"
     hint = f"did you mean `{suggestion}`?" if suggestion else known
     return f"--pipeline: this run has no service or task `{subject}`; {hint}"

@@ -293,7 +293,7 @@ def fault_end(group: Group[FaultEnded], history: History) -> list[str]:
     name = e.entry if e.entry.startswith(e.kind) else f"{e.kind} ({e.entry})"
     network = _network(e, group.notes[0].seq, history)
     if not e.off:
-        recovery = BY_VERB.get(e.kind, Fault).recovery[len(e.nodes) != 1]
+        recovery = BY_VERB.get(e.kind, Fault).recovery_text[len(e.nodes) != 1]
         effect = "" if network else f": {both(e.nodes)} {recovery}"
         return [f"{name} ends{effect}" + attached(group, history), *(f"still partitioned: {text}" for text in network)]
     starting = {r.event.node: r.event.takes for r in history.trace.of(EngineStarting) if r.at == group.at}

@@ -10,12 +10,12 @@ from typing import Any
 from ..api.values import Micros, format_duration
 from ..errors import SwarmsimError, describe_value
 from ..scenario.loader import Scenario, check_live_entries, live_entries_of
-from ..scenario.moments import Moments
-from ..scenario.problems import Problems
+from ..scenario.moments import AnchorResolver
+from ..scenario.problems import ProblemCollector
 from ..scenario.repeated import KEYS as REPEATS
-from ..scenario.schema import Entry
-from ..scenario.selectors import CountOf, Group, Known, Names, flat
-from ..scenario.writer import moved
+from ..scenario.schema import TimelineEntry
+from ..scenario.selectors import CountOf, KnownNames, NodeGroup, NodeNames, flatten
+from ..scenario.writer import relocate_paths
 from ..sim import rng
 from ..workload.api_request import ApiRequest
 from .description import USE_DIGESTS
@@ -33,10 +33,10 @@ class Actions:
         self.start = scenario
         self.timeline = timeline
         self.cluster = timeline.cluster
-        self.entries: list[Mapping[str, Any]] = list(scenario.words.get("timeline") or ())
+        self.entries: list[Mapping[str, Any]] = list(scenario.data.get("timeline") or ())
         self.reader = live_entries_of(scenario)
 
-    def known(self) -> Known:
+    def known(self) -> KnownNames:
         """Return the names that selectors may use now, with the nodes' current roles and labels."""
         known, nodes = self.reader.known, self.cluster.store().nodes
         known.managers, known.workers = self.cluster.managers, self.cluster.workers
@@ -64,9 +64,9 @@ class Actions:
             state = self.timeline.begin_now(entry)
         except NoMatch as reason:
             raise SwarmsimError(f"`{entry.verb}`: {reason}") from None
-        self.reader.keep(entry)
+        self.reader.register(entry)
         self.entries.append(data)
-        if isinstance(entry.what, ApiRequest) and entry.what.refused is None:
+        if isinstance(entry.action, ApiRequest) and entry.action.refused is None:
             state.ended.callbacks.append(lambda _: self._expect_refusal(state))
         return state
 
@@ -78,23 +78,23 @@ class Actions:
         if state.error:
             entry, refused = state.entry, state.error.removeprefix("Error response from daemon: ").strip()
             self.entries[entry.index] = {**self.entries[entry.index], "refused": refused}
-            state.entry = replace(entry, what=entry.what.model_copy(update={"refused": refused}))
+            state.entry = replace(entry, action=entry.action.model_copy(update={"refused": refused}))
 
-    def _read(self, data: Mapping[str, Any]) -> Entry:
-        problems = Problems(HERE, lambda path: 0)
+    def _read(self, data: Mapping[str, Any]) -> TimelineEntry:
+        problems = ProblemCollector(HERE, lambda path: 0)
         entry = self.reader.read(len(self.entries), data, problems)
         if entry is not None:
             check_live_entries(self.start, [entry], problems)
-        problems.stop()
+        problems.raise_if_any()
         assert entry is not None, "an action was rejected without a problem"
         return entry
 
-    def _pinned(self, entry: Entry) -> dict[str, Any]:
+    def _pinned(self, entry: TimelineEntry) -> dict[str, Any]:
         """Resolve groups and ranges to names now, because a file would resolve them by the roles and labels at 0s."""
         random_source = rng.stream(self.timeline.seed, "action", entry.stream)
         resolved: dict[str, Any] = {}
-        for key, selector in entry.aims.items():
-            if not any(_depends_on_roles(part) for part in flat(selector)):
+        for key, selector in entry.targets.items():
+            if not any(_depends_on_roles(part) for part in flatten(selector)):
                 continue
             names, _ = resolve_nodes(selector, self.cluster, random_source, {})
             resolved[key.rstrip("_")] = names[0] if len(names) == 1 else list(names)
@@ -103,7 +103,12 @@ class Actions:
     def limit(self, faults: Sequence[Fate], until: Micros) -> None:
         """Set the duration of open-ended faults so that they end at `until`, in both the export and the trace."""
         for state in faults:
-            if not state.entry.is_fault or state.entry.lasts is not None or state.begun_at is None or state.ended_at:
+            if (
+                not state.entry.is_fault
+                or state.entry.duration_range is not None
+                or state.begun_at is None
+                or state.ended_at
+            ):
                 raise SwarmsimError(f"`{state.entry.label}` is not an active fault without a duration")
             if any(key in self.entries[state.entry.index] for key in REPEATS):
                 raise SwarmsimError(f"`{state.entry.label}` is a repeated entry and cannot be ended; give it a `for`")
@@ -111,7 +116,7 @@ class Actions:
         for state in faults:
             entry, duration = state.entry, until - (state.begun_at or 0)
             self.entries[entry.index] = {**self.entries[entry.index], "for": format_duration(duration)}
-            state.entry = replace(entry, what=entry.what.model_copy(update={"for_": (duration, duration)}))
+            state.entry = replace(entry, action=entry.action.model_copy(update={"for_": (duration, duration)}))
             trace.amend(state.started, trace[state.started].event._replace(duration=duration))
 
     def scenario(self, seed: int, file: str) -> Scenario:
@@ -119,19 +124,19 @@ class Actions:
         original, now, states = self.start, self.cluster.env.now, self.timeline.lives.values()
         exported = copy(original)
         exported.timeline = [state.entry for state in states]
-        exported.moments = Moments(exported.timeline, None)
+        exported.anchors = AnchorResolver(exported.timeline, None)
         exported.seed, exported.duration = seed, now
         # Use `stop_at` if entries or expectations are still to come, because `duration` would be rejected.
         expects_more = bool(original.expect) and (
             original.stops_early or original.duration is None or now < original.duration
         )
         exported.stops_early = expects_more or any(state.begun_at is None for state in states)
-        data = {key: value for key, value in original.words.items() if key not in _REWRITTEN}
+        data = {key: value for key, value in original.data.items() if key not in _REWRITTEN}
         data["timeline"] = list(self.entries)
-        if original.words.get("expect"):
-            data["expect"] = original.words["expect"]
+        if original.data.get("expect"):
+            data["expect"] = original.data["expect"]
         data |= {"stop_at" if exported.stops_early else "duration": format_duration(now), "seed": seed}
-        exported.words = data if file == original.file else moved(data, original.file, file, same_digest=True)
+        exported.data = data if file == original.file else relocate_paths(data, original.file, file, same_digest=True)
         exported.file = file
         return exported.saved_as(file)
 
@@ -140,4 +145,4 @@ _REWRITTEN = ("timeline", "expect", "duration", "stop_at", "seed")
 
 
 def _depends_on_roles(selector: Any) -> bool:
-    return isinstance(selector, Group | CountOf) or (isinstance(selector, Names) and len(selector.names) > 1)
+    return isinstance(selector, NodeGroup | CountOf) or (isinstance(selector, NodeNames) and len(selector.names) > 1)

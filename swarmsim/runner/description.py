@@ -10,8 +10,8 @@ from ..api.states import Availability
 from ..cluster import ENGINE_START_TIME, FSYNC_TIME, ClusterDescription, HostSpec
 from ..faults import Fault
 from ..scenario.loader import Scenario
-from ..scenario.physics import numbers
-from ..scenario.schema import CSI, EventAwaited, HostWords
+from ..scenario.physics import timer_ticks
+from ..scenario.schema import CSI, EventCondition, HostConfig
 from ..trace.events import GOSSIP_EVENTS
 from ..workload.request import Request
 
@@ -31,15 +31,17 @@ def needs_gossip(scenario: Scenario) -> bool:
         bool(scenario.components)
         or scenario.by_invariants
         or scenario.cluster.probes == "exact"
-        or any(isinstance(entry.what, Request) for entry in scenario.timeline)
-        or any(isinstance(entry.what, Fault) and not entry.what.independent_of_gossip for entry in scenario.timeline)
-        or any(isinstance(entry.when, EventAwaited) and entry.when.event in by_gossip for entry in scenario.timeline)
+        or any(isinstance(entry.action, Request) for entry in scenario.timeline)
+        or any(
+            isinstance(entry.action, Fault) and not entry.action.independent_of_gossip for entry in scenario.timeline
+        )
+        or any(isinstance(entry.when, EventCondition) and entry.when.event in by_gossip for entry in scenario.timeline)
     )
 
 
 def describe(scenario: Scenario) -> ClusterDescription:
     config = scenario.cluster
-    heartbeat, election = numbers(config.raft, config.swarm.heartbeat_tick, config.swarm.election_tick)
+    heartbeat, election = timer_ticks(config.raft, config.swarm.heartbeat_tick, config.swarm.election_tick)
     swarm = ClusterSpec(
         task_history_limit=config.swarm.task_history_limit,
         heartbeat_period=config.swarm.dispatcher_heartbeat,
@@ -54,7 +56,7 @@ def describe(scenario: Scenario) -> ClusterDescription:
         autolock=config.swarm.autolock,
         raft=config.raft.spec(scenario.behind, scenario.spare),
     )
-    template = HostWords("", "worker").under(config.defaults)
+    template = HostConfig("", "worker").merged_with(config.defaults)
     newcomer = replace(_host(replace(template, labels={})), availability=Availability.ACTIVE)
     network = config.network
     runs_docker = not config.only and config.raft.rules == "swarmkit"
@@ -68,7 +70,7 @@ def describe(scenario: Scenario) -> ClusterDescription:
         newcomer=newcomer,
         without=scenario.without,
         components=scenario.components,
-        ways=scenario.ways,
+        ways=scenario.link_overrides,
         only=config.only or "",
         images=config.images,
         private_images=config.private_images,
@@ -80,7 +82,7 @@ def describe(scenario: Scenario) -> ClusterDescription:
     )
 
 
-def _host(h: HostWords) -> HostSpec:
+def _host(h: HostConfig) -> HostSpec:
     return HostSpec(
         h.name,
         h.role,

@@ -33,8 +33,8 @@ from ..components.named import attribute_errors_to
 from ..errors import SwarmsimError
 from ..scenario.loader import Scenario
 from ..scenario.schema import TEN_YEARS
-from ..scenario.selectors import Known
-from ..scenario.words import listed
+from ..scenario.selectors import KnownNames
+from ..scenario.words import format_names
 from ..sim.clock import trigger
 from ..trace.events import RunEnded
 from ..trace.recorder import Recorded, Trace
@@ -251,13 +251,13 @@ class Simulation:
     def active(self, host: str | None = None) -> list[Fate]:
         """Return the active faults that have no duration: all of them, or those that affect `host`."""
         running = [s for s in self.timeline.lives.values() if s.ended_at is None and s.begun_at is not None]
-        faults = [state for state in running if state.entry.is_fault and state.entry.lasts is None]
+        faults = [state for state in running if state.entry.is_fault and state.entry.duration_range is None]
         return [fault for fault in faults if host is None or host in self.timeline.targets.get(fault.entry.label, ())]
 
     def heal(self, host: str | None = None) -> simpy.Event:
         """End the `active` faults, each on all of its hosts. Return the event to wait for."""
         if host is not None and host not in self.cluster.names:
-            raise SwarmsimError(f"there is no host `{host}`; the hosts are {listed(self.cluster.names)}")
+            raise SwarmsimError(f"there is no host `{host}`; the hosts are {format_names(self.cluster.names)}")
         return self.end(self.active(host))
 
     def end(self, faults: Sequence[Fate]) -> simpy.Event:
@@ -277,7 +277,7 @@ class Simulation:
             raise SwarmsimError(f"the simulation stopped at {format_duration(self.now)} because of {self.stopped}")
 
     @property
-    def known(self) -> Known:
+    def known(self) -> KnownNames:
         """The nodes and services that actions may name now."""
         return self._actions.known()
 

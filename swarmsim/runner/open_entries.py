@@ -9,14 +9,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
-from ..scenario.moments import STEADY, Moment
-from ..scenario.schema import Entry
+from ..scenario.moments import STEADY, TimeRef
+from ..scenario.schema import TimelineEntry
 
 
 class OpenEntries:
     """The counts of open entries. `anchor` returns the label of the entry that a start time is relative to."""
 
-    def __init__(self, entries: Iterable[Entry], anchor: Callable[[Moment], str]) -> None:
+    def __init__(self, entries: Iterable[TimelineEntry], anchor: Callable[[TimeRef], str]) -> None:
         entries = list(entries)
         self.under_way = len(entries)
         self.waiting = 0

@@ -22,7 +22,7 @@ from ..checks.verdict import seconds
 from ..errors import ApiError, SwarmsimError
 from ..scenario.entries import is_live
 from ..scenario.loader import Scenario
-from ..scenario.schema import Entry
+from ..scenario.schema import TimelineEntry
 from ..trace.events import EntryNotFired, FaultStarted, StepAnswered
 from ..workload.api_references import OUT_OF_SEQUENCE, References
 from ..workload.api_request import ApiRequest
@@ -69,15 +69,15 @@ def up_to_date(scenario: Scenario, seed: int | None) -> Scenario:
     return replay(scenario, lambda variant: Simulation(variant, seed, live=False).run_to_end()).scenario
 
 
-def _recorded_error(scenario: Scenario, entry: Entry) -> str | None:
+def _recorded_error(scenario: Scenario, entry: TimelineEntry) -> str | None:
     """Return the error that a recorded action got: "" if it succeeded, and None if the file does not record it.
 
     Faults and API requests are saved with their outcome. Other steps are not, but a refusal fails the session.
     """
     if entry.is_fault:
         return ""
-    is_known = isinstance(entry.what, ApiRequest) or _has_passed(scenario)
-    return (getattr(entry.what, "refused", "") or "") if is_known else None
+    is_known = isinstance(entry.action, ApiRequest) or _has_passed(scenario)
+    return (getattr(entry.action, "refused", "") or "") if is_known else None
 
 
 def _has_passed(scenario: Scenario) -> bool:
@@ -123,7 +123,7 @@ class _Client:
         self.scenario, self.seed = scenario, seed
         self.entries = [entry for entry in scenario.timeline if entry.live]
         #: The timeline as written, and as changed by the last attempt.
-        self.written: list[Mapping[str, Any]] = list(scenario.words["timeline"])
+        self.written: list[Mapping[str, Any]] = list(scenario.data["timeline"])
         self.timeline = list(self.written)
         #: How much later than in the recording the last action was taken.
         self.shift: Micros = 0
@@ -147,7 +147,7 @@ class _Client:
         start = self.scenario.but(timeline=file_entries, expect=None, duration=None, stop_at=None)
         while (entry := self._attempt(start)) is not None:
             delay = self.delays.pop(entry.index, 0)
-            if isinstance(entry.what, ApiRequest) and _TRANSIENT.search(entry.what.refused or ""):
+            if isinstance(entry.action, ApiRequest) and _TRANSIENT.search(entry.action.refused or ""):
                 self.not_sent.add(entry.index)
             elif delay < MAX_WAIT and entry.index < self.waits_before:
                 self.delays[entry.index] = 2 * delay or SECOND
@@ -155,10 +155,10 @@ class _Client:
                 self.waits_before = min(self.waits_before, entry.index)
         return self.scenario.adjusted(self.timeline, self.shift, self.notes)
 
-    def _attempt(self, start: Scenario) -> Entry | None:
+    def _attempt(self, start: Scenario) -> TimelineEntry | None:
         """Take all actions. Return the first one with an unexpected outcome that another attempt might fix."""
         simulation = Simulation(start, self.seed)
-        references = References([entry.what for entry in self.entries if isinstance(entry.what, ApiRequest)])
+        references = References([entry.action for entry in self.entries if isinstance(entry.action, ApiRequest)])
         self.timeline, self.shift, self.notes = list(self.written), 0, []
         for entry in self.entries:
             due, may_wait = entry.at.low + self.shift, entry.index < self.waits_before
@@ -166,11 +166,11 @@ class _Client:
             recorded = _recorded_error(self.scenario, entry)
             simulation.advance_to(max(simulation.now, due + self.delays.get(entry.index, 0)))
             via = entry.via or simulation.cluster.first_manager()
-            if isinstance(entry.what, ApiRequest) and via in simulation.cluster.hosts:
+            if isinstance(entry.action, ApiRequest) and via in simulation.cluster.hosts:
                 daemon = Daemon(simulation.cluster, via)
                 if may_wait and not recorded:
-                    _wait_until_ready(simulation, daemon, entry.what, due + MAX_WAIT)
-                written, data = data, references.translated(daemon, entry.what, data)
+                    _wait_until_ready(simulation, daemon, entry.action, due + MAX_WAIT)
+                written, data = data, references.translate(daemon, entry.action, data)
                 recorded = data.get("refused") or ""
                 if data != written and _TRANSLATED not in self.notes:
                     self.notes.insert(0, _TRANSLATED)
@@ -182,7 +182,7 @@ class _Client:
             self.shift = at - entry.at.low
             if at - due >= SECOND // 10:
                 self.notes.append(f"`{entry.label}` waits {seconds(at - due)} for the swarm")
-            may_skip = isinstance(entry.what, ApiRequest) and _TRANSIENT.search(recorded or "")
+            may_skip = isinstance(entry.action, ApiRequest) and _TRANSIENT.search(recorded or "")
             if not _is_as_recorded(recorded, error) and entry.index not in self.not_sent and (may_wait or may_skip):
                 return entry
         return None
@@ -225,7 +225,7 @@ def _decided(result: Result, run: Callable[[Scenario], Result]) -> Result:
     while added < limit:
         added = min(2 * added or 5 * SECOND, limit)
         note = f"the run lasts {seconds(added)} longer, until its checks are decided"
-        longer = run(scenario.adjusted(scenario.words.get("timeline") or [], added, [note]))
+        longer = run(scenario.adjusted(scenario.data.get("timeline") or [], added, [note]))
         if not _is_undecided(longer):
             return longer
     return result

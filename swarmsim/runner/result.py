@@ -13,7 +13,7 @@ from ..cluster import Cluster
 from ..errors import SwarmsimError
 from ..report.unused import EXPECTATION, Unused
 from ..scenario.loader import Scenario
-from ..scenario.run_spec import after_dashes, repeat
+from ..scenario.run_spec import repeat_command, script_suffix
 from ..scenario.stamp import SESSION, Stamp
 from ..trace.recorder import Trace
 from .collector import collecting_seldom
@@ -105,7 +105,7 @@ class Result:
             return [self.command_verdict]
         if self.scenario.command is None or not self.scenario.command.run:
             return []
-        return [Verdict(COMMAND, UNKNOWN, f"was not run; to run it, add{after_dashes(self.scenario.command.run)}")]
+        return [Verdict(COMMAND, UNKNOWN, f"was not run; to run it, add{script_suffix(self.scenario.command.run)}")]
 
     @cached_property
     def standard_verdicts(self) -> list[Any]:
@@ -205,10 +205,10 @@ class Result:
     @property
     def again(self) -> str:
         """The command that repeats the run, or the Python call if no command can express the scenario."""
-        command = repeat(self.scenario, self.seed, self.strict)
+        command = repeat_command(self.scenario, self.seed, self.strict)
         if not self.command or not command.startswith("swarmsim run "):
             return command
-        return f"swarmsim {self.repeated_by} {command.removeprefix('swarmsim run ')}{after_dashes(self.command)}"
+        return f"swarmsim {self.repeated_by} {command.removeprefix('swarmsim run ')}{script_suffix(self.command)}"
 
     def to_dataframe(self) -> Any:
         """Return the trace as a pandas DataFrame with a row for each event. Needs the `pandas` extra."""

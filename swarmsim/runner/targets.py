@@ -13,16 +13,16 @@ from typing import TYPE_CHECKING, Any
 from ..scenario.selectors import (
     NODE_OF_EVENT,
     CountOf,
-    Group,
-    Leader,
-    Many,
-    Names,
+    CurrentLeader,
+    NodeGroup,
+    NodeNames,
     NodeSelector,
     NodesRunning,
+    SelectorList,
     TargetOf,
-    Tasks,
-    flat,
-    how_many,
+    TaskSelector,
+    flatten,
+    resolve_count,
 )
 from ..scenario.words import count_of
 
@@ -40,7 +40,7 @@ def resolve_nodes(
     """Return the selected nodes in the cluster's order, and whether the choice was random."""
     selected: dict[str, None] = {}
     is_random = False
-    for part in flat(selector):
+    for part in flatten(selector):
         names, part_is_random = _resolve(part, cluster, rng, targets)
         selected.update(dict.fromkeys(names))
         is_random = is_random or part_is_random
@@ -51,21 +51,21 @@ def _resolve(
     part: Any, cluster: Cluster, rng: Random, targets: Mapping[str, tuple[str, ...]]
 ) -> tuple[Sequence[str], bool]:
     match part:
-        case Names(names):
+        case NodeNames(names):
             check_joined(names, cluster)
             return names, False
-        case Group():
+        case NodeGroup():
             return _group(part, cluster), False
         case CountOf(requested, group):
             members = _group(group, cluster, must=False)
             up_hosts = [name for name in members if cluster.hosts[name].up]
-            count = how_many(requested, len(members))
+            count = resolve_count(requested, len(members))
             if len(up_hosts) < count or not count:
-                raise NoMatch(f"{count} of {group.word} wanted, {len(up_hosts)} of them on")
+                raise NoMatch(f"{count} of {group.text} wanted, {len(up_hosts)} of them on")
             if len(up_hosts) == count:
                 return up_hosts, False
             return rng.sample(up_hosts, count), True
-        case Leader():
+        case CurrentLeader():
             return [_leader(cluster)], False
         case NodesRunning():
             return _where(part, cluster), False
@@ -90,12 +90,12 @@ def check_joined(names: Sequence[str], cluster: Cluster) -> None:
         raise NoMatch(f"{missing[0]} has not joined yet")
 
 
-def _group(group: Group, cluster: Cluster, must: bool = True) -> list[str]:
+def _group(group: NodeGroup, cluster: Cluster, must: bool = True) -> list[str]:
     """Return the group's hosts that exist now. If `must_match`, raise `NoMatch` instead of returning none."""
     names = [name for name in group.names if name in cluster.hosts]
     if must and not names:
-        raise NoMatch(f"none of {group.word} has joined yet")
-    if group.word != "followers":
+        raise NoMatch(f"none of {group.text} has joined yet")
+    if group.text != "followers":
         return names
     leader = cluster.leader()
     followers = [name for name in names if name != leader and cluster.hosts[name].up]
@@ -120,18 +120,18 @@ def newest(containers: Sequence[Any], task: str) -> list[Any]:
 
 
 def resolve_tasks(
-    selector: Tasks | Many, cluster: Cluster, rng: Random
+    selector: TaskSelector | SelectorList, cluster: Cluster, rng: Random
 ) -> tuple[tuple[tuple[str, str, str], ...], bool]:
     """Return (node, task ID, task name) for each selected container, and whether the choice was random."""
     selected: dict[str, tuple[str, str, str]] = {}
     is_random = False
-    for part in flat(selector):
+    for part in flatten(selector):
         running = cluster.containers(part.service)
         if part.name is not None:
             running = newest(running, part.name)
-        count = len(running) if part.count is None else how_many(part.count, len(running))
+        count = len(running) if part.count is None else resolve_count(part.count, len(running))
         if not running or not 0 < count <= len(running):
-            raise NoMatch(f"{part.word} wanted, {count_of(len(running), 'container')} of it running")
+            raise NoMatch(f"{part.text} wanted, {count_of(len(running), 'container')} of it running")
         if count < len(running):
             running, is_random = rng.sample(running, count), True
         selected.update({c.task: (c.node, c.task, c.name) for c in running})

@@ -23,15 +23,15 @@ import simpy
 
 from ..api.values import Micros, format_duration
 from ..errors import ApiError
-from ..faults.base import Fault, Hit
-from ..scenario.deploys import first_deploy, own_objects, stack_items, taken_to_be_there
-from ..scenario.moments import STEADY, Moment
-from ..scenario.schema import Entry
+from ..faults.base import Fault, Injection
+from ..scenario.deploys import created_objects, external_objects, first_deploy, stack_items
+from ..scenario.moments import STEADY, TimeRef
+from ..scenario.schema import TimelineEntry
 from ..scenario.selectors import NODE_OF_EVENT
 from ..sim import rng
 from ..sim.clock import ImmediateProcess, SimClock, trigger
 from ..trace.events import DrawMade, EntryNotFired
-from ..workload.base import Book, Order, Step
+from ..workload.base import SentSpecs, Step, StepContext
 from ..workload.create import Create, CreateObject
 from ..workload.init_swarm import InitSwarm
 from .open_entries import OpenEntries
@@ -66,7 +66,7 @@ class Fate:
         "started",
     )
 
-    def __init__(self, env: SimClock, entry: Entry) -> None:
+    def __init__(self, env: SimClock, entry: TimelineEntry) -> None:
         self.entry = entry
         self.answer: Any = None  # for a step: the daemon's response
         self.begun = simpy.Event(env)
@@ -76,13 +76,13 @@ class Fate:
         self.ended_at: Micros | None = None
         self.reason = ""  # the reason why the entry did not fire, or ""
         self.error = ""  # for a step: Docker's error if it was refused
-        self.hit: Hit | None = None  # for a fault that has started
+        self.hit: Injection | None = None  # for a fault that has started
         self.started = 0  # for a fault: the seq of its FaultStarted event
 
     @property
     def over(self) -> bool:
         """True if the entry has ended, did not fire, or is a fault that lasts until the end of the run."""
-        return bool(self.reason) or self.ended_at is not None or (self.begun_at is not None and not self.entry.ends)
+        return bool(self.reason) or self.ended_at is not None or (self.begun_at is not None and not self.entry.has_end)
 
 
 class Waiting(Protocol):
@@ -91,7 +91,7 @@ class Waiting(Protocol):
     nodes: dict[str, str]  # entry label -> the node named in the event that it waited for
     since: Micros  # when an entry most recently started to wait
 
-    def wait(self, entry: Entry) -> simpy.Event: ...
+    def wait(self, entry: TimelineEntry) -> simpy.Event: ...
 
     def give_up(self, bound: str) -> None: ...
 
@@ -105,7 +105,7 @@ class Timeline:
         self.env = cluster.env
         self.trace = cluster.trace
         self.seed = seed
-        self.book = Book(dict(scenario.services), scenario.stack, deploys=dict(scenario.deploys))
+        self.book = SentSpecs(dict(scenario.services), scenario.stack, deploys=dict(scenario.deploys))
         self.lives = {entry.label: Fate(self.env, entry) for entry in scenario.timeline}
         self.open = OpenEntries(scenario.timeline, self._anchored_to)
         # Entry label -> the nodes that the entry affected.
@@ -118,9 +118,9 @@ class Timeline:
         self.triggers: Waiting | None = None
         self._holds: dict[str, int] = {}
 
-    def _anchored_to(self, time_ref: Moment) -> str:
+    def _anchored_to(self, time_ref: TimeRef) -> str:
         assert time_ref.entry is not None
-        return self.scenario.moments.find(time_ref.entry).label
+        return self.scenario.anchors.find(time_ref.entry).label
 
     def start(self) -> None:
         """Start all processes. They run in the order of creation, so the first request precedes every entry."""
@@ -142,37 +142,39 @@ class Timeline:
 
     # -- creation at 0s --
     def _create(self) -> Life:
-        has_init_step = any(isinstance(entry.what, InitSwarm) for entry in self.scenario.timeline)
+        has_init_step = any(isinstance(entry.action, InitSwarm) for entry in self.scenario.timeline)
         if has_init_step and not self.cluster.founder:
             yield self.cluster.initialized
         yield from self._external()
         for step, name in self._first_steps():
-            yield from step.carry_out(self.cluster, Order("", (name,), book=self.book))
+            yield from step.execute(self.cluster, StepContext("", (name,), sent_specs=self.book))
         self.created = True
         self.created_at = self.env.now
         self._tell()
 
     def _external(self) -> Life:
         """Create the external objects that the stacks assume. If that fails, the deploy reports them as missing."""
-        for spec in taken_to_be_there(self.scenario.stack, self.scenario.deploys):
+        for spec in external_objects(self.scenario.stack, self.scenario.deploys):
             with suppress(ApiError):
-                yield from CreateObject(create=spec).ask(self.cluster, Order("", (spec.name,), book=self.book))
+                yield from CreateObject(create=spec).send(
+                    self.cluster, StepContext("", (spec.name,), sent_specs=self.book)
+                )
 
     def _first_steps(self) -> Iterator[tuple[Step, str]]:
         """Yield the commands that run at 0s, each with the name of its object."""
-        items, deferred = stack_items(self.scenario.words, self.scenario.stack), self.scenario.later
+        items, deferred = stack_items(self.scenario.data, self.scenario.stack), self.scenario.deferred_services
         for stack in self.scenario.stack.parts:
             if stack.name:
                 self.book.deploys[""] = stack.without(deferred)  # the step reads this when it runs
                 yield first_deploy(items[stack.name]), stack.name
             else:
-                yield from ((CreateObject(create=spec), spec.name) for spec in own_objects(stack))
+                yield from ((CreateObject(create=spec), spec.name) for spec in created_objects(stack))
                 yield from (
                     (Create(create=spec.name), spec.name) for spec in stack.services if spec.name not in deferred
                 )
 
     # -- running an entry --
-    def _live(self, entry: Entry) -> Life:
+    def _live(self, entry: TimelineEntry) -> Life:
         state = self.lives[entry.label]
         random_source = rng.stream(self.seed, "entry", entry.stream)
         draws: list[tuple[str, str]] = []
@@ -208,7 +210,7 @@ class Timeline:
         self._tell_draws(entry, draws)
         yield from launch(state)
 
-    def _condition(self, entry: Entry, since: Micros) -> Generator[simpy.Event, Any, str]:
+    def _condition(self, entry: TimelineEntry, since: Micros) -> Generator[simpy.Event, Any, str]:
         """Wait for the entry's `when` condition. Return "" when it holds, or the reason why it never will."""
         if since > self.env.now:
             yield self._at(since, BEGIN + entry.index)
@@ -217,7 +219,7 @@ class Timeline:
         self._tell()
         return str((yield awaited) or "")
 
-    def _anchor(self, time_ref: Moment) -> Generator[simpy.Event, Any, Micros | str]:
+    def _anchor(self, time_ref: TimeRef) -> Generator[simpy.Event, Any, Micros | str]:
         """Wait for the anchor and return its time, or return the reason why it will never happen."""
         if time_ref.anchor is None:
             return 0
@@ -229,7 +231,7 @@ class Timeline:
             assert self.steady_at is not None, "steady came without a time"
             return self.steady_at
         assert time_ref.entry is not None
-        state = self.lives[self.scenario.moments.find(time_ref.entry).label]
+        state = self.lives[self.scenario.anchors.find(time_ref.entry).label]
         event = state.ended if time_ref.at_end else state.begun
         if event.callbacks is not None:
             yield event
@@ -251,11 +253,11 @@ class Timeline:
         draws.append((key, format_duration(value)))
         return value
 
-    def _tell_draws(self, entry: Entry, draws: list[tuple[str, str]]) -> None:
+    def _tell_draws(self, entry: TimelineEntry, draws: list[tuple[str, str]]) -> None:
         for key, value in draws:
             self.trace.record(DrawMade(entry.label, key, value), self.env.now, 0)
 
-    def begin_now(self, entry: Entry) -> Fate:
+    def begin_now(self, entry: TimelineEntry) -> Fate:
         """Fire a live entry immediately, within the current SimPy event. Raise `NoMatch` if it has no target."""
         draws: list[tuple[str, str]] = []
         launch = self._aim(entry, rng.stream(self.seed, "entry", entry.stream), draws)
@@ -265,29 +267,31 @@ class Timeline:
         return state
 
     # -- resolving targets and firing --
-    def _aim(self, entry: Entry, random_source: Random, draws: list[tuple[str, str]]) -> Callable[[Fate], Life]:
+    def _aim(self, entry: TimelineEntry, random_source: Random, draws: list[tuple[str, str]]) -> Callable[[Fate], Life]:
         """Resolve the entry's targets, and return a function that starts it. Raise `NoMatch` if it cannot fire."""
-        if isinstance(entry.what, Fault):
-            injection = self._hit(entry, entry.what, random_source, draws)
-            reason = entry.what.unfit(self.cluster, injection)
+        if isinstance(entry.action, Fault):
+            injection = self._hit(entry, entry.action, random_source, draws)
+            reason = entry.action.why_not_applicable(self.cluster, injection)
             if reason:
                 raise NoMatch(reason)
             return lambda state: self._fault(state, injection)
         if entry.via is not None:
             check_joined((entry.via,), self.cluster)
-        selector = entry.aims[entry.verb]
-        kind = entry.what.aims[entry.verb]
+        selector = entry.targets[entry.verb]
+        kind = entry.action.selector_fields[entry.verb]
         if kind in ("nodes", "host"):
             names = selector.names if kind == "host" else self._nodes(selector, random_source, draws)
             self.targets[entry.label] = names
         else:
             names = (selector,)
         others = {
-            key: (other,) if entry.what.aims[key] == "service" else self._nodes(other, random_source, draws)
-            for key, other in entry.aims.items()
+            key: (other,)
+            if entry.action.selector_fields[key] == "service"
+            else self._nodes(other, random_source, draws)
+            for key, other in entry.targets.items()
             if key != entry.verb
         }
-        context = Order(entry.label, names, entry.via, self.book, others=others)
+        context = StepContext(entry.label, names, entry.via, self.book, other_targets=others)
         return lambda state: self._step(state, context)
 
     def _nodes(self, selector: Any, random_source: Random, draws: list[tuple[str, str]]) -> tuple[str, ...]:
@@ -296,54 +300,63 @@ class Timeline:
             draws.append(("target", ", ".join(names)))
         return names
 
-    def _hit(self, entry: Entry, fault: Fault, random_source: Random, draws: list[tuple[str, str]]) -> Hit:
-        injection = Hit(entry.label, self.seed, holds=self._holds)
-        if fault.aims[entry.verb] == "tasks":
-            injection.tasks, is_random = resolve_tasks(entry.aims[entry.verb], self.cluster, random_source)
+    def _hit(
+        self, entry: TimelineEntry, fault: Fault, random_source: Random, draws: list[tuple[str, str]]
+    ) -> Injection:
+        injection = Injection(entry.label, self.seed, hold_counts=self._holds)
+        if fault.selector_fields[entry.verb] == "tasks":
+            injection.tasks, is_random = resolve_tasks(entry.targets[entry.verb], self.cluster, random_source)
             if is_random:
                 draws.append(("target", ", ".join(name for _, _, name in injection.tasks)))
             self.targets[entry.label] = tuple(dict.fromkeys(node for node, _, _ in injection.tasks))
         else:
-            injection.nodes = self.targets[entry.label] = self._nodes(entry.aims[entry.verb], random_source, draws)
-        if "peers" in fault.aims:
+            injection.nodes = self.targets[entry.label] = self._nodes(entry.targets[entry.verb], random_source, draws)
+        if "peers" in fault.selector_fields:
             injection.peers = self._peers(entry, fault, injection.nodes, random_source, draws)
-        if fault.lasts is not None:
-            injection.duration = self._draw(random_source, "for", *fault.lasts, draws)
+        if fault.duration_range is not None:
+            injection.duration = self._draw(random_source, "for", *fault.duration_range, draws)
         return injection
 
     def _peers(
-        self, entry: Entry, fault: Fault, nodes: tuple[str, ...], random_source: Random, draws: list[tuple[str, str]]
+        self,
+        entry: TimelineEntry,
+        fault: Fault,
+        nodes: tuple[str, ...],
+        random_source: Random,
+        draws: list[tuple[str, str]],
     ) -> tuple[str, ...]:
-        selector = entry.aims.get("peers")
+        selector = entry.targets.get("peers")
         peers = self._nodes(selector, random_source, draws) if selector is not None else tuple(self.cluster.names)
-        peers = tuple(name for name in peers if name not in nodes or (fault.among and nodes != (name,)))
+        peers = tuple(
+            name for name in peers if name not in nodes or (fault.includes_internal_links and nodes != (name,))
+        )
         if not peers:
             raise NoMatch("no node is on the other side")
         return peers
 
-    def _fault(self, state: Fate, injection: Hit) -> Life:
-        fault = state.entry.what
+    def _fault(self, state: Fate, injection: Injection) -> Life:
+        fault = state.entry.action
         assert isinstance(fault, Fault)
         with fault.active(self.cluster, injection):
-            state.hit, state.started = injection, injection.started
+            state.hit, state.started = injection, injection.start_seq
             self._begun(state)
-            if not fault.instant:
+            if not fault.is_instant:
                 if injection.duration is None:
                     yield state.lifted
                 else:
                     yield self._at(self.env.now + injection.duration, END + state.entry.index)
         self._ended(state)
 
-    def _step(self, state: Fate, context: Order) -> Life:
-        step = state.entry.what
+    def _step(self, state: Fate, context: StepContext) -> Life:
+        step = state.entry.action
         assert isinstance(step, Step)
         self._bring(state.entry)
         self._begun(state)
-        yield from step.carry_out(self.cluster, context)
+        yield from step.execute(self.cluster, context)
         state.error, state.answer = context.error, context.answer
         self._ended(state)
 
-    def _bring(self, entry: Entry) -> None:
+    def _bring(self, entry: TimelineEntry) -> None:
         """Register the stack or service that a live entry introduces, which earlier entries must not see."""
         if entry.stack is None:
             return
@@ -352,7 +365,7 @@ class Timeline:
         else:
             (spec,) = entry.stack.services
             self.book.services[spec.name] = spec
-            self.book.note(spec, entry.stack, {})
+            self.book.record(spec, entry.stack, {})
 
     # -- state changes --
     def _begun(self, state: Fate) -> None:
@@ -409,13 +422,13 @@ class Timeline:
                 trace.record(EntryNotFired(state.entry.label, reason), at, 0)
 
     # -- deciding the end of the run --
-    def when(self, time_ref: Moment) -> Micros | None:
+    def when(self, time_ref: TimeRef) -> Micros | None:
         """Return the time that a reference stands for, or None if its anchor has not happened yet."""
         if time_ref.anchor is None:
             return time_ref.low
         if time_ref.anchor == STEADY:
             return None if self.steady_at is None else self.steady_at + time_ref.low
         assert time_ref.entry is not None
-        state = self.lives[self.scenario.moments.find(time_ref.entry).label]
+        state = self.lives[self.scenario.anchors.find(time_ref.entry).label]
         at = state.ended_at if time_ref.at_end else state.begun_at
         return None if at is None else at + time_ref.low

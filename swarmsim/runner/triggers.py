@@ -14,7 +14,7 @@ import simpy
 from ..api.values import Micros
 from ..checks import Binding, holds_now
 from ..history import History
-from ..scenario.schema import Entry, EventAwaited, Expectation
+from ..scenario.schema import EventCondition, Expectation, TimelineEntry
 from ..sim.clock import trigger
 from ..trace.recorder import Recorded, to_json_value
 from .timeline import LATE
@@ -31,7 +31,9 @@ class Triggers:
         self.env = cluster.env
         self.history = History(cluster.trace)
         self.binding = Binding(scenario, self.history)
-        self.waiting: dict[str, tuple[Entry, simpy.Event]] = {}  # entry label -> the entry and the event that wakes it
+        self.waiting: dict[
+            str, tuple[TimelineEntry, simpy.Event]
+        ] = {}  # entry label -> the entry and the event that wakes it
         self.nodes: dict[str, str] = {}
         self.since: Micros = 0
         self._counts: dict[str, int] = {}  # entry label -> the number of matching events still needed
@@ -47,19 +49,19 @@ class Triggers:
 
     def _count(self, label: str, recorded: Recorded) -> None:
         when, event = self.waiting[label][0].when, recorded.event
-        assert isinstance(when, EventAwaited), f"{label} waits for no event"
+        assert isinstance(when, EventCondition), f"{label} waits for no event"
         if type(event).__name__ != when.event or not self._counts[label]:
             return
         if all(str(to_json_value(getattr(event, key))) == value for key, value in when.fields):
             self._counts[label] -= 1
             self.nodes[label] = getattr(event, "node", "")
 
-    def wait(self, entry: Entry) -> simpy.Event:
+    def wait(self, entry: TimelineEntry) -> simpy.Event:
         """Return an event whose value is None when the condition holds, or the reason why it never will."""
         event = simpy.Event(self.env)
         self.since = self.env.now
         self.waiting[entry.label] = (entry, event)
-        if isinstance(entry.when, EventAwaited):
+        if isinstance(entry.when, EventCondition):
             self._counts[entry.label] = entry.when.count
         self._ask()
         return event
@@ -80,8 +82,8 @@ class Triggers:
                 self._counts.pop(label, None)
                 wakeup.succeed(None)
 
-    def _is_so(self, label: str, when: Expectation | EventAwaited) -> bool:
-        if isinstance(when, EventAwaited):
+    def _is_so(self, label: str, when: Expectation | EventCondition) -> bool:
+        if isinstance(when, EventCondition):
             return not self._counts[label]
         return holds_now(self.binding.condition(when), self.history)
 

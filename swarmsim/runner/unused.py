@@ -1,8 +1,8 @@
 """Finds the faults, `x-sim` values and component methods that had no effect on a run (docs/checks.md#warnings).
 
-Each fault decides whether it had an effect (`Fault.missed`). `x-sim` values describe how a service's containers behave.
-Engines record each *act* on a container, such as a pull or a stop (`Engine.performed_actions`), and an `x-sim` value
-counts as used if an act that reads it took place.
+Each fault decides whether it had an effect (`Fault.why_no_effect`). `x-sim` values describe how a service's containers
+behave. Engines record each *act* on a container, such as a pull or a stop (`Engine.performed_actions`), and an `x-sim`
+value counts as used if an act that reads it took place.
 """
 
 from __future__ import annotations
@@ -55,7 +55,7 @@ Acts = dict[str, list[tuple[str, ContainerSpec]]]
 
 def find_unused(scenario: Scenario, timeline: Timeline, calls: CallCounts) -> tuple[Unused, ...]:
     """Return all warnings. `calls` has the call counts of the components' methods at the start of the run."""
-    has_requests = any(isinstance(entry.what, Request) for entry in scenario.timeline)
+    has_requests = any(isinstance(entry.action, Request) for entry in scenario.timeline)
     acts = acts_of(timeline.cluster)
     has_traffic = has_requests or any(spec.behaviour.needs for pairs in acts.values() for _, spec in pairs)
     methods = (Unused(METHOD, name, hint) for name, hint in never_called(calls))
@@ -72,16 +72,18 @@ def acts_of(cluster: Cluster) -> Acts:
 
 def _faults(scenario: Scenario, timeline: Timeline, has_traffic: bool) -> Iterator[Unused]:
     for state in timeline.lives.values():
-        entry, fault = state.entry, state.entry.what
+        entry, fault = state.entry, state.entry.action
         if not isinstance(fault, Fault):
             continue
         if state.hit is None:
             reason = state.reason or ("" if scenario.stops_early else "the run ended before it began")
-        elif (has_traffic and fault.stops_traffic) or (state.ended_at is None and fault.lasts and scenario.stops_early):
+        elif (has_traffic and fault.stops_traffic) or (
+            state.ended_at is None and fault.duration_range and scenario.stops_early
+        ):
             # Container traffic is not simulated as packets, and a fault cut short by `stop_at` might still matter.
             reason = ""
         else:
-            reason = fault.missed(timeline.cluster, state.hit)
+            reason = fault.why_no_effect(timeline.cluster, state.hit)
         if reason:
             yield Unused(FAULT, entry.label, reason, entry.line)
 
@@ -109,7 +111,7 @@ def _values(scenario: Scenario, timeline: Timeline, acts: Acts, has_requests: bo
             if not is_read or (key == "proxy_refresh" and not has_requests):
                 unused_keys[name, key] = None
     for name, key in unused_keys:
-        yield Unused(X_SIM, f"services.{scenario.stack.short(name)}.x-sim.{key}", READ_BY[key][1])
+        yield Unused(X_SIM, f"services.{scenario.stack.short_name(name)}.x-sim.{key}", READ_BY[key][1])
 
 
 def _reads(act: str, spec: ContainerSpec, key: str, value: Any) -> bool:

@@ -43,7 +43,7 @@ def unused_settings(scenario: Scenario, cluster: Cluster) -> Iterator[Unused]:
             yield Unused(SETTING, setting.path, "the scenario is the same without it")
             continue
         for name in scenario.services:
-            rest = setting.path.removeprefix(f"services.{scenario.stack.short(name)}.")
+            rest = setting.path.removeprefix(f"services.{scenario.stack.short_name(name)}.")
             key = next((key for key in CONDITIONAL if f"{rest}.".startswith(f"{key}.")), None)
             if key is not None and not _applied(key, scenario, name, cluster):
                 yield Unused(SETTING, setting.path, CONDITIONAL[key])
@@ -73,7 +73,7 @@ def _without_effect(scenario: Scenario) -> frozenset[int]:
         return frozenset()  # loading the file again would not give this scenario
     indexes, content = set(), _content(scenario)
     for n, setting in enumerate(overrides.settings()):
-        if setting.keys[0] == "env" and setting.keys[-1] in repr(scenario.words.get("timeline")):
+        if setting.keys[0] == "env" and setting.keys[-1] in repr(scenario.data.get("timeline")):
             continue  # an entry may use the variable when it begins
         others = replace(overrides, set=overrides.set[:n] + overrides.set[n + 1 :])
         try:
@@ -89,8 +89,8 @@ def _content(scenario: Scenario) -> Any:
     stacks = [scenario.stack, *scenario.deploys.values()]
     objects = [(stack.services, stack.networks, stack.secrets, stack.configs) for stack in stacks]
     resolved_keys = ("cluster", "env", "stack", "depends_on", "seed", *COMPOSE_KEYS)
-    rest = {key: value for key, value in scenario.words.items() if key not in resolved_keys and value not in (None, [])}
-    stack = scenario.words.get("stack")
+    rest = {key: value for key, value in scenario.data.items() if key not in resolved_keys and value not in (None, [])}
+    stack = scenario.data.get("stack")
     options = {k: v for k, v in stack.items() if k not in ("file", "set")} if isinstance(stack, Mapping) else {}
     return _plain([scenario.cluster, scenario.hosts, scenario.seed, objects, rest, options])
 

@@ -17,14 +17,14 @@ from ..compose.reader import STANDARD_INPUT, read_yaml
 from ..errors import ScenarioError, describe_value
 from ..workload.deploy import Deploy
 from ..workload.update import Update
-from .problems import Problems
+from .problems import ProblemCollector
 from .schema import COMPOSE_KEYS
-from .words import listed
+from .words import format_names
 
 _NAME = re.compile(r"[A-Za-z0-9][\w.-]*")
 
 #: The kinds of objects that a stack creates besides services, in the order of creation.
-KINDS = ("network", "secret", "config")
+OBJECT_KINDS = ("network", "secret", "config")
 
 
 def stack_name(path: str) -> str:
@@ -38,56 +38,56 @@ def check_stack_name(name: Any) -> str:
     return name
 
 
-class Wanted(NamedTuple):
+class DeployEntry(NamedTuple):
     """A `deploy` entry whose stack must be loaded."""
 
-    at: int  # its index in the timeline
+    position: int  # its index in the timeline
     label: str
     step: Deploy
 
 
 def read_deploys(
-    entries: Sequence[Wanted],
+    entries: Sequence[DeployEntry],
     data: Mapping[str, Any],
     file: str,
     env: Mapping[str, str],
     main_stack: Any,
-    problems: Problems,
+    problems: ProblemCollector,
 ) -> dict[str, Any]:
     """Load the `compose.Stack` of each `deploy` entry, and return the stacks by the entries' labels."""
     deploys = {}
     for entry in entries:
-        name = _name(entry, main_stack, problems)
-        if name is not None and _there(entry, file, problems):
-            arguments = _words(entry.step, name, data, file, env, main_stack)
-            stack = _read(arguments, file, problems)
+        name = _resolve_stack_name(entry, main_stack, problems)
+        if name is not None and _check_files_exist(entry, file, problems):
+            arguments = _load_arguments(entry.step, name, data, file, env, main_stack)
+            stack = _try_load_stack(arguments, file, problems)
             if stack is not None:
                 deploys[entry.label] = stack
     return deploys
 
 
-def _name(entry: Wanted, main_stack: Any, problems: Problems) -> str | None:
+def _resolve_stack_name(entry: DeployEntry, main_stack: Any, problems: ProblemCollector) -> str | None:
     step = entry.step
     default = stack_name(step.deploy[0])
     if main_stack is not None and main_stack.name and default not in [other.name for other in main_stack.others]:
         default = main_stack.name
-    path = ("timeline", entry.at, "stack")
+    path = ("timeline", entry.position, "stack")
     name: str | None = problems.check(path, lambda: check_stack_name(default if step.stack is None else step.stack))
     return name
 
 
-def _there(entry: Wanted, file: str, problems: Problems) -> bool:
+def _check_files_exist(entry: DeployEntry, file: str, problems: ProblemCollector) -> bool:
     """Return True if all the entry's files exist, and record a problem for each missing file."""
     piped = file == STANDARD_INPUT  # then `-` is valid, although no file has that name
     files = [path for path in entry.step.deploy if not (piped and path == STANDARD_INPUT)]
     missing = [path for path in files if not (Path(file).parent / path).exists()]
     for path in missing:
         text = f"`deploy`: {path}: no such file; the path of a stack file is relative to this file"
-        problems.add(("timeline", entry.at, "deploy"), text)
+        problems.add(("timeline", entry.position, "deploy"), text)
     return not missing
 
 
-def _words(
+def _load_arguments(
     step: Deploy, name: str, data: Mapping[str, Any], file: str, env: Mapping[str, str], main_stack: Any
 ) -> dict[str, Any]:
     """Return the arguments for `load_stack`. A redeployed stack gets the scenario's Compose sections again."""
@@ -105,13 +105,13 @@ def _words(
     }
 
 
-def _read(arguments: dict[str, Any], file: str, problems: Problems) -> Any:
+def _try_load_stack(arguments: dict[str, Any], file: str, problems: ProblemCollector) -> Any:
     from ..compose import load_stack
 
     try:
-        return load_stack(**arguments, file=file, lines=problems.line, again=True)
+        return load_stack(**arguments, file=file, lines=problems.line, is_redeploy=True)
     except ScenarioError as error:
-        problems.adopt(error)
+        problems.add_from(error)
         return None
 
 
@@ -136,38 +136,38 @@ def stack_names(main_stack: Any, deploys: Mapping[str, Any]) -> list[str]:
     )
 
 
-def known_stack(name: Any, names: Sequence[str]) -> str:
+def check_known_stack(name: Any, names: Sequence[str]) -> str:
     if name in names:
         return str(name)
-    hint = f"the stacks are {listed(names)}" if names else "the file has no stack"
+    hint = f"the stacks are {format_names(names)}" if names else "the file has no stack"
     raise ValueError(f"unknown stack `{name}`; {hint}")
 
 
-_LISTS = {"network": "networks", "secret": "secrets", "config": "configs"}
+_STACK_ATTRIBUTES = {"network": "networks", "secret": "secrets", "config": "configs"}
 
 
-def _made(stack: Any, kind: str) -> list[Any]:
-    return [spec for spec in getattr(stack, _LISTS[kind]) if spec.name not in stack.external[kind]]
+def _created(stack: Any, kind: str) -> list[Any]:
+    return [spec for spec in getattr(stack, _STACK_ATTRIBUTES[kind]) if spec.name not in stack.external[kind]]
 
 
 def _external(stack: Any, kind: str) -> list[Any]:
-    return [spec for spec in getattr(stack, _LISTS[kind]) if spec.name in stack.external[kind]]
+    return [spec for spec in getattr(stack, _STACK_ATTRIBUTES[kind]) if spec.name in stack.external[kind]]
 
 
-def own_objects(main_stack: Any) -> list[Any]:
+def created_objects(main_stack: Any) -> list[Any]:
     """Return the networks, secrets and configs that the stack creates, in the order of creation."""
-    return [spec for kind in KINDS for spec in _made(main_stack, kind)]
+    return [spec for kind in OBJECT_KINDS for spec in _created(main_stack, kind)]
 
 
-def taken_to_be_there(main_stack: Any, deploys: Mapping[str, Any]) -> Iterator[Any]:
+def external_objects(main_stack: Any, deploys: Mapping[str, Any]) -> Iterator[Any]:
     """Yield the external networks, secrets and configs, which must exist before the first command.
 
     An object that is external to a later `deploy` is skipped if another stack creates it.
     """
-    for kind in KINDS:
+    for kind in OBJECT_KINDS:
         yield from _external(main_stack, kind)
-        known = {spec.name for stack in deploys.values() for spec in _made(stack, kind)}
-        known |= {spec.name for spec in getattr(main_stack, _LISTS[kind])}
+        known = {spec.name for stack in deploys.values() for spec in _created(stack, kind)}
+        known |= {spec.name for spec in getattr(main_stack, _STACK_ATTRIBUTES[kind])}
         for stack in deploys.values():
             for spec in _external(stack, kind):
                 if spec.name not in known:

@@ -22,19 +22,19 @@ from ..workload.leave import Leave
 from ..workload.request import Request
 from ..workload.update import Update
 from . import moments, selectors
-from .deploys import known_stack, stacks
-from .expectations import condition
-from .moments import Moments
-from .problems import Problems, keyed, unknown_key
+from .deploys import check_known_stack, stacks
+from .expectations import parse_condition
+from .moments import AnchorResolver
+from .problems import ProblemCollector, unknown_key, with_key_prefix
 from .repeated import KEYS as REPEATS
-from .repeated import Draft, in_turns, repeated
-from .repeated import read as read_repeat
-from .schema import Entry
-from .selectors import NODE_OF_EVENT, Known, TargetOf, flat
-from .words import GROUPS, KEYS_NOT_YET, VERBS, check_host, check_name, did_you_mean
+from .repeated import EntryDraft, expand_batches, expand_repetitions
+from .repeated import parse_repeat as read_repeat
+from .schema import TimelineEntry
+from .selectors import NODE_OF_EVENT, KnownNames, TargetOf, flatten
+from .words import FUTURE_KEYS, GROUPS, VERBS, check_host, check_name, did_you_mean
 
 
-def drafts(data: Any, problems: Problems) -> tuple[list[Draft], bool]:
+def parse_drafts(data: Any, problems: ProblemCollector) -> tuple[list[EntryDraft], bool]:
     """Return the valid entries, with repetitions expanded, and whether all entries were valid."""
     if data is None:
         return [], True
@@ -45,7 +45,7 @@ def drafts(data: Any, problems: Problems) -> tuple[list[Draft], bool]:
         return [], False
     results = [read_draft(i, item, problems) for i, item in enumerate(data) if not is_live(item)]
     valid = [d for d in results if d is not None]
-    verb_counts = Counter(d.verb for d in valid if not isinstance(d.name, moments.ByOption))
+    verb_counts = Counter(d.verb for d in valid if not isinstance(d.name, moments.OptionEntryName))
     repeated_verbs = {verb for verb, number in verb_counts.items() if number > 1}
     names: dict[str, int] = {}
     ordinals: dict[str, int] = {}
@@ -62,7 +62,7 @@ def drafts(data: Any, problems: Problems) -> tuple[list[Draft], bool]:
         if not draft.name and draft.label in names:
             text = f"an unnamed `{draft.verb}` is already called `{draft.label}`; choose another name"
             problems.add(("timeline", names[draft.label], "name"), text)
-    groups = [repeated(draft) for draft in valid]
+    groups = [expand_repetitions(draft) for draft in valid]
     for copy in (later for _, *others in groups for later in others):
         if copy.name in names:
             text = f"`{copy.name}` is also the name of a repetition (line {problems.line(('timeline', copy.index))})"
@@ -75,7 +75,7 @@ def is_live(data: Any) -> bool:
     return isinstance(data, Mapping) and data.get("live") is True
 
 
-def read_draft(index: int, data: Any, problems: Problems) -> Draft | None:
+def read_draft(index: int, data: Any, problems: ProblemCollector) -> EntryDraft | None:
     path = ("timeline", index)
     if not isinstance(data, Mapping):
         problems.add(path, f"an entry must be a mapping, not {describe_value(data)}; write - {{at: 10s, crash: w1}}")
@@ -83,33 +83,35 @@ def read_draft(index: int, data: Any, problems: Problems) -> Draft | None:
     if "live" in data:
         problems.add((*path, "live"), f"`live` must be true, not {describe_value(data['live'])}; otherwise remove it")
         return None
-    verb = _verb(data, path, problems)
+    verb = _find_verb(data, path, problems)
     if verb is None:
         return None
-    before = len(problems.found)
-    at = moments.parse("0s", times=True) if "when" in data and "at" not in data else None
-    wait = _wait(data, path, problems)
+    before = len(problems.collected)
+    at = moments.parse("0s", allow_range=True) if "when" in data and "at" not in data else None
+    wait = _parse_wait(data, path, problems)
     if "at" in data:
-        at = problems.check((*path, "at"), lambda: keyed("at", lambda: moments.parse(data["at"], times=True)))
+        at = problems.check(
+            (*path, "at"), lambda: with_key_prefix("at", lambda: moments.parse(data["at"], allow_range=True))
+        )
     elif at is None and not any(did_you_mean(str(k), ["at"]) or str(k).startswith("at:") for k in data):
         problems.add(path, f"`at` is missing in `{verb}`; write at: 10s, or at: steady + 5s")
     name = data.get("name")
     if isinstance(name, str) and name.rstrip(" 0123456789") == f"--{verb}":  # an option's entry, saved in a file
-        name = moments.ByOption(name)
-    if "name" in data and not isinstance(name, moments.ByOption):
-        problems.check((*path, "name"), lambda: keyed("name", lambda: check_name(name)))
+        name = moments.OptionEntryName(name)
+    if "name" in data and not isinstance(name, moments.OptionEntryName):
+        problems.check((*path, "name"), lambda: with_key_prefix("name", lambda: check_name(name)))
     repeat = read_repeat(data, path, problems)
     rest = {key: value for key, value in data.items() if key not in ("at", "name", "when", "wait", *REPEATS)}
-    _unknown_keys(verb, data, path, problems)
-    if len(problems.found) > before:
+    _check_unknown_keys(verb, data, path, problems)
+    if len(problems.collected) > before:
         rest = {k: v for k, v in rest.items() if k in _entry_keys(verb) or VERBS[verb] is Update}
-    action = problems.model(VERBS[verb], rest, path, f"`{verb}`")
-    if len(problems.found) > before or action is None or at is None:
+    action = problems.validate(VERBS[verb], rest, path, f"`{verb}`")
+    if len(problems.collected) > before or action is None or at is None:
         return None
-    return Draft(index, verb, 0, "", name, at, action, data.get("when"), wait, repeat)
+    return EntryDraft(index, verb, 0, "", name, at, action, data.get("when"), wait, repeat)
 
 
-def _wait(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> tuple[Micros, Micros]:
+def _parse_wait(data: Mapping[Any, Any], path: tuple[Any, ...], problems: ProblemCollector) -> tuple[Micros, Micros]:
     """Parse `wait:`, the range of the delay after the `when` condition becomes true."""
     if "wait" not in data:
         return (0, 0)
@@ -117,7 +119,7 @@ def _wait(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) ->
         text = "`wait` requires `when`; to wait after another entry, write at: crash + 1s"
         problems.add((*path, "wait"), text)
         return (0, 0)
-    delay = problems.check((*path, "wait"), partial(keyed, "wait", partial(parse_times, data["wait"])))
+    delay = problems.check((*path, "wait"), partial(with_key_prefix, "wait", partial(parse_times, data["wait"])))
     return delay or (0, 0)
 
 
@@ -126,23 +128,23 @@ def _entry_keys(verb: str) -> list[str]:
     return ["at", "when", "wait", verb, *settings, "name", *REPEATS]
 
 
-def _unknown_keys(verb: str, data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> None:
+def _check_unknown_keys(verb: str, data: Mapping[Any, Any], path: tuple[Any, ...], problems: ProblemCollector) -> None:
     """Report unknown keys. The verb's model cannot do this, because it is not given `at` and `name`."""
     known = _entry_keys(verb)
     for key in data:
-        if key in known or (VERBS[verb] is Update and key not in KEYS_NOT_YET and _compose_like(key, data[key])):
+        if key in known or (VERBS[verb] is Update and key not in FUTURE_KEYS and _may_be_compose_key(key, data[key])):
             continue
         text = unknown_key(key, data, known, f"`{verb}`")
         if text:
             problems.add((*path, key), text)
 
 
-def _compose_like(key: Any, value: Any) -> bool:
+def _may_be_compose_key(key: Any, value: Any) -> bool:
     """Return True if the key could be a Compose key of an `update`, and is not a YAML typo such as `for:5s`."""
     return isinstance(key, str) and ":" not in key and value is not None
 
 
-def _verb(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> str | None:
+def _find_verb(data: Mapping[Any, Any], path: tuple[Any, ...], problems: ProblemCollector) -> str | None:
     verbs = [key for key in data if key in VERBS]
     if "update" in verbs:  # no verb takes a mapping, so `deploy: {…}` is the Compose key
         verbs = [verb for verb in verbs if not isinstance(data[verb], Mapping)]
@@ -155,7 +157,7 @@ def _verb(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) ->
     for key in data:
         prefix = str(key).split(":")[0]
         if prefix != key and (prefix in VERBS or prefix == "at"):
-            text = f"unknown key `{key}` in {_glued_where(data, prefix)}; a space is missing after the colon"
+            text = f"unknown key `{key}` in {_describe_owner(data, prefix)}; a space is missing after the colon"
             problems.add((*path, key), text)
             return None
     known = ("at", "when", "wait", "name", "for", "via")
@@ -174,55 +176,55 @@ def _verb(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) ->
     return None
 
 
-def _glued_where(data: Mapping[Any, Any], prefix: str) -> str:
+def _describe_owner(data: Mapping[Any, Any], prefix: str) -> str:
     return f"`{prefix}`" if prefix in VERBS else "an entry"
 
 
-def entries(
-    parsed: list[Draft],
-    known: Known,
+def resolve_entries(
+    parsed: list[EntryDraft],
+    known: KnownNames,
     duration: Micros | None,
-    problems: Problems,
+    problems: ProblemCollector,
     stack: Any,
     can_resolve: bool,
     deploys: Mapping[str, Any],
-) -> list[Entry]:
+) -> list[TimelineEntry]:
     """Resolve the selectors of the drafts. An entry with an invalid selector is kept, because anchors may name it.
 
     The selectors are skipped unless `can_resolve`, which says that the cluster and the stack are valid.
     """
-    _newcomers(parsed, known, problems)
-    parsed = in_turns(parsed, known, problems)
-    known.entries = Moments(parsed, duration)
+    _register_joining_hosts(parsed, known, problems)
+    parsed = expand_batches(parsed, known, problems)
+    known.entries = AnchorResolver(parsed, duration)
     timeline = []
     for draft in parsed:
         path = ("timeline", draft.index)
         targets: dict[str, Any] = {}
         via = None
         if can_resolve:
-            for key, kind in draft.what.aims.items():
-                value = getattr(draft.what, key)
-                if isinstance(draft.what, Deploy):
+            for key, kind in draft.action.selector_fields.items():
+                value = getattr(draft.action, key)
+                if isinstance(draft.action, Deploy):
                     targets[key] = deploys[draft.label].name if draft.label in deploys else ""
                 elif value is not None or key == draft.verb:
-                    targets[key] = problems.check((*path, key), _reader(kind, key, value, known))
-            if getattr(draft.what, "via", None) is not None:
-                parse_via = partial(selectors.manager, draft.what.via, known, draft.what.refused is not None)
-                via = problems.check((*path, "via"), partial(keyed, "via", parse_via))
+                    targets[key] = problems.check((*path, key), _target_parser(kind, key, value, known))
+            if getattr(draft.action, "via", None) is not None:
+                parse_via = partial(selectors.parse_manager, draft.action.via, known, draft.action.refused is not None)
+                via = problems.check((*path, "via"), partial(with_key_prefix, "via", parse_via))
             awaits_event = isinstance(draft.when, Mapping) and "event" in draft.when
             for key, selector in targets.items() if not awaits_event else ():
-                if TargetOf(NODE_OF_EVENT) in flat(selector):
+                if TargetOf(NODE_OF_EVENT) in flatten(selector):
                     text = f"`{NODE_OF_EVENT}` needs an event; add when: {{event: TaskPlaced}} to this entry"
                     problems.add((*path, key), text)
-            if isinstance(draft.what, Request) and targets.get("request"):
+            if isinstance(draft.action, Request) and targets.get("request"):
                 specs = [spec for loaded in stacks(stack, deploys) for spec in loaded.services]
-                reason = draft.what.unfit(specs, targets["request"], targets.get("from_"))
+                reason = draft.action.why_not_applicable(specs, targets["request"], targets.get("from_"))
                 if reason:
                     problems.add((*path, "request"), f"`request`: {reason}")
-            if isinstance(draft.what, Update) and targets.get("update"):
-                _check_patch(draft.what, targets["update"], stacks(stack, deploys), path, problems)
+            if isinstance(draft.action, Update) and targets.get("update"):
+                _check_patch(draft.action, targets["update"], stacks(stack, deploys), path, problems)
         timeline.append(
-            Entry(
+            TimelineEntry(
                 draft.index,
                 problems.line(path),
                 draft.verb,
@@ -230,79 +232,81 @@ def entries(
                 draft.label,
                 draft.name,
                 draft.at,
-                draft.what,
+                draft.action,
                 targets,
                 via,
-                condition(draft.when, known, (*path, "when"), problems)
+                parse_condition(draft.when, known, (*path, "when"), problems)
                 if can_resolve and draft.when is not None
                 else None,
                 draft.wait,
                 repeats=draft.repeats,
             )
         )
-    _created_once(timeline, stack, problems)
+    _check_created_once(timeline, stack, problems)
     return timeline
 
 
-def _newcomers(parsed: list[Draft], known: Known, problems: Problems) -> None:
+def _register_joining_hosts(parsed: list[EntryDraft], known: KnownNames, problems: ProblemCollector) -> None:
     """Add the hosts of `join` entries to the known names, and reject names that are already taken."""
     for draft in parsed:
-        if not isinstance(draft.what, Join):
+        if not isinstance(draft.action, Join):
             continue
         path = ("timeline", draft.index, "join")
-        if _several(draft.what.join):
+        if _is_multiple_hosts(draft.action.join):
             continue  # existing hosts
-        name = problems.check(path, partial(keyed, "join", partial(check_host, draft.what.join)))
+        name = problems.check(path, partial(with_key_prefix, "join", partial(check_host, draft.action.join)))
         if name is None:
             continue
-        if name in known.names and (known.bare or any(_may_forget(d.what) for d in parsed)):
+        if name in known.names and (known.bare or any(_may_leave_swarm(d.action) for d in parsed)):
             continue  # the host may be outside the swarm by then, which only the run can show
         if name in known.names:
             text = f"`join`: the cluster already has a node `{name}`; choose another name for the new node"
             problems.add(path, text)
-        elif draft.what.role == "manager":
+        elif draft.action.role == "manager":
             known.managers = [*known.managers, name]
         else:
             known.workers = [*known.workers, name]
 
 
-def _several(data: Any) -> bool:
+def _is_multiple_hosts(data: Any) -> bool:
     """Return True for a list, a range or a group, and False for the name of a single host."""
     return not isinstance(data, str) or ".." in data or data in GROUPS
 
 
-def _joining(data: Any, known: Known) -> selectors.Names:
+def _parse_join_target(data: Any, known: KnownNames) -> selectors.NodeNames:
     """Parse the target of a `join`: a single host, which may be new, or several existing hosts."""
-    if not _several(data):
-        return selectors.Names((str(data),))
-    return selectors.Names(tuple(selectors.candidates(selectors.nodes(data, known))))
+    if not _is_multiple_hosts(data):
+        return selectors.NodeNames((str(data),))
+    return selectors.NodeNames(tuple(selectors.candidates(selectors.parse_nodes(data, known))))
 
 
-def _may_forget(action: Any) -> bool:
+def _may_leave_swarm(action: Any) -> bool:
     """Return True if a host may be outside any swarm after this fault or step."""
     if isinstance(action, Join):
         return action.refused is not None
     return isinstance(action, Leave) or (isinstance(action, Wipe) and action.what == "swarm")
 
 
-def _reader(kind: str, key: str, value: Any, known: Known) -> Callable[[], Any]:
+def _target_parser(kind: str, key: str, value: Any, known: KnownNames) -> Callable[[], Any]:
     def read() -> Any:
         if kind == "service":
             return known.service(value)
         if kind == "stack":
-            return known_stack(value, known.stacks)
+            return check_known_stack(value, known.stacks)
         if kind in ("cluster", "network", "volume"):
             return str(value)
         if kind == "image":
             return known.image(value)
         if kind == "host":
-            return _joining(value, known)
-        return selectors.nodes(value, known) if kind == "nodes" else selectors.tasks(value, known)
+            return _parse_join_target(value, known)
+        return selectors.parse_nodes(value, known) if kind == "nodes" else selectors.parse_tasks(value, known)
 
-    return lambda: keyed(key.rstrip("_"), read)
+    return lambda: with_key_prefix(key.rstrip("_"), read)
 
 
-def _check_patch(update: Update, service: str, stacks: list[Any], path: tuple[Any, ...], problems: Problems) -> None:
+def _check_patch(
+    update: Update, service: str, stacks: list[Any], path: tuple[Any, ...], problems: ProblemCollector
+) -> None:
     """Validate the Compose keys of an `update` at load time, so that mistakes are reported before the run.
 
     The keys must be valid for at least one of the stacks that define the service.
@@ -328,10 +332,10 @@ def _check_patch(update: Update, service: str, stacks: list[Any], path: tuple[An
         problems.add(path, text)
 
 
-def _created_once(timeline: list[Entry], stack: Any, problems: Problems) -> None:
-    seen: dict[str, Entry] = {}
+def _check_created_once(timeline: list[TimelineEntry], stack: Any, problems: ProblemCollector) -> None:
+    seen: dict[str, TimelineEntry] = {}
     for entry in timeline:
-        service = entry.aims.get("create")
+        service = entry.targets.get("create")
         if service is None:
             continue
         path = ("timeline", entry.index, "create")
@@ -351,19 +355,19 @@ def _created_once(timeline: list[Entry], stack: Any, problems: Problems) -> None
         seen[service] = entry
 
 
-def check_anchors(timeline: list[Entry], resolver: Moments, problems: Problems) -> None:
+def check_anchors(timeline: list[TimelineEntry], resolver: AnchorResolver, problems: ProblemCollector) -> None:
     """Report start times that are circular, refer to unknown entries, or come after the end of the run."""
     reported_cycles: set[frozenset[str]] = set()
     for entry in timeline:
         path = ("timeline", entry.index, "at")
-        cycle = resolver.circle(entry)
+        cycle = resolver.cycle_message(entry)
         if cycle:
             members = frozenset(re.findall(r"[\w-]+(?: \d+)?(?= waits)", cycle))
             if members not in reported_cycles:
                 problems.add(path, f"`at`: {cycle}")
             reported_cycles.add(members)
             continue
-        problems.check(path, partial(keyed, "at", partial(resolver.check, entry.at)))
-        for part in (part for selector in entry.aims.values() for part in selectors.flat(selector)):
+        problems.check(path, partial(with_key_prefix, "at", partial(resolver.check, entry.at)))
+        for part in (part for selector in entry.targets.values() for part in selectors.flatten(selector)):
             if isinstance(part, selectors.TargetOf) and part.entry == entry.label:
                 problems.add(path, f"`{part.entry}.target` is used by `{part.entry}` itself; refer to another entry")

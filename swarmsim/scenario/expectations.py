@@ -17,48 +17,52 @@ from ..errors import describe_value, quoted_number_error
 from ..faults.base import format_times
 from ..trace.events import EVENTS
 from . import selectors
-from .moments import Moments
-from .problems import Problems, keyed
-from .schema import SUBJECTS, AllServices, EventAwaited, Expectation, When, format_counts
-from .selectors import Known
-from .words import KEYS_NOT_YET, did_you_mean, listed
+from .moments import AnchorResolver
+from .problems import ProblemCollector, with_key_prefix
+from .schema import SUBJECTS, AllServices, EventCondition, Expectation, TimingKeys, format_counts
+from .selectors import KnownNames
+from .words import FUTURE_KEYS, did_you_mean, format_names
 
-_RESTORED = "to check that the replicas are restored, write restored_within: 30s"
-_DEADLINES = "write reached_within: 30s, after: crash; if it must then last, write within: 30s instead"
+_RESTORED_HINT = "to check that the replicas are restored, write restored_within: 30s"
+_DEADLINE_HINT = "write reached_within: 30s, after: crash; if it must then last, write within: 30s instead"
 #: Keys that people try, and what to write instead.
 _MISTAKEN_KEYS = {
-    "replicas": f"write `running` to count containers; {_RESTORED}",
+    "replicas": f"write `running` to count containers; {_RESTORED_HINT}",
     "always": "write `from` and `until`; from: steady alone means from then to the end of the run",
     "never": "write `from` and `until` with the values that are allowed, such as running: 1.., from: steady",
     "for": "write `from` and `until`, such as from: crash, until: crash + 30s",
-    "eventually": f"{_DEADLINES}; {_RESTORED}",
-    "sometime": _DEADLINES,
-    **dict.fromkeys(("restored", "recovered", "recovered_within", "recovers_within", "recovery"), _RESTORED),
+    "eventually": f"{_DEADLINE_HINT}; {_RESTORED_HINT}",
+    "sometime": _DEADLINE_HINT,
+    **dict.fromkeys(("restored", "recovered", "recovered_within", "recovers_within", "recovery"), _RESTORED_HINT),
 }
 
 
-def condition(data: Any, known: Known, path: tuple[Any, ...], problems: Problems) -> Expectation | EventAwaited | None:
+def parse_condition(
+    data: Any, known: KnownNames, path: tuple[Any, ...], problems: ProblemCollector
+) -> Expectation | EventCondition | None:
     """Parse an entry's `when:`, which is either an event or an expectation without timing keys."""
     if not isinstance(data, Mapping):
         text = f"`when` must be a mapping, not {describe_value(data)}; write when: {{service: web, running: 3}}"
         problems.add(path, text)
         return None
     if "event" in data:
-        return _event(data, path, problems)
+        return _parse_event_condition(data, path, problems)
     timed = [key for key in ("within", "reached_within", "after", "from", "until") if key in data]
     if timed:
         problems.add(
             (*path, timed[0]), f"`{timed[0]}` is not allowed in `when`; add wait: 1s to the entry, or write at: crash"
         )
         return None
-    expectation = _expectation(0, data, known, problems, False, path)
+    expectation = _parse_expectation(0, data, known, problems, False, path)
     if expectation is not None and not isinstance(expectation.kind, Level):
         problems.add(path, f"`{expectation.text}` is not a state, so `when` cannot wait for it")
         return None
     return expectation
 
 
-def _event(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> EventAwaited | None:
+def _parse_event_condition(
+    data: Mapping[Any, Any], path: tuple[Any, ...], problems: ProblemCollector
+) -> EventCondition | None:
     kinds: dict[Any, Any] = {kind.__name__: kind for kind in EVENTS}
     name, count = data["event"], data.get("count", 1)
     if name not in kinds:
@@ -72,12 +76,14 @@ def _event(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -
     fields = {key: value for key, value in data.items() if key not in ("event", "count")}
     for key in fields:
         if key not in kinds[name]._fields:
-            field_names = listed(kinds[name]._fields)
+            field_names = format_names(kinds[name]._fields)
             problems.add((*path, key), f"`{name}` has no field `{key}`; its fields are {field_names}")
-    return EventAwaited(name, tuple((str(key), str(value)) for key, value in fields.items()), count)
+    return EventCondition(name, tuple((str(key), str(value)) for key, value in fields.items()), count)
 
 
-def expectations(data: Any, known: Known | None, problems: Problems, anchors: bool) -> list[Expectation]:
+def parse_expectations(
+    data: Any, known: KnownNames | None, problems: ProblemCollector, check_anchors: bool
+) -> list[Expectation]:
     """Parse `expect`. Names are resolved only if `known` is given, and anchors only if `check_anchors` is set."""
     if data is None:
         return []
@@ -85,15 +91,15 @@ def expectations(data: Any, known: Known | None, problems: Problems, anchors: bo
         text = f"`expect` must be a list, not {describe_value(data)}; write - {{service: web, running: 3}}"
         problems.add(("expect",), text)
         return []
-    parsed = [_expectation(i, item, known, problems, anchors) for i, item in enumerate(data)]
+    parsed = [_parse_expectation(i, item, known, problems, check_anchors) for i, item in enumerate(data)]
     return [e for e in parsed if e is not None]
 
 
-def _expectation(
+def _parse_expectation(
     index: int,
     data: Any,
-    known: Known | None,
-    problems: Problems,
+    known: KnownNames | None,
+    problems: ProblemCollector,
     check_anchors: bool,
     path: tuple[Any, ...] | None = None,
 ) -> Expectation | None:
@@ -105,24 +111,24 @@ def _expectation(
     if _has_mistaken_key(data, path, problems):
         return None
     covers_all = "restored_within" in data and not any(did_you_mean(str(key), SUBJECTS) for key in data)
-    subject = "service" if covers_all else _subject(data, path, problems)
+    subject = "service" if covers_all else _find_subject(data, path, problems)
     if subject is None:
         return None
-    before = len(problems.found)
+    before = len(problems.collected)
     if "restored_within" in data and not _accepts_restored_within(data, subject, path, problems):
         return None
     kind, where = (AllServices, "`restored_within`") if covers_all else (SUBJECTS[subject], f"`{subject}`")
-    model = problems.model(kind, dict(data), path, where)
+    model = problems.validate(kind, dict(data), path, where)
     if model is None:
         return None
-    aspect = _aspect(model, subject, path, problems)
-    _check_when(model, subject, aspect, path, problems)
+    aspect = _find_aspect(model, subject, path, problems)
+    _check_timing(model, subject, aspect, path, problems)
     target = _expected_target(model, subject, known, path, problems) if known and not covers_all else None
     if known and check_anchors:
-        _check_moments(model, known.entries, path, problems)
-    if len(problems.found) > before:
+        _check_time_refs(model, known.entries, path, problems)
+    if len(problems.collected) > before:
         return None
-    _check_span(model, path, problems)
+    _check_period(model, path, problems)
     value = getattr(model, aspect or subject)
     after = getattr(model, "after", None)
     reached_within = getattr(model, "reached_within", None)
@@ -130,14 +136,14 @@ def _expectation(
     return Expectation(
         index=index,
         line=problems.line(path),
-        text=_said(model, subject, aspect),
+        text=_format_expectation(model, subject, aspect),
         subject=subject,
         target=target,
         aspect=aspect,
         counts=value if isinstance(value, tuple) and subject != "leader" else None,
         state=getattr(model, "state", None) or (model.update if aspect == "update" else ""),
         error=getattr(model, "error", None) or "",
-        within=_span(getattr(model, "within", None) or reached_within),
+        within=_within_range(getattr(model, "within", None) or reached_within),
         after=after,
         from_=getattr(model, "from_", None),
         until=getattr(model, "until", None),
@@ -151,15 +157,17 @@ def _expectation(
     )
 
 
-def _has_mistaken_key(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> bool:
+def _has_mistaken_key(data: Mapping[Any, Any], path: tuple[Any, ...], problems: ProblemCollector) -> bool:
     mistaken = [key for key in data if key in _MISTAKEN_KEYS]
     for key in mistaken:
-        message = f"`{key}` is reserved but not supported yet" if key in KEYS_NOT_YET else f"unknown key `{key}`"
+        message = f"`{key}` is reserved but not supported yet" if key in FUTURE_KEYS else f"unknown key `{key}`"
         problems.add((*path, key), f"{message}; {_MISTAKEN_KEYS[key]}")
     return bool(mistaken)
 
 
-def _accepts_restored_within(data: Mapping[Any, Any], subject: str, path: tuple[Any, ...], problems: Problems) -> bool:
+def _accepts_restored_within(
+    data: Mapping[Any, Any], subject: str, path: tuple[Any, ...], problems: ProblemCollector
+) -> bool:
     timed = [key for key in ("within", "reached_within", "after") if key in data]
     if "restored_within" not in PROPERTIES.get(subject, {}) or data.get("leader", "any") != "any":
         text = "`restored_within` applies to a service, to all services if there is no subject, or to leader: any"
@@ -174,7 +182,7 @@ def _accepts_restored_within(data: Mapping[Any, Any], subject: str, path: tuple[
     return False
 
 
-def _subject(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems) -> str | None:
+def _find_subject(data: Mapping[Any, Any], path: tuple[Any, ...], problems: ProblemCollector) -> str | None:
     subjects = [key for key in data if key in SUBJECTS]
     if len(subjects) == 1:
         return str(subjects[0])
@@ -184,7 +192,7 @@ def _subject(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems)
         problems.add((*path, subjects[1]), text)
         return None
     for key in data:
-        if key in KEYS_NOT_YET:
+        if key in FUTURE_KEYS:
             problems.add(
                 (*path, key), f"`{key}` is reserved but not supported yet; see docs/scenarios.md#reserved-words"
             )
@@ -195,14 +203,14 @@ def _subject(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Problems)
             return None
     for key in data:
         close = did_you_mean(str(key), [*SUBJECTS, "restored_within"])
-        if close and key not in ("restored_within", *When.model_fields):
+        if close and key not in ("restored_within", *TimingKeys.model_fields):
             problems.add((*path, key), f"unknown subject `{key}`; did you mean `{close}`?")
             return None
     problems.add(path, f"an expectation needs a subject; write one of {', '.join(SUBJECTS)}")
     return None
 
 
-def _aspect(model: Any, subject: str, path: tuple[Any, ...], problems: Problems) -> str:
+def _find_aspect(model: Any, subject: str, path: tuple[Any, ...], problems: ProblemCollector) -> str:
     properties = PROPERTIES.get(subject, {"": None})
     present = [key for key in properties if getattr(model, key, None) is not None]
     state = getattr(model, "state", None)
@@ -226,8 +234,10 @@ def _aspect(model: Any, subject: str, path: tuple[Any, ...], problems: Problems)
     return present[0] if present else ""
 
 
-def _check_when(model: Any, subject: str, aspect: str, path: tuple[Any, ...], problems: Problems) -> None:
-    present = {key for key in When.model_fields if key != "nothing_happens" and getattr(model, key, None) is not None}
+def _check_timing(model: Any, subject: str, aspect: str, path: tuple[Any, ...], problems: ProblemCollector) -> None:
+    present = {
+        key for key in TimingKeys.model_fields if key != "nothing_happens" and getattr(model, key, None) is not None
+    }
     within = "reached_within" if "reached_within" in present else "within"
     kind = PROPERTIES.get(subject, {}).get(aspect)
     if present >= {"within", "reached_within"}:
@@ -245,7 +255,7 @@ def _check_when(model: Any, subject: str, aspect: str, path: tuple[Any, ...], pr
         )
     elif within in present and "after" not in present:
         text = f"`{within}` needs `after`; write after: 0s, or after: crash"
-        problems.add((*path, within), f"{text}; {_RESTORED}" if aspect in ("running", "serving") else text)
+        problems.add((*path, within), f"{text}; {_RESTORED_HINT}" if aspect in ("running", "serving") else text)
     elif "after" in present and within not in present:
         problems.add((*path, "after"), "`after` needs `within`; write within: 30s")
     elif within in present and kind is not None and kind.is_counter:
@@ -253,7 +263,7 @@ def _check_when(model: Any, subject: str, aspect: str, path: tuple[Any, ...], pr
         problems.add((*path, within), text)
 
 
-def _span(within: tuple[int, int] | None) -> tuple[int, int] | None:
+def _within_range(within: tuple[int, int] | None) -> tuple[int, int] | None:
     """Return the earliest and latest allowed time: `within: T` means 0 to T, and `within: A..B` means A to B."""
     if within is None:
         return None
@@ -261,14 +271,14 @@ def _span(within: tuple[int, int] | None) -> tuple[int, int] | None:
     return (0 if low == high else low, high)
 
 
-def _check_moments(model: Any, resolver: Moments, path: tuple[Any, ...], problems: Problems) -> None:
+def _check_time_refs(model: Any, resolver: AnchorResolver, path: tuple[Any, ...], problems: ProblemCollector) -> None:
     for key in ("after", "from", "until"):
         time_ref = getattr(model, "from_" if key == "from" else key, None)
         if time_ref is not None:
-            problems.check((*path, key), partial(keyed, key, partial(resolver.check, time_ref)))
+            problems.check((*path, key), partial(with_key_prefix, key, partial(resolver.check, time_ref)))
 
 
-def _check_span(model: Any, path: tuple[Any, ...], problems: Problems) -> None:
+def _check_period(model: Any, path: tuple[Any, ...], problems: ProblemCollector) -> None:
     """Check that `from` is earlier than `until`. This is known only if both have the same anchor."""
     start, stop = getattr(model, "from_", None), getattr(model, "until", None)
     if start is None or stop is None or start.anchor != stop.anchor:
@@ -277,19 +287,23 @@ def _check_span(model: Any, path: tuple[Any, ...], problems: Problems) -> None:
         problems.add(path, f"`from: {start}` must be earlier than `until: {stop}`")
 
 
-def _expected_target(model: Any, subject: str, known: Known, path: tuple[Any, ...], problems: Problems) -> Any:
+def _expected_target(
+    model: Any, subject: str, known: KnownNames, path: tuple[Any, ...], problems: ProblemCollector
+) -> Any:
     if subject == "service":
-        return problems.check((*path, "service"), lambda: keyed("service", lambda: known.service(model.service)))
+        return problems.check(
+            (*path, "service"), lambda: with_key_prefix("service", lambda: known.service(model.service))
+        )
     if subject == "node":
-        read = lambda: keyed("node", lambda: selectors.expected_nodes(model.node, known))  # noqa: E731
+        read = lambda: with_key_prefix("node", lambda: selectors.parse_expected_nodes(model.node, known))  # noqa: E731
         return problems.check((*path, "node"), read)
     if subject == "leader":
         if model.leader in ("any", "none"):
             return model.leader
-        read = lambda: keyed("leader", lambda: selectors.expected_nodes(model.leader, known))  # noqa: E731
+        read = lambda: with_key_prefix("leader", lambda: selectors.parse_expected_nodes(model.leader, known))  # noqa: E731
         return problems.check((*path, "leader"), read)
     if subject == "violates":
-        problems.check((*path, "violates"), lambda: _known_check(model.violates))
+        problems.check((*path, "violates"), lambda: _require_known_check(model.violates))
     return None
 
 
@@ -298,26 +312,26 @@ def check_names() -> list[str]:
     return [check.name for check in CHECKS]
 
 
-def _known_check(name: Any) -> None:
+def _require_known_check(name: Any) -> None:
     names = check_names()
     if name not in names:
         close = did_you_mean(str(name), names)
         raise ValueError(
             f"`violates`: unknown check `{name}`; "
-            + (f"did you mean `{close}`?" if close else f"the checks are {listed(names)}")
+            + (f"did you mean `{close}`?" if close else f"the checks are {format_names(names)}")
         )
 
 
-def _said(model: Any, subject: str, aspect: str) -> str:
+def _format_expectation(model: Any, subject: str, aspect: str) -> str:
     """Format the expectation for reports, such as `web running 12 within 25s after crash`."""
-    parts = [subject if subject not in ("service", "node") else _target_said(getattr(model, subject, "all services"))]
+    parts = [subject if subject not in ("service", "node") else _format_target(getattr(model, subject, "all services"))]
     if subject in ("leader", "leader_changes", "convergence", "violates"):
         value = getattr(model, subject)
         if subject == "leader_changes":
             value = format_counts(value)
         elif isinstance(value, int):
             value = format_times((value, value))
-        parts.append(_target_said(value))
+        parts.append(_format_target(value))
     if aspect in ("state", "update"):
         parts += [aspect, getattr(model, aspect)] if aspect == "update" else [model.state]
     elif aspect == "restored_within":
@@ -339,5 +353,5 @@ def _said(model: Any, subject: str, aspect: str) -> str:
     return " ".join(parts)
 
 
-def _target_said(value: Any) -> str:
+def _format_target(value: Any) -> str:
     return f"[{', '.join(map(str, value))}]" if isinstance(value, list | tuple) else str(value)

@@ -23,30 +23,30 @@ from ..api.values import Micros, format_duration
 from ..errors import SwarmsimError
 from ..sim.registry import repository
 from .loader import Scenario
-from .placeable import unmet
-from .words import did_you_mean, listed
+from .placeable import unmet_constraint_warnings
+from .words import did_you_mean, format_names
 
 #: The default start time of a failure, and the duration of a temporary failure in scenario and in report syntax.
-AT, FOR, FOR_SAID = "steady + 5s", "30s", "30 s"
+DEFAULT_START, DURATION, DURATION_TEXT = "steady + 5s", "30s", "30 s"
 #: How long the containers of `late-crash` run before they exit, in seconds.
-LATE_CRASH = 60
+LATE_CRASH_SECONDS = 60
 #: In a large cluster, this many nodes are crashed one at a time, in addition to the essential nodes of `_rank_nodes`.
-MAX_TRIED = 20
+MAX_SAMPLED_NODES = 20
 #: The same limit for the kinds that only matter on a node with tasks.
-MAX_BUSY = 3
+MAX_BUSY_NODES = 3
 #: Matches node labels that describe a location. Labels over which a service is spread count as locations too.
-PLACES = re.compile(
+LOCATION_LABEL = re.compile(
     r"(?:^|[._-])(zone|az|region|dc|datacenter|data-center|site|room|rack|row)s?(?:$|[._-])", re.IGNORECASE
 )
 
-Words = dict[str, Any]
+EntryData = dict[str, Any]
 
 
 #: For each service, the nodes on which its tasks run before the failure.
 Placement = Mapping[str, Sequence[str]]
 
 
-class Group(StrEnum):
+class FailureGroup(StrEnum):
     """A category of failure kinds. The summary of `survive` has a column for each."""
 
     NODE = "node failure"
@@ -56,49 +56,51 @@ class Group(StrEnum):
     OTHER = "other"
 
 
-class Failure(NamedTuple):
+class FailureCase(NamedTuple):
     """A concrete failure: its name for `--failure`, its description, and the timeline entries that cause it."""
 
     name: str
-    said: str
-    entries: tuple[Words, ...]
+    description: str
+    entries: tuple[EntryData, ...]
 
 
-class Kind(NamedTuple):
+class FailureKind(NamedTuple):
     """A kind of failure, with the function that generates its cases."""
 
     #: The start of its cases' names, such as `gone` in `gone:w1`.
-    word: str
-    said: str
-    make: Callable[[Scenario], Iterator[Failure]]
-    group: Group = Group.OTHER
+    prefix: str
+    description: str
+    generate: Callable[[Scenario], Iterator[FailureCase]]
+    group: FailureGroup = FailureGroup.OTHER
     #: By default, these cases can make `survive` exit with 1.
-    decides: bool = True
+    affects_exit_code: bool = True
 
 
-def kind_of(name: str) -> Kind:
+def kind_of(name: str) -> FailureKind:
     """Return the kind of the named case. A case that the caller defined gets a new kind."""
     prefix = name.partition(":")[0]
-    return next((kind for kind in KINDS if kind.word == prefix), Kind(prefix, prefix, lambda scenario: iter(())))
+    return next(
+        (kind for kind in KINDS if kind.prefix == prefix), FailureKind(prefix, prefix, lambda scenario: iter(()))
+    )
 
 
-def start(scenario: Scenario) -> str:
+def start_time(scenario: Scenario) -> str:
     """Return when failures start: 5 s after all tasks run, plus the time until the slowest service listens."""
-    slowest = max((_after_steady(spec.task.container) for spec in scenario.services.values()), default=0)
+    slowest = max((_startup_after_steady(spec.task.container) for spec in scenario.services.values()), default=0)
     if down_at_start(scenario):  # wait until the swarm has marked these nodes DOWN
         slowest += 4 * scenario.cluster.swarm.dispatcher_heartbeat
-    return f"steady + {format_duration(5_000_000 + slowest)}" if slowest else AT
+    return f"steady + {format_duration(5_000_000 + slowest)}" if slowest else DEFAULT_START
 
 
-def is_starting_state(entry: Words) -> bool:
+def is_starting_state(entry: EntryData) -> bool:
     """Return True if the entry only sets up the swarm: it crashes a node or creates a service at 0s."""
     return entry.get("at") == "0s" and ("crash" in entry or "create" in entry) and not {"for", "when"} & set(entry)
 
 
 def check_starting_state(scenario: Scenario) -> None:
     """Raise unless the scenario only describes a cluster and its services, like those from `swarmsim import`."""
-    keys: list[str] = [key for key in ("expect", "duration", "stop_at") if key in scenario.words]
-    if not all(is_starting_state(entry) or "request" in entry for entry in scenario.words.get("timeline") or ()):
+    keys: list[str] = [key for key in ("expect", "duration", "stop_at") if key in scenario.data]
+    if not all(is_starting_state(entry) or "request" in entry for entry in scenario.data.get("timeline") or ()):
         keys.append("timeline")
     if keys or not scenario.services:
         reason = f"its own `{keys[0]}`" if keys else "no services"
@@ -110,12 +112,12 @@ def check_starting_state(scenario: Scenario) -> None:
 
 def down_at_start(scenario: Scenario) -> set[str]:
     """Return the nodes that the scenario crashes by name at 0s."""
-    entries = [entry for entry in scenario.words.get("timeline") or () if is_starting_state(entry) and "crash" in entry]
+    entries = [entry for entry in scenario.data.get("timeline") or () if is_starting_state(entry) and "crash" in entry]
     targets = [entry["crash"] if isinstance(entry["crash"], list) else [entry["crash"]] for entry in entries]
     return {name for names in targets for name in names if name in scenario.nodes}
 
 
-def _after_steady(container: ContainerSpec) -> Micros:
+def _startup_after_steady(container: ContainerSpec) -> Micros:
     """Return how long after `steady` the container may still be starting.
 
     `steady` waits for health checks, but not for a program to listen, and not for containers that have a `run` time.
@@ -131,19 +133,21 @@ def _after_steady(container: ContainerSpec) -> Micros:
 # ---- nodes -----------------------------------------------------------------------------------------------
 
 
-def _off(scenario: Scenario) -> Iterator[Failure]:
-    at = start(scenario)
+def _off(scenario: Scenario) -> Iterator[FailureCase]:
+    at = start_time(scenario)
     for node in scenario.nodes:
-        yield Failure(f"off:{node}", f"{node} off for {FOR_SAID}", ({"at": at, "crash": node, "for": FOR},))
+        yield FailureCase(
+            f"off:{node}", f"{node} off for {DURATION_TEXT}", ({"at": at, "crash": node, "for": DURATION},)
+        )
 
 
-def _gone(scenario: Scenario) -> Iterator[Failure]:
-    at = start(scenario)
+def _gone(scenario: Scenario) -> Iterator[FailureCase]:
+    at = start_time(scenario)
     for node in scenario.nodes:
-        yield Failure(f"gone:{node}", f"{node} lost permanently", ({"at": at, "crash": node},))
+        yield FailureCase(f"gone:{node}", f"{node} lost permanently", ({"at": at, "crash": node},))
 
 
-def _zone(scenario: Scenario) -> Iterator[Failure]:
+def _zone(scenario: Scenario) -> Iterator[FailureCase]:
     """Crash each zone, which is a value of a location label that has several values."""
     spread = [
         text for spec in scenario.services.values() if spec.task.placement for text in spec.task.placement.preferences
@@ -151,148 +155,161 @@ def _zone(scenario: Scenario) -> Iterator[Failure]:
     labels = dict.fromkeys(label for host in scenario.hosts for label in host.labels)
     for label in labels:
         values = dict.fromkeys(host.labels[label] for host in scenario.hosts if label in host.labels)
-        if len(values) > 1 and (PLACES.search(label) or f"node.labels.{label}" in spread):
+        if len(values) > 1 and (LOCATION_LABEL.search(label) or f"node.labels.{label}" in spread):
             for value in values:
                 nodes = [host.name for host in scenario.hosts if host.labels.get(label) == value]
-                entry = {"at": start(scenario), "crash": nodes, "for": FOR}
-                yield Failure(f"zone:{label}={value}", f"{label}={value} off for {FOR_SAID}", (entry,))
+                entry = {"at": start_time(scenario), "crash": nodes, "for": DURATION}
+                yield FailureCase(f"zone:{label}={value}", f"{label}={value} off for {DURATION_TEXT}", (entry,))
 
 
-def _reboots(scenario: Scenario) -> Iterator[Failure]:
+def _reboots(scenario: Scenario) -> Iterator[FailureCase]:
     """Reboot the workers, then the managers, with the leader last. Wait 30 s after each node is back."""
     down = down_at_start(scenario)
     order = [node for node in (*scenario.workers, *reversed(scenario.managers)) if node not in down]
-    entries: list[Words] = []
+    entries: list[EntryData] = []
     for i, node in enumerate(order, 1):
-        at = f"reboot-{i - 1}.end + 30s" if entries else start(scenario)
-        entries.append({"at": at, "name": f"reboot-{i}", "stop_engine": node, "for": FOR})
-    yield Failure("reboots", "every node rebooted, in turn", tuple(entries))
+        at = f"reboot-{i - 1}.end + 30s" if entries else start_time(scenario)
+        entries.append({"at": at, "name": f"reboot-{i}", "stop_engine": node, "for": DURATION})
+    yield FailureCase("reboots", "every node rebooted, in turn", tuple(entries))
 
 
-def _drain(scenario: Scenario) -> Iterator[Failure]:
-    at = start(scenario)
+def _drain(scenario: Scenario) -> Iterator[FailureCase]:
+    at = start_time(scenario)
     for node in scenario.nodes:
         entries = ({"at": at, "name": "drain-1", "drain": node}, {"at": "drain-1 + 1m", "activate": node})
-        yield Failure(f"drain:{node}", f"{node} drained for 1 min", entries)
+        yield FailureCase(f"drain:{node}", f"{node} drained for 1 min", entries)
 
 
-def _isolate(scenario: Scenario) -> Iterator[Failure]:
-    at = start(scenario)
+def _isolate(scenario: Scenario) -> Iterator[FailureCase]:
+    at = start_time(scenario)
     for node in scenario.nodes if len(scenario.nodes) > 1 else ():
         entry = {"at": at, "partition": node, "for": "1m"}
-        yield Failure(f"isolate:{node}", f"{node} partitioned for 1 min", (entry,))
+        yield FailureCase(f"isolate:{node}", f"{node} partitioned for 1 min", (entry,))
 
 
-def _registry(scenario: Scenario) -> Iterator[Failure]:
+def _registry(scenario: Scenario) -> Iterator[FailureCase]:
     yield from _without_registry(scenario, "registry", "unreachable", "no registry")
 
 
-def _credentials(scenario: Scenario) -> Iterator[Failure]:
+def _credentials(scenario: Scenario) -> Iterator[FailureCase]:
     yield from _without_registry(scenario, "credentials", "unauthorized", "pulls refused")
 
 
-def _without_registry(scenario: Scenario, prefix: str, state: str, description: str) -> Iterator[Failure]:
-    at = start(scenario)
+def _without_registry(scenario: Scenario, prefix: str, state: str, description: str) -> Iterator[FailureCase]:
+    at = start_time(scenario)
     for node in scenario.nodes:
-        entries = ({"at": at, "registry": "nodes", "is": state, "for": "2m"}, {"at": at, "crash": node, "for": FOR})
-        yield Failure(f"{prefix}:{node}", f"{node} off for {FOR_SAID}, {description} for 2 min", entries)
+        entries = (
+            {"at": at, "registry": "nodes", "is": state, "for": "2m"},
+            {"at": at, "crash": node, "for": DURATION},
+        )
+        yield FailureCase(f"{prefix}:{node}", f"{node} off for {DURATION_TEXT}, {description} for 2 min", entries)
 
 
-def _memory(scenario: Scenario) -> Iterator[Failure]:
-    at = start(scenario)
+def _memory(scenario: Scenario) -> Iterator[FailureCase]:
+    at = start_time(scenario)
     for node in scenario.nodes:
-        entry = {"at": at, "memory": node, "for": FOR}
-        yield Failure(f"memory:{node}", f"{node} out of memory for {FOR_SAID}", (entry,))
+        entry = {"at": at, "memory": node, "for": DURATION}
+        yield FailureCase(f"memory:{node}", f"{node} out of memory for {DURATION_TEXT}", (entry,))
 
 
-def _storage(scenario: Scenario) -> Iterator[Failure]:
+def _storage(scenario: Scenario) -> Iterator[FailureCase]:
     """Remove shared storage for longer than Docker's default health check takes to fail."""
     if any(remote_mounts(spec.task.container) for spec in scenario.services.values()):
-        entry = {"at": start(scenario), "storage": "nodes", "for": "2m"}
-        yield Failure("storage", "shared storage away for 2 min", (entry,))
+        entry = {"at": start_time(scenario), "storage": "nodes", "for": "2m"}
+        yield FailureCase("storage", "shared storage away for 2 min", (entry,))
 
 
-def _power(scenario: Scenario) -> Iterator[Failure]:
-    yield Failure("power", f"all nodes off for {FOR_SAID}", ({"at": start(scenario), "crash": "nodes", "for": FOR},))
+def _power(scenario: Scenario) -> Iterator[FailureCase]:
+    yield FailureCase(
+        "power",
+        f"all nodes off for {DURATION_TEXT}",
+        ({"at": start_time(scenario), "crash": "nodes", "for": DURATION},),
+    )
 
 
 # ---- containers ------------------------------------------------------------------------------------------
 
 
-def _unhealthy(scenario: Scenario) -> Iterator[Failure]:
+def _unhealthy(scenario: Scenario) -> Iterator[FailureCase]:
     yield from _one_container_each(scenario, "unhealthy", "a container of each service hangs")
 
 
-def _oom(scenario: Scenario) -> Iterator[Failure]:
+def _oom(scenario: Scenario) -> Iterator[FailureCase]:
     yield from _one_container_each(scenario, "oom", "a container of each service out of memory")
 
 
-def _clean_exit(scenario: Scenario) -> Iterator[Failure]:
+def _clean_exit(scenario: Scenario) -> Iterator[FailureCase]:
     for failure in _one_container_each(scenario, "exit", "a container of each service exits with 0"):
         yield failure._replace(name="clean-exit")
 
 
-def _one_container_each(scenario: Scenario, fault: str, description: str) -> Iterator[Failure]:
+def _one_container_each(scenario: Scenario, fault: str, description: str) -> Iterator[FailureCase]:
     """Apply the fault to one container of each long-running service."""
-    at = start(scenario)
-    entries: list[Words] = []
+    at = start_time(scenario)
+    entries: list[EntryData] = []
     for name, spec in scenario.services.items():
-        has_tasks = spec.mode != Replicated(0) and not unmet([spec], scenario.hosts)
+        has_tasks = spec.mode != Replicated(0) and not unmet_constraint_warnings([spec], scenario.hosts)
         if has_tasks and spec.task.container.behaviour.run is None:
             entries.append({"at": at, "name": f"{fault}-{len(entries) + 1}", fault: f"one of {name}"})
     if entries:
-        yield Failure(fault, description, tuple(entries))
+        yield FailureCase(fault, description, tuple(entries))
 
 
 # ---- managers --------------------------------------------------------------------------------------------
 
 
-def _leader(scenario: Scenario) -> Iterator[Failure]:
+def _leader(scenario: Scenario) -> Iterator[FailureCase]:
     if len(scenario.managers) > 1:
-        yield Failure(
-            "leader", f"the leader off for {FOR_SAID}", ({"at": start(scenario), "crash": "leader", "for": FOR},)
+        yield FailureCase(
+            "leader",
+            f"the leader off for {DURATION_TEXT}",
+            ({"at": start_time(scenario), "crash": "leader", "for": DURATION},),
         )
 
 
-def _majority(scenario: Scenario) -> Iterator[Failure]:
+def _majority(scenario: Scenario) -> Iterator[FailureCase]:
     managers = scenario.managers
     if len(managers) > 1:
         lost = managers[: len(managers) // 2 + 1]
-        description = f"{len(lost)} of {len(managers)} managers off for {FOR_SAID}"
-        yield Failure("majority", description, ({"at": start(scenario), "crash": lost, "for": FOR},))
+        description = f"{len(lost)} of {len(managers)} managers off for {DURATION_TEXT}"
+        yield FailureCase("majority", description, ({"at": start_time(scenario), "crash": lost, "for": DURATION},))
 
 
-def _cut(scenario: Scenario) -> Iterator[Failure]:
+def _cut(scenario: Scenario) -> Iterator[FailureCase]:
     if len(scenario.managers) > 1:
-        description = f"the leader partitioned for {FOR_SAID}"
-        yield Failure("cut", description, ({"at": start(scenario), "partition": "leader", "for": FOR},))
+        description = f"the leader partitioned for {DURATION_TEXT}"
+        yield FailureCase("cut", description, ({"at": start_time(scenario), "partition": "leader", "for": DURATION},))
 
 
 # ---- new versions ----------------------------------------------------------------------------------------
 
 
-def _update(scenario: Scenario) -> Iterator[Failure]:
+def _update(scenario: Scenario) -> Iterator[FailureCase]:
     yield from _new_images(scenario, "update", "new images, all good", "next", {})
 
 
-def _missing_image(scenario: Scenario) -> Iterator[Failure]:
+def _missing_image(scenario: Scenario) -> Iterator[FailureCase]:
     description = "new images that do not exist"
     yield from _new_images(scenario, "missing-image", description, "misspelt", {"fail": "pull"})
 
 
-def _broken_image(scenario: Scenario) -> Iterator[Failure]:
+def _broken_image(scenario: Scenario) -> Iterator[FailureCase]:
     description = "new images that exit at once"
     yield from _new_images(scenario, "broken-image", description, "broken", {"run": "200ms", "exit": 1})
 
 
-def _late_crash(scenario: Scenario) -> Iterator[Failure]:
-    description = f"new images that crash after {LATE_CRASH} s"
-    yield from _new_images(scenario, "late-crash", description, "unstable", {"run": f"{LATE_CRASH}s", "exit": 1})
+def _late_crash(scenario: Scenario) -> Iterator[FailureCase]:
+    description = f"new images that crash after {LATE_CRASH_SECONDS} s"
+    yield from _new_images(
+        scenario, "late-crash", description, "unstable", {"run": f"{LATE_CRASH_SECONDS}s", "exit": 1}
+    )
 
 
-def _new_images(scenario: Scenario, name: str, description: str, tag: str, behaviour: Words) -> Iterator[Failure]:
-    entries: list[Words] = []
-    at = start(scenario)
+def _new_images(
+    scenario: Scenario, name: str, description: str, tag: str, behaviour: EntryData
+) -> Iterator[FailureCase]:
+    entries: list[EntryData] = []
+    at = start_time(scenario)
     for service, spec in scenario.services.items():
         if isinstance(spec.mode, ReplicatedJob | GlobalJob):
             continue
@@ -300,65 +317,86 @@ def _new_images(scenario: Scenario, name: str, description: str, tag: str, behav
         x_sim = {"x-sim": behaviour} if behaviour else {}
         entries.append({"at": at, "name": f"update-{len(entries) + 1}", "update": service, "image": image, **x_sim})
     if entries:
-        yield Failure(name, description, tuple(entries))
+        yield FailureCase(name, description, tuple(entries))
 
 
-def _again(scenario: Scenario) -> Iterator[Failure]:
-    stack = scenario.words.get("stack")
+def _redeploy(scenario: Scenario) -> Iterator[FailureCase]:
+    stack = scenario.data.get("stack")
     if isinstance(stack, dict):
-        yield Failure("deploy", "deployed again, unchanged", ({"at": start(scenario), "deploy": stack["file"]},))
+        yield FailureCase(
+            "deploy", "deployed again, unchanged", ({"at": start_time(scenario), "deploy": stack["file"]},)
+        )
 
 
-KINDS: tuple[Kind, ...] = (
-    Kind("off", "a node loses power for a while", _off, Group.NODE),
-    Kind("gone", "a node loses power and never comes back", _gone, Group.NODE),
-    Kind("zone", "all nodes of a zone or rack lose power for a while", _zone, Group.NODE),
-    Kind("leader", "the leader loses power for a while", _leader, Group.NODE),
-    Kind("majority", "a majority of the managers loses power for a while", _majority),
-    Kind("cut", "the leader is partitioned from the other nodes for a while", _cut, Group.NODE),
-    Kind("reboots", "every node is rebooted gracefully, one after the other", _reboots, Group.MAINTENANCE),
-    Kind("update", "every service gets a new image", _update, Group.UPDATE),
-    Kind("missing-image", "every service gets an image that does not exist", _missing_image, Group.RELEASE),
-    Kind("broken-image", "every service gets an image whose containers exit at once", _broken_image, Group.RELEASE),
-    Kind("deploy", "the stack is deployed again, unchanged", _again, Group.UPDATE),
-    Kind("late-crash", "every service gets an image that crashes after a while", _late_crash, Group.RELEASE, False),
-    Kind("drain", "a node is drained, and activated again", _drain, Group.MAINTENANCE, False),
-    Kind("isolate", "a node is partitioned from all others while its containers run on", _isolate, Group.NODE, False),
-    Kind("registry", "a node loses power while the registry is down", _registry, decides=False),
-    Kind("credentials", "the same while the registry refuses the nodes' credentials", _credentials, decides=False),
-    Kind("memory", "a node runs out of memory for a while", _memory, decides=False),
-    Kind("oom", "one container of every service runs out of memory", _oom, decides=False),
-    Kind("unhealthy", "one container of every service hangs", _unhealthy, decides=False),
-    Kind("clean-exit", "one container of every service exits with 0", _clean_exit, decides=False),
-    Kind("storage", "all nodes lose their shared storage for a while", _storage, decides=False),
-    Kind("power", "all nodes lose power for a while", _power, decides=False),
+KINDS: tuple[FailureKind, ...] = (
+    FailureKind("off", "a node loses power for a while", _off, FailureGroup.NODE),
+    FailureKind("gone", "a node loses power and never comes back", _gone, FailureGroup.NODE),
+    FailureKind("zone", "all nodes of a zone or rack lose power for a while", _zone, FailureGroup.NODE),
+    FailureKind("leader", "the leader loses power for a while", _leader, FailureGroup.NODE),
+    FailureKind("majority", "a majority of the managers loses power for a while", _majority),
+    FailureKind("cut", "the leader is partitioned from the other nodes for a while", _cut, FailureGroup.NODE),
+    FailureKind(
+        "reboots", "every node is rebooted gracefully, one after the other", _reboots, FailureGroup.MAINTENANCE
+    ),
+    FailureKind("update", "every service gets a new image", _update, FailureGroup.UPDATE),
+    FailureKind(
+        "missing-image", "every service gets an image that does not exist", _missing_image, FailureGroup.RELEASE
+    ),
+    FailureKind(
+        "broken-image", "every service gets an image whose containers exit at once", _broken_image, FailureGroup.RELEASE
+    ),
+    FailureKind("deploy", "the stack is deployed again, unchanged", _redeploy, FailureGroup.UPDATE),
+    FailureKind(
+        "late-crash", "every service gets an image that crashes after a while", _late_crash, FailureGroup.RELEASE, False
+    ),
+    FailureKind("drain", "a node is drained, and activated again", _drain, FailureGroup.MAINTENANCE, False),
+    FailureKind(
+        "isolate",
+        "a node is partitioned from all others while its containers run on",
+        _isolate,
+        FailureGroup.NODE,
+        False,
+    ),
+    FailureKind("registry", "a node loses power while the registry is down", _registry, affects_exit_code=False),
+    FailureKind(
+        "credentials",
+        "the same while the registry refuses the nodes' credentials",
+        _credentials,
+        affects_exit_code=False,
+    ),
+    FailureKind("memory", "a node runs out of memory for a while", _memory, affects_exit_code=False),
+    FailureKind("oom", "one container of every service runs out of memory", _oom, affects_exit_code=False),
+    FailureKind("unhealthy", "one container of every service hangs", _unhealthy, affects_exit_code=False),
+    FailureKind("clean-exit", "one container of every service exits with 0", _clean_exit, affects_exit_code=False),
+    FailureKind("storage", "all nodes lose their shared storage for a while", _storage, affects_exit_code=False),
+    FailureKind("power", "all nodes lose power for a while", _power, affects_exit_code=False),
 )
 #: The kinds with one case per node, by the nodes to try: any node, nodes with tasks, or a single node. A single node is
 #: enough for kinds that closely resemble another kind.
 _ANY_NODE, _BUSY_NODE, _ONE_NODE = ("off", "gone"), ("drain", "isolate", "credentials"), ("registry", "memory")
 
 
-def failures(scenario: Scenario, placement: Placement | None = None) -> list[Failure]:
+def default_cases(scenario: Scenario, placement: Placement | None = None) -> list[FailureCase]:
     """Return the cases to try by default. In a large cluster, `placement` guides the sample of nodes."""
     first_by_config: dict[str, str] = {}
     for host in scenario.hosts:
         first_by_config.setdefault(repr(replace(host, name="")), host.name)
-    essential, busy = _by_importance(scenario, placement)
+    essential, busy = _rank_nodes(scenario, placement)
     order = list(dict.fromkeys([*first_by_config.values(), *essential, *busy, *scenario.nodes]))
     samples = {
-        _ANY_NODE: {*order[:MAX_TRIED], *essential},
-        _BUSY_NODE: {*essential, *busy[:MAX_BUSY]},
+        _ANY_NODE: {*order[:MAX_SAMPLED_NODES], *essential},
+        _BUSY_NODE: {*essential, *busy[:MAX_BUSY_NODES]},
         _ONE_NODE: set([*essential, *busy][:1]),
     }
     sample = {prefix: nodes for prefixes, nodes in samples.items() for prefix in prefixes}
     policies = (spec.task.restart for spec in scenario.services.values())
     if not any(policy and policy.condition is RestartCondition.ON_FAILURE for policy in policies):
         sample["clean-exit"] = set()  # it would only repeat `oom`
-    named = ((failure, *failure.name.partition(":")) for failure in _all(scenario))
+    named = ((failure, *failure.name.partition(":")) for failure in _all_cases(scenario))
     return [failure for failure, prefix, _, node in named if prefix not in sample or node in sample[prefix]]
 
 
-def _by_importance(scenario: Scenario, placement: Placement | None) -> tuple[list[str], list[str]]:
+def _rank_nodes(scenario: Scenario, placement: Placement | None) -> tuple[list[str], list[str]]:
     """Return the essential nodes, and further nodes that together cover the remaining services.
 
     A node is essential if it runs all tasks of a service, or the first task of a service that writes data.
@@ -378,20 +416,22 @@ def _by_importance(scenario: Scenario, placement: Placement | None) -> tuple[lis
     return list(essential), busy
 
 
-def _all(scenario: Scenario) -> list[Failure]:
+def _all_cases(scenario: Scenario) -> list[FailureCase]:
     down = down_at_start(scenario)
-    return [failure for kind in KINDS for failure in kind.make(scenario) if failure.name.partition(":")[2] not in down]
+    return [
+        failure for kind in KINDS for failure in kind.generate(scenario) if failure.name.partition(":")[2] not in down
+    ]
 
 
-def chosen(scenario: Scenario, names: Sequence[str]) -> list[Failure]:
+def cases_by_name(scenario: Scenario, names: Sequence[str]) -> list[FailureCase]:
     """Return the named cases. A name is a case (`gone:w1`) or a kind (`gone`); others raise `SwarmsimError`."""
-    known = _all(scenario)
-    selected: list[Failure] = []
+    known = _all_cases(scenario)
+    selected: list[FailureCase] = []
     for name in names:
         matches = [case for case in known if name in (case.name, case.name.partition(":")[0])]
         if not matches:
             close = did_you_mean(name, [case.name for case in known])
-            kinds = listed(list(dict.fromkeys(case.name.partition(":")[0] for case in known)))
+            kinds = format_names(list(dict.fromkeys(case.name.partition(":")[0] for case in known)))
             hint = f"did you mean `{close}`?" if close else f"there are {kinds}"
             if name == "storage":
                 hint = "it has no shared storage; declare a mounted file server with x-sim: {shared: PATH}"
@@ -400,4 +440,4 @@ def chosen(scenario: Scenario, names: Sequence[str]) -> list[Failure]:
     return selected
 
 
-__all__ = ["KINDS", "Failure", "Group", "Kind", "chosen", "failures", "kind_of"]
+__all__ = ["KINDS", "FailureCase", "FailureGroup", "FailureKind", "cases_by_name", "default_cases", "kind_of"]

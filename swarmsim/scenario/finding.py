@@ -13,7 +13,7 @@ from .deploys import files_deployed
 from .kinds import is_stack, kind_of
 
 
-def collect(paths: list[str]) -> tuple[list[str], list[str]]:
+def collect_files(paths: list[str]) -> tuple[list[str], list[str]]:
     """Return the scenario files and the stack files under these paths. Raise if a path does not exist."""
     files: list[str] = []
     for path in paths:
@@ -58,7 +58,7 @@ def is_stack_file(file: str) -> bool:
         return False  # loading it reports the error
 
 
-class Chosen(NamedTuple):
+class FileSelection(NamedTuple):
     """The files that `swarmsim test` runs, and those that it skips."""
 
     files: list[str]
@@ -66,11 +66,11 @@ class Chosen(NamedTuple):
     parts: frozenset[str]  # stack files in `files` from a folder with scenarios; they may be incomplete
 
 
-def choose(paths: list[str]) -> Chosen:
+def select_files(paths: list[str]) -> FileSelection:
     """Select all scenarios, and the stack files that no scenario deploys."""
-    scenarios, stacks = collect(paths)
+    scenarios, stacks = collect_files(paths)
     known = {path for file in scenarios for path in files_deployed(file)} if stacks else set()
     deployed = [file for file in stacks if Path(file).resolve() in known]
     standalone = [file for file in stacks if file not in deployed]
     parts = frozenset(standalone).difference(paths) if scenarios else frozenset()
-    return Chosen([*scenarios, *standalone], deployed, parts)
+    return FileSelection([*scenarios, *standalone], deployed, parts)

@@ -23,18 +23,18 @@ from ..compose.export import escaped, network_keys
 from ..compose.reader import MAX_BYTES, parse_yaml
 from ..errors import ApiError, ScenarioError, SwarmsimError, printable
 from ..manager.allocator.network import free_subnet
-from .failure_cases import PLACES
-from .imported_nodes import Nodes
+from .failure_cases import LOCATION_LABEL
+from .imported_nodes import ImportedNodes
 from .imported_services import NotImported, ServiceImport, import_service
-from .inspect_output import COMMANDS, Inspected
+from .inspect_output import SAVE_COMMANDS, InspectedObjects
 from .loader import Scenario
 from .redaction import REDACTED, Redactor, is_plain, needed_labels, needed_options
 from .stamp import Stamp
-from .words import count_of, listed
+from .words import count_of, format_names
 from .writer import as_flow
 
 #: Keys of `cluster.swarm`, and the fields of `ClusterSpec` that they set.
-_SWARM = {
+_SWARM_FIELDS = {
     "dispatcher_heartbeat": "heartbeat_period",
     "cert_expiry": "node_cert_expiry",
     "default_addr_pool": "default_addr_pool",
@@ -42,46 +42,48 @@ _SWARM = {
     **{key: key for key in ("task_history_limit", "heartbeat_tick", "election_tick", "autolock", "snapshot_interval")},
     **{key: key for key in ("keep_old_snapshots", "log_entries_for_slow_followers")},
 }
-_LIVE = ("assigned", "accepted", "preparing", "ready", "starting", "running")
+_ACTIVE_STATES = ("assigned", "accepted", "preparing", "ready", "starting", "running")
 _WIDTH = 100
 
 
 @dataclass(frozen=True)
-class Imported:
+class ImportedScenario:
     text: str  # the scenario file
     summary: str
     notes: list[str]
 
 
-def import_swarm(inspected: Inspected, keep_text: bool = False) -> Imported:
+def import_swarm(inspected: InspectedObjects, keep_text: bool = False) -> ImportedScenario:
     """Convert a swarm, or raise `SwarmsimError` if it cannot be simulated. `keep_text` keeps commands and labels."""
     if not inspected.objects["node"]:
-        raise SwarmsimError(f"there are no nodes to import; save them on a manager with: {COMMANDS['node']}")
-    return _Import(inspected, keep_text).result()
+        raise SwarmsimError(f"there are no nodes to import; save them on a manager with: {SAVE_COMMANDS['node']}")
+    return _SwarmImporter(inspected, keep_text).result()
 
 
-class _Import:
-    def __init__(self, inspected: Inspected, keep_text: bool) -> None:
+class _SwarmImporter:
+    def __init__(self, inspected: InspectedObjects, keep_text: bool) -> None:
         self.keep_text = keep_text
         self.objects = inspected.objects
         self.notes: list[str] = []
-        self.nodes = Nodes(self.objects["node"], self.notes.append)
+        self.nodes = ImportedNodes(self.objects["node"], self.notes.append)
         self.swarm = self._swarm()
         self.networks = self._networks()
         self.tasks: dict[str, list[Json]] = {}
         for task in self.objects["task"]:
             self.tasks.setdefault(task["ServiceID"], []).append(task)
-        self.placed = 0
+        self.placed_replicas = 0
         self.timeline: list[Json] = [{"at": "0s", "name": "down", "crash": self.nodes.down}] if self.nodes.down else []
         self.services = list(self._services())
         if not keep_text:
-            self._leave_out_text()
-        self._note_what_is_missing(inspected.other)
+            self._drop_free_text()
+        self._note_omissions(inspected.other)
 
-    def result(self) -> Imported:
+    def result(self) -> ImportedScenario:
         images = {image: platforms for service in self.services for image, platforms in service.platforms.items()}
-        settings = {key: getattr(self.swarm, name) for key, name in _SWARM.items()}
-        settings = {key: value for key, value in settings.items() if value != getattr(ClusterSpec(), _SWARM[key])}
+        settings = {key: getattr(self.swarm, name) for key, name in _SWARM_FIELDS.items()}
+        settings = {
+            key: value for key, value in settings.items() if value != getattr(ClusterSpec(), _SWARM_FIELDS[key])
+        }
         settings |= {
             key: format_duration(settings[key]) for key in ("dispatcher_heartbeat", "cert_expiry") & settings.keys()
         }
@@ -96,12 +98,12 @@ class _Import:
         )
         counts = {"node": len(self.nodes.names), "service": len(self.services), "network": len(networks)}
         summary = ", ".join(count_of(count, noun) for noun, count in counts.items())
-        summary += f" and the placement of {count_of(self.placed, 'replica')}"
-        text = _file(data, summary, self.notes)
-        _check(text)
-        return Imported(text, summary, self.notes)
+        summary += f" and the placement of {count_of(self.placed_replicas, 'replica')}"
+        text = _format_file(data, summary, self.notes)
+        _check_loads(text)
+        return ImportedScenario(text, summary, self.notes)
 
-    def _leave_out_text(self) -> None:
+    def _drop_free_text(self) -> None:
         """Drop labels and options that the simulation does not need, because they may contain credentials.
 
         Nodes keep the labels that a service uses for placement, or that a future service is likely to use.
@@ -110,13 +112,13 @@ class _Import:
         used = {parse_constraint(text).key.lower() for placement in placements for text in placement.constraints}
         used |= {text.lower() for placement in placements for text in placement.preferences}
         dropped_labels = self.nodes.keep_labels(
-            lambda key, text: key.lower() in used or PLACES.search(key.split(".", 2)[2]) or is_plain(key, text)
+            lambda key, text: key.lower() in used or LOCATION_LABEL.search(key.split(".", 2)[2]) or is_plain(key, text)
         )
         networks = {
             id: replace(spec, labels=needed_labels(spec.labels), driver_opts=needed_options(spec.driver_opts))
             for id, spec in self.networks.items()
         }
-        if dropped_labels or networks != self.networks or any(service.lost_text for service in self.services):
+        if dropped_labels or networks != self.networks or any(service.dropped_text for service in self.services):
             self.notes.append(
                 "commands, health-check commands and labels that nothing simulated depends on are left out, because "
                 "they may hold credentials; --keep-text copies them"
@@ -176,15 +178,17 @@ class _Import:
                 self.notes.append(f"network {spec.name} is left out: its name is not valid in a Compose file")
             else:
                 section[spec.name] = network_keys(
-                    self._simulated(spec, [subnet.overlaps(ingress) or subnet.version == 6 for subnet in subnets])
+                    self._simplify_network(
+                        spec, [subnet.overlaps(ingress) or subnet.version == 6 for subnet in subnets]
+                    )
                 )
         # Networks without a subnet come last, so that they do not take the subnet of another.
         return dict(sorted(section.items(), key=lambda item: "ipam" not in item[1]))
 
-    def _simulated(self, spec: NetworkSpec, unusable: list[bool]) -> NetworkSpec:
+    def _simplify_network(self, spec: NetworkSpec, unusable: list[bool]) -> NetworkSpec:
         redactor = Redactor()
         spec = replace(spec, labels=redactor.labels(spec.labels), driver_opts=redactor.labels(spec.driver_opts))
-        if redactor.found:
+        if redactor.has_redacted:
             self.notes.append(f"network {spec.name}: text that looks like a credential is replaced by {REDACTED}")
         if spec.driver not in ("", "overlay"):
             self.notes.append(f"network {spec.name}: the driver {spec.driver} is simulated as overlay")
@@ -220,23 +224,25 @@ class _Import:
                 entry = {"at": "0s", "name": f"job-{len(self.timeline) + 1}", "create": name}
                 self.timeline.append({**entry, "max_concurrent": mode.max_concurrent})
             if isinstance(mode, Replicated) and self.objects["task"]:
-                self._place(service, tasks, mode.replicas)
+                self._record_placement(service, tasks, mode.replicas)
             self._note_failures(service.spec, tasks)
             self._note_paused(service.spec, tasks)
             yield service
 
-    def _place(self, service: ServiceImport, tasks: list[Json], replicas: int) -> None:
+    def _record_placement(self, service: ServiceImport, tasks: list[Json], replicas: int) -> None:
         """Record the nodes of the service's tasks as `starts_on`, with the slots renumbered from 1.
 
         During a start-first update a slot has two tasks, and the running task counts.
         """
         live = [
-            task for task in tasks if task["DesiredState"] in ("ready", "running") and task["Status"]["State"] in _LIVE
+            task
+            for task in tasks
+            if task["DesiredState"] in ("ready", "running") and task["Status"]["State"] in _ACTIVE_STATES
         ]
-        live.sort(key=lambda task: (task["Slot"], _LIVE.index(task["Status"]["State"])))
+        live.sort(key=lambda task: (task["Slot"], _ACTIVE_STATES.index(task["Status"]["State"])))
         slots = {task["Slot"]: name for task in live if (name := self.nodes.name_if_up(task["NodeID"]))}
         nodes = list(slots.values())[:replicas]
-        self.placed += len(nodes)
+        self.placed_replicas += len(nodes)
         if nodes:
             service.keys.setdefault("x-sim", {})["starts_on"] = nodes
         if len(nodes) < replicas:
@@ -245,10 +251,12 @@ class _Import:
 
     def _note_paused(self, spec: ServiceSpec, tasks: list[Json]) -> None:
         """Note the tasks on paused nodes. A real node keeps them, but the simulated node is paused from the start."""
-        running = (task for task in tasks if task["DesiredState"] == "running" and task["Status"]["State"] in _LIVE)
+        running = (
+            task for task in tasks if task["DesiredState"] == "running" and task["Status"]["State"] in _ACTIVE_STATES
+        )
         if nodes := sorted({name for task in running if (name := self.nodes.name_if_paused(task["NodeID"]))}):
             effect = "start elsewhere, if they can" if isinstance(spec.mode, Replicated) else "are lost"
-            self.notes.append(f"service {spec.name}: its tasks on paused nodes {effect}: {listed(nodes)}")
+            self.notes.append(f"service {spec.name}: its tasks on paused nodes {effect}: {format_names(nodes)}")
 
     def _note_failures(self, spec: ServiceSpec, tasks: list[Json]) -> None:
         """Note the tasks that failed or were rejected, and have not been replaced yet."""
@@ -259,7 +267,7 @@ class _Import:
         working = {slot_key(task) for task in tasks if task["Status"]["State"] in ("running", "complete")}
         failed = [t for t in tasks if t["Status"]["State"] in ("failed", "rejected") and slot_key(t) not in working]
         if failed:
-            nodes = listed(sorted({self.nodes.names.get(task["NodeID"], "a removed node") for task in failed}))
+            nodes = format_names(sorted({self.nodes.names.get(task["NodeID"], "a removed node") for task in failed}))
             error = Redactor(spec.task.container.env).text(failed[-1]["Status"].get("Err", "no message"))[:200]
             if not self.keep_text:  # the rest may quote a command or the options of a mount
                 error = ": ".join(re.split(r"""[=/"']""", error)[0].split(": ")[:2])
@@ -268,7 +276,7 @@ class _Import:
     def _section(self, key: str) -> Json:
         return dict(sorted((name, body) for service in self.services for name, body in service.sections[key].items()))
 
-    def _note_what_is_missing(self, ignored: int) -> None:
+    def _note_omissions(self, ignored: int) -> None:
         if any(service.spec.task.container.env for service in self.services):
             self.notes.append("the values of environment variables are left out")
         if self._section("secrets") or self._section("configs"):
@@ -279,13 +287,17 @@ class _Import:
         unsaved = {task["NodeID"] for task in running} - {"", *(node.get("ID") for node in self.objects["node"])}
         if unsaved:
             nodes = count_of(len(unsaved), "node")
-            self.notes.append(f"tasks run on {nodes} missing from the files; to save all nodes: {COMMANDS['node']}")
+            self.notes.append(
+                f"tasks run on {nodes} missing from the files; to save all nodes: {SAVE_COMMANDS['node']}"
+            )
         if not self.objects["service"]:
-            self.notes.append(f"no services were found; to add them: {COMMANDS['service']}")
+            self.notes.append(f"no services were found; to add them: {SAVE_COMMANDS['service']}")
         elif not self.objects["task"]:
-            self.notes.append(f"no tasks were found, so the scheduler places them; to add them: {COMMANDS['task']}")
+            self.notes.append(
+                f"no tasks were found, so the scheduler places them; to add them: {SAVE_COMMANDS['task']}"
+            )
         if not self.objects["swarm"]:
-            self.notes.append(f"the swarm's settings are the defaults; to add them: {COMMANDS['swarm']}")
+            self.notes.append(f"the swarm's settings are the defaults; to add them: {SAVE_COMMANDS['swarm']}")
         if ignored:
             self.notes.append(f"ignored: {count_of(ignored, 'object')} other than nodes, services, tasks and networks")
 
@@ -297,7 +309,7 @@ def _as_inspected(network: Json) -> Json:
     return {**spec, "Driver": driver.get("Name"), "Options": driver.get("Options"), "IPAM": ipam}
 
 
-def _file(data: Json, summary: str, notes: list[str]) -> str:
+def _format_file(data: Json, summary: str, notes: list[str]) -> str:
     lines = [f"# Imported from a real swarm: {summary}.", f"# {Stamp().comment}"]
     if notes:
         lines += ["#", "# Changed or left out:"]
@@ -311,11 +323,11 @@ def _file(data: Json, summary: str, notes: list[str]) -> str:
             break_long_words=False,
         )
     for key, value in data.items():
-        lines += ["", *_block(key, value, "")]
+        lines += ["", *_format_block(key, value, "")]
     return "\n".join(lines) + "\n"
 
 
-def _block(key: str, value: Any, indent: str) -> Iterator[str]:
+def _format_block(key: str, value: Any, indent: str) -> Iterator[str]:
     """Yield the YAML lines of a key. Short nested values stay on one line, and long lists of names are wrapped."""
     head = f"{indent}{as_flow(key)}:"
     line = f"{head} {as_flow(value)}"
@@ -324,7 +336,7 @@ def _block(key: str, value: Any, indent: str) -> Iterator[str]:
     elif isinstance(value, Mapping):
         yield head
         for name, item in value.items():
-            yield from _block(name, item, indent + "  ")
+            yield from _format_block(name, item, indent + "  ")
     elif key in ("managers", "workers", "starts_on", "environment") and " " not in "".join(value):
         yield from wrap(line, _WIDTH, subsequent_indent=indent + "  ", break_on_hyphens=False, break_long_words=False)
     else:
@@ -332,14 +344,14 @@ def _block(key: str, value: Any, indent: str) -> Iterator[str]:
         yield from (f"{indent}  - {as_flow(item)}" for item in value)
 
 
-def _check(text: str) -> None:
+def _check_loads(text: str) -> None:
     """Raise `SwarmsimError` unless the generated text loads as a scenario."""
     if len(text.encode()) > MAX_BYTES:
         raise SwarmsimError(f"the scenario would exceed the limit of {MAX_BYTES >> 20} MiB; import fewer services")
     try:
-        Scenario.of_words(parse_yaml(text, file="scenario", version="1.2")[0], "scenario")
+        Scenario.from_data(parse_yaml(text, file="scenario", version="1.2")[0], "scenario")
     except ScenarioError as error:
         raise SwarmsimError(f"this swarm cannot be simulated: {error.problems[0].text}") from None
 
 
-__all__ = ["Imported", "import_swarm"]
+__all__ = ["ImportedScenario", "import_swarm"]

@@ -13,9 +13,9 @@ from ..api.docker_json.shapes import Json
 from ..api.objects import BUILT_IN_PLUGINS
 from ..api.specs import Platform
 from ..api.states import NodeRole
-from ..compose.export import size
+from ..compose.export import format_byte_size
 from ..errors import SwarmsimError
-from .words import check_host, listed
+from .words import check_host, format_names
 
 Note = Callable[[str], None]
 
@@ -48,7 +48,7 @@ def node_keys(node: Json) -> Json:
     cpus = resources.get("NanoCPUs", 0) / 1e9
     return omit_empty(
         cpus=int(cpus) if cpus.is_integer() else cpus,
-        memory="MemoryBytes" in resources and size(resources["MemoryBytes"]),
+        memory="MemoryBytes" in resources and format_byte_size(resources["MemoryBytes"]),
         platform=len(platform) == 2 and f"{platform['OS']}/{platform['Architecture']}",
         availability=spec.get("Availability") != "active" and spec.get("Availability"),
         labels=spec.get("Labels"),
@@ -62,7 +62,7 @@ def node_keys(node: Json) -> Json:
     )
 
 
-class Nodes:
+class ImportedNodes:
     """The nodes of an imported swarm. `names` maps each real node ID to its simulated name."""
 
     def __init__(self, nodes: Sequence[Json], note: Note) -> None:
@@ -70,26 +70,29 @@ class Nodes:
         # The old entry of a manager that joined again still counts for the quorum, so it stays.
         stale = [node for node in nodes if is_down(node) and hostname(node) in up and not is_manager(node)]
         if stale:
-            note(f"the old entries of workers that joined again are left out: {listed([*map(hostname, stale)])}")
+            note(f"the old entries of workers that joined again are left out: {format_names([*map(hostname, stale)])}")
         kept = sorted(
-            (node for node in nodes if node not in stale), key=lambda node: (_is_off(node), _natural(hostname(node)))
+            (node for node in nodes if node not in stale),
+            key=lambda node: (_is_unavailable(node), _natural_sort_key(hostname(node))),
         )
         self._nodes = {node.get("ID") or hostname(node): node for node in leader_first(kept)}
         self.names = dict(self._names(note))
-        self.down = [self.names[id] for id, node in self._nodes.items() if _is_off(node)]
+        self.down = [self.names[id] for id, node in self._nodes.items() if _is_unavailable(node)]
         managers = [node for node in kept if is_manager(node)]
         if not managers:
             raise SwarmsimError("none of the nodes is a manager; save all nodes, not only some")
-        if 2 * sum(map(_is_off, managers)) >= len(managers):
+        if 2 * sum(map(_is_unavailable, managers)) >= len(managers):
             note("too many managers are down for a quorum, so no service can be created")
         if self.down:
-            note(f"nodes that are down or unreachable crash at 0s, and are marked DOWN soon after: {listed(self.down)}")
+            note(
+                f"nodes that are down or unreachable crash at 0s, and are marked DOWN soon after: {format_names(self.down)}"
+            )
 
     def _names(self, note: Note) -> Iterator[tuple[str, str]]:
         taken: set[str] = set()
         real = {hostname(node) for node in self._nodes.values()}
         for id, node in self._nodes.items():
-            name = base = _valid(hostname(node))
+            name = base = _valid_hostname(hostname(node))
             number = 1
             while name in taken or (name != hostname(node) and name in real):
                 number += 1
@@ -100,7 +103,7 @@ class Nodes:
             yield id, name
 
     def name_if_up(self, id: str) -> str | None:
-        return self.names[id] if id in self._nodes and not _is_off(self._nodes[id]) else None
+        return self.names[id] if id in self._nodes and not _is_unavailable(self._nodes[id]) else None
 
     def keep_labels(self, is_needed: Callable[[str, str], object]) -> bool:
         """Drop the labels that `is_needed` rejects, and return True if there were any.
@@ -152,7 +155,7 @@ class Nodes:
             rewritten += equivalent
         return tuple(rewritten)
 
-    def excluded_by(self, platforms: Sequence[Platform]) -> bool:
+    def has_unsupported_node(self, platforms: Sequence[Platform]) -> bool:
         """Return True if some node cannot run an image that was built for these platforms."""
         supported = {(p.os, _ARCHITECTURES.get(p.architecture, p.architecture)) for p in platforms}
         for node in self._nodes.values() if platforms else ():
@@ -163,16 +166,16 @@ class Nodes:
         return False
 
 
-def _is_off(node: Json) -> bool:
+def _is_unavailable(node: Json) -> bool:
     return is_down(node) or node.get("ManagerStatus", {}).get("Reachability") == "unreachable"
 
 
-def _natural(name: str) -> str:
+def _natural_sort_key(name: str) -> str:
     """Return a sort key that puts w2 before w10."""
     return re.sub(r"\d+", lambda number: number[0].zfill(12), name)
 
 
-def _valid(name: str) -> str:
+def _valid_hostname(name: str) -> str:
     try:
         return check_host(name)
     except ValueError:

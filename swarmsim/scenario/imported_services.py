@@ -16,7 +16,7 @@ from ..compose import load_inline
 from ..compose.export import escaped, service_keys, volume_keys
 from ..errors import ApiError, ScenarioError
 from ..manager import validation
-from .imported_nodes import Nodes
+from .imported_nodes import ImportedNodes
 from .redaction import REDACTED, Redactor, needed_labels, needed_options
 
 #: Fields that differ on purpose, or whose value is history and not configuration.
@@ -38,10 +38,12 @@ class ServiceImport:
     platforms: dict[str, list[str]]
     notes: list[str]
     #: True if commands, labels or options were dropped.
-    lost_text: bool
+    dropped_text: bool
 
 
-def import_service(data: Json, nodes: Nodes, network_name: Callable[[str], str], keep_text: bool) -> ServiceImport:
+def import_service(
+    data: Json, nodes: ImportedNodes, network_name: Callable[[str], str], keep_text: bool
+) -> ServiceImport:
     """Convert a service spec in Docker's JSON format, or raise `NotImported`."""
     try:
         spec = docker_json.service_spec_from_json(data)
@@ -76,13 +78,15 @@ def import_service(data: Json, nodes: Nodes, network_name: Callable[[str], str],
         notes.append(f"text that looks like a credential is replaced by {REDACTED}")
     platforms = (spec.task.placement or Placement()).platforms
     restricted = (
-        {container.image: list(dict.fromkeys(map(_platform, platforms)))} if nodes.excluded_by(platforms) else {}
+        {container.image: list(dict.fromkeys(map(_platform, platforms)))}
+        if nodes.has_unsupported_node(platforms)
+        else {}
     )
     return ServiceImport(spec, keys, sections, restricted, notes, spec != full_spec)
 
 
 def _for_simulation(
-    spec: ServiceSpec, nodes: Nodes, network_name: Callable[[str], str], notes: list[str]
+    spec: ServiceSpec, nodes: ImportedNodes, network_name: Callable[[str], str], notes: list[str]
 ) -> ServiceSpec:
     """Replace IDs with names, and drop the image's digest, because the simulated registry has its own."""
     task, container = spec.task, spec.task.container
@@ -167,4 +171,4 @@ def _redact(keys: Json, volumes: Json, redactor: Redactor) -> bool:
     for owner in (keys, keys.get("deploy", {}), *volumes.values()):
         if "labels" in owner:
             owner["labels"] = redactor.labels(owner["labels"])
-    return redactor.found
+    return redactor.has_redacted

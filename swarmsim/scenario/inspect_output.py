@@ -20,14 +20,14 @@ from ..errors import Problem, ScenarioError, describe_value
 from .problems import MAX_PROBLEMS
 
 #: The command that saves each kind of object.
-COMMANDS = {
+SAVE_COMMANDS = {
     "node": "docker node inspect $(docker node ls -q) > nodes.json",
     "service": "docker service inspect $(docker service ls -q) > services.json",
     "task": "docker inspect $(docker service ps -q $(docker service ls -q)) > tasks.json",
     "network": "docker network inspect $(docker network ls -q) > networks.json",
     "swarm": "docker info --format json > info.json",
 }
-COMMAND = COMMANDS["node"]
+NODES_COMMAND = SAVE_COMMANDS["node"]
 
 _SHAPES = {
     "node": answers.NODE,
@@ -37,14 +37,14 @@ _SHAPES = {
     "swarm": answers.SWARM,
 }
 #: Patterns for the first line of Docker's tables and of `--pretty` output.
-_TABLES = {
+_TABLE_HEADERS = {
     "node": r"ID\s+HOSTNAME\s|ID:\s+\w{25}\s+(Labels|Hostname):",
     "service": r"ID\s+NAME\s+MODE\s|ID:\s+\w{25}\s+Name:",
     "task": r"ID\s+NAME\s+IMAGE\s+NODE\s",
     "network": r"NETWORK ID\s+NAME\s",
 }
 #: For each kind, a field that only the JSON output of `ls` or `ps` has.
-_SUMMARIES = {"node": "Hostname", "service": "Replicas", "task": "CurrentState", "network": "IPv6"}
+_SUMMARY_FIELDS = {"node": "Hostname", "service": "Replicas", "task": "CurrentState", "network": "IPv6"}
 #: The limit for one file; the tasks of a large swarm take much more space than any scenario.
 MAX_JSON_BYTES = 256 << 20
 _EXPECTED = {str: "a string", bool: "true or false without quotes", float: "a number without quotes"}
@@ -54,7 +54,7 @@ _SKIPPED = re.compile(
 
 
 @dataclass
-class Inspected:
+class InspectedObjects:
     """The objects read so far, by kind, in the shapes of `docker_json.answers`. `other` counts ignored objects."""
 
     objects: dict[str, list[Json]] = field(default_factory=lambda: {kind: [] for kind in _SHAPES})
@@ -62,11 +62,11 @@ class Inspected:
 
     def add(self, text: str, file: str) -> None:
         """Add the objects in the text, or raise `ScenarioError`. An object replaces an earlier one with the same ID."""
-        _refuse_tables(text, file)
+        _reject_tables(text, file)
         problems = []
         for document in _documents(text, file):
             errors = []
-            for path, item in _entries(document.data):
+            for path, item in _objects_in(document.data):
                 kind = _kind(item, file)
                 if kind is None:
                     self.other += 1
@@ -90,21 +90,21 @@ class _Document(NamedTuple):
 
 def inspected_nodes(text: str, file: str) -> list[Any] | None:
     """Return the nodes in the text, or None if it is not from `docker node inspect`. May raise `ScenarioError`."""
-    _refuse_tables(text, file)
+    _reject_tables(text, file)
     has_key = r"(?<![\w.-])({})[\"']?\s*:"
     is_cluster = re.search(has_key.format("managers"), text) and not re.search(has_key.format("Spec"), text)
     if is_cluster or not re.search(has_key.format("Spec|Description|Hostname"), text):
         return None
-    inspected = Inspected()
+    inspected = InspectedObjects()
     inspected.add(text, file)
     return inspected.objects["node"] or None
 
 
-def _refuse_tables(text: str, file: str) -> None:
-    for kind, pattern in _TABLES.items():
+def _reject_tables(text: str, file: str) -> None:
+    for kind, pattern in _TABLE_HEADERS.items():
         if re.match(rf"\s*(?:{pattern})", text):
             raise ScenarioError(
-                [Problem(file, 0, f"this is Docker's output for people, not JSON; run: {COMMANDS[kind]}")]
+                [Problem(file, 0, f"this is Docker's output for people, not JSON; run: {SAVE_COMMANDS[kind]}")]
             )
 
 
@@ -130,7 +130,7 @@ def _as_yaml(text: str, file: str, error: Exception | None) -> Any:
         data = parse_yaml(text, file=file)[0] if len(text) <= MAX_BYTES else None
     except ScenarioError:
         data = None
-    if isinstance(data, list | dict) and any(_kind(item, file) for _, item in _entries(data)):
+    if isinstance(data, list | dict) and any(_kind(item, file) for _, item in _objects_in(data)):
         return data
     if isinstance(data, dict) and data.keys() & {"services", "cluster"}:
         message = "a scenario" if "cluster" in data else "a stack file"
@@ -144,7 +144,7 @@ def _as_yaml(text: str, file: str, error: Exception | None) -> Any:
             message = "the JSON ends too early, so the file is incomplete"
     elif text.lstrip().startswith(("Error", "Cannot connect")):
         message = f"this is an error message from Docker: {text.strip().splitlines()[0][:200]}"
-    raise ScenarioError([Problem(file, line, f"{message}; save it again, for example with: {COMMAND}")])
+    raise ScenarioError([Problem(file, line, f"{message}; save it again, for example with: {NODES_COMMAND}")])
 
 
 def _number(text: str) -> float:
@@ -153,7 +153,7 @@ def _number(text: str) -> float:
     return int(number) if number.is_integer() else number
 
 
-def _entries(data: Any, path: KeyPath = ()) -> Iterator[tuple[KeyPath, Any]]:
+def _objects_in(data: Any, path: KeyPath = ()) -> Iterator[tuple[KeyPath, Any]]:
     """Yield a document's objects, looking inside nested lists, `docker info` and wrappers like {"nodes": [...]}."""
     inner: Any = None
     if isinstance(data, list):
@@ -166,7 +166,7 @@ def _entries(data: Any, path: KeyPath = ()) -> Iterator[tuple[KeyPath, Any]]:
         yield path, data
         return
     for key, value in inner:
-        yield from _entries(value, (*path, key))
+        yield from _objects_in(value, (*path, key))
 
 
 def _kind(item: Any, file: str) -> str | None:
@@ -178,10 +178,10 @@ def _kind(item: Any, file: str) -> str | None:
         raise ScenarioError(
             [Problem(file, 0, f"this is an error response from Docker: {str(item.get('message'))[:300]}")]
         )
-    for kind, key in _SUMMARIES.items():
+    for kind, key in _SUMMARY_FIELDS.items():
         if key in item and not {"spec", "ipam"} & set(fields):
             ls = "service ps" if kind == "task" else f"{kind} ls"
-            text = f"this is the output of `docker {ls}`, which lacks most fields; run: {COMMANDS[kind]}"
+            text = f"this is the output of `docker {ls}`, which lacks most fields; run: {SAVE_COMMANDS[kind]}"
             raise ScenarioError([Problem(file, 0, text)])
     spec = {str(key).lower() for key in fields["spec"]} if isinstance(fields.get("spec"), Mapping) else set()
     if "desiredstate" in fields or "serviceid" in fields:
@@ -206,15 +206,17 @@ def _problems(errors: list[tuple[str, KeyPath, Mismatch]], document: _Document, 
     for kind, path, mismatch in errors:
         line = document.lines_before + (line_in(lines)((*path, *mismatch.path)) or 1)
         problems.append(
-            Problem(file, line, f"`{'.'.join(map(str, mismatch.path))}` of a {kind} {_complaint(kind, mismatch)}")
+            Problem(
+                file, line, f"`{'.'.join(map(str, mismatch.path))}` of a {kind} {_describe_mismatch(kind, mismatch)}"
+            )
         )
     return problems
 
 
-def _complaint(kind: str, mismatch: Mismatch) -> str:
+def _describe_mismatch(kind: str, mismatch: Mismatch) -> str:
     path, value, shape = mismatch
     if value is None:
-        return f"is missing; save the {kind}s with: {COMMANDS[kind]}"
+        return f"is missing; save the {kind}s with: {SAVE_COMMANDS[kind]}"
     actual = (
         f"the string {json.dumps(value[:60], ensure_ascii=False)}" if isinstance(value, str) else describe_value(value)
     )
@@ -229,4 +231,4 @@ def _complaint(kind: str, mismatch: Mismatch) -> str:
     return f"is {actual}; expected {_EXPECTED[shape]}"
 
 
-__all__ = ["COMMAND", "COMMANDS", "Inspected", "inspected_nodes"]
+__all__ = ["NODES_COMMAND", "SAVE_COMMANDS", "InspectedObjects", "inspected_nodes"]

@@ -15,9 +15,9 @@ from ..compose.reader import read_text, read_yaml
 from ..errors import ScenarioError
 from .schema import COMPOSE_KEYS
 
-_RUN = ("timeline", "expect", "checks", "without", "components", "budget", "duration", "stop_at", "seed", "name")
+_RUN_KEYS = ("timeline", "expect", "checks", "without", "components", "budget", "duration", "stop_at", "seed", "name")
 #: The top-level keys of a scenario.
-TOP_KEYS = ("cluster", "stack", "stacks", "env", "depends_on", "command", *COMPOSE_KEYS, *_RUN)
+TOP_KEYS = ("cluster", "stack", "stacks", "env", "depends_on", "command", *COMPOSE_KEYS, *_RUN_KEYS)
 #: The top-level keys of a `docker compose` file.
 STACK_KEYS = ("version", "name", "include", "models", *COMPOSE_KEYS)
 #: The top-level keys that only scenarios have.
@@ -26,24 +26,24 @@ SCENARIO_KEYS = tuple(key for key in TOP_KEYS if key not in STACK_KEYS)
 #: A key at the start of a line, or the first one of a file in JSON style.
 _TOP_KEY = re.compile(r"""^(?:\{\s*)?["']?([\w.-]+)["']?[ \t]*:""", re.MULTILINE)
 
-Kind = Literal["scenario", "stack", "other"]
+FileKind = Literal["scenario", "stack", "other"]
 
 
 def is_stack(path: str) -> bool:
     """Return True if the file is a stack file. Raise `ScenarioError` if it is not valid YAML."""
     data, _ = read_yaml(path, version="1.1")
-    if not isinstance(data, Mapping) or not data or foreign(data):
+    if not isinstance(data, Mapping) or not data or describe_foreign_file(data):
         return False
-    return not any(_meant(str(key)) in SCENARIO_KEYS for key in data)
+    return not any(_closest_key(str(key)) in SCENARIO_KEYS for key in data)
 
 
-def kind_of(path: str) -> Kind:
+def kind_of(path: str) -> FileKind:
     """Guess the intended kind of a file, even if it has mistakes. `other` is YAML for another program.
 
     Keys such as `env` and `components` are common elsewhere, so they indicate a scenario only together with `services`.
     """
     written = [key for key in _top_keys(path) if not key.startswith("x-")]
-    keys = [_meant(key) for key in written]
+    keys = [_closest_key(key) for key in written]
     if "cluster" in written:
         return "scenario"
     if 2 * keys.count("") > len(keys):
@@ -63,11 +63,11 @@ def _top_keys(path: str) -> list[str]:
         try:
             return _TOP_KEY.findall(read_text(path))
         except ScenarioError:
-            return _TOP_KEY.findall(_beginning(path))
-    return [str(key) for key in data] if isinstance(data, Mapping) and not foreign(data) else []
+            return _TOP_KEY.findall(_read_beginning(path))
+    return [str(key) for key in data] if isinstance(data, Mapping) and not describe_foreign_file(data) else []
 
 
-def _beginning(path: str) -> str:
+def _read_beginning(path: str) -> str:
     """Return the first MiB of a file that is too large or is not UTF-8."""
     try:
         with open(path, encoding="utf-8-sig", errors="replace") as file:
@@ -76,7 +76,7 @@ def _beginning(path: str) -> str:
         return ""
 
 
-def _meant(key: str) -> str:
+def _closest_key(key: str) -> str:
     """Return the top-level key of a scenario or stack file that `key` equals or resembles, or ""."""
     if key.startswith("x-"):
         return ""
@@ -84,7 +84,7 @@ def _meant(key: str) -> str:
     return close[0] if close else ""
 
 
-def foreign(data: Any) -> str:
+def describe_foreign_file(data: Any) -> str:
     """Describe a Kubernetes or Chaos Mesh file and what to write instead. Return "" for any other data."""
     if not isinstance(data, Mapping):
         return ""
@@ -97,4 +97,4 @@ def foreign(data: Any) -> str:
     return f"a Kubernetes manifest, {kind}; write its containers as `services` of a Compose file"
 
 
-__all__ = ["TOP_KEYS", "foreign", "is_stack", "kind_of"]
+__all__ = ["TOP_KEYS", "describe_foreign_file", "is_stack", "kind_of"]

@@ -19,15 +19,15 @@ from ..errors import ScenarioError, describe_value
 from ..workload.api_request import ApiRequest
 from ..workload.deploy import Deploy
 from . import entries
-from .deploys import Wanted, images_used, read_deploys
-from .problems import Problems
+from .deploys import DeployEntry, images_used, read_deploys
+from .problems import ProblemCollector
 from .repeated import KEYS as REPEATS
-from .schema import Entry
-from .selectors import Known
+from .schema import TimelineEntry
+from .selectors import KnownNames
 from .stacks import apply_depends_on, check_needs
 
 
-class LiveEntries:
+class LiveEntryReader:
     """A reader of live entries. `known` and `timeline` describe the scenario's other entries."""
 
     def __init__(
@@ -35,12 +35,12 @@ class LiveEntries:
         data: Mapping[str, Any],
         env: Mapping[str, str],
         file: str,
-        known: Known,
-        timeline: Sequence[Entry],
+        known: KnownNames,
+        timeline: Sequence[TimelineEntry],
         stack: Any,
         deploys: Mapping[str, Any],
     ) -> None:
-        self.words = data
+        self.data = data
         self.env = env
         self.file = file
         self.known = copy(known)
@@ -53,25 +53,25 @@ class LiveEntries:
         for entry in timeline:
             self._ordinals[entry.verb] = max(self._ordinals[entry.verb], entry.ordinal)
 
-    def read_all(self, problems: Problems) -> list[Entry]:
+    def read_all(self, problems: ProblemCollector) -> list[TimelineEntry]:
         """Read and register all live entries of the scenario's timeline."""
         timeline = []
-        for index, data in enumerate(self.words.get("timeline") or ()):
+        for index, data in enumerate(self.data.get("timeline") or ()):
             entry = self.read(index, data, problems) if entries.is_live(data) else None
             if entry is not None:
-                self.keep(entry)
+                self.register(entry)
                 timeline.append(entry)
         return timeline
 
-    def read(self, index: int, data: Mapping[str, Any], problems: Problems) -> Entry | None:
+    def read(self, index: int, data: Mapping[str, Any], problems: ProblemCollector) -> TimelineEntry | None:
         """Parse an entry, or return None if it is invalid. Later entries can refer to it only after `register`."""
-        path, before = ("timeline", index), len(problems.found)
+        path, before = ("timeline", index), len(problems.collected)
         for key in ("when", *REPEATS):
             if key in data:
                 problems.add((*path, key), f"`{key}` is not possible in a live action; use a loop or a process")
         is_inline = "create" in data and "service" in data
         rest = {key: value for key, value in data.items() if key != "live" and not (is_inline and key == "service")}
-        draft = entries.read_draft(index, rest, problems) if len(problems.found) == before else None
+        draft = entries.read_draft(index, rest, problems) if len(problems.collected) == before else None
         if draft is None:
             return None
         draft.live = True
@@ -83,24 +83,24 @@ class LiveEntries:
             problems.add((*path, "name"), f"two entries are called `{draft.label}`; names must be unique")
         stack = None
         if is_inline:
-            stack = self._define(data["create"], data["service"], path, problems)
-        elif isinstance(draft.what, Deploy):
-            deploys = [Wanted(index, draft.label, draft.what)]
-            stack = read_deploys(deploys, self.words, self.file, self.env, self.stack, problems).get(draft.label)
+            stack = self._define_service(data["create"], data["service"], path, problems)
+        elif isinstance(draft.action, Deploy):
+            deploys = [DeployEntry(index, draft.label, draft.action)]
+            stack = read_deploys(deploys, self.data, self.file, self.env, self.stack, problems).get(draft.label)
         if stack is not None:
-            apply_depends_on(self.words, [stack], problems)
+            apply_depends_on(self.data, [stack], problems)
             check_needs([*self._stacks.values(), stack], problems)
-        if len(problems.found) > before:
+        if len(problems.collected) > before:
             return None
         known, stacks = copy(self.known), self._stacks
         if stack is not None:
             known.add_services([spec.name for spec in stack.services])
             stacks = {**stacks, draft.label: stack}
         defining_stack = stack if is_inline else self._created.get(str(data.get("create")), self.stack)
-        (entry,) = entries.entries([draft], known, None, problems, defining_stack, True, stacks)
-        return replace(entry, live=True, stack=stack) if len(problems.found) == before else None
+        (entry,) = entries.resolve_entries([draft], known, None, problems, defining_stack, True, stacks)
+        return replace(entry, live=True, stack=stack) if len(problems.collected) == before else None
 
-    def _define(self, name: Any, service: Any, path: tuple[Any, ...], problems: Problems) -> Any:
+    def _define_service(self, name: Any, service: Any, path: tuple[Any, ...], problems: ProblemCollector) -> Any:
         """Build a stack with a single service from `{create: db, service: {image: postgres}}`."""
         from ..compose import load_inline
 
@@ -112,18 +112,18 @@ class LiveEntries:
             sections, base = {"services": {name: service}}, Path(self.file).parent
             return load_inline(sections, file=problems.file, base=base, env=self.env, lines=lambda _: line)
         except ScenarioError as error:
-            problems.adopt(error)
+            problems.add_from(error)
             return None
 
-    def keep(self, entry: Entry) -> None:
+    def register(self, entry: TimelineEntry) -> None:
         """Let later entries name the hosts, services, stacks and images that this entry introduces."""
         known, stack = self.known, entry.stack
         self._labels.add(entry.label)
         self._ordinals[entry.verb] = entry.ordinal
         if entry.verb == "join":
-            known.workers = [*known.workers, *(name for name in entry.aims["join"].names if name not in known.names)]
-        if isinstance(entry.what, ApiRequest) and isinstance(
-            spec := getattr(entry.what.write(), "spec", None), ServiceSpec
+            known.workers = [*known.workers, *(name for name in entry.targets["join"].names if name not in known.names)]
+        if isinstance(entry.action, ApiRequest) and isinstance(
+            spec := getattr(entry.action.write(), "spec", None), ServiceSpec
         ):
             known.add_services([spec.name])
             known.images = list(dict.fromkeys([*known.images, spec.task.container.image.partition("@")[0]]))
@@ -134,5 +134,5 @@ class LiveEntries:
                 known.stacks = list(dict.fromkeys([*known.stacks, stack.name]))
             else:
                 self._created[stack.services[0].name] = stack
-        images = images_used([] if stack is None else [stack], [entry.what])
+        images = images_used([] if stack is None else [stack], [entry.action])
         known.images = list(dict.fromkeys([*known.images, *(image for image in images if "@" not in image)]))

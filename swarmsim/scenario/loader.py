@@ -34,41 +34,41 @@ from ..workload.deploy import Deploy
 from ..workload.push import Push
 from ..workload.volumes import CreateVolume
 from . import entries, selectors
-from .deploys import Wanted, check_stack_name, images_used, read_deploys, stack_name, stack_names, stacks
-from .expectations import expectations
-from .kinds import TOP_KEYS, foreign, is_stack
-from .live_entries import LiveEntries
-from .moments import ByOption, Moments
+from .deploys import DeployEntry, check_stack_name, images_used, read_deploys, stack_name, stack_names, stacks
+from .expectations import parse_expectations
+from .kinds import TOP_KEYS, describe_foreign_file, is_stack
+from .live_entries import LiveEntryReader
+from .moments import AnchorResolver, OptionEntryName
 from .overrides import Origin, plain_text
-from .physics import spare, way
-from .placeable import unmet
-from .problems import Problems, keyed, unknown_key, yaml_slip
+from .physics import resolve_link, resolve_spares
+from .placeable import unmet_constraint_warnings
+from .problems import ProblemCollector, unknown_key, with_key_prefix, yaml_syntax_hint
 from .schema import (
     CHECK_SETS,
     COMPOSE_KEYS,
     CSI,
     MAX_SEED,
     TEN_YEARS,
-    BudgetWords,
-    ClusterWords,
-    CommandWords,
-    Entry,
+    BudgetConfig,
+    ClusterConfig,
+    CommandConfig,
     Expectation,
-    HostWords,
+    HostConfig,
+    TimelineEntry,
 )
-from .selectors import Known
-from .settings import Setting, is_size, lines_beside, naming, with_settings
+from .selectors import KnownNames
+from .settings import Setting, is_cluster_size, lines_except, mentioning_settings, with_settings
 from .size import check_size
-from .stacks import apply_depends_on, check_needs, needs_warnings, stack_words, with_other_stacks
+from .stacks import apply_depends_on, check_needs, needs_warnings, stack_arguments, with_other_stacks
 from .stamp import SESSION, Stamp, read_stamp
-from .suited import Assumed, Said, names, suit
+from .suited import AssumedCluster, ClusterSize, fit_cluster, name_nodes
 from .words import VERBS, did_you_mean
 
 #: The `file` of a scenario that exists only in Python.
 IN_PYTHON = "Scenario"
 #: Steps that can change which nodes satisfy a service's constraints.
-_CHANGES_NODES = ("join", "label", "promote", "demote")
-_ENDS = ("duration", "stop_at")
+_NODE_CHANGING_VERBS = ("join", "label", "promote", "demote")
+_END_KEYS = ("duration", "stop_at")
 _COMMENT = re.compile(r"#\s*(question|expect|source)\s*:\s*(.*\S)", re.IGNORECASE)
 
 
@@ -82,21 +82,21 @@ class Scenario:
 
     file: str  # as the user named it
     name: str
-    cluster: ClusterWords
-    hosts: list[HostWords]
-    ways: tuple[LinkOverride, ...]  # overrides for some links, from `cluster.network.links`
+    cluster: ClusterConfig
+    hosts: list[HostConfig]
+    link_overrides: tuple[LinkOverride, ...]  # overrides for some links, from `cluster.network.links`
     behind: dict[str, int]  # manager -> the number of entries that its log lacks at 0s
     spare: tuple[str, ...]  # managers that are not Raft members at 0s
     stack: Any  # the compose.Stack that is deployed at 0s, with its networks, secrets and configs
     services: dict[str, ServiceSpec]  # by full name, in file order
     deploys: dict[str, Any]  # the compose.Stack of each `deploy` entry, by the entry's label
-    timeline: list[Entry]
+    timeline: list[TimelineEntry]
     expect: list[Expectation]
     without: tuple[str, ...] = ()  # disabled rules
     components: tuple[type, ...] = ()  # the user's classes, which replace or extend SwarmKit's
     restored: tuple[str, ...] = ()  # rules that the file disables and `--with` enables again
-    budget: BudgetWords  # for `explore`
-    command: CommandWords | None = None
+    budget: BudgetConfig  # for `explore`
+    command: CommandConfig | None = None
     by_invariants: bool = False  # set by `checks: invariants` and `checks: compare`
     #: Set by `checks: compare`.
     compares: bool = False
@@ -108,9 +108,9 @@ class Scenario:
     expectation: str
     source: str
     warnings: list[str]
-    words: dict[str, Any]  # the scenario's keys as parsed from YAML, including overrides
-    known: Known
-    moments: Moments
+    data: dict[str, Any]  # the scenario's keys as parsed from YAML, including overrides
+    known: KnownNames
+    anchors: AnchorResolver
     origin: Origin  # how it was loaded, for the command that repeats a run
     line: Callable[[tuple[Any, ...]], int]  # returns the line of a key path, or 0 if the key is not from the file
     assumed: tuple[str, ...] = ()  # for a stack file: the assumptions about the cluster, as command-line options
@@ -122,7 +122,7 @@ class Scenario:
         _build(self, keys, IN_PYTHON, _no_line, "")
 
     @classmethod
-    def _of(
+    def _from_parsed(
         cls, data: Any, file: str, line: Callable[[tuple[Any, ...]], int], text: str, stack: Any = None
     ) -> Scenario:
         scenario = cls.__new__(cls)
@@ -131,9 +131,9 @@ class Scenario:
 
     def then(self, timeline: Sequence[Mapping[str, Any]]) -> Scenario:
         """Return a copy with these entries appended to the timeline. The services are not read again."""
-        existing = self.words.get("timeline") or []
+        existing = self.data.get("timeline") or []
         added = [("timeline", str(len(existing) + n)) for n in range(len(timeline))]
-        scenario = self._derived({**self.words, "timeline": [*existing, *timeline]}, added, self.stack)
+        scenario = self._derived({**self.data, "timeline": [*existing, *timeline]}, added, self.stack)
         scenario.warnings = self.warnings
         return scenario
 
@@ -142,7 +142,7 @@ class Scenario:
 
         For example: `scenario.but(cluster={"network": {"latency": "50ms"}}, timeline=None)`.
         """
-        keys, changed = merged(self.words, changes), list(_changed_paths(changes))
+        keys, changed = merged(self.data, changes), list(_changed_paths(changes))
         roles = tuple(f"--{path[1]} " for path in changed if path in (("cluster", "managers"), ("cluster", "workers")))
         assumed = tuple(option for option in self.assumed if not option.startswith(roles))
         try:
@@ -151,26 +151,26 @@ class Scenario:
             if not (self.assumed and roles):
                 raise
             # The assumptions for a stack file may name nodes that no longer exist, so make them again.
-            sizes = Said(*(keys["cluster"].get(role) for role in ("managers", "workers")))
+            sizes = ClusterSize(*(keys["cluster"].get(role) for role in ("managers", "workers")))
             nodes = merged(self.origin.overrides.node_keys(), changes["cluster"].get("nodes") or {})
-            cluster, assumed = _suited(stacks(self.stack, self.deploys), sizes, nodes, self.file)
+            cluster, assumed = _assume_cluster(stacks(self.stack, self.deploys), sizes, nodes, self.file)
             scenario = self._derived({**keys, "cluster": {**keys["cluster"], "nodes": cluster["nodes"]}}, changed)
         scenario.assumed = assumed
         return scenario
 
     def _derived(self, keys: Mapping[str, Any], changed: Sequence[Sequence[str]], stack: Any = None) -> Scenario:
         """Build a scenario from other keys, and copy the attributes that do not come from keys."""
-        scenario = Scenario._of(keys, self.file, lines_beside(self.line, changed), "", stack)
+        scenario = Scenario._from_parsed(keys, self.file, lines_except(self.line, changed), "", stack)
         scenario.question, scenario.expectation, scenario.source = self.question, self.expectation, self.source
         scenario.assumed, scenario.stamp, scenario.recorded_end = self.assumed, self.stamp, self.recorded_end
         scenario.restored = tuple(rule for rule in self.restored if rule not in scenario.without)
-        scenario.origin = self.origin._replace(is_changed=self.origin.is_changed or keys != self.words)
+        scenario.origin = self.origin._replace(is_changed=self.origin.is_changed or keys != self.data)
         return scenario
 
     def adjusted(self, timeline: Sequence[Mapping[str, Any]], extra_time: Micros, notes: Sequence[str]) -> Scenario:
         """Return this session with a replay's changes. It keeps its line numbers and the command that repeats it."""
-        keys = {**self.words, "timeline": list(timeline)}
-        for key in _ENDS:
+        keys = {**self.data, "timeline": list(timeline)}
+        for key in _END_KEYS:
             if key in keys:
                 keys[key] = format_duration(min(parse_duration(keys[key]) + extra_time, TEN_YEARS))
         scenario = self._derived(keys, [])
@@ -187,14 +187,14 @@ class Scenario:
         return scenario
 
     @classmethod
-    def of_words(cls, data: Mapping[str, Any], file: str) -> Scenario:
+    def from_data(cls, data: Mapping[str, Any], file: str) -> Scenario:
         """Build a scenario from parsed keys, as if they had been read from `file`."""
-        return cls._of(dict(data), file, _no_line, "")
+        return cls._from_parsed(dict(data), file, _no_line, "")
 
     def switch(self, off: Sequence[str], on: Sequence[str]) -> None:
         """Disable the rules in `off`, and enable the rules in `on`, which the file must have disabled."""
         for option, rule in [*(("--without", rule) for rule in off), *(("--with", rule) for rule in on)]:
-            error = _no_rule(rule)
+            error = _unknown_rule_message(rule)
             if error:
                 raise SwarmsimError(f"{option}: {error}")
         for rule in on:
@@ -208,16 +208,16 @@ class Scenario:
             if earlier.without or earlier.with_:  # `--without` and `--with` have no order, so they cannot express this
                 self.origin = Origin(self.origin.file, earlier.dropping("without", "with_"), is_changed=True)
                 off = on = ()
-            self._record({"without": list(self.without) or None}, without=off, with_=on)
+            self._record_override({"without": list(self.without) or None}, without=off, with_=on)
 
-    def _record(self, changes: Mapping[str, Any], **options: Any) -> None:
+    def _record_override(self, changes: Mapping[str, Any], **options: Any) -> None:
         """Store an override in `data`, because worker processes, `but` and saved files start from there."""
-        self.words = merged(self.words, changes)
+        self.data = merged(self.data, changes)
         self.origin = self.origin._replace(overrides=self.origin.overrides.adding(**options))
 
-    def miss(self, images: Sequence[str]) -> None:
+    def mark_missing(self, images: Sequence[str]) -> None:
         """Mark these images as missing from every registry."""
-        used = images_used(stacks(self.stack, self.deploys), [entry.what for entry in self.timeline])
+        used = images_used(stacks(self.stack, self.deploys), [entry.action for entry in self.timeline])
         normalized = {image: normalize_reference(image) for image in images}
         for image, name in normalized.items():
             if name not in used:
@@ -229,11 +229,11 @@ class Scenario:
         if images:
             file_spellings = [
                 image
-                for image in self.words["cluster"].get("images") or {}
+                for image in self.data["cluster"].get("images") or {}
                 if normalize_reference(str(image)) in normalized.values()
             ]
             missing = dict.fromkeys([*file_spellings, *images], "missing")
-            self._record({"cluster": {"images": missing}}, missing=images)
+            self._record_override({"cluster": {"images": missing}}, missing=images)
 
     def using(self, components: Sequence[Any]) -> Scenario:
         """Return a copy with more components, given as classes or as `module:Class`. Duplicates are skipped."""
@@ -244,7 +244,9 @@ class Scenario:
         scenario = copy(self)
         scenario.components = (*self.components, *added)
         references = [name_of(kind) if is_importable(kind) else kind for kind in added]
-        scenario._record({"components": [*(self.words.get("components") or []), *references]}, with_component=added)
+        scenario._record_override(
+            {"components": [*(self.data.get("components") or []), *references]}, with_component=added
+        )
         return scenario
 
     def __repr__(self) -> str:
@@ -268,9 +270,9 @@ class Scenario:
         return self.recorded_end is not None or any(entry.live for entry in self.timeline)
 
     @property
-    def later(self) -> list[str]:
+    def deferred_services(self) -> list[str]:
         """The services that are created by a `create` entry instead of at 0s."""
-        return [e.aims["create"] for e in self.timeline if e.verb == "create" and not e.live]
+        return [e.targets["create"] for e in self.timeline if e.verb == "create" and not e.live]
 
 
 def _no_line(path: tuple[Any, ...]) -> int:
@@ -308,29 +310,33 @@ def load(
         timeline = data.get("timeline") or []
         verbs = {key for entry in timeline if isinstance(entry, Mapping) for key in entry if key in VERBS}
         # Name the added entries, so that a time such as `at: crash` still refers to the file's own entry.
-        data = {**data, "timeline": [*timeline, *_by_option(more, verbs)]}
+        data = {**data, "timeline": [*timeline, *_name_option_entries(more, verbs)]}
     if settings and isinstance(data, Mapping):
         timeline = data.get("timeline")
         added = timeline[len(timeline) - len(more) :] if isinstance(timeline, list) else ()
         data = with_settings(data, settings, keep=added)
-        line = lines_beside(line, [setting.keys for setting in settings])
-    with naming(settings):
-        scenario = Scenario._of(data, file, line, text)
+        line = lines_except(line, [setting.keys for setting in settings])
+    with mentioning_settings(settings):
+        scenario = Scenario._from_parsed(data, file, line, text)
     scenario.origin = Origin(file, is_changed=bool(more or settings))
     scenario.stamp = read_stamp(text, any(entry.live for entry in scenario.timeline))
-    if scenario.stamp and scenario.stamp.kind == SESSION and not any(setting.keys[0] in _ENDS for setting in settings):
+    if (
+        scenario.stamp
+        and scenario.stamp.kind == SESSION
+        and not any(setting.keys[0] in _END_KEYS for setting in settings)
+    ):
         scenario.recorded_end = scenario.duration
     return scenario
 
 
-def _by_option(more: Sequence[Mapping[str, Any]], verbs: set[Any]) -> list[Mapping[str, Any]]:
+def _name_option_entries(more: Sequence[Mapping[str, Any]], verbs: set[Any]) -> list[Mapping[str, Any]]:
     """Name each entry `--crash`, `--crash 2` and so on, if its verb is among the `verbs` that the file uses."""
     named = []
     for n, entry in enumerate(more):
         verb = next((key for key in entry if key in verbs), None)
         same_verb = [i for i, other in enumerate(more) if verb in other]
         number = f" {same_verb.index(n) + 1}" if len(same_verb) > 1 else ""
-        named.append(entry if verb is None else {"name": ByOption(f"--{verb}{number}"), **entry})
+        named.append(entry if verb is None else {"name": OptionEntryName(f"--{verb}{number}"), **entry})
     return named
 
 
@@ -361,7 +367,7 @@ def load_stack_file(
     name = stack_label if path == STANDARD_INPUT else Path(path).stem
     data: dict[str, Any] = {"name": name, "env": dict(env or {}), **changes}
     # Paths in a scenario are relative to its file.
-    files = [beside(file, path) for file in (path, *over)]
+    files = [relative_to_file(file, path) for file in (path, *over)]
     data["stack"] = {"file": files, "name": stack_label, "stand_in": stand_in}
     if with_registry_auth:
         data["stack"]["with_registry_auth"] = True
@@ -370,11 +376,11 @@ def load_stack_file(
     early_settings = [setting for setting in settings if setting not in late_settings]
     data = with_settings(data, early_settings, keep=changes.get("timeline", ()))
     env = data["env"] if isinstance(data.get("env"), Mapping) else {}
-    sizes = {setting.path: setting.value for setting in late_settings if is_size(setting)}
+    sizes = {setting.path: setting.value for setting in late_settings if is_cluster_size(setting)}
     managers, workers = sizes.get("cluster.managers", managers), sizes.get("cluster.workers", workers)
     edits = data["stack"].get("set")
     main_stack = _read_stack(path, [path, *over], stack_label, env, stand_in, edits)
-    main_stack = with_other_stacks(main_stack, data, path, env, Problems(path, _no_line)) or main_stack
+    main_stack = with_other_stacks(main_stack, data, path, env, ProblemCollector(path, _no_line)) or main_stack
     assumed: tuple[str, ...] = ()
     if cluster is not None:
         data["cluster"] = {**cluster, "nodes": merged(cluster.get("nodes", {}), nodes or {})}
@@ -382,15 +388,17 @@ def load_stack_file(
         redeploys = [entry["deploy"] for entry in changes.get("timeline", ()) if "deploy" in entry]
         paths = [[str(Path(path).parent / file) for file in files] for files in redeploys]
         stacks = [main_stack, *(_read_stack(path, group, stack_label, env, stand_in, edits) for group in paths)]
-        data["cluster"], assumed = _suited(list(filter(None, stacks)), Said(managers, workers), nodes or {}, path)
+        data["cluster"], assumed = _assume_cluster(
+            list(filter(None, stacks)), ClusterSize(managers, workers), nodes or {}, path
+        )
     if private_images:
         data["cluster"] = {**data["cluster"], "private_images": list(private_images)}
     data = with_settings(data, late_settings)
     must_reload = any(setting.keys[0] == "stack" for setting in late_settings)
-    with naming(settings):
-        scenario = Scenario._of(data, path, _no_line, "", None if must_reload else main_stack)
+    with mentioning_settings(settings):
+        scenario = Scenario._from_parsed(data, path, _no_line, "", None if must_reload else main_stack)
     scenario.assumed = assumed
-    scenario.warnings += unmet(scenario.stack.services, scenario.hosts)
+    scenario.warnings += unmet_constraint_warnings(scenario.stack.services, scenario.hosts)
     return scenario
 
 
@@ -407,20 +415,20 @@ def _read_stack(file: str, files: Sequence[str], name: str, env: Mapping[str, An
         return None
 
 
-def _suited(
-    stacks: Sequence[Any], sizes: Said, nodes: Mapping[str, Any], file: str
+def _assume_cluster(
+    stacks: Sequence[Any], sizes: ClusterSize, nodes: Mapping[str, Any], file: str
 ) -> tuple[dict[str, Any], tuple[str, ...]]:
     """Return `cluster:` keys on which the stacks can be placed, and the assumptions as command-line options."""
     services = [spec for stack in stacks for spec in stack.services]
     networks = [spec for stack in stacks for spec in stack.networks]
-    assumed: Assumed = names(services, sizes)
+    assumed: AssumedCluster = name_nodes(services, sizes)
     data = {"managers": assumed.managers, "workers": assumed.workers, "nodes": dict(nodes)}
-    problems = Problems(file, _no_line)
-    cluster = problems.model(ClusterWords, data, ("cluster",), "`cluster`")
-    hosts = _hosts(cluster, problems) if cluster else []
-    if problems.found:
+    problems = ProblemCollector(file, _no_line)
+    cluster = problems.validate(ClusterConfig, data, ("cluster",), "`cluster`")
+    hosts = _resolve_hosts(cluster, problems) if cluster else []
+    if problems.collected:
         return data, ()
-    _said_twice(cluster, Known(cluster.managers, cluster.workers))
+    _check_label_conflicts(cluster, KnownNames(cluster.managers, cluster.workers))
     user_keys: dict[str, Any] = {"labels": set(), "engine_labels": set()}
     for config in cluster.nodes.values():
         for key in config.model_fields_set:
@@ -428,17 +436,17 @@ def _suited(
                 user_keys[key] |= set(getattr(config, key) or ())
             else:
                 user_keys[key] = True
-    assumed = suit(assumed, hosts, user_keys, sizes, services, networks)
+    assumed = fit_cluster(assumed, hosts, user_keys, sizes, services, networks)
     # The user's own node settings come first, and no assumption contradicts them.
     data = {"managers": assumed.managers, "workers": assumed.workers, "nodes": merged(nodes, assumed.nodes)}
     return data, tuple(assumed.options)
 
 
-def _said_twice(cluster: ClusterWords, known: Known) -> None:
+def _check_label_conflicts(cluster: ClusterConfig, known: KnownNames) -> None:
     """Raise if two options give different values to the same label of a node."""
     seen: dict[tuple[str, str], str] = {}
     for selector, config in cluster.nodes.items():
-        for name in _named(selector, known).names:
+        for name in _parse_name_or_range(selector, known).names:
             for label, value in (config.labels or {}).items():
                 previous = seen.setdefault((name, label), value)
                 if previous != value:
@@ -447,7 +455,7 @@ def _said_twice(cluster: ClusterWords, known: Known) -> None:
                     )
 
 
-def beside(file: str, first: str) -> str:
+def relative_to_file(file: str, first: str) -> str:
     """Return the path of `file` relative to the folder of `first`."""
     return file if file == STANDARD_INPUT else relative_path(file, Path(first).parent)
 
@@ -458,7 +466,7 @@ def questions(folder: str) -> list[tuple[str, str]]:
     for path in sorted(Path(folder).rglob("*.y*ml")):
         try:
             if not is_stack(str(path)):
-                rows.append((str(path), _comments(read_text(str(path))).get("question", "")))
+                rows.append((str(path), _header_comments(read_text(str(path))).get("question", "")))
         except ScenarioError as error:
             rows.append((str(path), f"in error: {error}".split("\n")[0]))
     return rows
@@ -473,18 +481,18 @@ def _read(file: str) -> tuple[Any, Callable[[tuple[Any, ...]], int], str]:
     try:
         data, lines = parse_yaml(text, file=file, version="1.2")
     except ScenarioError as error:
-        raise ScenarioError([_better(p, text) for p in error.problems]) from None
+        raise ScenarioError([_improve_yaml_error(p, text) for p in error.problems]) from None
     return data, line_in(lines), text
 
 
-def _better(problem: Problem, text: str) -> Problem:
+def _improve_yaml_error(problem: Problem, text: str) -> Problem:
     """Replace a YAML syntax error with a more helpful message if the line has a common mistake."""
     lines = text.split("\n")
-    hint = yaml_slip(lines[problem.line - 1]) if 0 < problem.line <= len(lines) else ""
+    hint = yaml_syntax_hint(lines[problem.line - 1]) if 0 < problem.line <= len(lines) else ""
     return Problem(problem.file, problem.line, hint) if hint else problem
 
 
-def _comments(text: str) -> dict[str, str]:
+def _header_comments(text: str) -> dict[str, str]:
     """Parse the `question`, `expect` and `source` comments at the top of a file. Indented lines continue them."""
     comments: dict[str, str] = {}
     key = ""
@@ -511,19 +519,21 @@ def _build(
     scenario: Scenario, data: Any, file: str, line: Callable[[tuple[Any, ...]], int], text: str, preloaded: Any = None
 ) -> None:
     """Fill in `scenario` from `data`, or raise `ScenarioError`. `preloaded` is the stack, if it is already loaded."""
-    problems = Problems(file, line)
+    problems = ProblemCollector(file, line)
     if not isinstance(data, Mapping) or not data:
         message = "the file is empty" if not data else f"a scenario must be a mapping, not {describe_value(data)}"
         raise ScenarioError(
             [Problem(file, 0, f"{message}; start with cluster: {{managers: 3}} and add the services to run")]
         )
-    _top(data, problems)
-    duration, stop_at = _duration(data, "duration", problems), _duration(data, "stop_at", problems)
-    seed = _seed(data, problems)
-    disabled_rules = _without(data, problems)
-    components = _components(data, file, problems)
-    budget = problems.model(BudgetWords, data["budget"], ("budget",), "`budget`") if "budget" in data else None
-    command = problems.model(CommandWords, data["command"], ("command",), "`command`") if "command" in data else None
+    _check_top_keys(data, problems)
+    duration, stop_at = _parse_duration_key(data, "duration", problems), _parse_duration_key(data, "stop_at", problems)
+    seed = _parse_seed(data, problems)
+    disabled_rules = _parse_disabled_rules(data, problems)
+    components = _load_components(data, file, problems)
+    budget = problems.validate(BudgetConfig, data["budget"], ("budget",), "`budget`") if "budget" in data else None
+    command = (
+        problems.validate(CommandConfig, data["command"], ("command",), "`command`") if "command" in data else None
+    )
     checks = data.get("checks", "standard")
     if checks not in CHECK_SETS:
         message = f"`checks`: {describe_value(checks)} is unknown; write {', '.join(CHECK_SETS)}, or add your own checks under `expect`"
@@ -531,61 +541,66 @@ def _build(
     name = data.get("name")
     if name is not None and (isinstance(name, dict | list | bool) or not str(name).strip()):
         problems.add(("name",), f"`name`: {describe_value(name)} is not a valid name; expected a string")
-    cluster = problems.model(ClusterWords, data["cluster"], ("cluster",), "`cluster`") if "cluster" in data else None
-    hosts = _hosts(cluster, problems) if cluster else []
-    stack = _stack(data, file, problems) if preloaded is None else preloaded
-    stack = with_other_stacks(stack, data, file, _env(data, problems), problems)
-    drafts, all_parsed = entries.drafts(data.get("timeline"), problems)
-    deploy_entries = [Wanted(d.index, d.label, d.what) for d in drafts if isinstance(d.what, Deploy)]
-    deploys = read_deploys(deploy_entries, data, file, _env(data, problems), stack, problems)
+    cluster = (
+        problems.validate(ClusterConfig, data["cluster"], ("cluster",), "`cluster`") if "cluster" in data else None
+    )
+    hosts = _resolve_hosts(cluster, problems) if cluster else []
+    stack = _load_main_stack(data, file, problems) if preloaded is None else preloaded
+    stack = with_other_stacks(stack, data, file, _parse_env(data, problems), problems)
+    drafts, all_parsed = entries.parse_drafts(data.get("timeline"), problems)
+    deploy_entries = [DeployEntry(d.index, d.label, d.action) for d in drafts if isinstance(d.action, Deploy)]
+    deploys = read_deploys(deploy_entries, data, file, _parse_env(data, problems), stack, problems)
     apply_depends_on(data, stacks(stack, deploys), problems)
     if stack is not None and len(deploys) == len(deploy_entries):
         check_needs(stacks(stack, deploys), problems)
-    known = _known(hosts, stack, deploys)
+    known = _known_names(hosts, stack, deploys)
     known.bare = cluster is not None and not cluster.swarm.ready
     known.images = [
-        image for image in images_used(stacks(stack, deploys), [d.what for d in drafts]) if "@" not in image
+        image for image in images_used(stacks(stack, deploys), [d.action for d in drafts]) if "@" not in image
     ]
-    ways, behind, spares = _physics(cluster, known, problems) if cluster else ((), {}, ())
+    ways, behind, spares = _resolve_network_and_raft(cluster, known, problems) if cluster else ((), {}, ())
     can_resolve = cluster is not None and stack is not None
-    all_entries = entries.entries(drafts, known, duration, problems, stack, can_resolve, deploys)
+    all_entries = entries.resolve_entries(drafts, known, duration, problems, stack, can_resolve, deploys)
     file_entries, known_to_expect = all_entries, known
     if can_resolve and isinstance(data.get("timeline"), list | tuple) and any(map(entries.is_live, data["timeline"])):
-        live = LiveEntries(data, _env(data, problems), file, known, all_entries, stack, deploys)
+        live = LiveEntryReader(data, _parse_env(data, problems), file, known, all_entries, stack, deploys)
         all_entries, known_to_expect = [*all_entries, *live.read_all(problems)], live.known
         known_to_expect.aliases = {**known_to_expect.aliases, **known.aliases}
-    resolver = Moments(all_entries, duration)
+    resolver = AnchorResolver(all_entries, duration)
     known.entries = known_to_expect.entries = resolver
     if all_parsed:  # otherwise an anchor may name an entry that failed to parse
         entries.check_anchors(all_entries, resolver, problems)
     if "command" in data:
         known_to_expect = copy(known_to_expect)
-        known_to_expect.open = True
+        known_to_expect.allows_any_service = True
     # Check anchors only if all entries parsed, so that one mistake is not reported twice.
-    expect = expectations(
-        data.get("expect"), known_to_expect if cluster and stack is not None else None, problems, anchors=all_parsed
+    expect = parse_expectations(
+        data.get("expect"),
+        known_to_expect if cluster and stack is not None else None,
+        problems,
+        check_anchors=all_parsed,
     )
     if cluster is not None and cluster.only:
-        _only_raft(data, cluster, all_entries, expect, problems)
+        _check_raft_only(data, cluster, all_entries, expect, problems)
     elif cluster is not None:
-        _not_of_a_swarm(all_entries, problems)
-    _disks_without_a_log(file_entries, known, problems)
-    _volumes_without_a_plugin(file_entries, hosts, problems)
-    _platforms_unsaid(cluster, all_entries, expect, stack, problems)
-    _nodes_of_paths(stack, known, problems)
+        _reject_raft_steps(all_entries, problems)
+    _check_disk_faults(file_entries, known, problems)
+    _check_volume_plugins(file_entries, hosts, problems)
+    _check_platforms_declared(cluster, all_entries, expect, stack, problems)
+    _check_x_sim_nodes(stack, known, problems)
     size_warnings = check_size(_services(stack), hosts, all_entries, duration or 0, problems)
-    problems.stop()
+    problems.raise_if_any()
     assert cluster is not None, "a scenario without a cluster passed"
-    header = _comments(text)
+    header = _header_comments(text)
     scenario.file, scenario.line, scenario.origin = file, line, Origin(file, is_changed=True)
     scenario.name = str(name) if name is not None else Path(file).stem
     scenario.cluster, scenario.hosts, scenario.stack = cluster, hosts, stack
-    scenario.ways, scenario.behind, scenario.spare = ways, behind, spares
+    scenario.link_overrides, scenario.behind, scenario.spare = ways, behind, spares
     scenario.services, scenario.deploys = _services(stack), deploys
     scenario.timeline, scenario.expect = all_entries, expect
     scenario.by_invariants = checks != "standard"
     scenario.compares = checks == "compare"
-    scenario.budget, scenario.command = budget or BudgetWords(), command
+    scenario.budget, scenario.command = budget or BudgetConfig(), command
     scenario.stops_early = stop_at is not None and (duration is None or stop_at < duration)
     scenario.duration = stop_at if scenario.stops_early else duration
     scenario.seed, scenario.without, scenario.components = seed, disabled_rules, components
@@ -596,39 +611,39 @@ def _build(
     stack_warnings = dict.fromkeys(text for loaded in stacks(stack, deploys) for text in loaded.warnings)
     dependency_warnings = needs_warnings(stacks(stack, deploys), options=preloaded is not None)
     scenario.warnings = [*size_warnings, *dependency_warnings, *stack_warnings]
-    if preloaded is None and not any(entry.verb in _CHANGES_NODES for entry in all_entries):
-        scenario.warnings += unmet(_global(scenario.services), hosts, options=False)
-    scenario.words = dict(data)
-    scenario.known, scenario.moments = known, resolver
+    if preloaded is None and not any(entry.verb in _NODE_CHANGING_VERBS for entry in all_entries):
+        scenario.warnings += unmet_constraint_warnings(_global_services(scenario.services), hosts, options=False)
+    scenario.data = dict(data)
+    scenario.known, scenario.anchors = known, resolver
 
 
-def live_entries_of(scenario: Scenario) -> LiveEntries:
+def live_entries_of(scenario: Scenario) -> LiveEntryReader:
     """Return a reader for further live entries, which knows the live entries that the scenario already has."""
-    env = _env(scenario.words, Problems(scenario.file, _no_line))
-    data, timeline = scenario.words, scenario.timeline
-    reader = LiveEntries(data, env, scenario.file, scenario.known, timeline, scenario.stack, scenario.deploys)
+    env = _parse_env(scenario.data, ProblemCollector(scenario.file, _no_line))
+    data, timeline = scenario.data, scenario.timeline
+    reader = LiveEntryReader(data, env, scenario.file, scenario.known, timeline, scenario.stack, scenario.deploys)
     for entry in timeline:
         if entry.live:
-            reader.keep(entry)
+            reader.register(entry)
     return reader
 
 
-def check_live_entries(scenario: Scenario, timeline: list[Entry], problems: Problems) -> None:
+def check_live_entries(scenario: Scenario, timeline: list[TimelineEntry], problems: ProblemCollector) -> None:
     """Run those checks of a whole scenario that also apply to live entries."""
     if scenario.cluster.only:
-        _only_raft({}, scenario.cluster, timeline, [], problems)
+        _check_raft_only({}, scenario.cluster, timeline, [], problems)
     else:
-        _not_of_a_swarm(timeline, problems)
+        _reject_raft_steps(timeline, problems)
     check_size({}, scenario.hosts, timeline, 0, problems)
 
 
-def _global(services: Mapping[str, ServiceSpec]) -> list[ServiceSpec]:
+def _global_services(services: Mapping[str, ServiceSpec]) -> list[ServiceSpec]:
     """Return the global services. If they match no node they have no tasks, so no check would notice."""
     return [spec for spec in services.values() if isinstance(spec.mode, Global | GlobalJob)]
 
 
-def _top(data: Mapping[Any, Any], problems: Problems) -> None:
-    description = foreign(data)
+def _check_top_keys(data: Mapping[Any, Any], problems: ProblemCollector) -> None:
+    description = describe_foreign_file(data)
     if description:
         raise ScenarioError([Problem(problems.file, problems.line(("kind",)), f"this is {description}")])
     for key in data:
@@ -639,7 +654,7 @@ def _top(data: Mapping[Any, Any], problems: Problems) -> None:
             problems.add((), "`cluster` is missing; write cluster: {managers: 3, workers: 3}")
 
 
-def _duration(data: Mapping[Any, Any], key: str, problems: Problems) -> Micros | None:
+def _parse_duration_key(data: Mapping[Any, Any], key: str, problems: ProblemCollector) -> Micros | None:
     if key not in data:
         return None
 
@@ -656,7 +671,7 @@ def _duration(data: Mapping[Any, Any], key: str, problems: Problems) -> Micros |
     return duration
 
 
-def _seed(data: Mapping[Any, Any], problems: Problems) -> int:
+def _parse_seed(data: Mapping[Any, Any], problems: ProblemCollector) -> int:
     seed = data.get("seed", 1)
     if isinstance(seed, bool) or not isinstance(seed, int) or not 0 <= seed <= MAX_SEED:
         text = (
@@ -668,7 +683,7 @@ def _seed(data: Mapping[Any, Any], problems: Problems) -> int:
     return seed
 
 
-def _without(data: Mapping[Any, Any], problems: Problems) -> tuple[str, ...]:
+def _parse_disabled_rules(data: Mapping[Any, Any], problems: ProblemCollector) -> tuple[str, ...]:
     """Parse a list of rules such as `without: [orphaning]`."""
     if "without" not in data:
         return ()
@@ -682,7 +697,7 @@ def _without(data: Mapping[Any, Any], problems: Problems) -> tuple[str, ...]:
         )
         return ()
     for i, rule in enumerate(rules):
-        error = _no_rule(rule)
+        error = _unknown_rule_message(rule)
         if error:
             problems.add(("without", i), f"`without`: {error}")
         elif rule in rules[:i]:
@@ -690,7 +705,7 @@ def _without(data: Mapping[Any, Any], problems: Problems) -> tuple[str, ...]:
     return tuple(map(str, rules))
 
 
-def _components(data: Mapping[Any, Any], file: str, problems: Problems) -> tuple[type, ...]:
+def _load_components(data: Mapping[Any, Any], file: str, problems: ProblemCollector) -> tuple[type, ...]:
     """Import the classes in `components: [mypackage:BinPack]`. From Python, the items may be classes."""
     if "components" not in data:
         return ()
@@ -705,15 +720,17 @@ def _components(data: Mapping[Any, Any], file: str, problems: Problems) -> tuple
     classes: list[type] = []
     for i, item in enumerate(items):
         try:
-            kind = problems.check(("components", i), partial(keyed, "components", partial(load_component, item, file)))
+            kind = problems.check(
+                ("components", i), partial(with_key_prefix, "components", partial(load_component, item, file))
+            )
             classes += [kind] if kind else []
         except ComponentError as error:
-            problems.found.append(error.problem)
-    problems.check(("components",), partial(keyed, "components", partial(check_compatible, classes)))
+            problems.collected.append(error.problem)
+    problems.check(("components",), partial(with_key_prefix, "components", partial(check_compatible, classes)))
     return tuple(classes)
 
 
-def _no_rule(name: Any) -> str:
+def _unknown_rule_message(name: Any) -> str:
     """Return an error message if there is no rule with this name, and otherwise ""."""
     from ..ablation import RULES
 
@@ -728,7 +745,7 @@ def _no_rule(name: Any) -> str:
 # ---- cluster ---------------------------------------------------------------------------------------------
 
 
-def _hosts(cluster: ClusterWords, problems: Problems) -> list[HostWords]:
+def _resolve_hosts(cluster: ClusterConfig, problems: ProblemCollector) -> list[HostConfig]:
     from .schema import MAX_NODES
 
     names = [*cluster.managers, *cluster.workers]
@@ -737,44 +754,46 @@ def _hosts(cluster: ClusterWords, problems: Problems) -> list[HostWords]:
         problems.add(("cluster",), f"two nodes are called `{name}`; names must be unique")
     if len(names) > MAX_NODES:
         problems.add(("cluster",), f"too many nodes ({len(names)}); the limit is {MAX_NODES}")
-    hosts = {n: HostWords(n, "manager").under(cluster.defaults) for n in cluster.managers}
-    hosts |= {n: HostWords(n, "worker").under(cluster.defaults) for n in cluster.workers}
-    known = Known(cluster.managers, cluster.workers)
+    hosts = {n: HostConfig(n, "manager").merged_with(cluster.defaults) for n in cluster.managers}
+    hosts |= {n: HostConfig(n, "worker").merged_with(cluster.defaults) for n in cluster.workers}
+    known = KnownNames(cluster.managers, cluster.workers)
     for selector, config in cluster.nodes.items():
         path = ("cluster", "nodes", selector)
-        selected = problems.check(path, partial(_named, selector, known))
+        selected = problems.check(path, partial(_parse_name_or_range, selector, known))
         for name in selected.names if selected else ():
-            hosts[name] = hosts[name].under(config)
+            hosts[name] = hosts[name].merged_with(config)
     return list(hosts.values())
 
 
-def _physics(
-    cluster: ClusterWords, known: Known, problems: Problems
+def _resolve_network_and_raft(
+    cluster: ClusterConfig, known: KnownNames, problems: ProblemCollector
 ) -> tuple[tuple[LinkOverride, ...], dict[str, int], tuple[str, ...]]:
     """Resolve the node names in `network.links`, `raft.behind` and `raft.spare`."""
     links: list[LinkOverride] = []
     for i, link in enumerate(cluster.network.links):
-        override = problems.check(("cluster", "network", "links", i), partial(way, link, known))
+        override = problems.check(("cluster", "network", "links", i), partial(resolve_link, link, known))
         links += [override] if override else []
     behind: dict[str, int] = {}
     for selector, count in cluster.raft.behind.items():
-        names = problems.check(("cluster", "raft", "behind", selector), partial(_lagging, selector, count, known))
+        names = problems.check(
+            ("cluster", "raft", "behind", selector), partial(_resolve_lagging, selector, count, known)
+        )
         behind.update(dict.fromkeys(names or (), count))
-    return tuple(links), behind, _spare(cluster, known, problems)
+    return tuple(links), behind, _resolve_spares(cluster, known, problems)
 
 
-def _spare(cluster: ClusterWords, known: Known, problems: Problems) -> tuple[str, ...]:
+def _resolve_spares(cluster: ClusterConfig, known: KnownNames, problems: ProblemCollector) -> tuple[str, ...]:
     selector = cluster.raft.spare
     if selector is None:
         return ()
     path = ("cluster", "raft", "spare")
     if not cluster.only:
         problems.add(path, "`spare` requires a Raft-only cluster; write only: raft, or add a host with `join`")
-    return problems.check(path, partial(spare, selector, known)) or ()
+    return problems.check(path, partial(resolve_spares, selector, known)) or ()
 
 
-def _lagging(selector: str, count: int, known: Known) -> tuple[str, ...]:
-    names = _named(selector, known).names
+def _resolve_lagging(selector: str, count: int, known: KnownNames) -> tuple[str, ...]:
+    names = _parse_name_or_range(selector, known).names
     workers = [name for name in names if name not in known.managers]
     if workers:
         raise ValueError(f"`behind`: `{workers[0]}` is a worker and has no log; write {known.managers[-1]}: 1")
@@ -785,8 +804,12 @@ def _lagging(selector: str, count: int, known: Known) -> tuple[str, ...]:
     return names
 
 
-def _only_raft(
-    data: Mapping[Any, Any], cluster: ClusterWords, timeline: list[Entry], expect: list[Expectation], problems: Problems
+def _check_raft_only(
+    data: Mapping[Any, Any],
+    cluster: ClusterConfig,
+    timeline: list[TimelineEntry],
+    expect: list[Expectation],
+    problems: ProblemCollector,
 ) -> None:
     """Reject everything that needs a swarm, for a cluster with `only: raft`."""
     if cluster.workers:
@@ -795,7 +818,9 @@ def _only_raft(
         if data.get(key):
             problems.add((key,), f"`only: raft` runs no services; remove `{key}`")
     for entry in timeline:
-        if "tasks" in entry.what.aims.values() or not (entry.is_fault or isinstance(entry.what, RaftStep)):
+        if "tasks" in entry.action.selector_fields.values() or not (
+            entry.is_fault or isinstance(entry.action, RaftStep)
+        ):
             problems.add(
                 ("timeline", entry.index),
                 (
@@ -815,40 +840,44 @@ def _raft_verbs() -> str:
     return ", ".join(verb for verb, kind in VERBS.items() if issubclass(kind, RaftStep))
 
 
-def _not_of_a_swarm(timeline: list[Entry], problems: Problems) -> None:
+def _reject_raft_steps(timeline: list[TimelineEntry], problems: ProblemCollector) -> None:
     for entry in timeline:
-        if isinstance(entry.what, RaftStep):
+        if isinstance(entry.action, RaftStep):
             text = f"`{entry.verb}` requires a Raft-only cluster; write only: raft under cluster:"
             problems.add(("timeline", entry.index), text)
 
 
-def _disks_without_a_log(timeline: list[Entry], known: Known, problems: Problems) -> None:
+def _check_disk_faults(timeline: list[TimelineEntry], known: KnownNames, problems: ProblemCollector) -> None:
     """Reject a `disk` fault on workers. Only managers write to their disks, so it would have no effect."""
     if any(entry.verb in ("promote", "join") for entry in timeline):
         return
     for entry in timeline:
-        selector = entry.aims.get("disk")  # absent if an earlier problem kept the selectors from being parsed
+        selector = entry.targets.get("disk")  # absent if an earlier problem kept the selectors from being parsed
         names = selectors.candidates(selector) if selector is not None else ()
         if names and not set(names) & set(known.managers):
             text = f"`disk`: `{names[0]}` is a worker, and only a manager writes a log to its disk"
             problems.add(("timeline", entry.index, "disk"), f"{text}; write disk: {known.managers[-1]}")
 
 
-def _volumes_without_a_plugin(timeline: list[Entry], hosts: list[HostWords], problems: Problems) -> None:
+def _check_volume_plugins(timeline: list[TimelineEntry], hosts: list[HostConfig], problems: ProblemCollector) -> None:
     """Reject a volume whose CSI plugin no manager has, because the leader would silently retry forever."""
     installed = {plugin for host in hosts if host.role == "manager" for plugin in host.plugins}
     for entry in timeline if hosts else ():
-        if isinstance(entry.what, CreateVolume) and (CSI, driver := entry.what.driver) not in installed:
+        if isinstance(entry.action, CreateVolume) and (CSI, driver := entry.action.driver) not in installed:
             text = f'no manager has the plugin `{driver}`; write defaults: {{plugins: ["csi:{driver}"]}} under cluster:'
             problems.add(("timeline", entry.index, "driver"), f"`driver`: {text}")
 
 
-def _platforms_unsaid(
-    cluster: ClusterWords | None, timeline: list[Entry], expect: list[Expectation], stack: Any, problems: Problems
+def _check_platforms_declared(
+    cluster: ClusterConfig | None,
+    timeline: list[TimelineEntry],
+    expect: list[Expectation],
+    stack: Any,
+    problems: ProblemCollector,
 ) -> None:
     """Reject an expectation of "unsupported platform" if no image declares platforms, since it could never hold."""
     declared = [platforms for platforms in (cluster.images if cluster else {}).values() if platforms]
-    if declared or any(isinstance(entry.what, Push) and entry.what.platforms for entry in timeline):
+    if declared or any(isinstance(entry.action, Push) and entry.action.platforms for entry in timeline):
         return
     for expectation in expect:
         if "unsupported platform" in expectation.error and expectation.counts and expectation.counts[0]:
@@ -859,22 +888,22 @@ def _platforms_unsaid(
             problems.add(("expect", expectation.index, "error"), f"`error`: {text}; {hint}")
 
 
-def _named(selector: str, known: Known) -> selectors.Names:
-    return known.range(selector) if ".." in selector else selectors.Names((known.node(selector),))
+def _parse_name_or_range(selector: str, known: KnownNames) -> selectors.NodeNames:
+    return known.range(selector) if ".." in selector else selectors.NodeNames((known.node(selector),))
 
 
 # ---- services --------------------------------------------------------------------------------------------
 
 
-def _stack(data: Mapping[Any, Any], file: str, problems: Problems) -> Any:
+def _load_main_stack(data: Mapping[Any, Any], file: str, problems: ProblemCollector) -> Any:
     """Load the stack from `stack:` and the Compose sections. Return None if it is invalid."""
     from ..compose import load_inline, load_stack
 
-    env = _env(data, problems)
+    env = _parse_env(data, problems)
     sections = {key: data[key] for key in COMPOSE_KEYS if key in data}
-    before = len(problems.found)
-    arguments = stack_words(data["stack"], ("stack",), file, problems) if "stack" in data else None
-    if len(problems.found) > before:
+    before = len(problems.collected)
+    arguments = stack_arguments(data["stack"], ("stack",), file, problems) if "stack" in data else None
+    if len(problems.collected) > before:
         return None
     base = Path(file).parent
     try:
@@ -883,12 +912,12 @@ def _stack(data: Mapping[Any, Any], file: str, problems: Problems) -> Any:
         else:
             stack = load_inline(sections, file=file, base=base, env=env, lines=problems.line)
     except ScenarioError as error:
-        problems.adopt(error)
+        problems.add_from(error)
         return None
     return stack
 
 
-def _env(data: Mapping[Any, Any], problems: Problems) -> dict[str, str]:
+def _parse_env(data: Mapping[Any, Any], problems: ProblemCollector) -> dict[str, str]:
     env = data.get("env") or {}
     if not isinstance(env, Mapping):
         problems.add(("env",), f"`env` must be a mapping, not {describe_value(env)}; write env: {{TAG: '1.27'}}")
@@ -905,21 +934,21 @@ def _services(stack: Any) -> dict[str, ServiceSpec]:
     return {spec.name: spec for spec in stack.services} if stack is not None else {}
 
 
-def _nodes_of_paths(stack: Any, known: Known, problems: Problems) -> None:
+def _check_x_sim_nodes(stack: Any, known: KnownNames, problems: ProblemCollector) -> None:
     """Check the node names in the `x-sim` keys `paths`, `missing` and `starts_on`."""
     for name, spec in _services(stack).items():
         behaviour = spec.task.container.behaviour
         for key in ("paths", "missing"):
             for node, _ in getattr(behaviour, key):
                 path = ("services", name, "x-sim", key, node)
-                problems.check(path, partial(keyed, key, partial(known.node, node)))
+                problems.check(path, partial(with_key_prefix, key, partial(known.node, node)))
         for node in dict.fromkeys(behaviour.starts_on):
             key_path = ("services", name, "x-sim", "starts_on")
-            problems.check(key_path, partial(keyed, "starts_on", partial(known.node, node)))
+            problems.check(key_path, partial(with_key_prefix, "starts_on", partial(known.node, node)))
 
 
-def _known(hosts: list[HostWords], stack: Any, deploys: Mapping[str, Any]) -> Known:
-    known = Known(
+def _known_names(hosts: list[HostConfig], stack: Any, deploys: Mapping[str, Any]) -> KnownNames:
+    known = KnownNames(
         managers=[h.name for h in hosts if h.role == "manager"],
         workers=[h.name for h in hosts if h.role == "worker"],
         labels={h.name: h.labels for h in hosts if h.labels},
@@ -929,4 +958,4 @@ def _known(hosts: list[HostWords], stack: Any, deploys: Mapping[str, Any]) -> Kn
     return known
 
 
-__all__ = ["Scenario", "beside", "is_stack", "load", "load_stack_file", "questions"]
+__all__ = ["Scenario", "relative_to_file", "is_stack", "load", "load_stack_file", "questions"]

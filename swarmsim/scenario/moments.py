@@ -18,17 +18,17 @@ from ..faults.base import format_times
 
 STEADY = "steady"
 _ANCHOR = re.compile(r"[A-Za-z][\w-]*(?:\.end)?")
-_SUM = re.compile(r"\s*(?P<anchor>[^+\s]+)\s*(?:(?P<sign>\+)\s*(?P<rest>.*\S)?\s*)?")
+_ANCHOR_WITH_OFFSET = re.compile(r"\s*(?P<anchor>[^+\s]+)\s*(?:(?P<sign>\+)\s*(?P<rest>.*\S)?\s*)?")
 
 
-class ByOption(str):
+class OptionEntryName(str):
     """The name of an entry that an option such as `--crash` adds. Its verb cannot be used as its anchor."""
 
     __slots__ = ()
 
 
 @dataclass(frozen=True)
-class Moment:
+class TimeRef:
     """A point in time: an offset from an anchor, or from 0s if `anchor` is None.
 
     `low` and `high` differ if the offset is a range, from which each run picks a random value.
@@ -56,26 +56,26 @@ class Moment:
         return f"{self.anchor} + {times}" if self.high else self.anchor
 
 
-def parse(value: Any, *, times: bool = False) -> Moment:
+def parse(value: Any, *, allow_range: bool = False) -> TimeRef:
     """Parse a time reference. With `allow_range`, which is used for `at`, the offset may be a range."""
     if not isinstance(value, str):
         hint = f"{value}s" if isinstance(value, int) and not isinstance(value, bool) and value >= 0 else "10s"
         raise ValueError(f"`{value}` is not a valid time; write a duration with a unit, such as {hint}, or an anchor")
     if value[:1].isdigit() or value[:1] in "-.":
-        return Moment(None, *_offset(value, times))
-    match = _SUM.fullmatch(value)
+        return TimeRef(None, *_parse_offset(value, allow_range))
+    match = _ANCHOR_WITH_OFFSET.fullmatch(value)
     if match is None or not _ANCHOR.fullmatch(match["anchor"]):
         raise ValueError(
             f"`{value}` is not a valid time; write 10s, an anchor (steady, crash, crash.end), or an anchor + 5s"
         )
     if not match["sign"]:
-        return Moment(match["anchor"])
+        return TimeRef(match["anchor"])
     if not match["rest"]:
         raise ValueError(f"`{value}` ends with a plus; write {match['anchor']} + 5s")
-    return Moment(match["anchor"], *_offset(match["rest"], times))
+    return TimeRef(match["anchor"], *_parse_offset(match["rest"], allow_range))
 
 
-def _offset(text: str, allow_range: bool) -> tuple[Micros, Micros]:
+def _parse_offset(text: str, allow_range: bool) -> tuple[Micros, Micros]:
     if allow_range:
         low, high = parse_times(text)
         return low, high
@@ -85,7 +85,7 @@ def _offset(text: str, allow_range: bool) -> tuple[Micros, Micros]:
     return micros, micros
 
 
-class Placed(Protocol):
+class Anchorable(Protocol):
     """The attributes of a timeline entry that `AnchorResolver` needs."""
 
     @property
@@ -98,7 +98,7 @@ class Placed(Protocol):
     def verb(self) -> str: ...
 
     @property
-    def at(self) -> Moment: ...
+    def at(self) -> TimeRef: ...
 
     @property
     def live(self) -> bool:
@@ -109,33 +109,33 @@ class Placed(Protocol):
         """The label of the first entry, if this is a later batch or repetition."""
 
     @property
-    def lasts(self) -> tuple[Micros, Micros] | None:
+    def duration_range(self) -> tuple[Micros, Micros] | None:
         """The range of a fault's `for`."""
 
     @property
-    def what(self) -> Any:
+    def action(self) -> Any:
         """The fault or the step."""
 
     @property
-    def ends(self) -> bool:
+    def has_end(self) -> bool:
         """True if `.end` can be used: for every step, and for a fault with a `for`."""
 
 
-class Moments:
+class AnchorResolver:
     """An index of a timeline's entries, which resolves anchors and validates time references."""
 
-    def __init__(self, entries: Sequence[Placed], duration: Micros | None) -> None:
+    def __init__(self, entries: Sequence[Anchorable], duration: Micros | None) -> None:
         self.entries = entries
         self.duration = duration
         self._by_name = {e.name: e for e in entries if e.name}
         self._by_label = {e.label: e for e in entries}
-        self._by_verb: dict[str, list[Placed]] = {}
+        self._by_verb: dict[str, list[Anchorable]] = {}
         for e in entries:
-            if not isinstance(e.name, ByOption) and not e.live:
+            if not isinstance(e.name, OptionEntryName) and not e.live:
                 self._by_verb.setdefault(e.verb, []).append(e)
         self._earliest: dict[str, Micros | None] = {}
 
-    def find(self, anchor: str) -> Placed:
+    def find(self, anchor: str) -> Anchorable:
         """Return the entry that has this label, or the only entry that has this verb."""
         entry = self._by_label.get(anchor)
         if entry is not None:
@@ -148,9 +148,9 @@ class Moments:
                 f"`{anchor}` occurs {len(matches)} times; give the entry that you mean a `name:` and refer to that name"
             )
         names = [*self._by_name, *dict.fromkeys(e.verb for e in self.entries)]
-        raise ValueError(_unknown(anchor, names))
+        raise ValueError(_unknown_anchor_message(anchor, names))
 
-    def batches(self, time_ref: Moment) -> tuple[Moment, ...]:
+    def batches(self, time_ref: TimeRef) -> tuple[TimeRef, ...]:
         """Return a reference for each batch or repetition of the anchor, or () if the anchor is not repeated."""
         if time_ref.entry is None:
             return ()
@@ -159,13 +159,15 @@ class Moments:
         suffix = ".end" if time_ref.at_end else ""
         return tuple(replace(time_ref, anchor=label + suffix) for label in (first, *later)) if later else ()
 
-    def check(self, time_ref: Moment, *, within: Micros = 0) -> None:
+    def check(self, time_ref: TimeRef, *, within: Micros = 0) -> None:
         """Raise `ValueError` if the anchor is unknown or has no end, or if the time is after `duration`."""
         if time_ref.entry is not None:
             entry = self.find(time_ref.entry)
-            if time_ref.at_end and not entry.ends:
+            if time_ref.at_end and not entry.has_end:
                 reason = (
-                    "is instantaneous" if entry.what.instant else "lasts until the end of the run; give it a `for:`"
+                    "is instantaneous"
+                    if entry.action.is_instant
+                    else "lasts until the end of the run; give it a `for:`"
                 )
                 raise ValueError(f"`{time_ref.anchor}`: `{time_ref.entry}` has no end because it {reason}")
         if self.duration is None:
@@ -178,7 +180,7 @@ class Moments:
                 f"`{time_ref}` is after the end of the run{at}; duration is {format_duration(self.duration)}"
             )
 
-    def earliest(self, time_ref: Moment, path: tuple[str, ...] = ()) -> Micros | None:
+    def earliest(self, time_ref: TimeRef, path: tuple[str, ...] = ()) -> Micros | None:
         """Return the earliest possible time, or None if an anchor is unknown. Raise `ValueError` for a cycle."""
         if time_ref.entry is None:
             return time_ref.low  # `steady` is at 0s or later
@@ -196,10 +198,10 @@ class Moments:
         start = self._earliest[entry.label]
         if start is None:
             return None
-        length = entry.lasts[0] if time_ref.at_end and entry.lasts else 0
+        length = entry.duration_range[0] if time_ref.at_end and entry.duration_range else 0
         return start + length + time_ref.low
 
-    def circle(self, entry: Placed) -> str:
+    def cycle_message(self, entry: Anchorable) -> str:
         """Return an error message if the entry's start depends on a cycle of anchors, and otherwise ""."""
         try:
             self.earliest(entry.at, (entry.label,))
@@ -208,12 +210,12 @@ class Moments:
         return ""
 
 
-def _unknown(anchor: str, names: list[str]) -> str:
-    from .words import did_you_mean, listed
+def _unknown_anchor_message(anchor: str, names: list[str]) -> str:
+    from .words import did_you_mean, format_names
 
     close = did_you_mean(anchor, [*names, STEADY])
     if close:
         return f"no timeline entry is called `{anchor}`; did you mean `{close}`?"
     if names:
-        return f"no timeline entry is called `{anchor}`; the anchors are steady, {listed(names)}"
+        return f"no timeline entry is called `{anchor}`; the anchors are steady, {format_names(names)}"
     return f"no timeline entry is called `{anchor}`; the timeline is empty"

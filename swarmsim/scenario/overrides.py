@@ -86,15 +86,15 @@ class Overrides:
         changed: dict[str, Any] = {}
         for name, value in options.items():
             if name not in OPTIONS:
-                from .words import did_you_mean, listed
+                from .words import did_you_mean, format_names
 
                 close = did_you_mean(name, OPTIONS)
-                hint = f"did you mean `{close}`?" if close else f"there are {listed(list(OPTIONS))}"
+                hint = f"did you mean `{close}`?" if close else f"there are {format_names(list(OPTIONS))}"
                 raise SwarmsimError(f"there is no option `{name}`; {hint}")
             if value is None:
                 continue
             if OPTIONS[name].default == ():
-                changed[name] = (*getattr(self, name), *_repeated(name, value))
+                changed[name] = (*getattr(self, name), *_repeatable_values(name, value))
             elif isinstance(value, list | tuple):  # names of nodes
                 changed[name] = ",".join(map(str, value)) or "0"
             else:
@@ -113,7 +113,7 @@ class Overrides:
         for name, value in self.given().items():
             flag = flags(name)[0]
             values = value if isinstance(value, tuple) else [value]
-            arguments += [flag] if value is True else [f"{flag} {shell_quote(_text(item))}" for item in values]
+            arguments += [flag] if value is True else [f"{flag} {shell_quote(_format_value(item))}" for item in values]
         return arguments
 
     def stack_flags(self) -> list[str]:
@@ -161,9 +161,9 @@ class Overrides:
                     if dot and not isinstance(keys.get(part, {}), dict):
                         raise SwarmsimError(f"--{option}: {nodes} is given both `{part}` and `{part}.{label}`")
                     if dot:
-                        _label(keys.setdefault(part, {}), label, value, f"--{option}: {nodes}")
+                        _set_label(keys.setdefault(part, {}), label, value, f"--{option}: {nodes}")
                     else:
-                        keys[part] = _value(part, value)
+                        keys[part] = _parse_node_property(part, value)
         return by_selector
 
     def variable_sources(self) -> dict[str, tuple[str, str]]:
@@ -202,7 +202,7 @@ def flags(name: str) -> tuple[str, ...]:
     return OPTIONS[name].metadata["flags"] or (f"--{name.rstrip('_').replace('_', '-')}",)
 
 
-def _repeated(name: str, value: Any) -> list[Any]:
+def _repeatable_values(name: str, value: Any) -> list[Any]:
     """Return a repeatable option's values, given a single value, a mapping, or a list of values or `Setting`s."""
     if isinstance(value, Mapping):
         from .settings import Setting
@@ -223,7 +223,7 @@ def plain_text(value: Any) -> str:
     return str(value).lower() if isinstance(value, bool) else str(value)
 
 
-def _text(value: str | type) -> str:
+def _format_value(value: str | type) -> str:
     if isinstance(value, str):
         return value
     from ..components.named import name_of
@@ -247,13 +247,13 @@ def crash_entry(text: str) -> dict[str, Any]:
     start_parts = 1 if timing[:1].isdigit() else 2
     if not nodes.strip() or not at or not all(parts) or len(parts) > start_parts + 1:
         raise SwarmsimError(f"--crash: `{text}` is not NODES@AT+FOR; for example, write w1@10s+30s")
-    entry: dict[str, Any] = {"at": " + ".join(parts[:start_parts]), "crash": _nodes(nodes)}
+    entry: dict[str, Any] = {"at": " + ".join(parts[:start_parts]), "crash": _parse_node_list(nodes)}
     if len(parts) > start_parts:
         entry["for"] = parts[start_parts]
     return entry
 
 
-def _nodes(text: str) -> str | list[str]:
+def _parse_node_list(text: str) -> str | list[str]:
     names = [name.strip() for name in text.split(",")]
     return names[0] if len(names) == 1 else names
 
@@ -269,21 +269,21 @@ def count_or_names(option: str, text: str | None) -> int | list[str] | None:
     return names
 
 
-def _label(labels: dict[str, str], label: str, value: str, where: str) -> None:
+def _set_label(labels: dict[str, str], label: str, value: str, where: str) -> None:
     previous = labels.setdefault(label, value)
     if previous != value:
         raise SwarmsimError(f"{where} is given both {label}={previous} and {label}={value}; keep only one")
 
 
-def _value(key: str, text: str) -> Any:
+def _parse_node_property(key: str, text: str) -> Any:
     """Parse the value of a node property that is given with `--node`."""
-    from .schema import NodeWords
-    from .words import did_you_mean, listed
+    from .schema import NodeConfig
+    from .words import did_you_mean, format_names
 
-    if key not in NodeWords.model_fields:
-        known = [*NodeWords.model_fields, "labels.NAME", "engine_labels.NAME"]
-        close = did_you_mean(key, NodeWords.model_fields)
-        hint = f"did you mean `{close}`?" if close else f"a node has {listed(known)}"
+    if key not in NodeConfig.model_fields:
+        known = [*NodeConfig.model_fields, "labels.NAME", "engine_labels.NAME"]
+        close = did_you_mean(key, NodeConfig.model_fields)
+        hint = f"did you mean `{close}`?" if close else f"a node has {format_names(known)}"
         raise SwarmsimError(f"--node: unknown property `{key}`; {hint}")
     if key in ("generic_resources", "plugins", "images"):
         return [part.strip() for part in text.split(",")]

@@ -16,17 +16,17 @@ from ..api.specs import RaftSpec
 from ..api.values import Micros, format_duration, parse_duration, parse_times
 from ..errors import quoted_number_error
 from ..faults.base import Direction, Times, format_times
-from ..faults.loss import Share
+from ..faults.loss import Percentage
 from ..sim.links import Latency, LinkOverride, Normal
 from . import selectors
-from .selectors import Known
+from .selectors import KnownNames
 
-CLOCK: Micros = 0  # the value of `tick: clock`, which makes timers use exact times instead of ticks
+NO_TICKS: Micros = 0  # the value of `tick: clock`, which makes timers use exact times instead of ticks
 MAX_BEHIND = 1_000
 _NORMAL = re.compile(r"normal\s+(\S+)\s+(\S+)")
 
 
-class Physics(BaseModel):
+class StrictModel(BaseModel):
     """The base class of this module's models, which reject unknown keys."""
 
     model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True)
@@ -54,33 +54,33 @@ def parse_latency(value: Any) -> Latency:
 
 _LATENCY = {"type": "string", "description": "TIMES, or `normal MEAN DEVIATION`", "examples": ["200us..1ms"]}
 _NODES = {"anyOf": [{"type": "string"}, {"type": "array"}], "description": "names, ranges, groups"}
-LatencyWord = Annotated[Any, BeforeValidator(parse_latency), WithJsonSchema(_LATENCY)]
+LatencyField = Annotated[Any, BeforeValidator(parse_latency), WithJsonSchema(_LATENCY)]
 StaticNodes = Annotated[Any, WithJsonSchema(_NODES)]
 
 
-class LinkWords(Physics):
+class LinkConfig(StrictModel):
     """Overrides for the links between some nodes and their peers (by default, all other nodes)."""
 
     nodes: StaticNodes
     peers: StaticNodes = None
     direction: Direction = "both"
-    latency: LatencyWord = None
-    loss: Share | None = None
+    latency: LatencyField = None
+    loss: Percentage | None = None
 
     @model_validator(mode="after")
-    def _says_something(self) -> Self:
+    def _check_not_empty(self) -> Self:
         if self.latency is None and self.loss is None:
             raise ValueError("this link overrides nothing; write latency: 20ms..60ms, or loss: 1%")
         return self
 
 
-class NetworkWords(Physics):
-    latency: LatencyWord = (200, 1_000)
-    loss: Share = 0.0
-    links: tuple[LinkWords, ...] = ()
+class NetworkConfig(StrictModel):
+    latency: LatencyField = (200, 1_000)
+    loss: Percentage = 0.0
+    links: tuple[LinkConfig, ...] = ()
 
 
-NETWORKS = {"lan": NetworkWords(), "wan": NetworkWords(latency="20ms..60ms", loss="0.1%")}
+NETWORKS = {"lan": NetworkConfig(), "wan": NetworkConfig(latency="20ms..60ms", loss="0.1%")}
 
 
 def parse_network(value: Any) -> Any:
@@ -91,21 +91,21 @@ def parse_network(value: Any) -> Any:
     return value
 
 
-NetworkWord = Annotated[NetworkWords, BeforeValidator(parse_network)]
+NetworkField = Annotated[NetworkConfig, BeforeValidator(parse_network)]
 
 
-def way(link: LinkWords, known: Known) -> LinkOverride:
+def resolve_link(link: LinkConfig, known: KnownNames) -> LinkOverride:
     """Resolve the nodes of a link override. Raise `ValueError` for selectors that depend on the run."""
-    peers = None if link.peers is None else frozenset(_names(link.peers, known))
-    nodes = frozenset(_names(link.nodes, known))
+    peers = None if link.peers is None else frozenset(_static_names(link.peers, known))
+    nodes = frozenset(_static_names(link.nodes, known))
     if peers is not None and not peers - nodes and not nodes - peers and len(nodes) == 1:
         raise ValueError(f"`{link.nodes}` has no link to itself; write peers: nodes")
     return LinkOverride(nodes, peers, link.direction, link.latency, link.loss)
 
 
-def spare(value: Any, known: Known) -> tuple[str, ...]:
+def resolve_spares(value: Any, known: KnownNames) -> tuple[str, ...]:
     """Resolve the managers that are not Raft members at 0s. Raise `ValueError` if they include the first leader."""
-    names = tuple(dict.fromkeys(_names(value, known, "`spare` takes")))
+    names = tuple(dict.fromkeys(_static_names(value, known, "`spare` takes")))
     if known.managers[0] in names:
         raise ValueError(
             f"`spare`: `{known.managers[0]}` is the leader at 0s and cannot be a spare; choose another manager"
@@ -113,12 +113,12 @@ def spare(value: Any, known: Known) -> tuple[str, ...]:
     return names
 
 
-def _names(value: Any, known: Known, error_prefix: str = "links take") -> Iterable[str]:
-    selector = selectors.nodes(value, known)
-    parts = selector.parts if isinstance(selector, selectors.Many) else (selector,)
+def _static_names(value: Any, known: KnownNames, error_prefix: str = "links take") -> Iterable[str]:
+    selector = selectors.parse_nodes(value, known)
+    parts = selector.parts if isinstance(selector, selectors.SelectorList) else (selector,)
     for part in parts:
-        is_followers = isinstance(part, selectors.Group) and part.word == "followers"
-        if is_followers or not isinstance(part, selectors.Names | selectors.Group):
+        is_followers = isinstance(part, selectors.NodeGroup) and part.text == "followers"
+        if is_followers or not isinstance(part, selectors.NodeNames | selectors.NodeGroup):
             raise ValueError(f"`{value}` depends on the run; {error_prefix} names, ranges and groups")
         yield from part.names
 
@@ -129,7 +129,7 @@ def _names(value: Any, known: Known, error_prefix: str = "links take") -> Iterab
 def parse_tick(value: Any) -> Micros:
     """Parse a positive duration, or `clock`."""
     if value == "clock":
-        return CLOCK
+        return NO_TICKS
     micros: Micros = parse_duration(value)
     if micros <= 0:
         raise ValueError(
@@ -138,7 +138,7 @@ def parse_tick(value: Any) -> Micros:
     return micros
 
 
-def _behind(value: Any) -> dict[str, int]:
+def _parse_behind(value: Any) -> dict[str, int]:
     if not isinstance(value, Mapping):
         raise ValueError(f"`{value}` must map managers to their number of missing entries; write {{m2: 1}}")
     for name, count in value.items():
@@ -152,7 +152,7 @@ _TICK = {"type": "string", "description": "DURATION, or `clock`", "examples": ["
 _DURATION = {"type": "string", "description": "DURATION: 250ms, 16.5s, 1m30s, 90d", "examples": ["75ms"]}
 
 
-class RaftWords(Physics):
+class RaftSettings(StrictModel):
     """Raft settings; the defaults are SwarmKit's."""
 
     rules: Literal["swarmkit", "paper", "refloated"] = "swarmkit"
@@ -168,14 +168,16 @@ class RaftWords(Physics):
     fsync: Times | None = None  # the default is cluster.FSYNC
     transport: Literal["streams", "datagrams"] = "streams"
     behind: Annotated[
-        dict[str, int], BeforeValidator(_behind), WithJsonSchema({"type": "object", "description": "manager: entries"})
+        dict[str, int],
+        BeforeValidator(_parse_behind),
+        WithJsonSchema({"type": "object", "description": "manager: entries"}),
     ] = Field(default_factory=dict)
     spare: StaticNodes = None
     elected: StrictBool = True
 
     @model_validator(mode="after")
-    def _fits(self) -> Self:
-        if self.tick == CLOCK and (self.election is None or self.heartbeat is None):
+    def _check_consistency(self) -> Self:
+        if self.tick == NO_TICKS and (self.election is None or self.heartbeat is None):
             raise ValueError(
                 "`tick: clock` requires explicit timeouts; write election: 150ms..300ms and heartbeat: 50ms"
             )
@@ -185,10 +187,10 @@ class RaftWords(Physics):
         if self.behind and not self.elected:
             raise ValueError("`behind` needs a leader at 0s; remove it, or remove `elected: false`")
         for key in ("election", "heartbeat", "candidate"):
-            self._whole_ticks(key)
+            self._check_whole_ticks(key)
         return self
 
-    def _whole_ticks(self, key: str) -> None:
+    def _check_whole_ticks(self, key: str) -> None:
         value = getattr(self, key)
         if value is None:
             return
@@ -210,7 +212,7 @@ class RaftWords(Physics):
         return RaftSpec(
             rules=self.rules,
             tick=self.unit,
-            by_clock=self.tick == CLOCK,
+            by_clock=self.tick == NO_TICKS,
             election_tick_most=election[1] if election else 0,
             candidate_ticks=self.ticks(self.candidate),
             backoff=self.backoff,
@@ -225,7 +227,7 @@ class RaftWords(Physics):
         )
 
 
-def numbers(raft: RaftWords, heartbeat_tick: int, election_tick: int) -> tuple[int, int]:
+def timer_ticks(raft: RaftSettings, heartbeat_tick: int, election_tick: int) -> tuple[int, int]:
     """Return the heartbeat interval and the minimum election timeout in ticks. Values in `raft` take precedence."""
     heartbeat = heartbeat_tick if raft.heartbeat is None else raft.heartbeat // raft.unit
     election = raft.ticks(raft.election)

@@ -8,20 +8,22 @@ from collections.abc import Iterable, Sequence
 from ..api.constraints import Constraint, ConstraintError, NodeProperties, is_known_key, matches, parse_constraints
 from ..api.specs import PublishMode, ServiceSpec
 from ..api.states import NodeRole
-from .schema import HostWords
+from .schema import HostConfig
 
-LABEL, ENGINE_LABEL = "node.labels.", "engine.labels."
+NODE_LABEL_PREFIX, ENGINE_LABEL_PREFIX = "node.labels.", "engine.labels."
 #: Common mistakes in constraint keys, and the keys that SwarmKit accepts.
-_SLIPS = {
+_KEY_CORRECTIONS = {
     "node.name": "node.hostname",
     "node.host": "node.hostname",
     "node.os": "node.platform.os",
     "node.arch": "node.platform.arch",
 }
-_MACHINES = {"amd64": "x86_64", "x64": "x86_64", "arm64": "aarch64", "armhf": "armv7l"}
+_ARCH_CORRECTIONS = {"amd64": "x86_64", "x64": "x86_64", "arm64": "aarch64", "armhf": "armv7l"}
 
 
-def unmet(services: Iterable[ServiceSpec], hosts: Sequence[HostWords], options: bool = True) -> list[str]:
+def unmet_constraint_warnings(
+    services: Iterable[ServiceSpec], hosts: Sequence[HostConfig], options: bool = True
+) -> list[str]:
     """Return a warning for each service whose constraints no host meets. Invalid constraints are left to the API.
 
     With `options`, the warnings suggest command-line options instead of changes to the scenario.
@@ -44,11 +46,11 @@ def constraints_of(spec: ServiceSpec) -> tuple[Constraint, ...] | None:
         return None
 
 
-def satisfies(host: HostWords, constraints: Sequence[Constraint]) -> bool:
+def satisfies(host: HostConfig, constraints: Sequence[Constraint]) -> bool:
     return matches(constraints, subject_of(host))
 
 
-def eligible(hosts: Iterable[HostWords], constraints: Sequence[Constraint]) -> list[HostWords]:
+def eligible(hosts: Iterable[HostConfig], constraints: Sequence[Constraint]) -> list[HostConfig]:
     """Return the hosts that satisfy the constraints and accept tasks."""
     return [host for host in hosts if host.availability == "active" and satisfies(host, constraints)]
 
@@ -65,7 +67,7 @@ def tasks_per_node(spec: ServiceSpec) -> int:
     return spec.task.placement.max_replicas if spec.task.placement else 0
 
 
-def subject_of(host: HostWords) -> NodeProperties:
+def subject_of(host: HostConfig) -> NodeProperties:
     """Describe a host like `api.constraints.node_properties`. It has no address yet, and its name serves as its ID."""
     role = NodeRole.MANAGER if host.role == "manager" else NodeRole.WORKER
     platform = host.platform
@@ -74,21 +76,23 @@ def subject_of(host: HostWords) -> NodeProperties:
     )
 
 
-def _never(constraint: Constraint) -> str:
+def _impossible_constraint_hint(constraint: Constraint) -> str:
     """Return a hint if no node of any swarm can meet the constraint, and otherwise ""."""
     key, value = constraint.key, constraint.value
     if not is_known_key(key):
         if key.lower().startswith("node."):
-            close = _SLIPS.get(key.lower()) or re.sub("^node[.]label[.]", LABEL, key, flags=re.IGNORECASE)
-            suggestion = close if is_known_key(close) else f"{LABEL}{key[len('node.') :]}"
+            close = _KEY_CORRECTIONS.get(key.lower()) or re.sub(
+                "^node[.]label[.]", NODE_LABEL_PREFIX, key, flags=re.IGNORECASE
+            )
+            suggestion = close if is_known_key(close) else f"{NODE_LABEL_PREFIX}{key[len('node.') :]}"
         else:
-            suggestion = f"{LABEL}{key}"
+            suggestion = f"{NODE_LABEL_PREFIX}{key}"
         return f"`{key}` is not a node attribute; write {suggestion}"
-    machine = _MACHINES.get(value.lower()) if key.lower() == "node.platform.arch" and constraint.equal else None
+    machine = _ARCH_CORRECTIONS.get(value.lower()) if key.lower() == "node.platform.arch" and constraint.equal else None
     return f"no engine reports its architecture as {value}; write {machine}" if machine else ""
 
 
-def _opposed(constraints: Sequence[Constraint]) -> list[str]:
+def _contradictions(constraints: Sequence[Constraint]) -> list[str]:
     """Return a message for the first pair of constraints that contradict each other, if there is one."""
     required: dict[str, str] = {}
     for c in constraints:
@@ -98,17 +102,19 @@ def _opposed(constraints: Sequence[Constraint]) -> list[str]:
     return [f"these two constraints on {c.key} contradict each other, so remove one of them" for c in conflicts[:1]]
 
 
-def _advice(constraints: Sequence[Constraint], hosts: Sequence[HostWords], options: bool) -> str:
+def _advice(constraints: Sequence[Constraint], hosts: Sequence[HostConfig], options: bool) -> str:
     """Return a suffix for the warning that names an impossible constraint or the labels to add, or ""."""
-    errors = [hint for c in constraints if (hint := _never(c))] or _opposed(constraints)
+    errors = [hint for c in constraints if (hint := _impossible_constraint_hint(c))] or _contradictions(constraints)
     if errors:
         return f"; {'; '.join(errors)}"
-    labels = [c for c in constraints if c.equal and c.key.lower().startswith(LABEL)]
+    labels = [c for c in constraints if c.equal and c.key.lower().startswith(NODE_LABEL_PREFIX)]
     others = [c for c in constraints if c not in labels]
     fitting = [host for host in hosts if satisfies(host, others)]
     if not labels or not fitting:
         return ""
     node = next((host for host in fitting if host.role == "worker"), fitting[0])
     if not options:
-        return "; give one of them " + ", ".join(f"the label {c.key[len(LABEL) :]}: {c.value}" for c in labels)
-    return "; write " + " ".join(f"--label {node.name}:{c.key[len(LABEL) :]}={c.value}" for c in labels)
+        return "; give one of them " + ", ".join(
+            f"the label {c.key[len(NODE_LABEL_PREFIX) :]}: {c.value}" for c in labels
+        )
+    return "; write " + " ".join(f"--label {node.name}:{c.key[len(NODE_LABEL_PREFIX) :]}={c.value}" for c in labels)

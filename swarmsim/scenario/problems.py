@@ -13,10 +13,10 @@ from typing import Any
 from pydantic import BaseModel, ValidationError
 
 from ..compose.reader import read_text
-from ..compose.slips import explained
+from ..compose.slips import with_yaml_hint
 from ..errors import Problem, ScenarioError, describe_value, quoted_number_error
-from .schema import comparison
-from .words import KEYS_NOT_YET, did_you_mean, listed
+from .schema import comparison_hint
+from .words import FUTURE_KEYS, did_you_mean, format_names
 
 Path = tuple[Any, ...]
 
@@ -34,23 +34,23 @@ EXAMPLES = {
 }
 
 
-class Problems:
+class ProblemCollector:
     """The problems found so far in one file. `lines` maps a key path to its line number."""
 
     def __init__(self, file: str, lines: Callable[[Path], int]) -> None:
         self.file = file
         self.line = lines
-        self.found: list[Problem] = []
+        self.collected: list[Problem] = []
 
     def add(self, path: Path, text: str) -> None:
         # Messages quote the invalid value, and a key without a value would show up as Python's `None`.
         text = re.sub(r"`None` is not [^;]*|`\w+: None` is not [^;]*|unknown \w+ `None`", "the value is missing", text)
         problem = Problem(self.file, self.line(path), text)
-        if problem not in self.found:
-            self.found.append(problem)
+        if problem not in self.collected:
+            self.collected.append(problem)
 
-    def adopt(self, error: ScenarioError) -> None:
-        self.found += [problem for problem in error.problems if problem not in self.found]
+    def add_from(self, error: ScenarioError) -> None:
+        self.collected += [problem for problem in error.problems if problem not in self.collected]
 
     def check(self, path: Path, check: Callable[[], Any]) -> Any:
         """Return the result of `check`. If it raises `ValueError`, record a problem at `path` and return None."""
@@ -60,36 +60,38 @@ class Problems:
             self.add(path, str(error))
             return None
 
-    def model(self, kind: type[BaseModel], data: Any, path: Path, where: str) -> Any:
+    def validate(self, kind: type[BaseModel], data: Any, path: Path, where: str) -> Any:
         """Validate `data` as a model, or record its problems and return None. `where` names the section in messages."""
         if not isinstance(data, Mapping):
-            self.add(path, f"{where} must be a mapping, not {describe_value(data)}; write {_skeleton(kind)}")
+            self.add(path, f"{where} must be a mapping, not {describe_value(data)}; write {_example_mapping(kind)}")
             return None
         try:
             return kind.model_validate(data)
         except ValidationError as error:
-            self.explain(error, kind, data, path, where)
+            self.add_validation_errors(error, kind, data, path, where)
             return None
 
-    def explain(self, error: ValidationError, kind: type[BaseModel], data: Any, path: Path, where: str) -> None:
+    def add_validation_errors(
+        self, error: ValidationError, kind: type[BaseModel], data: Any, path: Path, where: str
+    ) -> None:
         seen: set[Path] = set()
         for item in error.errors(include_url=False):
             # For unions, pydantic's location has extra parts that are not keys of the file.
-            loc = _real(item["loc"], data)
+            loc = _path_in_data(item["loc"], data)
             if loc in seen:
                 continue
             seen.add(loc)
-            text = words(item, kind, data, loc, where)
+            text = format_validation_error(item, kind, data, loc, where)
             if text:
                 self.add((*path, *loc), text)
 
-    def stop(self) -> None:
+    def raise_if_any(self) -> None:
         """Raise `ScenarioError` if any problem was recorded."""
-        if self.found:
-            raise ScenarioError([_explained(problem) for problem in sorted(self.found)[:MAX_PROBLEMS]])
+        if self.collected:
+            raise ScenarioError([_with_hint(problem) for problem in sorted(self.collected)[:MAX_PROBLEMS]])
 
 
-def keyed(key: str, check: Callable[[], Any]) -> Any:
+def with_key_prefix(key: str, check: Callable[[], Any]) -> Any:
     """Return the result of `check`. If it raises `ValueError`, prefix the message with the key."""
     try:
         return check()
@@ -97,12 +99,12 @@ def keyed(key: str, check: Callable[[], Any]) -> Any:
         raise ValueError(f"`{key}`: {error}") from None
 
 
-def _skeleton(kind: type[BaseModel]) -> str:
+def _example_mapping(kind: type[BaseModel]) -> str:
     first = next(iter(kind.model_fields))
     return "{" + EXAMPLES.get(first, f"{first}: …") + "}"
 
 
-def _real(loc: Sequence[Any], data: Any) -> Path:
+def _path_in_data(loc: Sequence[Any], data: Any) -> Path:
     real: list[Any] = []
     for step in loc:
         if isinstance(data, Mapping):
@@ -116,7 +118,7 @@ def _real(loc: Sequence[Any], data: Any) -> Path:
     return tuple(real)
 
 
-def _at(data: Any, path: Path) -> Any:
+def _value_at(data: Any, path: Path) -> Any:
     for step in path:
         data = data[step] if isinstance(data, list) or step in data else None
         if data is None:
@@ -124,15 +126,15 @@ def _at(data: Any, path: Path) -> Any:
     return data
 
 
-def words(item: Any, kind: type[BaseModel], data: Any, loc: Path, where: str) -> str:
+def format_validation_error(item: Any, kind: type[BaseModel], data: Any, loc: Path, where: str) -> str:
     """Return the message for a pydantic error, or "" if another error already covers it."""
     key = loc[-1] if loc else ""
-    owner = _at(data, loc[:-1])
+    owner = _value_at(data, loc[:-1])
     if len(loc) > 1:
         where = f"`{'.'.join(map(str, loc[:-1]))}` of {where}" if where.startswith("`") else f"`{loc[-2]}`"
     match item["type"]:
         case "extra_forbidden":
-            return unknown_key(key, owner, _keys(kind, data, loc[:-1]), where)
+            return unknown_key(key, owner, _allowed_keys(kind, data, loc[:-1]), where)
         case "missing":
             return f"`{key}` is missing in {where}; write {EXAMPLES.get(str(key), f'{key}: …')}"
         case "value_error":
@@ -156,7 +158,7 @@ def words(item: Any, kind: type[BaseModel], data: Any, loc: Path, where: str) ->
             return f"`{key}`: {describe_value(item['input'])} is not valid here ({item['msg'].lower()})"
 
 
-def _keys(kind: type[BaseModel], data: Any, path: Path) -> list[str]:
+def _allowed_keys(kind: type[BaseModel], data: Any, path: Path) -> list[str]:
     """Return the keys that are allowed in the mapping at `path`."""
     for step in path:
         known = {(f.alias or name): f for name, f in kind.model_fields.items()}
@@ -177,21 +179,21 @@ def unknown_key(key: Any, owner: Any, known: Sequence[str], where: str) -> str:
     """Return the message for an unknown key of the mapping `owner`, with a suggestion."""
     text = f"unknown key `{key}` in {where}"
     if not isinstance(key, str):
-        return f"{text}; valid keys are {listed(known)}"
+        return f"{text}; valid keys are {format_names(known)}"
     if ":" in key and key.split(":")[0] in known:
         return f"{text}; a space is missing after the colon"
-    items = _several(key, owner, known)
+    items = _intended_list(key, owner, known)
     if items is not None:
         return f"{text}; write multiple values as a list: [{', '.join(items)}]" if items else ""
-    if key in KEYS_NOT_YET:
+    if key in FUTURE_KEYS:
         return f"`{key}` is reserved but not supported yet; see docs/scenarios.md#reserved-words"
     close = did_you_mean(key, known)
     if close:
         return f"{text}; did you mean `{close}`?"
-    return f"{text}; valid keys are {listed(known)}"
+    return f"{text}; valid keys are {format_names(known)}"
 
 
-def _several(key: str, owner: Any, known: Sequence[str]) -> list[str] | None:
+def _intended_list(key: str, owner: Any, known: Sequence[str]) -> list[str] | None:
     """Detect a list without brackets: YAML reads `{crash: m1, m2}` as a mapping with the key `m2`.
 
     Return the intended list if `key` is its second item, [] for later items, and None if this is a different mistake.
@@ -215,10 +217,10 @@ def _several(key: str, owner: Any, known: Sequence[str]) -> list[str] | None:
 # ---- hints for common YAML mistakes ----------------------------------------------------------------------
 
 
-def _explained(problem: Problem) -> Problem:
+def _with_hint(problem: Problem) -> Problem:
     """Add a hint to the problem if its source line shows a common mistake."""
     try:
-        return explained(problem, read_text(problem.file)) if problem.line else problem
+        return with_yaml_hint(problem, read_text(problem.file)) if problem.line else problem
     except ScenarioError:  # a scenario built in Python has no file
         return problem
 
@@ -227,11 +229,11 @@ _COMPARED = re.compile(r"(?<![\w.])([<>]=?)\s*(\d+)")
 _TAGGED = re.compile(r"(?:^|[\s\[{,:])!(\w+)")
 
 
-def yaml_slip(text: str) -> str:
+def yaml_syntax_hint(text: str) -> str:
     """Return a helpful message for a line that is not valid YAML, or "" if the mistake is not a known one."""
     compared = _COMPARED.search(text)
     if compared:
-        return f"invalid YAML at `{compared[0]}`; {comparison(compared[1], int(compared[2]))}"
+        return f"invalid YAML at `{compared[0]}`; {comparison_hint(compared[1], int(compared[2]))}"
     tagged = _TAGGED.search(text)
     if tagged:
         hint = "followers" if tagged[1] == "leader" else "the nodes to include"

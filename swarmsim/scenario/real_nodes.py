@@ -15,11 +15,11 @@ from ..api.docker_json.shapes import Json
 from ..compose.reader import line_in, parse_yaml, read_text
 from ..errors import Problem, ScenarioError
 from .imported_nodes import hostname, is_down, is_manager, leader_first, node_keys
-from .inspect_output import COMMAND, MAX_JSON_BYTES, inspected_nodes
-from .problems import Problems
-from .schema import ClusterWords
+from .inspect_output import MAX_JSON_BYTES, NODES_COMMAND, inspected_nodes
+from .problems import ProblemCollector
+from .schema import ClusterConfig
 
-HOW = f"write `cluster:` as in a scenario, or: {COMMAND}"
+_FORMAT_HINT = f"write `cluster:` as in a scenario, or: {NODES_COMMAND}"
 
 
 def read_nodes(file: str) -> dict[str, Any]:
@@ -29,16 +29,16 @@ def read_nodes(file: str) -> dict[str, Any]:
     data, lines = (None, {}) if inspected else parse_yaml(read_text(file), file=file)
     prefix: tuple[Any, ...] = ()
     if inspected:
-        cluster = _of_inspect(inspected)
+        cluster = _cluster_keys(inspected)
     elif isinstance(data, Mapping) and isinstance(data.get("cluster"), Mapping):
         cluster, prefix = dict(data["cluster"]), ("cluster",)
     elif isinstance(data, Mapping) and "managers" in data:
         cluster = dict(data)
     else:
-        raise ScenarioError([Problem(file, 0, f"contains no nodes; {HOW}")])
-    problems = Problems(file, line_in(lines) if not inspected else lambda path: 0)
-    problems.model(ClusterWords, cluster, prefix, "`cluster`")
-    problems.stop()
+        raise ScenarioError([Problem(file, 0, f"contains no nodes; {_FORMAT_HINT}")])
+    problems = ProblemCollector(file, line_in(lines) if not inspected else lambda path: 0)
+    problems.validate(ClusterConfig, cluster, prefix, "`cluster`")
+    problems.raise_if_any()
     return cluster
 
 
@@ -64,7 +64,7 @@ def _still_down(nodes: Sequence[Any]) -> list[Any]:
     return [node for node in nodes if is_down(node) and hostname(node) not in names]
 
 
-def _of_inspect(nodes: Sequence[Any]) -> dict[str, Any]:
+def _cluster_keys(nodes: Sequence[Any]) -> dict[str, Any]:
     """Convert inspected nodes to the keys of `cluster:`, naming each node by its hostname."""
     workers_down = [node for node in _still_down(nodes) if not is_manager(node)]
     kept = [node for node in nodes if not is_down(node) or node in workers_down]
@@ -72,11 +72,11 @@ def _of_inspect(nodes: Sequence[Any]) -> dict[str, Any]:
     return {
         "managers": [hostname(node) for node in ordered if is_manager(node)],
         "workers": [hostname(node) for node in kept if not is_manager(node)],
-        "nodes": {hostname(node): _words(node) for node in kept},
+        "nodes": {hostname(node): _keys_draining_if_down(node) for node in kept},
     }
 
 
-def _words(node: Json) -> Json:
+def _keys_draining_if_down(node: Json) -> Json:
     return {**node_keys(node), **({"availability": "drain"} if is_down(node) else {})}
 
 

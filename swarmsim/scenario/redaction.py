@@ -67,7 +67,7 @@ class Redactor:
     def __init__(self, env: Iterable[str] = ()) -> None:
         pairs = (variable.partition("=") for variable in env)
         self._values = sorted((value for name, _, value in pairs if _may_be_secret(name, value)), key=len, reverse=True)
-        self.found = False
+        self.has_redacted = False
 
     def text(self, text: str) -> str:
         cleaned = text
@@ -75,7 +75,7 @@ class Redactor:
             cleaned = cleaned.replace(value, REDACTED)
         for pattern in _PATTERNS:
             cleaned = re.sub(pattern, rf"\1{REDACTED}", cleaned, flags=re.IGNORECASE)
-        self.found |= cleaned != text
+        self.has_redacted |= cleaned != text
         return cleaned
 
     def command(self, arguments: Sequence[str]) -> list[str]:
@@ -88,7 +88,7 @@ class Redactor:
         if name.startswith(("com.docker.stack.", "x-sim")) or text in ("", "true", "false"):
             return text
         if re.search(f"{_NAME}$", name, re.IGNORECASE) and not text.startswith("/"):
-            self.found = True
+            self.has_redacted = True
             return REDACTED
         return self.text(text)
 

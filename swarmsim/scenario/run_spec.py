@@ -20,14 +20,14 @@ from typing import Any
 from ..compose.reader import read_text, read_yaml
 from ..errors import Problem, ScenarioError, SwarmsimError, describe_value, shell_path, shell_quote
 from . import loader
-from .failure_cases import check_starting_state, chosen
+from .failure_cases import cases_by_name, check_starting_state
 from .finding import is_stack_file
 from .kinds import is_stack
-from .loader import IN_PYTHON, Scenario, beside
+from .loader import IN_PYTHON, Scenario, relative_to_file
 from .overrides import STACK_OPTIONS, Origin, Overrides, count_or_names
 from .real_nodes import down_warnings, read_nodes
-from .settings import naming, with_settings
-from .shipped import found
+from .settings import mentioning_settings, with_settings
+from .shipped import resolve_file
 from .writer import as_flow
 
 Keys = Mapping[str, Any]
@@ -47,9 +47,9 @@ class RunSpec:
     script: tuple[str, ...] | None = None
 
     @classmethod
-    def one_of_many(cls, file: str, overrides: Overrides, script: tuple[str, ...] | None = None) -> RunSpec:
+    def for_one_of_many_files(cls, file: str, overrides: Overrides, script: tuple[str, ...] | None = None) -> RunSpec:
         """Build a spec for a command that takes several files. Stack options are dropped if this file is a scenario."""
-        is_scenario = overrides.stack_flags() and not is_stack_file(found(file, stack=True))
+        is_scenario = overrides.stack_flags() and not is_stack_file(resolve_file(file, stack=True))
         return cls(file, overrides.dropping(*STACK_OPTIONS) if is_scenario else overrides, script=script)
 
     @classmethod
@@ -62,14 +62,14 @@ class RunSpec:
         original = cls(file, overrides)
         if file != IN_PYTHON:
             with suppress(SwarmsimError):
-                changes = _changes(original.load().words, scenario.words)
-                top_level = {key: scenario.words.get(key) for key in changes}
-                for settings in (dict(_paths(changes, scenario.words)), top_level):
+                changes = _changes(original.load().data, scenario.data)
+                top_level = {key: scenario.data.get(key) for key in changes}
+                for settings in (dict(_paths(changes, scenario.data)), top_level):
                     with suppress(SwarmsimError):
                         spec = original.adding(set=settings)
                         if _is_same(spec.load(), scenario):
                             return spec
-        return cls(scenario.file, keys=scenario.words)
+        return cls(scenario.file, keys=scenario.data)
 
     def adding(self, **options: Any) -> RunSpec:
         """Return a copy with more options; see `Overrides.adding`."""
@@ -78,12 +78,12 @@ class RunSpec:
     @property
     def path(self) -> str:
         """The file's path. If a shipped scenario and its stack file have the same name, the options choose one."""
-        return found(self.file, stack=bool(self.overrides.stack_flags() or self.overrides.failure))
+        return resolve_file(self.file, stack=bool(self.overrides.stack_flags() or self.overrides.failure))
 
     def load(self) -> Scenario:
         """Load the scenario and apply the options. Raise `SwarmsimError`, or `ScenarioError` for an invalid file."""
         if self.script is not None:
-            return self._for_script()
+            return self._load_for_script()
         options = self.overrides
         if len(options.failure) > 1:
             raise SwarmsimError(
@@ -95,15 +95,18 @@ class RunSpec:
         except ScenarioError as error:
             if not (options.env or options.env_file) or not is_stack_file(self.path):
                 raise
-            raise ScenarioError(_blaming_variables(error.problems, self.path, options)) from None
+            raise ScenarioError(_blame_variables(error.problems, self.path, options)) from None
         if options.failure:
             if not is_stack_file(scenario.file):
                 check_starting_state(scenario)
-            cases = chosen(scenario, options.failure)
+            cases = cases_by_name(scenario, options.failure)
             scenario = scenario.then([entry for case in cases for entry in case.entries])
             if len(cases) > 1:
-                scenario.warnings = [_all_at_once(scenario, [case.name for case in cases]), *scenario.warnings]
-        scenario.miss(options.missing)
+                scenario.warnings = [
+                    _multiple_cases_warning(scenario, [case.name for case in cases]),
+                    *scenario.warnings,
+                ]
+        scenario.mark_missing(options.missing)
         scenario.switch(options.without, options.with_)
         try:
             scenario = scenario.using(options.with_component) if options.with_component else scenario
@@ -112,7 +115,7 @@ class RunSpec:
         scenario.origin = Origin(self.file, options, is_changed=self.keys is not None)
         return scenario
 
-    def _for_script(self) -> Scenario:
+    def _load_for_script(self) -> Scenario:
         """Load the scenario for a user's script, without any recorded run of that script.
 
         Expectations may name services that the script creates later.
@@ -131,7 +134,7 @@ class RunSpec:
         if scenario.command is not None:
             changes["command"] = {"run": None, "exit": None}
         if self.script and scenario.command is not None and scenario.command.exit is not None:
-            file_entries = [entry for entry in scenario.words.get("timeline") or () if not entry.get("live")]
+            file_entries = [entry for entry in scenario.data.get("timeline") or () if not entry.get("live")]
             changes |= {"timeline": file_entries, "duration": None, "stop_at": None}
         warnings, scenario = scenario.warnings, scenario.but(**changes) if changes else scenario
         scenario.warnings, scenario.origin = warnings, Origin(self.file, self.overrides, self.keys is not None)
@@ -142,11 +145,11 @@ class RunSpec:
         assert self.keys is None, "no command names a scenario that exists only in memory"
         seeds = [] if seed is None else [f"--seed {seed}"]
         return " ".join(["swarmsim", name, shell_path(self.file), *self.overrides.arguments(), *more, *seeds]) + (
-            after_dashes(self.script or ())
+            script_suffix(self.script or ())
         )
 
 
-def after_dashes(script: Sequence[str]) -> str:
+def script_suffix(script: Sequence[str]) -> str:
     """Format the end of a command line that runs a user's script: ` -- SCRIPT`."""
     return " ".join(["", "--", *map(shell_quote, script)]) if script else ""
 
@@ -161,7 +164,7 @@ def load(path: str | os.PathLike[str], more: Sequence[Keys] = (), **options: Any
     return scenario.then(more) if more else scenario
 
 
-def repeat(scenario: Scenario, seed: int, strict: bool = False) -> str:
+def repeat_command(scenario: Scenario, seed: int, strict: bool = False) -> str:
     """Return the command that repeats a run of this scenario, or a Python call if no command can express it."""
     from ..components.named import is_importable
 
@@ -195,7 +198,7 @@ def _read(file: str, options: Overrides) -> Scenario:
     return loader.load(file, options.entries(), options.settings())
 
 
-def _all_at_once(scenario: Scenario, cases: Sequence[str]) -> str:
+def _multiple_cases_warning(scenario: Scenario, cases: Sequence[str]) -> str:
     kind, _, subject = cases[-1].partition(":")
     form = f"{kind}:{'NODE' if subject in scenario.nodes else 'NAME'}"
     return (
@@ -204,7 +207,7 @@ def _all_at_once(scenario: Scenario, cases: Sequence[str]) -> str:
     )
 
 
-def _blaming_variables(problems: Sequence[Problem], file: str, options: Overrides) -> list[Problem]:
+def _blame_variables(problems: Sequence[Problem], file: str, options: Overrides) -> list[Problem]:
     """Make each problem that also occurs without `--set` name its line's variables instead of those options."""
     baseline = () if options.set else problems
     if options.set:
@@ -241,8 +244,8 @@ def _from_keys(keys: Keys, file: str, options: Overrides) -> Scenario:
     if options.private_image:
         keys = loader.merged(keys, {"cluster": {"private_images": list(options.private_image)}})
     keys = loader.merged(keys, {"cluster": {role: size for role, size in sizes.items() if size is not None}})
-    with naming(options.settings()):
-        scenario = Scenario.of_words(with_settings(keys, options.settings()), file)
+    with mentioning_settings(options.settings()):
+        scenario = Scenario.from_data(with_settings(keys, options.settings()), file)
     return scenario.then(options.entries()) if options.entries() else scenario
 
 
@@ -250,7 +253,7 @@ def _read_stack_file(file: str, options: Overrides) -> Scenario:
     """Load a stack file on the cluster that the options describe, or on an assumed cluster."""
     if options.nodes is not None and (options.managers, options.workers) != (None, None):
         raise SwarmsimError("--nodes cannot be used with --managers or --workers")
-    stacks = [_other_stack(options, text, file) for text in options.with_stack]
+    stacks = [_parse_with_stack(options, text, file) for text in options.with_stack]
     scenario = loader.load_stack_file(
         file,
         count_or_names("managers", options.managers),
@@ -264,7 +267,7 @@ def _read_stack_file(file: str, options: Overrides) -> Scenario:
         settings=options.settings(),
         private_images=options.private_image,
         with_registry_auth=options.with_registry_auth,
-        timeline=[*options.entries(), *_deploys(options, file)],
+        timeline=[*options.entries(), *_deploy_entries(options, file)],
         **({"stacks": stacks} if stacks else {}),
         **({"depends_on": "needs"} if options.depends_on_as_needs else {}),
     )
@@ -273,7 +276,7 @@ def _read_stack_file(file: str, options: Overrides) -> Scenario:
     return scenario
 
 
-def _other_stack(options: Overrides, text: str, first: str) -> dict[str, Any]:
+def _parse_with_stack(options: Overrides, text: str, first: str) -> dict[str, Any]:
     """Convert `proxy.yml` or `edge=proxy.yml` to an item of `stacks:`."""
     name, equals, file = ("", "", text) if Path(text).exists() or "=" not in text else text.partition("=")
     if not file or (equals and not name):
@@ -281,10 +284,10 @@ def _other_stack(options: Overrides, text: str, first: str) -> dict[str, Any]:
     if not Path(file).exists():
         raise SwarmsimError(f"--with-stack: {file}: no such file")
     flags = {"name": name, "stand_in": options.stand_in, "with_registry_auth": options.with_registry_auth}
-    return {"file": beside(file, first), **{key: value for key, value in flags.items() if value}}
+    return {"file": relative_to_file(file, first), **{key: value for key, value in flags.items() if value}}
 
 
-def _deploys(options: Overrides, first: str) -> list[dict[str, Any]]:
+def _deploy_entries(options: Overrides, first: str) -> list[dict[str, Any]]:
     """Return a `deploy` entry for each `--deploy` option. The `-c` files are merged over each new version."""
     if options.prune and not options.deploy:
         raise SwarmsimError("--prune needs --deploy; for example, write --deploy shop.v2.yml@30s --prune")
@@ -294,7 +297,7 @@ def _deploys(options: Overrides, first: str) -> list[dict[str, Any]]:
         if not file or not at or not time.strip():
             raise SwarmsimError(f"--deploy: `{text}` is not FILE@AT; for example, write shop.v2.yml@30s")
         flags = {flag: True for flag in ("prune", "with_registry_auth") if getattr(options, flag)}
-        files = [beside(path, first) for path in (file, *options.over)]
+        files = [relative_to_file(path, first) for path in (file, *options.over)]
         entries.append({"at": time.strip(), "name": f"deploy-{n}", "deploy": files, **flags})
     return entries
 
@@ -326,10 +329,10 @@ def _is_same(a: Scenario, b: Scenario) -> bool:
     """Compare two scenarios. Mappings are compared as text, because the order of keys can change a run."""
 
     def content(scenario: Scenario) -> tuple[object, ...]:
-        keys = {key: as_flow(item) for key, item in scenario.words.items() if key != "cluster" and item not in ([], {})}
+        keys = {key: as_flow(item) for key, item in scenario.data.items() if key != "cluster" and item not in ([], {})}
         return scenario.file, keys, repr(scenario.cluster), [entry.label for entry in scenario.timeline]
 
     return content(a) == content(b)
 
 
-__all__ = ["RunSpec", "after_dashes", "load", "repeat"]
+__all__ = ["RunSpec", "script_suffix", "load", "repeat_command"]

@@ -38,14 +38,14 @@ from ..checks.properties import PROPERTIES
 from ..compose.images import normalize_reference
 from ..errors import describe_value, quoted_number_error
 from ..faults.base import Fault, Times, format_times
-from ..faults.loss import parse_share
+from ..faults.loss import parse_percentage
 from ..workload.base import Step, Text
 from ..workload.update_swarm import History
 from . import moments
-from .moments import Moment
-from .physics import NETWORKS, NetworkWord, RaftWords, numbers
-from .selectors import Share
-from .words import VERBS, check_host, did_you_mean, listed
+from .moments import TimeRef
+from .physics import NETWORKS, NetworkField, RaftSettings, timer_ticks
+from .selectors import RelativeCount
+from .words import VERBS, check_host, did_you_mean, format_names
 
 Counts = tuple[int, int | None]
 V = TypeVar("V", bound=type[Fault] | type[Step])
@@ -65,21 +65,21 @@ def parse_counts(value: Any) -> Counts:
         return value, value
     match = re.fullmatch(r"(\d*)\.\.(\d*)", value) if isinstance(value, str) else None
     if match is None or not (match[1] or match[2]):
-        raise ValueError(_no_counts(value))
+        raise ValueError(_invalid_counts_message(value))
     low, high = int(match[1] or 0), int(match[2]) if match[2] else None
     if high is not None and high < low:
         raise ValueError(f"`{value}` is in descending order; write {high}..{low}")
     return low, high
 
 
-def _no_counts(value: Any) -> str:
+def _invalid_counts_message(value: Any) -> str:
     match = re.fullmatch(r"([<>]=?)\s*(\d+)", value) if isinstance(value, str) else None
     if match is None:
         return quoted_number_error(value) or f"`{value}` is not a valid count; write 12, 10..12, 6.. or ..6"
-    return f"`{value}` is not a valid count; {comparison(match[1], int(match[2]))}"
+    return f"`{value}` is not a valid count; {comparison_hint(match[1], int(match[2]))}"
 
 
-def comparison(sign: str, n: int) -> str:
+def comparison_hint(sign: str, n: int) -> str:
     """Explain how to write a comparison such as `>=6`, which is a common mistake, as a range."""
     from .words import number_word
 
@@ -97,7 +97,7 @@ def format_counts(counts: Counts) -> str:
     return str(low) if low == high else f"{low or ''}..{high}"
 
 
-def _cpus(value: Any) -> float:
+def _parse_cpus(value: Any) -> float:
     if isinstance(value, bool) or not isinstance(value, int | float) or not 0 < value <= 100_000:
         raise ValueError(
             quoted_number_error(value) or f"`{value}` is not a valid number of CPUs; for example, write 4 or 0.5"
@@ -105,7 +105,7 @@ def _cpus(value: Any) -> float:
     return float(value)
 
 
-def _labels(value: Any) -> dict[str, str]:
+def _parse_labels(value: Any) -> dict[str, str]:
     if not isinstance(value, dict):
         raise ValueError(f"labels must be a mapping, not `{value}`; write {{zone: a}}")
     for key, item in value.items():
@@ -122,16 +122,16 @@ def _image_names(value: Any) -> list[str]:
     return names
 
 
-def _cached(value: Any) -> tuple[str, ...]:
+def _parse_cached_images(value: Any) -> tuple[str, ...]:
     return tuple(map(normalize_reference, _image_names(value)))
 
 
-def _private(value: Any) -> tuple[str, ...]:
+def _parse_private_images(value: Any) -> tuple[str, ...]:
     """Parse image names or prefixes, and strip `docker.io/` and `library/` as Docker's client does."""
     return tuple(name.rstrip("/").removeprefix("docker.io/").removeprefix("library/") for name in _image_names(value))
 
 
-def _images(value: Any) -> dict[str, tuple[Platform, ...] | None]:
+def _parse_registry_images(value: Any) -> dict[str, tuple[Platform, ...] | None]:
     """Parse `{"web:2": missing, "redis:7": linux/x86_64}` into platforms by normalized name; None means missing."""
     if not isinstance(value, dict):
         raise ValueError(f'{describe_value(value)} is not valid; write images: {{"web:2": missing}}')
@@ -141,7 +141,7 @@ def _images(value: Any) -> dict[str, tuple[Platform, ...] | None]:
     return images
 
 
-def _generic(value: Any) -> tuple[GenericResource, ...]:
+def _parse_generic_resources(value: Any) -> tuple[GenericResource, ...]:
     """Parse `[gpu=2]` or `[gpu=a, gpu=b]`, the syntax of the engine's `node-generic-resources`."""
     from ..manager.scheduler import generic_resources
 
@@ -156,7 +156,7 @@ def _generic(value: Any) -> tuple[GenericResource, ...]:
 CSI = "Csi"
 
 
-def _plugins(value: Any) -> tuple[tuple[str, str], ...]:
+def _parse_plugins(value: Any) -> tuple[tuple[str, str], ...]:
     """Parse the plugins that were added with `docker plugin install` into (kind, name) pairs."""
     plugins = []
     for text in value if isinstance(value, list | tuple) else [value]:
@@ -171,7 +171,7 @@ def _plugins(value: Any) -> tuple[tuple[str, str], ...]:
     return tuple(plugins)
 
 
-def _name_or_count(minimum: int, maximum: int, noun: str, prefix: str) -> Any:
+def _hosts_parser(minimum: int, maximum: int, noun: str, prefix: str) -> Any:
     """Return a parser for a number of hosts, named `prefix` plus 1, 2 and so on, or for a list of their names."""
 
     def parse(value: Any) -> tuple[str, ...]:
@@ -197,7 +197,7 @@ def _name_or_count(minimum: int, maximum: int, noun: str, prefix: str) -> Any:
     return parse
 
 
-def _whole(minimum: int, maximum: int) -> Any:
+def _integer_parser(minimum: int, maximum: int) -> Any:
     def parse(value: Any) -> int:
         if isinstance(value, bool) or not isinstance(value, int) or not minimum <= value <= maximum:
             raise ValueError(
@@ -209,41 +209,43 @@ def _whole(minimum: int, maximum: int) -> Any:
     return parse
 
 
-def _moment(value: Any) -> Moment:
+def _parse_time_ref(value: Any) -> TimeRef:
     return moments.parse(value)
 
 
 _DURATION = {"type": "string", "description": "DURATION: 250ms, 16.5s, 1m30s, 90d", "examples": ["30s", "1m30s"]}
 _COUNTS = {"type": ["integer", "string"], "description": "COUNTS: 12, 10..12, 6.. (at least), ..6 (at most)"}
-_WORDS = {"type": "string"}
+_STRING = {"type": "string"}
 
-DurationWord = Annotated[int, BeforeValidator(parse_duration), WithJsonSchema(_DURATION)]
-CountsWord = Annotated[Any, BeforeValidator(parse_counts), WithJsonSchema(_COUNTS)]
-MomentWord = Annotated[
-    Moment,
-    BeforeValidator(_moment),
+DurationField = Annotated[int, BeforeValidator(parse_duration), WithJsonSchema(_DURATION)]
+CountsField = Annotated[Any, BeforeValidator(parse_counts), WithJsonSchema(_COUNTS)]
+TimeRefField = Annotated[
+    TimeRef,
+    BeforeValidator(_parse_time_ref),
     WithJsonSchema({"type": "string", "description": "a time: 10s, steady, crash, crash.end, crash + 5s"}),
 ]
-SizeWord = Annotated[int, BeforeValidator(parse_size), WithJsonSchema({"type": "string", "examples": ["8GiB"]})]
-CpusWord = Annotated[float, BeforeValidator(_cpus), WithJsonSchema({"type": "number", "exclusiveMinimum": 0})]
-LabelsWord = Annotated[dict[str, str], BeforeValidator(_labels), WithJsonSchema({"type": "object"})]
-ImagesWord = Annotated[
+SizeField = Annotated[int, BeforeValidator(parse_size), WithJsonSchema({"type": "string", "examples": ["8GiB"]})]
+CpusField = Annotated[float, BeforeValidator(_parse_cpus), WithJsonSchema({"type": "number", "exclusiveMinimum": 0})]
+LabelsField = Annotated[dict[str, str], BeforeValidator(_parse_labels), WithJsonSchema({"type": "object"})]
+ImagesField = Annotated[
     dict[str, tuple[Platform, ...] | None],
-    BeforeValidator(_images),
+    BeforeValidator(_parse_registry_images),
     WithJsonSchema({"type": "object", "description": "for each image: `missing`, or the platforms that it supports"}),
 ]
-PlatformWord = Annotated[Platform, BeforeValidator(read_platform), WithJsonSchema({"type": "string", "pattern": "/"})]
-GenericWord = Annotated[
-    tuple[Any, ...], BeforeValidator(_generic), WithJsonSchema({"type": "array", "items": {"type": "string"}})
+PlatformField = Annotated[Platform, BeforeValidator(read_platform), WithJsonSchema({"type": "string", "pattern": "/"})]
+GenericResourcesField = Annotated[
+    tuple[Any, ...],
+    BeforeValidator(_parse_generic_resources),
+    WithJsonSchema({"type": "array", "items": {"type": "string"}}),
 ]
-PluginsWord = Annotated[
-    tuple[Any, ...], BeforeValidator(_plugins), WithJsonSchema({"type": "array", "items": {"type": "string"}})
+PluginsField = Annotated[
+    tuple[Any, ...], BeforeValidator(_parse_plugins), WithJsonSchema({"type": "array", "items": {"type": "string"}})
 ]
-_TEXTS = {"type": ["string", "array"], "items": {"type": "string"}}
-CachedWord = Annotated[tuple[str, ...], BeforeValidator(_cached), WithJsonSchema(_TEXTS)]
-PrivateWord = Annotated[tuple[str, ...], BeforeValidator(_private), WithJsonSchema(_TEXTS)]
-ServiceWord = Annotated[Any, WithJsonSchema({"type": "string", "description": "a service's name"})]
-NodesWord = Annotated[Any, WithJsonSchema({"anyOf": [{"type": "string"}, {"type": "array"}]})]
+_STRINGS = {"type": ["string", "array"], "items": {"type": "string"}}
+CachedImagesField = Annotated[tuple[str, ...], BeforeValidator(_parse_cached_images), WithJsonSchema(_STRINGS)]
+PrivateImagesField = Annotated[tuple[str, ...], BeforeValidator(_parse_private_images), WithJsonSchema(_STRINGS)]
+ServiceField = Annotated[Any, WithJsonSchema({"type": "string", "description": "a service's name"})]
+NodesField = Annotated[Any, WithJsonSchema({"anyOf": [{"type": "string"}, {"type": "array"}]})]
 _POOLS = {"type": ["string", "array"], "items": {"type": "string"}, "examples": ["10.0.0.0/8"]}
 _HOSTS = {"anyOf": [{"type": "integer"}, {"type": "array", "items": {"type": "string"}}]}
 
@@ -251,27 +253,27 @@ _HOSTS = {"anyOf": [{"type": "integer"}, {"type": "array", "items": {"type": "st
 # ---- cluster ---------------------------------------------------------------------------------------------
 
 
-class Words(BaseModel):
+class ScenarioModel(BaseModel):
     """The base class of the scenario's models, which reject unknown keys."""
 
     model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True)
 
 
-class NodeWords(Words):
+class NodeConfig(ScenarioModel):
     """The properties of a node, under `defaults` or as overrides for some nodes. All are optional."""
 
-    cpus: CpusWord | None = None
-    memory: SizeWord | None = None
-    labels: LabelsWord | None = None
+    cpus: CpusField | None = None
+    memory: SizeField | None = None
+    labels: LabelsField | None = None
     availability: Literal["active", "pause", "drain"] | None = None
-    platform: PlatformWord | None = None
-    generic_resources: GenericWord | None = None
-    engine_labels: LabelsWord | None = None
-    plugins: PluginsWord | None = None
-    images: CachedWord | None = None
+    platform: PlatformField | None = None
+    generic_resources: GenericResourcesField | None = None
+    engine_labels: LabelsField | None = None
+    plugins: PluginsField | None = None
+    images: CachedImagesField | None = None
 
 
-def _cert_expiry(value: Any) -> int:
+def _parse_cert_expiry(value: Any) -> int:
     """Parse a certificate lifetime, and enforce SwarmKit's minimum (manager/controlapi/cluster.go)."""
     from ..manager.controlapi.clusters import MIN_CERT_EXPIRY
 
@@ -281,7 +283,7 @@ def _cert_expiry(value: Any) -> int:
     return micros
 
 
-def _pools(value: Any) -> tuple[str, ...]:
+def _parse_pools(value: Any) -> tuple[str, ...]:
     """Parse one subnet, or several that do not overlap, like `docker swarm init --default-addr-pool`."""
     pools = []
     for text in value if isinstance(value, list | tuple) else [value]:
@@ -298,24 +300,26 @@ def _pools(value: Any) -> tuple[str, ...]:
     return tuple(map(str, pools))
 
 
-class SwarmWords(Words):
+class SwarmConfig(ScenarioModel):
     """The options of `docker swarm init` and `docker swarm update`. With `ready: false`, no swarm exists at 0s."""
 
     ready: bool = True
-    dispatcher_heartbeat: DurationWord = 5_000_000
-    cert_expiry: Annotated[int, BeforeValidator(_cert_expiry), WithJsonSchema(_DURATION)] = 90 * 86_400_000_000
-    default_addr_pool: Annotated[tuple[str, ...], BeforeValidator(_pools), WithJsonSchema(_POOLS)] = ("10.0.0.0/8",)
-    default_addr_pool_mask_length: Annotated[int, BeforeValidator(_whole(1, 32))] = 24
+    dispatcher_heartbeat: DurationField = 5_000_000
+    cert_expiry: Annotated[int, BeforeValidator(_parse_cert_expiry), WithJsonSchema(_DURATION)] = 90 * 86_400_000_000
+    default_addr_pool: Annotated[tuple[str, ...], BeforeValidator(_parse_pools), WithJsonSchema(_POOLS)] = (
+        "10.0.0.0/8",
+    )
+    default_addr_pool_mask_length: Annotated[int, BeforeValidator(_integer_parser(1, 32))] = 24
     task_history_limit: History = 5
-    heartbeat_tick: Annotated[int, BeforeValidator(_whole(1, 1_000))] = 1
-    election_tick: Annotated[int, BeforeValidator(_whole(2, 10_000))] = 10
+    heartbeat_tick: Annotated[int, BeforeValidator(_integer_parser(1, 1_000))] = 1
+    election_tick: Annotated[int, BeforeValidator(_integer_parser(2, 10_000))] = 10
     autolock: StrictBool = False
-    snapshot_interval: Annotated[int, BeforeValidator(_whole(0, 1_000_000_000))] = 10_000
-    keep_old_snapshots: Annotated[int, BeforeValidator(_whole(0, 1_000_000))] = 0
-    log_entries_for_slow_followers: Annotated[int, BeforeValidator(_whole(0, 1_000_000_000))] = 500
+    snapshot_interval: Annotated[int, BeforeValidator(_integer_parser(0, 1_000_000_000))] = 10_000
+    keep_old_snapshots: Annotated[int, BeforeValidator(_integer_parser(0, 1_000_000))] = 0
+    log_entries_for_slow_followers: Annotated[int, BeforeValidator(_integer_parser(0, 1_000_000_000))] = 500
 
     @model_validator(mode="after")
-    def _pools_have_room(self) -> Self:
+    def _check_subnet_size(self) -> Self:
         """Apply the same checks, with the same messages, as moby's daemon/cluster/swarm.go."""
         size = self.default_addr_pool_mask_length
         if size > 29:
@@ -326,34 +330,34 @@ class SwarmWords(Words):
         return self
 
 
-def _no_swarm(value: Any) -> Any:
+def _expand_swarm_none(value: Any) -> Any:
     """Expand the shorthand `swarm: none`."""
     return {"ready": False} if value == "none" else value
 
 
-class ClusterWords(Words):
+class ClusterConfig(ScenarioModel):
     """The `cluster:` section of a scenario (docs/scenarios.md#cluster)."""
 
     managers: Annotated[
-        tuple[str, ...], BeforeValidator(_name_or_count(1, MAX_MANAGERS, "managers", "m")), WithJsonSchema(_HOSTS)
+        tuple[str, ...], BeforeValidator(_hosts_parser(1, MAX_MANAGERS, "managers", "m")), WithJsonSchema(_HOSTS)
     ]
     workers: Annotated[
-        tuple[str, ...], BeforeValidator(_name_or_count(0, MAX_NODES, "workers", "w")), WithJsonSchema(_HOSTS)
+        tuple[str, ...], BeforeValidator(_hosts_parser(0, MAX_NODES, "workers", "w")), WithJsonSchema(_HOSTS)
     ] = ()
-    defaults: NodeWords = NodeWords()
-    nodes: dict[str, NodeWords] = Field(default_factory=dict)
-    network: NetworkWord = NETWORKS["lan"]
-    swarm: Annotated[SwarmWords, BeforeValidator(_no_swarm)] = SwarmWords()
+    defaults: NodeConfig = NodeConfig()
+    nodes: dict[str, NodeConfig] = Field(default_factory=dict)
+    network: NetworkField = NETWORKS["lan"]
+    swarm: Annotated[SwarmConfig, BeforeValidator(_expand_swarm_none)] = SwarmConfig()
     engine_start: Times | None = None  # how long an engine takes to start; the default is cluster.ENGINE_START
-    raft: RaftWords = RaftWords()
+    raft: RaftSettings = RaftSettings()
     only: Literal["raft"] | None = None  # the managers run Raft without a swarm
-    images: ImagesWord = Field(default_factory=dict)  # missing or platform-specific images; all others exist
-    private_images: PrivateWord = ()  # images, repositories or registries that need credentials
+    images: ImagesField = Field(default_factory=dict)  # missing or platform-specific images; all others exist
+    private_images: PrivateImagesField = ()  # images, repositories or registries that need credentials
     digests: StrictBool = False  # resolve image tags to digests even if no entry of the timeline needs that
     probes: Literal["lazy", "exact"] = "lazy"  # whether gossip sends probes that cannot fail
 
     @model_validator(mode="after")
-    def _said_once(self) -> Self:
+    def _check_raft_settings(self) -> Self:
         """Check that each timer is set only once, in `swarm` (ticks) or in `raft` (time), and that the two fit."""
         explicit_keys = self.swarm.model_fields_set
         for tick, time in (("election_tick", "election"), ("heartbeat_tick", "heartbeat")):
@@ -361,7 +365,7 @@ class ClusterWords(Words):
                 raise ValueError(f"`swarm.{tick}` and `raft.{time}` set the same value; keep only one")
         if not (self.raft.elected or self.only):
             raise ValueError("`elected: false` requires a Raft-only cluster; write only: raft")
-        heartbeat, election = numbers(self.raft, self.swarm.heartbeat_tick, self.swarm.election_tick)
+        heartbeat, election = timer_ticks(self.raft, self.swarm.heartbeat_tick, self.swarm.election_tick)
         if heartbeat >= election:
             times = [format_duration(ticks * self.raft.unit) for ticks in (heartbeat, election)]
             raise ValueError(f"a heartbeat interval of {times[0]} is too long for an election timeout of {times[1]}")
@@ -369,7 +373,7 @@ class ClusterWords(Words):
 
 
 @dataclass(frozen=True)
-class HostWords:
+class HostConfig:
     """The final properties of a node, after the defaults and all overrides are applied."""
 
     name: str
@@ -384,9 +388,9 @@ class HostWords:
     plugins: tuple[tuple[str, str], ...] = ()  # in addition to the built-in plugins
     images: tuple[str, ...] = ()  # images that are already on the node at 0s
 
-    def under(self, config: NodeWords) -> HostWords:
+    def merged_with(self, config: NodeConfig) -> HostConfig:
         """Return a copy with the properties that `config` sets. Labels are merged, and other values replaced."""
-        return HostWords(
+        return HostConfig(
             self.name,
             self.role,
             self.cpus if config.cpus is None else config.cpus,
@@ -409,76 +413,78 @@ def _one_of(values: tuple[str, ...], noun: str) -> Any:
 
     def check(value: Any) -> str:
         if value not in values:
-            raise ValueError(f"`{value}` is not a valid {noun}; write {listed(values, 20)}")
+            raise ValueError(f"`{value}` is not a valid {noun}; write {format_names(values, 20)}")
         return str(value)
 
     return BeforeValidator(check)
 
 
-UPDATES = ("none", *(state.name.lower() for state in UpdateState if state))
+UPDATE_STATES = ("none", *(state.name.lower() for state in UpdateState if state))
 TASK_STATES = tuple(state.name.lower() for state in TaskState if state is not TaskState.REMOVE)
-UpdateWord = Annotated[str, _one_of(UPDATES, "state of an update"), WithJsonSchema({"enum": list(UPDATES)})]
-TaskStateWord = Annotated[str, _one_of(TASK_STATES, "state of a task"), WithJsonSchema({"enum": list(TASK_STATES)})]
+UpdateStateField = Annotated[
+    str, _one_of(UPDATE_STATES, "state of an update"), WithJsonSchema({"enum": list(UPDATE_STATES)})
+]
+TaskStateField = Annotated[str, _one_of(TASK_STATES, "state of a task"), WithJsonSchema({"enum": list(TASK_STATES)})]
 
 
-class Period(Words):
+class PeriodKeys(ScenarioModel):
     """The optional `from` and `until` keys of an expectation (docs/scenarios.md#expectations)."""
 
-    from_: MomentWord | None = Field(None, alias="from")
-    until: MomentWord | None = None
+    from_: TimeRefField | None = Field(None, alias="from")
+    until: TimeRefField | None = None
     nothing_happens: StrictBool = False
 
 
-class When(Period):
+class TimingKeys(PeriodKeys):
     """The timing keys of an expectation: `within` or `reached_within` with `after`, or `from` and `until`."""
 
     within: Times | None = None
     reached_within: Times | None = None
-    after: MomentWord | None = None
+    after: TimeRefField | None = None
 
 
-class _ServiceKeys(When):
+class _ServiceKeys(TimingKeys):
     """The keys of an expectation about a service, except for the properties that take COUNTS."""
 
     subject: ClassVar[str] = "service"
-    service: ServiceWord
-    restored_within: DurationWord | None = None
-    update: UpdateWord | None = None
-    state: TaskStateWord | None = None
+    service: ServiceField
+    restored_within: DurationField | None = None
+    update: UpdateStateField | None = None
+    state: TaskStateField | None = None
     error: Text | None = None
 
 
-_COUNTED: dict[str, Any] = {
-    key: (CountsWord, None) for key in PROPERTIES["service"] if key not in _ServiceKeys.model_fields
+_COUNT_FIELDS: dict[str, Any] = {
+    key: (CountsField, None) for key in PROPERTIES["service"] if key not in _ServiceKeys.model_fields
 }
-ServiceWords = create_model("ServiceWords", __base__=_ServiceKeys, **_COUNTED)
+ServiceExpectation = create_model("ServiceWords", __base__=_ServiceKeys, **_COUNT_FIELDS)
 
 
-class AllServices(Period):
+class AllServices(PeriodKeys):
     """An expectation with `restored_within` and no subject, which covers all services."""
 
-    restored_within: DurationWord
+    restored_within: DurationField
 
 
-class NodeWordsExpected(When):
+class NodeExpectation(TimingKeys):
     subject: ClassVar[str] = "node"
-    node: NodesWord
+    node: NodesField
     state: Literal["ready", "down", "unknown", "disconnected"] | None = None
-    running: CountsWord = None
+    running: CountsField = None
 
 
-class LeaderWords(When):
+class LeaderExpectation(TimingKeys):
     subject: ClassVar[str] = "leader"
-    leader: NodesWord
-    restored_within: DurationWord | None = None
+    leader: NodesField
+    restored_within: DurationField | None = None
 
 
-class LeaderChangesWords(Period):
+class LeaderChangesExpectation(PeriodKeys):
     subject: ClassVar[str] = "leader_changes"
-    leader_changes: CountsWord
+    leader_changes: CountsField
 
 
-def _bound(value: Any) -> Any:
+def _parse_bound(value: Any) -> Any:
     if value == "waived":
         return value
     try:
@@ -487,19 +493,26 @@ def _bound(value: Any) -> Any:
         raise ValueError(f"{error}; or waived") from None
 
 
-class ConvergenceWords(Words):
+class ConvergenceExpectation(ScenarioModel):
     subject: ClassVar[str] = "convergence"
-    convergence: Annotated[int | Literal["waived"], BeforeValidator(_bound), WithJsonSchema(_WORDS)]
+    convergence: Annotated[int | Literal["waived"], BeforeValidator(_parse_bound), WithJsonSchema(_STRING)]
 
 
-class ViolatesWords(Words):
+class ViolatesExpectation(ScenarioModel):
     subject: ClassVar[str] = "violates"
     violates: Annotated[str, WithJsonSchema({"type": "string", "description": "a check that must FAIL"})]
 
 
-SUBJECTS: dict[str, type[Words]] = {
+SUBJECTS: dict[str, type[ScenarioModel]] = {
     model.subject: model
-    for model in (ServiceWords, NodeWordsExpected, LeaderWords, LeaderChangesWords, ConvergenceWords, ViolatesWords)
+    for model in (
+        ServiceExpectation,
+        NodeExpectation,
+        LeaderExpectation,
+        LeaderChangesExpectation,
+        ConvergenceExpectation,
+        ViolatesExpectation,
+    )
 }
 
 
@@ -517,16 +530,16 @@ class Expectation:
     state: str = ""
     error: str = ""
     within: tuple[Micros, Micros] | None = None
-    after: Moment | None = None
-    from_: Moment | None = None
-    until: Moment | None = None
+    after: TimeRef | None = None
+    from_: TimeRef | None = None
+    until: TimeRef | None = None
     bound: Micros | None = None  # for `convergence`: replaces the default bound
     waived: bool = False
     check: str = ""  # for `violates`: the check that must fail
     nothing_happens: bool = False  # the author confirms that the condition is never disturbed
     must_last: bool = True  # False for `reached_within`, whose time is in `within`
     restored_within: Micros | None = None  # `target` is None if it covers all services
-    batches: tuple[Moment, ...] = ()  # if `after` names a repeated entry: `after` for each batch or repetition
+    batches: tuple[TimeRef, ...] = ()  # if `after` names a repeated entry: `after` for each batch or repetition
 
     @property
     def kind(self) -> Property | None:
@@ -538,7 +551,7 @@ class Expectation:
 
 
 @dataclass(frozen=True)
-class EventAwaited:
+class EventCondition:
     """A condition such as `when: {event: TaskPlaced, count: 3}`, which waits for the third match after `at`."""
 
     event: str
@@ -552,7 +565,7 @@ class EventAwaited:
 
 
 @dataclass(frozen=True)
-class Entry:
+class TimelineEntry:
     """An entry of the timeline: a fault or a step, its start time, and its parsed selectors."""
 
     index: int
@@ -561,11 +574,11 @@ class Entry:
     ordinal: int  # its position, from 1, among the entries with the same verb
     label: str  # its name; otherwise its verb, followed by the ordinal if the verb occurs more than once
     name: str | None
-    at: Moment
-    what: Fault | Step
-    aims: dict[str, Any]  # field name -> parsed selector, or a service's full name
+    at: TimeRef
+    action: Fault | Step
+    targets: dict[str, Any]  # field name -> parsed selector, or a service's full name
     via: str | None = None
-    when: Expectation | EventAwaited | None = None  # a condition to wait for, starting at `at`
+    when: Expectation | EventCondition | None = None  # a condition to wait for, starting at `at`
     wait: tuple[Micros, Micros] = (0, 0)  # the range of the delay after `when` becomes true
     live: bool = False  # recorded in a live simulation
     stack: Any = None  # the compose.Stack that a live `deploy` or `create` introduces
@@ -578,34 +591,34 @@ class Entry:
 
     @property
     def is_fault(self) -> bool:
-        return isinstance(self.what, Fault)
+        return isinstance(self.action, Fault)
 
     @property
-    def lasts(self) -> tuple[Micros, Micros] | None:
-        return self.what.lasts if isinstance(self.what, Fault) else None
+    def duration_range(self) -> tuple[Micros, Micros] | None:
+        return self.action.duration_range if isinstance(self.action, Fault) else None
 
     @property
-    def ends(self) -> bool:
-        return not isinstance(self.what, Fault) or self.what.lasts is not None
+    def has_end(self) -> bool:
+        return not isinstance(self.action, Fault) or self.action.duration_range is not None
 
 
 # ---- for `explore` ---------------------------------------------------------------------------------------
 
 
-def _most(value: Any) -> int | Share:
+def _parse_node_limit(value: Any) -> int | RelativeCount:
     """Parse a limit on the number of nodes that may be affected at the same time."""
     if isinstance(value, int) and not isinstance(value, bool) and value >= 0:
         return value
     if value in ("minority", "majority"):
-        return Share(value)
+        return RelativeCount(value)
     try:
-        parse_share(value)
+        parse_percentage(value)
     except ValueError:
         raise ValueError(f"{describe_value(value)} is not valid; write minority, majority, 30% or a number") from None
-    return Share(value)
+    return RelativeCount(value)
 
 
-def _verbs(value: Any) -> tuple[str, ...]:
+def _parse_verbs(value: Any) -> tuple[str, ...]:
     verbs = [value] if isinstance(value, str) else value
     if not isinstance(verbs, list | tuple) or not verbs:
         raise ValueError(f"{describe_value(value)} is not a list of faults and steps; write [crash, partition]")
@@ -617,33 +630,35 @@ def _verbs(value: Any) -> tuple[str, ...]:
     return tuple(verbs)
 
 
-_MOST = {"type": ["integer", "string"], "examples": ["minority", "30%", 1]}
-MostWord = Annotated[int | Share, BeforeValidator(_most), WithJsonSchema(_MOST)]
+_NODE_LIMIT = {"type": ["integer", "string"], "examples": ["minority", "30%", 1]}
+NodeLimitField = Annotated[int | RelativeCount, BeforeValidator(_parse_node_limit), WithJsonSchema(_NODE_LIMIT)]
 
 
 #: The values of `checks:` (docs/checks.md#invariants).
 CHECK_SETS = ("standard", "invariants", "compare")
 
 
-class BudgetWords(Words):
+class BudgetConfig(ScenarioModel):
     """Limits on the faults that `explore` generates (docs/fuzzing.md#explore). An unset key is no limit."""
 
-    managers: MostWord | None = None
-    workers: MostWord | None = None
-    for_: DurationWord | None = Field(default=None, alias="for")
+    managers: NodeLimitField | None = None
+    workers: NodeLimitField | None = None
+    for_: DurationField | None = Field(default=None, alias="for")
     only: Annotated[
-        tuple[str, ...], BeforeValidator(_verbs), WithJsonSchema({"type": "array", "items": {"enum": list(VERBS)}})
+        tuple[str, ...],
+        BeforeValidator(_parse_verbs),
+        WithJsonSchema({"type": "array", "items": {"enum": list(VERBS)}}),
     ] = ()
 
-    def of(self, verbs: Iterable[V]) -> tuple[V, ...]:
+    def allowed(self, verbs: Iterable[V]) -> tuple[V, ...]:
         """Return the fault and step classes that `only` allows."""
         return tuple(verb for verb in verbs if not self.only or verb.verb in self.only)
 
 
-class CommandWords(Words):
+class CommandConfig(ScenarioModel):
     """The settings for testing a user's command (docs/scripts.md). `run` is only a record, and is never executed."""
 
-    time_limit: DurationWord | None = None
+    time_limit: DurationField | None = None
     images: dict[str, dict[str, Any]] = Field(default_factory=dict)  # `x-sim` settings by image
     deploys: dict[str, StrictStr] = Field(default_factory=dict)  # the image that each service runs after exit code 0
     run: tuple[StrictStr, ...] = ()
@@ -654,12 +669,12 @@ class CommandWords(Words):
 
     @field_validator("deploys")
     @classmethod
-    def _are_images(cls, deploys: dict[str, str]) -> dict[str, str]:
+    def _normalize_images(cls, deploys: dict[str, str]) -> dict[str, str]:
         return {name: normalize_reference(image) for name, image in deploys.items()}
 
     @field_validator("images")
     @classmethod
-    def _are_settings(cls, images: dict[str, dict[str, Any]]) -> dict[str, dict[str, Any]]:
+    def _check_settings(cls, images: dict[str, dict[str, Any]]) -> dict[str, dict[str, Any]]:
         for settings in images.values():
             behaviour.settings_for_image("any", {"*": settings})
         return images
@@ -687,7 +702,7 @@ def json_schema() -> dict[str, Any]:
         "additionalProperties": False,
         "patternProperties": {"^x-": {}},
         "properties": {
-            "cluster": schema_of(ClusterWords),
+            "cluster": schema_of(ClusterConfig),
             "stack": {"type": ["string", "object"], "description": "a stack file, deployed at 0s"},
             "stacks": {"type": "array", "items": {"type": ["string", "object"]}, "description": "more stack files"},
             "depends_on": {"enum": ["ignored", "needs"], "description": "needs: treat depends_on as x-sim needs"},
@@ -708,8 +723,8 @@ def json_schema() -> dict[str, Any]:
                 "enum": list(CHECK_SETS),
                 "description": "invariants: also check the invariants that swarmsim explore checks",
             },
-            "budget": schema_of(BudgetWords),
-            "command": schema_of(CommandWords),
+            "budget": schema_of(BudgetConfig),
+            "command": schema_of(CommandConfig),
             "duration": _DURATION,
             "stop_at": _DURATION,
             "seed": {"type": "integer", "minimum": 0, "maximum": MAX_SEED},
@@ -738,4 +753,12 @@ def _entry_schema(schema_of: Any, verb: str) -> dict[str, Any]:
     return schema
 
 
-__all__ = ["Entry", "Expectation", "HostWords", "format_counts", "format_duration", "format_times", "json_schema"]
+__all__ = [
+    "TimelineEntry",
+    "Expectation",
+    "HostConfig",
+    "format_counts",
+    "format_duration",
+    "format_times",
+    "json_schema",
+]

@@ -16,15 +16,15 @@ from typing import Any, NamedTuple
 from ..api.behaviour import has_similar_name
 from ..compose.edits import TEXT_MAPS, edited, keys_of, paths_in
 from ..compose.reader import parse_yaml
-from ..compose.source import KeyPath, Line
+from ..compose.source import KeyPath, LineLookup
 from ..errors import ScenarioError, SwarmsimError, shell_quote
 from .kinds import TOP_KEYS
-from .schema import COMPOSE_KEYS, ClusterWords
+from .schema import COMPOSE_KEYS, ClusterConfig
 from .words import did_you_mean
 from .writer import as_flow
 
 #: Keys whose children are named by the user, and may therefore begin with `x-`.
-_NAMED = (
+_USER_NAMED = (
     *COMPOSE_KEYS, "depends_on", "driver_opts", "expect", "extra_hosts", "images", "missing", "needs", "nodes",
     "options", "paths", "stacks", "timeline",
 )  # fmt: skip
@@ -96,8 +96,8 @@ def with_settings(data: Mapping[str, Any], settings: Sequence[Setting], keep: Se
     for setting in settings:
         keys = setting.keys
         if keys[0] not in TOP_KEYS:
-            raise SwarmsimError(f"{setting}: {_unknown(keys, result)}")
-        _refuse_extension(setting)
+            raise SwarmsimError(f"{setting}: {_unknown_path_message(keys, result)}")
+        _reject_extension(setting)
         if keys[0] == "services" and len(keys) > 2 and keys[2] in _UNDER_DEPLOY and setting.value is not None:
             suggestion = setting._replace(path=".".join([*keys[:2], "deploy", _UNDER_DEPLOY[keys[2]], *keys[3:]]))
             raise SwarmsimError(f"{setting}: a service has no key `{keys[2]}`; write {suggestion}")
@@ -119,14 +119,14 @@ def with_settings(data: Mapping[str, Any], settings: Sequence[Setting], keep: Se
     return result
 
 
-def _refuse_extension(setting: Setting) -> None:
+def _reject_extension(setting: Setting) -> None:
     """Reject `x-` keys that swarmsim would ignore. They make sense in a file, but never in a setting."""
     for path in (setting.keys, *((*setting.keys, *inner) for inner in paths_in(setting.value))):
         keys = [str(key) for key in path]
         for n, key in enumerate(keys[1:], 1):
             if keys[n - 1] in TEXT_MAPS and (n, keys[0]) != (2, "services"):
                 break
-            is_name = keys[n - 1] in _NAMED and (n, keys[0]) != (2, "services")
+            is_name = keys[n - 1] in _USER_NAMED and (n, keys[0]) != (2, "services")
             is_read = key == "x-cluster-spec" or (key == "x-sim" and keys[0] not in COMPOSE_KEYS[1:])
             if key.startswith("x-") and not (is_name or is_read):
                 close = ".".join([*keys[:n], "x-sim", *keys[n + 1 :]])
@@ -135,11 +135,11 @@ def _refuse_extension(setting: Setting) -> None:
                 raise SwarmsimError(f"{setting}: `{key}` has no effect, because nothing reads it; {hint}")
 
 
-def _unknown(keys: Sequence[str], data: Mapping[str, Any]) -> str:
+def _unknown_path_message(keys: Sequence[str], data: Mapping[str, Any]) -> str:
     """Return the message for a path that does not begin with a top-level key of a scenario."""
     if keys[0].startswith("x-"):
         return f"`{keys[0]}` has no effect, because anchors are resolved first; set the key where it is used"
-    known = [*paths_in(data), *(("cluster", key) for key in ClusterWords.model_fields)]
+    known = [*paths_in(data), *(("cluster", key) for key in ClusterConfig.model_fields)]
     inner = next((path for path in known if path[-1] == keys[0]), None)
     close = ".".join(map(str, inner)) if inner else did_you_mean(keys[0], TOP_KEYS)
     if close:
@@ -147,25 +147,25 @@ def _unknown(keys: Sequence[str], data: Mapping[str, Any]) -> str:
     return f"unknown key `{keys[0]}`; a path begins at the top of the file, such as services.web.deploy.replicas"
 
 
-def is_size(setting: Setting) -> bool:
+def is_cluster_size(setting: Setting) -> bool:
     """Return True if the setting gives a count or names for the managers or workers, like `--managers`."""
     value = setting.value
     is_names = isinstance(value, list) and all(isinstance(name, str) for name in value)
     return setting.path in ("cluster.managers", "cluster.workers") and (type(value) is int or is_names)
 
 
-def lines_beside(line: Line, changed: Sequence[Sequence[str]]) -> Line:
+def lines_except(line: LineLookup, changed: Sequence[Sequence[str]]) -> LineLookup:
     """Wrap a line lookup so that it returns 0 under the `changed` paths, whose values are not from the file."""
-    return partial(_line_beside, line, frozenset(map(tuple, changed)))
+    return partial(_line_except, line, frozenset(map(tuple, changed)))
 
 
-def _line_beside(line: Line, changed: frozenset[tuple[str, ...]], path: KeyPath) -> int:
+def _line_except(line: LineLookup, changed: frozenset[tuple[str, ...]], path: KeyPath) -> int:
     keys = tuple(map(str, path))
     return 0 if any(keys[:n] in changed for n in range(len(keys) + 1)) else line(path)
 
 
 @contextmanager
-def naming(settings: Sequence[Setting]) -> Iterator[None]:
+def mentioning_settings(settings: Sequence[Setting]) -> Iterator[None]:
     """Append the settings to each error message, because the invalid value may not be in the file."""
     try:
         yield
@@ -178,4 +178,4 @@ def naming(settings: Sequence[Setting]) -> Iterator[None]:
         ) from None
 
 
-__all__ = ["Setting", "is_size", "lines_beside", "naming", "with_settings"]
+__all__ = ["Setting", "is_cluster_size", "lines_except", "mentioning_settings", "with_settings"]

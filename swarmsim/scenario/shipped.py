@@ -39,7 +39,7 @@ def example_files() -> list[Path]:
     ]
 
 
-def found(file: str, stack: bool = False) -> str:
+def resolve_file(file: str, stack: bool = False) -> str:
     """Return `file` if it exists, and otherwise the path of the shipped file with that name, if there is one.
 
     Raise `ScenarioError`, with a hint, for a missing path that resembles a shipped file.
@@ -65,4 +65,4 @@ def _hint(file: str, shipped: dict[str, Path]) -> str:
     return f"did you mean the example `{close[0]}`?" if close else ""
 
 
-__all__ = ["FOLDER", "INSTALLED", "example_files", "found", "scenarios"]
+__all__ = ["FOLDER", "INSTALLED", "example_files", "resolve_file", "scenarios"]

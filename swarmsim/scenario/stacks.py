@@ -12,15 +12,17 @@ from ..api.specs import Replicated, ServiceSpec
 from ..compose.source import KeyPath
 from ..errors import ScenarioError, describe_value
 from .deploys import check_stack_name, stack_name
-from .problems import Problems, keyed, unknown_key
-from .words import did_you_mean, listed
+from .problems import ProblemCollector, unknown_key, with_key_prefix
+from .words import did_you_mean, format_names
 
 _KEYS = ("file", "name", "stand_in", "with_registry_auth", "set")
 
 
-def stack_words(item: Any, path: KeyPath, file: str, problems: Problems, more: Sequence[str] = ()) -> Any:
+def stack_arguments(
+    item: Any, path: KeyPath, file: str, problems: ProblemCollector, extra_keys: Sequence[str] = ()
+) -> Any:
     """Convert `stack:` or an item of `stacks:` to arguments for `load_stack`. Return None if it is invalid."""
-    key, before = path[0], len(problems.found)
+    key, before = path[0], len(problems.collected)
     if isinstance(item, str):
         item = {"file": item}
     if not isinstance(item, Mapping):
@@ -28,8 +30,8 @@ def stack_words(item: Any, path: KeyPath, file: str, problems: Problems, more: S
         problems.add(path, f"`{key}` must be a file, not {describe_value(item)}; write stack: shop.yml{hint}")
         return None
     for item_key in item:
-        if item_key not in (*_KEYS, *more):
-            problems.add((*path, item_key), unknown_key(item_key, item, (*_KEYS, *more), f"`{key}`"))
+        if item_key not in (*_KEYS, *extra_keys):
+            problems.add((*path, item_key), unknown_key(item_key, item, (*_KEYS, *extra_keys), f"`{key}`"))
     files = item.get("file")
     files = files if isinstance(files, list) else [files]
     if not files or not all(isinstance(f, str) and f for f in files):
@@ -41,8 +43,8 @@ def stack_words(item: Any, path: KeyPath, file: str, problems: Problems, more: S
     if not isinstance(item.get("set", {}), Mapping):
         problems.add((*path, "set"), "`set` must be a mapping; write set: {services.web.deploy.replicas: 5}")
     name = item.get("name", stack_name(files[0]))
-    problems.check((*path, "name"), lambda: keyed("name", lambda: check_stack_name(name)))
-    if len(problems.found) > before:
+    problems.check((*path, "name"), lambda: with_key_prefix("name", lambda: check_stack_name(name)))
+    if len(problems.collected) > before:
         return None
     base = Path(file).parent
     paths = [str(base / f) for f in files]
@@ -50,7 +52,7 @@ def stack_words(item: Any, path: KeyPath, file: str, problems: Problems, more: S
 
 
 def with_other_stacks(
-    main_stack: Any, data: Mapping[str, Any], file: str, env: Mapping[str, str], problems: Problems
+    main_stack: Any, data: Mapping[str, Any], file: str, env: Mapping[str, str], problems: ProblemCollector
 ) -> Any:
     """Return the main stack combined with those under `stacks:`, or None if any of them is invalid."""
     items = data.get("stacks")
@@ -61,8 +63,8 @@ def with_other_stacks(
             ("stacks",), f"`stacks` must be a list, not {describe_value(items)}; write stacks: [proxy.yml, shop.yml]"
         )
         return None
-    before = len(problems.found)
-    others = [_read(item, ("stacks", i), file, env, problems) for i, item in enumerate(items)]
+    before = len(problems.collected)
+    others = [_load_other_stack(item, ("stacks", i), file, env, problems) for i, item in enumerate(items)]
     names, services = [main_stack.name], {spec.name for spec in main_stack.services}
     for i, other in enumerate(others):
         if other is None:
@@ -74,13 +76,13 @@ def with_other_stacks(
             problems.add(("stacks", i), f"two stacks have a service `{duplicates[0]}`; give one of them another name")
         names.append(other.name)
         services |= {spec.name for spec in other.services}
-    return None if len(problems.found) > before else main_stack.beside(others)
+    return None if len(problems.collected) > before else main_stack.combined_with(others)
 
 
-def _read(item: Any, path: KeyPath, file: str, env: Mapping[str, str], problems: Problems) -> Any:
+def _load_other_stack(item: Any, path: KeyPath, file: str, env: Mapping[str, str], problems: ProblemCollector) -> Any:
     from ..compose import load_stack
 
-    arguments = stack_words(item, path, file, problems, more=("services",))
+    arguments = stack_arguments(item, path, file, problems, extra_keys=("services",))
     if arguments is None:
         return None
     overlay = {"services": item["services"]} if isinstance(item, Mapping) and "services" in item else None
@@ -89,14 +91,14 @@ def _read(item: Any, path: KeyPath, file: str, env: Mapping[str, str], problems:
             **arguments, env=env, overlay=overlay, file=file, lines=lambda at: problems.line((*path, *at))
         )
     except ScenarioError as error:
-        problems.adopt(error)
+        problems.add_from(error)
         return None
 
 
 # ---- needs -----------------------------------------------------------------------------------------------
 
 
-def apply_depends_on(data: Mapping[str, Any], stacks: Sequence[Any], problems: Problems) -> None:
+def apply_depends_on(data: Mapping[str, Any], stacks: Sequence[Any], problems: ProblemCollector) -> None:
     """Treat Compose's `depends_on` as `needs` if the scenario has the top-level key `depends_on: needs`."""
     value = data.get("depends_on", "ignored")
     if value not in ("ignored", "needs"):
@@ -105,30 +107,30 @@ def apply_depends_on(data: Mapping[str, Any], stacks: Sequence[Any], problems: P
         stack.treat_depends_on_as_needs()
 
 
-def check_needs(stacks: Sequence[Any], problems: Problems) -> None:
+def check_needs(stacks: Sequence[Any], problems: ProblemCollector) -> None:
     """Check that every needed service exists, and that a service which needs itself has more than one replica."""
     known = [spec.name for stack in stacks for spec in stack.services]
     for stack in stacks:
         graph = {spec.name: [name for name, _ in _needs(spec)] for spec in stack.services}
         for service, needed in graph.items():
             for name in (name for name in needed if name not in known):
-                text = f"{stack.short(service)} needs `{name}`, but there is no such service"
-                problems.found.append(stack.problem_with_needs(service, f"{text}; {_instead(name, stack, known)}"))
+                text = f"{stack.short_name(service)} needs `{name}`, but there is no such service"
+                problems.collected.append(
+                    stack.problem_with_needs(service, f"{text}; {_unknown_service_hint(name, stack, known)}")
+                )
         for spec in stack.services:
             if spec.name in graph[spec.name] and spec.mode == Replicated(1):
-                name = stack.short(spec.name)
+                name = stack.short_name(spec.name)
                 text = f"{name} needs {name}: circular dependency, and its only replica has no peer; remove this need"
-                problems.found.append(stack.problem_with_needs(spec.name, text))
+                problems.collected.append(stack.problem_with_needs(spec.name, text))
 
 
-def _instead(name: str, stack: Any, known: Sequence[str]) -> str:
+def _unknown_service_hint(name: str, stack: Any, known: Sequence[str]) -> str:
     elsewhere = [full for full in known if full.endswith(f"_{name}")]
-    close = elsewhere[0] if elsewhere else did_you_mean(name, [*map(stack.short, known), *known])
+    close = elsewhere[0] if elsewhere else did_you_mean(name, [*map(stack.short_name, known), *known])
     if close:
         return f"did you mean `{close}`?"
-    return (
-        f"the services are {listed(list(dict.fromkeys(known)))}; refer to a service of another stack as STACK_SERVICE"
-    )
+    return f"the services are {format_names(list(dict.fromkeys(known)))}; refer to a service of another stack as STACK_SERVICE"
 
 
 def needs_warnings(stacks: Sequence[Any], options: bool) -> list[str]:
@@ -146,7 +148,7 @@ def needs_warnings(stacks: Sequence[Any], options: bool) -> list[str]:
         for spec in stack.services:
             if health_check(spec.task.container) is None and any(effect == "unhealthy" for _, effect in _needs(spec)):
                 warnings.append(f"{spec.name} has no health check, so it fails requests instead of turning unhealthy")
-    for peers in deadlocked([spec for stack in stacks for spec in stack.services]):
+    for peers in deadlocked_services([spec for stack in stacks for spec in stack.services]):
         warnings.append(
             f"the health checks of {', '.join(peers)} wait for their peers, but a name resolves only once its task is "
             "healthy, so they never start; let the health check pass without the peers"
@@ -154,7 +156,7 @@ def needs_warnings(stacks: Sequence[Any], options: bool) -> list[str]:
     return list(dict.fromkeys(warnings))
 
 
-def deadlocked(specs: Sequence[ServiceSpec]) -> list[tuple[str, ...]]:
+def deadlocked_services(specs: Sequence[ServiceSpec]) -> list[tuple[str, ...]]:
     """Return the groups of services that wait for each other in a cycle before they become healthy."""
     checked = (spec for spec in specs if health_check(spec.task.container) is not None)
     return dependency_cycles(

@@ -17,12 +17,12 @@ from .. import faults, workload
 VERBS: dict[str, type[BaseModel]] = {**workload.BY_VERB, **faults.BY_VERB}
 
 #: Keys that are reserved for later versions, and rejected as "not supported yet".
-KEYS_NOT_YET = ("sometime",)
+FUTURE_KEYS = ("sometime",)
 GROUPS = ("nodes", "managers", "workers", "followers")
 
 #: Names that no host or entry may have: the keywords of selectors and times, and the verbs of the first release.
 #: Never add to this set. An existing file may use any other name, including a verb that is added later.
-RESERVED = frozenset({
+RESERVED_NAMES = frozenset({
     "all", "any", "at", "end", "every", "followers", "for", "leader", "majority", "managers", "minority", "name",
     "node", "nodes", "none", "of", "one", "others", "parallel", "peers", "running", "sometime", "steady", "target",
     "times", "via", "wait", "when", "workers",
@@ -41,7 +41,7 @@ def check_name(value: object) -> str:
     """Validate and return the `name:` of a timeline entry."""
     if not isinstance(value, str) or not _NAME.fullmatch(value):
         raise ValueError(f"`{value}` is not a valid name; use letters, digits, - and _, starting with a letter")
-    if value in RESERVED:
+    if value in RESERVED_NAMES:
         raise ValueError(f"`{value}` is a reserved word and cannot be used as a name; for example, write `my-{value}`")
     return value
 
@@ -50,7 +50,7 @@ def check_host(value: object) -> str:
     """Validate and return a node's name, which must be a hostname and not a reserved name."""
     if not isinstance(value, str) or not _HOST.fullmatch(value) or ".." in value or len(value) > 253:
         raise ValueError(f"`{value}` is not a valid hostname; use letters, digits, -, _ and single dots")
-    if value in RESERVED or value.isdigit() or value.endswith((".target", ".end")):
+    if value in RESERVED_NAMES or value.isdigit() or value.endswith((".target", ".end")):
         raise ValueError(f"`{value}` is a reserved word and cannot be used as a node name; write `node-{value}`")
     return value
 
@@ -65,7 +65,7 @@ def did_you_mean(word: str, known: Iterable[str]) -> str:
     return close[0] if close else ""
 
 
-def listed(names: Sequence[str], limit: int = 12) -> str:
+def format_names(names: Sequence[str], limit: int = 12) -> str:
     """Join the names with commas, and shorten a list of more than `limit` names with "and N more"."""
     if len(names) <= limit:
         return ", ".join(names)

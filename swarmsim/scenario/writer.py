@@ -14,7 +14,7 @@ from ..errors import printable, relative_path
 from ..workload.deploy import FOLDER_END
 from .stamp import Stamp
 
-Words = dict[str, Any]
+ScenarioData = dict[str, Any]
 
 #: Strings that YAML reads as themselves, also inside a list or mapping.
 _PLAIN = re.compile(r"[A-Za-z][\w./-]*|(\d+(us|ms|s|m|h|d))+(\.\.(\d+(us|ms|s|m|h|d))+)?|[a-z][\w.-]*( \+ \w+)+")
@@ -23,7 +23,7 @@ _NOT_PLAIN = frozenset(["true", "false", "null", "yes", "no", "on", "off", "y", 
 _ESCAPED = re.compile("[\x7f-\x9f\u2028\u2029\ud800-\udfff\ufeff\ufffe\uffff]")
 
 
-def as_file(data: Words, comments: Sequence[str], stamp: Stamp | None = None) -> str:
+def as_file(data: ScenarioData, comments: Sequence[str], stamp: Stamp | None = None) -> str:
     """Format the data as a scenario file, with one line for each entry, expectation and service."""
     comments = [*comments, (stamp or Stamp()).comment]
     lines = [f"# {line}" for comment in comments for line in printable(comment).split("\n")]
@@ -37,7 +37,7 @@ def as_file(data: Words, comments: Sequence[str], stamp: Stamp | None = None) ->
     return "\n".join(lines) + "\n"
 
 
-def recording(data: Words, command: Sequence[str] | None, **more: Any) -> Words:
+def with_recorded_command(data: ScenarioData, command: Sequence[str] | None, **more: Any) -> ScenarioData:
     """Return the data with a record of the user's command under `command.run`, if there is a command."""
     return {**data, "command": {**data.get("command", {}), "run": list(command), **more}} if command else data
 
@@ -57,7 +57,7 @@ def as_flow(value: Any) -> str:
     return _ESCAPED.sub(lambda match: f"\\u{ord(match[0]):04x}", json.dumps(value, ensure_ascii=False))
 
 
-def moved(data: Words, source: str, target: str | None, same_digest: bool = False) -> Words:
+def relocate_paths(data: ScenarioData, source: str, target: str | None, same_digest: bool = False) -> ScenarioData:
     """Rewrite the relative paths in the data of the file `source`, so that they work from the file `target`.
 
     The trace, and therefore the digest, contains the paths of stack files as written. With `same_digest`, these paths
@@ -104,4 +104,4 @@ def moved(data: Words, source: str, target: str | None, same_digest: bool = Fals
     return result
 
 
-__all__ = ["as_file", "as_flow", "moved", "recording"]
+__all__ = ["as_file", "as_flow", "relocate_paths", "with_recorded_command"]

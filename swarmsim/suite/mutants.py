@@ -67,17 +67,17 @@ class TimesOutEarly(RawNode):
 
 def _services(changes: Mapping[str, Any], scenario: Scenario) -> Scenario | None:
     """Apply `changes` to all services that a scenario can override: its own, and those of its first stack."""
-    short_names = {name: scenario.stack.short(name) for name in scenario.services}
+    short_names = {name: scenario.stack.short_name(name) for name in scenario.services}
     names = [
         short_names[name]
         for name in short_names
-        if short_names[name] != name or name in (scenario.words.get("services") or {})
+        if short_names[name] != name or name in (scenario.data.get("services") or {})
     ]
     return scenario.but(services=dict.fromkeys(names, changes)) if names else None
 
 
 def _no_filters(scenario: Scenario) -> Scenario | None:
-    inline = scenario.words.get("services") or {}
+    inline = scenario.data.get("services") or {}
     cleared = {"ports": None, "deploy": {"placement": None, "resources": None}}
     changes = {name: cleared for name, keys in inline.items() if "deploy" in keys}
     return scenario.but(services=changes) if changes else None
@@ -86,7 +86,7 @@ def _no_filters(scenario: Scenario) -> Scenario | None:
 def _heartbeat(period: str, scenario: Scenario) -> Scenario | None:
     if scenario.cluster.only:
         return None
-    swarm = scenario.words["cluster"].get("swarm")
+    swarm = scenario.data["cluster"].get("swarm")
     ready = {"ready": False} if swarm == "none" else {}
     return scenario.but(cluster={"swarm": {**ready, "dispatcher_heartbeat": period}})
 
@@ -113,10 +113,10 @@ def _with_entries(applies: Callable[[Any], bool], change: Callable[[Any], Any], 
 
     Each entry still starts, picks its targets and ends, so that anchors and `.target` keep working.
     """
-    if not any(applies(entry.what) for entry in scenario.timeline):
+    if not any(applies(entry.action) for entry in scenario.timeline):
         return None
     mutant = copy(scenario)
-    mutant.timeline = [replace(e, what=change(e.what)) if applies(e.what) else e for e in scenario.timeline]
+    mutant.timeline = [replace(e, action=change(e.action)) if applies(e.action) else e for e in scenario.timeline]
     return mutant
 
 
@@ -131,7 +131,7 @@ def _is_command(action: Any) -> bool:
 
 def _ignored(step: Step) -> Step:
     class Ignored(type(step)):  # type: ignore[misc]
-        carry_out = Step.carry_out
+        carry_out = Step.execute
 
         def ask(self, cluster: Any, order: Any) -> Iterator[Any]:
             yield from ()
@@ -146,7 +146,7 @@ def _harmless(fault: Fault) -> Fault:
         off = property(lambda self: "")
         begin = Eavesdrop.begin
         undo = Eavesdrop.undo
-        missed = Eavesdrop.missed
+        missed = Eavesdrop.why_no_effect
 
     harmless: Fault = Harmless.model_construct(**dict(fault))
     return harmless

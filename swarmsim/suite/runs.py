@@ -52,7 +52,7 @@ def _with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool) -> 
 
 
 def _record(spec: RunSpec, result: Result, mutates: bool) -> SuiteRun:
-    history, short_name = result.history, result.scenario.stack.short
+    history, short_name = result.history, result.scenario.stack.short_name
     record = SuiteRun.of(spec, result, longest_outage=history.longest_outage)
     record.outages = {short_name(name): downtime.longest / 1e6 for name, downtime in history.downtime.items()}
     record.not_recovered = tuple(
@@ -85,7 +85,7 @@ def run_all(
     Files in `parts` may be fragments of a stack, so an error in one of them is reported as SKIPPED.
     """
     run_seeds: list[int | None] = list(seeds) if seeds else [None]
-    specs = [RunSpec.one_of_many(file, overrides, script) for file in files]
+    specs = [RunSpec.for_one_of_many_files(file, overrides, script) for file in files]
     items = [(spec, seed, twice and seed == run_seeds[0]) for spec in specs for seed in run_seeds]
     work, on_crash = partial(_work, strict, use_mutants), partial(_died, strict)
     records = []

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from ..api.health import health_check
 from ..api.specs import is_within
-from ..compose.findings import Role
+from ..compose.findings import WorkloadRole
 from ..report.phrases import both, comma
 from .entry_points import Paths
 from .facts import Facts
@@ -27,7 +27,7 @@ def assumptions(paths: Paths, limit: int) -> list[str]:
 
 
 def _dependencies(paths: Paths, limit: int) -> Iterator[str]:
-    short = paths.scenario.stack.short
+    short = paths.scenario.stack.short_name
     assumed = {name: [dep for dep in deps if dep.evidence] for name, deps in paths.dependencies.items()}
     is_short = sum(map(len, assumed.values())) <= limit
     users: dict[str, list[str]] = {}
@@ -50,8 +50,8 @@ def _unnamed_stores(paths: Paths, limit: int) -> Iterator[str]:
     steps = (step for name in scenario.services for step in paths.behind(name))
     known = {name for step in steps for name in step.services}
     known |= {name for name, spec in scenario.services.items() if "prometheus" in spec.task.container.image}
-    unused = [scenario.stack.short(name) for name in scenario.services if role[name].store and name not in known]
-    clients = (name for name in scenario.services if not role[name].store and role[name].role is not Role.JOB)
+    unused = [scenario.stack.short_name(name) for name in scenario.services if role[name].store and name not in known]
+    clients = (name for name in scenario.services if not role[name].store and role[name].role is not WorkloadRole.JOB)
     if unused and not all(map(scenario.stack.declares_needs, clients)):
         yield f"no service names {comma(unused, limit)}; if one needs it, give it x-sim: {{needs: {unused[0]}}}"
 
@@ -96,7 +96,7 @@ def _peers(paths: Paths, limit: int) -> Iterator[str]:
 def _has_peers(paths: Paths, name: str) -> bool:
     """Return whether the service is a cluster member, looks up its own replicas, or has a mutual dependency."""
     container = paths.scenario.services[name].task.container
-    own_names = "|".join(map(re.escape, (name, paths.scenario.stack.short(name))))
+    own_names = "|".join(map(re.escape, (name, paths.scenario.stack.short_name(name))))
     looks_up = re.search(
         rf"\btasks\.({own_names})(?![\w-])", " ".join((*container.env, *container.command, *container.args))
     )

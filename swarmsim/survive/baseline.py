@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 
 from ..errors import SwarmsimError
 from ..files import encoding_of
-from ..scenario.failure_cases import Group, kind_of
+from ..scenario.failure_cases import FailureGroup, kind_of
 from .findings import Survey, grouped
 from .json_report import report_as_json
 from .report import Report
@@ -64,7 +64,7 @@ def _damages(report: Mapping[str, Any]) -> Baseline:
             times = (impact.get(key, 0) for key in ("down", "back_after"))
             damages[finding["cause"], symptom["service"]] = Damage(
                 bool(symptom.get("severe", symptom["fails"])),
-                any(kind_of(name).group is Group.UPDATE for name in symptom["failures"]),
+                any(kind_of(name).group is FailureGroup.UPDATE for name in symptom["failures"]),
                 *(math.inf if time is None else float(time) for time in times),
             )
     return damages

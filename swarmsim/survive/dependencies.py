@@ -11,7 +11,7 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from ..api.specs import ServiceSpec
-from ..compose.findings import Role
+from ..compose.findings import WorkloadRole
 from ..scenario.loader import Scenario
 from ..sim.registry import repository
 from .roles import name_stem, roles
@@ -55,12 +55,12 @@ def dependencies(scenario: Scenario) -> dict[str, list[Dependency]]:
 def _of(scenario: Scenario, spec: ServiceSpec) -> list[Dependency]:
     result = [Dependency((name,), "") for name, _ in spec.task.container.behaviour.needs]
     role = roles(scenario)
-    if scenario.stack.declares_needs(spec.name) or role[spec.name].role is Role.JOB:
+    if scenario.stack.declares_needs(spec.name) or role[spec.name].role is WorkloadRole.JOB:
         return result
     for dependency in (*_named(scenario, spec), *_awaited(scenario, spec)):
         if spec.name in dependency.services or not _applies(scenario, spec, dependency):
             continue
-        others = tuple(name for name in dependency.services if role[name].role is not Role.JOB)
+        others = tuple(name for name in dependency.services if role[name].role is not WorkloadRole.JOB)
         if others and not any(name in known.services for name in others for known in result):
             result.append(dependency._replace(services=others))
     return result
@@ -75,7 +75,11 @@ def _applies(scenario: Scenario, spec: ServiceSpec, dependency: Dependency) -> b
     if dependency.services[0] in role.group:
         return False
     other = roles(scenario)[dependency.services[0]]
-    if role.family and role.family == other.family and {role.role, other.role} <= {Role.STATEFUL, Role.MEMBER}:
+    if (
+        role.family
+        and role.family == other.family
+        and {role.role, other.role} <= {WorkloadRole.STATEFUL, WorkloadRole.MEMBER}
+    ):
         return False  # a standby works without its primary, and Redis without its sentinels
     if not role.store and not _OBSERVER.fullmatch(image):
         return True
@@ -91,9 +95,11 @@ def _image(scenario: Scenario, service: str) -> str:
 
 def _awaited(scenario: Scenario, spec: ServiceSpec) -> Iterator[Dependency]:
     """Yield dependencies from `depends_on`, except within one image, where it usually only sets the start order."""
-    stack = scenario.stack.of(spec.name)
-    listed = [other for name, other in stack.ignored_depends_on() if name == stack.short(spec.name)]
-    services = [service.name for service in stack.services if stack.short(service.name) in listed] if listed else []
+    stack = scenario.stack.part_defining(spec.name)
+    listed = [other for name, other in stack.ignored_depends_on() if name == stack.short_name(spec.name)]
+    services = (
+        [service.name for service in stack.services if stack.short_name(service.name) in listed] if listed else []
+    )
     others = [name for name in services if _image(scenario, name) != _image(scenario, spec.name)]
     yield from _grouped(scenario, others, "depends_on")
 
@@ -129,7 +135,7 @@ def _settings(scenario: Scenario, spec: ServiceSpec) -> Iterator[tuple[str, str,
     """Yield the source, the variable or flag name, and the value of each setting that may contain a host name."""
     container = spec.task.container
     for key, _, value in (variable.partition("=") for variable in container.env):
-        yield key, key, _STACK_NAME.sub(f"//{scenario.stack.of(spec.name).name}", value)
+        yield key, key, _STACK_NAME.sub(f"//{scenario.stack.part_defining(spec.name).name}", value)
     tokens = [token.strip("'\";") for text in (*container.command, *container.args) for token in text.split()]
     for previous, word in pairwise(["", *tokens]):
         flag, has_value, value = word.partition("=")

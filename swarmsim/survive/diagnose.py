@@ -14,8 +14,8 @@ from ..api.specs import FailureAction, PublishMode, RestartCondition, UpdateOrde
 from ..api.states import TaskState, UpdateState
 from ..api.values import Micros
 from ..checks.verdict import seconds
-from ..compose.findings import Cause, Role
-from ..compose.origin import accepted
+from ..compose.findings import Cause, WorkloadRole
+from ..compose.origin import accepted_findings
 from ..history.starts import FOREVER
 from ..history.traffic import service_of
 from ..history.writers import two_writers
@@ -23,8 +23,8 @@ from ..report.outages import killed_while_starting, lacks_address, main_part
 from ..report.phrases import both
 from ..report.summary import writers_said
 from ..runner.run import Result
-from ..scenario.failure_cases import LATE_CRASH, Group, kind_of
-from ..scenario.stacks import deadlocked
+from ..scenario.failure_cases import LATE_CRASH_SECONDS, FailureGroup, kind_of
+from ..scenario.stacks import deadlocked_services
 from ..sim.engine import EXIT_KILLED, STOP_GRACE
 from ..trace.events import ContainerExited, ContainerFailing, RestartRefused
 from .facts import Facts
@@ -53,7 +53,7 @@ def diagnose(
     problems = [*diagnosis.services(), *diagnosis.clusters(), *diagnosis.zone_risks(), *diagnosis.data()]
     problems += [*diagnosis.killed(), *diagnosis.second_instances(), *diagnosis.moved_ports(), *diagnosis.quorum()]
     for i, problem in enumerate(problems):
-        names = accepted(result.scenario.stack.of(problem.service), problem.service)
+        names = accepted_findings(result.scenario.stack.part_defining(problem.service), problem.service)
         problems[i] = problem._replace(accepted=problem.cause in names or problem.cause.category in names)
     return problems
 
@@ -73,17 +73,17 @@ class _Diagnosis:
     def services(self) -> Iterator[ServiceProblem]:
         for name, impact in self.impacts.items():
             facts = Facts(self.scenario, name)
-            if self.failure and self.roles[name].role is Role.JOB and facts.container.behaviour.run is None:
+            if self.failure and self.roles[name].role is WorkloadRole.JOB and facts.container.behaviour.run is None:
                 continue  # simulated as running, but it would have finished long before a real failure
             too_long = self._is_too_long(impact)
             is_permanent = not impact.recovered or impact.crashing or bool(impact.stuck)
-            is_late = self._waits_for_delay(facts, impact) and self.kind.group is not Group.RELEASE
+            is_late = self._waits_for_delay(facts, impact) and self.kind.group is not FailureGroup.RELEASE
             matters = too_long or (self.within is None and (impact.down > 0 or is_late))
             causes: list[Cause | None] = []
             if is_permanent or impact.paused:
                 causes = [self._lasting(facts, impact)]
-            elif matters and self._missed_service(name) and self.kind.group is not Group.RELEASE:
-                if too_long or self.kind.word not in _UNAVOIDABLE:
+            elif matters and self._missed_service(name) and self.kind.group is not FailureGroup.RELEASE:
+                if too_long or self.kind.prefix not in _UNAVOIDABLE:
                     causes.append(Cause.DEPENDENCY)
                 if self._lost_its_only_task(facts):
                     causes.append(self._temporary(facts, impact, too_long))
@@ -104,7 +104,7 @@ class _Diagnosis:
                 yield ServiceProblem(cause, name, effect, impact.rank, severe, impact.reason, subject)
 
     def _is_too_long(self, impact: Impact) -> bool:
-        if self.within is None or self.kind.word == "power":
+        if self.within is None or self.kind.prefix == "power":
             return False
         return impact.longest > self.within or not impact.recovered
 
@@ -118,16 +118,20 @@ class _Diagnosis:
 
         Releases are skipped. `services` reports them for each member, because each member needs the fix.
         """
-        if not self.failure or self.kind.group is Group.RELEASE:
+        if not self.failure or self.kind.group is FailureGroup.RELEASE:
             return
         for group in dict.fromkeys(role.group for role in self.roles.values() if role.group):
             impact = self._of_cluster(group)
             severe = impact.ends_down or self._is_too_long(impact)
             # These failures affect all services together.
-            affects_all = self.kind.word in ("unhealthy", "oom", "clean-exit") and len(group) > 1
-            if impact and not affects_all and (severe or (self.within is None and self.kind.word not in _UNAVOIDABLE)):
-                names = both([self.scenario.stack.short(name) for name in group])
-                by_update = self.kind.group is Group.UPDATE
+            affects_all = self.kind.prefix in ("unhealthy", "oom", "clean-exit") and len(group) > 1
+            if (
+                impact
+                and not affects_all
+                and (severe or (self.within is None and self.kind.prefix not in _UNAVOIDABLE))
+            ):
+                names = both([self.scenario.stack.short_name(name) for name in group])
+                by_update = self.kind.group is FailureGroup.UPDATE
                 detail = f"{'a deploy stops' if by_update else 'it takes down'} most members of {names} at once"
                 effect = f"without quorum {'forever' if impact.ends_down else f'for {seconds(impact.down)}'}"
                 weight = (impact.ends_down, by_update, impact.down)
@@ -158,7 +162,7 @@ class _Diagnosis:
         failed_nodes = {node for nodes in self.history.entries.hit.values() for node in nodes}
         tasks = self.history.services.by_name[facts.name].tasks
         nodes = {times[0].node for task, times in self.history.services.served.items() if task in tasks}
-        if self.kind.group is Group.UPDATE:
+        if self.kind.group is FailureGroup.UPDATE:
             return facts.replicas == 1 and facts.update.order is UpdateOrder.STOP_FIRST
         return facts.replicas == 1 and not failed_nodes.isdisjoint(nodes)
 
@@ -174,18 +178,20 @@ class _Diagnosis:
             return Cause.NO_ADDRESS
         if impact.stuck:
             return Cause.UPDATE_STUCK
-        if self.kind.group is Group.RELEASE:
+        if self.kind.group is FailureGroup.RELEASE:
             unnoticed = service.update.now in (UpdateState.COMPLETED, UpdateState.UPDATING)
-            if unnoticed and self.kind.word == "late-crash" and not facts.watches_for(LATE_CRASH * 1_000_000):
+            if unnoticed and self.kind.prefix == "late-crash" and not facts.watches_for(LATE_CRASH_SECONDS * 1_000_000):
                 return Cause.SHORT_MONITOR
             if facts.update.failure_action is not FailureAction.ROLLBACK:
                 return Cause.NO_ROLLBACK
             if unnoticed:
                 return Cause.SHORT_MONITOR if not facts.update.max_failure_ratio else Cause.NO_ROLLBACK
             return Cause.ROLLBACK_FAILS
-        if not self.failure and any(facts.name in peers for peers in deadlocked(list(self.scenario.services.values()))):
+        if not self.failure and any(
+            facts.name in peers for peers in deadlocked_services(list(self.scenario.services.values()))
+        ):
             return Cause.PEERS
-        if self.kind.word == "clean-exit" and facts.restart.condition is RestartCondition.ON_FAILURE:
+        if self.kind.prefix == "clean-exit" and facts.restart.condition is RestartCondition.ON_FAILURE:
             return Cause.CLEAN_EXIT
         if killed_while_starting(history, facts.name) and facts.is_unhealthy_at_first:
             return Cause.START_PERIOD
@@ -206,25 +212,25 @@ class _Diagnosis:
 
     def _temporary(self, facts: Facts, impact: Impact, too_long: bool) -> Cause | None:
         """Return the reason why the service was briefly down, or degraded for too long. Return None if unavoidable."""
-        if self.kind.group is Group.RELEASE:
+        if self.kind.group is FailureGroup.RELEASE:
             return Cause.SLOW_ROLLBACK
-        if self.kind.word == "storage":
+        if self.kind.prefix == "storage":
             return Cause.SHARED_STORAGE if remote_mounts(facts.container) else None
-        if self.kind.word == "clean-exit" and not too_long:
+        if self.kind.prefix == "clean-exit" and not too_long:
             return None  # no different from any other exit
         if self._waits_for_delay(facts, impact):
             return Cause.RESTART_DELAY
-        if self.kind.word in _UNAVOIDABLE and not too_long:
+        if self.kind.prefix in _UNAVOIDABLE and not too_long:
             return None
         if not impact.down:
             return Cause.SLOW_RECOVERY
-        has_data = self.roles[facts.name].role is Role.STATEFUL
-        if self.kind.group is Group.UPDATE and not has_data:
+        has_data = self.roles[facts.name].role is WorkloadRole.STATEFUL
+        if self.kind.group is FailureGroup.UPDATE and not has_data:
             starts_first = facts.update.order is UpdateOrder.START_FIRST
             return Cause.NO_HEALTHCHECK if starts_first and not facts.has_healthcheck else Cause.STOP_FIRST
-        if self.kind.group is not Group.UPDATE and (confined := self._confinement(facts)):
+        if self.kind.group is not FailureGroup.UPDATE and (confined := self._confinement(facts)):
             return confined
-        if has_data and (facts.replicas == 1 or self.kind.group is Group.UPDATE):
+        if has_data and (facts.replicas == 1 or self.kind.group is FailureGroup.UPDATE):
             return Cause.ONE_WRITER
         return Cause.ONE_REPLICA if facts.replicas == 1 else Cause.NOT_SPREAD
 
@@ -242,19 +248,19 @@ class _Diagnosis:
             is_pending = any(e.now is TaskState.PENDING for e in wanted_tasks(self.history, service))
             return "pending" if is_pending else "rejected" if rejection(self.history, service) else ""
         if cause is Cause.ONE_WRITER:
-            return "update" if self.kind.group is Group.UPDATE else ""
+            return "update" if self.kind.group is FailureGroup.UPDATE else ""
         if cause is Cause.ROLLBACK_FAILS:
             return "paused" if self.impacts[name].paused else ""
         if cause is Cause.NOT_SPREAD:
-            return self.zone_label if self.kind.word == "zone" else ""
+            return self.zone_label if self.kind.prefix == "zone" else ""
         if cause is Cause.SLOW_RECOVERY:
             longest = max(self.history.downtime[name].outages, key=lambda outage: outage.length)
-            return "update" if self.kind.group is Group.UPDATE else main_part(self.history, longest)
+            return "update" if self.kind.group is FailureGroup.UPDATE else main_part(self.history, longest)
         return ""
 
     def zone_risks(self) -> Iterator[ServiceProblem]:
         """Yield the services that survived a zone failure by luck: all their replicas could have been in that zone."""
-        for name in self.scenario.services if self.kind.word == "zone" and self.within is None else ():
+        for name in self.scenario.services if self.kind.prefix == "zone" and self.within is None else ():
             facts = Facts(self.scenario, name)
             if (facts.replicas or 0) < 2 or self.impacts.get(name, Impact()).down:
                 continue
@@ -266,7 +272,9 @@ class _Diagnosis:
     def moved_ports(self) -> Iterator[ServiceProblem]:
         """Yield the services whose host port moved to another node, so that clients of the old address lose them."""
         acts = self.history.entries.acts
-        for name, spec in self.scenario.services.items() if acts and self.kind.group is not Group.RELEASE else ():
+        for name, spec in (
+            self.scenario.services.items() if acts and self.kind.group is not FailureGroup.RELEASE else ()
+        ):
             facts, service = Facts(self.scenario, name), self.history.services.by_name.get(name)
             if service is None or spec.endpoint is None or not facts.replicas or not facts.has_host_port:
                 continue
@@ -277,7 +285,9 @@ class _Diagnosis:
                 port = next(p for p in spec.endpoint.ports if p.publish_mode is PublishMode.HOST and p.published_port)
                 effect = f"port {port.published_port} moves from {min(before - after)} to {min(after - before)}"
                 detail = "clients of the old address are not served until somebody changes DNS or a floating address"
-                yield ServiceProblem(Cause.PORT_MOVES, name, effect, (self.kind.group is Group.UPDATE,), detail=detail)
+                yield ServiceProblem(
+                    Cause.PORT_MOVES, name, effect, (self.kind.group is FailureGroup.UPDATE,), detail=detail
+                )
 
     def killed(self) -> Iterator[ServiceProblem]:
         """Yield the services whose containers were killed because they stop more slowly than their grace period."""
@@ -294,7 +304,9 @@ class _Diagnosis:
     # -- data --
     def data(self) -> Iterator[ServiceProblem]:
         for move in self.history.data.left:
-            if (name := service_of(move.name)) in self.scenario.services and self.roles[name].role is not Role.JOB:
+            if (name := service_of(move.name)) in self.scenario.services and self.roles[
+                name
+            ].role is not WorkloadRole.JOB:
                 detail = f"{move.name} moves from {move.old} to {move.node}, without {both(move.sources)}"
                 yield self._left_behind(Facts(self.scenario, name), move.sources, detail)
         for name in self.scenario.services:
@@ -303,16 +315,16 @@ class _Diagnosis:
             yield from self._apart_from_its_data(facts)
             yield from self._may_move(facts)
         for overlap in two_writers(self.history, self.scenario.services):
-            if overlap.service not in self.scenario.services or self.roles[overlap.service].role is Role.JOB:
+            if overlap.service not in self.scenario.services or self.roles[overlap.service].role is WorkloadRole.JOB:
                 continue
-            if self.roles[overlap.service].role is Role.STATELESS and not self.roles[overlap.service].probable:
+            if self.roles[overlap.service].role is WorkloadRole.STATELESS and not self.roles[overlap.service].probable:
                 continue  # declared stateless, or its files are not data
-            by_update = self.kind.group in (Group.UPDATE, Group.RELEASE)
+            by_update = self.kind.group in (FailureGroup.UPDATE, FailureGroup.RELEASE)
             starts_first = by_update and Facts(self.scenario, overlap.service).starts_first
             replicas = len(set(overlap.names)) > 1
             cause = Cause.TWO_WRITERS if replicas or starts_first else Cause.STALE_WRITER
             effect = f"has two writers for {seconds(overlap.length)}"
-            weight = self.kind.group is Group.UPDATE, overlap.length
+            weight = self.kind.group is FailureGroup.UPDATE, overlap.length
             subject = "replicas" if replicas else "nodes" if len(set(overlap.nodes)) > 1 else ""
             if cause is Cause.STALE_WRITER and not subject and self.roles[overlap.service].locks_data:
                 continue
@@ -324,8 +336,8 @@ class _Diagnosis:
         role = self.roles[name]
         if role.group:
             moved_tasks = {move.name for move in self.history.data.left if service_of(move.name) in role.group}
-            return len(moved_tasks) > 1 or self.kind.group is Group.UPDATE
-        return role.role is not Role.STATELESS
+            return len(moved_tasks) > 1 or self.kind.group is FailureGroup.UPDATE
+        return role.role is not WorkloadRole.STATELESS
 
     def _left_behind(self, facts: Facts, sources: Sequence[str], detail: str, moved: bool = True) -> ServiceProblem:
         data = [source for source in sources if source in facts.data_sources]
@@ -333,21 +345,21 @@ class _Diagnosis:
         effect = f"{'leaves' if moved else 'can leave'} {'its data' if data else both(sources, 2)} behind"
         if data and not set(data) & set(facts.local_volumes):
             effect += f" unless {(local or data)[0]} is shared"
-        by_update = self.kind.group is Group.UPDATE  # the worst case, because it needs no failure at all
+        by_update = self.kind.group is FailureGroup.UPDATE  # the worst case, because it needs no failure at all
         weight = bool(data), self.roles[facts.name].store == "database", moved, by_update
         severe = bool(local) and self._loses_data(facts.name)
         return ServiceProblem(Cause.EMPTY_VOLUME, facts.name, effect, weight, severe, detail)
 
     def _may_move(self, facts: Facts) -> Iterator[ServiceProblem]:
         """Report data that an update could leave behind. The scheduler ignores volumes, so staying is just luck."""
-        if self.kind.word != "update" or facts.replicas != 1 or len(facts.eligible) < 2:
+        if self.kind.prefix != "update" or facts.replicas != 1 or len(facts.eligible) < 2:
             return
         lacks = facts.container.behaviour.lacks_path
         sources = [
             source for source in facts.data_sources if sum(not lacks(host.name, source) for host in facts.eligible) > 1
         ]
         has_moved = any(service_of(move.name) == facts.name for move in self.history.data.left)
-        if sources and not has_moved and self.roles[facts.name].role is not Role.JOB:
+        if sources and not has_moved and self.roles[facts.name].role is not WorkloadRole.JOB:
             detail = f"it stayed with {both(sources)} in this run, but nothing keeps it on that node"
             yield self._left_behind(facts, sources, detail, moved=False)
 
@@ -355,16 +367,16 @@ class _Diagnosis:
         """Report a restarted service that keeps data but has no named volume. A cache is meant to start empty."""
         service, acts = self.history.services.by_name.get(facts.name), self.history.entries.acts
         role = self.roles[facts.name]
-        if not (service and acts and any(at > acts[0].at for at in service.started)) or role.role is Role.JOB:
+        if not (service and acts and any(at > acts[0].at for at in service.started)) or role.role is WorkloadRole.JOB:
             return
-        keeps_data = role.store == "database" or (role.declared and role.role is Role.STATEFUL)
+        keeps_data = role.store == "database" or (role.declared and role.role is WorkloadRole.STATEFUL)
         if facts.anonymous_volumes:
             subject, detail = "anonymous", f"a new anonymous volume at {both(facts.anonymous_volumes)}"
-        elif (keeps_data or role.embeds_database) and role.role is not Role.STATELESS and not facts.has_volume:
+        elif (keeps_data or role.embeds_database) and role.role is not WorkloadRole.STATELESS and not facts.has_volume:
             subject, detail = "no-volume", "an empty data folder, because no volume is mounted"
         else:
             return
-        weight = True, keeps_data, True, self.kind.group is Group.UPDATE
+        weight = True, keeps_data, True, self.kind.group is FailureGroup.UPDATE
         # An application without any volume may rebuild its state from its configuration at every start.
         severe = self._loses_data(facts.name) and bool(keeps_data or facts.anonymous_volumes)
         effect = "loses its data" if facts.anonymous_volumes else "has no volume for its data"
@@ -373,9 +385,9 @@ class _Diagnosis:
         )
 
     def second_instances(self) -> Iterator[ServiceProblem]:
-        for name, role in self.roles.items() if self.kind.word == "update" else ():
+        for name, role in self.roles.items() if self.kind.prefix == "update" else ():
             facts = Facts(self.scenario, name)
-            if role.role is Role.SINGLETON and facts.update.order is UpdateOrder.START_FIRST:
+            if role.role is WorkloadRole.SINGLETON and facts.update.order is UpdateOrder.START_FIRST:
                 detail = "with start-first, the new container starts while the old one still works"
                 yield ServiceProblem(Cause.TWO_INSTANCES, name, "runs twice in an update", (), role.declared, detail)
 
@@ -392,7 +404,7 @@ class _Diagnosis:
                     node for (task, stored), node in places if stored == source and service_of(task) == other.name
                 }
                 if data_nodes and task_nodes - data_nodes:
-                    effect = f"does not see the data of {self.scenario.stack.short(other.name)}"
+                    effect = f"does not see the data of {self.scenario.stack.short_name(other.name)}"
                     if source not in facts.local_volumes:
                         effect += f" unless {source} is shared"
                     detail = f"it runs on {min(task_nodes - data_nodes)}, and {source} is on {both(sorted(data_nodes))}"
@@ -406,7 +418,7 @@ class _Diagnosis:
         if running < needed:
             detail = f"{running} of {len(managers)} managers remain; running containers keep serving"
             yield ServiceProblem(Cause.QUORUM_LOST, "", "nothing is replaced or deployed any more", (), detail=detail)
-        elif self.kind.word == "zone" and len(managers) > 2:
+        elif self.kind.prefix == "zone" and len(managers) > 2:
             inside = sum(host.labels.get(self.zone_label) == self.zone for host in managers)
             if len(managers) - inside < needed:
                 effect = f"{inside} of {len(managers)} managers are in {self.zone_label}={self.zone}"

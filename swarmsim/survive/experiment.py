@@ -10,7 +10,7 @@ from typing import Any
 from ..api.specs import ServiceSpec
 from ..scenario.deploys import stack_items
 from ..scenario.loader import Scenario
-from ..scenario.schema import HostWords
+from ..scenario.schema import HostConfig
 from .override import Setting, as_mapping
 
 
@@ -52,7 +52,7 @@ class Experiment:
         return changed.then([])
 
     def _other_stacks(self, scenario: Scenario) -> Iterator[dict[str, Any]]:
-        items = stack_items(scenario.words, scenario.stack)
+        items = stack_items(scenario.data, scenario.stack)
         for other in scenario.stack.others:
             settings = (setting for name, setting in self.elsewhere if name == other.name)
             yield as_mapping(settings, over=items[other.name])
@@ -86,7 +86,7 @@ class Experiment:
         return {"managers": names["manager"], "workers": names["worker"], "nodes": nodes, **swarm}
 
 
-def _keys_of(host: HostWords) -> dict[str, Any]:
+def _keys_of(host: HostConfig) -> dict[str, Any]:
     """Return a node's settings in the format of `cluster: {nodes: ...}`."""
     keys = {
         "cpus": host.cpus,

@@ -26,7 +26,7 @@ from ..api.values import Micros
 from ..compose.origin import external_volumes
 from ..scenario.loader import Scenario
 from ..scenario.placeable import constraints_of, eligible, has_host_port, satisfies, tasks_per_node
-from ..scenario.schema import HostWords
+from ..scenario.schema import HostConfig
 from ..sim.registry import repository
 
 #: Files that containers only read, although they are often mounted without `:ro`. Other JSON files may be data.
@@ -103,7 +103,7 @@ class Facts:
 
         Host paths are excluded, because they could be network mounts.
         """
-        external = external_volumes(self.scenario.stack.of(self.name))
+        external = external_volumes(self.scenario.stack.part_defining(self.name))
         mounts = (m for m in self.container.mounts if m.type == "volume" and m.source not in external)
         plain = (f"volume {m.source}" for m in mounts if not dict(m.options.get("driver_opts") or {}).get("device"))
         return [source for source in plain if source in self.local_storage or source in self.local_data]
@@ -195,13 +195,13 @@ class Facts:
         return any(network.target == "host" for network in self.spec.task.networks)
 
     @cached_property
-    def matching(self) -> list[HostWords]:
+    def matching(self) -> list[HostConfig]:
         """The nodes that satisfy the service's constraints."""
         constraints = constraints_of(self.spec)
         return [] if constraints is None else [host for host in self.scenario.hosts if satisfies(host, constraints)]
 
     @cached_property
-    def eligible(self) -> list[HostWords]:
+    def eligible(self) -> list[HostConfig]:
         """The matching nodes whose availability is active."""
         return eligible(self.matching, ())
 

@@ -10,10 +10,10 @@ from dataclasses import dataclass, field
 from functools import cached_property
 
 from ..api.values import Micros
-from ..compose.findings import Category, Cause, Role
+from ..compose.findings import Category, Cause, WorkloadRole
 from ..history.services import is_wanted
 from ..runner.run import Result
-from ..scenario.failure_cases import Failure, Placement, kind_of
+from ..scenario.failure_cases import FailureCase, Placement, kind_of
 from ..scenario.loader import Scenario
 from ..scenario.run_spec import RunSpec
 from .facts import Facts
@@ -43,12 +43,12 @@ class Hit:
     @property
     def kind(self) -> str:
         """The kind of the worst failure."""
-        return kind_of(self.trial.failure).word
+        return kind_of(self.trial.failure).prefix
 
     @property
     def rank(self) -> tuple[bool, bool, tuple[Micros, ...]]:
         """A sort key; greater is worse. Basic failures outrank compound ones, which only make an outage longer."""
-        return self.problem in self.trial.failing, kind_of(self.trial.failure).decides, self.problem.weight
+        return self.problem in self.trial.failing, kind_of(self.trial.failure).affects_exit_code, self.problem.weight
 
 
 @dataclass
@@ -71,7 +71,7 @@ class SurveyFinding:
     def order(self) -> tuple[bool, int, int]:
         """A sort key: failures before warnings, then data, permanent outages, quorum, temporary outages, releases."""
         worst = self.hits[0]
-        lasting = worst.problem.severe and kind_of(worst.trial.failure).decides
+        lasting = worst.problem.severe and kind_of(worst.trial.failure).affects_exit_code
         tiers = {Category.DATA: 0, Category.OUTAGE: 1 if lasting else 3, Category.QUORUM: 2, Category.RELEASE: 4}
         return not self.fails, tiers[self.cause.category], list(Cause).index(self.cause)
 
@@ -129,7 +129,7 @@ class Survey:
             return (Cause.NO_ROLLBACK, name) in symptoms
         if cause in (Cause.ONE_REPLICA, Cause.STOP_FIRST):
             role = roles(self.scenario)[name]
-            return role.role is Role.SINGLETON and role.runs_alone
+            return role.role is WorkloadRole.SINGLETON and role.runs_alone
         if cause is not Cause.ONE_WRITER:
             return False
         facts, loss = Facts(self.scenario, name), symptoms.get((Cause.EMPTY_VOLUME, name))
@@ -156,7 +156,7 @@ class Surveyor:
 
     seeds: Sequence[int]
     policy: Policy
-    choose: Callable[[Scenario, Placement], list[Failure]]
+    choose: Callable[[Scenario, Placement], list[FailureCase]]
     progress: Callable[[int, int], None] = lambda done, total: None
     jobs: int | None = None
     all_seeds: bool = True  # if False, failures that can only cause warnings get just the first seed
@@ -174,7 +174,7 @@ class Surveyor:
         """
         scenario = scenario or load()
         spec_of = spec_of or (
-            lambda failure: RunSpec(scenario.file, keys=scenario.words).adding(failure=failure or None)
+            lambda failure: RunSpec(scenario.file, keys=scenario.data).adding(failure=failure or None)
         )
         first = run_patiently(scenario, self.seeds[0])
         start = Trial(spec_of(""), self.seeds[0])
@@ -185,7 +185,9 @@ class Surveyor:
             return Survey(scenario, start, None)
         failures = self.choose(scenario, _placement(first))
         single_seed = (
-            () if self.all_seeds else {failure.name for failure in failures if not kind_of(failure.name).decides}
+            ()
+            if self.all_seeds
+            else {failure.name for failure in failures if not kind_of(failure.name).affects_exit_code}
         )
         runs = try_all(load, failures, self.seeds, spec_of, self.policy, self.progress, self.jobs, single_seed)
         rows = list(runs) if failures else []

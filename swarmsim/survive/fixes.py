@@ -17,10 +17,10 @@ from typing import Any
 from ..api.specs import FailureAction, NetworkSpec, RestartCondition, UpdateOrder
 from ..api.values import Micros
 from ..compose import origin
-from ..compose.findings import Category, Cause, Role
+from ..compose.findings import Category, Cause, WorkloadRole
 from ..compose.source import KeyPath
 from ..report.phrases import both
-from ..scenario.failure_cases import LATE_CRASH
+from ..scenario.failure_cases import LATE_CRASH_SECONDS
 from ..scenario.loader import Scenario
 from .assumptions import assumed_host_paths, own_host_paths
 from .experiment import Experiment
@@ -79,7 +79,7 @@ def proposals(problem: ServiceProblem, original: Scenario, current: Scenario) ->
     else:
         fixes = _OF_A_SERVICE[problem.cause](_Service(problem, original, current))
     for fix in fixes:
-        stack = original.stack.of(problem.service)
+        stack = original.stack.part_defining(problem.service)
         min_version = origin.required_version(stack, as_mapping(fix.settings)) if fix.is_written or fix.confirm else ""
         if min_version:
             fix = _manual(replace(fix, change=f'{fix.change}, which needs version: "{min_version}"'))
@@ -109,8 +109,8 @@ class _Service:
     def __init__(self, problem: ServiceProblem, original: Scenario, current: Scenario) -> None:
         self.problem = problem
         self.name = problem.service
-        self.stack = original.stack.of(self.name)
-        self.path = ("services", self.stack.short(self.name))
+        self.stack = original.stack.part_defining(self.name)
+        self.path = ("services", self.stack.short_name(self.name))
         self.written, self.now = Facts(original, self.name), Facts(current, self.name)
         self.behaviour = self.now.container.behaviour
         self.role = roles(original)[self.name]
@@ -133,7 +133,7 @@ class _Service:
         rarely_restarted = (
             self.written.restart.condition is RestartCondition.NONE or (self.now.restart.delay or 0) >= LONG_DELAY
         )
-        return rarely_restarted or self.behaviour.run is not None or self.role.role is Role.JOB
+        return rarely_restarted or self.behaviour.run is not None or self.role.role is WorkloadRole.JOB
 
     @property
     def _is_server(self) -> bool:
@@ -153,9 +153,9 @@ class _Service:
             # The second container goes to another node, which rejects it if a path is missing.
             paths = assumed_host_paths(self.now) if self.written.replicas == 1 else []
             yield _manual(fix, f"every node has {both(paths, 2)}") if paths else fix
-        elif role.role in (Role.STATELESS, Role.UNKNOWN):
+        elif role.role in (WorkloadRole.STATELESS, WorkloadRole.UNKNOWN):
             yield _manual(replace(fix, trade_off=""), "two can run at once; x-sim: {role: stateless} says so")
-        elif role.role is Role.SINGLETON and not role.declared:
+        elif role.role is WorkloadRole.SINGLETON and not role.declared:
             yield _manual(replace(fix, trade_off=""), "it takes a lock, or two instances do all its work twice")
 
     def _replicas(self, count: int) -> Iterator[Fix]:
@@ -264,9 +264,9 @@ class _Service:
         """
         role = roles(self.written.scenario)
         writers = [member.name for member in self.now.data_group if set(member.data_sources) & set(volumes)]
-        writers = [name for name in writers if role[name].role is not Role.JOB] or writers
+        writers = [name for name in writers if role[name].role is not WorkloadRole.JOB] or writers
         stores = [name for name in writers if role[name].store]
-        names = [self.stack.short(name) for name in stores or writers]
+        names = [self.stack.short_name(name) for name in stores or writers]
         return both(names, 10) + "; if they run on different nodes, merge their copies first" * (len(names) > 1)
 
     @property
@@ -287,7 +287,7 @@ class _Service:
     # -- outages --
     def one_replica(self) -> Iterator[Fix]:
         yield from self._replicas(2)
-        if self.role.role is Role.SINGLETON:
+        if self.role.role is WorkloadRole.SINGLETON:
             yield self._advice("a singleton has no standby; x-sim: {accept: one-replica} accepts that", "deploy")
         if self.now.depends_on_its_node:
             yield self._advice("move its data to shared storage, then run a second replica", "volumes")
@@ -295,7 +295,9 @@ class _Service:
 
     def one_writer(self) -> Iterator[Fix]:
         """Propose ways to shorten the outage, which cannot be avoided. Skip them while the data can still be lost."""
-        accepts_loss = not {Cause.EMPTY_VOLUME, Category.DATA}.isdisjoint(origin.accepted(self.stack, self.name))
+        accepts_loss = not {Cause.EMPTY_VOLUME, Category.DATA}.isdisjoint(
+            origin.accepted_findings(self.stack, self.name)
+        )
         if not self.now.local_data or accepts_loss:
             yield from self._probe_sooner()
             if self.problem.subject != "update" and self.now.local_data:
@@ -331,7 +333,7 @@ class _Service:
         yield from self._one_at_a_time()
         yield from self._replicas(2)
         yield from self.healthcheck() if self.behaviour.listen[1] else ()
-        if self.role.role in (Role.SINGLETON, Role.JOB):
+        if self.role.role in (WorkloadRole.SINGLETON, WorkloadRole.JOB):
             yield self._advice("it must stop first; x-sim: {accept: stop-first} accepts that", "deploy")
         yield self._advice("make room for a second container, then use order: start-first", "deploy.update_config")
 
@@ -424,7 +426,7 @@ class _Service:
         """True if the same data store is also pinned to another node, under a name that suggests replication."""
         scenario = self.written.scenario
         family = [name for name, role in roles(scenario).items() if role.family and role.family == self.role.family]
-        stems = {name: _COPY.sub("", self.stack.short(name)) for name in family}
+        stems = {name: _COPY.sub("", self.stack.short_name(name)) for name in family}
         others = (Facts(scenario, name) for name in family if stems[name] == stems[self.name])
         return any(
             other.is_confined and other.data_sources and other.eligible != self.written.eligible for other in others
@@ -504,7 +506,7 @@ class _Service:
 
     def dependency(self) -> Iterator[Fix]:
         yield self._advice(
-            f"keep {self.stack.short(self.problem.subject)} serving, or let the application do without it",
+            f"keep {self.stack.short_name(self.problem.subject)} serving, or let the application do without it",
             "x-sim.needs",
         )
 
@@ -562,7 +564,7 @@ class _Service:
     # -- releases --
     def no_rollback(self) -> Iterator[Fix]:
         if self.now.update.failure_action is not FailureAction.ROLLBACK:
-            trade_off = KEEPS_NEW_DATA if self.role.role in (Role.STATEFUL, Role.MEMBER) else ""
+            trade_off = KEEPS_NEW_DATA if self.role.role in (WorkloadRole.STATEFUL, WorkloadRole.MEMBER) else ""
             introduces = Cause.SLOW_ROLLBACK, Cause.SHORT_MONITOR, Cause.ROLLBACK_FAILS
             fix = self._set("deploy.update_config.failure_action", "rollback", trade_off, introduces)
             if self.now.rollback.order is UpdateOrder.START_FIRST and not self.role.may_run_twice:
@@ -577,7 +579,7 @@ class _Service:
         yield from self.see_the_run()
 
     def short_monitor(self) -> Iterator[Fix]:
-        monitor = max(LATE_CRASH, self.behaviour.listen[1] // S) + 30
+        monitor = max(LATE_CRASH_SECONDS, self.behaviour.listen[1] // S) + 30
         if (self.now.update.monitor or 0) < monitor * S:
             trade_off = "an update is reported as complete only after `monitor` has passed"
             yield self._set(

@@ -10,7 +10,7 @@ from html import escape
 from urllib.parse import quote
 
 from ..errors import printable
-from ..scenario.failure_cases import Group, kind_of
+from ..scenario.failure_cases import FailureGroup, kind_of
 from .findings import SurveyFinding
 from .impact import Impact
 from .report import Report, change, counts, effect, requests, trade_off, verb
@@ -48,7 +48,9 @@ td a { display: block; text-decoration: none; } td a:hover, td a.run { text-deco
 def worst_runs(report: Report) -> list[Trial]:
     """Return the runs that get a viewer page: the worst for each finding, then the worst for each service."""
     trials = [finding.hits[0].trial for finding in report.survey.findings]
-    cells = [worst for name in report.services for group in Group if (worst := report.worst(name, group)) and worst[0]]
+    cells = [
+        worst for name in report.services for group in FailureGroup if (worst := report.worst(name, group)) and worst[0]
+    ]
     trials += [trial for _, trial in sorted(cells, key=lambda cell: cell[0].rank, reverse=True)]
     return list({(trial.failure, trial.seed): trial for trial in trials}.values())[:MAX_PAGES]
 
@@ -119,16 +121,14 @@ def _matrix(report: Report, pages: Pages) -> Iterator[str]:
     yield '<div class="scroll"><table><thead><tr><th scope="col">failure</th>'
     yield from (f'<th scope="col">{_text(report.label(name))}</th>' for name in report.services)
     yield "</tr></thead>"
-    for group in Group:
+    for group in FailureGroup:
         rows = [(i, row) for i, row in enumerate(report.survey.rows) if kind_of(row.failure.name).group is group]
         yield f'<tbody><tr><th scope="rowgroup" colspan="{len(report.services) + 1}">{group}</th></tr>' * bool(rows)
         for i, row in rows:
             marks = {f"{p.cause}" for p in row.problems if not p.service}
             marks |= {trial.state for trial in row.trials if not trial.is_judged}
             mark = "".join(f' <span class="FAIL">{text}</span>' for text in sorted(marks))
-            name = (
-                f'<a href="#case-{i}">{_text(row.failure.name)}</a> <span class="soft">{_text(row.failure.said)}</span>'
-            )
+            name = f'<a href="#case-{i}">{_text(row.failure.name)}</a> <span class="soft">{_text(row.failure.description)}</span>'
             yield f'<tr><th scope="row">{name}{mark}</th>'
             yield from (_cell(report, i, row, name, pages) for name in report.services)
             yield "</tr>"
@@ -156,7 +156,7 @@ def _shade(impact: Impact, loses_data: bool) -> str:
 
 def _details(report: Report, i: int, row: FailureTrials, pages: Pages) -> Iterator[str]:
     yield f'<section id="case-{i}"><h3>{_text(row.failure.name)}'
-    yield f'<span class="soft">{_text(row.failure.said)}</span></h3><ul>'
+    yield f'<span class="soft">{_text(row.failure.description)}</span></h3><ul>'
     shown = {trial.seed: trial for trial in row.trials if not trial.is_judged}
     yield from (f"<li>{trial.state}: {_text(' '.join(trial.lines))}</li>" for trial in shown.values())
     for name in report.services:

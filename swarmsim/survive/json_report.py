@@ -119,7 +119,7 @@ def _failure(scenario: Scenario, row: FailureTrials) -> dict[str, Any]:
     impacts = {name: row.worst_for(name) for name in scenario.services}
     return {
         "name": row.failure.name,
-        "what": row.failure.said,
+        "what": row.failure.description,
         "state": "PASS" if row.passed else "FAIL",
         "median": _number(row.median),
         "worst": _number((worst.longest_outage or 0.0) if worst.recovered else float("inf")),
@@ -131,7 +131,7 @@ def _failure(scenario: Scenario, row: FailureTrials) -> dict[str, Any]:
         "requests": {"sent": lossy.sent, "lost": lossy.lost, "to_failed_nodes": lossy.misdirected},
         "again": worst.command,
         "services": {
-            scenario.stack.short(name): _impact(impact) | {"seed": trial.seed}
+            scenario.stack.short_name(name): _impact(impact) | {"seed": trial.seed}
             for name, (impact, trial) in impacts.items()
             if impact
         },

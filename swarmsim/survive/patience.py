@@ -28,7 +28,7 @@ class Patience:
 
     def __init__(self, scenario: Scenario) -> None:
         self._scenario = scenario
-        entries = [entry for entry in scenario.words.get("timeline") or () if not is_starting_state(entry)]
+        entries = [entry for entry in scenario.data.get("timeline") or () if not is_starting_state(entry)]
         self._updates = len(entries) if all("update" in entry for entry in entries) else -1
         self._services: dict[str, ServiceChanged] = {}
         self._last: Micros = 0

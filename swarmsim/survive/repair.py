@@ -20,7 +20,7 @@ from ..compose import origin
 from ..compose.findings import Category, Cause
 from ..errors import SwarmsimError
 from ..report.phrases import both
-from ..scenario.failure_cases import Failure, Placement, failures, kind_of
+from ..scenario.failure_cases import FailureCase, Placement, default_cases, kind_of
 from ..scenario.loader import Scenario
 from .experiment import Experiment
 from .facts import Facts
@@ -181,7 +181,7 @@ class _Search:
                     return
             survey = self._survey(None if everything else kinds)
             if not everything and self.latest is not self.unfixed:
-                kept = [row for row in self.latest.rows if kind_of(row.failure.name).word not in kinds]
+                kept = [row for row in self.latest.rows if kind_of(row.failure.name).prefix not in kinds]
                 survey = replace(survey, rows=kept + survey.rows)
             self.latest = survey
 
@@ -243,15 +243,15 @@ class _Search:
     def _survey(self, kinds: Collection[str] | None, experiment: Experiment | None = None) -> Survey:
         """Survey the stack with the applied fixes, using the failures of these kinds, or all if `kinds` is None."""
 
-        def choose(scenario: Scenario, placement: Placement) -> list[Failure]:
+        def choose(scenario: Scenario, placement: Placement) -> list[FailureCase]:
             chosen = self.surveyor.choose(scenario, placement)
             if all(failure.name != "clean-exit" for failure in chosen):  # its fix removes it from the default cases
                 chosen += [row.failure for row in self.unfixed.rows if row.failure.name == "clean-exit"]
             if kinds is None:
                 return chosen
             # Even if the user has named a node, a fix may have moved the service to another.
-            chosen += [failure for failure in failures(scenario, placement) if failure not in chosen]
-            return [failure for failure in chosen if kind_of(failure.name).word in kinds]
+            chosen += [failure for failure in default_cases(scenario, placement) if failure not in chosen]
+            return [failure for failure in chosen if kind_of(failure.name).prefix in kinds]
 
         settings = (setting for fix in self.applied for setting in fix.settings)
         Path(self.path).write_text(as_text(settings, origin.version(self.before.scenario.stack)), encoding="utf-8")
@@ -278,7 +278,7 @@ class _Search:
         """Add the service's name to a fix that changes a different service from the symptom's."""
         if fix.service in ("", symptom.problem.service):
             return fix
-        return replace(fix, change=f"{fix.change} for {self.before.scenario.stack.short(fix.service)}")
+        return replace(fix, change=f"{fix.change} for {self.before.scenario.stack.short_name(fix.service)}")
 
     def _applied_for(self, symptom: Hit) -> list[Fix]:
         """Return the applied fixes for this symptom, and for the symptoms that those fixes introduced."""
@@ -364,7 +364,7 @@ class _Search:
 
 
 def _problems_in(survey: Survey, kind: str) -> set[Key]:
-    trials = (trial for trial in survey.trials if kind_of(trial.failure).word == kind)
+    trials = (trial for trial in survey.trials if kind_of(trial.failure).prefix == kind)
     return {(problem.cause, problem.service) for trial in trials for problem in trial.problems}
 
 
@@ -384,7 +384,7 @@ def _changes_placement(fix: Fix) -> bool:
 def _measured(fixes: tuple[Fix, ...], symptom: Hit, survey: Survey) -> Remedy:
     """Measure the fixes' effect on a symptom, using a survey that repeated the kind of its worst failure."""
     before, (cause, service) = symptom.problem.effect, symptom.key
-    trials = [trial for trial in survey.trials if kind_of(trial.failure).word == symptom.kind]
+    trials = [trial for trial in survey.trials if kind_of(trial.failure).prefix == symptom.kind]
     if remaining := survey.hits.get(symptom.key):
         is_gone_here = (
             trials and all(t.is_judged for t in trials) and symptom.key not in _problems_in(survey, symptom.kind)

@@ -14,9 +14,9 @@ from ..api.specs import RestartCondition
 from ..batch.record import exit_code
 from ..checks.verdict import seconds
 from ..compose import origin
-from ..compose.findings import Cause, Role
+from ..compose.findings import Cause, WorkloadRole
 from ..report.phrases import both, comma
-from ..scenario.failure_cases import Group, kind_of
+from ..scenario.failure_cases import FailureGroup, kind_of
 from ..scenario.words import count_of
 from .assumptions import assumptions
 from .entry_points import EntryPoint, Paths, Step, path_impact
@@ -31,7 +31,7 @@ from .sensitivity import Alternatives
 from .trial import Policy, Trial
 
 #: The failure groups in which dependencies matter. The others affect all services together.
-_ON_PATHS = (Group.NODE, Group.MAINTENANCE, Group.UPDATE)
+_ON_PATHS = (FailureGroup.NODE, FailureGroup.MAINTENANCE, FailureGroup.UPDATE)
 
 
 @dataclass
@@ -52,7 +52,7 @@ class Report:
         return list(self.survey.scenario.services)
 
     def short_name(self, service: str) -> str:
-        return str(self.survey.scenario.stack.short(service))
+        return str(self.survey.scenario.stack.short_name(service))
 
     @property
     def title(self) -> str:
@@ -147,7 +147,7 @@ class Report:
         return self.repair.remedies.get(symptom.key, [])
 
     # -- services --
-    def worst(self, service: str, group: Group) -> tuple[Impact, Trial] | None:
+    def worst(self, service: str, group: FailureGroup) -> tuple[Impact, Trial] | None:
         """Return the service's worst impact in a group of failures, and the trial that had it."""
         pairs = [row.worst_for(service) for row in self.survey.rows if kind_of(row.failure.name).group is group]
         kept = [(impact, trial) for impact, trial in pairs if not _is_inevitable(impact, trial)]
@@ -155,7 +155,7 @@ class Report:
 
     def service_table(self, name_kinds: bool = True, most: int | None = None) -> list[list[str]]:
         """Return a header row and each service's worst impact per group. `limit` keeps only the worst services."""
-        groups = [group for group in Group if any(self.worst(name, group) for name in self.services)]
+        groups = [group for group in FailureGroup if any(self.worst(name, group) for name in self.services)]
         table = [["service", *groups]]
         ranks = {
             name: [worst[0].rank for group in groups if (worst := self.worst(name, group))] for name in self.services
@@ -179,7 +179,7 @@ class Report:
     def role_lines(self, limit: int = 99) -> list[str]:
         """Return one line per role, such as `stateful: db and search (a database); files (writes to a volume)`."""
         by_role: dict[str, dict[tuple[str, tuple[str, ...]], list[str]]] = {}
-        for name in sorted(self.services, key=lambda name: list(Role).index(self.role(name).role)):
+        for name in sorted(self.services, key=lambda name: list(WorkloadRole).index(self.role(name).role)):
             role = self.role(name)
             by_role.setdefault(role.title, {}).setdefault((role.reason, role.group), []).append(self.short_name(name))
         return [
@@ -190,9 +190,9 @@ class Report:
     def is_job(self, service: str) -> bool:
         """Return whether the service is a job, whose failures are not judged. `x-sim: {run: ...}` alone is judged."""
         facts = Facts(self.survey.scenario, service)
-        return facts.is_job or (self.role(service).role is Role.JOB and facts.container.behaviour.run is None)
+        return facts.is_job or (self.role(service).role is WorkloadRole.JOB and facts.container.behaviour.run is None)
 
-    def _cell(self, service: str, group: Group, name_kind: bool) -> str:
+    def _cell(self, service: str, group: FailureGroup, name_kind: bool) -> str:
         worst = self.worst(service, group)
         if self.is_job(service):
             return "not judged"
@@ -208,7 +208,11 @@ class Report:
         if worst is None or not worst[0]:
             rows = (row for row in self.survey.rows if kind_of(row.failure.name).group is group)
             return next((risk for row in rows for risk in row.data_risks(service)), "ok")
-        return f"{worst[0]} ({kind_of(worst[1].failure).word})" if name_kind and group is Group.OTHER else str(worst[0])
+        return (
+            f"{worst[0]} ({kind_of(worst[1].failure).prefix})"
+            if name_kind and group is FailureGroup.OTHER
+            else str(worst[0])
+        )
 
     # -- entry points --
     @cached_property
@@ -266,7 +270,7 @@ class Report:
             impacts = [row.worst_for(name)[0] for name in self.services]
             if row.failure.name == "power" and any(impacts) and all(impact.recovered for impact in impacts):
                 longest = max(impact.longest for trial in row.trials for impact in trial.impacts.values())
-                notes.append(f"with {row.failure.said} (power), all services are back after {seconds(longest)}")
+                notes.append(f"with {row.failure.description} (power), all services are back after {seconds(longest)}")
         basic = [row.lossy for row in self.survey.rows if row.failure.name != "power"]
         lossy = max(basic, key=lambda trial: trial.lost / max(1, trial.sent), default=None)
         if lossy is not None and lossy.lost:
@@ -332,11 +336,11 @@ class Report:
         """
         main_stack = self.survey.scenario.stack
         for service in dict.fromkeys(
-            name for _, name in self.repair.accepted if main_stack.of(name).name == main_stack.name
+            name for _, name in self.repair.accepted if main_stack.part_defining(name).name == main_stack.name
         ):
-            stack = main_stack.of(service)
+            stack = main_stack.part_defining(service)
             new = (str(cause) for cause, name in self.repair.accepted if name == service)
-            causes, path = [*origin.accepted(stack, service), *new], ("services", stack.short(service))
+            causes, path = [*origin.accepted_findings(stack, service), *new], ("services", stack.short_name(service))
             setting: Setting = (*path, "x-sim", "accept"), causes
             labels = Facts(self.survey.scenario, service).spec.labels
             if origin.required_version(stack, as_mapping([setting])) or "x-sim.accept" in labels:

@@ -16,7 +16,7 @@ from weakref import WeakKeyDictionary
 from ..api.mounts import shared_data
 from ..api.specs import RestartCondition, UpdateOrder
 from ..compose import origin
-from ..compose.findings import Role
+from ..compose.findings import WorkloadRole
 from ..compose.loader import Stack
 from ..scenario.loader import Scenario
 from ..sim.registry import repository
@@ -84,7 +84,7 @@ _PEERS = _any_of("peers?, cluster, seeds?, join, quorum, voters, ensemble, raft,
 
 
 class ServiceRole(NamedTuple):
-    role: Role
+    role: WorkloadRole
     reason: str
     declared: bool = False
     probable: bool = False  # the evidence suggests `stateless`, but is too weak to write changes
@@ -97,7 +97,7 @@ class ServiceRole(NamedTuple):
 
     @property
     def may_run_twice(self) -> bool:
-        return self.role is Role.STATELESS and not self.probable
+        return self.role is WorkloadRole.STATELESS and not self.probable
 
     @property
     def title(self) -> str:
@@ -123,8 +123,8 @@ class _Evidence(Facts):
 
     def __init__(self, scenario: Scenario, name: str) -> None:
         super().__init__(scenario, name)
-        self.stack = scenario.stack.of(name)
-        self.short = self.stack.short(name)
+        self.stack = scenario.stack.part_defining(name)
+        self.short = self.stack.short_name(name)
         self.declared = origin.declared_role(self.stack, name)
         self.repository = repository(self.container.image)
         self.command = " ".join((*self.container.command, *self.container.args))
@@ -132,7 +132,7 @@ class _Evidence(Facts):
         self.labels = {**self.container.labels, **self.spec.labels}
 
     def role(self, members: Sequence[_Evidence], why_member: str) -> ServiceRole:
-        base = ServiceRole(Role.UNKNOWN, "too little evidence", store=self.store)._replace(
+        base = ServiceRole(WorkloadRole.UNKNOWN, "too little evidence", store=self.store)._replace(
             family=match[0].lower() if (match := _IS_STORE.match(self.image)) else "",
             embeds_database=self.embeds_database,
             locks_data=bool(self.store and _LOCKS_ITS_DATA.search(self.image)),
@@ -140,26 +140,29 @@ class _Evidence(Facts):
         )
         if members:
             return base._replace(
-                role=Role.MEMBER, reason=why_member, declared=bool(self.declared), group=tuple(m.name for m in members)
+                role=WorkloadRole.MEMBER,
+                reason=why_member,
+                declared=bool(self.declared),
+                group=tuple(m.name for m in members),
             )
         if self.declared:
             return base._replace(role=self.declared, reason="declared", declared=True)
         rules = (
-            (Role.JOB, self.job),
-            (Role.STATEFUL, self.store and f"a {self.store}"),
-            (Role.SINGLETON, self.scheduler),
-            (Role.STATEFUL, self.data),
-            (Role.STATEFUL, "keeps its own database" if self.embeds_database else ""),
-            (Role.SINGLETON, self.fixed_id if self.replicas == 1 else ""),
-            (Role.STATELESS, self.runs_twice),
-            (Role.SINGLETON, self.only_one),
-            (Role.STATELESS, self.known_server),
-            (Role.SINGLETON, self.fixed_hostname),
+            (WorkloadRole.JOB, self.job),
+            (WorkloadRole.STATEFUL, self.store and f"a {self.store}"),
+            (WorkloadRole.SINGLETON, self.scheduler),
+            (WorkloadRole.STATEFUL, self.data),
+            (WorkloadRole.STATEFUL, "keeps its own database" if self.embeds_database else ""),
+            (WorkloadRole.SINGLETON, self.fixed_id if self.replicas == 1 else ""),
+            (WorkloadRole.STATELESS, self.runs_twice),
+            (WorkloadRole.SINGLETON, self.only_one),
+            (WorkloadRole.STATELESS, self.known_server),
+            (WorkloadRole.SINGLETON, self.fixed_hostname),
         )
         for role, reason in rules:
             if reason:
                 return base._replace(role=role, reason=reason)
-        return base._replace(role=Role.STATELESS, reason=self.server, probable=True) if self.server else base
+        return base._replace(role=WorkloadRole.STATELESS, reason=self.server, probable=True) if self.server else base
 
     def _word(self, pattern: re.Pattern[str]) -> str:
         """Describe where the pattern matches, or return "". Only the start of a command shows its purpose."""
@@ -363,7 +366,7 @@ def _clusters(services: Sequence[_Evidence]) -> Iterator[tuple[list[_Evidence], 
     """
     candidates: dict[tuple[str, ...], list[_Evidence]] = {}
     for service in services:
-        if service.declared not in (None, Role.MEMBER) or service.job or service.replicas == 0:
+        if service.declared not in (None, WorkloadRole.MEMBER) or service.job or service.replicas == 0:
             continue
         if service.replicas == 1:
             stem = name_stem(service.short) if not service.declared else ""

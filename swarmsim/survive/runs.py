@@ -12,7 +12,7 @@ from ..checks.verdict import FAIL, Verdict
 from ..history.traffic import SERVED
 from ..report.summary import left_behind
 from ..runner.run import Result, run
-from ..scenario.failure_cases import Failure, kind_of
+from ..scenario.failure_cases import FailureCase, kind_of
 from ..scenario.loader import Scenario
 from ..scenario.run_spec import RunSpec
 from .branch import Deployment
@@ -35,7 +35,7 @@ def run_patiently(scenario: Scenario, seed: int) -> Result:
 def judge(trial: Trial, result: Result, within: Policy | Micros | None) -> None:
     """Fill in the trial from the run: the impact on each service, the resulting problems, and the verdict."""
     policy = within if isinstance(within, Policy) else Policy(within)
-    history, short_name = result.history, result.scenario.stack.short
+    history, short_name = result.history, result.scenario.stack.short_name
     trial.digest = result.digest
     trial.left = left_behind(history)
     trial.sent = sum(client.sent for client in history.clients)
@@ -46,7 +46,7 @@ def judge(trial: Trial, result: Result, within: Policy | Micros | None) -> None:
     trial.outages = {short_name(name): impact.longest / 1e6 for name, impact in trial.impacts.items()}
     trial.problems = diagnose(result, trial.failure, trial.impacts, policy.within)
     _note_worst(trial, short_name, policy.within)
-    decides = kind_of(trial.failure).decides
+    decides = kind_of(trial.failure).affects_exit_code
     trial.failing = [problem for problem in trial.problems if policy.fails(problem, decides)]
     not_fired = [f"`{entry}` did not happen: {why}" for entry, why in history.entries.not_fired.items()]
     if trial.failing:
@@ -86,7 +86,7 @@ def _note_worst(trial: Trial, short_name: Callable[[str], str], within: Micros |
     trial.stuck = next(stuck, "")
 
 
-def try_one(failure: Failure, seed: int, within: Policy | Micros | None) -> Trial:
+def try_one(failure: FailureCase, seed: int, within: Policy | Micros | None) -> Trial:
     """Run one trial in a worker process. Never raise: even a bug in swarmsim yields a record."""
     started = time.perf_counter()
     scenario = _loaded[0].scenario
@@ -107,7 +107,7 @@ def try_one(failure: Failure, seed: int, within: Policy | Micros | None) -> Tria
 
 def try_all(
     load: Callable[[], Scenario],
-    failures: Sequence[Failure],
+    failures: Sequence[FailureCase],
     seeds: Sequence[int],
     spec_of: Callable[[str], RunSpec],
     within: Policy | Micros | None,
@@ -141,10 +141,10 @@ def _prepare(load: Callable[[], Scenario], shared: bool) -> None:
     roles(_loaded[0].scenario)  # fill the cache before forking
 
 
-def _tried(within: Policy | Micros | None, job: tuple[Failure, int]) -> Trial:
+def _tried(within: Policy | Micros | None, job: tuple[FailureCase, int]) -> Trial:
     return try_one(*job, within)
 
 
-def _died(spec_of: Callable[[str], RunSpec], job: tuple[Failure, int]) -> Trial:
+def _died(spec_of: Callable[[str], RunSpec], job: tuple[FailureCase, int]) -> Trial:
     failure, seed = job
     return Trial.of_dead_worker(spec_of(failure.name), seed, failure=failure.name)

@@ -55,7 +55,7 @@ def _result(report: Report, symptom: Hit) -> dict[str, Any]:
 def _location(report: Report, symptom: Hit) -> dict[str, Any]:
     """Return the line that a fix changes, or else the line of the service."""
     service = symptom.problem.service
-    stack = report.survey.scenario.stack.of(service)
+    stack = report.survey.scenario.stack.part_defining(service)
     fixes = (fix for remedy in report.remedies(symptom) for fix in remedy.fixes)
     where = next((fix.where for fix in fixes if fix.where and fix.service == service), None)
     where = where or origin.locate(stack, ("services", stack.short(service)))

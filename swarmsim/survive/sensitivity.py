@@ -9,8 +9,8 @@ from typing import NamedTuple
 from ..api.health import Health, first_verdict, health_check
 from ..api.specs import ServiceSpec
 from ..api.values import Micros, format_duration
-from ..compose.origin import simulated
-from ..scenario.failure_cases import chosen
+from ..compose.origin import x_sim_settings
+from ..scenario.failure_cases import cases_by_name
 from ..scenario.loader import Scenario
 from ..sim.engine import STOP_GRACE
 from .findings import Survey
@@ -65,16 +65,20 @@ def starting_slowly(scenario: Scenario, seed: int) -> dict[str, Impact]:
     def is_assumed(name: str) -> bool:
         check = health_check(scenario.services[name].task.container)
         is_killed = check is not None and first_verdict(check, SLOW_START).health is Health.UNHEALTHY
-        return not is_killed and {"listen", "health", "run"}.isdisjoint(simulated(scenario.stack.of(name), name))
+        return not is_killed and {"listen", "health", "run"}.isdisjoint(
+            x_sim_settings(scenario.stack.part_defining(name), name)
+        )
 
-    entries, slow = chosen(scenario, ["update"])[0].entries, {"x-sim": {"listen": format_duration(SLOW_START)}}
+    entries, slow = cases_by_name(scenario, ["update"])[0].entries, {"x-sim": {"listen": format_duration(SLOW_START)}}
     names = [entry["update"] for entry in entries if is_assumed(entry["update"])]
     changed = scenario.then([entry | slow if entry["update"] in names else entry for entry in entries])
     return _impacts(changed, seed, names)
 
 
 def _ignoring_sigterm(scenario: Scenario, seed: int) -> dict[str, Impact]:
-    names = [name for name in scenario.services if "stop" not in simulated(scenario.stack.of(name), name)]
+    names = [
+        name for name in scenario.services if "stop" not in x_sim_settings(scenario.stack.part_defining(name), name)
+    ]
 
     def until_killed(spec: ServiceSpec) -> ServiceSpec:
         container = spec.task.container
@@ -84,7 +88,7 @@ def _ignoring_sigterm(scenario: Scenario, seed: int) -> dict[str, Impact]:
 
     changed = copy(scenario)
     changed.stack = scenario.stack.with_specs(until_killed)
-    return _impacts(changed.then(chosen(scenario, ["update"])[0].entries), seed, names)
+    return _impacts(changed.then(cases_by_name(scenario, ["update"])[0].entries), seed, names)
 
 
 def _impacts(scenario: Scenario, seed: int, names: list[str]) -> dict[str, Impact]:

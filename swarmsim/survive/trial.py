@@ -10,7 +10,7 @@ from typing import NamedTuple
 from ..api.values import Micros
 from ..batch.record import RunRecord
 from ..compose.findings import Category, Cause
-from ..scenario.failure_cases import Failure
+from ..scenario.failure_cases import FailureCase
 from .impact import Impact
 
 
@@ -90,7 +90,7 @@ class Trial(RunRecord):
 class FailureTrials:
     """The trials of one failure with all seeds."""
 
-    failure: Failure
+    failure: FailureCase
     trials: list[Trial] = field(default_factory=list)
 
     @property

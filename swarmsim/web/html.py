@@ -81,7 +81,7 @@ def page(result: Result, cluster: ClusterDescription | None = None, recording: R
     scenario = result.scenario
     data = run_data(result.history, result.verdicts, scenario)
     data["picture"] = _picture(result.history, result.state, cluster, recording)
-    disabled_rules = scenario.words.get("without") if scenario.without else None
+    disabled_rules = scenario.data.get("without") if scenario.without else None
     commands = {"Again": result.again}
     if disabled_rules and "--with" not in result.again and result.again.endswith(f"--seed {result.seed}"):
         commands["With the rule enabled"] = f"{result.again} --with {disabled_rules[0]}"

@@ -7,7 +7,7 @@ API and can be refused. Read `base.py` first. `daemon/` has the Docker daemon's 
 
 from .api_request import ApiRequest
 from .availability import Activate, Drain, Pause
-from .base import Book, Order, Step
+from .base import SentSpecs, Step, StepContext
 from .create import Create, CreateObject
 from .deploy import Deploy
 from .experiments import Campaign, ChangeMembers, Propose, RaftStep, Read, SetTimer
@@ -73,4 +73,4 @@ STEPS: tuple[type[Step], ...] = (
 
 BY_VERB: dict[str, type[Step]] = {step.verb: step for step in STEPS}
 
-__all__ = ["BY_VERB", "STEPS", "Book", "CreateObject", "Order", "RaftStep", "Step"]
+__all__ = ["BY_VERB", "STEPS", "SentSpecs", "CreateObject", "StepContext", "RaftStep", "Step"]

@@ -68,7 +68,7 @@ class Filters:
         required = (text.partition("=") for text in self[key])
         return all(name in labels and (not equals or labels[name] == value) for name, equals, value in required)
 
-    def prunes(self, labels: Mapping[str, str]) -> bool:
+    def allows_prune(self, labels: Mapping[str, str]) -> bool:
         """Return whether `label` and `label!` let a prune command remove an object with these labels."""
         return self.has_labels(labels) and not (self["label!"] and self.has_labels(labels, "label!"))
 

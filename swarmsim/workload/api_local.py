@@ -10,9 +10,9 @@ from ..sim import rng
 from ..sim.container import Container
 from ..sim.registry import REGISTRY_TIMEOUT, repository, stored_name
 from .api_filters import flag, invalid
-from .api_writes import Request, Summary, Write
-from .base import Asking
-from .daemon import POLL, Daemon
+from .api_writes import Summary, Write, WriteRequest
+from .base import ApiCalls
+from .daemon import POLL_INTERVAL, Daemon
 from .local_images import find_image, image_name, names_to_remove
 
 DENIED = "denied: requested access to the resource is denied"
@@ -26,7 +26,7 @@ class LocalWrite(Write):
     def summary(self, daemon: Daemon) -> Summary:
         return Summary("api", f"docker {self.command} {self.request.id}")
 
-    def is_denied(self, daemon: Daemon, image: str) -> Asking:
+    def is_denied(self, daemon: Daemon, image: str) -> ApiCalls:
         """Ask the registry whether the client is denied access to the image."""
         daemon.check_up()
         env, registry = daemon.cluster.env, daemon.cluster.image_registry
@@ -49,14 +49,14 @@ class PullImage(LocalWrite):
 
     parameters = ("fromImage", "tag")
 
-    def __init__(self, request: Request) -> None:
+    def __init__(self, request: WriteRequest) -> None:
         super().__init__(request)
         self.image = _with_tag(request.query.get("fromImage", ""), request.query.get("tag", ""))
 
     def summary(self, daemon: Daemon) -> Summary:
         return Summary("api", f"docker pull {self.image}")
 
-    def run(self, daemon: Daemon) -> Asking:
+    def run(self, daemon: Daemon) -> ApiCalls:
         image, engine, registry = self.image, daemon.node.engine, daemon.cluster.image_registry
         if (yield from self.is_denied(daemon, image)):
             reason = f"repository does not exist or may require 'docker login': {DENIED}"
@@ -81,11 +81,11 @@ class PushImage(LocalWrite):
     command = "push"
     parameters = ("tag",)
 
-    def __init__(self, request: Request) -> None:
+    def __init__(self, request: WriteRequest) -> None:
         super().__init__(request)
         self.image = _with_tag(request.id, request.query.get("tag", ""))
 
-    def run(self, daemon: Daemon) -> Asking:
+    def run(self, daemon: Daemon) -> ApiCalls:
         image, engine = self.image, daemon.node.engine
         if image not in engine.images:
             raise EngineError(f"An image does not exist locally with the tag: {repository(image)}", "NotFound")
@@ -100,13 +100,13 @@ class TagImage(LocalWrite):
     command = "tag"
     parameters = ("repo", "tag")
 
-    def __init__(self, request: Request) -> None:
+    def __init__(self, request: WriteRequest) -> None:
         super().__init__(request)
         self.image = _with_tag(request.query.get("repo", ""), request.query.get("tag", ""))
         if "@" in self.image:
             raise invalid("refusing to create a tag with a digest reference")
 
-    def run(self, daemon: Daemon) -> Asking:
+    def run(self, daemon: Daemon) -> ApiCalls:
         daemon.check_up()
         engine = daemon.node.engine
         image = find_image(engine, self.request.id)
@@ -122,7 +122,7 @@ class RemoveImage(LocalWrite):
     command = "rmi"
     parameters = ("force",)
 
-    def run(self, daemon: Daemon) -> Asking:
+    def run(self, daemon: Daemon) -> ApiCalls:
         daemon.check_up()
         engine, text = daemon.node.engine, self.request.id
         image = find_image(engine, text)
@@ -146,14 +146,14 @@ class ContainerWrite(LocalWrite):
         name = container.name if container else self.request.id[:12]
         return Summary("api", f"docker {self.command} {name}", stops=bool(container and container.running))
 
-    def run(self, daemon: Daemon) -> Asking:
+    def run(self, daemon: Daemon) -> ApiCalls:
         daemon.check_up()
         container = self.find(daemon)
         if container is None:
             raise EngineError(f"No such container: {self.request.id}", "NotFound")
         yield from self.change(daemon, container)
 
-    def change(self, daemon: Daemon, container: Container) -> Asking:
+    def change(self, daemon: Daemon, container: Container) -> ApiCalls:
         raise NotImplementedError
 
 
@@ -163,14 +163,14 @@ class KillContainer(ContainerWrite):
     command = "kill"
     parameters = ("signal",)
 
-    def __init__(self, request: Request) -> None:
+    def __init__(self, request: WriteRequest) -> None:
         super().__init__(request)
         text = request.query.get("signal") or str(SIGKILL)
         if not text.isdecimal() or len(text) > 2:
             raise invalid(f"invalid signal: {text}")
         self.signal = int(text)
 
-    def change(self, daemon: Daemon, container: Container) -> Asking:
+    def change(self, daemon: Daemon, container: Container) -> ApiCalls:
         engine = daemon.node.engine
         if container.running and self.signal in (SIGINT, SIGQUIT, SIGTERM):
             engine.stop_gracefully(container, daemon.cause)
@@ -187,28 +187,28 @@ class StopContainer(ContainerWrite):
     command = "stop"
     parameters = ("t",)
 
-    def __init__(self, request: Request) -> None:
+    def __init__(self, request: WriteRequest) -> None:
         super().__init__(request)
         text = request.query.get("t", "")
         if text and (not text.removeprefix("-").isdecimal() or len(text) > 9):
             raise invalid(f'strconv.Atoi: parsing "{text}": invalid syntax')
         self.grace = int(text) % 10**9 * 10**6 if text else None  # a negative value means no limit
 
-    def change(self, daemon: Daemon, container: Container) -> Asking:
+    def change(self, daemon: Daemon, container: Container) -> ApiCalls:
         if container.running:
             daemon.node.engine.stop_gracefully(container, daemon.cause, self.grace)
         while container.running:
-            yield daemon.cluster.env.timeout(POLL)
+            yield daemon.cluster.env.timeout(POLL_INTERVAL)
             daemon.check_up()
 
 
 class RemoveContainer(ContainerWrite):
     command = "rm"
 
-    def change(self, daemon: Daemon, container: Container) -> Asking:
+    def change(self, daemon: Daemon, container: Container) -> ApiCalls:
         if container.running:
             daemon.node.engine.kill(container.task, cause=daemon.cause)
-            yield daemon.cluster.env.timeout(POLL)  # the agent reads the exit code first
+            yield daemon.cluster.env.timeout(POLL_INTERVAL)  # the agent reads the exit code first
         container.deleted = True
         daemon.node.engine.discard(container.task)
 

@@ -16,7 +16,7 @@ from ..api import docker_json as dj
 from ..api import messages as m
 from ..errors import ApiError
 from .api_request import ApiRequest
-from .api_writes import FileWrite, UpdateNode, UpdateSecret, UpdateService, UpdateSwarm, field
+from .api_writes import FileWrite, UpdateNodeWrite, UpdateSecretWrite, UpdateServiceWrite, UpdateSwarmWrite, get_field
 from .daemon import Daemon
 
 OUT_OF_SEQUENCE = "update out of sequence"
@@ -24,7 +24,7 @@ OUT_OF_SEQUENCE = "update out of sequence"
 _NOT_FOUND = re.compile("not found|No such")
 _ID = r"([0-9a-z]{25})\b"
 #: Kind of ID -> the pattern that finds such IDs in a request (its request line, followed by its body as JSON).
-_PLACES = {
+_ID_PATTERNS = {
     "service": r"^\w+ /services/" + _ID,
     "secret": r'(?:^\w+ /secrets/|"SecretID": ?")' + _ID,
     "config": r'(?:^\w+ /configs/|"ConfigID": ?")' + _ID,
@@ -42,7 +42,7 @@ def _as_text(body: Any) -> str:
 def _ids_in(line: str, body: Any) -> dict[str, str]:
     """Return each ID in a request, with its kind."""
     text = f"{line} {_as_text(body)}"
-    return {id: kind for kind, pattern in _PLACES.items() for id in re.findall(pattern, text)}
+    return {id: kind for kind, pattern in _ID_PATTERNS.items() for id in re.findall(pattern, text)}
 
 
 def _current_names(daemon: Daemon, kind: str) -> dict[str, str]:
@@ -70,12 +70,12 @@ def names_in(daemon: Daemon, line: str, body: Any) -> dict[str, str]:
 def _stated_names(request: ApiRequest) -> dict[str, str]:
     """Return the request's `names`, plus the names in its body: of the updated object, and of secrets and configs."""
     write, names = request.write(), {}
-    if isinstance(write, UpdateService | UpdateSecret) and write.spec.name and not request.refused:
+    if isinstance(write, UpdateServiceWrite | UpdateSecretWrite) and write.spec.name and not request.refused:
         names[write.request.id] = f"{write.kind if isinstance(write, FileWrite) else 'service'} {write.spec.name}"
-    container = field(field(write.request.body, "TaskTemplate"), "ContainerSpec")
+    container = get_field(get_field(write.request.body, "TaskTemplate"), "ContainerSpec")
     for kind in ("secret", "config") if not request.refused else ():
-        for reference in field(container, f"{kind}s") or ():
-            names[field(reference, f"{kind}ID")] = f"{kind} {field(reference, f'{kind}Name')}"
+        for reference in get_field(container, f"{kind}s") or ():
+            names[get_field(reference, f"{kind}ID")] = f"{kind} {get_field(reference, f'{kind}Name')}"
     return names | request.names
 
 
@@ -94,7 +94,7 @@ class References:
             for role in re.findall(r"rotate(Worker|Manager)Token=(?:[tT]|1)", request.api)
         }
 
-    def translated(self, daemon: Daemon, request: ApiRequest, data: Mapping[str, Any]) -> dict[str, Any]:
+    def translate(self, daemon: Daemon, request: ApiRequest, data: Mapping[str, Any]) -> dict[str, Any]:
         """Return the timeline entry `data` with the IDs and the version that the client would send now."""
         entry = dict(data)
         for old, kind in _ids_in(request.api, request.body).items():
@@ -162,14 +162,14 @@ def _current_version(daemon: Daemon, request: ApiRequest) -> int | None:
         view = daemon.view() if "version" in write.parameters else None
         if view is None:
             return None
-        if isinstance(write, UpdateSwarm):
+        if isinstance(write, UpdateSwarmWrite):
             obj = view.swarm
-        elif isinstance(write, UpdateNode):
+        elif isinstance(write, UpdateNodeWrite):
             obj = view.node(write.request.id)
         elif isinstance(write, FileWrite):
-            obj = view.ask((m.GetSecret if write.kind == "secret" else m.GetConfig)(write.request.id))
+            obj = view.read((m.GetSecret if write.kind == "secret" else m.GetConfig)(write.request.id))
         else:
-            obj = view.ask(m.GetService(write.request.id))
+            obj = view.read(m.GetService(write.request.id))
     except ApiError:
         return None
     return int(obj.version)

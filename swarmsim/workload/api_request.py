@@ -8,7 +8,7 @@ from pydantic import Field, StrictBool, StrictInt, StrictStr, WithJsonSchema, mo
 
 from ..errors import NO_DAEMON, ApiError, ClientError
 from ..trace.events import StepSent
-from .base import Asking, Order, Step
+from .base import ApiCalls, Step, StepContext
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -21,7 +21,7 @@ class ApiRequest(Step):
     """Send a Docker Engine API request that changes something, such as `POST /services/create`."""
 
     verb: ClassVar[str] = "api"
-    aims: ClassVar[dict[str, str]] = {"api": "cluster"}
+    selector_fields: ClassVar[dict[str, str]] = {"api": "cluster"}
     generated: ClassVar[bool] = False
 
     api: StrictStr
@@ -51,28 +51,28 @@ class ApiRequest(Step):
     def write(self) -> Write:
         from ..api.docker_json import parse_body
         from .api_local import LOCAL_WRITES
-        from .api_writes import WRITES, Request, find_write
+        from .api_writes import WRITES, WriteRequest, find_write
 
         kind, id, query = find_write(self.api, WRITES | LOCAL_WRITES)
         body = parse_body(self.body.encode()) if isinstance(self.body, str) else self.body or {}
         data = self.secret_number.to_bytes(self.secret_size)
-        return kind(Request(id, query, body, data, self.with_registry_auth, self.images))
+        return kind(WriteRequest(id, query, body, data, self.with_registry_auth, self.images))
 
-    def sent(self, cluster: Cluster, context: Order) -> StepSent:
+    def start_event(self, cluster: Cluster, context: StepContext) -> StepSent:
         from .api_writes import Summary
         from .daemon import Daemon
 
-        via = self.asked(cluster, context)
+        via = self.client_node(cluster, context)
         summary = self.write().summary(Daemon(cluster, via)) if via else None
         verb, target, detail, *more = summary or Summary("api", self.api.partition("?")[0])
         return StepSent(context.entry, verb, target, detail, via, *more)  # type: ignore[arg-type]
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         from .daemon import Daemon
 
         if self.not_sent and self.refused:
             raise ClientError(self.refused)
-        via = self.asked(cluster, context)
+        via = self.client_node(cluster, context)
         if not via:
             raise ClientError(NO_DAEMON)
         return (yield from self.write().run(Daemon(cluster, via, context.cause)))

@@ -24,9 +24,9 @@ from ..cluster import NO_SWARM
 from ..errors import ApiError, EngineError
 from . import local_networks as local
 from .api_filters import Filters, Query, boolean, flag, invalid, version
-from .base import Asking
+from .base import ApiCalls
 from .create import describe
-from .daemon import NOT_IN_A_SWARM, POLL, Daemon, View
+from .daemon import NOT_IN_A_SWARM, POLL_INTERVAL, Daemon, LeaderView
 from .resolve import keep_credentials, with_credentials
 
 #: A service with more tasks would keep a live simulation busy for minutes.
@@ -35,7 +35,7 @@ MAX_REPLICAS = 100_000
 MIN_HEARTBEAT = 100_000
 
 
-class Request(NamedTuple):
+class WriteRequest(NamedTuple):
     """One HTTP request. `id` is the part of the path that names an object; the other fields mirror the `api` step."""
 
     id: str
@@ -63,36 +63,36 @@ class Write:
     parameters: ClassVar[tuple[str, ...]] = ()
     has_body: ClassVar[bool] = True
 
-    def __init__(self, request: Request) -> None:
+    def __init__(self, request: WriteRequest) -> None:
         self.request = request
 
     def summary(self, daemon: Daemon) -> Summary | None:
         """Describe the request as the equivalent step, or return None if there is none."""
         return None
 
-    def run(self, daemon: Daemon) -> Asking:
+    def run(self, daemon: Daemon) -> ApiCalls:
         """Execute the request, and return the data for the response."""
         raise NotImplementedError
 
 
-def field(body: Any, key: str) -> Any:
+def get_field(body: Any, key: str) -> Any:
     """Return a field of a JSON object, ignoring the case of its name."""
     values = [value for name, value in body.items() if name.lower() == key.lower()] if isinstance(body, dict) else []
     return values[-1] if values else None
 
 
-def _view_now(daemon: Daemon) -> View | None:
+def _view_now(daemon: Daemon) -> LeaderView | None:
     try:
         return daemon.view()
     except ApiError:
         return None
 
 
-def _look(daemon: Daemon, request: Any) -> Any:
+def _read_object(daemon: Daemon, request: Any) -> Any:
     """Return the object's current state, or None if it cannot be read."""
     view = _view_now(daemon)
     try:
-        return view and (view.node(request.node) if type(request) is m.GetNode else view.ask(request))
+        return view and (view.node(request.node) if type(request) is m.GetNode else view.read(request))
     except ApiError:
         return None
 
@@ -105,8 +105,8 @@ def _check_heartbeat(spec: ClusterSpec) -> None:
         raise invalid("a dispatcher heartbeat period below 100ms is too short for swarmsim to simulate")
 
 
-class InitSwarm(Write):
-    def __init__(self, request: Request) -> None:
+class InitSwarmWrite(Write):
+    def __init__(self, request: WriteRequest) -> None:
         super().__init__(request)
         options = dj.init_request_from_json(request.body)
         _check_heartbeat(options.spec)
@@ -116,7 +116,7 @@ class InitSwarm(Write):
         forced = self.force and daemon.node.in_swarm
         return Summary("init_swarm", daemon.name, "force new cluster" if forced else "", (daemon.name,))
 
-    def run(self, daemon: Daemon) -> Asking:
+    def run(self, daemon: Daemon) -> ApiCalls:
         yield from daemon.cluster.await_engine(daemon.name)
         daemon.check_up()
         options = dj.init_request_from_json(self.request.body, daemon.cluster.spec.swarm)
@@ -126,34 +126,34 @@ class InitSwarm(Write):
             yield from daemon.init(options.spec, options.advertise_addr, options.listen_addr)
         view = yield from daemon.await_view()
         assert daemon.node.identity is not None, "a manager without a certificate"
-        node = view.ask(m.GetNode(daemon.node.identity.node_id))
+        node = view.read(m.GetNode(daemon.node.identity.node_id))
         if options.availability is not Availability.ACTIVE:
-            yield daemon.cluster.env.timeout(10 * POLL)  # wait until the new leader has stored its node
-            node = yield from daemon.ask(m.GetNode(node.id))
+            yield daemon.cluster.env.timeout(10 * POLL_INTERVAL)  # wait until the new leader has stored its node
+            node = yield from daemon.send(m.GetNode(node.id))
             spec = replace(node.spec, availability=options.availability)
-            yield from daemon.ask(m.UpdateNode(node.id, node.version, spec))
+            yield from daemon.send(m.UpdateNode(node.id, node.version, spec))
         return node
 
 
-class JoinSwarm(Write):
-    def __init__(self, request: Request) -> None:
+class JoinSwarmWrite(Write):
+    def __init__(self, request: WriteRequest) -> None:
         super().__init__(request)
-        self.asked = dj.join_request_from_json(request.body)
+        self.options = dj.join_request_from_json(request.body)
 
     def summary(self, daemon: Daemon) -> Summary:
         swarm = daemon.cluster.store_recorder.swarm
         roles = {swarm.join_token_manager: "as manager", swarm.join_token_worker: "as worker"} if swarm else {}
-        return Summary("join", daemon.name, roles.get(self.asked.token, "another token"), (daemon.name,))
+        return Summary("join", daemon.name, roles.get(self.options.token, "another token"), (daemon.name,))
 
-    def run(self, daemon: Daemon) -> Asking:
-        options = self.asked
+    def run(self, daemon: Daemon) -> ApiCalls:
+        options = self.options
         yield from daemon.cluster.await_engine(daemon.name)
         yield from daemon.join(
             options.remote_addrs[0], options.token, options.availability, options.advertise_addr, options.listen_addr
         )
 
 
-class LeaveSwarm(Write):
+class LeaveSwarmWrite(Write):
     parameters = ("force",)
     has_body = False
 
@@ -161,14 +161,14 @@ class LeaveSwarm(Write):
         detail = "force" if flag(self.request.query, "force") else ""
         return Summary("leave", daemon.name, detail, (daemon.name,), stops=True)
 
-    def run(self, daemon: Daemon) -> Asking:
+    def run(self, daemon: Daemon) -> ApiCalls:
         yield from daemon.leave(flag(self.request.query, "force"))
 
 
-class UpdateSwarm(Write):
+class UpdateSwarmWrite(Write):
     parameters = ("version", "rotateWorkerToken", "rotateManagerToken", "rotateManagerUnlockKey")
 
-    def __init__(self, request: Request) -> None:
+    def __init__(self, request: WriteRequest) -> None:
         super().__init__(request)
         spec = dj.swarm_spec_from_json(request.body, ClusterSpec())
         if spec.heartbeat_period >= 0:  # the manager refuses a negative one
@@ -179,26 +179,26 @@ class UpdateSwarm(Write):
     def summary(self, daemon: Daemon) -> Summary:
         names = ("rotate worker token", "rotate manager token", "rotate unlock key")
         detail = ", ".join(name for name, requested in zip(names, self.rotations, strict=True) if requested)
-        swarm = _look(daemon, m.GetCluster())
+        swarm = _read_object(daemon, m.GetCluster())
         if swarm and dj.swarm_spec_from_json(self.request.body, swarm.spec).force_rotate > swarm.spec.force_rotate:
             return Summary("rotate_ca", "default")
         return Summary("update_swarm", "default", detail)
 
-    def run(self, daemon: Daemon) -> Asking:
+    def run(self, daemon: Daemon) -> ApiCalls:
         view = yield from daemon.await_view()
         spec = dj.swarm_spec_from_json(self.request.body, view.swarm.spec)
-        yield from daemon.ask(m.UpdateCluster(self.version, spec, *self.rotations))
+        yield from daemon.send(m.UpdateCluster(self.version, spec, *self.rotations))
 
 
-class UnlockSwarm(Write):
-    def __init__(self, request: Request) -> None:
+class UnlockSwarmWrite(Write):
+    def __init__(self, request: WriteRequest) -> None:
         super().__init__(request)
         self.key = dj.unlock_key_from_json(request.body)
 
     def summary(self, daemon: Daemon) -> Summary:
         return Summary("unlock_swarm", daemon.name, nodes=(daemon.name,))
 
-    def run(self, daemon: Daemon) -> Asking:
+    def run(self, daemon: Daemon) -> ApiCalls:
         if not daemon.node.in_swarm:
             raise EngineError(NOT_IN_A_SWARM)
         if not daemon.node.is_locked:
@@ -210,16 +210,16 @@ class UnlockSwarm(Write):
 # ---- nodes -----------------------------------------------------------------------------------------------
 
 
-class UpdateNode(Write):
+class UpdateNodeWrite(Write):
     parameters = ("version",)
 
-    def __init__(self, request: Request) -> None:
+    def __init__(self, request: WriteRequest) -> None:
         super().__init__(request)
         self.version = version(request.query, "node")
         self.spec = dj.node_spec_from_json(request.body)
 
     def summary(self, daemon: Daemon) -> Summary | None:
-        node, new = _look(daemon, m.GetNode(self.request.id)), self.spec
+        node, new = _read_object(daemon, m.GetNode(self.request.id)), self.spec
         if node is None:
             return None
         changed = [f"{key}={value}" for key, value in new.labels.items() if node.spec.labels.get(key) != value]
@@ -233,24 +233,24 @@ class UpdateNode(Write):
             return None
         return Summary(verb, node.hostname, ", ".join(changed), (node.hostname,), stops=verb == "drain")
 
-    def run(self, daemon: Daemon) -> Asking:
+    def run(self, daemon: Daemon) -> ApiCalls:
         node = (yield from daemon.await_view()).node(self.request.id)
-        yield from daemon.ask(m.UpdateNode(node.id, self.version, self.spec))
+        yield from daemon.send(m.UpdateNode(node.id, self.version, self.spec))
 
 
-class RemoveNode(Write):
+class RemoveNodeWrite(Write):
     parameters = ("force",)
     has_body = False
 
     def summary(self, daemon: Daemon) -> Summary | None:
-        node = _look(daemon, m.GetNode(self.request.id))
+        node = _read_object(daemon, m.GetNode(self.request.id))
         detail = "force" if flag(self.request.query, "force") else ""
         return None if node is None else Summary("remove_node", node.hostname, detail, (node.hostname,))
 
-    def run(self, daemon: Daemon) -> Asking:
+    def run(self, daemon: Daemon) -> ApiCalls:
         node = (yield from daemon.await_view()).node(self.request.id)
         try:
-            yield from daemon.ask(m.RemoveNode(node.id, flag(self.request.query, "force")))
+            yield from daemon.send(m.RemoveNode(node.id, flag(self.request.query, "force")))
         except ApiError as error:
             text = error.text.replace(f"node {node.id} ", f"node {dj.docker_id(node.id)} ")
             raise error if text == error.text else ApiError(error.code, text) from None
@@ -262,7 +262,7 @@ class RemoveNode(Write):
 class ServiceWrite(Write):
     """A request with a service spec in its body. The spec's references are resolved only when the request runs."""
 
-    def __init__(self, request: Request) -> None:
+    def __init__(self, request: WriteRequest) -> None:
         super().__init__(request)
         self.spec = dj.service_spec_from_json(request.body, images=request.images)
         mode = self.spec.mode
@@ -271,7 +271,7 @@ class ServiceWrite(Write):
         if count > MAX_REPLICAS:
             raise invalid(f"{count} tasks are too many to simulate; swarmsim takes at most {MAX_REPLICAS} per service")
 
-    def resolved(self, daemon: Daemon, view: View, current: ServiceSpec | None = None) -> ServiceSpec:
+    def resolve_spec(self, daemon: Daemon, view: LeaderView, current: ServiceSpec | None = None) -> ServiceSpec:
         directory = dj.Directory(
             view.all("network"), view.all("secret"), view.all("config"), local.local_networks(daemon)
         )
@@ -301,21 +301,21 @@ def _with_sources_as_sent(spec: ServiceSpec, current: ServiceSpec | None) -> Ser
     return replace(spec, task=replace(spec.task, container=replace(container, mounts=mounts)))
 
 
-class CreateService(ServiceWrite):
+class CreateServiceWrite(ServiceWrite):
     def summary(self, daemon: Daemon) -> Summary:
         return Summary("create", self.spec.name, describe(self.spec).partition("@")[0])
 
-    def run(self, daemon: Daemon) -> Asking:
-        spec = self.resolved(daemon, (yield from daemon.await_view()))
+    def run(self, daemon: Daemon) -> ApiCalls:
+        spec = self.resolve_spec(daemon, (yield from daemon.await_view()))
         if spec.task.runtime is not None:
             raise EngineError('runtime type "plugin" only supported in experimental', "Unknown")
-        return (yield from daemon.ask(m.CreateService(spec)))
+        return (yield from daemon.send(m.CreateService(spec)))
 
 
-class UpdateService(ServiceWrite):
+class UpdateServiceWrite(ServiceWrite):
     parameters = ("version", "rollback", "registryAuthFrom")
 
-    def __init__(self, request: Request) -> None:
+    def __init__(self, request: WriteRequest) -> None:
         super().__init__(request)
         self.version = version(request.query, "service")
         self.rollback = request.query.get("rollback") or "none"
@@ -326,11 +326,11 @@ class UpdateService(ServiceWrite):
             raise EngineError("unsupported registryAuthFrom value", "Unknown")
 
     def summary(self, daemon: Daemon) -> Summary:
-        service, view = _look(daemon, m.GetService(self.request.id)), _view_now(daemon)
+        service, view = _read_object(daemon, m.GetService(self.request.id)), _view_now(daemon)
         if self.rollback == "previous":
             return Summary("rollback", service.name if service else self.spec.name)
         try:
-            new = self.resolved(daemon, view, service.spec) if service and view else None
+            new = self.resolve_spec(daemon, view, service.spec) if service and view else None
         except ApiError:
             new = None
         if new is None:
@@ -344,10 +344,10 @@ class UpdateService(ServiceWrite):
             changes.append("force")
         return Summary("update", service.name, ", ".join(changes), stops=True, updates=True)
 
-    def run(self, daemon: Daemon) -> Asking:
+    def run(self, daemon: Daemon) -> ApiCalls:
         view = yield from daemon.await_view()
-        service: Service = view.ask(m.GetService(self.request.id))
-        spec = self.resolved(daemon, view, service.spec)
+        service: Service = view.read(m.GetService(self.request.id))
+        spec = self.resolve_spec(daemon, view, service.spec)
         source = service.spec if self.auth_from == "spec" or self.request.with_registry_auth else service.previous_spec
         if source is None:
             raise EngineError("service does not have a previous spec", "Unknown")
@@ -356,18 +356,18 @@ class UpdateService(ServiceWrite):
         if old.get("Networks") != new.get("Networks"):
             if old["TaskTemplate"].get("Networks") == new["TaskTemplate"].get("Networks"):
                 raise ApiError("Unimplemented", "networks must be migrated to TaskSpec before being changed")
-        yield from daemon.ask(m.UpdateService(service.id, self.version, spec, self.rollback == "previous"))
+        yield from daemon.send(m.UpdateService(service.id, self.version, spec, self.rollback == "previous"))
 
 
-class RemoveService(Write):
+class RemoveServiceWrite(Write):
     has_body = False
 
     def summary(self, daemon: Daemon) -> Summary:
-        service = _look(daemon, m.GetService(self.request.id))
+        service = _read_object(daemon, m.GetService(self.request.id))
         return Summary("remove", service.name if service else self.request.id, stops=True)
 
-    def run(self, daemon: Daemon) -> Asking:
-        yield from daemon.ask(m.RemoveService(self.request.id))
+    def run(self, daemon: Daemon) -> ApiCalls:
+        yield from daemon.send(m.RemoveService(self.request.id))
 
 
 # ---- secrets and configs ---------------------------------------------------------------------------------
@@ -376,81 +376,81 @@ class RemoveService(Write):
 class FileWrite(Write):
     kind: ClassVar[str]
 
-    def __init__(self, request: Request) -> None:
+    def __init__(self, request: WriteRequest) -> None:
         super().__init__(request)
         self.spec: Any = getattr(dj, f"{self.kind}_spec_from_json")(request.body)
         if request.secret_data:
             self.spec = replace(self.spec, data=request.secret_data)
 
 
-class CreateSecret(FileWrite):
+class CreateSecretWrite(FileWrite):
     kind = "secret"
     message: ClassVar[Any] = m.CreateSecret
 
     def summary(self, daemon: Daemon) -> Summary:
         return Summary("create", self.spec.name, self.kind)
 
-    def run(self, daemon: Daemon) -> Asking:
-        return (yield from daemon.ask(self.message(self.spec)))
+    def run(self, daemon: Daemon) -> ApiCalls:
+        return (yield from daemon.send(self.message(self.spec)))
 
 
-class CreateConfig(CreateSecret):
+class CreateConfigWrite(CreateSecretWrite):
     kind = "config"
     message = m.CreateConfig
 
 
-class UpdateSecret(FileWrite):
+class UpdateSecretWrite(FileWrite):
     kind = "secret"
     message: ClassVar[Any] = m.UpdateSecret
     parameters = ("version",)
 
-    def __init__(self, request: Request) -> None:
+    def __init__(self, request: WriteRequest) -> None:
         super().__init__(request)
         self.version = version(request.query, self.kind)
 
     def summary(self, daemon: Daemon) -> Summary:
         return Summary("api", f"update {self.kind} {self.spec.name}")
 
-    def run(self, daemon: Daemon) -> Asking:
-        yield from daemon.ask(self.message(self.request.id, self.version, self.spec))
+    def run(self, daemon: Daemon) -> ApiCalls:
+        yield from daemon.send(self.message(self.request.id, self.version, self.spec))
 
 
-class UpdateConfig(UpdateSecret):
+class UpdateConfigWrite(UpdateSecretWrite):
     kind = "config"
     message = m.UpdateConfig
 
 
-class RemoveSecret(Write):
+class RemoveSecretWrite(Write):
     has_body = False
 
-    def run(self, daemon: Daemon) -> Asking:
-        yield from daemon.ask(m.RemoveSecret(self.request.id))
+    def run(self, daemon: Daemon) -> ApiCalls:
+        yield from daemon.send(m.RemoveSecret(self.request.id))
 
 
-class RemoveConfig(Write):
+class RemoveConfigWrite(Write):
     has_body = False
 
-    def run(self, daemon: Daemon) -> Asking:
-        yield from daemon.ask(m.RemoveConfig(self.request.id))
+    def run(self, daemon: Daemon) -> ApiCalls:
+        yield from daemon.send(m.RemoveConfig(self.request.id))
 
 
 # ---- networks --------------------------------------------------------------------------------------------
 
 
-class CreateNetwork(Write):
-    def __init__(self, request: Request) -> None:
+class CreateNetworkWrite(Write):
+    def __init__(self, request: WriteRequest) -> None:
         super().__init__(request)
         self.spec = dj.network_spec_from_json(request.body)
 
     def summary(self, daemon: Daemon) -> Summary:
         return Summary("create_network", self.spec.name)
 
-    def run(self, daemon: Daemon) -> Asking:
+    def run(self, daemon: Daemon) -> ApiCalls:
         spec = self.spec
         daemon.check_up()
         if spec.name in (*local.PREDEFINED, "default"):
             raise EngineError(f"operation is not permitted on predefined {spec.name} network ", "PermissionDenied")
-        in_swarm = spec.driver == "overlay" or field(self.request.body, "Scope") == "swarm"
+        in_swarm = spec.driver == "overlay" or get_field(self.request.body, "Scope") == "swarm"
         if in_swarm and not daemon.node.runs_manager:
             raise EngineError(NO_SWARM, "PermissionDenied")
         view = (yield from daemon.await_view()) if in_swarm else _view_now(daemon)
@@ -462,17 +462,19 @@ class CreateNetwork(Write):
         check_pools(spec)
         if not in_swarm:
             return local.create_local(daemon, spec)
-        return (yield from daemon.ask(m.CreateNetwork(replace(spec, driver=spec.driver or "bridge"))))
+        return (yield from daemon.send(m.CreateNetwork(replace(spec, driver=spec.driver or "bridge"))))
 
 
-class RemoveNetwork(Write):
+class RemoveNetworkWrite(Write):
     has_body = False
 
     def summary(self, daemon: Daemon) -> Summary:
-        network = _look(daemon, m.GetNetwork(self.request.id)) or daemon.node.engine.networks.get(self.request.id)
+        network = _read_object(daemon, m.GetNetwork(self.request.id)) or daemon.node.engine.networks.get(
+            self.request.id
+        )
         return Summary("remove_network", network.name if network else self.request.id)
 
-    def run(self, daemon: Daemon) -> Asking:
+    def run(self, daemon: Daemon) -> ApiCalls:
         daemon.check_up()
         own = local.local_networks(daemon)
         is_own = any(self.request.id in (network.id, network.name) for network in own)
@@ -481,22 +483,22 @@ class RemoveNetwork(Write):
         if local.is_local(network):
             local.remove_local(daemon, network)
         else:
-            yield from daemon.ask(m.RemoveNetwork(network.id))
+            yield from daemon.send(m.RemoveNetwork(network.id))
         return network
 
 
-class PruneNetworks(Write):
+class PruneNetworksWrite(Write):
     """`docker network prune`. `before` is the `until` filter, converted by the server to simulated microseconds."""
 
     parameters = ("filters", "before")
     has_body = False
 
-    def __init__(self, request: Request) -> None:
+    def __init__(self, request: WriteRequest) -> None:
         super().__init__(request)
         self.filters = Filters(request.query, ("label", "label!", "until"))
         self.before = version({"version": request.query.get("before", str(2**63))}, "prune")
 
-    def run(self, daemon: Daemon) -> Asking:
+    def run(self, daemon: Daemon) -> ApiCalls:
         daemon.check_up()
         view = (yield from daemon.await_view()) if daemon.is_manager else None
         removed = []
@@ -504,14 +506,14 @@ class PruneNetworks(Write):
             if (
                 network.spec.ingress
                 or network.created_at >= self.before
-                or not self.filters.prunes(network.spec.labels)
+                or not self.filters.allows_prune(network.spec.labels)
             ):
                 continue
             try:
                 if local.is_local(network):
                     local.remove_local(daemon, network)
                 else:
-                    yield from daemon.ask(m.RemoveNetwork(network.id))
+                    yield from daemon.send(m.RemoveNetwork(network.id))
             except ApiError:
                 continue  # it is in use
             removed.append(network)
@@ -520,25 +522,25 @@ class PruneNetworks(Write):
 
 #: The request classes by method and path.
 WRITES: dict[str, type[Write]] = {
-    "POST /swarm/init": InitSwarm,
-    "POST /swarm/join": JoinSwarm,
-    "POST /swarm/leave": LeaveSwarm,
-    "POST /swarm/update": UpdateSwarm,
-    "POST /swarm/unlock": UnlockSwarm,
-    "POST /nodes/{id}/update": UpdateNode,
-    "DELETE /nodes/{id}": RemoveNode,
-    "POST /services/create": CreateService,
-    "POST /services/{id}/update": UpdateService,
-    "DELETE /services/{id}": RemoveService,
-    "POST /secrets/create": CreateSecret,
-    "POST /secrets/{id}/update": UpdateSecret,
-    "DELETE /secrets/{id}": RemoveSecret,
-    "POST /configs/create": CreateConfig,
-    "POST /configs/{id}/update": UpdateConfig,
-    "DELETE /configs/{id}": RemoveConfig,
-    "POST /networks/create": CreateNetwork,
-    "POST /networks/prune": PruneNetworks,
-    "DELETE /networks/{id}": RemoveNetwork,
+    "POST /swarm/init": InitSwarmWrite,
+    "POST /swarm/join": JoinSwarmWrite,
+    "POST /swarm/leave": LeaveSwarmWrite,
+    "POST /swarm/update": UpdateSwarmWrite,
+    "POST /swarm/unlock": UnlockSwarmWrite,
+    "POST /nodes/{id}/update": UpdateNodeWrite,
+    "DELETE /nodes/{id}": RemoveNodeWrite,
+    "POST /services/create": CreateServiceWrite,
+    "POST /services/{id}/update": UpdateServiceWrite,
+    "DELETE /services/{id}": RemoveServiceWrite,
+    "POST /secrets/create": CreateSecretWrite,
+    "POST /secrets/{id}/update": UpdateSecretWrite,
+    "DELETE /secrets/{id}": RemoveSecretWrite,
+    "POST /configs/create": CreateConfigWrite,
+    "POST /configs/{id}/update": UpdateConfigWrite,
+    "DELETE /configs/{id}": RemoveConfigWrite,
+    "POST /networks/create": CreateNetworkWrite,
+    "POST /networks/prune": PruneNetworksWrite,
+    "DELETE /networks/{id}": RemoveNetworkWrite,
 }
 
 

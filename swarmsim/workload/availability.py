@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, ClassVar
 
 from ..api.states import Availability
-from .base import Aim, Asking, Order, Step, update_nodes
+from .base import ApiCalls, RawSelector, Step, StepContext, update_nodes
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -17,7 +17,7 @@ class SetAvailability(Step):
 
     availability: ClassVar[Availability]
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         yield from update_nodes(cluster, context, lambda spec: replace(spec, availability=self.availability))
 
 
@@ -25,28 +25,28 @@ class Drain(SetAvailability):
     """Drain nodes: they accept no new tasks, and their tasks are rescheduled on other nodes."""
 
     verb: ClassVar[str] = "drain"
-    aims: ClassVar[dict[str, str]] = {"drain": "nodes"}
-    stops: ClassVar[bool] = True
+    selector_fields: ClassVar[dict[str, str]] = {"drain": "nodes"}
+    stops_containers: ClassVar[bool] = True
     availability: ClassVar[Availability] = Availability.DRAIN
 
-    drain: Aim
+    drain: RawSelector
 
 
 class Pause(SetAvailability):
     """Set the availability of nodes to pause: they accept no new tasks, and their tasks keep running."""
 
     verb: ClassVar[str] = "pause"
-    aims: ClassVar[dict[str, str]] = {"pause": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"pause": "nodes"}
     availability: ClassVar[Availability] = Availability.PAUSE
 
-    pause: Aim
+    pause: RawSelector
 
 
 class Activate(SetAvailability):
     """Set the availability of nodes to active, so that they accept tasks again."""
 
     verb: ClassVar[str] = "activate"
-    aims: ClassVar[dict[str, str]] = {"activate": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"activate": "nodes"}
     availability: ClassVar[Availability] = Availability.ACTIVE
 
-    activate: Aim
+    activate: RawSelector

@@ -36,26 +36,26 @@ if TYPE_CHECKING:
 #: How long Docker's client waits for an answer.
 CLIENT_TIMEOUT = 20_000_000
 #: The label that holds a service's image as written in its stack file (cli/compose/convert).
-IMAGE = "com.docker.stack.image"
+IMAGE_LABEL = "com.docker.stack.image"
 
 #: A SimPy generator that makes API calls and waits for their answers.
-Asking = Generator[Any, Any, Any]
+ApiCalls = Generator[Any, Any, Any]
 
 
 #: Error texts that earlier versions of swarmsim printed -> Docker's texts. Scenarios that quote the old ones still
 #: match.
-_FORMERLY = {
+_OUTDATED_TEXTS = {
     "Cannot connect to the Docker daemon. Is": "Cannot connect to the Docker daemon at unix:///var/run/docker.sock. Is",
     "Failed to remove some resources from stack": "failed to remove some resources from stack",
 }
 #: Earlier versions also put gRPC's prefix before errors that come from the engine or the client.
-_FRAMED = re.compile(
+_OUTDATED_PREFIX = re.compile(
     r"^rpc error: code = \w+ desc = "
     r"(?=Cannot connect|This node is|Timeout was|error during connect|scale can|max-concurrent can|\w+ \S+ not found$)"
 )
 
 
-def text(value: Any) -> str:
+def parse_text(value: Any) -> str:
     """Validate a case-sensitive part of an error message, and update outdated wording. Numbers need no quotes."""
     if isinstance(value, bool) or not isinstance(value, str | int | float):
         raise ValueError(f"`{value}` is not a string; put it in quotes")
@@ -63,8 +63,8 @@ def text(value: Any) -> str:
         raise ValueError(
             "an empty string would match every error; write part of Docker's message, such as `no suitable node`"
         )
-    updated = _FRAMED.sub("", str(value))
-    for old, new in _FORMERLY.items():
+    updated = _OUTDATED_PREFIX.sub("", str(value))
+    for old, new in _OUTDATED_TEXTS.items():
         updated = updated.replace(old, new)
     return updated
 
@@ -76,8 +76,8 @@ def _name(value: Any) -> str:
 
 
 Name = Annotated[str, BeforeValidator(_name), WithJsonSchema({"type": "string", "description": "a name"})]
-Text = Annotated[str, BeforeValidator(text), WithJsonSchema({"type": "string", "minLength": 1})]
-Aim = Annotated[
+Text = Annotated[str, BeforeValidator(parse_text), WithJsonSchema({"type": "string", "minLength": 1})]
+RawSelector = Annotated[
     Any,  # a selector as written (docs/scenarios.md#selectors); scenario.selectors parses it
     WithJsonSchema(
         {"anyOf": [{"type": "string"}, {"type": "array"}], "description": "a selector, docs/scenarios.md#selectors"}
@@ -88,7 +88,7 @@ ServiceName = Annotated[Any, WithJsonSchema({"type": "string", "description": "a
 ManagerName = Annotated[Any, WithJsonSchema({"type": "string", "description": "a manager's name"})]
 
 
-class Written(NamedTuple):
+class SpecSource(NamedTuple):
     """A spec that was sent, and its Compose source: `stack` (a compose.Stack) with `patch` merged over it."""
 
     spec: ServiceSpec
@@ -99,25 +99,27 @@ class Written(NamedTuple):
 
 
 @dataclass
-class Book:
+class SentSpecs:
     """The operators' records in one run: the specs in their files, the specs they sent, and the tokens they saw."""
 
     services: dict[str, ServiceSpec] = field(default_factory=dict)
     stack: Any = None  # the scenario's compose.Stack, over which updates are merged
     deploys: dict[str, Any] = field(default_factory=dict)  # entry -> the compose.Stack that it deploys
     printed: dict[str, str] = field(default_factory=dict)  # entry -> the token or key that it printed
-    _sent: dict[str, list[Written]] = field(default_factory=dict)
+    _sent: dict[str, list[SpecSource]] = field(default_factory=dict)
 
-    def words_of(self, current: ServiceSpec) -> Written:
+    def source_of(self, current: ServiceSpec) -> SpecSource:
         """Return the source of the current spec. Later sources may have been refused or rolled back."""
         first = self.services.get(current.name)
-        sent = [Written(first, self.stack, {})] if first is not None else []
+        sent = [SpecSource(first, self.stack, {})] if first is not None else []
         sent += self._sent.get(current.name, [])
         if not sent:
             raise ClientError(
                 f"{current.name} was created through the API and has no Compose keys; use `api` to update it"
             )
-        return next((source for source in reversed(sent) if _file_words(source.spec) == _file_words(current)), sent[-1])
+        return next(
+            (source for source in reversed(sent) if _compose_fields(source.spec) == _compose_fields(current)), sent[-1]
+        )
 
     def specs(self, service: str) -> list[ServiceSpec]:
         """Return a service's specs from all files: the scenario's own first, then those of its deploys."""
@@ -133,31 +135,31 @@ class Book:
         """Return whether any file encrypts the network (`driver_opts: {encrypted: "true"}`)."""
         return any("encrypted" in spec.driver_opts for spec in self.networks(network))
 
-    def note(self, spec: ServiceSpec, stack: Any, patch: Mapping[str, Any], *updates: Mapping[str, Any]) -> None:
-        self._sent.setdefault(spec.name, []).append(Written(spec, stack, patch, updates))
+    def record(self, spec: ServiceSpec, stack: Any, patch: Mapping[str, Any], *updates: Mapping[str, Any]) -> None:
+        self._sent.setdefault(spec.name, []).append(SpecSource(spec, stack, patch, updates))
 
 
-def _file_words(spec: ServiceSpec) -> ServiceSpec:
+def _compose_fields(spec: ServiceSpec) -> ServiceSpec:
     """Clear the fields that other commands also change: replicas, image, platforms and the `--force` counter."""
     placement = replace(spec.task.placement or Placement(), platforms=())
     container = replace(spec.task.container, image="")
     task = replace(spec.task, container=container, placement=placement, force_update=0)
-    labels = {key: text for key, text in spec.labels.items() if key != IMAGE}
+    labels = {key: text for key, text in spec.labels.items() if key != IMAGE_LABEL}
     return replace(spec, mode=Replicated(), labels=labels, task=task)
 
 
 @dataclass
-class Order:
+class StepContext:
     """One execution of a step in one run, with its targets resolved to node names or a full service name."""
 
     #: The name of the timeline entry.
     entry: str
     targets: tuple[str, ...]
     via: str | None = None
-    book: Book = field(default_factory=Book)
+    sent_specs: SentSpecs = field(default_factory=SentSpecs)
     cause: int = 0
     error: str = ""  # the error text that the client received, if any
-    others: dict[str, tuple[str, ...]] = field(default_factory=dict)  # field -> the targets of its selector
+    other_targets: dict[str, tuple[str, ...]] = field(default_factory=dict)  # field -> the targets of its selector
     answer: Any = None  # the result of `send`, or the `ApiError` that it raised
 
 
@@ -168,46 +170,55 @@ class Step(BaseModel):
 
     verb: ClassVar[str]
     #: Field that holds a selector -> the kind of object it selects.
-    aims: ClassVar[dict[str, str]]
+    selector_fields: ClassVar[dict[str, str]]
     generated: ClassVar[bool] = True  # `explore` uses the step in generated scenarios
-    stops: ClassVar[bool] = False  # the step can cause running containers to be stopped
-    updates: ClassVar[bool] = False  # the step can start a rolling update
+    stops_containers: ClassVar[bool] = False  # the step can cause running containers to be stopped
+    starts_updates: ClassVar[bool] = False  # the step can start a rolling update
 
     via: ManagerName = None
     refused: Text | None = None
 
-    def detail(self, context: Order) -> str:
+    def detail(self, context: StepContext) -> str:
         """Format the step's settings for reports."""
         return ""
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         """Send the step's requests in order. Raise `ApiError` if one is refused."""
         raise NotImplementedError
 
-    def refusal(self, context: Order, error: ApiError) -> str:
+    def format_error(self, context: StepContext, error: ApiError) -> str:
         """Return the error text that the operator sees when the command fails."""
         return error.printed
 
-    def asked(self, cluster: Cluster, order: Order) -> str:
+    def client_node(self, cluster: Cluster, context: StepContext) -> str:
         """Return the node whose engine the client connects to."""
-        return order.via or first_up(cluster)
+        return context.via or first_up(cluster)
 
-    def sent(self, cluster: Cluster, context: Order) -> StepSent:
+    def start_event(self, cluster: Cluster, context: StepContext) -> StepSent:
         """Return the event that records the start of the step."""
-        target, via = ", ".join(context.targets), self.asked(cluster, context)
-        nodes = context.targets if self.aims.get(self.verb) in ("nodes", "host") else ()
-        return StepSent(context.entry, self.verb, target, self.detail(context), via, nodes, self.stops, self.updates)
+        target, via = ", ".join(context.targets), self.client_node(cluster, context)
+        nodes = context.targets if self.selector_fields.get(self.verb) in ("nodes", "host") else ()
+        return StepSent(
+            context.entry,
+            self.verb,
+            target,
+            self.detail(context),
+            via,
+            nodes,
+            self.stops_containers,
+            self.starts_updates,
+        )
 
-    def carry_out(self, cluster: Cluster, context: Order) -> Asking:
+    def execute(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         """Send the step and wait for the answer, recording both in the trace."""
         trace, env = cluster.trace, cluster.env
-        sent = self.sent(cluster, context)
+        sent = self.start_event(cluster, context)
         context.cause = trace.record(sent, int(env.now), context.cause)
         context.error = ""
         try:
-            context.answer = yield from self.ask(cluster, context)
+            context.answer = yield from self.send(cluster, context)
         except ApiError as error:
-            context.answer, context.error = error, self.refusal(context, error)
+            context.answer, context.error = error, self.format_error(context, error)
         answered = StepAnswered(context.entry, sent.verb, sent.target, context.error)
         trace.record(answered, int(env.now), context.cause)
 
@@ -215,16 +226,16 @@ class Step(BaseModel):
 class DirectStep(Step):
     """Base class of steps that run on each target in turn instead of through a manager, and so reject `via`."""
 
-    no_via: ClassVar[str] = "`{verb}` runs on the node itself, not through a manager"
+    via_error: ClassVar[str] = "`{verb}` runs on the node itself, not through a manager"
 
     @model_validator(mode="after")
     def _has_no_via(self) -> Self:
         if self.via is not None:
-            raise ValueError(f"{self.no_via.format(verb=self.verb)}; remove `via`")
+            raise ValueError(f"{self.via_error.format(verb=self.verb)}; remove `via`")
         return self
 
-    def asked(self, cluster: Cluster, order: Order) -> str:
-        return order.targets[0]
+    def client_node(self, cluster: Cluster, context: StepContext) -> str:
+        return context.targets[0]
 
 
 def first_up(cluster: Cluster) -> str:
@@ -232,7 +243,7 @@ def first_up(cluster: Cluster) -> str:
     return cluster.first_manager()
 
 
-def call(cluster: Cluster, context: Order, request: Any) -> Asking:
+def call(cluster: Cluster, context: StepContext, request: Any) -> ApiCalls:
     """Send one request to an engine and return its answer.
 
     The engine refuses a service that names an unknown network, although SwarmKit itself would accept it (moby
@@ -248,7 +259,9 @@ def call(cluster: Cluster, context: Order, request: Any) -> Asking:
     return (yield from cluster.send(context.via, request, CLIENT_TIMEOUT, context.cause))
 
 
-def find_files(cluster: Cluster, context: Order, spec: ServiceSpec, current: ServiceSpec | None = None) -> Asking:
+def check_files_exist(
+    cluster: Cluster, context: StepContext, spec: ServiceSpec, current: ServiceSpec | None = None
+) -> ApiCalls:
     """Check that the secrets and configs that a command adds exist (docker/cli cli/command/service/parse.go)."""
     for kind in ("secret", "config"):
         known = getattr(current.task.container, f"{kind}s") if current is not None else ()
@@ -260,20 +273,20 @@ def find_files(cluster: Cluster, context: Order, spec: ServiceSpec, current: Ser
                 raise ClientError(f"{kind} not found: {missing[0]}")
 
 
-def update_nodes(cluster: Cluster, context: Order, change: Callable[[NodeSpec], NodeSpec]) -> Asking:
+def update_nodes(cluster: Cluster, context: StepContext, change: Callable[[NodeSpec], NodeSpec]) -> ApiCalls:
     """Update the target nodes one at a time, as a shell loop would, because Docker's command takes only one."""
     for name in context.targets:
         node = yield from call(cluster, context, GetNode(name))
         yield from call(cluster, context, UpdateNode(node.id, node.version, change(node.spec)))
 
 
-def find_service(cluster: Cluster, context: Order) -> Generator[Any, Any, Service]:
+def find_service(cluster: Cluster, context: StepContext) -> Generator[Any, Any, Service]:
     """Fetch the target service, including the version that an update must specify."""
     service: Service = yield from call(cluster, context, GetService(context.targets[0]))
     return service
 
 
-def find_cluster(cluster: Cluster, context: Order) -> Asking:
+def find_cluster(cluster: Cluster, context: StepContext) -> ApiCalls:
     """Fetch the swarm's only cluster object, including the version that an update must specify."""
     (swarm,) = yield from call(cluster, context, ListObjects("cluster"))
     return swarm

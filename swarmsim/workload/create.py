@@ -10,44 +10,44 @@ from pydantic import BeforeValidator, StrictBool, WithJsonSchema
 from ..api.messages import CreateConfig, CreateNetwork, CreateSecret, CreateService
 from ..api.specs import ConfigSpec, Global, GlobalJob, NetworkSpec, Replicated, ReplicatedJob, SecretSpec, ServiceSpec
 from ..errors import ClientError
-from .base import Asking, Order, ServiceName, Step, call, find_files
+from .base import ApiCalls, ServiceName, Step, StepContext, call, check_files_exist
 from .resolve import resolve, warn, with_credentials
-from .scale import whole
+from .scale import parse_replicas
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
 
 
-Concurrent = Annotated[int, BeforeValidator(whole), WithJsonSchema({"type": "integer", "minimum": 0})]
+Concurrent = Annotated[int, BeforeValidator(parse_replicas), WithJsonSchema({"type": "integer", "minimum": 0})]
 
 
 class Create(Step):
     """Create one of this file's services at this time instead of at 0s."""
 
     verb: ClassVar[str] = "create"
-    aims: ClassVar[dict[str, str]] = {"create": "service"}
+    selector_fields: ClassVar[dict[str, str]] = {"create": "service"}
 
     create: ServiceName
     max_concurrent: Concurrent | None = None
     with_registry_auth: StrictBool = False
 
-    def detail(self, context: Order) -> str:
+    def detail(self, context: StepContext) -> str:
         return describe(self._spec(context))
 
-    def _spec(self, context: Order) -> ServiceSpec:
+    def _spec(self, context: StepContext) -> ServiceSpec:
         """Return the file's spec, with `--max-concurrent` applied. Compose has no key for that flag."""
-        spec = context.book.services[context.targets[0]]
+        spec = context.sent_specs.services[context.targets[0]]
         if self.max_concurrent is None or not isinstance(spec.mode, ReplicatedJob):
             return spec
         return replace(spec, mode=ReplicatedJob(self.max_concurrent, spec.mode.total_completions))
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         if self.max_concurrent is not None and not isinstance(
-            context.book.services[context.targets[0]].mode, ReplicatedJob
+            context.sent_specs.services[context.targets[0]].mode, ReplicatedJob
         ):
             raise ClientError("max-concurrent can only be used with replicated-job mode")
         spec = with_credentials(cluster, self._spec(context), self.with_registry_auth)
-        yield from find_files(cluster, context, spec)
+        yield from check_files_exist(cluster, context, spec)
         resolved, warning = yield from resolve(cluster, context, spec)
         yield from call(cluster, context, CreateService(resolved))
         warn(cluster, context, warning, spec.task.container.image)
@@ -57,14 +57,14 @@ class CreateObject(Step):
     """Create a stack's network, secret or config at 0s. This step is internal: scenarios cannot use it."""
 
     verb: ClassVar[str] = "create"
-    aims: ClassVar[dict[str, str]] = {}
+    selector_fields: ClassVar[dict[str, str]] = {}
 
     create: Any
 
-    def detail(self, context: Order) -> str:
+    def detail(self, context: StepContext) -> str:
         return _REQUESTS[type(self.create)][0]
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         yield from call(cluster, context, _REQUESTS[type(self.create)][1](self.create))
 
 

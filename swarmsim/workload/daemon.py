@@ -25,13 +25,13 @@ from ..errors import LOCKED, NO_DAEMON, ApiError, ClientError, EngineError
 from ..machine import Micros
 from ..manager.proxy import LOST_QUORUM_TICKS, NO_LEADER
 from ..node import JoinOptions
-from .base import CLIENT_TIMEOUT, Asking
+from .base import CLIENT_TIMEOUT, ApiCalls
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
 
 #: How often a waiting request checks whether it can go on.
-POLL: Micros = 10_000
+POLL_INTERVAL: Micros = 10_000
 #: How long the daemon waits for the leader's statistics about managers.
 STATS_TIMEOUT: Micros = 5_000_000
 PORT = 2377
@@ -44,11 +44,11 @@ IN_A_SWARM = 'This node is already part of a swarm. Use "docker swarm leave" to 
 NOT_PARTICIPATING = "This node is not participating as a swarm manager"
 NOT_IN_A_SWARM = "This node is not part of a swarm"
 LEAVE_LOCKED = "Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this message."
-A_MANAGER = "You are attempting to leave the swarm on a node that is participating as a manager. "
-THE_LAST = "Removing the last manager erases all current state of the swarm. Use `--force` to ignore this message. "
+LEAVING_MANAGER = "You are attempting to leave the swarm on a node that is participating as a manager. "
+LAST_MANAGER = "Removing the last manager erases all current state of the swarm. Use `--force` to ignore this message. "
 NO_QUORUM = "Removing this node leaves {} managers out of {}. Without a Raft quorum your swarm will be inaccessible. "
-NOT_ACTIVE = "Doing so may lose the consensus of your cluster. "
-ONLY_WAY = (
+MAY_LOSE_CONSENSUS = "Doing so may lose the consensus of your cluster. "
+RESTORE_HINT = (
     "The only way to restore a swarm that has lost consensus is to reinitialize it with `--force-new-cluster`. "
     "Use `--force` to suppress this message."
 )
@@ -99,7 +99,7 @@ class Daemon:
         if not self.host.up:
             raise ClientError(NO_DAEMON)
 
-    def check_free(self) -> None:
+    def check_not_in_swarm(self) -> None:
         """Raise an error unless the daemon is up and not in a swarm, so that it can start or join one."""
         self.check_up()
         if self.node.in_swarm:
@@ -112,7 +112,7 @@ class Daemon:
             raise EngineError(refusal)
 
     # -- reading --
-    def view(self) -> View | None:
+    def view(self) -> LeaderView | None:
         """Return a view of the leader's state, or None if a request to this manager would have to wait for a leader."""
         self.check_manager()
         raft = self.node.raft
@@ -125,28 +125,28 @@ class Daemon:
         leader = Daemon(self.cluster, name)
         reachable = name == self.name or self.cluster.network.can_connect(self.name, name)
         serves = leader.is_manager and leader.node.raft is not None and leader.node.raft.leader_host() == name
-        return View(leader) if reachable and serves and not leader.frozen else None
+        return LeaderView(leader) if reachable and serves and not leader.frozen else None
 
-    def await_view(self) -> Generator[Any, Any, View]:
+    def await_view(self) -> Generator[Any, Any, LeaderView]:
         env = self.cluster.env
         limit = env.now + CLIENT_TIMEOUT
         while (view := self.view()) is None:
             if env.now >= limit:
                 raise deadline_exceeded()
-            yield env.timeout(POLL)
+            yield env.timeout(POLL_INTERVAL)
         return view
 
     # -- writing --
-    def ask(self, request: Any) -> Asking:
+    def send(self, request: Any) -> ApiCalls:
         """Send a request to the control API, through the network and Raft."""
         return (yield from self.cluster.send(self.name, request, CLIENT_TIMEOUT, self.cause))
 
     # -- membership --
-    def init(self, spec: ClusterSpec | None = None, advertise: str = "", listen: str = "") -> Asking:
+    def init(self, spec: ClusterSpec | None = None, advertise: str = "", listen: str = "") -> ApiCalls:
         """Start a swarm. From now on the trace follows this one, and not any earlier swarm."""
         cluster = self.cluster
         try:
-            self.check_free()
+            self.check_not_in_swarm()
             self._advertise(advertise, listen)
             self.node.spec = spec or cluster.spec.swarm
             cause = self.cause
@@ -157,22 +157,22 @@ class Daemon:
                 cause = cluster.follow_new_cluster(self.name, cause)
             cluster.founder = self.name
             self.node.init(cause)
-            yield from awaited(cluster, (self.name,), self.cause)
+            yield from await_nodes(cluster, (self.name,), self.cause)
         finally:
             if not cluster.initialized.triggered:  # the scenario's services wait for this, even if init fails
                 cluster.initialized.succeed()
 
-    def force_new_cluster(self) -> Asking:
+    def force_new_cluster(self) -> ApiCalls:
         if self.node.is_locked:
             raise EngineError(LOCKED)
         if not self.node.is_manager:
             raise EngineError(NOT_PARTICIPATING)
         yield from self.cluster.force_new_cluster(self.name, self.cause)
-        yield from awaited(self.cluster, (self.name,), self.cause, clears=False)
+        yield from await_nodes(self.cluster, (self.name,), self.cause, reset_on_error=False)
 
-    def join(self, remote: str, token: str, availability: Availability, advertise: str, listen: str) -> Asking:
+    def join(self, remote: str, token: str, availability: Availability, advertise: str, listen: str) -> ApiCalls:
         """Join the swarm of the manager at the address `remote`."""
-        self.check_free()
+        self.check_not_in_swarm()
         try:
             digest = parse_join_token(token).digest
         except EngineError as error:
@@ -187,7 +187,7 @@ class Daemon:
         self.node.spec = self.cluster.spec.swarm
         self.node.join(JoinOptions(token, manager, availability), self.cause)
         try:
-            yield from awaited(self.cluster, (self.name,), self.cause)
+            yield from await_nodes(self.cluster, (self.name,), self.cause)
         except EngineError as error:
             if error.text == FINGERPRINT_MISMATCH:
                 raise EngineError(f"{error.text} Expected: {_as_hex(digest)}", "Unknown") from None
@@ -208,7 +208,7 @@ class Daemon:
         self.node.addr = _specific_ip(host or listen_host) or self.node.own_addr
         self.node.port = port or listen_port or PORT
 
-    def leave(self, force: bool) -> Asking:
+    def leave(self, force: bool) -> ApiCalls:
         yield from self.cluster.await_engine(self.name)
         self.check_up()
         if not self.node.in_swarm:
@@ -216,34 +216,34 @@ class Daemon:
         if self.node.is_locked and not force:
             raise EngineError(LEAVE_LOCKED)
         if self.node.runs_manager and not force:
-            raise EngineError((yield from self._why_not_leave()))
+            raise EngineError((yield from self._leave_error()))
         yield from self.cluster.leave(self.name, self.cause)
 
-    def _why_not_leave(self) -> Asking:
+    def _leave_error(self) -> ApiCalls:
         """Return the error that a manager gives for `docker swarm leave` without `--force`."""
         if not self.is_manager:
-            return A_MANAGER + NOT_ACTIVE + ONLY_WAY
+            return LEAVING_MANAGER + MAY_LOSE_CONSENSUS + RESTORE_HINT
         try:
             managers = yield from self.cluster.send(self.name, ListManagers(), STATS_TIMEOUT, self.cause)
         except ApiError:
-            return A_MANAGER + ONLY_WAY
+            return LEAVING_MANAGER + RESTORE_HINT
         reachable = sum(active for _, active in managers)
         unreachable = len(managers) - reachable
         assert self.node.identity is not None, "a manager has a certificate"
         if dict(managers).get(self.node.identity.node_id) and reachable - 2 <= unreachable:
             if (reachable, unreachable) == (1, 0):
-                return A_MANAGER + THE_LAST
-            return A_MANAGER + NO_QUORUM.format(reachable - 1, len(managers)) + ONLY_WAY
-        return A_MANAGER + ONLY_WAY
+                return LEAVING_MANAGER + LAST_MANAGER
+            return LEAVING_MANAGER + NO_QUORUM.format(reachable - 1, len(managers)) + RESTORE_HINT
+        return LEAVING_MANAGER + RESTORE_HINT
 
-    def unlock(self, key: str) -> Asking:
+    def unlock(self, key: str) -> ApiCalls:
         yield from self.cluster.await_start(self.name)
         self.check_up()
         self.node.unlock(key, self.cause)
-        yield from awaited(self.cluster, (self.name,), self.cause, clears=False)
+        yield from await_nodes(self.cluster, (self.name,), self.cause, reset_on_error=False)
 
 
-class View:
+class LeaderView:
     """Read access to the leader's control API. It is valid until simulated time passes."""
 
     def __init__(self, leader: Daemon) -> None:
@@ -257,11 +257,11 @@ class View:
         """A value that is equal for two views only if they show the same objects."""
         return self._store, self._store.index
 
-    def ask(self, request: Any) -> Any:
+    def read(self, request: Any) -> Any:
         return self._api.read(request)
 
     def all(self, kind: str, **filters: Any) -> tuple[Any, ...]:
-        return tuple(self.ask(ListObjects(kind, **filters)))
+        return tuple(self.read(ListObjects(kind, **filters)))
 
     @property
     def swarm(self) -> Any:
@@ -303,11 +303,11 @@ class View:
             id: docker_json.ManagerStatus(
                 id == leader.identity.node_id, reachable, Daemon(self.leader.cluster, hosts[id]).address
             )
-            for id, reachable in self.ask(ListManagers())
+            for id, reachable in self.read(ListManagers())
         }
 
 
-def awaited(cluster: Cluster, names: tuple[str, ...], cause: int, clears: bool = True) -> Asking:
+def await_nodes(cluster: Cluster, names: tuple[str, ...], cause: int, reset_on_error: bool = True) -> ApiCalls:
     """Wait until starting nodes are ready. With `reset_on_error`, a node that fails leaves (cluster.go `JoinOptions`)."""
     env = cluster.env
     limit = env.now + CLIENT_TIMEOUT
@@ -319,7 +319,7 @@ def awaited(cluster: Cluster, names: tuple[str, ...], cause: int, clears: bool =
             if node.error is not None:
                 code = "Unknown" if isinstance(node.error, EngineError) else node.error.code
                 first_error = first_error or EngineError(str(node.error), code)
-                if clears:
+                if reset_on_error:
                     node.end_leaving(cause)
                 waiting.remove(name)
             elif node.has_joined:
@@ -327,7 +327,7 @@ def awaited(cluster: Cluster, names: tuple[str, ...], cause: int, clears: bool =
         if waiting and env.now >= limit:
             raise EngineError(JOIN_TIMED_OUT)
         if waiting:
-            yield env.timeout(POLL)
+            yield env.timeout(POLL_INTERVAL)
     if first_error is not None:
         raise first_error
 

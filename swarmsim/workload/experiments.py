@@ -14,7 +14,7 @@ from ..api.messages import ChangeMembers as Change
 from ..api.values import format_duration
 from ..errors import ApiError
 from ..trace.events import ClientSaid
-from .base import CLIENT_TIMEOUT, Aim, Asking, DirectStep, Duration, Order, Text
+from .base import CLIENT_TIMEOUT, ApiCalls, DirectStep, Duration, RawSelector, StepContext, Text
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -23,24 +23,24 @@ if TYPE_CHECKING:
 class RaftStep(DirectStep):
     """Base class of the steps that send a request to each target server in turn."""
 
-    no_via: ClassVar[str] = "the request goes to the server that the entry names"
+    via_error: ClassVar[str] = "the request goes to the server that the entry names"
 
-    def request(self, cluster: Cluster, context: Order) -> Any:
+    def request(self, cluster: Cluster, context: StepContext) -> Any:
         raise NotImplementedError
 
-    def said(self, answer: Any) -> str:
+    def format_answer(self, answer: Any) -> str:
         """Format the server's answer for reports."""
         return ""
 
-    def refusal(self, context: Order, error: ApiError) -> str:
+    def format_error(self, context: StepContext, error: ApiError) -> str:
         """Return the plain error, because Docker's client is not involved."""
         return str(error)
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         request = self.request(cluster, context)
         for name in context.targets:
             answer = yield from cluster.send(name, request, CLIENT_TIMEOUT, context.cause, machine="raft")
-            text = self.said(answer)
+            text = self.format_answer(answer)
             if text:
                 cluster.trace.record(
                     ClientSaid(context.entry, f"{name} {text}", "", ""), cluster.env.now, context.cause
@@ -51,19 +51,19 @@ class Propose(RaftStep):
     """Ask the leader to append entries; it answers once they are in its log, committed or not."""
 
     verb: ClassVar[str] = "propose"
-    aims: ClassVar[dict[str, str]] = {"propose": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"propose": "nodes"}
 
-    propose: Aim
+    propose: RawSelector
     entries: Annotated[StrictInt, Field(ge=1, le=1000)] = 1
     value: Annotated[Text, Field(max_length=100)] | None = None
 
-    def detail(self, context: Order) -> str:
+    def detail(self, context: StepContext) -> str:
         return ", ".join(filter(None, (self.value, "" if self.entries == 1 else f"{self.entries} entries")))
 
-    def request(self, cluster: Cluster, context: Order) -> Any:
+    def request(self, cluster: Cluster, context: StepContext) -> Any:
         return ProposeEntries(self.entries) if self.value is None else ProposeEntries(self.entries, self.value)
 
-    def said(self, answer: Any) -> str:
+    def format_answer(self, answer: Any) -> str:
         return f"has it at index {answer}" if self.entries == 1 else f"has them up to index {answer}"
 
 
@@ -71,11 +71,11 @@ class ChangeMembers(RaftStep):
     """Change the Raft membership: one member with a single entry, or several with joint consensus."""
 
     verb: ClassVar[str] = "change_members"
-    aims: ClassVar[dict[str, str]] = {"change_members": "nodes", "add": "nodes", "drop": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"change_members": "nodes", "add": "nodes", "drop": "nodes"}
 
-    change_members: Aim
-    add: Aim = None
-    drop: Aim = None
+    change_members: RawSelector
+    add: RawSelector = None
+    drop: RawSelector = None
 
     @model_validator(mode="after")
     def _changes_something(self) -> ChangeMembers:
@@ -83,16 +83,16 @@ class ChangeMembers(RaftStep):
             raise ValueError("nothing would change; write add: m4, or drop: [m1, m2]")
         return self
 
-    def detail(self, context: Order) -> str:
-        return ", ".join(f"{key} {' '.join(names)}" for key, names in context.others.items())
+    def detail(self, context: StepContext) -> str:
+        return ", ".join(f"{key} {' '.join(names)}" for key, names in context.other_targets.items())
 
-    def request(self, cluster: Cluster, context: Order) -> Any:
+    def request(self, cluster: Cluster, context: StepContext) -> Any:
         from ..manager.membership import Member
 
-        add = tuple((_raft_id(cluster, name), Member(name, name)) for name in context.others.get("add", ()))
-        return Change(add, tuple(_raft_id(cluster, name) for name in context.others.get("drop", ())))
+        add = tuple((_raft_id(cluster, name), Member(name, name)) for name in context.other_targets.get("add", ()))
+        return Change(add, tuple(_raft_id(cluster, name) for name in context.other_targets.get("drop", ())))
 
-    def said(self, answer: Any) -> str:
+    def format_answer(self, answer: Any) -> str:
         return f"has the change at index {answer}"
 
 
@@ -106,14 +106,14 @@ class Read(RaftStep):
     """Ask a server for a linearizable read; it answers once it knows the read index."""
 
     verb: ClassVar[str] = "read"
-    aims: ClassVar[dict[str, str]] = {"read": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"read": "nodes"}
 
-    read: Aim
+    read: RawSelector
 
-    def request(self, cluster: Cluster, context: Order) -> Any:
+    def request(self, cluster: Cluster, context: StepContext) -> Any:
         return AskToRead()
 
-    def said(self, answer: Any) -> str:
+    def format_answer(self, answer: Any) -> str:
         return f"reads as of index {answer}"
 
 
@@ -121,11 +121,11 @@ class Campaign(RaftStep):
     """Make a server start an election now, without waiting for its timeout."""
 
     verb: ClassVar[str] = "campaign"
-    aims: ClassVar[dict[str, str]] = {"campaign": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"campaign": "nodes"}
 
-    campaign: Aim
+    campaign: RawSelector
 
-    def request(self, cluster: Cluster, context: Order) -> Any:
+    def request(self, cluster: Cluster, context: StepContext) -> Any:
         return StartElection()
 
 
@@ -133,17 +133,17 @@ class SetTimer(RaftStep):
     """Make election timers expire after `left`. With `apart`, each further server gets that much longer."""
 
     verb: ClassVar[str] = "set_timer"
-    aims: ClassVar[dict[str, str]] = {"set_timer": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"set_timer": "nodes"}
     generated: ClassVar[bool] = False
 
-    set_timer: Aim
+    set_timer: RawSelector
     left: Duration
     apart: Duration = 0
 
-    def detail(self, context: Order) -> str:
+    def detail(self, context: StepContext) -> str:
         return f"{format_duration(self.left)} left" + (f", {format_duration(self.apart)} apart" if self.apart else "")
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         for position, name in enumerate(context.targets):
             request = SetElectionTimer(self.left + position * self.apart)
             yield from cluster.send(name, request, CLIENT_TIMEOUT, context.cause, machine="raft")

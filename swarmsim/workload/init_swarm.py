@@ -12,28 +12,28 @@ from typing import TYPE_CHECKING, ClassVar
 from pydantic import StrictBool
 
 from ..errors import ClientError
-from .base import Aim, Asking, DirectStep, Order
+from .base import ApiCalls, DirectStep, RawSelector, StepContext
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
 
-ANOTHER = "swarmsim follows one swarm in a run, and there was one already"
+ONLY_ONE_SWARM = "swarmsim follows one swarm in a run, and there was one already"
 
 
 class InitSwarm(DirectStep):
     """Initialize a swarm on a host, which becomes its first manager."""
 
     verb: ClassVar[str] = "init_swarm"
-    aims: ClassVar[dict[str, str]] = {"init_swarm": "nodes"}
-    no_via: ClassVar[str] = "`{verb}` runs on the host itself, not through a manager"
+    selector_fields: ClassVar[dict[str, str]] = {"init_swarm": "nodes"}
+    via_error: ClassVar[str] = "`{verb}` runs on the host itself, not through a manager"
 
-    init_swarm: Aim
+    init_swarm: RawSelector
     force_new_cluster: StrictBool = False
 
-    def detail(self, context: Order) -> str:
+    def detail(self, context: StepContext) -> str:
         return "force new cluster" if self.force_new_cluster else ""
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         from .daemon import Daemon
 
         daemon = Daemon(cluster, context.targets[0], context.cause)
@@ -42,6 +42,6 @@ class InitSwarm(DirectStep):
             yield from daemon.force_new_cluster()
             return
         if cluster.founder and cluster.managers:
-            daemon.check_free()
-            raise ClientError(ANOTHER)
+            daemon.check_not_in_swarm()
+            raise ClientError(ONLY_ONE_SWARM)
         yield from daemon.init()

@@ -8,7 +8,7 @@ from pydantic import ConfigDict, Field
 
 from ..api.states import Availability
 from ..errors import ClientError, EngineError
-from .base import Aim, Asking, Order, Step, Text, first_up
+from .base import ApiCalls, RawSelector, Step, StepContext, Text, first_up
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -25,22 +25,22 @@ class Join(Step):
     model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True, populate_by_name=True)
 
     verb: ClassVar[str] = "join"
-    aims: ClassVar[dict[str, str]] = {"join": "host"}
+    selector_fields: ClassVar[dict[str, str]] = {"join": "host"}
 
-    join: Aim
+    join: RawSelector
     role: Literal["worker", "manager"] = Field("worker", alias="as")
     availability: Literal["active", "pause", "drain"] = "active"
     token: Text | None = None
 
-    def detail(self, context: Order) -> str:
+    def detail(self, context: StepContext) -> str:
         token = ", another token" if self.token else ""
-        if self.token in context.book.printed:
+        if self.token in context.sent_specs.printed:
             token = f", token of {self.token}"
         return f"as {self.role}" + ("" if self.availability == "active" else f", {self.availability}") + token
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         """Start all joins, and wait up to 20 s for the nodes to be in the swarm."""
-        from .daemon import Daemon, awaited
+        from .daemon import Daemon, await_nodes
 
         for name in context.targets:
             if name in cluster.hosts:
@@ -51,11 +51,11 @@ class Join(Step):
         if cluster.store_recorder.swarm is None and not self.token:
             raise ClientError("there is no swarm yet, and so no token to join with")
         availability = Availability[self.availability.upper()] if "availability" in self.model_fields_set else None
-        token = context.book.printed.get(self.token or "", self.token or "")
+        token = context.sent_specs.printed.get(self.token or "", self.token or "")
         for name in context.targets:
             if name in cluster.hosts:
-                Daemon(cluster, name).check_free()
+                Daemon(cluster, name).check_not_in_swarm()
             else:
                 cluster.add_host(name, cluster.spec.newcomer)
             cluster.join(name, self.role, remote, context.cause, token, availability)
-        yield from awaited(cluster, context.targets, context.cause)
+        yield from await_nodes(cluster, context.targets, context.cause)

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 from pydantic import StrictBool
 
 from ..api.messages import UpdateCluster
-from .base import Asking, Order, Step, call, find_cluster
+from .base import ApiCalls, Step, StepContext, call, find_cluster
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -17,18 +17,18 @@ class JoinToken(Step):
     """Show the join token of a role; `rotate: true` replaces it and invalidates the old token."""
 
     verb: ClassVar[str] = "join_token"
-    aims: ClassVar[dict[str, str]] = {"join_token": "cluster"}
+    selector_fields: ClassVar[dict[str, str]] = {"join_token": "cluster"}
 
     join_token: Literal["worker", "manager"]
     rotate: StrictBool = False
 
-    def detail(self, context: Order) -> str:
+    def detail(self, context: StepContext) -> str:
         return "rotate" if self.rotate else ""
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         swarm = yield from find_cluster(cluster, context)
         worker = self.join_token == "worker"
         if self.rotate:
             request = UpdateCluster(swarm.version, swarm.spec, worker, not worker)
             swarm = yield from call(cluster, context, request)
-        context.book.printed[context.entry] = swarm.join_token_worker if worker else swarm.join_token_manager
+        context.sent_specs.printed[context.entry] = swarm.join_token_worker if worker else swarm.join_token_manager

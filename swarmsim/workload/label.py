@@ -13,7 +13,7 @@ from pydantic import BeforeValidator, WithJsonSchema
 
 from ..api.specs import NodeSpec
 from ..errors import ClientError
-from .base import Aim, Asking, Order, Step, update_nodes
+from .base import ApiCalls, RawSelector, Step, StepContext, update_nodes
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -49,15 +49,15 @@ class Label(Step):
     """Add labels to nodes; a null value removes the label."""
 
     verb: ClassVar[str] = "label"
-    aims: ClassVar[dict[str, str]] = {"label": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"label": "nodes"}
 
-    label: Aim
+    label: RawSelector
     labels: Labels
 
-    def detail(self, context: Order) -> str:
+    def detail(self, context: StepContext) -> str:
         return ", ".join(f"{k}={v}" if v is not None else f"without {k}" for k, v in self.labels.items())
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         yield from update_nodes(cluster, context, self._labelled)
 
     def _labelled(self, spec: NodeSpec) -> NodeSpec:

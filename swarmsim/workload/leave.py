@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import StrictBool
 
-from .base import Aim, Asking, DirectStep, Order
+from .base import ApiCalls, DirectStep, RawSelector, StepContext
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -21,16 +21,16 @@ class Leave(DirectStep):
     """Make nodes leave the swarm without notifying the managers; a manager requires `force: true`."""
 
     verb: ClassVar[str] = "leave"
-    aims: ClassVar[dict[str, str]] = {"leave": "nodes"}
-    stops: ClassVar[bool] = True
+    selector_fields: ClassVar[dict[str, str]] = {"leave": "nodes"}
+    stops_containers: ClassVar[bool] = True
 
-    leave: Aim
+    leave: RawSelector
     force: StrictBool = False
 
-    def detail(self, context: Order) -> str:
+    def detail(self, context: StepContext) -> str:
         return "force" if self.force else ""
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         from .daemon import Daemon
 
         for name in context.targets:

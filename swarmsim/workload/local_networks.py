@@ -9,7 +9,7 @@ from ..api.docker_json import hex_id
 from ..api.objects import Network, Node, Subnet
 from ..api.specs import IpamConfig, NetworkSpec
 from ..errors import EngineError
-from .daemon import Daemon, View
+from .daemon import Daemon, LeaderView
 
 #: The networks of every daemon, with their drivers and subnets.
 PREDEFINED = {"bridge": ("bridge", "172.17.0.0/16"), "host": ("host", ""), "none": ("null", "")}
@@ -27,7 +27,7 @@ def local_networks(daemon: Daemon) -> list[Network]:
     return [*networks, *daemon.node.engine.networks.values()]
 
 
-def swarm_networks(daemon: Daemon, view: View | None) -> list[Network]:
+def swarm_networks(daemon: Daemon, view: LeaderView | None) -> list[Network]:
     """Return the swarm's networks: all of them on a manager, and otherwise those that the node is attached to."""
     if view is not None:
         return [network for network in view.all("network") if not network.predefined]

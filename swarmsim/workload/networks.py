@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from ..api import messages
 from ..api.specs import NetworkSpec
-from .base import Asking, Name, Order, Step, call
+from .base import ApiCalls, Name, Step, StepContext, call
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -16,23 +16,25 @@ class CreateNetwork(Step):
     """Create an overlay network, or recreate one of the file's networks after it was removed."""
 
     verb: ClassVar[str] = "create_network"
-    aims: ClassVar[dict[str, str]] = {"create_network": "network"}
+    selector_fields: ClassVar[dict[str, str]] = {"create_network": "network"}
 
     create_network: Name
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         name = context.targets[0]
         default = NetworkSpec(name, driver="overlay", ingress=name == "ingress")
-        yield from call(cluster, context, messages.CreateNetwork(next(iter(context.book.networks(name)), default)))
+        yield from call(
+            cluster, context, messages.CreateNetwork(next(iter(context.sent_specs.networks(name)), default))
+        )
 
 
 class RemoveNetwork(Step):
     """Remove a network that no service or task uses."""
 
     verb: ClassVar[str] = "remove_network"
-    aims: ClassVar[dict[str, str]] = {"remove_network": "network"}
+    selector_fields: ClassVar[dict[str, str]] = {"remove_network": "network"}
 
     remove_network: Name
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         yield from call(cluster, context, messages.RemoveNetwork(context.targets[0]))

@@ -26,10 +26,10 @@ def refresh_period(proxy: ServiceSpec, service: ServiceSpec) -> Micros:
         return container.behaviour.proxy_refresh
     if repository(container.image).rpartition("/")[2] != "traefik":
         return 0
-    return _configured(proxy) or TRAEFIK_REFRESH
+    return _configured_period(proxy) or TRAEFIK_REFRESH
 
 
-def _configured(proxy: ServiceSpec) -> Micros:
+def _configured_period(proxy: ServiceSpec) -> Micros:
     """Read the refresh period (seconds, or a duration) from Traefik's command line or environment, or return 0."""
     container = proxy.task.container
     tokens = [part.lower() for argument in (*container.command, *container.args) for part in argument.split("=", 1)]

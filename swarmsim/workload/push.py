@@ -11,7 +11,7 @@ from pydantic import BeforeValidator, WithJsonSchema
 
 from ..api.specs import Platform, read_platforms
 from ..trace.events import ClientSaid
-from .base import Asking, DirectStep, Order
+from .base import ApiCalls, DirectStep, StepContext
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -25,19 +25,19 @@ class Push(DirectStep):
     """Push a new version of an image under the same tag."""
 
     verb: ClassVar[str] = "push"
-    aims: ClassVar[dict[str, str]] = {"push": "image"}
-    no_via: ClassVar[str] = "an image is pushed to the registry, not through a manager"
+    selector_fields: ClassVar[dict[str, str]] = {"push": "image"}
+    via_error: ClassVar[str] = "an image is pushed to the registry, not through a manager"
 
     push: Image
     platforms: Platforms = ()
 
-    def detail(self, context: Order) -> str:
+    def detail(self, context: StepContext) -> str:
         return f"for {', '.join(map(str, self.platforms))}" if self.platforms else ""
 
-    def asked(self, cluster: Cluster, order: Order) -> str:
+    def client_node(self, cluster: Cluster, context: StepContext) -> str:
         return "the registry"
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         image = context.targets[0]
         digest = cluster.image_registry.push(image, self.platforms)
         tag = image.rpartition(":")[2]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, ClassVar
 
 from ..api.messages import RemoveService
-from .base import Asking, Order, ServiceName, Step, call, find_service
+from .base import ApiCalls, ServiceName, Step, StepContext, call, find_service
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -15,11 +15,11 @@ class Remove(Step):
     """Remove a service and its tasks."""
 
     verb: ClassVar[str] = "remove"
-    aims: ClassVar[dict[str, str]] = {"remove": "service"}
-    stops: ClassVar[bool] = True
+    selector_fields: ClassVar[dict[str, str]] = {"remove": "service"}
+    stops_containers: ClassVar[bool] = True
 
     remove: ServiceName
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         service = yield from find_service(cluster, context)
         yield from call(cluster, context, RemoveService(service.id))

@@ -11,7 +11,7 @@ from pydantic import StrictBool
 
 from ..api.messages import GetNode, RemoveNode
 from ..errors import ApiError, ClientError
-from .base import Aim, Asking, Order, Step, call
+from .base import ApiCalls, RawSelector, Step, StepContext, call
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -21,15 +21,15 @@ class RemoveNodes(Step):
     """Remove nodes from the swarm; refused for managers, and for READY nodes unless `force: true`."""
 
     verb: ClassVar[str] = "remove_node"
-    aims: ClassVar[dict[str, str]] = {"remove_node": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"remove_node": "nodes"}
 
-    remove_node: Aim
+    remove_node: RawSelector
     force: StrictBool = False
 
-    def detail(self, context: Order) -> str:
+    def detail(self, context: StepContext) -> str:
         return "force" if self.force else ""
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         errors = []
         for name in context.targets:
             try:

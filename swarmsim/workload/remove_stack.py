@@ -11,15 +11,15 @@ from typing import TYPE_CHECKING, Any, ClassVar
 
 from ..api.messages import RemoveConfig, RemoveNetwork, RemoveSecret, RemoveService
 from ..errors import ClientError
-from .base import Asking, Order, Step
-from .deploy import Client, StackName, remove_all
+from .base import ApiCalls, Step, StepContext
+from .deploy import StackClient, StackName, remove_all
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
 
 #: The order in which the kinds of objects are listed, and the order in which they are removed.
-_LOOKED_UP = ("service", "network", "secret", "config")
-_REMOVED: tuple[tuple[str, Any], ...] = (
+_LISTING_ORDER = ("service", "network", "secret", "config")
+_REMOVAL_ORDER: tuple[tuple[str, Any], ...] = (
     ("service", RemoveService),
     ("secret", RemoveSecret),
     ("config", RemoveConfig),
@@ -31,21 +31,21 @@ class RemoveStack(Step):
     """Remove a stack's services, secrets, configs and networks."""
 
     verb: ClassVar[str] = "remove_stack"
-    aims: ClassVar[dict[str, str]] = {"remove_stack": "stack"}
-    stops: ClassVar[bool] = True
+    selector_fields: ClassVar[dict[str, str]] = {"remove_stack": "stack"}
+    stops_containers: ClassVar[bool] = True
 
     remove_stack: StackName
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
-        client = Client(cluster, context)
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        client = StackClient(cluster, context)
         objects = {}
-        for kind in _LOOKED_UP:
-            objects[kind] = yield from client.of_stack(kind)
+        for kind in _LISTING_ORDER:
+            objects[kind] = yield from client.list_stack_objects(kind)
         if not any(objects.values()):
-            client.say(f"Nothing found in stack: {client.stack}")
+            client.print_line(f"Nothing found in stack: {client.stack}")
             return
         failed = False
-        for kind, request in _REMOVED:
+        for kind, request in _REMOVAL_ORDER:
             failed = (yield from remove_all(client, kind, objects[kind], request)) or failed
         if failed:
             raise ClientError(f"failed to remove some resources from stack: {client.stack}")

@@ -15,7 +15,7 @@ from pydantic import BeforeValidator, Field, StrictBool, StrictInt, WithJsonSche
 from ..api.specs import PortConfig, PublishMode, ResolutionMode, ServiceSpec
 from ..api.values import UNITS, Micros
 from ..trace.events import ClientStarted, ConnectionsIdle, ProxyListsTasks
-from .base import Aim, Asking, Duration, Order, ServiceName, Step
+from .base import ApiCalls, Duration, RawSelector, ServiceName, Step, StepContext
 from .proxy import refresh_period
 
 if TYPE_CHECKING:
@@ -50,12 +50,12 @@ class Request(Step):
     """Send requests to a service: from a client to a published port, or from another service by name."""
 
     verb: ClassVar[str] = "request"
-    aims: ClassVar[dict[str, str]] = {"request": "service", "from_": "service", "to": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"request": "service", "from_": "service", "to": "nodes"}
 
     request: ServiceName
     rate: Annotated[Rate, BeforeValidator(rate), WithJsonSchema({"type": "string", "examples": ["50/s", "10/m"]})]
     from_: ServiceName = Field(None, alias="from")
-    to: Aim = None
+    to: RawSelector = None
     port: Annotated[StrictInt, Field(ge=1, le=65535)] | None = None
     takes: Duration = 50_000
     for_: Duration | None = Field(None, alias="for")
@@ -63,7 +63,7 @@ class Request(Step):
     keepalive: Duration | None = None
 
     @model_validator(mode="after")
-    def _goes_one_way(self) -> Request:
+    def _check_route(self) -> Request:
         if self.via is not None:
             raise ValueError("requests go to nodes, not to a manager; write to: w1 instead of `via`")
         if self.from_ is not None and (self.to is not None or self.port is not None):
@@ -74,11 +74,11 @@ class Request(Step):
             raise ValueError("`keepalive` applies only to reused connections; write reuse: true, or remove it")
         return self
 
-    def unfit(self, specs: Iterable[ServiceSpec], service: str, source: str | None) -> str:
+    def why_not_applicable(self, specs: Iterable[ServiceSpec], service: str, source: str | None) -> str:
         """Return the reason why no request can ever arrive, judging by the services' specs, or ""."""
         target_specs = [spec for spec in specs if spec.name == service]
         if source is None:
-            if any(self.published(spec) for spec in target_specs):
+            if any(self.published_port(spec) for spec in target_specs):
                 return ""
             port_text = f"port {self.port}" if self.port else "no port"
             verb = "does not publish" if self.port else "publishes"
@@ -86,21 +86,25 @@ class Request(Step):
                 f"{service} {verb} {port_text}; add ports: to the service, or use from: to send the requests "
                 "from another service (on the command line: --request OTHER:SERVICE@RATE)"
             )
-        if _common([spec for spec in specs if spec.name == source], target_specs):
+        if _common_network([spec for spec in specs if spec.name == source], target_specs):
             return ""
         return f"{source} and {service} have no network in common, so {source} cannot reach it by name"
 
-    def published(self, spec: ServiceSpec) -> PortConfig | None:
+    def published_port(self, spec: ServiceSpec) -> PortConfig | None:
         """Return the published port to send requests to: `port` if given, or else the first."""
         ports = spec.endpoint.ports if spec.endpoint else ()
         return next((port for port in ports if self.port in (None, port.published_port)), None)
 
-    def carry_out(self, cluster: Cluster, context: Order) -> Asking:
+    def execute(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         """Record the start of the client, and then wait for the duration `for`, if there is one."""
         now = int(cluster.env.now)
-        source = context.others.get("from_", ("",))[0]
-        port = None if source else next(filter(None, map(self.published, context.book.specs(context.targets[0]))), None)
-        nodes = () if source else context.others.get("to") or tuple(cluster.names)
+        source = context.other_targets.get("from_", ("",))[0]
+        port = (
+            None
+            if source
+            else next(filter(None, map(self.published_port, context.sent_specs.specs(context.targets[0]))), None)
+        )
+        nodes = () if source else context.other_targets.get("to") or tuple(cluster.names)
         started = ClientStarted(
             context.entry,
             context.targets[0],
@@ -113,7 +117,9 @@ class Request(Step):
             self.takes,
             None if self.for_ is None else now + self.for_,
             bool(source)
-            and context.book.encrypts(_common(context.book.specs(source), context.book.specs(context.targets[0]))),
+            and context.sent_specs.encrypts(
+                _common_network(context.sent_specs.specs(source), context.sent_specs.specs(context.targets[0]))
+            ),
         )
         self._record_route(cluster, context, started, cluster.trace.record(started, now, context.cause))
         if self.for_ is not None:
@@ -121,10 +127,10 @@ class Request(Step):
 
             yield simpy.Timeout(cluster.env, self.for_)
 
-    def _record_route(self, cluster: Cluster, context: Order, started: ClientStarted, seq: int) -> None:
+    def _record_route(self, cluster: Cluster, context: StepContext, started: ClientStarted, seq: int) -> None:
         """Record any deviation from the default route: a new connection through the load balancer for each request."""
         now = int(cluster.env.now)
-        service, *sources = (context.book.specs(name)[0] for name in (started.service, started.source) if name)
+        service, *sources = (context.sent_specs.specs(name)[0] for name in (started.service, started.source) if name)
         refresh = refresh_period(sources[0], service) if sources else 0
         by_dns = bool(sources) and service.endpoint is not None and service.endpoint.mode is ResolutionMode.DNSRR
         keepalives = [self.keepalive, *map(_keepalive, (service, *sources))]
@@ -141,7 +147,7 @@ def _keepalive(spec: ServiceSpec) -> Micros | None:
     return int(seconds) * UNITS["s"] if seconds.isdecimal() else None
 
 
-def _common(source_specs: Iterable[ServiceSpec], specs: Iterable[ServiceSpec]) -> str:
+def _common_network(source_specs: Iterable[ServiceSpec], specs: Iterable[ServiceSpec]) -> str:
     """Return the first network that both services are on, or ""."""
     target_networks = {network.target for spec in specs for network in spec.task.networks}
     return next((n.target for spec in source_specs for n in spec.task.networks if n.target in target_networks), "")

@@ -14,7 +14,7 @@ from ..api.specs import Placement, Platform, ServiceSpec
 from ..api.values import Micros
 from ..sim.registry import REGISTRY_TIMEOUT
 from ..trace.events import ClientSaid
-from .base import Asking, Order
+from .base import ApiCalls, StepContext
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -27,7 +27,7 @@ NO_DIGEST = (
 )
 
 
-def resolve(cluster: Cluster, context: Order, spec: ServiceSpec) -> Asking:
+def resolve(cluster: Cluster, context: StepContext, spec: ServiceSpec) -> ApiCalls:
     """Return the spec with its image's digest and platforms, and the client's warning if the lookup failed."""
     registry, container = cluster.image_registry, spec.task.container
     if not registry.digests:
@@ -72,7 +72,7 @@ def _credentials(spec: ServiceSpec, sent_at: Micros | None) -> ServiceSpec:
     return replace(spec, task=replace(spec.task, container=replace(spec.task.container, credentials=sent_at)))
 
 
-def warn(cluster: Cluster, context: Order, warning: str, image: str) -> None:
+def warn(cluster: Cluster, context: StepContext, warning: str, image: str) -> None:
     """Record the warning that the client prints after it has created or updated the service."""
     if warning:
         cluster.trace.record(ClientSaid(context.entry, warning, "image", image), int(cluster.env.now), context.cause)

@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, ClassVar
 
 from ..api.states import NodeRole
-from .base import Aim, Asking, Order, Step, update_nodes
+from .base import ApiCalls, RawSelector, Step, StepContext, update_nodes
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -20,7 +20,7 @@ class SetRole(Step):
 
     role: ClassVar[NodeRole]
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         yield from update_nodes(cluster, context, lambda spec: replace(spec, desired_role=self.role))
 
 
@@ -28,17 +28,17 @@ class Promote(SetRole):
     """Promote workers to managers: each gets a manager certificate and joins the Raft group."""
 
     verb: ClassVar[str] = "promote"
-    aims: ClassVar[dict[str, str]] = {"promote": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"promote": "nodes"}
     role: ClassVar[NodeRole] = NodeRole.MANAGER
 
-    promote: Aim
+    promote: RawSelector
 
 
 class Demote(SetRole):
     """Demote managers to workers: each leaves the Raft group, and a leader first transfers leadership."""
 
     verb: ClassVar[str] = "demote"
-    aims: ClassVar[dict[str, str]] = {"demote": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"demote": "nodes"}
     role: ClassVar[NodeRole] = NodeRole.WORKER
 
-    demote: Aim
+    demote: RawSelector

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, ClassVar
 
 from ..api.messages import UpdateService
-from .base import Asking, Order, ServiceName, Step, call, find_service
+from .base import ApiCalls, ServiceName, Step, StepContext, call, find_service
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -15,10 +15,10 @@ class Rollback(Step):
     """Roll a service back to its previous spec."""
 
     verb: ClassVar[str] = "rollback"
-    aims: ClassVar[dict[str, str]] = {"rollback": "service"}
+    selector_fields: ClassVar[dict[str, str]] = {"rollback": "service"}
 
     rollback: ServiceName
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         service = yield from find_service(cluster, context)
         yield from call(cluster, context, UpdateService(service.id, service.version, None, rollback=True))

@@ -11,7 +11,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, ClassVar
 
 from ..api.messages import UpdateCluster
-from .base import Asking, Order, Step, call, find_cluster
+from .base import ApiCalls, Step, StepContext, call, find_cluster
 from .update_swarm import ClusterName
 
 if TYPE_CHECKING:
@@ -22,11 +22,11 @@ class RotateCa(Step):
     """Rotate the swarm's root certificate; every node then renews its own certificate."""
 
     verb: ClassVar[str] = "rotate_ca"
-    aims: ClassVar[dict[str, str]] = {"rotate_ca": "cluster"}
+    selector_fields: ClassVar[dict[str, str]] = {"rotate_ca": "cluster"}
 
     rotate_ca: ClusterName
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         swarm = yield from find_cluster(cluster, context)
         spec = replace(swarm.spec, force_rotate=swarm.spec.force_rotate + 1)
         yield from call(cluster, context, UpdateCluster(swarm.version, spec))

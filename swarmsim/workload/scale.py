@@ -14,13 +14,13 @@ from pydantic import BeforeValidator, WithJsonSchema
 from ..api.messages import UpdateService
 from ..api.specs import Replicated, ReplicatedJob, ServiceMode
 from ..errors import ApiError, ClientError, quoted_number_error
-from .base import Asking, Order, ServiceName, Step, call, find_service
+from .base import ApiCalls, ServiceName, Step, StepContext, call, find_service
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
 
 
-def whole(value: Any) -> int:
+def parse_replicas(value: Any) -> int:
     if isinstance(value, bool) or not isinstance(value, int) or value < 0:
         raise ValueError(
             quoted_number_error(value) or f"`{value}` is not a valid number of replicas; expected an integer such as 6"
@@ -28,26 +28,26 @@ def whole(value: Any) -> int:
     return value
 
 
-Replicas = Annotated[int, BeforeValidator(whole), WithJsonSchema({"type": "integer", "minimum": 0})]
+Replicas = Annotated[int, BeforeValidator(parse_replicas), WithJsonSchema({"type": "integer", "minimum": 0})]
 
 
 class Scale(Step):
     """Change the number of replicas of a replicated service."""
 
     verb: ClassVar[str] = "scale"
-    aims: ClassVar[dict[str, str]] = {"scale": "service"}
-    stops: ClassVar[bool] = True
+    selector_fields: ClassVar[dict[str, str]] = {"scale": "service"}
+    stops_containers: ClassVar[bool] = True
 
     scale: ServiceName
     replicas: Replicas
 
-    def detail(self, context: Order) -> str:
+    def detail(self, context: StepContext) -> str:
         return f"to {self.replicas}"
 
-    def refusal(self, context: Order, error: ApiError) -> str:
+    def format_error(self, context: StepContext, error: ApiError) -> str:
         return f"{context.targets[0]}: {error.printed}"
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         service = yield from find_service(cluster, context)
         spec = replace(service.spec, mode=self._mode(service.spec.mode))
         yield from call(cluster, context, UpdateService(service.id, service.version, spec))

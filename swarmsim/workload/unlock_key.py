@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 
 from ..api import messages
 from ..errors import ClientError
-from .base import CLIENT_TIMEOUT, Asking, Order, Step, call, find_cluster, first_up
+from .base import CLIENT_TIMEOUT, ApiCalls, Step, StepContext, call, find_cluster, first_up
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -16,11 +16,11 @@ class UnlockKey(Step):
     """Show the key that unlocks managers after a restart, or replace it with `rotate: true`."""
 
     verb: ClassVar[str] = "unlock_key"
-    aims: ClassVar[dict[str, str]] = {"unlock_key": "cluster"}
+    selector_fields: ClassVar[dict[str, str]] = {"unlock_key": "cluster"}
 
     unlock_key: Literal["show", "rotate"]
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         if self.unlock_key == "rotate":
             swarm = yield from find_cluster(cluster, context)
             if not swarm.spec.autolock:
@@ -35,4 +35,4 @@ class UnlockKey(Step):
         key = yield from cluster.send(via, request, CLIENT_TIMEOUT, context.cause, "ca")
         if not key.key:
             raise ClientError("no unlock key is set")
-        context.book.printed[context.entry] = key.human_readable
+        context.sent_specs.printed[context.entry] = key.human_readable

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, ClassVar
 
 from ..api import messages
-from .base import Aim, Asking, DirectStep, Order, Text
+from .base import ApiCalls, DirectStep, RawSelector, StepContext, Text
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -15,20 +15,20 @@ class UnlockSwarm(DirectStep):
     """Unlock locked managers, with the correct key or with the key shown by an `unlock_key` entry."""
 
     verb: ClassVar[str] = "unlock_swarm"
-    aims: ClassVar[dict[str, str]] = {"unlock_swarm": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"unlock_swarm": "nodes"}
 
-    unlock_swarm: Aim
+    unlock_swarm: RawSelector
     key: Text | None = None
 
-    def detail(self, context: Order) -> str:
-        if self.key in context.book.printed:
+    def detail(self, context: StepContext) -> str:
+        if self.key in context.sent_specs.printed:
             return f"key of {self.key}"
         return "another key" if self.key else ""
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         from .daemon import Daemon
 
         for name in context.targets:
             correct_key = messages.UnlockKey(cluster.nodes[name].lock.key, 0).human_readable
-            key = context.book.printed.get(self.key, self.key) if self.key is not None else correct_key
+            key = context.sent_specs.printed.get(self.key, self.key) if self.key is not None else correct_key
             yield from Daemon(cluster, name, context.cause).unlock(key)

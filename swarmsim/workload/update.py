@@ -20,7 +20,17 @@ from ..api.empty_values import apply_empty_values
 from ..api.messages import UpdateService
 from ..api.specs import Placement, Replicated, ServiceMode, ServiceSpec
 from ..errors import ClientError, ScenarioError
-from .base import IMAGE, Asking, Order, ServiceName, Step, Written, call, find_files, find_service
+from .base import (
+    IMAGE_LABEL,
+    ApiCalls,
+    ServiceName,
+    SpecSource,
+    Step,
+    StepContext,
+    call,
+    check_files_exist,
+    find_service,
+)
 from .resolve import keep_credentials, resolve, warn, with_credentials
 
 if TYPE_CHECKING:
@@ -34,9 +44,9 @@ class Update(Step):
     model_config = ConfigDict(extra="allow", frozen=True, defer_build=True)
 
     verb: ClassVar[str] = "update"
-    aims: ClassVar[dict[str, str]] = {"update": "service"}
-    stops: ClassVar[bool] = True
-    updates: ClassVar[bool] = True
+    selector_fields: ClassVar[dict[str, str]] = {"update": "service"}
+    stops_containers: ClassVar[bool] = True
+    starts_updates: ClassVar[bool] = True
 
     update: ServiceName
     force: StrictBool = False
@@ -47,15 +57,15 @@ class Update(Step):
         """The Compose keys of the entry."""
         return dict(self.model_extra or {})
 
-    def detail(self, context: Order) -> str:
+    def detail(self, context: StepContext) -> str:
         parts = [f"{key} {value}" if isinstance(value, str) else key for key, value in self.patch.items()]
         flags = {"force": self.force, "with-registry-auth": self.with_registry_auth}
         return ", ".join(parts + [flag for flag, is_set in flags.items() if is_set])
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         service = yield from find_service(cluster, context)
-        spec = with_credentials(cluster, self._wanted(context, service.spec), self.with_registry_auth)
-        yield from find_files(cluster, context, spec, service.spec)
+        spec = with_credentials(cluster, self._updated_spec(context, service.spec), self.with_registry_auth)
+        yield from check_files_exist(cluster, context, spec, service.spec)
         image, warning = spec.task.container.image, ""
         if "image" in self.patch:  # only then is the registry asked (cli/command/service/update.go)
             spec, warning = yield from resolve(cluster, context, spec)
@@ -64,16 +74,18 @@ class Update(Step):
         )
         warn(cluster, context, warning, image)
 
-    def _wanted(self, context: Order, current: ServiceSpec) -> ServiceSpec:
+    def _updated_spec(self, context: StepContext, current: ServiceSpec) -> ServiceSpec:
         spec = current
         if self.patch:
-            source = context.book.words_of(current)
+            source = context.sent_specs.source_of(current)
             patch = merged(apply_empty_values(source.patch, self.patch), self.patch)
-            spec = _merged_over(source, current.name, patch)
-            context.book.note(spec, source.stack, patch, *source.updates, self.patch)
-            spec = replace(spec, labels=_kept(spec.labels, current.labels), mode=self._mode(spec.mode, current.mode))
+            spec = _apply_patch(source, current.name, patch)
+            context.sent_specs.record(spec, source.stack, patch, *source.updates, self.patch)
+            spec = replace(
+                spec, labels=_keep_image_label(spec.labels, current.labels), mode=self._mode(spec.mode, current.mode)
+            )
             if "image" not in self.patch:
-                spec = _image_of(current, spec)
+                spec = _with_current_image(current, spec)
         forced = current.task.force_update + self.force
         if spec.task.force_update != forced:
             spec = replace(spec, task=replace(spec.task, force_update=forced))
@@ -91,7 +103,7 @@ class Update(Step):
         return mode
 
 
-def _merged_over(source: Written, name: str, patch: dict[str, Any]) -> ServiceSpec:
+def _apply_patch(source: SpecSource, name: str, patch: dict[str, Any]) -> ServiceSpec:
     """Apply the patch. It was valid for the scenario's own file, but may not be for a file deployed since."""
     try:
         spec: ServiceSpec = source.stack.update(name, patch, source.updates)
@@ -100,7 +112,7 @@ def _merged_over(source: Written, name: str, patch: dict[str, Any]) -> ServiceSp
     return spec
 
 
-def _image_of(current: ServiceSpec, spec: ServiceSpec) -> ServiceSpec:
+def _with_current_image(current: ServiceSpec, spec: ServiceSpec) -> ServiceSpec:
     """Return `spec` with the current spec's image and platforms."""
     container = replace(spec.task.container, image=current.task.container.image)
     placement = spec.task.placement
@@ -109,9 +121,9 @@ def _image_of(current: ServiceSpec, spec: ServiceSpec) -> ServiceSpec:
     return replace(spec, task=replace(spec.task, container=container, placement=placement))
 
 
-def _kept(labels: Mapping[str, str], current: Mapping[str, str]) -> Mapping[str, str]:
+def _keep_image_label(labels: Mapping[str, str], current: Mapping[str, str]) -> Mapping[str, str]:
     """Keep the label that holds the stack file's image, as `docker service update --image` does."""
-    return {**labels, IMAGE: current[IMAGE]} if IMAGE in labels and IMAGE in current else labels
+    return {**labels, IMAGE_LABEL: current[IMAGE_LABEL]} if IMAGE_LABEL in labels and IMAGE_LABEL in current else labels
 
 
 def merged(before: Mapping[str, Any], after: Mapping[str, Any]) -> dict[str, Any]:

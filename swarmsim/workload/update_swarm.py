@@ -17,7 +17,7 @@ from ..api.messages import UpdateCluster
 from ..api.specs import ExternalCa
 from ..api.values import format_duration
 from ..errors import quoted_number_error
-from .base import Asking, Duration, Order, Step, call, find_cluster
+from .base import ApiCalls, Duration, Step, StepContext, call, find_cluster
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -38,13 +38,13 @@ SETTINGS = {
 _DURATIONS = ("dispatcher_heartbeat", "cert_expiry")
 
 
-def count(value: Any) -> int:
+def parse_count(value: Any) -> int:
     if isinstance(value, bool) or not isinstance(value, int) or value < 0:
         raise ValueError(quoted_number_error(value) or f"`{value}` is not an integer; write one such as 100")
     return value
 
 
-def history(value: Any) -> int:
+def parse_history_limit(value: Any) -> int:
     """Validate a task history limit. As in Docker, a negative limit means that old tasks are never deleted."""
     if isinstance(value, bool) or not isinstance(value, int):
         raise ValueError(
@@ -54,7 +54,7 @@ def history(value: Any) -> int:
     return value
 
 
-def only_default(value: Any) -> str:
+def parse_cluster_name(value: Any) -> str:
     if value != "default":
         raise ValueError(
             f"a swarm's only cluster object is called `default`, not `{value}`; write update_swarm: default"
@@ -62,7 +62,7 @@ def only_default(value: Any) -> str:
     return str(value)
 
 
-def external(value: Any) -> Any:
+def parse_external_ca(value: Any) -> Any:
     """Convert a URL or `none` to the spec's external CAs: one for the current root, or none."""
     if value == "none":
         return ()
@@ -73,13 +73,15 @@ def external(value: Any) -> Any:
     return (ExternalCa(value),)
 
 
-ExternalCas = Annotated[Any, BeforeValidator(external), WithJsonSchema({"type": "string"})]
-Count = Annotated[int, BeforeValidator(count), WithJsonSchema({"type": "integer", "minimum": 0})]
-History = Annotated[int, BeforeValidator(history), WithJsonSchema({"type": "integer"})]
-ClusterName = Annotated[str, BeforeValidator(only_default), WithJsonSchema({"type": "string", "enum": ["default"]})]
+ExternalCas = Annotated[Any, BeforeValidator(parse_external_ca), WithJsonSchema({"type": "string"})]
+Count = Annotated[int, BeforeValidator(parse_count), WithJsonSchema({"type": "integer", "minimum": 0})]
+History = Annotated[int, BeforeValidator(parse_history_limit), WithJsonSchema({"type": "integer"})]
+ClusterName = Annotated[
+    str, BeforeValidator(parse_cluster_name), WithJsonSchema({"type": "string", "enum": ["default"]})
+]
 
 
-def _said(name: str, value: Any) -> str:
+def _format_setting(name: str, value: Any) -> str:
     if name == "external_ca":
         return value[0].url if value else "none"
     if isinstance(value, bool):
@@ -91,7 +93,7 @@ class UpdateSwarm(Step):
     """Change swarm-wide settings: the task history limit, heartbeats, certificates, snapshots and ticks."""
 
     verb: ClassVar[str] = "update_swarm"
-    aims: ClassVar[dict[str, str]] = {"update_swarm": "cluster"}
+    selector_fields: ClassVar[dict[str, str]] = {"update_swarm": "cluster"}
 
     update_swarm: ClusterName
     task_history_limit: History | None = None
@@ -114,11 +116,11 @@ class UpdateSwarm(Step):
     def changes(self) -> dict[str, Any]:
         return {name: value for name in SETTINGS if (value := getattr(self, name)) is not None}
 
-    def detail(self, context: Order) -> str:
+    def detail(self, context: StepContext) -> str:
         changes = self.changes().items()
-        return ", ".join(f"{name} {_said(name, value)}" for name, value in changes)
+        return ", ".join(f"{name} {_format_setting(name, value)}" for name, value in changes)
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         swarm = yield from find_cluster(cluster, context)
         spec = replace(swarm.spec, **{SETTINGS[name]: value for name, value in self.changes().items()})
         yield from call(cluster, context, UpdateCluster(swarm.version, spec))

@@ -10,12 +10,12 @@ from pydantic import StrictBool
 from ..api import messages
 from ..api.specs import Driver, TopologyRequirement, VolumeAccessMode, VolumeScope, VolumeSharing, VolumeSpec
 from ..api.states import Availability
-from .base import Asking, Name, Order, Step, call
+from .base import ApiCalls, Name, Step, StepContext, call
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
 
-AvailabilityWord = Literal["active", "pause", "drain"]
+AvailabilityName = Literal["active", "pause", "drain"]
 SCOPES = {"single": VolumeScope.SINGLE_NODE, "multi": VolumeScope.MULTI_NODE}
 SHARINGS = {
     "none": VolumeSharing.NONE,
@@ -29,20 +29,20 @@ class CreateVolume(Step):
     """Create a cluster (CSI) volume; tasks can use it once its driver has provisioned it."""
 
     verb: ClassVar[str] = "create_volume"
-    aims: ClassVar[dict[str, str]] = {"create_volume": "volume"}
+    selector_fields: ClassVar[dict[str, str]] = {"create_volume": "volume"}
 
     create_volume: Name
     driver: Name
     scope: Literal["single", "multi"] = "single"
     sharing: Literal["none", "readonly", "onewriter", "all"] = "none"
-    availability: AvailabilityWord = "active"
+    availability: AvailabilityName = "active"
     group: Name = ""
     topology: dict[str, Name] | None = None
 
-    def detail(self, context: Order) -> str:
+    def detail(self, context: StepContext) -> str:
         return f"{self.driver}, scope {self.scope}, sharing {self.sharing}"
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         spec = VolumeSpec(
             context.targets[0],
             Driver(self.driver),
@@ -58,16 +58,16 @@ class UpdateVolume(Step):
     """Set the availability of a cluster volume; draining it stops the tasks that use it."""
 
     verb: ClassVar[str] = "update_volume"
-    aims: ClassVar[dict[str, str]] = {"update_volume": "volume"}
-    stops: ClassVar[bool] = True
+    selector_fields: ClassVar[dict[str, str]] = {"update_volume": "volume"}
+    stops_containers: ClassVar[bool] = True
 
     update_volume: Name
-    availability: AvailabilityWord
+    availability: AvailabilityName
 
-    def detail(self, context: Order) -> str:
+    def detail(self, context: StepContext) -> str:
         return self.availability
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         volume = yield from call(cluster, context, messages.GetVolume(context.targets[0]))
         spec = replace(volume.spec, availability=Availability[self.availability.upper()])
         yield from call(cluster, context, messages.UpdateVolume(volume.id, volume.version, spec))
@@ -77,13 +77,13 @@ class RemoveVolume(Step):
     """Remove a cluster volume; a volume that is still published on a node requires `force: true`."""
 
     verb: ClassVar[str] = "remove_volume"
-    aims: ClassVar[dict[str, str]] = {"remove_volume": "volume"}
+    selector_fields: ClassVar[dict[str, str]] = {"remove_volume": "volume"}
 
     remove_volume: Name
     force: StrictBool = False
 
-    def detail(self, context: Order) -> str:
+    def detail(self, context: StepContext) -> str:
         return "by force" if self.force else ""
 
-    def ask(self, cluster: Cluster, context: Order) -> Asking:
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         yield from call(cluster, context, messages.RemoveVolume(context.targets[0], self.force))

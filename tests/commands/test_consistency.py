@@ -116,7 +116,7 @@ def test_play_without_a_file_takes_overrides(command: Command, monkeypatch: pyte
     assert command("play --workers a,b").code == 0
 
     raft, swarm = (session.scenario for session in sessions)
-    assert (len(raft.managers), raft.words["without"], list(swarm.workers)) == (9, ["one-vote"], ["a", "b"])
+    assert (len(raft.managers), raft.data["without"], list(swarm.workers)) == (9, ["one-vote"], ["a", "b"])
     assert raft.question == "how do nine Raft servers agree?"
 
 

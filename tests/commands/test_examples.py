@@ -67,7 +67,7 @@ def test_the_autoscaler_follows_the_load_and_its_export_repeats_the_run(capsys: 
 def test_every_listed_name_means_the_scenario_that_is_listed() -> None:
     paths = sorted((shipped.FOLDER / "scenarios").rglob("*.yaml"))
 
-    assert [shipped.found(path.stem) for path in paths] == list(map(str, paths))
+    assert [shipped.resolve_file(path.stem) for path in paths] == list(map(str, paths))
     assert swarmsim.load("voting-app").expect
 
 

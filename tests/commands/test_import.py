@@ -60,7 +60,7 @@ def test_the_scheduler_places_replacements_as_usual(command: Command) -> None:
 def test_networks_in_the_deprecated_place_are_imported(command: Command) -> None:
     scenario, notes = imported(command, services=[service("web", Networks=[{"Target": id_of("back")}])])
 
-    assert list(scenario.words["services"]["web"]["networks"]) == ["back"]
+    assert list(scenario.data["services"]["web"]["networks"]) == ["back"]
     assert "service web: left out" not in notes
 
 
@@ -160,7 +160,7 @@ def test_commands_without_credentials_are_unchanged(line: str) -> None:
     redactor = Redactor(["POSTGRES_DB=postgres", "TOKEN_FILE=/run/secrets/token"])
 
     assert [redactor.command(shlex.split(line)), redactor.text(line)] == [shlex.split(line), line]
-    assert not redactor.found
+    assert not redactor.has_redacted
 
 
 def test_no_credential_comes_from_task_errors_or_from_labels_of_volumes_and_networks(command: Command) -> None:
@@ -221,13 +221,13 @@ def test_the_ingress_network_of_an_old_swarm_is_known_by_its_label(command: Comm
 
     scenario, _ = imported(command, services=[service("web", 1)], tasks=[], networks=[old])
 
-    assert "networks" not in scenario.words
+    assert "networks" not in scenario.data
 
 
 def test_a_subnet_of_an_old_swarm_loses_its_host_bits(command: Command) -> None:
     scenario, _ = imported(command, services=[], tasks=[], networks=[network("back", "10.7.0.9/24")])
 
-    assert scenario.words["networks"]["back"]["ipam"] == {"config": [{"subnet": "10.7.0.0/24"}]}
+    assert scenario.data["networks"]["back"]["ipam"] == {"config": [{"subnet": "10.7.0.0/24"}]}
 
 
 def test_tasks_on_paused_nodes_are_listed_as_changed(command: Command) -> None:
@@ -282,7 +282,7 @@ def test_the_settings_of_the_swarm_come_from_docker_info(command: Command) -> No
 
     scenario, _ = imported(command, info=info)
 
-    assert scenario.words["cluster"]["swarm"] == {"dispatcher_heartbeat": "20s", "election_tick": 3}
+    assert scenario.data["cluster"]["swarm"] == {"dispatcher_heartbeat": "20s", "election_tick": 3}
 
 
 def test_values_that_only_the_engine_accepts_do_not_stop_the_import(command: Command) -> None:
@@ -419,7 +419,7 @@ def test_the_docker_cli_is_only_asked_to_list_and_inspect(command: Command) -> N
     assert command("import --from-docker -o live.yaml").code == 0
 
     calls = [line.split() for line in Path("calls").read_text().splitlines()]
-    assert load("live.yaml").words == from_files.words
+    assert load("live.yaml").data == from_files.data
     assert all({"ls", "ps", "inspect", "info"} & set(call[:2]) for call in calls)
     assert not {"secret", "config"} & {call[0] for call in calls}
 

@@ -69,7 +69,7 @@ def test_an_env_file_is_not_blamed_for_a_variable_that_an_option_sets(command: C
 def test_an_env_file_is_read_as_shells_save_it(command: Command, data: bytes) -> None:
     Path("vars").write_bytes(data)
 
-    assert swarmsim.load("needs-tag.yml", env_file="vars").words["env"] == {"TAG": "7"}
+    assert swarmsim.load("needs-tag.yml", env_file="vars").data["env"] == {"TAG": "7"}
 
 
 def test_a_file_that_cannot_be_utf_16_is_refused_for_that_reason(command: Command) -> None:
@@ -122,7 +122,7 @@ def test_label_and_node_take_a_list_of_nodes(command: Command) -> None:
     listed = swarmsim.load("app.yml", label="w1,w3:zone=a", node="w1, w2:cpus=2")
     single = swarmsim.load("app.yml", label=["w1:zone=a", "w3:zone=a"], node=["w1:cpus=2", "w2:cpus=2"])
 
-    assert listed.words == single.words
+    assert listed.data == single.data
 
 
 @pytest.mark.parametrize(("name", "extra"), [("play", "play"), ("learn", "play"), ("serve", "serve")])

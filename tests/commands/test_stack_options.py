@@ -80,7 +80,7 @@ def test_python_runs_stack_files_and_shipped_names_as_the_command_does(command: 
 
     assert re.findall(r"digest (\w+)", printed) == [result.digest[:12]]
     assert printed.endswith(f"again: {result.again}\n")
-    assert swarmsim.load(Path(file)).words == result.scenario.words
+    assert swarmsim.load(Path(file)).data == result.scenario.data
 
 
 def test_python_reports_a_mistake_in_the_terms_of_the_kind_of_file(command: Command) -> None:

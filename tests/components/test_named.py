@@ -159,7 +159,7 @@ def test_a_scenario_stays_as_it_is_when_it_is_run_with_a_component(here: Path) -
 
     assert len(used(packed)) == 1
     assert swarmsim.run(shop).digest == plain.digest != packed.digest
-    assert packed.scenario.words["components"] == ["swarmsim.components:BinPack"]
+    assert packed.scenario.data["components"] == ["swarmsim.components:BinPack"]
 
 
 # -- what is wrong with it --

@@ -31,8 +31,8 @@ CORRECT = ["RendezvousHashing", "CappedBackoff", "PeriodicRebalancer", "BrokenFi
 
 def explored(name: str, seed: int) -> GeneratedRun:
     words = {"cluster": {"managers": 3, "workers": 3}, "services": SERVICES}
-    base = swarmsim.Scenario.of_words(words, "generated").using([f"tests.components.trial:{name}"])
-    return look(base.words, base.file, seed)
+    base = swarmsim.Scenario.from_data(words, "generated").using([f"tests.components.trial:{name}"])
+    return look(base.data, base.file, seed)
 
 
 @pytest.mark.slow

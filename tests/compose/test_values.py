@@ -163,12 +163,12 @@ def test_cpus_finer_than_a_billionth(text: str) -> None:
     ],
 )
 def test_numbers_become_text_as_go_prints_them(value: Any, text: str) -> None:
-    assert units.plain(value) == text
+    assert units.format_scalar(value) == text
 
 
 @given(st.floats(allow_nan=False, allow_infinity=False))
 def test_a_number_can_be_read_back(value: float) -> None:
-    assert float(units.plain(value)) == value
+    assert float(units.format_scalar(value)) == value
 
 
 # ---- command lines ---------------------------------------------------------------------------------------
@@ -189,7 +189,7 @@ def test_a_number_can_be_read_back(value: float) -> None:
     ],
 )
 def test_a_command_line(text: str, words: list[str]) -> None:
-    assert units.words(text) == words
+    assert units.split_command(text) == words
 
 
 @pytest.mark.parametrize(
@@ -203,12 +203,12 @@ def test_a_command_line(text: str, words: list[str]) -> None:
 )
 def test_a_command_line_that_does_not_end(text: str, said: str) -> None:
     with pytest.raises(ValueError, match=said):
-        units.words(text)
+        units.split_command(text)
 
 
 @given(st.lists(st.text(alphabet="ab \"'\\#$\t")))
 def test_what_python_quotes_is_read_back(words: list[str]) -> None:
-    assert units.words(shlex.join(words)) == words
+    assert units.split_command(shlex.join(words)) == words
 
 
 # ---- ports -----------------------------------------------------------------------------------------------
@@ -234,7 +234,7 @@ def test_what_python_quotes_is_read_back(words: list[str]) -> None:
     ],
 )
 def test_a_port_in_its_short_form(text: str, ports: list[tuple[int, int, str]]) -> None:
-    assert [(p["published"], p["target"], p["protocol"]) for p in short_forms.ports(text)] == ports
+    assert [(p["published"], p["target"], p["protocol"]) for p in short_forms.parse_ports(text)] == ports
 
 
 @pytest.mark.parametrize(
@@ -255,7 +255,7 @@ def test_a_port_in_its_short_form(text: str, ports: list[tuple[int, int, str]]) 
 )
 def test_what_is_no_port(text: str) -> None:
     with pytest.raises(ValueError):
-        short_forms.ports(text)
+        short_forms.parse_ports(text)
 
 
 @pytest.mark.parametrize(
@@ -272,7 +272,7 @@ def test_what_is_no_port(text: str) -> None:
 def test_an_address_of_a_port_is_ignored_with_a_word(text: str, said: list[str]) -> None:
     wanted = [f"ignoring IP-address ({port}) service will listen on '0.0.0.0'" for port in said]
 
-    assert short_forms.ignored_ips(text) == wanted
+    assert short_forms.ignored_ip_warnings(text) == wanted
 
 
 # ---- volumes ---------------------------------------------------------------------------------------------
@@ -299,7 +299,7 @@ def test_an_address_of_a_port_is_ignored_with_a_word(text: str, said: list[str])
     ],
 )
 def test_a_volume_in_its_short_form(text: str, volume: dict[str, Any]) -> None:
-    assert short_forms.volume(text) == volume
+    assert short_forms.parse_volume(text) == volume
 
 
 @pytest.mark.parametrize(
@@ -314,7 +314,7 @@ def test_a_volume_in_its_short_form(text: str, volume: dict[str, Any]) -> None:
 )
 def test_what_is_no_volume(text: str, said: str) -> None:
     with pytest.raises(ValueError, match=said):
-        short_forms.volume(text)
+        short_forms.parse_volume(text)
 
 
 # ---- images ----------------------------------------------------------------------------------------------

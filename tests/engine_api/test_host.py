@@ -75,7 +75,7 @@ def test_images_are_pulled_tagged_pushed_and_removed(swarm: ServedSwarm, client:
     with pytest.raises(ImageNotFound):
         client.images.get("shop:1")
     assert client.api.remove_image("r.example.com/shop:2")[-1] == {"Deleted": image.id}
-    assert "made-up" not in json.dumps(swarm.result().scenario.words)
+    assert "made-up" not in json.dumps(swarm.result().scenario.data)
     assert_replays(swarm)
 
 

@@ -88,7 +88,7 @@ def test_a_bad_request_gets_dockers_error_and_changes_nothing(swarm: ServedSwarm
     with connect(swarm.docker_host()) as raw:
         raw.sendall(b"not http\r\n\r\n")
         assert raw.recv(1000).endswith(b'{"message":"malformed HTTP request"}\n')
-    assert swarm.result().scenario.words["timeline"] == []
+    assert swarm.result().scenario.data["timeline"] == []
 
 
 def test_tcp_refuses_other_host_names_and_web_pages() -> None:
@@ -368,7 +368,7 @@ def test_a_replay_fails_if_a_recorded_refusal_is_accepted(swarm: ServedSwarm) ->
         ask(swarm, "POST /services/create", service())
     scenario = swarm.settle().scenario
 
-    changed = swarmsim.run(scenario.but(timeline=scenario.words["timeline"][1:]))
+    changed = swarmsim.run(scenario.but(timeline=scenario.data["timeline"][1:]))
 
     assert [verdict.name for verdict in changed.verdicts if not verdict.passed] == ["timeline"]
 

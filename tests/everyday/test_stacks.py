@@ -11,7 +11,7 @@ import swarmsim
 from swarmsim import cli
 from swarmsim.errors import ScenarioError
 from swarmsim.report.why import full_name
-from swarmsim.scenario.writer import moved
+from swarmsim.scenario.writer import relocate_paths
 from swarmsim.trace.events import StepSent
 
 from .world import SHIPPED, serving
@@ -54,7 +54,7 @@ def test_steps_find_the_stack_that_they_are_about() -> None:
 
 
 def test_a_saved_scenario_still_finds_its_stacks() -> None:
-    words = moved({"stacks": ["proxy.yml", {"file": ["blog.yml"]}]}, "a/from.yaml", "b/to.yaml")
+    words = relocate_paths({"stacks": ["proxy.yml", {"file": ["blog.yml"]}]}, "a/from.yaml", "b/to.yaml")
 
     assert words["stacks"] == ["../a/proxy.yml", {"file": ["../a/blog.yml"]}]
 

@@ -62,7 +62,7 @@ def end_of(result: Result) -> End:
 def judge(number: int) -> list[str]:
     """What is wrong with the scenario of that number; empty where all is well."""
     words = draw(number)
-    lazy, exact = (Scenario.of_words(_with(words, probes), f"drawn-{number}") for probes in ("lazy", "exact"))
+    lazy, exact = (Scenario.from_data(_with(words, probes), f"drawn-{number}") for probes in ("lazy", "exact"))
     found, ends = [], []
     for scenario in (lazy, exact):
         try:

@@ -118,7 +118,7 @@ PUT_BACK: dict[str, tuple[Slip, ...]] = {
     "spare-server-cut-off": (Slip(Nodes, "_fault_started", "self.get(name, recorded.at)", "self.by_name[name]"),),
     "global-job-demanded-on-a-new-node": (Slip(ConvergenceWatch, "_node", "slot.owed and ", ""),),
     "outage-counted-twice": (Slip(short, "outages_of_levels", " if one.until <= since", ""),),
-    "update-refuses-deploy": (Slip(entries, "_verb", 'if "update" in verbs:', "if False:"),),
+    "update-refuses-deploy": (Slip(entries, "_find_verb", 'if "update" in verbs:', "if False:"),),
     "service-without-its-network": (Slip(steps, "call", "in request.spec.task.networks:", "in ():"),),
     "freed-vxlan-id-given-at-once": (Slip(VxlanIds, "_next_free", "self._next = vni + 1", "pass"),),
     "secret-driver-asked-once": (
@@ -202,21 +202,21 @@ def planted(name: str) -> Iterator[swarmsim.Scenario]:
 def found(name: str, seeds: Iterable[int]) -> Found | None:
     """The first of these seeds that shows the mutant or the lost rule, and ends well without it."""
     with planted(name) as base:
-        finds = (one for seed in seeds if (one := look(base.words, base.file, seed)).lines)
+        finds = (one for seed in seeds if (one := look(base.data, base.file, seed)).lines)
         find = next(finds, None)
         if find is None:
             return None
         _, words = smallest(base, chain([find], (one for one in finds if one.cause == find.cause)))
         assert _fails(words), f"the file of {find} does not show it"
-    small = swarmsim.Scenario.of_words(words, base.file)
-    assert not look(NEUTRAL.words, NEUTRAL.file, find.seed).lines, f"{find} is found without {name}, too"
+    small = swarmsim.Scenario.from_data(words, base.file)
+    assert not look(NEUTRAL.data, NEUTRAL.file, find.seed).lines, f"{find} is found without {name}, too"
     return Found(find, small)
 
 
 def _fails(words: dict[str, Any]) -> bool:
     """As `swarmsim run` would: by a verdict, a refusal or a crash."""
     try:
-        result = swarmsim.run(swarmsim.Scenario.of_words(words, NEUTRAL.file))
+        result = swarmsim.run(swarmsim.Scenario.from_data(words, NEUTRAL.file))
         lines(result)
     except Exception:
         return True

@@ -61,7 +61,7 @@ def test_a_service_that_fails_and_starts_again_for_ever_ends_alike_whenever_the_
     words = {"cluster": {"managers": 1}, "services": {"web": web}, "expect": [{"convergence": "waived"}]}
     states, ends = set(), set()
     for halves in range(60, 84):
-        result = swarmsim.run(Scenario.of_words({**words, "duration": f"{halves * 500}ms"}, "failing"), seed=1)
+        result = swarmsim.run(Scenario.from_data({**words, "duration": f"{halves * 500}ms"}, "failing"), seed=1)
         assert end_problems(Snapshot(result)) == []
         assert list(absent_nodes(result.cluster)) == []
         states |= {task.state for task in result.cluster.store().tasks.values()}

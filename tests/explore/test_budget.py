@@ -14,7 +14,7 @@ from swarmsim.explore.draw import draw
 from swarmsim.explore.outage import Outage
 from swarmsim.explore.rollouts import Rollouts
 from swarmsim.explore.rush import Rush
-from swarmsim.scenario.schema import BudgetWords
+from swarmsim.scenario.schema import BudgetConfig
 
 MANAGERS, WORKERS = ["m1", "m2", "m3"], ["w1", "w2"]
 
@@ -24,7 +24,7 @@ def swarm(**budget: object) -> swarmsim.Scenario:
 
 
 def test_faults_that_overlap_count_together() -> None:
-    budget = Budget(BudgetWords.model_validate({"managers": "minority"}), MANAGERS, WORKERS)
+    budget = Budget(BudgetConfig.model_validate({"managers": "minority"}), MANAGERS, WORKERS)
     budget.spend({"at": "10000ms", "crash": "m1", "for": "5000ms"}, 10_000)
 
     assert not budget.allows({"at": "12000ms", "partition": "m2", "for": "1000ms"}, 12_000)
@@ -35,11 +35,11 @@ def test_faults_that_overlap_count_together() -> None:
 
 
 def test_what_is_done_by_force_is_for_good() -> None:
-    budget = Budget(BudgetWords.model_validate({"managers": 1}), MANAGERS, WORKERS)
+    budget = Budget(BudgetConfig.model_validate({"managers": 1}), MANAGERS, WORKERS)
     budget.spend({"at": "1ms", "leave": "m1", "force": True}, 1)
 
     assert not budget.allows({"at": "900000ms", "crash": "m2", "for": "1ms"}, 900_000)
-    assert not Budget(BudgetWords(managers=1), MANAGERS, WORKERS).allows(
+    assert not Budget(BudgetConfig(managers=1), MANAGERS, WORKERS).allows(
         {"at": "1ms", "init_swarm": "m1", "force_new_cluster": True}, 1
     )
 

@@ -26,7 +26,7 @@ def test_another_spread_fails_only_where_the_file_asks_to_compare() -> None:
 
 @pytest.mark.parametrize("seed", [1, 2, 5, 8, 9])
 def test_a_rule_that_plays_no_part_makes_no_difference(seed: int) -> None:
-    assert not look({**NEUTRAL.words, "without": ["orphaning"], "checks": "compare"}, NEUTRAL.file, seed).lines
+    assert not look({**NEUTRAL.data, "without": ["orphaning"], "checks": "compare"}, NEUTRAL.file, seed).lines
 
 
 @pytest.mark.parametrize(

@@ -45,13 +45,13 @@ def test_the_manual_counts_the_bugs_of_the_table() -> None:
 @pytest.mark.mostly_slow(keep_every=9)
 def test_a_planted_bug_is_found_at_the_seed_that_the_table_names(name: str) -> None:
     with planted(name) as base:
-        assert look(base.words, base.file, FIRST[name]).lines
+        assert look(base.data, base.file, FIRST[name]).lines
 
 
 @pytest.mark.parametrize("seed", sorted(set(FIRST.values())))
 @pytest.mark.mostly_slow(keep_every=9)
 def test_without_the_bug_that_seed_ends_well(seed: int) -> None:
-    assert not look(NEUTRAL.words, NEUTRAL.file, seed).lines
+    assert not look(NEUTRAL.data, NEUTRAL.file, seed).lines
 
 
 @pytest.mark.parametrize("name", FIXED)

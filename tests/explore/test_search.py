@@ -70,7 +70,7 @@ def test_a_log_of_another_scenario_is_refused(tmp_path: Path) -> None:
 def test_a_file_that_founds_its_swarm_is_explored_with_one(swarm: object) -> None:
     base = swarmsim.Scenario(cluster={"managers": 1, "swarm": swarm}, timeline=[{"at": "1s", "init_swarm": "m1"}])
 
-    assert swarmsim.Scenario.of_words(drawn(3, base), base.file).cluster.swarm.ready
+    assert swarmsim.Scenario.from_data(drawn(3, base), base.file).cluster.swarm.ready
 
 
 def test_a_find_becomes_a_small_scenario_that_fails_by_itself(
@@ -173,7 +173,7 @@ OF_OBJECTS = range(TIMELINES.index(Objects), 200, len(TIMELINES))
 
 @pytest.mark.parametrize("seed", [1, 3, 8, 9])
 def test_a_service_of_the_file_runs_on_its_cluster_volume(seed: int) -> None:
-    result = swarmsim.run(swarmsim.Scenario.of_words(drawn(seed, swarmsim.load(ON_A_VOLUME)), "drawn"))
+    result = swarmsim.run(swarmsim.Scenario.from_data(drawn(seed, swarmsim.load(ON_A_VOLUME)), "drawn"))
 
     assert "db" in {r.event.service for r in result.trace.of(ContainerStarted)}
 

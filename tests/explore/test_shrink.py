@@ -101,7 +101,7 @@ def test_its_file_says_the_same(tmp_path: Path) -> None:
     file.write_text(as_file(words, ["Question: is it?"]))
     read = load(file)
 
-    assert read.words == {key: value for key, value in words.items() if value != []}
+    assert read.data == {key: value for key, value in words.items() if value != []}
     assert read.question == "is it?"
 
 

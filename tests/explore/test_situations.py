@@ -55,7 +55,7 @@ def test_an_invariant_of_the_user_names_its_situations(tmp_path: Path, capsys: p
 def test_a_situation_that_was_not_named_is_an_error() -> None:
     base = NEUTRAL.using([Misspelt])
 
-    assert "'there is a laeder' is not one of Misspelt.situations" in look(base.words, base.file, 2).lines[0]
+    assert "'there is a laeder' is not one of Misspelt.situations" in look(base.data, base.file, 2).lines[0]
 
 
 def test_a_raft_only_cluster_has_no_situations_about_tasks() -> None:

@@ -58,7 +58,7 @@ def test_a_worker_builds_the_same_scenario_from_its_words() -> None:
     """A stack file beside the scenario is found, too."""
     scenario = swarmsim.load(ROOT / "scenarios" / "voting-app.yaml")
 
-    rebuilt = _scenario(scenario.words, scenario.file)
+    rebuilt = _scenario(scenario.data, scenario.file)
 
     assert rebuilt is not scenario
     assert swarmsim.run(rebuilt, 2).digest == swarmsim.run(scenario, 2).digest

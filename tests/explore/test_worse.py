@@ -105,7 +105,7 @@ def test_shrinking_keeps_only_what_makes_the_component_worse() -> None:
 @pytest.mark.slow
 def test_explore_finds_and_minimizes_a_scenario_in_which_a_component_is_worse() -> None:
     base = scenario(CAUTIOUS, []).but(budget={"only": ["kill"]})
-    finds: list[GeneratedRun] = [look(base.words, base.file, seed) for seed in range(1, 9)]
+    finds: list[GeneratedRun] = [look(base.data, base.file, seed) for seed in range(1, 9)]
 
     find, words = smallest(base, [find for find in finds if find.judgement.name == WORSE][:1])
 

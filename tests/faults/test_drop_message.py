@@ -6,7 +6,7 @@ import pytest
 
 from swarmsim.api.messages import RaftEnvelope
 from swarmsim.cluster import Cluster, describe
-from swarmsim.faults import Hit
+from swarmsim.faults import Injection
 from swarmsim.faults.drop_message import DropMessage
 from swarmsim.sim.clock import SimClock
 
@@ -26,7 +26,7 @@ def receivers(cluster: Cluster) -> list[str]:
 
 def test_position_counts_the_messages_to_all_peers_in_the_order_of_arrival() -> None:
     cluster, before = heartbeats_in_flight()
-    hit = Hit("drop", 1, nodes=("m1",), peers=("m2", "m3", "m4", "m5"))
+    hit = Injection("drop", 1, nodes=("m1",), peers=("m2", "m3", "m4", "m5"))
 
     DropMessage(drop_message="m1", position=3).begin(cluster, hit)
 
@@ -39,5 +39,7 @@ def test_the_queue_is_searched_once_however_many_nodes_are_named(monkeypatch: py
     monkeypatch.setattr(SimClock, "pending", lambda clock: searches.append(1) or pending(clock))
     everyone = tuple(cluster.names)
 
-    assert not DropMessage(drop_message="all").unfit(cluster, Hit("drop", 1, nodes=everyone, peers=everyone))
+    assert not DropMessage(drop_message="all").why_not_applicable(
+        cluster, Injection("drop", 1, nodes=everyone, peers=everyone)
+    )
     assert len(searches) == 1

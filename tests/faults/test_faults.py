@@ -9,7 +9,7 @@ import pytest
 from pydantic import ValidationError
 
 import swarmsim.faults
-from swarmsim.faults import BY_VERB, FAULTS, Hit
+from swarmsim.faults import BY_VERB, FAULTS, Injection
 from swarmsim.faults.crash import Crash
 from swarmsim.faults.delay import Delay
 from swarmsim.faults.kill import Kill
@@ -36,7 +36,7 @@ def test_every_file_of_the_folder_is_registered() -> None:
 
 def test_a_crashed_host_is_off_until_the_fault_ends() -> None:
     cluster = FakeCluster()
-    hit = Hit("crash", 1, nodes=("w1",))
+    hit = Injection("crash", 1, nodes=("w1",))
 
     with Crash(crash="w1", **{"for": "30s"}).active(cluster, hit):
         assert not cluster.hosts["w1"].up
@@ -48,8 +48,8 @@ def test_a_crashed_host_is_off_until_the_fault_ends() -> None:
 def test_a_node_is_off_while_any_crash_holds_it() -> None:
     cluster = FakeCluster()
     holds: dict[str, int] = {}
-    first = Crash(crash="w1", **{"for": "30s"}).active(cluster, Hit("a", 1, nodes=("w1",), holds=holds))
-    second = Crash(crash="w1", **{"for": "30s"}).active(cluster, Hit("b", 1, nodes=("w1",), holds=holds))
+    first = Crash(crash="w1", **{"for": "30s"}).active(cluster, Injection("a", 1, nodes=("w1",), hold_counts=holds))
+    second = Crash(crash="w1", **{"for": "30s"}).active(cluster, Injection("b", 1, nodes=("w1",), hold_counts=holds))
 
     first.__enter__()
     second.__enter__()
@@ -64,7 +64,7 @@ def test_a_node_is_off_while_any_crash_holds_it() -> None:
 def test_causes_lead_from_the_host_to_the_fault() -> None:
     cluster = FakeCluster()
 
-    with Crash(crash="w1").active(cluster, Hit("crash", 1, nodes=("w1",))):
+    with Crash(crash="w1").active(cluster, Injection("crash", 1, nodes=("w1",))):
         pass
 
     crashed = cluster.trace[2]
@@ -75,7 +75,7 @@ def test_a_run_that_ends_inside_a_fault_undoes_nothing() -> None:
     cluster = FakeCluster()
 
     def life() -> Any:
-        with Crash(crash="w1").active(cluster, Hit("crash", 1, nodes=("w1",))):
+        with Crash(crash="w1").active(cluster, Injection("crash", 1, nodes=("w1",))):
             yield
 
     going = life()
@@ -88,7 +88,7 @@ def test_a_run_that_ends_inside_a_fault_undoes_nothing() -> None:
 def test_a_killed_container_exits_with_137() -> None:
     cluster = FakeCluster()
     container = cluster.place("web.1", "w2")
-    hit = Hit("kill", 1, tasks=(("w2", container.task, "web.1"),))
+    hit = Injection("kill", 1, tasks=(("w2", container.task, "web.1"),))
 
     with Kill(kill="web.1").active(cluster, hit):
         pass
@@ -101,7 +101,7 @@ def test_a_partition_swallows_packets_between_the_sides_only() -> None:
     cluster = FakeCluster()
     fault = Partition(partition=["w1", "w2"])
 
-    with fault.active(cluster, Hit("partition", 1, ("w1", "w2"), others(cluster, "w1", "w2"))):
+    with fault.active(cluster, Injection("partition", 1, ("w1", "w2"), others(cluster, "w1", "w2"))):
         assert verdicts(cluster, "m1", "w1") == [("drop", "partition")]
         assert verdicts(cluster, "w2", "m1") == [("drop", "partition")]
         assert verdicts(cluster, "w1", "w2") == [None]
@@ -117,14 +117,14 @@ def test_with_in_the_nodes_hear_no_peer(direction: str, heard: bool, hears: bool
     cluster = FakeCluster()
     fault = Partition(partition="w1", direction=direction)
 
-    with fault.active(cluster, Hit("partition", 1, ("w1",), others(cluster, "w1"))):
+    with fault.active(cluster, Injection("partition", 1, ("w1",), others(cluster, "w1"))):
         assert (verdicts(cluster, "w1", "m1") == [None]) is heard
         assert (verdicts(cluster, "m1", "w1") == [None]) is hears
 
 
 def test_a_delay_is_drawn_for_each_packet_from_a_stream_for_each_way() -> None:
     cluster = FakeCluster()
-    hit = Hit("delay", 1, ("w1",), others(cluster, "w1"))
+    hit = Injection("delay", 1, ("w1",), others(cluster, "w1"))
 
     with Delay(delay="w1", by="10ms..20ms").active(cluster, hit):
         first = [verdicts(cluster, "m1", "w1")[0][1] for _ in range(20)]
@@ -140,7 +140,7 @@ def test_a_delay_is_drawn_for_each_packet_from_a_stream_for_each_way() -> None:
 def test_a_loss_leaves_the_dice_to_the_link() -> None:
     cluster = FakeCluster()
 
-    with Loss(loss="w1", share="30%").active(cluster, Hit("loss", 1, ("w1",), others(cluster, "w1"))):
+    with Loss(loss="w1", share="30%").active(cluster, Injection("loss", 1, ("w1",), others(cluster, "w1"))):
         assert verdicts(cluster, "m1", "w1") == [("lose", 0.3)]
 
 

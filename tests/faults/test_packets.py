@@ -9,7 +9,7 @@ import pytest
 import simpy
 
 import swarmsim
-from swarmsim.faults import Fault, Hit
+from swarmsim.faults import Fault, Injection
 from swarmsim.faults.duplicate import Duplicate
 from swarmsim.faults.reorder import Reorder
 from swarmsim.machine import DATAGRAM, STREAM, Address, Transport
@@ -40,8 +40,8 @@ def heard(fault: Fault, transport: Transport) -> list[int]:
     env: Any = SimClock(0)
     network, ear = Network(env, Trace(), 1, latency=(100, 100)), Ear()
     network.hosts = {"w1": ear, "m1": Ear()}  # type: ignore[dict-item]
-    hit = Hit("fault", 1, ("w1",), ("m1",))
-    network.rules.append(fault.rule(FakeCluster(), hit))  # type: ignore[attr-defined]
+    hit = Injection("fault", 1, ("w1",), ("m1",))
+    network.rules.append(fault.make_rule(FakeCluster(), hit))  # type: ignore[attr-defined]
 
     def send() -> Iterator[simpy.Event]:
         for n in range(PACKETS):

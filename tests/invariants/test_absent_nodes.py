@@ -47,7 +47,7 @@ def test_a_node_that_gives_up_for_no_known_reason_is_not_excused(
 
 def test_a_join_that_was_given_up_is_named_without_a_service() -> None:
     scenario = swarmsim.load(FOLDER / "join-left-unfinished.yaml")
-    words = {key: value for key, value in scenario.words.items() if key != "services"}
+    words = {key: value for key, value in scenario.data.items() if key != "services"}
 
     assert swarmsim.run(swarmsim.Scenario(**words)).judgement.summary == "SwarmKit limitation (join-left-unfinished)"
 

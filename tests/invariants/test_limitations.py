@@ -49,7 +49,7 @@ def test_an_unrelated_bug_in_the_same_run_is_still_reported(
 
     monkeypatch.setattr(ReplicatedOrchestrator, "_reconcile", forgetful)
     scenario = swarmsim.load(ROOT / limitation.scenario)
-    timeline = scenario.words["timeline"]
+    timeline = scenario.data["timeline"]
     if limitation.name != "allocation-not-retried":  # that one is a race with the first deployment
         timeline = [{**entry, "at": format_duration(parse_duration(entry["at"]) + 120_000_000)} for entry in timeline]
     timeline = [*timeline, {"at": "10s", "create": "bystander"}]
@@ -102,7 +102,7 @@ def test_the_advice_of_a_limitation_makes_the_swarm_recover(name: str, commands:
     scenario = swarmsim.load(ROOT / f"scenarios/limitations/{name}.yaml")
     fix = [{"at": f"{250 + 40 * i}s", **command} for i, command in enumerate(commands)]
 
-    result = swarmsim.run(scenario.but(timeline=[*scenario.words["timeline"], *fix], duration="600s"))
+    result = swarmsim.run(scenario.but(timeline=[*scenario.data["timeline"], *fix], duration="600s"))
 
     assert result.judgement.summary == "recovered"
 
@@ -116,7 +116,7 @@ def test_one_slot_that_has_used_its_attempts_does_not_excuse_another(monkeypatch
     monkeypatch.setattr(GlobalOrchestrator, "handle", ignores_the_newcomer)
     scenario = swarmsim.load(ROOT / "scenarios/limitations/attempts-used-up.yaml")
 
-    result = swarmsim.run(scenario.but(timeline=[*scenario.words["timeline"], {"at": "90s", "join": "w9"}]))
+    result = swarmsim.run(scenario.but(timeline=[*scenario.data["timeline"], {"at": "90s", "join": "w9"}]))
 
     found = {(finding.problem.slot, finding.outcome) for finding in result.judgement.findings}
     assert found == {("w1", Outcome.LIMITATION), ("w9", Outcome.VIOLATION)}

@@ -164,7 +164,7 @@ def test_explore_waits_long_enough_to_find_an_orchestrator_that_moves_a_task_eve
     words = {"cluster": {"managers": 1, "workers": 2}, "services": {"web": {"image": "web:1"}}}
     base = swarmsim.Scenario(**words, components=[SlowlyRestless])
 
-    assert look(base.words, base.file, 2).judgement.name == "never-rests"
+    assert look(base.data, base.file, 2).judgement.name == "never-rests"
 
 
 class DrainsAllNodes(Idle):

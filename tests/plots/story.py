@@ -126,7 +126,9 @@ class Story:
 
     # -- the timeline --
     def fault(self, at: float, kind: str, *nodes: str, entry: str = "", detail: str = "", **more: Any) -> None:
-        others = tuple(name for name in self.nodes if name not in nodes) if "peers" in BY_VERB[kind].aims else ()
+        others = (
+            tuple(name for name in self.nodes if name not in nodes) if "peers" in BY_VERB[kind].selector_fields else ()
+        )
         peers = more.get("peers", others)
         seq = self.add(at, fault_started(entry or kind, kind, nodes, peers, None, detail))
         self.hit |= dict.fromkeys(nodes, seq)

@@ -127,7 +127,7 @@ def with_client(scenario: Scenario) -> Scenario:
     """Add the lab's client too, which finds tasks by gossip. A selector such as `workers` would include it."""
     placed = {
         name: {"deploy": {"placement": {"constraints": [*_constraints(keys), f"node.hostname != {CLIENT}"]}}}
-        for name, keys in scenario.words["services"].items()
+        for name, keys in scenario.data["services"].items()
     }
     client = {"image": "client:1", "deploy": {"placement": {"constraints": [f"node.hostname == {CLIENT}"]}}}
     workers = [host.name for host in scenario.hosts if host.role == "worker"]

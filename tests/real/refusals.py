@@ -8,8 +8,8 @@ from typing import Any
 
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, Global, Replicated, ServiceSpec
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.schema import Entry
-from swarmsim.scenario.selectors import NodesRunning, flat
+from swarmsim.scenario.schema import TimelineEntry
+from swarmsim.scenario.selectors import NodesRunning, flatten
 from swarmsim.workload.update import Update, merged
 
 from .translation import CLIENT
@@ -50,8 +50,8 @@ _X_SIM = ("pull", "start", "stop", "stop_exit", "run", "exit", "health", "listen
 
 def refusals(scenario: Scenario) -> list[str]:
     """Everything in the scenario that the lab does not support, each with its name and place."""
-    found = [*_others("", scenario.words, _FILE), *_cluster(scenario)]
-    for name, keys in (scenario.words.get("services") or {}).items():
+    found = [*_others("", scenario.data, _FILE), *_cluster(scenario)]
+    for name, keys in (scenario.data.get("services") or {}).items():
         if name in scenario.services:
             found += _service(f"services.{name}.", keys, scenario.services[name])
     patches: dict[str, dict[str, Any]] = {}
@@ -67,7 +67,7 @@ def _others(prefix: str, keys: Iterable[str] | None, supported: Iterable[str]) -
 
 
 def _cluster(scenario: Scenario) -> Iterator[str]:
-    cluster, names = scenario.words["cluster"], scenario.known.names
+    cluster, names = scenario.data["cluster"], scenario.known.names
     yield from _others("cluster.", cluster, _CLUSTER)
     yield from _others("cluster.defaults.", cluster.get("defaults"), _NODE)
     for name, keys in (cluster.get("nodes") or {}).items():
@@ -97,8 +97,8 @@ def _service(prefix: str, keys: Mapping[str, Any], spec: ServiceSpec) -> Iterato
         yield f"{prefix}x-sim.fail: pull"
 
 
-def _entry(scenario: Scenario, entry: Entry, patches: dict[str, dict[str, Any]]) -> Iterator[str]:
-    verb, what = entry.verb, entry.what
+def _entry(scenario: Scenario, entry: TimelineEntry, patches: dict[str, dict[str, Any]]) -> Iterator[str]:
+    verb, what = entry.verb, entry.action
     if verb not in VERBS or entry.live:
         yield f"{verb} with live: true" if entry.live else verb
         return
@@ -109,11 +109,11 @@ def _entry(scenario: Scenario, entry: Entry, patches: dict[str, dict[str, Any]])
         yield f"crash with how: {how}"
     if entry.when is not None:
         yield f"{verb} with when"
-    for part in (part for aim in entry.aims.values() for part in flat(aim)):
+    for part in (part for aim in entry.targets.values() for part in flatten(aim)):
         if isinstance(part, NodesRunning):
             yield f"{verb} with the selector `node running` or `nodes running`"
-    if isinstance(what, Update) and what.patch and entry.aims[verb] in scenario.services:
-        name = entry.aims[verb]
+    if isinstance(what, Update) and what.patch and entry.targets[verb] in scenario.services:
+        name = entry.targets[verb]
         before = scenario.stack.update(name, patches[name]) if name in patches else scenario.services[name]
         patches[name] = merged(patches.get(name, {}), what.patch)
         after = scenario.stack.update(name, patches[name])

@@ -35,7 +35,7 @@ def swarm_of(*timeline: Keys) -> tuple[Swarm, Any, list[Any]]:
     loaded = scenario(*timeline)
     hosts = {name: Mock(address=name) for name in (*loaded.known.names, CLIENT)}
     lab: Any = SimpleNamespace(hosts=hosts, set_firewall=Mock())
-    return Swarm(lab, loaded), lab, [entry.what for entry in loaded.timeline]
+    return Swarm(lab, loaded), lab, [entry.action for entry in loaded.timeline]
 
 
 def test_the_engine_gets_an_image_id_and_none_of_the_users_commands() -> None:

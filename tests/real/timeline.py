@@ -16,7 +16,7 @@ from typing import Any
 from swarmsim.runner.targets import NoMatch, resolve_nodes
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.moments import STEADY
-from swarmsim.scenario.schema import Entry
+from swarmsim.scenario.schema import TimelineEntry
 from swarmsim.sim import rng
 
 from .engine import LabError, RequestFailed
@@ -60,7 +60,7 @@ class Timeline:
             for name in scenario.known.names:
                 observer.poll(hosts[name])
                 self._start(self._observe, hosts[name])
-            first = [name for name in scenario.services if name not in scenario.later]
+            first = [name for name in scenario.services if name not in scenario.deferred_services]
             for name in first:
                 self._swarm.create(name, self._swarm.names[0])
             self._start(self._await_steady, set(first))
@@ -123,11 +123,11 @@ class Timeline:
         self._anchors[anchor] = self._observer.now()
         self._recording.note(label, self._anchors[anchor], text)
 
-    def _play(self, entry: Entry) -> None:
+    def _play(self, entry: TimelineEntry) -> None:
         random = rng.stream(self._scenario.seed, "entry", entry.stream)
         time, anchor = _draw(random, entry.at.low, entry.at.high), entry.at.anchor
         if entry.at.entry is not None:
-            anchor = self._scenario.moments.find(entry.at.entry).label + ".end" * entry.at.at_end
+            anchor = self._scenario.anchors.find(entry.at.entry).label + ".end" * entry.at.at_end
         while anchor is not None and anchor not in self._anchors:
             if self._over.wait(0.02):
                 return
@@ -144,11 +144,11 @@ class Timeline:
         cluster: Any = SimpleNamespace(names=names, hosts=hosts, leader=self._observer.leader)
         return resolve_nodes(selector, cluster, random, self._targets)[0]
 
-    def _fault(self, entry: Entry, random: Random) -> None:
-        fault: Any = entry.what
-        swarm, label, is_link_fault = self._swarm, entry.label, "peers" in fault.aims
-        nodes = self._targets[label] = self._nodes(entry.aims[entry.verb], random)
-        others = self._nodes(entry.aims["peers"], random) if entry.aims.get("peers") else swarm.names
+    def _fault(self, entry: TimelineEntry, random: Random) -> None:
+        fault: Any = entry.action
+        swarm, label, is_link_fault = self._swarm, entry.label, "peers" in fault.selector_fields
+        nodes = self._targets[label] = self._nodes(entry.targets[entry.verb], random)
+        others = self._nodes(entry.targets["peers"], random) if entry.targets.get("peers") else swarm.names
         peers = [name for name in others if name not in nodes]
         if is_link_fault and not peers:
             raise NoMatch("no node is on the other side")
@@ -157,16 +157,18 @@ class Timeline:
             swarm.disturb(label, nodes, peers, fault.direction, getattr(fault, "share", 1))
         else:
             swarm.hold(entry.verb, nodes, +1)
-        if entry.lasts is not None and self._sleep_until(self._anchors[label] + _draw(random, *entry.lasts)):
+        if entry.duration_range is not None and self._sleep_until(
+            self._anchors[label] + _draw(random, *entry.duration_range)
+        ):
             self._reach(f"{label}.end", label, "ends")
             if is_link_fault:
                 swarm.set_rules(label, [])
             else:
                 swarm.hold(entry.verb, nodes, -1)
 
-    def _step(self, entry: Entry, random: Random) -> None:
+    def _step(self, entry: TimelineEntry, random: Random) -> None:
         swarm, label = self._swarm, entry.label
-        kind, aim = entry.what.aims[entry.verb], entry.aims[entry.verb]
+        kind, aim = entry.action.selector_fields[entry.verb], entry.targets[entry.verb]
         nodes = () if kind == "service" else aim.names if kind == "host" else self._nodes(aim, random)
         self._targets[label] = nodes
         managers = (name for name in swarm.names if name in self._observer.managers and swarm.lab.hosts[name].up)
@@ -176,9 +178,9 @@ class Timeline:
             if not via and entry.verb != "leave":
                 raise RequestFailed("no manager is up")
             if kind == "service":
-                swarm.service_step(entry.what, aim, via)
+                swarm.service_step(entry.action, aim, via)
             else:
-                swarm.node_step(entry.what, nodes, via)
+                swarm.node_step(entry.action, nodes, via)
         except RequestFailed as error:
             self._reach(f"{label}.end", label, f"fails: {error}")
         else:

@@ -189,7 +189,7 @@ def test_terminal_figure_viewer_and_sweep_show_the_same_outages(path: Path, monk
     assert (recorded is None) == (swept["down"] is None)
     if recorded is not None:
         for name, row in printed.items():
-            service = recorded[result.scenario.stack.short(name)]
+            service = recorded[result.scenario.stack.short_name(name)]
             assert row == pytest.approx((service["longest_down"], service["longest_degraded"]), abs=0.1), name
         for measure, key in {
             "down": "total_down",

@@ -17,9 +17,9 @@ import typer
 
 import swarmsim
 from swarmsim import cli
-from swarmsim.scenario.physics import LinkWords, NetworkWords, RaftWords
-from swarmsim.scenario.schema import SUBJECTS, ClusterWords, SwarmWords
-from swarmsim.scenario.words import KEYS_NOT_YET, VERBS
+from swarmsim.scenario.physics import LinkConfig, NetworkConfig, RaftSettings
+from swarmsim.scenario.schema import SUBJECTS, ClusterConfig, SwarmConfig
+from swarmsim.scenario.words import FUTURE_KEYS, VERBS
 
 ROOT = Path(__file__).parents[2]
 FILES = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").glob("*.md"))]
@@ -82,7 +82,7 @@ def test_code_that_a_page_shows_runs(page: str, text: str, clone: Path) -> None:
 # ---- the language --------------------------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("word", [*VERBS, *KEYS_NOT_YET, *SUBJECTS])
+@pytest.mark.parametrize("word", [*VERBS, *FUTURE_KEYS, *SUBJECTS])
 def test_every_verb_subject_and_reserved_word_is_in_the_page_of_the_language(word: str) -> None:
     assert re.search(rf"`[^`\n]*\b{word}\b[^`\n]*`", LANGUAGE)
 
@@ -94,7 +94,9 @@ def test_every_setting_of_a_verb_is_in_the_page_of_the_language(verb: str) -> No
     assert not [key for key in keys if not re.search(rf"\b{key}\b", LANGUAGE)]
 
 
-@pytest.mark.parametrize("words", [ClusterWords, SwarmWords, NetworkWords, LinkWords, RaftWords, *SUBJECTS.values()])
+@pytest.mark.parametrize(
+    "words", [ClusterConfig, SwarmConfig, NetworkConfig, LinkConfig, RaftSettings, *SUBJECTS.values()]
+)
 def test_every_key_of_the_cluster_and_of_expectations_is_in_the_page_of_the_language(words: Any) -> None:
     keys = [field.alias or name for name, field in words.model_fields.items()]
 

@@ -91,14 +91,14 @@ def take(simulation: Simulation, step: str, value: Any) -> None:
     else:
         with suppress(SwarmsimError):  # an action that is refused must leave no mark
             fate = simulation.act(value)
-            if step == "act and wait" and fate.entry.ends:
+            if step == "act and wait" and fate.entry.has_end:
                 simulation.wait(fate.ended)
 
 
 def from_file(scenario: Scenario) -> swarmsim.Result:
     with TemporaryDirectory() as folder:
         file = Path(folder) / "exported.yaml"
-        file.write_text(as_file(scenario.words, []), encoding="utf-8")
+        file.write_text(as_file(scenario.data, []), encoding="utf-8")
         return swarmsim.run(file)
 
 
@@ -173,7 +173,7 @@ def test_the_export_has_the_times_and_targets_of_the_actions() -> None:
     simulation.advance(10 * S)
     simulation.wait(simulation.end([cut]))
 
-    words = simulation.export().words
+    words = simulation.export().data
 
     assert words["duration"] == "30s"
     assert words["timeline"] == [
@@ -214,7 +214,7 @@ def test_a_stack_that_is_deployed_live_is_deployed_in_the_export(tmp_path: Path)
     live = simulation.result()
 
     assert len(simulation.cluster.containers("blog_web")) == 2
-    assert swarmsim.run(Scenario(**live.scenario.words)).digest == live.digest
+    assert swarmsim.run(Scenario(**live.scenario.data)).digest == live.digest
 
 
 @pytest.mark.parametrize(
@@ -236,7 +236,7 @@ def test_an_action_that_is_refused_is_not_recorded(action: Any, error: str) -> N
     with pytest.raises(SwarmsimError, match=error):
         simulation.act(action)
 
-    assert simulation.export().words["timeline"] == []
+    assert simulation.export().data["timeline"] == []
 
 
 def test_a_process_must_wait_for_its_turn_and_cannot_advance_the_time() -> None:

@@ -11,20 +11,20 @@ from hypothesis import strategies as st
 import swarmsim
 from swarmsim.runner.open_entries import OpenEntries
 from swarmsim.runner.timeline import Fate
-from swarmsim.scenario.moments import STEADY, Moment
+from swarmsim.scenario.moments import STEADY, TimeRef
 
 
 @dataclass
 class Entry:
     label: str
-    at: Moment
+    at: TimeRef
     when: object = None
     begun: bool = False
     over: bool = False
 
 
-def moment(anchor: str | None) -> Moment:
-    return Moment(low=0, high=0, anchor=anchor)
+def moment(anchor: str | None) -> TimeRef:
+    return TimeRef(low=0, high=0, anchor=anchor)
 
 
 def waits(entry: Entry, entries: dict[str, Entry], steady: bool) -> bool:

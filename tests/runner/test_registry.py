@@ -50,7 +50,7 @@ def test_a_missing_image_must_be_one_that_the_run_uses() -> None:
     scenario = swarmsim.Scenario(cluster={"managers": 1}, services=REDIS)
 
     with pytest.raises(SwarmsimError, match="no service has the image `redis:8`; the images are redis:7"):
-        scenario.miss(["redis:8"])
+        scenario.mark_missing(["redis:8"])
 
 
 def test_what_is_no_platform_is_told() -> None:
@@ -82,7 +82,7 @@ def stack(*timeline: dict[str, Any], expect: Any = (), **words: Any) -> swarmsim
     """Three tasks of web:1 on three nodes, deployed from a file that `deploy` entries deploy again."""
     cluster = {"managers": 1, "workers": 2, **words}
     scenario = {"cluster": cluster, "stack": "web.yml", "timeline": timeline, "expect": expect, "duration": "120s"}
-    return swarmsim.run(swarmsim.Scenario.of_words(scenario, str(Path(__file__).parent / "stacks" / "s.yaml")))
+    return swarmsim.run(swarmsim.Scenario.from_data(scenario, str(Path(__file__).parent / "stacks" / "s.yaml")))
 
 
 def versions(result: swarmsim.Result) -> list[str]:

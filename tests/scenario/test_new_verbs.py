@@ -9,23 +9,23 @@ import pytest
 
 import swarmsim
 from swarmsim.api.messages import ListObjects
-from swarmsim.faults.base import Aim, Fault, Hit
+from swarmsim.faults.base import Fault, Injection, RawSelector
 from swarmsim.scenario.words import VERBS
-from swarmsim.workload.base import Asking, Order, Step, call
+from swarmsim.workload.base import ApiCalls, Step, StepContext, call
 
 
 class Unplug(Fault):
     """The network cable is out for as long as the host needs to notice."""
 
     verb: ClassVar[str] = "unplug"
-    aims: ClassVar[dict[str, str]] = {"unplug": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"unplug": "nodes"}
 
-    unplug: Aim
+    unplug: RawSelector
 
     def detail(self) -> str:
         return "the red cable"
 
-    def begin(self, cluster: Any, hit: Hit) -> None:
+    def begin(self, cluster: Any, hit: Injection) -> None:
         for name in hit.nodes:
             cluster.engines[name].images.clear()
 
@@ -34,11 +34,11 @@ class Inspect(Step):
     """An operator looks at nodes."""
 
     verb: ClassVar[str] = "inspect"
-    aims: ClassVar[dict[str, str]] = {"inspect": "nodes"}
+    selector_fields: ClassVar[dict[str, str]] = {"inspect": "nodes"}
 
-    inspect: Aim
+    inspect: RawSelector
 
-    def ask(self, cluster: Any, order: Order) -> Asking:
+    def send(self, cluster: Any, order: StepContext) -> ApiCalls:
         yield from call(cluster, order, ListObjects("node"))
 
 

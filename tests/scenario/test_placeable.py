@@ -8,19 +8,19 @@ import pytest
 
 from swarmsim.api.specs import ContainerSpec, Placement, Platform, ServiceSpec, TaskSpec
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.placeable import unmet
-from swarmsim.scenario.schema import HostWords
+from swarmsim.scenario.placeable import unmet_constraint_warnings
+from swarmsim.scenario.schema import HostConfig
 
 HOSTS = [
-    HostWords("m1", "manager"),
-    HostWords("w1", "worker", labels={"zone": "a"}),
-    HostWords("w2", "worker", platform=Platform("linux", "aarch64"), engine_labels={"disk": "ssd"}),
+    HostConfig("m1", "manager"),
+    HostConfig("w1", "worker", labels={"zone": "a"}),
+    HostConfig("w2", "worker", platform=Platform("linux", "aarch64"), engine_labels={"disk": "ssd"}),
 ]
 
 
 def warned(*constraints: str) -> list[str]:
     spec = ServiceSpec("db", TaskSpec(ContainerSpec("postgres:15"), placement=Placement(constraints)))
-    return unmet([spec], HOSTS)
+    return unmet_constraint_warnings([spec], HOSTS)
 
 
 @pytest.mark.parametrize(

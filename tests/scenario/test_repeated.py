@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.scenario.selectors import Share
+from swarmsim.scenario.selectors import RelativeCount
 from swarmsim.trace.events import FaultEnded, FaultStarted, StepSent
 
 SECOND = 1_000_000
@@ -105,7 +105,7 @@ def test_turns_may_begin_by_the_clock() -> None:
     ("word", "counts"), [("minority", [1, 1, 3]), ("majority", [2, 3, 4]), ("30%", [1, 1, 2]), ("100%", [3, 4, 7])]
 )
 def test_how_many_a_part_is(word: str, counts: list[int]) -> None:
-    assert [Share(word).of(n) for n in (3, 4, 7)] == counts
+    assert [RelativeCount(word).of(n) for n in (3, 4, 7)] == counts
 
 
 @pytest.mark.parametrize(

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from swarmsim.scenario.words import RESERVED, VERBS, check_host, check_name
+from swarmsim.scenario.words import RESERVED_NAMES, VERBS, check_host, check_name
 
 
 def test_the_reserved_words_are_frozen() -> None:
-    assert len(RESERVED) == 66
+    assert len(RESERVED_NAMES) == 66
 
 
-@pytest.mark.parametrize("verb", sorted(VERBS.keys() - RESERVED))
+@pytest.mark.parametrize("verb", sorted(VERBS.keys() - RESERVED_NAMES))
 def test_a_later_verb_is_a_valid_name(verb: str) -> None:
     assert check_name(verb) == check_host(verb) == verb

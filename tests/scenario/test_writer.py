@@ -12,7 +12,7 @@ import swarmsim
 from swarmsim.components import BinPack
 from swarmsim.compose import parse_yaml
 from swarmsim.scenario.loader import Scenario, load
-from swarmsim.scenario.writer import as_file, as_flow, moved
+from swarmsim.scenario.writer import as_file, as_flow, relocate_paths
 
 SCENARIO = """\
 cluster: {managers: 1, workers: 2}
@@ -40,10 +40,10 @@ def test_every_override_is_kept_by_but_and_by_a_saved_file(override: str) -> Non
     plain = load("crash.yaml")
     scenario = load("crash.yaml", [{"at": "20s", "crash": "w2"}] if override == "entry" else [])
     scenario.switch(["restart-delay"] * (override == "off"), ["orphaning"] * (override == "on"))
-    scenario.miss(["redis"] * (override == "missing"))
+    scenario.mark_missing(["redis"] * (override == "missing"))
     scenario = scenario.using([BinPack] * (override == "component"))
 
-    Path("saved.yaml").write_text(as_file(scenario.words, ["two\nlines"]))
+    Path("saved.yaml").write_text(as_file(scenario.data, ["two\nlines"]))
 
     def seen(one: Scenario) -> object:
         return swarmsim.run(one).digest, one.without
@@ -56,7 +56,7 @@ def test_a_scenario_saved_in_another_folder_finds_its_files() -> None:
     """The trace differs only in the path by which a `deploy` names its file."""
     scenario = load("crash.yaml")
 
-    Path("out/saved.yaml").write_text(as_file(moved(scenario.words, scenario.file, "out/saved.yaml"), []))
+    Path("out/saved.yaml").write_text(as_file(relocate_paths(scenario.data, scenario.file, "out/saved.yaml"), []))
 
     lines = [line.replace("../stacks/", "stacks/") for line in swarmsim.run("out/saved.yaml").trace.lines()]
     assert lines == list(swarmsim.run(scenario).trace.lines())

@@ -32,7 +32,7 @@ ACCEPTED = {
 
 def run(**words: Any) -> Any:
     cluster = {"managers": 1, "workers": 0, "defaults": {"cpus": 2}}
-    return swarmsim.run(Scenario.of_words({"cluster": cluster, "duration": "10s", **words}, "Scenario"))
+    return swarmsim.run(Scenario.from_data({"cluster": cluster, "duration": "10s", **words}, "Scenario"))
 
 
 def test_an_engine_creates_no_container_with_invalid_settings() -> None:

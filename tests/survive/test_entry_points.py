@@ -32,7 +32,9 @@ def paths(services: dict[str, Any], **top: Any) -> Paths:
 
 
 def needs(found: Paths, service: str) -> list[str]:
-    return ["|".join(map(found.scenario.stack.short, one.services)) for one in found.dependencies[f"site_{service}"]]
+    return [
+        "|".join(map(found.scenario.stack.short_name, one.services)) for one in found.dependencies[f"site_{service}"]
+    ]
 
 
 def env(**values: str) -> dict[str, Any]:

@@ -17,7 +17,7 @@ from hypothesis import strategies as st
 
 from swarmsim.report.summary import services
 from swarmsim.runner.run import run as run_scenario
-from swarmsim.scenario.failure_cases import Group, chosen, failures
+from swarmsim.scenario.failure_cases import FailureGroup, cases_by_name, default_cases
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.survive import branch
 from swarmsim.survive.findings import Survey, Surveyor
@@ -50,7 +50,7 @@ SERVICES = st.fixed_dictionaries(
 
 
 def surveyed(stack: dict[str, Any], seed: int) -> Survey:
-    return Surveyor([seed], Policy(), failures, jobs=1).survey(RunSpec(write_stack(stack)).load)
+    return Surveyor([seed], Policy(), default_cases, jobs=1).survey(RunSpec(write_stack(stack)).load)
 
 
 @pytest.mark.slow
@@ -59,7 +59,9 @@ def surveyed(stack: dict[str, Any], seed: int) -> Survey:
 def test_each_figure_of_the_summary_is_what_run_prints(a: dict[str, Any], b: dict[str, Any], seed: int) -> None:
     with tempfile.TemporaryDirectory() as folder, chdir(folder):
         report = Report(surveyed({"a": a, "b": b}, seed), [seed])
-        cells = [(name, *worst) for name in report.services for group in Group if (worst := report.worst(name, group))]
+        cells = [
+            (name, *worst) for name in report.services for group in FailureGroup if (worst := report.worst(name, group))
+        ]
 
         assert cells
         for name, impact, trial in cells:
@@ -126,7 +128,7 @@ def test_a_run_that_branches_from_the_deployment_equals_one_from_the_start(
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(branch, "_can_fork", lambda: True)  # other tests may have left threads
     scenario = RunSpec(write_stack({"db": {"x-sim": {"listen": "3s"}}, "app": {"x-sim": {"needs": "db"}}})).load()
-    failing = scenario.then(chosen(scenario, [name])[0].entries)
+    failing = scenario.then(cases_by_name(scenario, [name])[0].entries)
 
     digest = branch.Deployment(scenario).branch(failing, 4, lambda result: result.digest)
 

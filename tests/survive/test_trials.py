@@ -17,7 +17,7 @@ from swarmsim import cli
 from swarmsim.errors import SwarmsimError
 from swarmsim.history import Outage
 from swarmsim.history.downtime import joined
-from swarmsim.scenario.failure_cases import KINDS, MAX_TRIED, chosen, failures
+from swarmsim.scenario.failure_cases import KINDS, MAX_SAMPLED_NODES, cases_by_name, default_cases
 from swarmsim.scenario.loader import Scenario, load_stack_file
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.survive.runs import judge, run_patiently, try_all
@@ -42,7 +42,7 @@ def file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
 
 
 def tried(scenario: Scenario, name: str, seed: int = 1) -> Trial:
-    failure = chosen(scenario, [name])[0]
+    failure = cases_by_name(scenario, [name])[0]
     trial = Trial(RunSpec(scenario.file), seed, "PASS", failure=failure.name)
     judge(trial, swarmsim.run(scenario.then(failure.entries), seed), None)
     return trial
@@ -50,9 +50,9 @@ def tried(scenario: Scenario, name: str, seed: int = 1) -> Trial:
 
 def test_each_kind_of_failure_is_tried_on_a_cluster_with_zones(file: str) -> None:
     nodes = {"w1": {"labels": {"zone": "a"}}, "w2..w3": {"labels": {"zone": "b"}}}
-    names = [failure.name for failure in failures(load_stack_file(file, nodes=nodes))]
+    names = [failure.name for failure in default_cases(load_stack_file(file, nodes=nodes))]
 
-    kinds = [kind.word for kind in KINDS if kind.word not in ("clean-exit", "storage")]  # these depend on the stack
+    kinds = [kind.prefix for kind in KINDS if kind.prefix not in ("clean-exit", "storage")]  # these depend on the stack
     assert list(dict.fromkeys(name.partition(":")[0] for name in names)) == kinds
     assert {"off:m1", "gone:w3", "zone:zone=a", "zone:zone=b"} <= {*names}
 
@@ -60,11 +60,11 @@ def test_each_kind_of_failure_is_tried_on_a_cluster_with_zones(file: str) -> Non
 def test_a_label_that_names_no_place_makes_no_zone(file: str) -> None:
     nodes = {"w1": {"labels": {"disk": "ssd", "blaze": "1"}}, "w2": {"labels": {"disk": "hdd", "blaze": "2"}}}
 
-    assert not [one for one in failures(load_stack_file(file, nodes=nodes)) if one.name.startswith("zone")]
+    assert not [one for one in default_cases(load_stack_file(file, nodes=nodes)) if one.name.startswith("zone")]
 
 
 def test_a_single_manager_is_no_majority(file: str) -> None:
-    names = [failure.name for failure in failures(load_stack_file(file, 1, 1))]
+    names = [failure.name for failure in default_cases(load_stack_file(file, 1, 1))]
 
     assert not {"leader", "majority", "cut"} & {*names}
 
@@ -72,16 +72,16 @@ def test_a_single_manager_is_no_majority(file: str) -> None:
 def test_of_many_nodes_one_of_each_sort_is_lost_and_the_others_on_demand(file: str) -> None:
     made = load_stack_file(file, 3, 60, nodes={"w60": {"labels": {"disk": "ssd"}}})
 
-    gone = [one.name for one in failures(made) if one.name.startswith("gone")]
+    gone = [one.name for one in default_cases(made) if one.name.startswith("gone")]
 
-    assert len(gone) == MAX_TRIED
+    assert len(gone) == MAX_SAMPLED_NODES
     assert {"gone:m1", "gone:w1", "gone:w60"} <= {*gone}
-    assert chosen(made, ["gone:w59"])[0].name == "gone:w59"
+    assert cases_by_name(made, ["gone:w59"])[0].name == "gone:w59"
 
 
 def test_a_failure_that_there_is_not_is_told_with_those_that_there_are(file: str) -> None:
     with pytest.raises(SwarmsimError, match="no failure `gone:w9` of this stack; did you mean `gone:w"):
-        chosen(load_stack_file(file), ["gone:w9"])
+        cases_by_name(load_stack_file(file), ["gone:w9"])
 
 
 def test_the_cluster_that_is_made_has_a_node_to_spare(file: str) -> None:
@@ -211,7 +211,7 @@ def test_each_row_says_which_data_stays_behind_and_how_many_requests_are_lost(
 @pytest.mark.slow
 def test_a_process_that_dies_changes_nothing(file: str) -> None:
     load = partial(load_stack_file, file)
-    failures = chosen(load(), ["off"])
+    failures = cases_by_name(load(), ["off"])
 
     def rows(killed_after: int) -> list[list[tuple[str, int, float | None]]]:
         """The first process that is left is killed when so many runs are done."""

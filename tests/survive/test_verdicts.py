@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from swarmsim.scenario.failure_cases import MAX_TRIED, failures
+from swarmsim.scenario.failure_cases import MAX_SAMPLED_NODES, default_cases
 from swarmsim.scenario.loader import load_stack_file
 from tests.survive.conftest import Survive, on, write_stack
 
@@ -290,10 +290,10 @@ def test_the_newer_failures_only_warn_by_default(survive: Survive) -> None:
 
 def test_of_many_nodes_each_single_replica_loses_its_own(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    scenario = load_stack_file(write_stack({f"s{i}": {} for i in range(MAX_TRIED + 5)}), 3, 60)
+    scenario = load_stack_file(write_stack({f"s{i}": {} for i in range(MAX_SAMPLED_NODES + 5)}), 3, 60)
     placement = {name: [f"w{60 - i}"] for i, name in enumerate(scenario.services)}
 
-    names = {failure.name for failure in failures(scenario, placement)}
+    names = {failure.name for failure in default_cases(scenario, placement)}
 
     assert {f"{kind}:{node}" for (node,) in placement.values() for kind in ("off", "gone", "drain")} <= names
 

@@ -31,7 +31,7 @@ def run(folder: Path, files: dict[str, str], *timeline: dict[str, Any], **words:
         (folder / name).write_text(text)
     entries = [{"at": f"{10 * (i + 1)}s", **entry} for i, entry in enumerate(timeline)]
     scenario = {"cluster": CLUSTER, "timeline": entries, "duration": f"{10 * len(entries) + 20}s", **words}
-    return swarmsim.run(swarmsim.Scenario.of_words(scenario, str(folder / "s.yaml")))
+    return swarmsim.run(swarmsim.Scenario.from_data(scenario, str(folder / "s.yaml")))
 
 
 def said(result: swarmsim.Result, entry: str) -> list[str]:

@@ -23,7 +23,7 @@ from swarmsim.api.objects import Node, Service
 from swarmsim.api.specs import Global, NetworkAttachmentConfig, NodeSpec, Replicated, ReplicatedJob, ServiceSpec
 from swarmsim.api.states import Availability
 from swarmsim.errors import NO_DAEMON, ApiError, ClientError, EngineError
-from swarmsim.workload import STEPS, Book, Order, Step
+from swarmsim.workload import STEPS, SentSpecs, Step, StepContext
 from swarmsim.workload.availability import Drain
 from swarmsim.workload.create import Create
 from swarmsim.workload.label import Label
@@ -43,8 +43,8 @@ class FakeStack:
 
 def carry_out(step: Step, *targets: str, cluster: FakeCluster | None = None, via: str | None = None) -> FakeCluster:
     cluster = cluster or FakeCluster()
-    order = Order(step.verb, targets, via, Book({"web": spec("web")}, FakeStack()))
-    cluster.env.run(until=cluster.env.process(step.carry_out(cluster, order)))
+    order = StepContext(step.verb, targets, via, SentSpecs({"web": spec("web")}, FakeStack()))
+    cluster.env.run(until=cluster.env.process(step.execute(cluster, order)))
     return cluster
 
 
@@ -150,10 +150,10 @@ def test_an_engine_refuses_a_service_on_a_network_that_does_not_exist() -> None:
     cluster = FakeCluster()
     cluster.answer = lambda r: EngineError("network back not found", "NotFound") if type(r) is GetNetwork else found(r)
     task = replace(spec("web").task, networks=(NetworkAttachmentConfig("back"),))
-    book = Book({"web": replace(spec("web"), task=task)}, FakeStack())
+    book = SentSpecs({"web": replace(spec("web"), task=task)}, FakeStack())
     step = Create(create="web")
 
-    cluster.env.run(until=cluster.env.process(step.carry_out(cluster, Order("create", ("web",), book=book))))
+    cluster.env.run(until=cluster.env.process(step.execute(cluster, StepContext("create", ("web",), sent_specs=book))))
 
     assert refusal(cluster) == "Error response from daemon: network back not found"
     assert requests(cluster) == [GetNetwork("back")]

@@ -181,7 +181,7 @@ def _cut(scenario: Scenario) -> Micros:
 
 def links_left(scenario: Scenario) -> list[tuple[str, str]]:
     """Return the pairs of running servers that no timeline entry separates."""
-    faults: list[tuple[str, Any]] = [(entry.verb, entry.what) for entry in scenario.timeline]
+    faults: list[tuple[str, Any]] = [(entry.verb, entry.action) for entry in scenario.timeline]
     crashed = {fault.crash for verb, fault in faults if verb == "crash"}
     cut = {pair for verb, fault in faults if verb == "partition" for pair in _pairs(fault, scenario.managers)}
     names = sorted(name for name in scenario.managers if name not in crashed)
