@@ -308,14 +308,16 @@ class Cluster:
         """Return a manager's Raft term. The default is the highest term of all managers that are up."""
         if manager is not None:
             return self._raft(manager).current_term
-        return max((raft.current_term for _, raft in raft_state.servers(self.simulation.cluster) if raft), default=0)
+        return max(
+            (raft.current_term for _, raft in raft_state.list_servers(self.simulation.cluster) if raft), default=0
+        )
 
     def log(self, manager: str) -> list[raft_state.LogEntry]:
         """Return a manager's Raft log since its last snapshot. Each entry has `index`, `term` and `committed`."""
         return raft_state.log_of(self._raft(manager))
 
     def _raft(self, manager: str) -> RawNode:
-        servers = dict(raft_state.servers(self.simulation.cluster))
+        servers = dict(raft_state.list_servers(self.simulation.cluster))
         if manager not in servers:
             raise SwarmsimError(
                 f"{describe_value(manager)} is not a manager; the managers are {format_names(list(servers))}"

@@ -89,10 +89,10 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
     runs = [r for r in reports if is_yaml(r.nodeid.partition("::")[0])]
     properties = [pair for report in runs for pair in getattr(report, "user_properties", ())]
     if properties:
-        from .checks.outcome import Outcome, Tally
+        from .checks.outcome import Outcome, OutcomeTally
         from .report.outcomes import tally_lines
 
-        tally = Tally()
+        tally = OutcomeTally()
         tally.outcomes.update(Outcome(value) for name, value in properties if name == "outcome")
         tally.expected = sum(name == "expected" for name, _ in properties)
         tally.disabled = dict.fromkeys(value for name, value in properties if name == "disabled")
@@ -103,14 +103,14 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
 def _warnings(runs: list[pytest.TestReport]) -> Iterator[str]:
     """Warn about each file's input that had no effect with any seed, as read from the reports that xdist sends."""
     from .errors import printable
-    from .report.unused import Unused, in_all
+    from .report.unused import Unused, unused_in_all
 
     files: dict[str, list[list[Unused]]] = {}
     for run in runs:
         if "outcome" in dict(run.user_properties):
             unused = [Unused(*json.loads(str(value))) for name, value in run.user_properties if name == "unused"]
             files.setdefault(run.nodeid.partition("::")[0], []).append(unused)
-    return (printable(f"{file}: {item.warning}") for file in sorted(files) for item in in_all(files[file]))
+    return (printable(f"{file}: {item.warning}") for file in sorted(files) for item in unused_in_all(files[file]))
 
 
 def _seeds(config: pytest.Config) -> str:

@@ -15,7 +15,7 @@ from swarmsim.api.specs import ContainerBehaviour
 from swarmsim.cli import main
 from swarmsim.components import Placement, RestartSupervisor, Updater
 from swarmsim.components.named import hooks_of
-from swarmsim.report.unused import Unused, in_all
+from swarmsim.report.unused import Unused, unused_in_all
 from swarmsim.runner.unused import READ_BY, unused_images
 from swarmsim.scenario.writer import as_file
 
@@ -230,8 +230,8 @@ def test_x_sim_for_an_image_that_never_ran_is_reported() -> None:
 def test_over_several_runs_only_what_none_of_them_used_remains() -> None:
     a, b = Unused("fault", "a", "w1 was already off"), Unused("fault", "b", "")
 
-    assert in_all([[a, b], None, [a._replace(reason="w2 was already off")]]) == (a,)
-    assert in_all([[a], []]) == ()
+    assert unused_in_all([[a, b], None, [a._replace(reason="w2 was already off")]]) == (a,)
+    assert unused_in_all([[a], []]) == ()
 
 
 @pytest.fixture

@@ -1,7 +1,7 @@
 """Judges a run from its trace alone. Each check and expectation gets a verdict: PASS, FAIL or UNKNOWN.
 
     verdicts = judge(scenario, trace)             # all checks and expectations of a scenario's run
-    verdicts = verdicts_of(trace, expectations)   # the same without a scenario, for `Expectation` objects
+    verdicts = verdicts_of(trace, expectations)   # the same without a scenario, for `BoundExpectation` objects
 
     watch = ConvergenceWatch()                    # follows a live run
     watch.on_event(recorded); watch.converged; watch.problems()
@@ -36,17 +36,27 @@ from typing import Any
 from ..history import History
 from ..trace.recorder import Recorded, Trace
 from .applications import Applications, FailingContainers
-from .binding import Binding, ScenarioLike
-from .bound import Bound
+from .binding import ScenarioBinding, ScenarioLike
+from .bound import ConvergenceBound
 from .convergence import Convergence, ConvergenceWatch
 from .expectations import evaluate, holds_now
-from .limits import SWARMKIT, Limits
+from .limits import SWARMKIT_LIMITS, TimeLimits
 from .nothing_in_clear import NothingInClear
 from .raft_safety import RaftSafety
 from .secrets_stay import SecretsStay
 from .task_transitions import TaskTransitions
-from .timeline import Timeline
-from .verdict import FAIL, NOTHING_SEEN, PASS, UNKNOWN, Entry, Expectation, State, Verdict, listen
+from .timeline import TimelineCheck
+from .verdict import (
+    FAIL,
+    NOTHING_SEEN,
+    PASS,
+    UNKNOWN,
+    BoundExpectation,
+    EntryToCheck,
+    Verdict,
+    VerdictState,
+    merge_handlers,
+)
 from .violation import Violation, violation
 
 #: All checks, in the order in which reports list them.
@@ -54,7 +64,7 @@ CHECKS: tuple[type[Any], ...] = (
     Convergence,
     RaftSafety,
     TaskTransitions,
-    Timeline,
+    TimelineCheck,
     SecretsStay,
     NothingInClear,
     Applications,
@@ -62,25 +72,27 @@ CHECKS: tuple[type[Any], ...] = (
 
 
 def judge(
-    scenario: ScenarioLike, trace: Trace, history: History | None = None, limits: Limits = SWARMKIT
+    scenario: ScenarioLike, trace: Trace, history: History | None = None, limits: TimeLimits = SWARMKIT_LIMITS
 ) -> list[Verdict]:
     """Return the verdicts on a scenario's run: its expectations in file order, then the checks."""
     history = History(trace) if history is None else history
-    binding = Binding(scenario, history)
+    binding = ScenarioBinding(scenario, history)
     verdicts = _verdicts(binding.expectations(), binding.entries(), history, limits)
     if getattr(scenario, "by_invariants", False):  # an application's failure is not the swarm's fault
         return [verdict for verdict in verdicts if verdict.name != Applications.name]
     return verdicts
 
 
-def verdicts_of(trace: Trace, expectations: Sequence[Expectation] = (), entries: Sequence[Entry] = ()) -> list[Verdict]:
+def verdicts_of(
+    trace: Trace, expectations: Sequence[BoundExpectation] = (), entries: Sequence[EntryToCheck] = ()
+) -> list[Verdict]:
     """Return the verdicts on a trace, given expectations whose times and names are already resolved."""
     return _verdicts(expectations, entries, History(trace))
 
 
-def walk(trace: Iterable[Recorded], listeners: list[Any]) -> int:
+def dispatch_events(trace: Iterable[Recorded], listeners: list[Any]) -> int:
     """Pass every event to the listeners in order, and return the time of the last event."""
-    handlers = listen(listeners)
+    handlers = merge_handlers(listeners)
     no_handlers: tuple[Callable[[Recorded], None], ...] = ()
     end = 0
     for recorded in trace:
@@ -91,34 +103,37 @@ def walk(trace: Iterable[Recorded], listeners: list[Any]) -> int:
 
 
 def _verdicts(
-    expectations: Sequence[Expectation], entries: Sequence[Entry], history: History, limits: Limits = SWARMKIT
+    expectations: Sequence[BoundExpectation],
+    entries: Sequence[EntryToCheck],
+    history: History,
+    limits: TimeLimits = SWARMKIT_LIMITS,
 ) -> list[Verdict]:
     arguments = {
         Convergence: (None, limits),
-        Timeline: (entries,),
+        TimelineCheck: (entries,),
         NothingInClear: (history,),
         Applications: (entries,),
     }
     checks = [check(*arguments.get(check, ())) for check in CHECKS]
     convergence = next(check for check in checks if isinstance(check, Convergence))
-    convergence.wanted = next((e for e in expectations if e.subject == "convergence"), None)
-    end = walk(history.trace, checks)
-    if convergence.wanted is not None and convergence.wanted.bound is not None:
+    convergence.expectation = next((e for e in expectations if e.subject == "convergence"), None)
+    end = dispatch_events(history.trace, checks)
+    if convergence.expectation is not None and convergence.expectation.bound is not None:
         convergence.time_each_service(history)
     results = [check.verdict(end) for check in checks]
     by_name = dict(zip((check.name for check in checks), results, strict=True))
     verdicts = []
     for e in expectations:
         if e.subject == "violates":
-            verdict = by_name[str(e.wanted)]
-            verdicts.append(replace(_violates(e, verdict), violates=verdict.name))
-            results = [_excused(v) if v is verdict else v for v in results]
+            verdict = by_name[str(e.expected)]
+            verdicts.append(replace(_judge_violates(e, verdict), violates=verdict.name))
+            results = [_mark_expected(v) if v is verdict else v for v in results]
         elif e.subject != "convergence":
             verdicts.append(evaluate(e, history, end))
     return [*verdicts, *(v for v, check in zip(results, checks, strict=True) if getattr(check, "concerned", True))]
 
 
-def _violates(e: Expectation, verdict: Verdict) -> Verdict:
+def _judge_violates(e: BoundExpectation, verdict: Verdict) -> Verdict:
     """Judge a `violates` expectation, which passes if the named check failed."""
     if verdict.state is FAIL:
         return Verdict(e.text, PASS, verdict.seen, e.line)
@@ -129,7 +144,7 @@ def _violates(e: Expectation, verdict: Verdict) -> Verdict:
     return Verdict(e.text, UNKNOWN, verdict.seen, e.line)
 
 
-def _excused(verdict: Verdict) -> Verdict:
+def _mark_expected(verdict: Verdict) -> Verdict:
     """Turn an expected FAIL into PASS. Its first violation is reported by the `violates` verdict instead."""
     if verdict.state is not FAIL:
         return verdict
@@ -143,24 +158,24 @@ __all__ = [
     "PASS",
     "UNKNOWN",
     "Applications",
-    "Binding",
-    "Bound",
+    "ScenarioBinding",
+    "ConvergenceBound",
     "Convergence",
     "ConvergenceWatch",
-    "Entry",
-    "Expectation",
+    "EntryToCheck",
+    "BoundExpectation",
     "FailingContainers",
     "History",
     "NothingInClear",
     "RaftSafety",
     "SecretsStay",
-    "State",
+    "VerdictState",
     "TaskTransitions",
-    "Timeline",
+    "TimelineCheck",
     "Verdict",
     "Violation",
     "holds_now",
     "judge",
     "verdicts_of",
-    "walk",
+    "dispatch_events",
 ]

@@ -7,14 +7,14 @@ from typing import NamedTuple
 
 from ..api.values import Micros
 from ..history import History
-from ..history.services import Service
-from .verdict import UNKNOWN, Expectation, State, seconds
+from ..history.services import ServiceHistory
+from .verdict import UNKNOWN, BoundExpectation, VerdictState, format_seconds
 
 
 class Answer(NamedTuple):
     """The result of judging one expectation."""
 
-    state: State
+    state: VerdictState
     #: A description of what was observed, as the report prints it.
     seen: str
     #: For FAIL: the time from which the failure was certain.
@@ -32,19 +32,19 @@ class Property(ABC):
     is_counter = False
 
     @abstractmethod
-    def judge(self, e: Expectation, history: History, end: Micros) -> Answer:
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
         """Judge the expectation for a run that ended at `end`."""
 
 
-def service_in(e: Expectation, history: History) -> Service:
+def service_in(e: BoundExpectation, history: History) -> ServiceHistory:
     """Return the expectation's service, or an empty one if it was never created."""
-    return history.services.by_name.get(e.names[0]) or Service(e.names[0])
+    return history.services.by_name.get(e.names[0]) or ServiceHistory(e.names[0])
 
 
-def empty_period(e: Expectation, end: Micros) -> Answer | None:
+def empty_period(e: BoundExpectation, end: Micros) -> Answer | None:
     """Return UNKNOWN if the run contains no instant between `from` and `until`."""
     if e.from_ > end:
-        return Answer(UNKNOWN, f"the run ended at {seconds(end)}, before {seconds(e.from_)}")
+        return Answer(UNKNOWN, f"the run ended at {format_seconds(end)}, before {format_seconds(e.from_)}")
     if e.until is not None and e.until <= e.from_:
-        return Answer(UNKNOWN, f"the period from {seconds(e.from_)} to {seconds(e.until)} is empty")
+        return Answer(UNKNOWN, f"the period from {format_seconds(e.from_)} to {format_seconds(e.until)} is empty")
     return None

@@ -24,9 +24,9 @@ from ..trace.events import (
     TaskChanged,
 )
 from ..trace.recorder import Recorded
-from .bound import Bound
+from .bound import ConvergenceBound
 from .problems import MAX_REASONS
-from .verdict import FAIL, PASS, UNKNOWN, Broken, Entry, Handlers, Verdict, listen, seconds
+from .verdict import FAIL, PASS, UNKNOWN, Broken, EntryToCheck, Handlers, Verdict, format_seconds, merge_handlers
 from .violation import Violation, violation
 
 _PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
@@ -40,22 +40,22 @@ class FailingContainers:
 
     def __init__(self) -> None:
         self.by_task: dict[str, Recorded] = {}
-        self._unwanted: set[str] = set()
+        self._shut_down: set[str] = set()
         self.handlers: Handlers = {
             ContainerFailing: self._add,
             ContainerRecovered: self._drop,
             ContainerExited: self._drop,
-            TaskChanged: self._task,
+            TaskChanged: self._on_task_changed,
         }
 
     def _add(self, recorded: Recorded) -> None:
-        if recorded.event.task not in self._unwanted:
+        if recorded.event.task not in self._shut_down:
             self.by_task.setdefault(recorded.event.task, recorded)
 
-    def _task(self, recorded: Recorded) -> None:
+    def _on_task_changed(self, recorded: Recorded) -> None:
         e: TaskChanged = recorded.event
         if e.desired >= TaskState.SHUTDOWN or e.action == "REMOVE":
-            self._unwanted.add(e.task)
+            self._shut_down.add(e.task)
             self._drop(recorded)
 
     def _drop(self, recorded: Recorded) -> None:
@@ -100,108 +100,108 @@ class Applications:
 
     name = "applications"
 
-    def __init__(self, entries: Sequence[Entry] = ()) -> None:
+    def __init__(self, entries: Sequence[EntryToCheck] = ()) -> None:
         self._requests = {entry.label for entry in entries if entry.is_request}
         self._deployed: set[str] = set()  # services that a client of the Engine API has created
         self._failing = FailingContainers()
-        self._bound = Bound()
-        self._troubles: dict[str, Recorded] = {}  # by task: the event that describes its failure
+        self._bound = ConvergenceBound()
+        self._failures: dict[str, Recorded] = {}  # by task: the event that describes its failure
         self._given_up: dict[str, Recorded] = {}  # slot name -> the refusal to restart its task
         self._replacing: dict[str, Recorded] = {}  # unstarted replacement task -> its predecessor's failure
         self._denied: dict[tuple[str, str], Recorded] = {}  # by node and image
-        self._troubled = False
-        self._steady: set[str] = set()  # services that have had a version meant to keep running
+        self._has_failure = False
+        self._long_running: set[str] = set()  # services that have had a version meant to keep running
         self._releases: dict[str, Release] = {}  # the current one, by service
         self._versions: dict[tuple[str, str], Release] = {}  # by service ID and template; a rollback can return to one
         self._release_of: dict[str, Release] = {}  # by task
         self.handlers: Handlers = {
-            ContainerFailing: self._trouble,
-            OutOfMemory: self._trouble,
-            PullDenied: self._pull_denied,
-            ContainerRecovered: self._recovered,
-            RestartRefused: self._refused,
-            RestartScheduled: self._replaced,
-            StepSent: self._sent,
-            ServiceChanged: self._service,
-            TaskChanged: self._task,
-            ContainerStarted: self._started,
-            ContainerExited: self._exited,
+            ContainerFailing: self._on_failure,
+            OutOfMemory: self._on_failure,
+            PullDenied: self._on_pull_denied,
+            ContainerRecovered: self._on_container_recovered,
+            RestartRefused: self._on_restart_refused,
+            RestartScheduled: self._on_restart_scheduled,
+            StepSent: self._on_step_sent,
+            ServiceChanged: self._on_service_changed,
+            TaskChanged: self._on_task_changed,
+            ContainerStarted: self._on_container_started,
+            ContainerExited: self._on_container_exited,
         }
-        self._hears = listen([self, self._failing, self._bound])
-        self.handlers = dict.fromkeys(self._hears, self._heard)
+        self._handlers = merge_handlers([self, self._failing, self._bound])
+        self.handlers = dict.fromkeys(self._handlers, self._on_event)
 
-    def _heard(self, recorded: Recorded) -> None:
-        for handler in self._hears[type(recorded.event)]:
+    def _on_event(self, recorded: Recorded) -> None:
+        for handler in self._handlers[type(recorded.event)]:
             handler(recorded)
 
     @property
     def concerned(self) -> bool:
         """True if this check applies to the run. Otherwise its verdict is left out."""
-        return self._troubled or bool(self._crashing() or self._untried())
+        return self._has_failure or bool(self._crashing_releases() or self._undecided_releases())
 
     # -- event handlers --
-    def _trouble(self, recorded: Recorded) -> None:
-        self._troubled = True
-        self._troubles[recorded.event.task] = recorded
+    def _on_failure(self, recorded: Recorded) -> None:
+        self._has_failure = True
+        self._failures[recorded.event.task] = recorded
 
-    def _pull_denied(self, recorded: Recorded) -> None:
-        self._troubled = True
+    def _on_pull_denied(self, recorded: Recorded) -> None:
+        self._has_failure = True
         self._denied[recorded.event.node, recorded.event.image] = recorded
 
-    def _recovered(self, recorded: Recorded) -> None:
+    def _on_container_recovered(self, recorded: Recorded) -> None:
         e: ContainerRecovered = recorded.event
-        self._troubles.pop(e.task, None)
+        self._failures.pop(e.task, None)
         # The managers may have shut the task down in the meantime for another reason, such as a partition.
         if e.name in self._given_up and self._given_up[e.name].event.task == e.task:
             del self._given_up[e.name]
 
-    def _refused(self, recorded: Recorded) -> None:
-        if recorded.event.task in self._troubles:
+    def _on_restart_refused(self, recorded: Recorded) -> None:
+        if recorded.event.task in self._failures:
             self._given_up[recorded.event.name] = recorded
 
-    def _replaced(self, recorded: Recorded) -> None:
-        failure = self._troubles.get(recorded.event.task)
+    def _on_restart_scheduled(self, recorded: Recorded) -> None:
+        failure = self._failures.get(recorded.event.task)
         if failure is not None and type(failure.event) is not PullDenied:  # convergence reports rejected tasks
             self._replacing[recorded.event.replacement] = failure
 
-    def _sent(self, recorded: Recorded) -> None:
+    def _on_step_sent(self, recorded: Recorded) -> None:
         if recorded.event.verb == "create" and recorded.event.entry in self._requests:
             self._deployed.add(recorded.event.target)
 
-    def _service(self, recorded: Recorded) -> None:
+    def _on_service_changed(self, recorded: Recorded) -> None:
         e: ServiceChanged = recorded.event
         self._releases.pop(e.service, None)
         if e.action == "REMOVE" or (e.mode == "replicated" and not e.replicas):
             self._given_up = {name: r for name, r in self._given_up.items() if name.partition(".")[0] != e.service}
         if e.action == "REMOVE":
-            self._steady.discard(e.service)
+            self._long_running.discard(e.service)
         elif not e.ends_alone:
-            self._steady.add(e.service)
-        elif (e.service in self._steady or e.service in self._deployed) and not e.mode.endswith("job"):
+            self._long_running.add(e.service)
+        elif (e.service in self._long_running or e.service in self._deployed) and not e.mode.endswith("job"):
             self._releases[e.service] = self._versions.setdefault((e.id, e.template), Release(e))
             self._releases[e.service].change(e)
 
-    def _task(self, recorded: Recorded) -> None:
+    def _on_task_changed(self, recorded: Recorded) -> None:
         e: TaskChanged = recorded.event
         if e.now in (TaskState.REJECTED, TaskState.FAILED) and e.task in self._replacing:  # it never started
-            self._troubles[e.task] = self._replacing[e.task]
+            self._failures[e.task] = self._replacing[e.task]
         if e.action == "REMOVE" or e.desired >= TaskState.SHUTDOWN:
             self._replacing.pop(e.task, None)
         if e.now is TaskState.REJECTED and (e.node, e.image) in self._denied:
-            self._troubles[e.task] = self._denied[e.node, e.image]
+            self._failures[e.task] = self._denied[e.node, e.image]
         if e.action == "CREATE":
             self._given_up.pop(e.name, None)
             release = self._releases.get(e.service)
             if release is not None and release.event.template == e.template:
                 self._release_of[e.task] = release
 
-    def _started(self, recorded: Recorded) -> None:
+    def _on_container_started(self, recorded: Recorded) -> None:
         self._replacing.pop(recorded.event.task, None)
         release = self._release_of.get(recorded.event.task)
         if release is not None:
             release.started[recorded.event.task] = recorded.at
 
-    def _exited(self, recorded: Recorded) -> None:
+    def _on_container_exited(self, recorded: Recorded) -> None:
         e: ContainerExited = recorded.event
         release = self._release_of.get(e.task)
         if release is not None and e.task in release.started and e.why == "exited":
@@ -210,26 +210,32 @@ class Applications:
                 release.crashes.append(recorded)
 
     # -- the verdict --
-    def _crashing(self) -> list[Release]:
+    def _crashing_releases(self) -> list[Release]:
         return [release for release in self._releases.values() if release.is_judged and release.crashes]
 
-    def _untried(self) -> list[Release]:
+    def _undecided_releases(self) -> list[Release]:
         return [r for r in self._releases.values() if r.is_judged and r.started and not r.exits]
 
     def verdict(self, end: Micros) -> Verdict:
-        certain = [*map(self._not_restarted, self._given_up.values()), *map(_crashes, self._crashing())]
-        failing = [*map(_still_failing, self._failing.by_task.values()), *map(_restarting, self._replacing.values())]
+        certain = [
+            *map(self._not_restarted, self._given_up.values()),
+            *map(_crash_violation, self._crashing_releases()),
+        ]
+        failing = [
+            *map(_failing_violation, self._failing.by_task.values()),
+            *map(_restarting_violation, self._replacing.values()),
+        ]
         problems = [*certain, *failing]
         if problems:
             first, *more = (problem.message for problem in problems[:MAX_REASONS])
             if len(problems) > MAX_REASONS:
                 more.append(f"and {len(problems) - MAX_REASONS} more")
             if not certain and end < self._bound.last + self._bound.total:
-                early = f"the run ended before the convergence bound of {seconds(self._bound.total)}: {first}"
+                early = f"the run ended before the convergence bound of {format_seconds(self._bound.total)}: {first}"
                 return Verdict(self.name, UNKNOWN, early, details=tuple(more), always=True)
             broken = (Broken(problems[0].at or end, problems[0].cause, self.name, first),)
             return Verdict(self.name, FAIL, first, 0, tuple(more), True, broken, violations=tuple(problems))
-        for release in self._untried():
+        for release in self._undecided_releases():
             after = format_duration(release.event.run_time)
             text = f"the run ended before the new version of {release.event.service} exits, {after} after its start"
             return Verdict(self.name, UNKNOWN, f"{text}; set a longer `duration`", always=True)
@@ -237,15 +243,15 @@ class Applications:
 
     def _not_restarted(self, recorded: Recorded) -> Violation:
         e: RestartRefused = recorded.event
-        failure = self._troubles[e.task].event
+        failure = self._failures[e.task].event
         template = "{name} {why}, and is not restarted: {reason}"
-        facts = {"name": e.name, "why": _what_happened(failure), "reason": e.reason}
+        facts = {"name": e.name, "why": _describe_failure(failure), "reason": e.reason}
         return violation(
             "not-restarted", template, service=e.name.partition(".")[0], at=recorded.at, cause=recorded.seq, **facts
         )
 
 
-def _what_happened(failure: ContainerFailing | OutOfMemory | PullDenied) -> str:
+def _describe_failure(failure: ContainerFailing | OutOfMemory | PullDenied) -> str:
     if isinstance(failure, PullDenied):
         return f"could not pull its image ({failure.why})"
     if isinstance(failure, OutOfMemory):
@@ -253,14 +259,14 @@ def _what_happened(failure: ContainerFailing | OutOfMemory | PullDenied) -> str:
     return f"failed while {failure.needs} was not serving" if failure.needs else "hung"
 
 
-def _restarting(recorded: Recorded) -> Violation:
+def _restarting_violation(recorded: Recorded) -> Violation:
     e = recorded.event
-    facts = {"name": e.name, "why": _what_happened(e)}
+    facts = {"name": e.name, "why": _describe_failure(e)}
     template = "{name} {why}, and its replacement is not running yet"
     return violation("container-restarting", template, service=e.service, at=recorded.at, cause=recorded.seq, **facts)
 
 
-def _still_failing(recorded: Recorded) -> Violation:
+def _failing_violation(recorded: Recorded) -> Violation:
     e: ContainerFailing = recorded.event
     why = f"{e.needs} is not serving" if e.needs else "it hangs"
     if e.reaction == "fail":
@@ -271,7 +277,7 @@ def _still_failing(recorded: Recorded) -> Violation:
     )
 
 
-def _crashes(release: Release) -> Violation:
+def _crash_violation(release: Release) -> Violation:
     e, first = release.event, release.crashes[0]
     run_time = first.at - release.started[first.event.task]
     why = "its update_config tolerates failures"
@@ -287,7 +293,7 @@ def _crashes(release: Release) -> Violation:
         why = "the service was changed again, and no update is watching its tasks"
     times = "once" if len(release.crashes) == 1 else f"{len(release.crashes)} times"
     template = "the new version of {service} crashed {times}, {ran} after its start, and is not rolled back: {why}"
-    facts = {"times": times, "ran": seconds(run_time), "why": why}
+    facts = {"times": times, "ran": format_seconds(run_time), "why": why}
     return violation("release-crashes", template, service=e.service, at=first.at, cause=first.seq, **facts)
 
 

@@ -13,10 +13,10 @@ from typing import Any, Protocol
 
 from ..api.values import Micros
 from ..history import History
-from .verdict import Counts, Entry, Expectation
+from .verdict import BoundExpectation, Counts, EntryToCheck
 
 
-class MomentLike(Protocol):
+class TimePointLike(Protocol):
     @property
     def anchor(self) -> str | None: ...
     @property
@@ -27,7 +27,7 @@ class MomentLike(Protocol):
     def at_end(self) -> bool: ...
 
 
-class ExpectedLike(Protocol):
+class ExpectationLike(Protocol):
     """The fields of `scenario.schema.Expectation`."""
 
     line: int
@@ -62,43 +62,47 @@ class ScenarioLike(Protocol):
     def anchors(self) -> Any: ...
 
 
-class Binding:
+class ScenarioBinding:
     """A resolver of a scenario's names and times. Call `expectations` and `entries` only after the run."""
 
     def __init__(self, scenario: ScenarioLike, history: History) -> None:
         self.scenario = scenario
-        self.happened = history.entries
+        self.entry_history = history.entries
         self.history = history
 
-    def entries(self) -> list[Entry]:
+    def entries(self) -> list[EntryToCheck]:
         timeline = self.scenario.timeline
-        return [Entry(e.label, e.line, getattr(e.action, "refused", None) or "", e.verb == "api") for e in timeline]
+        return [
+            EntryToCheck(e.label, e.line, getattr(e.action, "refused", None) or "", e.verb == "api") for e in timeline
+        ]
 
-    def expectations(self) -> list[Expectation]:
+    def expectations(self) -> list[BoundExpectation]:
         return [replace(self._bind(source), batches=self._batches(source)) for source in self.scenario.expect]
 
-    def _batches(self, source: ExpectedLike) -> tuple[tuple[str, Expectation], ...]:
+    def _batches(self, source: ExpectationLike) -> tuple[tuple[str, BoundExpectation], ...]:
         """Bind the expectation once per batch. A node that only other batches affected is left out of a batch."""
         bound = [(anchor.entry, self._bind(source, anchor)) for anchor in source.batches]
         if source.subject != "node":
             return tuple(bound)
-        all_affected = {name for label, _ in bound for name in self.happened.hit.get(label, ())}
+        all_affected = {name for label, _ in bound for name in self.entry_history.affected_nodes.get(label, ())}
         batches = []
         for label, e in bound:
-            skipped = all_affected.difference(self.happened.hit.get(label, ()))
+            skipped = all_affected.difference(self.entry_history.affected_nodes.get(label, ()))
             names = tuple(name for name in e.names if name not in skipped)
             if names or e.missing:
                 batches.append((label, replace(e, names=names)))
         return tuple(batches)
 
-    def _bind(self, source: ExpectedLike, batch: MomentLike | None = None) -> Expectation:
+    def _bind(self, source: ExpectationLike, batch: TimePointLike | None = None) -> BoundExpectation:
         """Resolve one expectation. `batch` replaces `after`, including in a `.target` that names the same entry."""
         missing: list[str] = []
         renamed = {} if batch is None else {source.batches[0].entry: batch.entry}
-        names = self._names(source, missing, renamed)
-        after, from_, until = (self._moment(m, missing) for m in (batch or source.after, source.from_, source.until))
+        names = self._resolve_names(source, missing, renamed)
+        after, from_, until = (
+            self._resolve_time(m, missing) for m in (batch or source.after, source.from_, source.until)
+        )
         expected: Counts | str | None = source.counts if source.counts is not None else source.state or source.check
-        return Expectation(
+        return BoundExpectation(
             source.subject,
             names,
             source.aspect,
@@ -120,50 +124,52 @@ class Binding:
             restored_within=source.restored_within,
         )
 
-    def condition(self, source: Any) -> Expectation:
+    def condition(self, source: Any) -> BoundExpectation:
         """Bind a trigger's condition, using the names that can be resolved so far."""
         return self._bind(source)
 
-    def _moment(self, point: MomentLike | None, missing: list[str]) -> Micros | None:
+    def _resolve_time(self, point: TimePointLike | None, missing: list[str]) -> Micros | None:
         if point is None:
             return None
         at: Micros | None = 0
         if point.entry is not None:
             label = self.scenario.anchors.find(point.entry).label
-            at = (self.happened.ended if point.at_end else self.happened.began).get(label)
+            at = (self.entry_history.ended if point.at_end else self.entry_history.began).get(label)
             if at is None:
-                missing.append(self._never(label, point))
+                missing.append(self._why_unresolved(label, point))
         elif point.anchor is not None:
-            at = self.happened.steady_at
+            at = self.entry_history.steady_at
             if at is None:
                 missing.append("`steady` was never reached")
         return None if at is None else at + point.low
 
-    def _never(self, label: str, point: MomentLike) -> str:
-        if point.at_end and label not in self.happened.not_fired:
+    def _why_unresolved(self, label: str, point: TimePointLike) -> str:
+        if point.at_end and label not in self.entry_history.not_fired:
             return f"`{label}` did not end before the run did"
         return self._did_not_fire(label)
 
-    def _names(self, source: ExpectedLike, missing: list[str], renamed: Mapping[Any, Any]) -> tuple[str, ...]:
+    def _resolve_names(
+        self, source: ExpectationLike, missing: list[str], renamed: Mapping[Any, Any]
+    ) -> tuple[str, ...]:
         if source.target is None:
             return ()
         if isinstance(source.target, str):
-            return (self._service(source.target) if source.subject == "service" else source.target,)
+            return (self._resolve_service(source.target) if source.subject == "service" else source.target,)
         names: dict[str, None] = {}
-        for part in _flat(source.target):
+        for part in _flatten(source.target):
             entry = getattr(part, "entry", None)
             if entry is None:
                 names.update(dict.fromkeys(part.names))
                 continue
             label = self.scenario.anchors.find(entry).label
             label = renamed.get(label, label)
-            if label in self.happened.hit:
-                names.update(dict.fromkeys(self.happened.hit[label]))
+            if label in self.entry_history.affected_nodes:
+                names.update(dict.fromkeys(self.entry_history.affected_nodes[label]))
             else:
                 missing.append(self._did_not_fire(label))
         return tuple(names)
 
-    def _service(self, name: str) -> str:
+    def _resolve_service(self, name: str) -> str:
         """Resolve a short name such as `web` to `shop_web`, if the user's command has created that service."""
         if getattr(self.scenario, "command", None) is None or name in self.scenario.services:  # type: ignore[attr-defined]
             return name
@@ -172,10 +178,10 @@ class Binding:
         return matches[0] if len(matches) == 1 and name not in names else name
 
     def _did_not_fire(self, label: str) -> str:
-        reason = self.happened.not_fired.get(label)
+        reason = self.entry_history.not_fired.get(label)
         return f"`{label}` did not fire: {reason}" if reason is not None else f"`{label}` did not fire"
 
 
-def _flat(selector: Any) -> Iterable[Any]:
+def _flatten(selector: Any) -> Iterable[Any]:
     parts = getattr(selector, "parts", None)
-    return [leaf for part in parts for leaf in _flat(part)] if parts is not None else [selector]
+    return [leaf for part in parts for leaf in _flatten(part)] if parts is not None else [selector]

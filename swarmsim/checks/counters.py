@@ -8,10 +8,10 @@ from typing import Any
 
 from ..api.values import Micros
 from ..history import History
-from ..history.services import Service
+from ..history.services import ServiceHistory
 from ..history.traffic import SERVED
 from .answer import Answer, Property, empty_period, service_in
-from .verdict import FAIL, PASS, UNKNOWN, Expectation, counts_said, in_counts, seconds
+from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_counts, format_seconds, in_counts
 
 
 class EventCount(Property):
@@ -19,10 +19,10 @@ class EventCount(Property):
 
     is_counter = True
 
-    def __init__(self, read: Callable[[Service], list[Micros]]) -> None:
+    def __init__(self, read: Callable[[ServiceHistory], list[Micros]]) -> None:
         self._read = read
 
-    def judge(self, e: Expectation, history: History, end: Micros) -> Answer:
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
         return _judge_count(e, self._read(service_in(e, history)), end)
 
 
@@ -31,7 +31,7 @@ class LeaderChanges(Property):
 
     is_counter = True
 
-    def judge(self, e: Expectation, history: History, end: Micros) -> Answer:
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
         answer = _judge_count(e, history.nodes.elected, end)
         stop = end + 1 if e.until is None else e.until
         if answer.state is not PASS or count_between(history.nodes.elected, e.from_, stop):
@@ -47,15 +47,15 @@ class LostRequests(Property):
 
     is_counter = True
 
-    def judge(self, e: Expectation, history: History, end: Micros) -> Answer:
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
         clients = [client for client in history.clients if client.event.service == e.names[0]]
         sent = sum(client.sent for client in clients)
         if not sent:
             return Answer(UNKNOWN, "no requests were sent")
         lost = sent - sum(client.counts[SERVED] for client in clients)
         first = min((client.lost[0].since for client in clients if client.lost), default=0)
-        counts: Any = e.wanted
-        seen = f"{lost} of {sent}" + (f", the first at {seconds(first)}" if lost else "")
+        counts: Any = e.expected
+        seen = f"{lost} of {sent}" + (f", the first at {format_seconds(first)}" if lost else "")
         return Answer(PASS, seen) if in_counts(lost, counts) else Answer(FAIL, seen, end, "count")
 
 
@@ -64,21 +64,21 @@ def count_between(times: list[Micros], start: Micros, end: Micros) -> int:
     return bisect_left(times, end) - bisect_left(times, start)
 
 
-def _judge_count(e: Expectation, times: list[Micros], end: Micros) -> Answer:
+def _judge_count(e: BoundExpectation, times: list[Micros], end: Micros) -> Answer:
     if (unknown := empty_period(e, end)) is not None:
         return unknown
-    counts: Any = e.wanted
+    counts: Any = e.expected
     start, stop = e.from_, end + 1 if e.until is None else e.until
     n = count_between(times, start, min(stop, end + 1))
-    seen = f"{n}, not {counts_said(counts)}"
+    seen = f"{n}, not {format_counts(counts)}"
     _, maximum = counts
     if maximum is not None and n > maximum:
         exceeded_at = times[count_between(times, 0, start) + maximum]
-        return Answer(FAIL, f"{seen}; the limit was exceeded at {seconds(exceeded_at)}", end, "count")
+        return Answer(FAIL, f"{seen}; the limit was exceeded at {format_seconds(exceeded_at)}", end, "count")
     if stop > end + 1:
-        return Answer(UNKNOWN, f"{n} when the run ended at {seconds(end)}, before {seconds(stop)}")
+        return Answer(UNKNOWN, f"{n} when the run ended at {format_seconds(end)}, before {format_seconds(stop)}")
     if not in_counts(n, counts):
         return Answer(FAIL, seen, end, "count")
     if start == 0 and stop > end:
         return Answer(PASS, f"{n} in all")
-    return Answer(PASS, f"{n} between {seconds(start)} and {seconds(min(stop, end))}")
+    return Answer(PASS, f"{n} between {format_seconds(start)} and {format_seconds(min(stop, end))}")

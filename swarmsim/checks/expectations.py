@@ -9,13 +9,13 @@ from __future__ import annotations
 from ..api.values import Micros
 from ..history import History
 from .answer import Answer
-from .levels import Level
+from .levels import LevelProperty
 from .properties import PROPERTIES
-from .verdict import FAIL, PASS, UNKNOWN, Expectation, Verdict
+from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Verdict
 from .violation import violation
 
 
-def evaluate(expectation: Expectation, history: History, end: Micros) -> Verdict:
+def evaluate(expectation: BoundExpectation, history: History, end: Micros) -> Verdict:
     """Return the verdict on one expectation about services, nodes or the leader, for a run that ended at `end`."""
     e = expectation
     answer = _judge_batches(e, history, end) if e.batches else _judge(e, history, end)
@@ -27,20 +27,20 @@ def evaluate(expectation: Expectation, history: History, end: Micros) -> Verdict
     return Verdict(e.text, FAIL, answer.seen, e.line, at=answer.failed_at, violations=(problem,))
 
 
-def holds_now(e: Expectation, history: History) -> bool:
+def holds_now(e: BoundExpectation, history: History) -> bool:
     """Return whether the condition is true after the history's latest event. Triggers use this during a run."""
     level = PROPERTIES[e.subject][e.property]
-    assert isinstance(level, Level), f"`{e.text}` has no value at one time"
+    assert isinstance(level, LevelProperty), f"`{e.text}` has no value at one time"
     return not e.missing and level.holds_now(e, history)
 
 
-def _judge(e: Expectation, history: History, end: Micros) -> Answer:
+def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
     if e.missing:
         return Answer(UNKNOWN, e.missing)
     return PROPERTIES[e.subject][e.property].judge(e, history, end)
 
 
-def _judge_batches(e: Expectation, history: History, end: Micros) -> Answer:
+def _judge_batches(e: BoundExpectation, history: History, end: Micros) -> Answer:
     """Judge the expectation after each batch or repetition of its anchor. The first failure decides."""
     answers = []
     for label, batch in e.batches:

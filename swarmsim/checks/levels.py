@@ -22,67 +22,69 @@ from ..history.crash_loops import TimedContainer
 from ..history.downtime import Period
 from . import related
 from .answer import Answer, Property, empty_period
-from .verdict import FAIL, PASS, UNKNOWN, Expectation, seconds
+from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_seconds
 
 
 class Quantity(NamedTuple):
     """A value over time, with the expectation's condition on it and a function that formats it."""
 
     steps: StepFunction[Any]
-    right: Callable[[Any], bool]
-    said: Callable[[Any], str]
+    is_met: Callable[[Any], bool]
+    format_value: Callable[[Any], str]
     relation: related.Relation
     whose: str = ""
     #: Set if the value is a number of containers. Returns whether a container is among those counted.
-    counts: Callable[[TimedContainer], bool] | None = None
+    includes: Callable[[TimedContainer], bool] | None = None
 
 
-class Level(Property):
+class LevelProperty(Property):
     """A property with a value at every instant. A subclass says how to read it, and may refine the answer."""
 
     @abstractmethod
-    def quantities(self, e: Expectation, history: History) -> list[Quantity]:
+    def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
         """Return one quantity, or one for each node that the expectation names."""
 
-    def outages(self, e: Expectation, history: History) -> list[Period]:
+    def outages(self, e: BoundExpectation, history: History) -> list[Period]:
         """Return the outages of the subject."""
         return []
 
-    def holds_now(self, e: Expectation, history: History) -> bool:
-        return all(q.right(q.steps.now) for q in self.quantities(e, history))
+    def holds_now(self, e: BoundExpectation, history: History) -> bool:
+        return all(q.is_met(q.steps.now) for q in self.quantities(e, history))
 
-    def judge(self, e: Expectation, history: History, end: Micros) -> Answer:
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
         quantities = self.quantities(e, history)
         answers = [self._judge_one(e, q, history, end) for q in quantities]
-        answer = answers[0] if len(answers) == 1 else _together(quantities, answers)
+        answer = answers[0] if len(answers) == 1 else _combine_answers(quantities, answers)
         if answer.state is FAIL:
             return answer._replace(variant="met-at-end" if self.holds_now(e, history) else "not-met")
         return answer
 
-    def _judge_one(self, e: Expectation, q: Quantity, history: History, end: Micros) -> Answer:
+    def _judge_one(self, e: BoundExpectation, q: Quantity, history: History, end: Micros) -> Answer:
         if e.at_end:
             value = q.steps.at(end)
-            return Answer(PASS if q.right(value) else FAIL, f"{q.said(value)} at the end, {seconds(end)}", end)
+            return Answer(
+                PASS if q.is_met(value) else FAIL, f"{q.format_value(value)} at the end, {format_seconds(end)}", end
+            )
         if e.within is None:
-            return empty_period(e, end) or _always(e.from_, e.until, q, end)
+            return empty_period(e, end) or _judge_throughout(e.from_, e.until, q, end)
         assert e.after is not None, f"`{e.text}`: within without after"
         if e.after > end:
-            return Answer(UNKNOWN, f"the run ended at {seconds(end)}, before the `after` time")
+            return Answer(UNKNOWN, f"the run ended at {format_seconds(end)}, before the `after` time")
         if e.must_last:
-            answer = _within(e.within, e.after, q, history, end)
+            answer = _judge_within(e.within, e.after, q, history, end)
         else:
-            answer = _reached(e.within, e.after, q, end, e.nothing_happens)
+            answer = _judge_reached(e.within, e.after, q, end, e.nothing_happens)
         stop = min(e.after + e.within[1], end) + 1
         if answer.state is not PASS or e.nothing_happens or not _held(q, e.after - 1, stop):
             return answer
         outage = _missed_outage(self.outages(e, history), e.after, q, history)
         if outage is None:
             return answer._replace(undisturbed=True)
-        seen = f"it was never false, so it says nothing about the outage that began at {seconds(outage.since)}"
+        seen = f"it was never false, so it says nothing about the outage that began at {format_seconds(outage.since)}"
         return Answer(UNKNOWN, f"{seen}; to check the recovery, use `restored_within`")
 
 
-def _together(quantities: Sequence[Quantity], answers: Sequence[Answer]) -> Answer:
+def _combine_answers(quantities: Sequence[Quantity], answers: Sequence[Answer]) -> Answer:
     """Combine the answers for several nodes. The worst answer decides, and its node is named."""
     for state in (FAIL, UNKNOWN):
         bad = [(q.whose, answer) for q, answer in zip(quantities, answers, strict=True) if answer.state is state]
@@ -95,7 +97,7 @@ def _together(quantities: Sequence[Quantity], answers: Sequence[Answer]) -> Answ
 
 def _held(q: Quantity, start: Micros, stop: Micros) -> bool:
     """Return whether the condition held at every instant of [start, stop)."""
-    return all(q.right(value) for _, _, value in q.steps.spans(start, stop))
+    return all(q.is_met(value) for _, _, value in q.steps.spans(start, stop))
 
 
 def _missed_outage(outages: Sequence[Period], after: Micros, q: Quantity, history: History) -> Period | None:
@@ -114,97 +116,104 @@ def _missed_outage(outages: Sequence[Period], after: Micros, q: Quantity, histor
     return None
 
 
-class Stretch(NamedTuple):
+class ConditionSpan(NamedTuple):
     """A period in which the condition was either met or not. `until` is None if it lasts to the end of the run."""
 
     since: Micros
     until: Micros | None
-    right: bool
+    is_met: bool
     value: Any
 
 
-def _stretches(q: Quantity, start: Micros, end: Micros) -> list[Stretch]:
+def _condition_spans(q: Quantity, start: Micros, end: Micros) -> list[ConditionSpan]:
     """Split the time from `start` to `end`, inclusive, into spans in which the condition is alternately met and not."""
-    spans: list[Stretch] = []
+    spans: list[ConditionSpan] = []
     for since, until, value in q.steps.spans(start, end + 1):
-        is_met = q.right(value)
-        if spans and spans[-1].right == is_met:
+        is_met = q.is_met(value)
+        if spans and spans[-1].is_met == is_met:
             since, value = spans[-1].since, value if not is_met else spans[-1].value
             spans.pop()
-        spans.append(Stretch(since, None if until > end else until, is_met, value))
+        spans.append(ConditionSpan(since, None if until > end else until, is_met, value))
     return spans
 
 
-def _within(within: tuple[Micros, Micros], after: Micros, q: Quantity, history: History, end: Micros) -> Answer:
+def _judge_within(within: tuple[Micros, Micros], after: Micros, q: Quantity, history: History, end: Micros) -> Answer:
     low, high = within
     deadline = after + high
-    spans = _stretches(q, after, end)
+    spans = _condition_spans(q, after, end)
     for span in spans:
         if span.since > deadline or (span.until is None and end < deadline):
             break
         held_already = span.since == after and _held_before(q, after)
-        if not span.right or (held_already and span.until is not None and span.until <= deadline):
+        if not span.is_met or (held_already and span.until is not None and span.until <= deadline):
             continue
-        until = _until(span, q, history)
+        until = _describe_end(span, q, history)
         if until is None:
             continue
         took = span.since - after
         if took < low:
-            return Answer(FAIL, _too_soon(took, low), min(end, deadline))
+            return Answer(FAIL, _describe_too_soon(took, low), min(end, deadline))
         if span.until is None and _is_about_to_break(q, history):
             return Answer(UNKNOWN, "the run ended before it could be seen to last: its containers keep crashing")
-        return Answer(PASS, f"held throughout, {until}" if held_already else f"after {seconds(took)}, {until}")
+        return Answer(PASS, f"held throughout, {until}" if held_already else f"after {format_seconds(took)}, {until}")
     if end < deadline:
-        return _cut_short(q, after, end)
-    return Answer(FAIL, _too_late(spans, after, deadline, q, history), deadline)
+        return _ended_early(q, after, end)
+    return Answer(FAIL, _describe_too_late(spans, after, deadline, q, history), deadline)
 
 
 def _is_about_to_break(q: Quantity, history: History) -> bool:
     """Return whether the condition holds at the end only because of containers that are known to crash."""
-    if q.counts is None:
+    if q.includes is None:
         return False
-    crashing = sum(container.will_crash and q.counts(container) for container in history.crash_loops.timed_containers())
-    return not q.right(max(0, q.steps.now - crashing))
+    crashing = sum(
+        container.will_crash and q.includes(container) for container in history.crash_loops.timed_containers()
+    )
+    return not q.is_met(max(0, q.steps.now - crashing))
 
 
-def _reached(within: tuple[Micros, Micros], after: Micros, q: Quantity, end: Micros, nothing_happens: bool) -> Answer:
+def _judge_reached(
+    within: tuple[Micros, Micros], after: Micros, q: Quantity, end: Micros, nothing_happens: bool
+) -> Answer:
     """Judge `reached_within`. As with `within`, a condition that already held before `after` proves nothing."""
     low, high = within
     deadline = after + high
-    spans = [span for span in _stretches(q, after, end) if span.right]
+    spans = [span for span in _condition_spans(q, after, end) if span.is_met]
     initial_span = spans.pop(0) if _held_before(q, after) and not nothing_happens else None
     if spans and spans[0].since <= deadline:
         took = spans[0].since - after
         if took < low:
-            return Answer(FAIL, _too_soon(took, low), spans[0].since)
-        return Answer(PASS, f"after {seconds(took)}")
+            return Answer(FAIL, _describe_too_soon(took, low), spans[0].since)
+        return Answer(PASS, f"after {format_seconds(took)}")
     if end < deadline:
-        return _cut_short(q, after, end)
+        return _ended_early(q, after, end)
     if initial_span is not None:
         return Answer(UNKNOWN, "it was already true before the `after` time, and did not become true again in time")
-    late = f"; true only after {seconds(spans[0].since - after)}" if spans else ""
-    return Answer(FAIL, _at_deadline(q, deadline) + late, deadline)
+    late = f"; true only after {format_seconds(spans[0].since - after)}" if spans else ""
+    return Answer(FAIL, _describe_deadline(q, deadline) + late, deadline)
 
 
-def _too_soon(took: Micros, low: Micros) -> str:
-    text = f"already after {seconds(took)}" if took else "already true at the `after` time"
-    return f"{text}, sooner than {seconds(low)}"
+def _describe_too_soon(took: Micros, low: Micros) -> str:
+    text = f"already after {format_seconds(took)}" if took else "already true at the `after` time"
+    return f"{text}, sooner than {format_seconds(low)}"
 
 
-def _cut_short(q: Quantity, after: Micros, end: Micros) -> Answer:
-    return Answer(UNKNOWN, f"the run ended {seconds(end - after)} into the `within` period: {q.said(q.steps.at(end))}")
+def _ended_early(q: Quantity, after: Micros, end: Micros) -> Answer:
+    return Answer(
+        UNKNOWN,
+        f"the run ended {format_seconds(end - after)} into the `within` period: {q.format_value(q.steps.at(end))}",
+    )
 
 
-def _at_deadline(q: Quantity, deadline: Micros) -> str:
-    return f"{q.said(q.steps.at(deadline))} at the deadline, {seconds(deadline)}"
+def _describe_deadline(q: Quantity, deadline: Micros) -> str:
+    return f"{q.format_value(q.steps.at(deadline))} at the deadline, {format_seconds(deadline)}"
 
 
 def _held_before(q: Quantity, after: Micros) -> bool:
     """Return whether the condition held both just before `after` and at `after`, when a fault may have changed it."""
-    return q.right(q.steps.at(after - 1)) and q.right(q.steps.at(after))
+    return q.is_met(q.steps.at(after - 1)) and q.is_met(q.steps.at(after))
 
 
-def _until(span: Stretch, q: Quantity, history: History) -> str | None:
+def _describe_end(span: ConditionSpan, q: Quantity, history: History) -> str | None:
     """Describe how the span ended, if it ended with the run or after a related entry. Otherwise return None."""
     if span.until is None:
         return "to the end"
@@ -213,49 +222,53 @@ def _until(span: Stretch, q: Quantity, history: History) -> str | None:
         return None
     if span.until - disturbance.at <= 1_000_000:
         return f"until {disturbance}"
-    return f"until {seconds(span.until)}, after {disturbance}"
+    return f"until {format_seconds(span.until)}, after {disturbance}"
 
 
-def _too_late(spans: Sequence[Stretch], after: Micros, deadline: Micros, q: Quantity, history: History) -> str:
+def _describe_too_late(
+    spans: Sequence[ConditionSpan], after: Micros, deadline: Micros, q: Quantity, history: History
+) -> str:
     """Explain why `within` failed, such as `only after 31.2 s` or `only temporarily, from 2.0 s to 3.1 s, then 0`."""
-    late = next((s for s in spans if s.right and s.since > deadline), None)
-    temporary = next((s for s in reversed(spans) if s.right and s.since <= deadline), None)
+    late = next((s for s in spans if s.is_met and s.since > deadline), None)
+    temporary = next((s for s in reversed(spans) if s.is_met and s.since <= deadline), None)
     if temporary is not None and temporary.until is not None:
         if _held_before(q, after) and temporary.until <= deadline:
-            text = f"{_at_deadline(q, deadline)}; it held until {seconds(temporary.until)}"
+            text = f"{_describe_deadline(q, deadline)}; it held until {format_seconds(temporary.until)}"
             if cause := related.last_related(history, q.relation, max(after, temporary.since), temporary.until):
                 text += f", after {cause}"
-            return f"{text}, and again from {seconds(late.since)}" if late is not None else text
-        next_value = q.said(q.steps.at(temporary.until))
-        text = f"only temporarily, from {seconds(temporary.since)} to {seconds(temporary.until)}, then {next_value}"
+            return f"{text}, and again from {format_seconds(late.since)}" if late is not None else text
+        next_value = q.format_value(q.steps.at(temporary.until))
+        text = f"only temporarily, from {format_seconds(temporary.since)} to {format_seconds(temporary.until)}, then {next_value}"
         if late is not None:
-            return f"{text}; again after {seconds(late.since - after)}"
+            return f"{text}; again after {format_seconds(late.since - after)}"
         # Containers that run only briefly are a real problem, so do not suggest a weaker expectation for them.
-        return text if q.counts is not None else f"{text}; if it need not last, use `reached_within`"
+        return text if q.includes is not None else f"{text}; if it need not last, use `reached_within`"
     if late is not None:
         cause = related.last_related(history, q.relation, deadline, late.since)
-        text = f"only after {seconds(late.since - after)}"
-        return text if cause is None else f"{_at_deadline(q, deadline)}; true {text}, after {cause}"
+        text = f"only after {format_seconds(late.since - after)}"
+        return text if cause is None else f"{_describe_deadline(q, deadline)}; true {text}, after {cause}"
     last_change = max(after, q.steps.times[-1])
     if last_change > deadline:
-        return _at_deadline(q, deadline)
-    return f"{q.said(q.steps.now)} from {seconds(last_change)} to the end"
+        return _describe_deadline(q, deadline)
+    return f"{q.format_value(q.steps.now)} from {format_seconds(last_change)} to the end"
 
 
-def _always(start: Micros, until: Micros | None, q: Quantity, end: Micros) -> Answer:
+def _judge_throughout(start: Micros, until: Micros | None, q: Quantity, end: Micros) -> Answer:
     stop = end + 1 if until is None else until
     values: dict[str, None] = {}
     for since, to, value in q.steps.spans(start, min(stop, end + 1)):
-        values[q.said(value)] = None
-        if not q.right(value):
-            length = "to the end" if to > end else f"to {seconds(to)}"
-            return Answer(FAIL, f"{q.said(value)} from {seconds(since)} {length}", since)
+        values[q.format_value(value)] = None
+        if not q.is_met(value):
+            length = "to the end" if to > end else f"to {format_seconds(to)}"
+            return Answer(FAIL, f"{q.format_value(value)} from {format_seconds(since)} {length}", since)
     if stop > end + 1:
-        return Answer(UNKNOWN, f"the run ended at {seconds(end)}, before {seconds(stop)}; it held until then")
-    return Answer(PASS, _values_said(list(values)) + " throughout")
+        return Answer(
+            UNKNOWN, f"the run ended at {format_seconds(end)}, before {format_seconds(stop)}; it held until then"
+        )
+    return Answer(PASS, _format_values(list(values)) + " throughout")
 
 
-def _values_said(values: list[str]) -> str:
+def _format_values(values: list[str]) -> str:
     if len(values) == 1:
         return values[0]
     if all(v.isdigit() for v in values):

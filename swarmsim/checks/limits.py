@@ -9,10 +9,10 @@ from ..api.values import Micros
 
 #: The longest wait by a component that the checks allow for. A longer wait is judged by SwarmKit's own limits.
 #: It leaves room for a backoff that is capped at five minutes and adds jitter or the service's own delay.
-LONGEST_WAIT: Micros = 360_000_000
+MAX_COMPONENT_WAIT: Micros = 360_000_000
 
 
-class Limits(NamedTuple):
+class TimeLimits(NamedTuple):
     """The timing that the checks assume. The defaults describe unmodified SwarmKit."""
 
     #: Maps a heartbeat period to the dispatcher's timeouts for a silent node and for a node that is UNKNOWN.
@@ -26,7 +26,7 @@ class Limits(NamedTuple):
         if self.grace is None:
             return default
         silent, unknown = self.grace(period)
-        return default if silent > LONGEST_WAIT else max(default, silent, unknown if new_leader else 0)
+        return default if silent > MAX_COMPONENT_WAIT else max(default, silent, unknown if new_leader else 0)
 
 
-SWARMKIT = Limits()
+SWARMKIT_LIMITS = TimeLimits()

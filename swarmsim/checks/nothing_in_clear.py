@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from ..api.values import Micros
 from ..history import History
-from ..history.requests import Client, Overheard
+from ..history.requests import ClientRequests, InterceptedRequests
 from ..trace.events import FaultStarted
 from ..trace.recorder import Recorded
-from .verdict import PASS, Broken, Handlers, Verdict, judged
+from .verdict import PASS, Broken, Handlers, Verdict, verdict_from_violations
 
 #: The maximum number of links that a message names.
 MAX_LINKS = 6
@@ -25,31 +25,35 @@ class NothingInClear:
     def __init__(self, history: History) -> None:
         self.history = history
         self.concerned = False  # the check applies only if there is an eavesdropper
-        self.handlers: Handlers = {FaultStarted: self._fault}
+        self.handlers: Handlers = {FaultStarted: self._on_fault_started}
 
     def verdict(self, end: Micros) -> Verdict:
         violations, encrypted = [], 0
         for client in self.history.clients if self.concerned else ():
-            for intercepted in client.overheard:
+            for intercepted in client.intercepted:
                 if client.event.encrypted:
                     encrypted += intercepted.count
                     continue
-                text = f"{_requests(intercepted.count)} {_whose(client)} can be read {_where(intercepted)}"
+                text = f"{_format_requests(intercepted.count)} {_describe_route(client)} can be read {_describe_links(intercepted)}"
                 violations.append(Broken(intercepted.since, intercepted.tap, self.name, text))
         if violations:
-            return judged(self.name, sorted(violations))
-        seen = f"{_requests(encrypted)} crossed the link, all encrypted" if encrypted else "no request crossed the link"
+            return verdict_from_violations(self.name, sorted(violations))
+        seen = (
+            f"{_format_requests(encrypted)} crossed the link, all encrypted"
+            if encrypted
+            else "no request crossed the link"
+        )
         return Verdict(self.name, PASS, seen)
 
-    def _fault(self, recorded: Recorded) -> None:
+    def _on_fault_started(self, recorded: Recorded) -> None:
         self.concerned = self.concerned or recorded.event.kind == "eavesdrop"
 
 
-def _requests(count: int) -> str:
+def _format_requests(count: int) -> str:
     return f"{count} request" + ("" if count == 1 else "s")
 
 
-def _where(intercepted: Overheard) -> str:
+def _describe_links(intercepted: InterceptedRequests) -> str:
     """Name the links on which requests were intercepted. Several links are listed with counts, busiest first."""
     links = sorted(intercepted.links.items(), key=lambda link: (-link[1], link[0]))
     if len(links) == 1:
@@ -59,7 +63,7 @@ def _where(intercepted: Overheard) -> str:
     return f"({', '.join(parts)}{f', {rest} on {len(links) - MAX_LINKS} more links' if rest else ''})"
 
 
-def _whose(client: Client) -> str:
+def _describe_route(client: ClientRequests) -> str:
     e = client.event
     return f"from {e.source} to {e.service}" if e.source else f"to {e.service}"
 

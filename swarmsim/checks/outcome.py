@@ -115,7 +115,7 @@ class Judgement:
         return cls(tuple(map(Finding.from_json, data["findings"])), tuple(data["disabled"]))
 
 
-class Tally:
+class OutcomeTally:
     """The counts of outcomes over many runs, with the first seed that showed each limitation or reason."""
 
     def __init__(self) -> None:
@@ -145,4 +145,4 @@ class Tally:
         return {"outcomes": outcomes, "expected": self.expected, "reasons": names, "disabled": list(self.disabled)}
 
 
-__all__ = ["Finding", "Judgement", "Outcome", "Tally"]
+__all__ = ["Finding", "Judgement", "Outcome", "OutcomeTally"]

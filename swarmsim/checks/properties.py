@@ -16,43 +16,45 @@ from ..history import History, StepFunction
 from ..history.crash_loops import outage_periods
 from ..history.downtime import Period
 from ..history.missing import describe_missing
-from ..history.nodes import Node
-from ..history.services import Service
+from ..history.nodes import NodeHistory
+from ..history.services import ServiceHistory
 from . import related
 from .answer import Answer, Property, service_in
 from .counters import EventCount, LeaderChanges, LostRequests
-from .levels import Level, Quantity
-from .restored import Restored
-from .verdict import FAIL, Expectation, in_counts
+from .levels import LevelProperty, Quantity
+from .restored import RestoredWithin
+from .verdict import FAIL, BoundExpectation, in_counts
 
 
-class ServiceCount(Level):
+class ServiceCount(LevelProperty):
     """A number of a service's tasks or containers. `read` also gets the expectation, for keys such as `state`."""
 
-    def __init__(self, read: Callable[[Service, Expectation], StepFunction[int]], of_containers: bool = False) -> None:
+    def __init__(
+        self, read: Callable[[ServiceHistory, BoundExpectation], StepFunction[int]], of_containers: bool = False
+    ) -> None:
         self._read = read
         self._of_containers = of_containers
 
-    def quantities(self, e: Expectation, history: History) -> list[Quantity]:
+    def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
         steps = self._read(service_in(e, history), e)
         relation = partial(related.to_service, e.names[0])
         counts = (lambda container: container.service == e.names[0]) if self._of_containers else None
-        return [Quantity(steps, partial(_has_count, e), str, relation, counts=counts)]
+        return [Quantity(steps, partial(_has_count, e), str, relation, includes=counts)]
 
-    def outages(self, e: Expectation, history: History) -> list[Period]:
+    def outages(self, e: BoundExpectation, history: History) -> list[Period]:
         return outage_periods(history, e.names[0])
 
-    def judge(self, e: Expectation, history: History, end: Micros) -> Answer:
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
         answer = super().judge(e, history, end)
         if answer.state is FAIL and e.within is not None:
             return answer._replace(seen=answer.seen + self._explain(e, history, answer.failed_at))
         return answer
 
-    def _explain(self, e: Expectation, history: History, deadline: Micros) -> str:
+    def _explain(self, e: BoundExpectation, history: History, deadline: Micros) -> str:
         """Return a hint for a failed expectation that asks for all replicas but found more or fewer."""
-        service, counts = service_in(e, history), e.wanted
+        service, counts = service_in(e, history), e.expected
         assert isinstance(counts, tuple), f"`{e.text}` has no counts"
-        value, desired = self._read(service, e).at(deadline), service.wanted.at(deadline)
+        value, desired = self._read(service, e).at(deadline), service.desired.at(deadline)
         if in_counts(value, counts) or not desired or not in_counts(desired, counts):
             return ""
         if value > desired:
@@ -61,11 +63,11 @@ class ServiceCount(Level):
         return f"; missing replicas: {reason}" if reason else ""
 
 
-class UpdateStatus(Level):
+class UpdateStateProperty(LevelProperty):
     """The state of a service's rolling update."""
 
-    def quantities(self, e: Expectation, history: History) -> list[Quantity]:
-        expected = None if e.wanted == "none" else UpdateState[str(e.wanted).upper()]
+    def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
+        expected = None if e.expected == "none" else UpdateState[str(e.expected).upper()]
 
         def text(state: UpdateState | None) -> str:
             return "no update" if state is None else state.name.lower()
@@ -73,15 +75,15 @@ class UpdateStatus(Level):
         relation = partial(related.to_service, e.names[0])
         return [Quantity(service_in(e, history).update, lambda state: state is expected, text, relation)]
 
-    def outages(self, e: Expectation, history: History) -> list[Period]:
+    def outages(self, e: BoundExpectation, history: History) -> list[Period]:
         return outage_periods(history, e.names[0])
 
 
-class NodeStatus(Level):
+class NodeStateProperty(LevelProperty):
     """A node's state in the store."""
 
-    def quantities(self, e: Expectation, history: History) -> list[Quantity]:
-        expected = NodeState[str(e.wanted).upper()]
+    def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
+        expected = NodeState[str(e.expected).upper()]
 
         def text(state: NodeState | None) -> str:
             return "not in the swarm" if state is None else state.name
@@ -92,21 +94,21 @@ class NodeStatus(Level):
         ]
 
 
-class NodeContainers(Level):
+class NodeContainers(LevelProperty):
     """The number of containers that run on a node."""
 
-    def quantities(self, e: Expectation, history: History) -> list[Quantity]:
-        def quantity(name: str, node: Node) -> Quantity:
+    def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
+        def quantity(name: str, node: NodeHistory) -> Quantity:
             relation = partial(related.to_node_containers, name)
             return Quantity(node.running, partial(_has_count, e), str, relation, name, lambda c: c.node == name)
 
         return [quantity(name, node) for name, node in _nodes(e, history).items()]
 
 
-class Leader(Level):
+class LeaderProperty(LevelProperty):
     """The manager that leads in the highest term, whether or not it can commit."""
 
-    def quantities(self, e: Expectation, history: History) -> list[Quantity]:
+    def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
         def is_met(leader: str) -> bool:
             if e.names == ("any",):
                 return leader != ""
@@ -117,7 +119,7 @@ class Leader(Level):
 
         return [Quantity(history.nodes.leader, is_met, text, related.to_leader)]
 
-    def outages(self, e: Expectation, history: History) -> list[Period]:
+    def outages(self, e: BoundExpectation, history: History) -> list[Period]:
         """Return the leaderless periods, except those after which the same leader commits again by the deadline."""
         assert e.after is not None
         assert e.within is not None
@@ -129,17 +131,17 @@ class Leader(Level):
         ]
 
 
-def _has_count(e: Expectation, value: int) -> bool:
-    counts: Any = e.wanted
+def _has_count(e: BoundExpectation, value: int) -> bool:
+    counts: Any = e.expected
     return in_counts(value, counts)
 
 
-def _nodes(e: Expectation, history: History) -> dict[str, Node]:
+def _nodes(e: BoundExpectation, history: History) -> dict[str, NodeHistory]:
     """Return the expectation's nodes. A node that is not in the trace has no containers and no state."""
-    return {name: history.nodes.by_name.get(name) or Node(name) for name in e.names}
+    return {name: history.nodes.by_name.get(name) or NodeHistory(name) for name in e.names}
 
 
-def _tasks_in_state(service: Service, e: Expectation) -> StepFunction[int]:
+def _tasks_in_state(service: ServiceHistory, e: BoundExpectation) -> StepFunction[int]:
     return service.tasks_in.get(TaskState[e.state.upper()], StepFunction(0))
 
 
@@ -154,10 +156,10 @@ PROPERTIES: dict[str, dict[str, Property]] = {
         "tasks": ServiceCount(_tasks_in_state),
         "completed": ServiceCount(lambda service, _: service.completed),
         "lost": LostRequests(),
-        "update": UpdateStatus(),
-        "restored_within": Restored(),
+        "update": UpdateStateProperty(),
+        "restored_within": RestoredWithin(),
     },
-    "node": {"state": NodeStatus(), "running": NodeContainers()},
-    "leader": {"": Leader(), "restored_within": Restored()},
+    "node": {"state": NodeStateProperty(), "running": NodeContainers()},
+    "leader": {"": LeaderProperty(), "restored_within": RestoredWithin()},
     "leader_changes": {"": LeaderChanges()},
 }

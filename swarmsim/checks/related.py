@@ -12,8 +12,8 @@ from typing import Any, NamedTuple
 from ..api.states import TaskState
 from ..api.values import Micros
 from ..history import History, StepFunction
-from ..history.entries import Act
-from ..history.tasks import Task
+from ..history.entries import TimelineAction
+from ..history.tasks import TaskHistory
 from ..trace.events import (
     HARMLESS_FAULTS,
     ContainerExited,
@@ -26,35 +26,35 @@ from ..trace.events import (
 )
 
 #: Steps that change only where tasks may run, and faults that affect only containers.
-ABOUT_TASKS = frozenset(
+TASK_ONLY_VERBS = frozenset(
     {"label", "drain", "pause", "activate", "kill", "exit", "unhealthy", "oom", "memory", "storage", "registry"}
 )
 #: Steps that matter to a service's placement only if one of its constraints names this attribute.
-NEED_CONSTRAINTS = {"label": "node.labels", "promote": "node.role", "demote": "node.role"}
+CONSTRAINT_ATTRIBUTES = {"label": "node.labels", "promote": "node.role", "demote": "node.role"}
 #: Steps that are a `docker service update`, or several.
 SERVICE_UPDATES = frozenset({"scale", "update", "deploy"})
 #: Steps that are a `docker node update`.
-NODE_UPDATES = frozenset({*NEED_CONSTRAINTS, "drain", "pause", "activate"})
+NODE_UPDATES = frozenset({*CONSTRAINT_ATTRIBUTES, "drain", "pause", "activate"})
 #: Entries that change nothing about a node, although they name one.
-NEUTRAL = HARMLESS_FAULTS | {"pause", "read"}
+NEUTRAL_VERBS = HARMLESS_FAULTS | {"pause", "read"}
 #: Entries that cannot help a pending task to get a node.
-MAKE_NO_ROOM = NEUTRAL | {"join_token", "unlock_key", "push", "request"}
+NO_CAPACITY_VERBS = NEUTRAL_VERBS | {"join_token", "unlock_key", "push", "request"}
 
 
 class Disturbance(NamedTuple):
     """The beginning of an entry, or the end of a fault."""
 
     at: Micros
-    act: Act
+    action: TimelineAction
     is_end: bool = False
 
     @property
-    def over_at(self) -> Micros:
+    def ended_at(self) -> Micros:
         """The time at which a command was answered. For anything else, the same as `at`."""
-        return (self.act.over_at if isinstance(self.act.event, StepSent) else None) or self.at
+        return (self.action.ended_at if isinstance(self.action.event, StepSent) else None) or self.at
 
     def __str__(self) -> str:
-        event = self.act.event
+        event = self.action.event
         if isinstance(event, HostCrashed):
             return f"{event.node} {'came back' if self.is_end else 'crashed'}"
         if self.is_end and isinstance(event, FaultStarted) and event.off:
@@ -69,18 +69,20 @@ Relation = Callable[[History, Disturbance, Micros], bool]
 def last_related(history: History, related: Relation, after: Micros, change: Micros) -> Disturbance | None:
     """Return the last related disturbance in (after, change], or None."""
     disturbances = []
-    for action in history.entries.acts:
+    for action in history.entries.actions:
         if not action.error:  # a refused command changes nothing
             disturbances.append(Disturbance(action.at, action))
-        if action.over_at is not None and not isinstance(action.event, StepSent):
-            disturbances.append(Disturbance(action.over_at, action, is_end=True))
+        if action.ended_at is not None and not isinstance(action.event, StepSent):
+            disturbances.append(Disturbance(action.ended_at, action, is_end=True))
     between = sorted((item for item in disturbances if after < item.at <= change), key=lambda item: item.at)
-    return next((item for item in reversed(between) if related(history, item, change) and _counts(history, item)), None)
+    return next(
+        (item for item in reversed(between) if related(history, item, change) and _had_effect(history, item)), None
+    )
 
 
-def _counts(history: History, disturbance: Disturbance) -> bool:
+def _had_effect(history: History, disturbance: Disturbance) -> bool:
     """Return False for a command that updates a node or service without changing any value, and otherwise True."""
-    verb, action = _verb(disturbance), disturbance.act
+    verb, action = _verb(disturbance), disturbance.action
     if verb not in NODE_UPDATES and verb not in SERVICE_UPDATES:
         return True
     before: dict[str, object] = {}
@@ -105,7 +107,7 @@ def to_leader(history: History, disturbance: Disturbance, change: Micros) -> boo
 
 
 def to_node_state(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
-    if _verb(disturbance) in ABOUT_TASKS:
+    if _verb(disturbance) in TASK_ONLY_VERBS:
         return False
     if name in _nodes(disturbance) or name in _peers_of_a_manager(history, disturbance, change):
         return True
@@ -123,12 +125,12 @@ def to_node_containers(name: str, history: History, disturbance: Disturbance, ch
 
 
 def to_service(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
-    if _exits_by_itself(name, history, change):
+    if _reaches_run_time(name, history, change):
         return _changes_service(name, history, disturbance)
     return any(_to_one_service(service, history, disturbance, change) for service in _with_dependencies(name, history))
 
 
-def _exits_by_itself(name: str, history: History, at: Micros) -> bool:
+def _reaches_run_time(name: str, history: History, at: Micros) -> bool:
     """Return whether a container of the service reaches the end of its `run` time at `at`. No fault explains that."""
     return any(
         recorded.at == at
@@ -139,13 +141,13 @@ def _exits_by_itself(name: str, history: History, at: Micros) -> bool:
 
 
 def _changes_service(name: str, history: History, disturbance: Disturbance) -> bool:
-    action = disturbance.act
+    action = disturbance.action
     writes = history.services.by_name[name].events
     return isinstance(action.event, StepSent) and any(history.roots[write.seq] == action.seq for write in writes)
 
 
 def _to_one_service(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
-    service, event = history.services.by_name.get(name), disturbance.act.event
+    service, event = history.services.by_name.get(name), disturbance.action.event
     if service is None:
         return False
     if _changes_service(name, history, disturbance):
@@ -154,19 +156,19 @@ def _to_one_service(name: str, history: History, disturbance: Disturbance, chang
     if isinstance(event, FaultStarted) and event.tasks and event.kind != "oom":
         return any(task.last.name in event.tasks or task.last.task in event.tasks for task in tasks)
     if _verb(disturbance) == "registry":
-        return any(_pulls_during(task, disturbance.act, change) for task in tasks)
+        return any(_pulls_during(task, disturbance.action, change) for task in tasks)
     if _verb(disturbance) == "storage":
         hung = {
             recorded.event.task
             for recorded in history.trace.of(ContainerFailing)
-            if recorded.cause == disturbance.act.seq
+            if recorded.cause == disturbance.action.seq
         }
         ended = (task.last for task in tasks if task.last.node in _nodes(disturbance))
         return any(task.last.task in hung for task in tasks) or any("mount" in e.error for e in ended)
-    attribute = NEED_CONSTRAINTS.get(_verb(disturbance))
+    attribute = CONSTRAINT_ATTRIBUTES.get(_verb(disturbance))
     constraints = (constraint.lower() for write in service.events for constraint in write.event.constraints)
     can_matter = attribute is None or any(attribute in constraint for constraint in constraints)
-    if can_matter and _verb(disturbance) not in MAKE_NO_ROOM:
+    if can_matter and _verb(disturbance) not in NO_CAPACITY_VERBS:
         if any(_gets_a_node(task, disturbance.at, change) for task in tasks):
             return True
     nodes = {task.last.node for task in tasks if _occupies_its_node(task, disturbance.at, change)}
@@ -178,7 +180,7 @@ def _to_one_service(name: str, history: History, disturbance: Disturbance, chang
     else:
         nodes.intersection_update(_peers_of_a_manager(history, disturbance, change))
     watched += [node.state for node in history.nodes.by_name.values() if node.name in nodes]
-    return any(_changes(steps, disturbance.at, change) for steps in watched)
+    return any(_changes_between(steps, disturbance.at, change) for steps in watched)
 
 
 def _with_dependencies(name: str, history: History) -> list[str]:
@@ -190,7 +192,7 @@ def _with_dependencies(name: str, history: History) -> list[str]:
     return names
 
 
-def _gets_a_node(task: Task, start: Micros, end: Micros) -> bool:
+def _gets_a_node(task: TaskHistory, start: Micros, end: Micros) -> bool:
     """Return whether the task was waiting for a node before `start`, and stopped waiting by `end`.
 
     Entries of many kinds can free capacity. Every task is briefly NEW and PENDING, so a task only counts as waiting if
@@ -204,18 +206,18 @@ def _gets_a_node(task: Task, start: Micros, end: Micros) -> bool:
     return after is None or after.now > TaskState.PENDING
 
 
-def _pulls_during(task: Task, fault: Act, end: Micros) -> bool:
+def _pulls_during(task: TaskHistory, fault: TimelineAction, end: Micros) -> bool:
     """Return whether the task pulled its image during the fault.
 
     A task is reported PREPARING soon after its pull starts, or REJECTED if the pull fails immediately.
     """
     assert isinstance(fault.event, FaultStarted)
-    until = end if fault.over_at is None else min(end, fault.over_at + 1_000_000)
+    until = end if fault.ended_at is None else min(end, fault.ended_at + 1_000_000)
     states = {write.event.now for write in task.events if fault.at <= write.at <= until}
     return task.last.node in fault.event.nodes and not states.isdisjoint((TaskState.PREPARING, TaskState.REJECTED))
 
 
-def _occupies_its_node(task: Task, start: Micros, end: Micros) -> bool:
+def _occupies_its_node(task: TaskHistory, start: Micros, end: Micros) -> bool:
     if task.created_at > end:
         return False
     before = task.at(start - 1)
@@ -224,9 +226,9 @@ def _occupies_its_node(task: Task, start: Micros, end: Micros) -> bool:
 
 
 def _affects_a_manager(history: History, disturbance: Disturbance, change: Micros) -> bool:
-    if _verb(disturbance) in ABOUT_TASKS:
+    if _verb(disturbance) in TASK_ONLY_VERBS:
         return False
-    event = disturbance.act.event
+    event = disturbance.action.event
     is_link_fault = isinstance(event, FaultStarted) and event.peers
     names = _peers_of_a_manager(history, disturbance, change) if is_link_fault else _nodes(disturbance)
     return _has_manager(names, history, disturbance, change)
@@ -234,7 +236,7 @@ def _affects_a_manager(history: History, disturbance: Disturbance, change: Micro
 
 def _peers_of_a_manager(history: History, disturbance: Disturbance, change: Micros) -> tuple[str, ...]:
     """Return the other side of a link fault that names a manager."""
-    event = disturbance.act.event
+    event = disturbance.action.event
     if isinstance(event, FaultStarted) and _has_manager(_nodes(disturbance), history, disturbance, change):
         return event.peers
     return ()
@@ -245,19 +247,19 @@ def _has_manager(names: Collection[str], history: History, disturbance: Disturba
     return any(member for node in nodes for _, _, member in node.member.spans(disturbance.at - 1, change + 1))
 
 
-def _changes(steps: StepFunction[Any], start: Micros, end: Micros) -> bool:
+def _changes_between(steps: StepFunction[Any], start: Micros, end: Micros) -> bool:
     return any(start <= at <= end for at in steps.times[1:])
 
 
 def _verb(disturbance: Disturbance) -> str:
-    event = disturbance.act.event
+    event = disturbance.action.event
     if isinstance(event, HostCrashed):
         return "crash"
     return event.verb if isinstance(event, StepSent) else event.kind
 
 
 def _nodes(disturbance: Disturbance) -> tuple[str, ...]:
-    event = disturbance.act.event
-    if _verb(disturbance) in NEUTRAL:
+    event = disturbance.action.event
+    if _verb(disturbance) in NEUTRAL_VERBS:
         return ()
     return (event.node,) if isinstance(event, HostCrashed) else event.nodes

@@ -18,10 +18,10 @@ from ..history.missing import describe_missing, shortfall
 from ..history.starts import FOREVER
 from . import related
 from .answer import Answer, Property, empty_period
-from .verdict import FAIL, PASS, UNKNOWN, Expectation, seconds
+from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_seconds
 
 
-class Recovery(NamedTuple):
+class RecoveryPeriod(NamedTuple):
     """An outage, a crash loop with all its outages, or a period without a leader."""
 
     #: The service's name, or "" for a period without a leader.
@@ -35,10 +35,10 @@ class Recovery(NamedTuple):
         return min(self.until, end) - self.since
 
 
-class Restored(Property):
+class RestoredWithin(Property):
     """`restored_within`, for one service, for all services, or for the leader."""
 
-    def judge(self, e: Expectation, history: History, end: Micros) -> Answer:
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
         assert e.restored_within is not None, f"`{e.text}` has no time limit"
         if (unknown := empty_period(e, end)) is not None:
             return unknown
@@ -56,7 +56,7 @@ class Restored(Property):
             seen = "no outage" if e.at_end else "no outage began in that period"
             return Answer(PASS, seen, undisturbed=not e.nothing_happens)
         longest = max(covered, key=lambda recovery: recovery.length(end))
-        seen = f"after {seconds(longest.length(end))}"
+        seen = f"after {format_seconds(longest.length(end))}"
         if longest.service and _ends_by_desiring_less(longest, history):
             seen += ", when fewer replicas were desired"
         if longest.service and not e.names:
@@ -64,40 +64,40 @@ class Restored(Property):
         return Answer(PASS, f"{seen}, the longest of {len(covered)} outages" if len(covered) > 1 else seen)
 
 
-def recoveries(e: Expectation, history: History) -> list[Recovery]:
+def recoveries(e: BoundExpectation, history: History) -> list[RecoveryPeriod]:
     """Return the recoveries of the expectation's subject that overlap its period, in the order in which they begin."""
     if e.subject == "leader":
-        periods = [Recovery("", since, until) for since, until in history.without_leader]
+        periods = [RecoveryPeriod("", since, until) for since, until in history.without_leader]
     else:
         periods = [recovery for name in _services(e, history) for recovery in _of_service(name, history)]
     until = FOREVER if e.until is None else e.until
     return sorted((r for r in periods if e.from_ < r.until and r.since < until), key=lambda r: r.since)
 
 
-def deadline_of(recovery: Recovery, e: Expectation) -> Micros:
+def deadline_of(recovery: RecoveryPeriod, e: BoundExpectation) -> Micros:
     """Return the time by which the recovery must end. One that is in progress at `from` is timed from there."""
     assert e.restored_within is not None
     return max(recovery.since, e.from_) + e.restored_within
 
 
-def _is_late(recovery: Recovery, e: Expectation, end: Micros) -> bool:
+def _is_late(recovery: RecoveryPeriod, e: BoundExpectation, end: Micros) -> bool:
     deadline = deadline_of(recovery, e)
     return deadline <= end and deadline < recovery.until
 
 
-def _services(e: Expectation, history: History) -> list[str]:
+def _services(e: BoundExpectation, history: History) -> list[str]:
     """Return the services that the expectation covers. Jobs have no outages."""
     services = history.services.by_name
     return [name for name in e.names or services if name in services and not services[name].is_job]
 
 
-def _of_service(name: str, history: History) -> list[Recovery]:
+def _of_service(name: str, history: History) -> list[RecoveryPeriod]:
     loops = history.crash_loops.of(name)
-    result = [Recovery(name, since, until, is_crash_loop=True) for since, until in loops]
+    result = [RecoveryPeriod(name, since, until, is_crash_loop=True) for since, until in loops]
     for since, until in _outages(name, history):
         earlier = bisect_right(loops, since, key=lambda loop: loop.since)
         if not earlier or loops[earlier - 1].until < until:
-            result.append(Recovery(name, since, until))
+            result.append(RecoveryPeriod(name, since, until))
     return result
 
 
@@ -105,7 +105,7 @@ def _outages(name: str, history: History) -> list[Period]:
     """Return the service's outages, including changes in the last microsecond, which the measure leaves out."""
     outages, end = outage_periods(history, name), history.end
     changed = any(level.at == end for level in history.services.by_name[name].levels[-1:])
-    if not changed and not any(end in (action.at, action.over_at) for action in history.entries.acts):
+    if not changed and not any(end in (action.at, action.ended_at) for action in history.entries.actions):
         return outages
     is_open = bool(outages) and outages[-1].until == FOREVER
     if shortfall(history, name, end) is None:
@@ -113,17 +113,17 @@ def _outages(name: str, history: History) -> list[Period]:
     return outages if is_open else [*outages, Period(end, FOREVER)]
 
 
-def _why_undecided(e: Expectation, overlapping: list[Recovery], history: History, end: Micros) -> str:
+def _why_undecided(e: BoundExpectation, overlapping: list[RecoveryPeriod], history: History, end: Micros) -> str:
     """Return why a run without a late recovery does not prove the expectation, or "" if it does."""
     for recovery in overlapping:
         if _is_late(recovery, e, end):
             # The outage began too early to count, but it hides the period: no other outage can begin while it lasts.
             text = f"{_describe(recovery, history)} is not covered, and is still under way at the deadline"
-            return f"{text}, {seconds(deadline_of(recovery, e))}; to judge it, set an earlier `from`"
+            return f"{text}, {format_seconds(deadline_of(recovery, e))}; to judge it, set an earlier `from`"
         if recovery.until == FOREVER:
-            return f"the run ended {seconds(recovery.length(end))} into {_describe(recovery, history)}"
+            return f"the run ended {format_seconds(recovery.length(end))} into {_describe(recovery, history)}"
     if e.until is not None and e.until > end + 1:
-        return f"the run ended at {seconds(end)}, before {seconds(e.until)}"
+        return f"the run ended at {format_seconds(end)}, before {format_seconds(e.until)}"
     if e.subject != "leader" and e.until is None:
         for container in history.crash_loops.timed_containers():
             if not container.has_precedent and container.service in _services(e, history):
@@ -139,14 +139,14 @@ def _why_undecided(e: Expectation, overlapping: list[Recovery], history: History
     return f"{e.names[0]} was never created"
 
 
-def _ends_by_desiring_less(recovery: Recovery, history: History) -> bool:
-    desired = history.services.by_name[recovery.service].wanted
+def _ends_by_desiring_less(recovery: RecoveryPeriod, history: History) -> bool:
+    desired = history.services.by_name[recovery.service].desired
     return desired.at(recovery.until) < desired.at(recovery.until - 1)
 
 
-def _describe(recovery: Recovery, history: History) -> str:
+def _describe(recovery: RecoveryPeriod, history: History) -> str:
     """Name the outage and its cause."""
-    began = f"that began at {seconds(recovery.since)}"
+    began = f"that began at {format_seconds(recovery.since)}"
     # If no container came back between the crashes, there may have been only one.
     if recovery.is_crash_loop and (recovery.since, recovery.until) not in outage_periods(history, recovery.service):
         return f"the crash loop of {recovery.service} {began} (its containers keep exiting with an error)"
@@ -159,10 +159,10 @@ def _describe(recovery: Recovery, history: History) -> str:
     return text if cause is None else f"{text} (after {cause})"
 
 
-def _describe_failure(late: list[Recovery], deadline: Micros, history: History, end: Micros) -> str:
+def _describe_failure(late: list[RecoveryPeriod], deadline: Micros, history: History, end: Micros) -> str:
     """Describe the first of the late recoveries, and the state at its deadline."""
     first = late[0]
-    length = seconds(first.length(end))
+    length = format_seconds(first.length(end))
     text = _describe(first, history)
     text += f" is not over after {length}" if first.until == FOREVER else f" lasted {length}"
     if not first.service:
@@ -171,7 +171,7 @@ def _describe_failure(late: list[Recovery], deadline: Micros, history: History, 
         text += f"; replicas missing at the deadline: {missing}"
     if len(late) == 1:
         return text
-    return f"{text}; {len(late) - 1} more took too long, up to {seconds(max(r.length(end) for r in late[1:]))}"
+    return f"{text}; {len(late) - 1} more took too long, up to {format_seconds(max(r.length(end) for r in late[1:]))}"
 
 
 def _describe_managers(history: History, at: Micros) -> str:

@@ -7,7 +7,7 @@ from ..trace.recorder import Recorded
 from .violation import SlotKey
 
 #: The states of a slot: it matches the spec; its restart policy left it empty; it is unused; it has a problem.
-OK, EXCUSED, NOTHING, WRONG = 0, 1, 2, 3
+OK, EXCUSED, UNUSED, FAILING = 0, 1, 2, 3
 
 # The kinds of problem of a slot.
 NO_TASK = "no-task"
@@ -29,52 +29,78 @@ LATE = "late-recovery"
 ENDLESS_LOOP = "endless-loop"
 
 
-class Slot:
+class TrackedSlot:
     """One slot (for a global service, one node) with the tasks that should run in it and its running containers."""
 
     __slots__ = (
-        "changed", "containers", "done", "extra", "failure", "key", "left", "owed", "refused", "removed", "service",
-        "state", "tasks", "why",
+        "changed",
+        "completed_iteration",
+        "containers",
+        "extra",
+        "failure",
+        "had_task_end",
+        "key",
+        "must_run_job",
+        "problem_kind",
+        "refused",
+        "removed",
+        "service",
+        "state",
+        "tasks",
     )  # fmt: skip
 
-    def __init__(self, service: Watched, key: SlotKey) -> None:
+    def __init__(self, service: TrackedService, key: SlotKey) -> None:
         self.service = service
         self.key = key
         self.tasks: dict[str, TaskChanged] = {}
         self.containers: dict[tuple[str, str], None] = {}  # (task, host); a forced new cluster may place a task twice
         self.refused = ""  # the reason why the restart policy leaves it empty
-        self.left = False  # whether a task has ended in this slot
+        self.had_task_end = False  # whether a task has ended in this slot
         self.removed = False  # whether a scale-down removed it, with no new task since
         self.failure = ""  # the state and error of the last task that ended with an error
-        self.owed = False  # for a global job: the node has been eligible since the service was last written
-        self.done: int | None = None  # the latest job iteration that completed in this slot
-        self.state = NOTHING
+        self.must_run_job = False  # for a global job: the node has been eligible since the service was last written
+        self.completed_iteration: int | None = None  # the latest job iteration that completed in this slot
+        self.state = UNUSED
         # The number of surplus containers on READY nodes.
         self.extra = 0
-        self.why = ""  # the kind of its problem
+        self.problem_kind = ""  # the kind of its problem
         self.changed: Recorded | None = None  # the last event about its tasks or containers
 
 
-class Watched:
+class TrackedService:
     """One service, with its latest spec and its slots."""
 
     __slots__ = (
-        "changed", "counts", "event", "extra", "fine", "interrupted", "lost", "name", "slots", "unheard", "updating",
+        "changed",
+        "counts",
+        "deleted_task",
+        "event",
+        "extra",
+        "interrupted",
+        "is_converged",
+        "name",
+        "slots",
+        "unconfirmed_stops",
+        "updating",
     )  # fmt: skip
 
     def __init__(self, name: str) -> None:
         self.name = name
         self.event: ServiceChanged | None = None  # None: removed, or not yet seen
         self.changed: Recorded | None = None  # the last event that changed what is desired
-        self.slots: dict[SlotKey, Slot] = {}
+        self.slots: dict[SlotKey, TrackedSlot] = {}
         # The number of slots in each state, indexed by state.
         self.counts = [0, 0, 0, 0]
         self.extra = 0
-        self.fine = True
-        self.interrupted: dict[Slot, None] = {}  # slots that lack a container for a reason other than its own exit
+        self.is_converged = True
+        self.interrupted: dict[
+            TrackedSlot, None
+        ] = {}  # slots that lack a container for a reason other than its own exit
         self.updating = False
-        self.unheard: dict[str, TaskChanged] = {}  # tasks shut down before they ran, not yet confirmed by the agent
-        self.lost = ""  # the last task that was deleted before it ran; a rolling update may wait for it
+        self.unconfirmed_stops: dict[
+            str, TaskChanged
+        ] = {}  # tasks shut down before they ran, not yet confirmed by the agent
+        self.deleted_task = ""  # the last task that was deleted before it ran; a rolling update may wait for it
 
     @property
     def mode(self) -> str:
@@ -88,4 +114,4 @@ class Watched:
         """
         if self.event is None or not self.event.ends_alone or self.event.mode.endswith("job"):
             return False
-        return not any(slot.state == WRONG for slot in self.interrupted)
+        return not any(slot.state == FAILING for slot in self.interrupted)

@@ -12,11 +12,11 @@ from typing import NamedTuple
 from ..api.values import Micros
 from ..trace.events import ClientStarted, EntryNotFired, FaultStarted, StepAnswered, StepSent
 from ..trace.recorder import Recorded
-from .verdict import FAIL, NOTHING_SEEN, PASS, UNKNOWN, Entry, Handlers, State, Verdict, seconds
+from .verdict import FAIL, NOTHING_SEEN, PASS, UNKNOWN, EntryToCheck, Handlers, Verdict, VerdictState, format_seconds
 from .violation import violation
 
 
-class Finding(NamedTuple):
+class TimelineProblem(NamedTuple):
     kind: str
     verb: str  # of the step, if it was sent
     text: str
@@ -24,37 +24,37 @@ class Finding(NamedTuple):
     at: Micros
 
 
-class Timeline:
+class TimelineCheck:
     """Every timeline entry fired, every step with `refused` was refused, and no other step was."""
 
     name = "timeline"
 
-    def __init__(self, entries: Sequence[Entry] = ()) -> None:
+    def __init__(self, entries: Sequence[EntryToCheck] = ()) -> None:
         self._entries = {entry.label: entry for entry in entries}
         self._fired: dict[str, None] = {}
         self._waiting: dict[tuple[str, str], tuple[str, Micros]] = {}
-        self._unknown: list[Finding] = []
-        self._wrong: list[Finding] = []
+        self._unknown: list[TimelineProblem] = []
+        self._failures: list[TimelineProblem] = []
         self.handlers: Handlers = {
-            EntryNotFired: self._not_fired,
-            FaultStarted: self._started,
-            ClientStarted: self._started,
-            StepSent: self._sent,
-            StepAnswered: self._answered,
+            EntryNotFired: self._on_not_fired,
+            FaultStarted: self._on_entry_started,
+            ClientStarted: self._on_entry_started,
+            StepSent: self._on_step_sent,
+            StepAnswered: self._on_step_answered,
         }
 
     def verdict(self, end: Micros) -> Verdict:
         unknown = list(self._unknown)
         for (label, target), (verb, at) in self._waiting.items():
-            text = f"`{label or f'{verb} {target}'}` was sent at {seconds(at)} and not answered before the end"
-            unknown.append(Finding("step-not-answered", verb, text, self._line(label), at))
+            text = f"`{label or f'{verb} {target}'}` was sent at {format_seconds(at)} and not answered before the end"
+            unknown.append(TimelineProblem("step-not-answered", verb, text, self._line(label), at))
         for label, entry in self._entries.items():
             if label not in self._fired:
-                unknown.append(Finding("entry-not-fired", "", f"`{label}` did not fire", entry.line, end))
-        problems = self._wrong + unknown
+                unknown.append(TimelineProblem("entry-not-fired", "", f"`{label}` did not fire", entry.line, end))
+        problems = self._failures + unknown
         if not problems:
             return Verdict(self.name, PASS, NOTHING_SEEN, always=True)
-        state: State = FAIL if self._wrong else UNKNOWN
+        state: VerdictState = FAIL if self._failures else UNKNOWN
         first, details = problems[0], tuple(problem.text for problem in problems[1:])
         records = tuple(violation(f.kind, "{text}", text=f.text, variant=f.verb, at=f.at) for f in problems)
         return Verdict(self.name, state, first.text, first.line, details, always=True, violations=records)
@@ -63,21 +63,21 @@ class Timeline:
         entry = self._entries.get(label)
         return entry.line if entry else 0
 
-    def _not_fired(self, recorded: Recorded) -> None:
+    def _on_not_fired(self, recorded: Recorded) -> None:
         e: EntryNotFired = recorded.event
         self._fired[e.entry] = None
         text = f"`{e.entry}` did not fire: {e.reason}"
-        self._unknown.append(Finding("entry-not-fired", "", text, self._line(e.entry), recorded.at))
+        self._unknown.append(TimelineProblem("entry-not-fired", "", text, self._line(e.entry), recorded.at))
 
-    def _started(self, recorded: Recorded) -> None:
+    def _on_entry_started(self, recorded: Recorded) -> None:
         self._fired[recorded.event.entry] = None
 
-    def _sent(self, recorded: Recorded) -> None:
+    def _on_step_sent(self, recorded: Recorded) -> None:
         e: StepSent = recorded.event
         self._fired[e.entry] = None
         self._waiting[e.entry, e.target] = (e.verb, recorded.at)
 
-    def _answered(self, recorded: Recorded) -> None:
+    def _on_step_answered(self, recorded: Recorded) -> None:
         e: StepAnswered = recorded.event
         self._waiting.pop((e.entry, e.target), None)
         entry = self._entries.get(e.entry)
@@ -85,15 +85,15 @@ class Timeline:
         step = f"`{e.entry}`" if e.entry else f"{e.verb} {e.target}"
         error = e.error.replace("\n", "; ")
         if not refusal and e.error:
-            kind, text = "step-refused", f"{step} was refused at {seconds(recorded.at)}: {error}"
+            kind, text = "step-refused", f"{step} was refused at {format_seconds(recorded.at)}: {error}"
         elif refusal and not e.error:
             kind = "step-accepted"
-            text = f"{step} was accepted at {seconds(recorded.at)}, but was expected to be refused with `{refusal}`"
+            text = (
+                f"{step} was accepted at {format_seconds(recorded.at)}, but was expected to be refused with `{refusal}`"
+            )
         elif refusal not in e.error:
             kind = "step-refused-differently"
-            text = (
-                f"{step} was refused at {seconds(recorded.at)}, but not with the expected message `{refusal}`: {error}"
-            )
+            text = f"{step} was refused at {format_seconds(recorded.at)}, but not with the expected message `{refusal}`: {error}"
         else:
             return
-        self._wrong.append(Finding(kind, e.verb, text, self._line(e.entry), recorded.at))
+        self._failures.append(TimelineProblem(kind, e.verb, text, self._line(e.entry), recorded.at))

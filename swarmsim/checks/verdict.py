@@ -17,7 +17,7 @@ from .violation import Violation, violation
 Counts = tuple[int, int | None]  # (minimum, maximum or None for no limit)
 
 
-class State(StrEnum):
+class VerdictState(StrEnum):
     """The result of a check or expectation.
 
     UNKNOWN means that an entry did not fire, an anchor never occurred, or the run ended too early to decide.
@@ -28,7 +28,7 @@ class State(StrEnum):
     UNKNOWN = "UNKNOWN"
 
 
-PASS, FAIL, UNKNOWN = State.PASS, State.FAIL, State.UNKNOWN
+PASS, FAIL, UNKNOWN = VerdictState.PASS, VerdictState.FAIL, VerdictState.UNKNOWN
 
 #: The verdict text of a check that always runs and found no violation.
 NOTHING_SEEN = "always checked"
@@ -42,7 +42,7 @@ class Broken(NamedTuple):
     property: str
     text: str
 
-    def said(self, check: str) -> str:
+    def describe(self, check: str) -> str:
         """Return the text to print after the check's name. The property is left out if it equals that name."""
         prefix = "" if self.property == check else f"{self.property}: "
         return f"{prefix}{self.text} at {self.at / 1e6:.3f} s (event {self.seq})"
@@ -50,7 +50,7 @@ class Broken(NamedTuple):
     def violation(self, check: str) -> Violation:
         """Convert to a `Violation` whose kind is the check and whose variant is the property."""
         where = {"at": self.at, "cause": self.seq, "variant": self.property}
-        return violation(check.replace(" ", "-"), "{check}: {text}", check=check, text=self.said(check), **where)
+        return violation(check.replace(" ", "-"), "{check}: {text}", check=check, text=self.describe(check), **where)
 
 
 @dataclass(frozen=True)
@@ -58,7 +58,7 @@ class Verdict:
     """The result of one check or expectation."""
 
     name: str
-    state: State
+    state: VerdictState
     #: A description of what was observed, and when.
     seen: str
     line: int = 0
@@ -95,7 +95,7 @@ class Verdict:
 
 
 @dataclass(frozen=True)
-class Expectation:
+class BoundExpectation:
     """A scenario's expectation with its times and names resolved (docs/scenarios.md#expectations).
 
     With `within`, the period starts at `after`. Otherwise it runs from `from_` to `until` (None: the end of the run).
@@ -106,7 +106,7 @@ class Expectation:
     #: The service or the nodes; for `leader` also ("any",) or ("none",).
     names: tuple[str, ...] = ()
     property: str = ""  # a key of `properties.PROPERTIES[subject]`
-    wanted: Counts | str | None = None  # counts, a node's state, or the name of a check
+    expected: Counts | str | None = None  # counts, a node's state, or the name of a check
     text: str = ""
     line: int = 0
     within: tuple[Micros, Micros] | None = None
@@ -123,11 +123,11 @@ class Expectation:
     must_last: bool = True  # False for `reached_within`, whose time is in `within`
     restored_within: Micros | None = None  # `names` is empty if it covers all services
     #: If the anchor of `after` has several batches or repetitions: the label of each, and the expectation for it.
-    batches: tuple[tuple[str, Expectation], ...] = ()
+    batches: tuple[tuple[str, BoundExpectation], ...] = ()
 
 
 @dataclass(frozen=True)
-class Entry:
+class EntryToCheck:
     """A timeline entry, with the fields that the checks need."""
 
     label: str
@@ -137,22 +137,22 @@ class Entry:
     is_request: bool = False  # whether it is an Engine API request
 
 
-def judged(name: str, broken: list[Broken]) -> Verdict:
+def verdict_from_violations(name: str, broken: list[Broken]) -> Verdict:
     """Return the verdict of a check that judges each event separately. The first violation is the headline."""
     if not broken:
         return Verdict(name, PASS, NOTHING_SEEN, always=True)
-    first, *more = (item.said(name) for item in broken)
+    first, *more = (item.describe(name) for item in broken)
     violations = tuple(item.violation(name) for item in broken)
     return Verdict(name, FAIL, first, details=tuple(more), always=True, broken=tuple(broken), violations=violations)
 
 
-class Listener(Protocol):
+class EventListener(Protocol):
     """An object that receives, in order, the events of the classes in its `handlers`."""
 
     handlers: Mapping[type, Callable[[Recorded], None]]
 
 
-class Check(Listener, Protocol):
+class Check(EventListener, Protocol):
     """A listener that returns a verdict once the run has ended at `end`."""
 
     name: str
@@ -163,14 +163,14 @@ class Check(Listener, Protocol):
 Handlers = dict[type, Callable[[Recorded], None]]
 
 
-def seconds(us: Micros) -> str:
+def format_seconds(us: Micros) -> str:
     """Format a time for reports, such as `11.1 s`. A time that would round to 0.0 s is given in milliseconds."""
     if 0 < us < 50_000:
         return f"{max(1, round(us / 1000))} ms"
     return f"{us / 1e6:.1f} s"
 
 
-def counts_said(counts: Counts) -> str:
+def format_counts(counts: Counts) -> str:
     low, high = counts
     if high is None:
         return f"at least {low}"
@@ -184,7 +184,7 @@ def in_counts(value: int, counts: Counts) -> bool:
     return low <= value and (high is None or value <= high)
 
 
-def listen(listeners: list[Any]) -> Mapping[type, list[Callable[[Recorded], None]]]:
+def merge_handlers(listeners: list[Any]) -> Mapping[type, list[Callable[[Recorded], None]]]:
     """Merge the handlers of all listeners into one table, by event class."""
     handlers: dict[type, list[Callable[[Recorded], None]]] = {}
     for listener in listeners:

@@ -14,7 +14,7 @@ from .seeds import MAX_SEED
 from .traces import open_trace
 
 if TYPE_CHECKING:
-    from ..report.diff import Side
+    from ..report.diff import ComparedRun
     from ..scenario.settings import Setting
 
 
@@ -38,7 +38,7 @@ def diff(
     B has the --set, --without, --with and --with-component options. Exit code: 0 if the runs are identical, else 1.
     """
     from ..explore.axes import Axis
-    from ..report.diff import compared
+    from ..report.diff import diff_lines
     from ..trace.reader import is_trace_file
 
     axes = [Axis.parse(text) for text in overrides.set]
@@ -61,24 +61,26 @@ def diff(
     if run_a.history.trace.digest() == run_b.history.trace.digest() and verdicts[:1] == verdicts[-1:]:
         say("The runs are identical.")
         return 0
-    say("\n".join(["", *compared(run_a, run_b)]))
+    say("\n".join(["", *diff_lines(run_a, run_b)]))
     return 1
 
 
-def _side(file: str, overrides: Overrides, settings: list[Setting], seed: int | None) -> tuple[Side, str]:
+def _side(file: str, overrides: Overrides, settings: list[Setting], seed: int | None) -> tuple[ComparedRun, str]:
     """Run a scenario or open a trace. Also return the command or file name that identifies the run."""
     from ..history import History
-    from ..report.diff import Side
+    from ..report.diff import ComparedRun
     from ..runner.run import run
     from ..scenario.run_spec import RunSpec
     from ..trace.reader import is_trace_file
 
     if not is_trace_file(file):
         result = run(RunSpec(file, overrides).adding(set=settings).load(), seed)
-        return Side(result.history, {verdict.name: str(verdict.state) for verdict in result.verdicts}), result.again
+        return ComparedRun(
+            result.history, {verdict.name: str(verdict.state) for verdict in result.verdicts}
+        ), result.again
     trace, saved = open_trace(file)
     verdicts = {verdict.name: str(verdict.state) for verdict in saved.verdicts} if trace.result else None
-    return Side(History(trace), verdicts), file
+    return ComparedRun(History(trace), verdicts), file
 
 
 __all__ = ["diff"]

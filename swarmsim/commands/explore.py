@@ -68,11 +68,11 @@ def explore(
 
     With `-- COMMAND`, it runs a deploy script under random faults, and reports when its exit code is misleading.
     """
-    from ..checks.outcome import Tally
+    from ..checks.outcome import OutcomeTally
     from ..explore.search import comparing, open_log, search
     from ..explore.situations import Situations, unrelated_to
     from ..report.outcomes import tally_lines
-    from ..report.unused import Unused, in_all
+    from ..report.unused import Unused, unused_in_all
     from ..scenario.run_spec import script_suffix
     from ..scenario.words import count_of
 
@@ -106,7 +106,7 @@ def explore(
         _report_outdated(run_log)
     causes: dict[str, list[GeneratedRun]] = {}
     uncalled: tuple[Unused, ...] | None = None
-    done, tally, situations = 0, Tally(), Situations()
+    done, tally, situations = 0, OutcomeTally(), Situations()
     with runs_on(dask, jobs), progress_bar() as progress:
         for record in search(base, seed_list, jobs, run_log, None if limit is None else limit / 1e6, script):
             done += 1
@@ -114,7 +114,7 @@ def explore(
             tally.add(record.judgement, record.seed)
             situations.add(record.situations)
             if record.unused is not None:
-                uncalled = in_all([uncalled, record.unused])
+                uncalled = unused_in_all([uncalled, record.unused])
             if record.fails(strict):
                 causes.setdefault(record.cause, []).append(record)
                 if first:

@@ -164,7 +164,7 @@ def _save(server: Server, outputs: Outputs) -> None:
 
 def _report(ended: Ended, strict: bool) -> int:
     from ..engine_api.control import report_lines, scenario_text
-    from ..report.page import print_run, spell
+    from ..report.page import make_encodable, print_run
     from ..scenario.writer import with_recorded_command
 
     script_run = ended.judged(FAILED, as_test=True)
@@ -173,7 +173,7 @@ def _report(ended: Ended, strict: bool) -> int:
     for note in script_run.notes:
         say(note, sys.stderr)
     if result.passed:
-        say(spell("\n".join(report_lines(result)), sys.stdout))
+        say(make_encodable("\n".join(report_lines(result)), sys.stdout))
         return 0
     images = {"images": ended.server.images} if ended.server.images else {}
     data = with_recorded_command(result.scenario.data, script_run.command, exit=script_run.returncode, **images)

@@ -181,9 +181,9 @@ def _warnings(grid: Grid) -> Iterator[str]:
 
     A setting without effect in some variants is normal, because one value of a `--set` is often the file's own.
     """
-    from ..report.unused import SETTING, in_all
+    from ..report.unused import SETTING, unused_in_all
 
-    common = in_all(variant.unused for variant in grid.variants)
+    common = unused_in_all(variant.unused for variant in grid.variants)
     others: dict[str, list[str]] = {}
     for variant in grid.variants:
         for unused in variant.unused:
@@ -197,7 +197,7 @@ def _warnings(grid: Grid) -> Iterator[str]:
 
 def _table(grid: Grid, title: str, headings: list[str], cells: list[list[str]], commands: list[str]) -> Iterator[str]:
     """Yield a table with a row for each variant, followed by the commands. Empty columns are left out."""
-    from ..report.columns import aligned
+    from ..report.columns import align_table
 
     short_names = [path.rpartition(".")[2] for path in grid.axes]
     names = short_names if len(set(short_names)) == len(short_names) else list(grid.axes)
@@ -205,7 +205,7 @@ def _table(grid: Grid, title: str, headings: list[str], cells: list[list[str]], 
     rows += [[*grid.labels(variant), *row] for variant, row in zip(grid.variants, cells, strict=True)]
     columns = [column for column in zip(*rows, strict=True) if any(column[1:])]
     yield title
-    yield from (f"  {line}" for line in aligned(list(zip(*columns, strict=True))))
+    yield from (f"  {line}" for line in align_table(list(zip(*columns, strict=True))))
     yield from (f"    {command}" for command in commands)
     yield ""
 

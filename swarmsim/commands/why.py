@@ -33,7 +33,7 @@ def why(
     seed: Seed = None,
 ) -> None:
     """Explain the state of a task, node, service, check or the leader as a chain of causes, latest first."""
-    from ..checks.verdict import seconds
+    from ..checks.verdict import format_seconds
     from ..history import History
     from ..report.why import explain
     from ..runner.run import run as simulate
@@ -52,6 +52,9 @@ def why(
         result = simulate(RunSpec(file, overrides).load(), seed)
         history, verdicts, stack = result.history, result.verdicts, result.scenario.stack.name
     if time is not None and time > history.end + ROUNDING:
-        say(f"warning: {ending} at {seconds(history.end)}, before --at {at}; this is the state then", file=sys.stderr)
+        say(
+            f"warning: {ending} at {format_seconds(history.end)}, before --at {at}; this is the state then",
+            file=sys.stderr,
+        )
         time = None
     say(explain(history, verdicts, stack, subject, time))

@@ -9,7 +9,7 @@ from typing import IO, Any
 
 from ..api.values import Micros, format_duration
 from ..checks import Applications, Convergence
-from ..checks.verdict import FAIL, PASS, Verdict, seconds
+from ..checks.verdict import FAIL, PASS, Verdict, format_seconds
 from ..checks.violation import Violation, violation
 from ..runner.result import COMMAND, Result
 from ..runner.run import run
@@ -130,7 +130,7 @@ class Ended:
             violations = [violation("nothing-deployed", text, summary=self.deployments.summary)]
         for program, time in self.real_time.items():
             if time >= 500_000:
-                waited = f"{program} waited for {seconds(time)} on something other than the simulated clock"
+                waited = f"{program} waited for {format_seconds(time)} on something other than the simulated clock"
                 notes.append(f"warning: {waited}; that passed in real time, so another run can differ")
         notes += [unused.warning for unused in unused_images(self.server.images, self.server.simulation.cluster)]
         result.command, result.command_verdict = self.command, self._verdict(violations)
@@ -169,7 +169,7 @@ class Ended:
             explanation = failures[0] if failures else "its work was not finished"
         else:
             explanation = self.deployments.summary
-        duration = seconds(self.ended_at - self.started_at)
+        duration = format_seconds(self.ended_at - self.started_at)
         return Verdict(COMMAND, PASS, f"exited with code {self.code} after {duration}, and {explanation}")
 
 

@@ -14,7 +14,7 @@ from ..api.objects import Service
 from ..api.specs import Global, Replicated, ReplicatedJob
 from ..api.states import Availability, TaskState, UpdateState
 from ..api.values import Micros
-from ..checks.verdict import seconds
+from ..checks.verdict import format_seconds
 from ..checks.violation import Violation, violation
 from ..manager.orchestrator.task import is_task_dirty
 from ..runner.live import Simulation
@@ -260,7 +260,7 @@ class Deployments:
         elif self.current and not (failures or self._reverted or self._may_give_up or self._stopped_halfway()):
             text = "exited with code {code} after waiting {waited}, but the deployment of {service} succeeded"
             yield violation(
-                "false-failure", text, service=", ".join(self.current), code=code, waited=seconds(self.waited)
+                "false-failure", text, service=", ".join(self.current), code=code, waited=format_seconds(self.waited)
             )
 
     @property

@@ -198,11 +198,11 @@ class ServedSwarm:
 
     def report(self, path: str | os.PathLike[str]) -> str:
         """Save the scenario, and return the text of the report, which ends with the command that replays it."""
-        from ..report.page import lines
+        from ..report.page import full_lines
 
         result = self._call(self._control.result(os.fspath(path)))
         _write_new(os.fspath(path), scenario_text(result))
-        return "\n".join(line.text for line in lines(result))
+        return "\n".join(line.text for line in full_lines(result))
 
     def save(self, path: str | os.PathLike[str]) -> str:
         """Write a scenario that replays the run so far, and return the run's digest."""

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 from ..batch.record import RunRecord
 from ..errors import spreadsheet_text
 from ..history.metrics import METRICS
-from ..report.unused import Unused, in_all
+from ..report.unused import Unused, unused_in_all
 from ..scenario.settings import Setting
 from ..scenario.words import count_of
 from .axes import number_in
@@ -49,7 +49,7 @@ class Variant:
         self._has_result = False
 
     def add(self, run: SweepRun) -> None:
-        self.unused = in_all([self.unused if self._has_result else None, run.unused])
+        self.unused = unused_in_all([self.unused if self._has_result else None, run.unused])
         self._has_result |= run.unused is not None
         self.states.append(STATES.index(run.state))
         self.recovered.append(run.recovered)
@@ -179,14 +179,14 @@ class Grid:
 
         The pass rate gets a panel if it differs between variants, unless only some measures were requested.
         """
-        from ..plots.sweep import Dimension, Panel, sweep_figure
+        from ..plots.sweep import Dimension, SweepPanel, sweep_figure
 
         dimensions = [Dimension(name, _short(name, texts), _positions(texts)) for name, texts in self.axes.items()]
         rates = [pass_rate.rate for pass_rate in self.pass_rates]
         has_rates = len(set(rates)) > 1 and self.measures == list(METRICS)
         shown = [name for name in self.measures if not self.is_zero(name)] or ([] if has_rates else self.measures[:1])
         panels = [
-            Panel(
+            SweepPanel(
                 title(name),
                 [row[:2] for row in self.rows[name]],
                 [self.sample(variant, name) for variant in self.variants],
@@ -195,7 +195,7 @@ class Grid:
         ]
         if has_rates:
             percent = [(100 * value, 100 * (low or 0), 100 * (high or 0)) for value, low, high in rates]
-            panels.append(Panel.of_rates("pass rate (% of all runs)", percent))
+            panels.append(SweepPanel.of_rates("pass rate (% of all runs)", percent))
         figure = sweep_figure(f"{self.name}, {count_of(len(self.seeds), 'seed')}", dimensions, panels)
         if path is not None:
             figure.savefig(path)

@@ -73,7 +73,7 @@ def scenario(base: Scenario, step: str, role: str) -> Keys:
 
 
 def recovery_of(result: Result) -> Recovery | None:
-    if not result.history.entries.acts or any(v.state == "UNKNOWN" for v in result.verdicts if v.name == "timeline"):
+    if not result.history.entries.actions or any(v.state == "UNKNOWN" for v in result.verdicts if v.name == "timeline"):
         return None
     if any(v.state == "FAIL" for v in result.standard_verdicts if v.name not in ("timeline", "convergence")):
         return Recovery.VIOLATED
@@ -81,9 +81,9 @@ def recovery_of(result: Result) -> Recovery | None:
     if passed and not any(finding.problem.kind == LEFT_EMPTY for finding in result.judgement.findings):
         return Recovery.RECOVERED
     services = [service for service in result.history.services.by_name.values() if not service.is_job]
-    if result.cluster.leader() is None or any(s.serving.now < s.wanted.now for s in services):
+    if result.cluster.leader() is None or any(s.serving.now < s.desired.now for s in services):
         return Recovery.LOST
-    return Recovery.DUPLICATED if any(s.running.now > s.wanted.now for s in services) else Recovery.LATE
+    return Recovery.DUPLICATED if any(s.running.now > s.desired.now for s in services) else Recovery.LATE
 
 
 def matrix(base: Scenario, seeds: Sequence[int], jobs: int | None = None) -> Iterator[MatrixRun]:

@@ -25,10 +25,10 @@ from ..bugs import describe_bug
 from ..checks.outcome import Finding, Judgement, Outcome
 from ..checks.violation import violation
 from ..errors import ScenarioError, SwarmsimError
-from ..invariants.scope import changes_of
+from ..invariants.scope import swarm_components
 from ..manager.orchestrator.beside import Orchestrator
 from ..raft.raft import RawNode
-from ..report.page import lines
+from ..report.page import full_lines
 from ..report.unused import METHOD, Unused
 from ..runner.run import Result, run
 from ..scenario.loader import Scenario
@@ -151,7 +151,7 @@ def judged(data: Words, file: str) -> GeneratedRun:
             # Give it a file name, so that the report does not search for options that derive it from the base.
             result = observed(Scenario.from_data(data, file).saved_as(f"explore-{seed}.yaml"), seed)
             if seed % REPORTED == 0:
-                lines(result)
+                full_lines(result)
             uncalled = tuple(item for item in result.unused_in_run if item.kind == METHOD)
             situations = tuple(result.observer.situations().items()) if result.observer else ()
             return GeneratedRun.of_judgement(file, seed, result.judgement, situations=situations, unused=uncalled)
@@ -210,7 +210,7 @@ def drawn(seed: int, base: Scenario | None) -> Words:
 def _timeline_of(seed: int, base: Scenario | None) -> tuple[type[InSequence] | None, type[Phases]]:
     """Pick the swarm and Raft generators for a seed. Replace those that would not exercise the user's components."""
     timeline = TIMELINES[seed % len(TIMELINES)]
-    components = [] if base is None else changes_of(base)
+    components = [] if base is None else swarm_components(base)
     raft_components = [kind for kind in components if issubclass(kind, RawNode)]
     if components and not raft_components and timeline is GROUP:
         return Churn, Phases

@@ -9,9 +9,9 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
-from ..invariants.elections import Elections
-from ..invariants.roles import Roles
-from ..invariants.scope import changes_of
+from ..invariants.elections import ElectionMonitor
+from ..invariants.roles import RoleMonitor
+from ..invariants.scope import swarm_components
 from ..manager.manager import Manager
 from ..raft.raft import RawNode
 
@@ -55,10 +55,10 @@ def unrelated_to(base: Scenario | None) -> tuple[str, ...]:
     """Return Raft's situations if the search tests only components that have no part in Raft."""
     if base is None or base.without or base.cluster.only:
         return ()
-    changes = changes_of(base)
+    changes = swarm_components(base)
     if not changes or any(issubclass(kind, RawNode | Manager) for kind in changes):
         return ()
-    return (*Elections.situations, *Roles.situations)
+    return (*ElectionMonitor.situations, *RoleMonitor.situations)
 
 
 __all__ = ["Situations", "unrelated_to"]

@@ -41,26 +41,26 @@ from ..api.values import Micros
 from ..trace.events import ClusterChanged, FaultEnded, FaultStarted, HostsReady, StepAnswered, StepSent, SwarmReady
 from ..trace.recorder import Recorded, Trace
 from .crash_loops import CrashLoops
-from .data import Data, read_data
+from .data import LocalData, read_data
 from .downtime import Downtime, Period, read_downtime, read_unreachable
 from .elections import Timeout, read_timeouts
-from .entries import Entries
-from .images import Images, read_images
+from .entries import EntryHistory
+from .images import ImageHistory, read_images
 from .leaderless import periods_without_leader
-from .logs import Logs
-from .nodes import Nodes
-from .pipeline import Pipeline
+from .logs import LogHistories
+from .nodes import NodeHistories
+from .pipeline import TaskPipeline
 from .reachability import Reachability
-from .requests import Client, clients
-from .services import Services
-from .short import Outage, outages
-from .stages import Action, read_actions
+from .requests import ClientRequests, clients
+from .services import ServiceHistories
+from .short import ServiceOutage, outages
+from .stages import StageAction, read_actions
 from .step_function import StepFunction
-from .tasks import Tasks
+from .tasks import TaskHistories
 from .tasks_by_node import NodeTasks, tasks_by_node
 
 #: The start and end of timeline entries. A chain of causes is not followed beyond these events.
-_ENTRIES = (FaultStarted, FaultEnded, StepSent)
+_ENTRY_EVENTS = (FaultStarted, FaultEnded, StepSent)
 
 
 class History:
@@ -71,52 +71,52 @@ class History:
         self.end: Micros = 0  # the time of the last event
         self.ready: SwarmReady | HostsReady | None = None
         self.heartbeat: StepFunction[Micros] = StepFunction(5_000_000)  # the agents' heartbeat period
-        self.nodes = Nodes()
-        self.services = Services()
-        self.tasks = Tasks(self.services)
-        self.entries = Entries()
-        self._hears: dict[type, list[Callable[[Recorded], None]]] = {
-            SwarmReady: [self._ready],
-            HostsReady: [self._ready],
-            ClusterChanged: [self._cluster],
+        self.nodes = NodeHistories()
+        self.services = ServiceHistories()
+        self.tasks = TaskHistories(self.services)
+        self.entries = EntryHistory()
+        self._handlers: dict[type, list[Callable[[Recorded], None]]] = {
+            SwarmReady: [self._on_ready],
+            HostsReady: [self._on_ready],
+            ClusterChanged: [self._on_cluster_changed],
         }
         for subject in (self.nodes, self.services, self.tasks, self.entries):
             for kind, handler in subject.handlers.items():
-                self._hears.setdefault(kind, []).append(handler)
+                self._handlers.setdefault(kind, []).append(handler)
         for recorded in trace:
-            self.hear(recorded)
+            self.on_event(recorded)
 
-    def hear(self, recorded: Recorded) -> None:
+    def on_event(self, recorded: Recorded) -> None:
         if recorded.at != self.end:
             self.services.advance(recorded.at)
-        for handler in self._hears.get(type(recorded.event), ()):
+        for handler in self._handlers.get(type(recorded.event), ()):
             handler(recorded)
         self.end = recorded.at
 
-    def _ready(self, recorded: Recorded) -> None:
+    def _on_ready(self, recorded: Recorded) -> None:
         self.ready = recorded.event
         self.heartbeat = StepFunction(recorded.event.heartbeat_period)
 
-    def _cluster(self, recorded: Recorded) -> None:
+    def _on_cluster_changed(self, recorded: Recorded) -> None:
         if recorded.event.heartbeat_period > 0:  # the dispatcher ignores 0
             self.heartbeat.put(recorded.at, recorded.event.heartbeat_period)
 
     @cached_property
-    def only_raft(self) -> bool:
+    def is_raft_only(self) -> bool:
         return self.trace.is_raft_only()
 
     @cached_property
-    def logs(self) -> Logs:
-        return Logs(self.trace, self.end)
+    def logs(self) -> LogHistories:
+        return LogHistories(self.trace, self.end)
 
     @cached_property
-    def actions(self) -> dict[int, Action]:
+    def actions(self) -> dict[int, StageAction]:
         """The stage that caused each event and the change that it made, by the event's seq."""
         return read_actions(self.trace)
 
     @cached_property
-    def pipeline(self) -> Pipeline:
-        return Pipeline(self.trace, self.actions)
+    def pipeline(self) -> TaskPipeline:
+        return TaskPipeline(self.trace, self.actions)
 
     @cached_property
     def election_timeouts(self) -> dict[int, Timeout]:
@@ -132,7 +132,7 @@ class History:
         return tasks_by_node(self.trace)
 
     @cached_property
-    def outages(self) -> dict[str, list[Outage]]:
+    def outages(self) -> dict[str, list[ServiceOutage]]:
         """Each service's outages as the first baseline files measured them. Reports use `downtime` instead."""
         return {name: outages(service, self.end) for name, service in self.services.by_name.items()}
 
@@ -168,25 +168,25 @@ class History:
         return ""
 
     @cached_property
-    def data(self) -> Data:
+    def data(self) -> LocalData:
         """The location of the tasks' node-local data, and the data that was left behind when a task moved."""
         return read_data(self.trace)
 
     @cached_property
-    def images(self) -> Images:
+    def images(self) -> ImageHistory:
         """The changes of digest under an unchanged image name, and the digest that each task's tag resolved to."""
         return read_images(self.trace, self.roots)
 
     @cached_property
-    def clients(self) -> list[Client]:
+    def clients(self) -> list[ClientRequests]:
         """The simulated clients, with the results of their requests."""
         return clients(self.trace, self.end, self.nodes.leader)
 
     @property
-    def worst_outage(self) -> tuple[str, Outage] | None:
+    def worst_outage(self) -> tuple[str, ServiceOutage] | None:
         """The service name and outage with the highest product of duration and fraction of replicas missing."""
         candidates = [(name, outage) for name, downtime in self.downtime.items() for outage in downtime.outages]
-        return max(candidates, key=lambda pair: pair[1].length * (1 - pair[1].lowest / pair[1].wanted), default=None)
+        return max(candidates, key=lambda pair: pair[1].length * (1 - pair[1].lowest / pair[1].desired), default=None)
 
     @property
     def longest_outage(self) -> float | None:
@@ -198,7 +198,7 @@ class History:
         """The seq of each event's root cause: the start or end of a timeline entry, or an event without a cause."""
         roots = [0]
         for recorded in self.trace.events:
-            is_root = type(recorded.event) in _ENTRIES or not recorded.cause
+            is_root = type(recorded.event) in _ENTRY_EVENTS or not recorded.cause
             roots.append(recorded.seq if is_root else roots[recorded.cause])
         return roots
 
@@ -211,4 +211,4 @@ def read(source: Trace | History) -> History:
     return source if isinstance(source, History) else History(source)
 
 
-__all__ = ["Downtime", "History", "Outage", "StepFunction", "outages", "read"]
+__all__ = ["Downtime", "History", "ServiceOutage", "StepFunction", "outages", "read"]

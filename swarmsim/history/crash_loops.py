@@ -47,27 +47,29 @@ class CrashLoops:
         self._history = history
         self._exited: set[Version] = set()
         self._first_crash: dict[Version, Micros] = {}
-        self._missed: dict[str, dict[str, list[Micros]]] = {}  # service -> dependency -> times it was missing
+        self._dependency_failures: dict[
+            str, dict[str, list[Micros]]
+        ] = {}  # service -> dependency -> times it was missing
         self._loops: dict[str, list[Period]] = {}
         #: By service: the instants at which containers crashed, and the periods in which doomed containers served.
-        self._doomed: dict[str, list[Period]] = {}
+        self._crash_periods: dict[str, list[Period]] = {}
         for recorded in history.trace.of(ContainerExited):
             if recorded.event.why == "exited":
                 self._read_exit(recorded)
         for recorded in history.trace.of(ContainerFailing):
             failing: ContainerFailing = recorded.event
-            self._missed.setdefault(failing.service, {}).setdefault(failing.needs, []).append(recorded.at)
+            self._dependency_failures.setdefault(failing.service, {}).setdefault(failing.needs, []).append(recorded.at)
         for task in history.services.served:
             if (first_crash := self._first_crash.get(self._version(task))) is not None:
-                self._add_doomed(task, first_crash)
+                self._add_crash_periods(task, first_crash)
         self._read_memory_kills()
 
     def of(self, service: str) -> list[Period]:
         """Return the service's crash loops in order. One that lasts to the end has `until` set to `FOREVER`."""
         if service not in self._loops:
             self._loops[service] = []  # services may need each other
-            loops = list(self._doomed.get(service, ()))
-            for needed, times in self._missed.get(service, {}).items():
+            loops = list(self._crash_periods.get(service, ()))
+            for needed, times in self._dependency_failures.get(service, {}).items():
                 for loop in self.of(needed):
                     during = [at for at in times if loop.since <= at < loop.until]
                     if during:
@@ -106,7 +108,7 @@ class CrashLoops:
         self._exited.add(version)
         if exited.code:
             self._first_crash.setdefault(version, recorded.at)
-            self._doomed.setdefault(exited.service, []).append(Period(recorded.at, recorded.at))
+            self._crash_periods.setdefault(exited.service, []).append(Period(recorded.at, recorded.at))
 
     def _read_memory_kills(self) -> None:
         """Find the containers that were killed to make room for the replacement of another killed container."""
@@ -120,14 +122,14 @@ class CrashLoops:
             first_kill.setdefault(victim.service, recorded.at)
             restart = self._history.tasks.restarts.get(cause.task)
             if restart is not None and restart.task in killed:
-                self._add_doomed(victim.task, first_kill[victim.service])
+                self._add_crash_periods(victim.task, first_kill[victim.service])
             killed.add(victim.task)
 
-    def _add_doomed(self, task: str, since: Micros) -> None:
+    def _add_crash_periods(self, task: str, since: Micros) -> None:
         for served in self._history.services.served.get(task, ()):
             until = FOREVER if served.until is None else served.until
             if until >= since:
-                self._doomed.setdefault(served.service, []).append(Period(max(since, served.since), until))
+                self._crash_periods.setdefault(served.service, []).append(Period(max(since, served.since), until))
 
     def _joined_with_outages(self, service: str, parts: list[Period]) -> list[Period]:
         """Extend the parts by the outages that they touch."""

@@ -18,18 +18,18 @@ class LeftBehind(NamedTuple):
     recorded: Recorded
     name: str
     node: str
-    old: str
+    old_node: str
     sources: tuple[str, ...]
 
 
-class Data(NamedTuple):
+class LocalData(NamedTuple):
     """The data that tasks left behind during a run, and the current location of all node-local data."""
 
-    left: list[LeftBehind]
-    places: dict[tuple[str, str], str]  # (task's name, source) -> the node that has it
+    left_behind: list[LeftBehind]
+    locations: dict[tuple[str, str], str]  # (task's name, source) -> the node that has it
 
 
-def read_data(trace: Trace) -> Data:
+def read_data(trace: Trace) -> LocalData:
     locations: dict[tuple[str, str], str] = {}
     left_behind = []
     for recorded in trace.of(DataMounted):
@@ -40,4 +40,4 @@ def read_data(trace: Trace) -> Data:
                 sources = tuple(source for source, place in previous_nodes.items() if place == node)
                 left_behind.append(LeftBehind(recorded, e.name, e.node, node, sources))
         locations.update(((e.name, source), e.node) for source in e.sources)
-    return Data(left_behind, locations)
+    return LocalData(left_behind, locations)

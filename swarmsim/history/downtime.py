@@ -16,23 +16,23 @@ from typing import TYPE_CHECKING, NamedTuple
 from ..api.values import Micros
 from ..trace.events import ContainerExited, ContainerStarted, FaultEnded, FaultStarted, PortBlocked
 from ..trace.recorder import Recorded
-from .services import Level, Service
-from .short import Outage, outages_of_levels, whole_microseconds
+from .services import ReplicaLevel, ServiceHistory
+from .short import ServiceOutage, last_per_microsecond, outages_of_levels
 from .starts import FOREVER, interruptions
-from .step_function import StepFunction, together
+from .step_function import StepFunction, joint_spans
 
 if TYPE_CHECKING:
     from . import History
 
 #: Outages that are less than this far apart are merged.
-MIN_BACK: Micros = 1_000_000
+MIN_UPTIME: Micros = 1_000_000
 #: The time that the managers need to replace a task, in addition to the restart delay, the pull and the start.
 RESTART_MARGIN: Micros = 1_000_000
 #: Replicas that stop or start within this time count as simultaneous, so the service is not degraded in between.
-AT_ONCE: Micros = 50_000
+MIN_DEGRADED_TIME: Micros = 50_000
 
 #: For each node, the periods in which it was cut off: (start seq, start time, end seq, end time).
-Isolated = dict[str, list[tuple[int, Micros, int, Micros]]]
+IsolationPeriods = dict[str, list[tuple[int, Micros, int, Micros]]]
 
 
 class Period(NamedTuple):
@@ -50,7 +50,7 @@ class Downtime(NamedTuple):
     `down`, `degraded` and `longest` are the longest uninterrupted times; the totals are their sums over the run.
     """
 
-    outages: tuple[Outage, ...] = ()
+    outages: tuple[ServiceOutage, ...] = ()
     down_periods: tuple[Period, ...] = ()
     degraded_periods: tuple[Period, ...] = ()
 
@@ -96,7 +96,7 @@ class Correction(NamedTuple):
 
 def read_downtime(history: History, end: Micros) -> dict[str, Downtime]:
     """Return the downtime of every service by name, as if the run had ended at `end`."""
-    isolated, startup_end = _isolated(history), _started(history)
+    isolated, startup_end = _isolation_periods(history), _startup_end(history)
 
     @cache
     def interrupted() -> dict[str, list[Micros]]:
@@ -104,7 +104,7 @@ def read_downtime(history: History, end: Micros) -> dict[str, Downtime]:
         return interruptions(history, {node: [p[1::2] for p in periods] for node, periods in isolated.items()})
 
     downtimes = {}
-    for name, service, levels in _available(history, isolated, end):
+    for name, service, levels in _availability_levels(history, isolated, end):
         outages = _outages(levels, lambda: interrupted().get(name, ()), startup_end, end)  # noqa: B023
         downtimes[name] = _downtime(service, levels, list(outages), end)
     return downtimes
@@ -112,8 +112,8 @@ def read_downtime(history: History, end: Micros) -> dict[str, Downtime]:
 
 def previous_recovery(history: History) -> dict[str, Micros]:
     """Return recovery times as older baseline files measured them, before interrupted starts were counted."""
-    startup_end, recovery_times = _started(history), {}
-    for name, service, levels in _available(history, _isolated(history), history.end):
+    startup_end, recovery_times = _startup_end(history), {}
+    for name, service, levels in _availability_levels(history, _isolation_periods(history), history.end):
         outages = [o for o in outages_of_levels(levels, history.end) if not o.is_over or o.until > startup_end]
         recovery_times[name] = _downtime(service, levels, outages, history.end).longest
     return recovery_times
@@ -122,41 +122,49 @@ def previous_recovery(history: History) -> dict[str, Micros]:
 def read_unreachable(history: History) -> dict[str, StepFunction[int]]:
     """Return, for every service, the number of serving tasks on nodes that are cut off."""
     counts = {name: StepFunction(0) for name in history.services.by_name}
-    for name, correction in sorted(_partitioned(history, _isolated(history)), key=lambda pair: pair[1].at):
+    for name, correction in sorted(
+        _partition_corrections(history, _isolation_periods(history)), key=lambda pair: pair[1].at
+    ):
         counts[name].put(correction.at, counts[name].now - correction.change)
     return counts
 
 
-def availability_at(history: History, name: str, at: Micros) -> Level:
+def availability_at(history: History, name: str, at: Micros) -> ReplicaLevel:
     """Return the desired number of a service's replicas at that time, with the available ones as `serving`."""
-    levels = next(levels for other, _, levels in _available(history, _isolated(history), at + 1) if other == name)
-    return levels[-1] if levels else Level(0, 0, 0, 0)
+    levels = next(
+        levels
+        for other, _, levels in _availability_levels(history, _isolation_periods(history), at + 1)
+        if other == name
+    )
+    return levels[-1] if levels else ReplicaLevel(0, 0, 0, 0)
 
 
 def cut_off_nodes(history: History, at: Micros) -> dict[str, Recorded]:
     """Return the nodes that are cut off at that time, each with the event that began its partition."""
     return {
         node: history.trace[seq]
-        for node, periods in _isolated(history).items()
+        for node, periods in _isolation_periods(history).items()
         for seq, since, _, until in periods
         if since <= at < until
     }
 
 
-def _available(history: History, isolated: Isolated, end: Micros) -> Iterator[tuple[str, Service, list[Level]]]:
+def _availability_levels(
+    history: History, isolated: IsolationPeriods, end: Micros
+) -> Iterator[tuple[str, ServiceHistory, list[ReplicaLevel]]]:
     corrections: dict[str, list[Correction]] = {}
-    for name, correction in (*_partitioned(history, isolated), *_finished(history, end)):
+    for name, correction in (*_partition_corrections(history, isolated), *_clean_exit_corrections(history, end)):
         corrections.setdefault(name, []).append(correction)
     for name, service in history.services.by_name.items():
-        levels = whole_microseconds(_levels(service, corrections.get(name, [])))
+        levels = last_per_microsecond(_corrected_levels(service, corrections.get(name, [])))
         yield name, service, [level for level in levels if level.at < end]
 
 
 def _outages(
-    levels: Sequence[Level], interrupted: Callable[[], Sequence[Micros]], startup_end: Micros, end: Micros
-) -> Iterator[Outage]:
+    levels: Sequence[ReplicaLevel], interrupted: Callable[[], Sequence[Micros]], startup_end: Micros, end: Micros
+) -> Iterator[ServiceOutage]:
     """Yield at most one outage per under-replicated period, from the first loss until all replicas are available."""
-    for is_below, group in groupby(range(len(levels)), lambda i: levels[i].serving < levels[i].wanted):
+    for is_below, group in groupby(range(len(levels)), lambda i: levels[i].serving < levels[i].desired):
         if not is_below:
             continue
         below = list(group)
@@ -173,104 +181,106 @@ def _outages(
             since = min(since, *times[first : first + 1], FOREVER)
         if since < recovery.at:
             worst = min((levels[i] for i in below if levels[i + 1].at > since), key=lambda level: level.serving)
-            yield Outage(since, recovery.at, recovery.seq, worst.serving, worst.wanted)
+            yield ServiceOutage(since, recovery.at, recovery.seq, worst.serving, worst.desired)
 
 
-def _downtime(service: Service, levels: Sequence[Level], outages: Sequence[Outage], end: Micros) -> Downtime:
-    exits_soon = service.event is not None and service.event.ends_alone and service.event.run_time < MIN_BACK
-    outages = joined(outages, end if exits_soon else FOREVER)
+def _downtime(
+    service: ServiceHistory, levels: Sequence[ReplicaLevel], outages: Sequence[ServiceOutage], end: Micros
+) -> Downtime:
+    exits_soon = service.event is not None and service.event.ends_alone and service.event.run_time < MIN_UPTIME
+    outages = merge_close_outages(outages, end if exits_soon else FOREVER)
     empty = [
         Period(level.at, following.at)
-        for level, following in pairwise([*levels, Level(end, 0, 0, 0)])
+        for level, following in pairwise([*levels, ReplicaLevel(end, 0, 0, 0)])
         if not level.serving and level.at < following.at
     ]
     down: list[Period] = []
     degraded: list[Period] = []
     for outage in outages:
         periods = _down_during(outage, empty)
-        if exits_soon and periods and end - periods[-1].until < MIN_BACK:
+        if exits_soon and periods and end - periods[-1].until < MIN_UPTIME:
             periods[-1] = Period(periods[-1].since, end)
         down += periods
         edges = [outage.since, *(at for period in periods for at in period), outage.until]
         between = (Period(a, b) for a, b in zip(edges[::2], edges[1::2], strict=True))
-        degraded += [period for period in between if not periods or period.length >= AT_ONCE]
+        degraded += [period for period in between if not periods or period.length >= MIN_DEGRADED_TIME]
     return Downtime(tuple(outages), tuple(down), tuple(degraded))
 
 
-def joined(outages: Sequence[Outage], end: Micros) -> list[Outage]:
+def merge_close_outages(outages: Sequence[ServiceOutage], end: Micros) -> list[ServiceOutage]:
     """Merge outages that are less than a second apart. One that ends less than a second before `end` stays open."""
-    merged: list[Outage] = []
+    merged: list[ServiceOutage] = []
     for outage in outages:
-        if merged and outage.since - merged[-1].until < MIN_BACK:
+        if merged and outage.since - merged[-1].until < MIN_UPTIME:
             before = merged.pop()
             outage = outage._replace(since=before.since, lowest=min(before.lowest, outage.lowest))
         merged.append(outage)
-    if merged and merged[-1].is_over and end - merged[-1].until < MIN_BACK:
+    if merged and merged[-1].is_over and end - merged[-1].until < MIN_UPTIME:
         merged[-1] = merged[-1]._replace(until=end, seq=0)
     return merged
 
 
-def _down_during(outage: Outage, empty: Sequence[Period]) -> list[Period]:
+def _down_during(outage: ServiceOutage, empty: Sequence[Period]) -> list[Period]:
     """Return the parts of the outage in which the service was down. `empty` lists all periods without replicas."""
     periods: list[Period] = []
     for i in range(bisect_right(empty, outage.since, key=lambda period: period.until), len(empty)):
         since, until = max(empty[i].since, outage.since), min(empty[i].until, outage.until)
         if since >= until:
             break
-        if periods and since - periods[-1].until < MIN_BACK:
+        if periods and since - periods[-1].until < MIN_UPTIME:
             since = periods.pop().since
         periods.append(Period(since, until))
     return periods
 
 
-def _started(history: History) -> Micros:
+def _startup_end(history: History) -> Micros:
     """Return when the initial startup ended: when all services were complete or the first entry began, or else 0."""
-    first = history.entries.acts[0].at if history.entries.acts else None
+    first = history.entries.actions[0].at if history.entries.actions else None
     steady = history.entries.steady_at
     if steady is None or (first is not None and first <= steady):
         return first or 0
     complete = steady
     for service in history.services.by_name.values():
-        spans = together(steady, first or history.end, service.serving, service.wanted)
+        spans = joint_spans(steady, first or history.end, service.serving, service.desired)
         complete = max(complete, next((at for at, _, (serving, desired) in spans if serving >= desired), steady))
     return complete
 
 
-def _levels(service: Service, corrections: Sequence[Correction]) -> Sequence[Level]:
+def _corrected_levels(service: ServiceHistory, corrections: Sequence[Correction]) -> Sequence[ReplicaLevel]:
     """Return the service's levels with the number of available tasks in place of `serving`."""
     if not corrections:
         return service.levels
-    changes: list[Level | Correction] = [*service.levels, *corrections]
-    levels, last, offset = [], Level(0, 0, 0, 0), 0
+    changes: list[ReplicaLevel | Correction] = [*service.levels, *corrections]
+    levels, last, offset = [], ReplicaLevel(0, 0, 0, 0), 0
     for change in sorted(changes, key=lambda change: change.at):
-        if isinstance(change, Level):
+        if isinstance(change, ReplicaLevel):
             last = change
         else:
             offset += change.change
-        levels.append(Level(change.at, change.seq, last.serving + offset, last.wanted))
+        levels.append(ReplicaLevel(change.at, change.seq, last.serving + offset, last.desired))
     return levels
 
 
-def _partitioned(history: History, isolated: Isolated) -> Iterator[tuple[str, Correction]]:
+def _partition_corrections(history: History, isolated: IsolationPeriods) -> Iterator[tuple[str, Correction]]:
     """Yield (service, correction) to subtract the tasks that serve on a node while it is cut off."""
     for node, periods in isolated.items():
         for task, serving_periods in history.services.served.items():
             for served in serving_periods if serving_periods[0].node == node else ():
                 for start_seq, since, end_seq, until in periods:
                     a, b = max(since, served.since), min(until, FOREVER if served.until is None else served.until)
-                    if a < b and task not in history.services.by_name[served.service].former:
+                    if a < b and task not in history.services.by_name[served.service].former_tasks:
                         yield served.service, Correction(a, start_seq, -1)
                         if b < FOREVER:
                             yield served.service, Correction(b, end_seq or start_seq, 1)
 
 
-def _isolated(history: History) -> Isolated:
+def _isolation_periods(history: History) -> IsolationPeriods:
     """Return, for each node, the periods in which partitions separated it from most nodes."""
     single_port_entries = {recorded.event.entry for recorded in history.trace.of(PortBlocked)}
     active: dict[str, FaultStarted] = {}
     smaller_sides: dict[str, Sequence[str]] = {}  # of the active partitions that divide all nodes in two
     cut_off: dict[str, None] = {}
-    periods: Isolated = {}
+    periods: IsolationPeriods = {}
     for recorded in history.trace.of(FaultStarted, FaultEnded):
         e = recorded.event
         if type(e) is FaultStarted and e.is_partition and e.entry not in single_port_entries:
@@ -320,7 +330,7 @@ def _outside_largest_group(nodes: Sequence[str], partitions: Sequence[FaultStart
     return [node for node in nodes if node not in largest]
 
 
-def _finished(history: History, end: Micros) -> Iterator[tuple[str, Correction]]:
+def _clean_exit_corrections(history: History, end: Micros) -> Iterator[tuple[str, Correction]]:
     """Yield (service, correction) to keep a slot available between a clean exit (code 0) and its next container."""
     if not any(write.event.ends_alone for service in history.services.by_name.values() for write in service.events):
         return

@@ -15,7 +15,7 @@ from ..trace.recorder import Recorded, Trace
 from .members import read_membership
 
 #: Events that can only cause a candidacy through an expired timer.
-_WAITED_SINCE = (
+_TIMEOUT_CAUSES = (
     ev.HostCrashed,
     ev.MessageDropped,
     ev.FaultStarted,
@@ -29,7 +29,7 @@ _WAITED_SINCE = (
     ev.BecameLeader,
     ev.RaftRestarted,
 )
-_ROLES = (ev.BecameCandidate, ev.BecamePreCandidate, ev.BecameFollower, ev.BecameLeader, ev.RaftRestarted)
+_ROLE_EVENTS = (ev.BecameCandidate, ev.BecamePreCandidate, ev.BecameFollower, ev.BecameLeader, ev.RaftRestarted)
 
 
 class Timeout(NamedTuple):
@@ -47,7 +47,7 @@ def read_timeouts(trace: Trace) -> dict[int, Timeout]:
     previous: dict[str, Any] = {}  # server -> the event that gave it its role
     campaigning: set[str] = set()  # targets of a `campaign` step; a slow disk can delay their candidacy
     membership = read_membership(trace)
-    for recorded in trace.of(ev.SwarmReady, ev.StepSent, *_ROLES):
+    for recorded in trace.of(ev.SwarmReady, ev.StepSent, *_ROLE_EVENTS):
         e = recorded.event
         if type(e) is ev.SwarmReady:
             previous = {name: ev.BecameFollower(name, 0, e.leader) for name in e.managers if name != e.leader}
@@ -63,7 +63,7 @@ def read_timeouts(trace: Trace) -> dict[int, Timeout]:
         cause = trace[recorded.cause]
         won_pre_vote = type(before) is ev.BecamePreCandidate
         is_only_member = membership.at(recorded.at).members == (e.node,)  # it does not wait for a timeout
-        waited = isinstance(cause.event, _WAITED_SINCE) and cause.at < recorded.at
+        waited = isinstance(cause.event, _TIMEOUT_CAUSES) and cause.at < recorded.at
         if waited and not (won_pre_vote or is_only_member or e.node in campaigning):
             timeouts[recorded.seq] = _timeout(recorded, cause, before)
         campaigning.discard(e.node)

@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from ..api.states import NodeRole
 from ..trace.events import NodeChanged
-from .members import Change, LatestMembership
+from .members import ConfigurationEvent, LatestMembership
 
 
-class Group:
+class RaftMemberIds:
     """The node ids of the current Raft members. Test for one with `in`."""
 
     def __init__(self) -> None:
@@ -23,13 +23,13 @@ class Group:
     def __contains__(self, id: str) -> bool:
         return any(member == id for _, member in self._members)
 
-    def certified(self, host: str, id: str) -> None:
+    def set_node_id(self, host: str, id: str) -> None:
         self._ids[host] = id
 
-    def node_changed(self, e: NodeChanged) -> None:
+    def on_node_changed(self, e: NodeChanged) -> None:
         self._leaving[e.id] = e.action == "REMOVE" or e.desired_role is NodeRole.WORKER
 
-    def changed(self, e: Change) -> None:
+    def on_configuration_changed(self, e: ConfigurationEvent) -> None:
         removed, added = self._latest.apply(e)
         for host in removed:
             on_host = [member for member in self._members if member[0] == host]

@@ -8,7 +8,7 @@ from ..trace.events import ServiceChanged, TagFollowed
 from ..trace.recorder import Trace
 
 
-class Renewed(NamedTuple):
+class DigestChange(NamedTuple):
     """A change of a service's image digest under the same image name. `before` or `after` is "" for no digest."""
 
     service: str
@@ -17,13 +17,13 @@ class Renewed(NamedTuple):
     after: str
 
 
-class Images(NamedTuple):
-    renewed: dict[int, list[Renewed]]  # by the seq of the change's root cause
-    followed: dict[str, TagFollowed]  # task -> what its tag resolved to, if its spec had no digest
+class ImageHistory(NamedTuple):
+    digest_changes: dict[int, list[DigestChange]]  # by the seq of the change's root cause
+    resolved_tags: dict[str, TagFollowed]  # task -> what its tag resolved to, if its spec had no digest
 
 
-def read_images(trace: Trace, roots: list[int]) -> Images:
-    digest_changes: dict[int, list[Renewed]] = {}
+def read_images(trace: Trace, roots: list[int]) -> ImageHistory:
+    digest_changes: dict[int, list[DigestChange]] = {}
     images: dict[str, tuple[str, str]] = {}
     for recorded in trace.of(ServiceChanged):
         e: ServiceChanged = recorded.event
@@ -31,5 +31,7 @@ def read_images(trace: Trace, roots: list[int]) -> Images:
         previous = images.get(e.service)
         images[e.service] = (name, digest)
         if previous is not None and previous[0] == name and previous[1] != digest:
-            digest_changes.setdefault(roots[recorded.seq], []).append(Renewed(e.service, name, previous[1], digest))
-    return Images(digest_changes, {r.event.task: r.event for r in trace.of(TagFollowed)})
+            digest_changes.setdefault(roots[recorded.seq], []).append(
+                DigestChange(e.service, name, previous[1], digest)
+            )
+    return ImageHistory(digest_changes, {r.event.task: r.event for r in trace.of(TagFollowed)})

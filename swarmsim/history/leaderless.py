@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from ..api.values import Micros
 from ..trace.events import ConnectionDelayed, FaultStarted, HostsReady
 from .downtime import Period
-from .nodes import Role
+from .nodes import RaftRole
 from .starts import FOREVER
 
 if TYPE_CHECKING:
@@ -58,15 +58,15 @@ class _Quorum:
             return False
         membership = self._reachability.membership.at(at)
         members = (*membership.members, *membership.outgoing)
-        return membership.is_quorum([name for name in members if name == leader or self._answers(name, leader, at)])
+        return membership.is_quorum([name for name in members if name == leader or self._can_answer(name, leader, at)])
 
-    def _answers(self, name: str, leader: str, at: Micros) -> bool:
+    def _can_answer(self, name: str, leader: str, at: Micros) -> bool:
         node = self._nodes.by_name.get(name)
         if node is None or _covers(self._stalls.get(name, []), at):
             return False
         # A new manager has no role until the leader's first message reaches it.
         is_joining = node.on.at(at) and not any(member for _, _, member in node.member.spans(0, at + 1))
-        if node.role.at(at) is Role.NONE and not is_joining:
+        if node.role.at(at) is RaftRole.NONE and not is_joining:
             return False
         if node.term.at(at) > self._nodes.by_name[leader].term.at(at):
             return False
@@ -83,14 +83,14 @@ def _covers(periods: list[Period], at: Micros) -> bool:
 def _stalls(history: History) -> dict[str, list[Period]]:
     """Return, by node, the periods in which its engine is frozen or its disk accepts no writes."""
     stalls: dict[str, list[Period]] = {}
-    for action in history.entries.acts:
+    for action in history.entries.actions:
         fault = action.event
         if not isinstance(fault, FaultStarted):
             continue
         # The state of a disk is only in `detail`, whose text is part of the trace format.
         if fault.kind == "freeze" or (fault.kind == "disk" and fault.detail in ("stalled", "full")):
             for name in fault.nodes:
-                until = FOREVER if action.over_at is None else action.over_at
+                until = FOREVER if action.ended_at is None else action.ended_at
                 if fault.kind == "freeze":  # a freeze ends when the frozen process dies
                     spans = history.nodes.by_name[name].on.spans(action.at, until)
                     until = next((since for since, _, is_on in spans if not is_on), until)
@@ -105,6 +105,6 @@ def _backoffs(history: History) -> dict[tuple[str, str], list[Period]]:
         delay: ConnectionDelayed = recorded.event
         retry = recorded.at + delay.wait
         roles = history.nodes.by_name[delay.node].role.spans(recorded.at + 1, retry)
-        until = next((since for since, _, role in roles if role is Role.NONE and since > recorded.at + 1), retry)
+        until = next((since for since, _, role in roles if role is RaftRole.NONE and since > recorded.at + 1), retry)
         backoffs.setdefault((delay.node, delay.peer), []).append(Period(recorded.at, until))
     return backoffs

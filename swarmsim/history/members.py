@@ -28,8 +28,8 @@ class Membership(NamedTuple):
 
 
 #: The events that can change the configuration.
-CHANGES = (SwarmReady, MembershipChanged, NewClusterForced)
-Change = SwarmReady | MembershipChanged | NewClusterForced
+CONFIGURATION_EVENTS = (SwarmReady, MembershipChanged, NewClusterForced)
+ConfigurationEvent = SwarmReady | MembershipChanged | NewClusterForced
 
 
 class LatestMembership:
@@ -39,7 +39,7 @@ class LatestMembership:
         self.now = Membership()
         self._index = 0  # of the log entry that holds this configuration
 
-    def apply(self, e: Change) -> tuple[list[str], list[str]]:
+    def apply(self, e: ConfigurationEvent) -> tuple[list[str], list[str]]:
         """Apply a change, and return the removed and the added members. A new cluster replaces all members."""
         before = self.now.members
         if not isinstance(e, MembershipChanged):
@@ -56,47 +56,47 @@ class LatestMembership:
 def read_membership(trace: Trace) -> StepFunction[Membership]:
     """Return the latest applied configuration over time."""
     membership, latest = StepFunction(Membership()), LatestMembership()
-    for recorded in trace.of(*CHANGES):
+    for recorded in trace.of(*CONFIGURATION_EVENTS):
         latest.apply(recorded.event)
         membership.put(recorded.at, latest.now)
     return membership
 
 
-class Members:
+class GoneMembers:
     """A tracker of the members that are gone but still count for the quorum. `describe` reports them."""
 
     def __init__(self) -> None:
         self._latest = LatestMembership()
-        self._there: set[str] = set()  # hosts that are members under their present identity
+        self._present: set[str] = set()  # hosts that are members under their present identity
         self.handlers: dict[type, Callable[[Recorded], None]] = {
-            **dict.fromkeys(CHANGES, self._changed),
-            NodeLeft: self._left,
-            DiskWiped: self._wiped,
-            RoleTaken: self._role,
+            **dict.fromkeys(CONFIGURATION_EVENTS, self._on_configuration_changed),
+            NodeLeft: self._on_node_left,
+            DiskWiped: self._on_disk_wiped,
+            RoleTaken: self._on_role_taken,
         }
 
-    def _changed(self, recorded: Recorded) -> None:
+    def _on_configuration_changed(self, recorded: Recorded) -> None:
         _, added = self._latest.apply(recorded.event)
-        self._there = self._there.intersection(self._latest.now.members).union(added)
+        self._present = self._present.intersection(self._latest.now.members).union(added)
 
-    def _left(self, recorded: Recorded) -> None:
-        self._there.discard(recorded.event.node)
+    def _on_node_left(self, recorded: Recorded) -> None:
+        self._present.discard(recorded.event.node)
 
-    def _wiped(self, recorded: Recorded) -> None:
+    def _on_disk_wiped(self, recorded: Recorded) -> None:
         if "node" in recorded.event.machines:
-            self._left(recorded)
+            self._on_node_left(recorded)
 
-    def _role(self, recorded: Recorded) -> None:
+    def _on_role_taken(self, recorded: Recorded) -> None:
         if recorded.event.role is NodeRole.WORKER:
-            self._left(recorded)
+            self._on_node_left(recorded)
 
-    def said(self) -> str:
+    def describe(self) -> str:
         """Return a text such as `m3 is gone and still counts: 2 of 3 managers must be up`, or "" if none is gone."""
         names = self._latest.now.members
         gone = [
-            f"the old {name}" if name in self._there else name
+            f"the old {name}" if name in self._present else name
             for name in dict.fromkeys(names)
-            if names.count(name) > (name in self._there)
+            if names.count(name) > (name in self._present)
         ]
         if not gone:
             return ""
@@ -107,9 +107,9 @@ class Members:
 
 def gone_members(trace: Trace, seq: int) -> str:
     """Describe the members that are gone but still count for the quorum, as of the event `seq`."""
-    members = Members()
+    members = GoneMembers()
     for recorded in trace.of(*members.handlers):
         if recorded.seq > seq:
             break
         members.handlers[type(recorded.event)](recorded)
-    return members.said()
+    return members.describe()

@@ -15,10 +15,10 @@ from ..trace import events as ev
 from ..trace.recorder import Recorded
 from . import History
 from .downtime import availability_at, cut_off_nodes
-from .services import Service, is_wanted
+from .services import ServiceHistory, should_run
 
 #: Events that name a task and describe its state.
-_OF_TASKS = (
+_TASK_EVENTS = (
     ev.TaskChanged,
     ev.TaskNotAllocated,
     ev.TaskNotPlaced,
@@ -31,16 +31,16 @@ _OF_TASKS = (
     ev.ContainerExited,
 )
 #: Faults that block the start of a task on their nodes.
-_HOLDING_FAULTS = {"freeze": "on a node that is frozen", "registry": "on a node with a registry fault"}
+_BLOCKING_FAULTS = {"freeze": "on a node that is frozen", "registry": "on a node with a registry fault"}
 
 #: The maximum number of reasons in a one-line description.
 MAX_REASONS = 3
 
 #: The latest event of each kind for one task.
-Latest = dict[type, Recorded]
+LatestEvents = dict[type, Recorded]
 
 
-class Missing(NamedTuple):
+class MissingReplicas(NamedTuple):
     """Replicas that are missing for the same reason."""
 
     reason: str
@@ -53,7 +53,7 @@ class Missing(NamedTuple):
 class Shortfall(NamedTuple):
     available: int
     desired: int
-    groups: list[Missing]
+    groups: list[MissingReplicas]
 
 
 def shortfall(history: History, name: str, at: Micros) -> Shortfall | None:
@@ -61,21 +61,21 @@ def shortfall(history: History, name: str, at: Micros) -> Shortfall | None:
     if name not in history.services.by_name:
         return None
     level = availability_at(history, name, at)
-    available, desired = level.serving, level.wanted
+    available, desired = level.serving, level.desired
     if available >= desired:
         return None
     service, cut_off = history.services.by_name[name], cut_off_nodes(history, at)
     tasks = _unavailable(history, service, cut_off, at)[: desired - available]
-    groups: dict[tuple[str, str, int], Missing] = {}
+    groups: dict[tuple[str, str, int], MissingReplicas] = {}
     for latest in sorted(tasks, key=_slot_order):
         task: ev.TaskChanged = latest[ev.TaskChanged].event
         reason, event = _reason(history, latest, cut_off, at)
         key = reason, task.error.replace(task.task, ""), history.roots[event.seq]
-        groups.setdefault(key, Missing(reason, event, [])).names.append(task.name)
+        groups.setdefault(key, MissingReplicas(reason, event, [])).names.append(task.name)
     missing = list(groups.values())
     if len(tasks) < desired - available:
         requests = (r for r in reversed(service.events) if r.at <= at and r.event.replicas == desired)
-        missing.append(Missing("no task exists", next(requests, service.events[0]), []))
+        missing.append(MissingReplicas("no task exists", next(requests, service.events[0]), []))
     return Shortfall(available, desired, missing)
 
 
@@ -114,21 +114,23 @@ def _detail(history: History, event: object, at: Micros) -> str:
     return event.error if isinstance(event, ev.TaskChanged) else ""
 
 
-def _slot_order(latest: Latest) -> tuple[int, str]:
+def _slot_order(latest: LatestEvents) -> tuple[int, str]:
     """Sort `web.2` before `web.10`."""
     name = latest[ev.TaskChanged].event.name
     return len(name), name
 
 
-def _unavailable(history: History, service: Service, cut_off: dict[str, Recorded], at: Micros) -> list[Latest]:
+def _unavailable(
+    history: History, service: ServiceHistory, cut_off: dict[str, Recorded], at: Micros
+) -> list[LatestEvents]:
     """Return the latest events of the newest task in each slot that has no available task.
 
     Slots that may not count as missing come last: a container that has exited with code 0 counts as available for a
     while, and a slot whose task was shut down may no longer be needed.
     """
     created = max(r.seq for r in service.events if r.at <= at and r.event.action == "CREATE")
-    tasks: dict[str, Latest] = {}
-    for recorded in history.trace.of(*_OF_TASKS):
+    tasks: dict[str, LatestEvents] = {}
+    for recorded in history.trace.of(*_TASK_EVENTS):
         if recorded.at > at:
             break
         e = recorded.event
@@ -136,14 +138,14 @@ def _unavailable(history: History, service: Service, cut_off: dict[str, Recorded
             tasks[e.task] = {}
         if e.task in tasks:
             tasks[e.task][type(e)] = recorded
-    newest: dict[str, Latest] = {}
+    newest: dict[str, LatestEvents] = {}
     filled, finished = set(), set()
     for task_id, latest in tasks.items():
         task: ev.TaskChanged = latest[ev.TaskChanged].event
         if task.desired is TaskState.REMOVE:
             newest.pop(task.name, None)
             continue
-        if is_wanted(task) or task.name not in newest or not is_wanted(newest[task.name][ev.TaskChanged].event):
+        if should_run(task) or task.name not in newest or not should_run(newest[task.name][ev.TaskChanged].event):
             newest[task.name] = latest
         for served in history.services.served.get(task_id, ()):
             if served.since <= at and (served.until is None or at < served.until) and served.node not in cut_off:
@@ -153,11 +155,11 @@ def _unavailable(history: History, service: Service, cut_off: dict[str, Recorded
         if (end := latest.get(ev.ContainerExited)) and end.event.why == "exited" and not end.event.code:
             finished.add(task.name)
     names = [name for name in newest if name not in filled]
-    names.sort(key=lambda name: (name in finished, not is_wanted(newest[name][ev.TaskChanged].event)))
+    names.sort(key=lambda name: (name in finished, not should_run(newest[name][ev.TaskChanged].event)))
     return [newest[name] for name in names]
 
 
-def _reason(history: History, latest: Latest, cut_off: dict[str, Recorded], at: Micros) -> tuple[str, Recorded]:
+def _reason(history: History, latest: LatestEvents, cut_off: dict[str, Recorded], at: Micros) -> tuple[str, Recorded]:
     """Return the reason why a slot's newest task is not available, and the event that shows it."""
     task: ev.TaskChanged = latest[ev.TaskChanged].event
     last = max(latest.values(), key=lambda recorded: recorded.seq)
@@ -176,14 +178,18 @@ def _reason(history: History, latest: Latest, cut_off: dict[str, Recorded], at: 
         return "on a node that is cut off", cut_off[task.node]
     if ev.ContainerExited in latest:
         return "exited", latest[ev.ContainerExited]
-    if not is_wanted(task):
+    if not should_run(task):
         return "shutting down", latest[ev.TaskChanged]
     if ev.ContainerStarted in latest:
-        return _not_serving(latest, last, at)
-    for action in history.entries.acts:
-        if isinstance(action.event, ev.FaultStarted) and action.event.kind in _HOLDING_FAULTS:
-            if task.node in action.event.nodes and action.at <= at and (action.over_at is None or at < action.over_at):
-                return _HOLDING_FAULTS[action.event.kind], history.trace[action.seq]
+        return _reason_not_serving(latest, last, at)
+    for action in history.entries.actions:
+        if isinstance(action.event, ev.FaultStarted) and action.event.kind in _BLOCKING_FAULTS:
+            if (
+                task.node in action.event.nodes
+                and action.at <= at
+                and (action.ended_at is None or at < action.ended_at)
+            ):
+                return _BLOCKING_FAULTS[action.event.kind], history.trace[action.seq]
     if task.desired is TaskState.READY:
         for restart in history.trace.of(ev.RestartScheduled):
             if restart.event.replacement == task.task and at < restart.at + restart.event.delay:
@@ -192,7 +198,7 @@ def _reason(history: History, latest: Latest, cut_off: dict[str, Recorded], at: 
     return "starting", last
 
 
-def _not_serving(latest: Latest, last: Recorded, at: Micros) -> tuple[str, Recorded]:
+def _reason_not_serving(latest: LatestEvents, last: Recorded, at: Micros) -> tuple[str, Recorded]:
     """Return the reason why a task with a running container is not serving, and the event that shows it."""
     failing, recovered = latest.get(ev.ContainerFailing), latest.get(ev.ContainerRecovered)
     if failing is not None and (recovered is None or recovered.seq < failing.seq):

@@ -9,11 +9,11 @@ from operator import attrgetter
 from ..api.states import TaskState
 from ..trace import events as ev
 from ..trace.recorder import Recorded, Trace
-from .stages import Action, Change, Stage
+from .stages import Stage, StageAction, StoreChange
 
 _SEQ = attrgetter("seq")
 #: Events that name their task and are not writes to the store.
-_OF_TASKS = (
+_TASK_EVENTS = (
     ev.TaskNotAllocated,
     ev.TaskNotPlaced,
     ev.RestartRefused,
@@ -24,7 +24,7 @@ _OF_TASKS = (
 )
 
 
-class Pipeline:
+class TaskPipeline:
     """The events on each task's path through the API, orchestrator, allocator, scheduler, dispatcher and agent.
 
     `steps` maps each task id to the seqs of its events, in order. `via` maps an event's seq to the step between that
@@ -32,7 +32,7 @@ class Pipeline:
     the store, and `via` adds the dispatcher's message that carried the write.
     """
 
-    def __init__(self, trace: Trace, actions: Mapping[int, Action]) -> None:
+    def __init__(self, trace: Trace, actions: Mapping[int, StageAction]) -> None:
         self.steps: dict[str, list[int]] = {}
         self.via: dict[int, int] = {}
         self._trace = trace
@@ -43,17 +43,17 @@ class Pipeline:
             if recorded.event.complete:
                 self._complete.setdefault(recorded.event.node, []).append(recorded)
         self._read_writes(actions)
-        for recorded in trace.of(*_OF_TASKS):
+        for recorded in trace.of(*_TASK_EVENTS):
             self._read_event(recorded)
         self.steps = {task: sorted(set(seqs)) for task, seqs in self.steps.items()}
 
-    def _read_writes(self, actions: Mapping[int, Action]) -> None:
+    def _read_writes(self, actions: Mapping[int, StageAction]) -> None:
         specs: dict[str, int] = {}  # service -> the latest write of its spec
         restarts = {r.event.replacement: r for r in self._trace.of(ev.RestartScheduled)}
         for recorded in self._trace.of(ev.ServiceChanged, ev.TaskChanged):
             e, (stage, change) = recorded.event, actions[recorded.seq]
             if type(e) is ev.ServiceChanged:
-                if stage is Stage.API or change is Change.ROLLED_BACK:
+                if stage is Stage.API or change is StoreChange.ROLLED_BACK:
                     specs[e.service] = recorded.seq
                 continue
             restart = restarts.get(e.task)
@@ -63,10 +63,13 @@ class Pipeline:
                 if restart is not None:
                     steps.append(restart.seq)
             steps.append(recorded.seq)
-            released = change is Change.DESIRED_STATE and e.desired in (TaskState.RUNNING, TaskState.COMPLETE)
+            released = change is StoreChange.DESIRED_STATE and e.desired in (TaskState.RUNNING, TaskState.COMPLETE)
             if released and restart is not None and restart.cause == recorded.cause and restart.seq < recorded.seq:
                 self.via[recorded.seq] = restart.seq
-            if change in (Change.ASSIGNED, Change.DESIRED_STATE) and TaskState.ASSIGNED <= e.now <= TaskState.RUNNING:
+            if (
+                change in (StoreChange.ASSIGNED, StoreChange.DESIRED_STATE)
+                and TaskState.ASSIGNED <= e.now <= TaskState.RUNNING
+            ):
                 sent = self._first_message(e.node, recorded.seq)
                 if sent is not None:
                     steps.append(sent.seq)
@@ -82,7 +85,7 @@ class Pipeline:
         if cause is None or type(cause.event) is not ev.TaskChanged or cause.event.task != e.task:
             return
         if type(e) in (ev.TaskAccepted, ev.ContainerStarted, ev.ContainerExited):
-            sent = self._delivered(e.node, cause.seq, recorded.seq)
+            sent = self._delivered_message(e.node, cause.seq, recorded.seq)
             if sent is not None:
                 self.via[recorded.seq] = sent.seq
                 steps.append(sent.seq)
@@ -93,7 +96,7 @@ class Pipeline:
         later = (sent[i] for i in range(bisect_left(sent, write, key=_SEQ), len(sent)))
         return next((message for message in later if message.event.complete or message.cause >= write), None)
 
-    def _delivered(self, node: str, write: int, action_seq: int) -> Recorded | None:
+    def _delivered_message(self, node: str, write: int, action_seq: int) -> Recorded | None:
         """Return the message that the agent acted on.
 
         If it opened a new session since the write, earlier ones were lost.

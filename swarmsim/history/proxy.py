@@ -18,7 +18,7 @@ from .step_function import StepFunction
 from .traffic import TableStep, Traffic
 
 
-class TaskLists:
+class ProxyTaskLists:
     """The task lists that the containers of one proxy keep for one service."""
 
     def __init__(self, trace: Trace, traffic: Traffic, leader: StepFunction[str], event: ProxyListsTasks) -> None:

@@ -21,7 +21,7 @@ from ..errors import SwarmsimError
 from ..trace import events as ev
 from ..trace.recorder import Trace
 from .members import Membership, read_membership
-from .nodes import Nodes, Role
+from .nodes import NodeHistories, RaftRole
 from .step_function import StepFunction
 
 if TYPE_CHECKING:
@@ -74,12 +74,12 @@ class Split(NamedTuple):
 class Reachability:
     """The connectivity between hosts over time."""
 
-    def __init__(self, trace: Trace, nodes: Nodes) -> None:
+    def __init__(self, trace: Trace, nodes: NodeHistories) -> None:
         # The active partitions over time.
         self.blocks = _read_blocks(trace)
         self.membership: StepFunction[Membership] = read_membership(trace)
         self._nodes = nodes
-        self._only_raft = trace.is_raft_only()
+        self._is_raft_only = trace.is_raft_only()
         self._powered: dict[str, StepFunction[bool]] = {}
         for recorded in trace.of(ev.HostCrashed, ev.HostStarted):
             e = recorded.event
@@ -93,7 +93,7 @@ class Reachability:
 
     def is_blocked(self, src: str, dst: str, at: Micros, port: str = CONTROL) -> bool:
         """Return whether a partition keeps `src` from reaching the port on `dst`, whether or not the hosts are on."""
-        needs_replies = port in (*_TCP, GOSSIP) and not self._only_raft
+        needs_replies = port in (*_TCP, GOSSIP) and not self._is_raft_only
         return any(
             (block.covers(port) and block.drops(src, dst))
             or (needs_replies and not block.port and block.drops(dst, src))
@@ -144,10 +144,10 @@ class Reachability:
     def split(self, at: Micros, port: str = CONTROL) -> Split:
         up = [name for name in self.hosts(at) if self.is_up(name, at, port)]
         if port == CONTROL and self.membership.at(at).members:
-            return self._around_quorum(up, at)
-        return self._around_largest_group(up, at, port)
+            return self._split_by_quorum(up, at)
+        return self._split_by_largest_group(up, at, port)
 
-    def _around_quorum(self, up: Sequence[str], at: Micros) -> Split:
+    def _split_by_quorum(self, up: Sequence[str], at: Micros) -> Split:
         """Find the hosts that are cut off from the quorum.
 
         Managers must connect in both directions, while a worker only needs to reach one manager. One worker represents
@@ -155,7 +155,9 @@ class Reachability:
         """
         membership = self.membership.at(at)
         members = {*membership.members, *membership.outgoing}
-        managers = [name for name in up if name in members and self._nodes.by_name[name].role.at(at) is not Role.NONE]
+        managers = [
+            name for name in up if name in members and self._nodes.by_name[name].role.at(at) is not RaftRole.NONE
+        ]
         workers = self.groups([name for name in up if name not in managers], at)
         graph = self.graph(at, CONTROL, [*managers, *(group[0] for group in workers)])
         raft = graph.subgraph(managers).to_undirected(reciprocal=True)
@@ -165,9 +167,11 @@ class Reachability:
         connected = {name for group in workers if any(graph.has_edge(group[0], m) for m in needed) for name in group}
         connected.update(needed)
         cut_off = tuple(name for name in up if name not in connected) if managers else ()
-        return Split(CONTROL, cut_off, tuple(quorum), electable, _missing(raft, quorum), _one_way(graph, managers))
+        return Split(
+            CONTROL, cut_off, tuple(quorum), electable, _missing_links(raft, quorum), _one_way_links(graph, managers)
+        )
 
-    def _around_largest_group(self, up: Sequence[str], at: Micros, port: str) -> Split:
+    def _split_by_largest_group(self, up: Sequence[str], at: Micros, port: str) -> Split:
         """Find the hosts that are cut off from the largest connected group.
 
         Two hosts represent each group. The second one shows whether the group's members can reach each other.
@@ -184,8 +188,10 @@ class Reachability:
         parts.sort(key=len)
         largest = set(parts[-1] if parts else ())
         heads = [group[0] for group in groups]
-        missing = _missing(links, [name for name in heads if name in largest])
-        return Split(port, tuple(name for name in up if name not in largest), (), (), missing, _one_way(graph, heads))
+        missing = _missing_links(links, [name for name in heads if name in largest])
+        return Split(
+            port, tuple(name for name in up if name not in largest), (), (), missing, _one_way_links(graph, heads)
+        )
 
 
 def checked_port(port: int | str) -> str:
@@ -194,11 +200,11 @@ def checked_port(port: int | str) -> str:
     return str(port)
 
 
-def _missing(links: networkx.Graph[str], names: Sequence[str]) -> tuple[tuple[str, str], ...]:
+def _missing_links(links: networkx.Graph[str], names: Sequence[str]) -> tuple[tuple[str, str], ...]:
     return tuple((a, b) for i, a in enumerate(names) for b in names[i + 1 :] if not links.has_edge(a, b))
 
 
-def _one_way(graph: networkx.DiGraph[str], names: Sequence[str]) -> tuple[tuple[str, str], ...]:
+def _one_way_links(graph: networkx.DiGraph[str], names: Sequence[str]) -> tuple[tuple[str, str], ...]:
     return tuple((a, b) for a in names for b in names if graph.has_edge(b, a) and not graph.has_edge(a, b))
 
 

@@ -16,12 +16,12 @@ from typing import NamedTuple
 from ..api.values import Micros
 from ..trace.events import ClientStarted, ConnectionsIdle, ProxyListsTasks
 from ..trace.recorder import Trace
-from .proxy import TaskLists
+from .proxy import ProxyTaskLists
 from .step_function import StepFunction
-from .traffic import CUT, REFUSED, SERVED, TIMED_OUT, Fate, TableStep, Traffic
+from .traffic import CUT, REFUSED, SERVED, TIMED_OUT, RequestResult, TableStep, Traffic
 
 #: Losses that are at most this far apart are reported as one period.
-APART: Micros = 1_000_000
+MAX_LOSS_GAP: Micros = 1_000_000
 
 
 class Span(NamedTuple):
@@ -30,7 +30,7 @@ class Span(NamedTuple):
 
 
 @dataclass
-class Overheard:
+class InterceptedRequests:
     """The requests of one client that an eavesdropper saw between nodes, whether or not they were encrypted."""
 
     tap: int  # the seq of the event that started the `eavesdrop` fault
@@ -42,21 +42,21 @@ class Overheard:
         return sum(self.links.values())
 
 
-class Client:
+class ClientRequests:
     """One client and the results of its requests."""
 
     def __init__(self, event: ClientStarted, since: Micros, end: Micros) -> None:
         self.event = event
         self.since = since
         self.until = end if event.until is None else min(end, event.until)
-        self.counts: dict[Fate, int] = dict.fromkeys(Fate, 0)
+        self.counts: dict[RequestResult, int] = dict.fromkeys(RequestResult, 0)
         self.proxy: ProxyListsTasks | None = None  # set if the client is a proxy with its own list of tasks
         self.idle_limit: Micros = 0  # set if it reuses connections, which the load balancer drops when idle
         self.lost_when_idle = 0
         self.misdirected = 0  # lost because a client outside the swarm sent them to a failed node
         self.killed = 0  # cut because the container was killed at the end of its stop grace period
         self.losses: list[tuple[Span, int]] = []  # periods with unserved requests, and their number
-        self._overheard: dict[int, Overheard] = {}
+        self._intercepted: dict[int, InterceptedRequests] = {}
 
     @property
     def sent(self) -> int:
@@ -67,23 +67,23 @@ class Client:
         """The periods in which requests were not served."""
         periods: list[Span] = []
         for span, _ in sorted(self.losses):
-            if periods and span.since - periods[-1].until <= APART:
+            if periods and span.since - periods[-1].until <= MAX_LOSS_GAP:
                 span = Span(periods[-1].since, max(span.until, periods.pop().until))
             periods.append(span)
         return periods
 
-    def add(self, result: Fate, count: int, span: Span) -> None:
+    def add(self, result: RequestResult, count: int, span: Span) -> None:
         self.counts[result] += count
         if result is not SERVED:
             self.losses.append((span, count))
 
     @property
-    def overheard(self) -> list[Overheard]:
-        return list(self._overheard.values())
+    def intercepted(self) -> list[InterceptedRequests]:
+        return list(self._intercepted.values())
 
-    def hear(self, tap: int, entry_node: str, node: str, count: int, span: Span) -> None:
+    def record_interception(self, tap: int, entry_node: str, node: str, count: int, span: Span) -> None:
         """Record requests intercepted between the node that received them and the node of the container."""
-        intercepted = self._overheard.setdefault(tap, Overheard(tap, span.since, {}))
+        intercepted = self._intercepted.setdefault(tap, InterceptedRequests(tap, span.since, {}))
         intercepted.since = min(intercepted.since, span.since)
         link = min(entry_node, node), max(entry_node, node)
         intercepted.links[link] = intercepted.links.get(link, 0) + count
@@ -96,7 +96,7 @@ class Client:
         return -(-(at - self.since) * self.event.count // self.event.per)
 
 
-class Askers(NamedTuple):
+class RequestOrigins(NamedTuple):
     """The nodes at which requests originate, in round-robin order, from `since` on. A node may appear several times.
 
     For a proxy with its own task lists, `nodes` holds the proxy's tasks instead, because each has a separate list.
@@ -106,9 +106,9 @@ class Askers(NamedTuple):
     nodes: tuple[str, ...]
 
 
-def clients(trace: Trace, end: Micros, leader: StepFunction[str] | None = None) -> list[Client]:
+def clients(trace: Trace, end: Micros, leader: StepFunction[str] | None = None) -> list[ClientRequests]:
     """Return the clients of a run that ended at `end`, in starting order. `leader` is the leader's name over time."""
-    all_clients = [Client(recorded.event, recorded.at, end) for recorded in trace.of(ClientStarted)]
+    all_clients = [ClientRequests(recorded.event, recorded.at, end) for recorded in trace.of(ClientStarted)]
     if all_clients:
         traffic = Traffic(trace)
         proxies = {r.event.entry: r.event for r in trace.of(ProxyListsTasks)}
@@ -116,44 +116,46 @@ def clients(trace: Trace, end: Micros, leader: StepFunction[str] | None = None) 
         for client in all_clients:
             client.proxy, client.idle_limit = proxies.get(client.event.entry), limits.get(client.event.entry, 0)
             lists = (
-                None if client.proxy is None else TaskLists(trace, traffic, leader or StepFunction(""), client.proxy)
+                None
+                if client.proxy is None
+                else ProxyTaskLists(trace, traffic, leader or StepFunction(""), client.proxy)
             )
-            _count(client, traffic, lists)
+            _count_results(client, traffic, lists)
     return all_clients
 
 
-def _count(client: Client, traffic: Traffic, lists: TaskLists | None) -> None:
-    phases = _askers(client, traffic)
+def _count_results(client: ClientRequests, traffic: Traffic, lists: ProxyTaskLists | None) -> None:
+    phases = _origins(client, traffic)
     changes = {*traffic.changes(client.event), *(phase.since for phase in phases)}
     if _may_idle(client):
         changes |= {client.sent_at(i) + offset for i in range(client.sent_before(client.until)) for offset in (0, 1)}
     last_used: dict[str, Micros] = {}  # by origin: when its connection was last used
     for origin in dict.fromkeys(node for phase in phases for node in phase.nodes):
         node = origin if lists is None else traffic.containers[origin].node
-        table = Table(traffic.table(node, client.event) if lists is None else lists.table(origin))
+        table = BalancerTable(traffic.table(node, client.event) if lists is None else lists.table(origin))
         for span in _spans({*changes, *(step.at for step in table.steps)}, client.since, client.until):
             phase = phases[bisect_right(phases, span.since, key=lambda phase: phase.since) - 1]
             first, last = client.sent_before(span.since), client.sent_before(span.until)
-            table.forward(span.since)
-            count = turns(first, last, phase.nodes, origin)
-            if count and _may_idle(client) and _is_forgotten(client, last_used, origin, span.since):
+            table.advance(span.since)
+            count = count_from_node(first, last, phase.nodes, origin)
+            if count and _may_idle(client) and _is_connection_expired(client, last_used, origin, span.since):
                 client.lost_when_idle += count
                 client.add(TIMED_OUT, count, span)
             else:
                 served_before = client.counts[SERVED]
-                _share(client, traffic, node, table, count, span)
+                _distribute(client, traffic, node, table, count, span)
                 endpoints = (span.since, span.since + client.event.takes)
                 if count and not client.event.source and any(traffic.has_failed(node, at) for at in endpoints):
                     client.misdirected += count - (client.counts[SERVED] - served_before)
 
 
-def _may_idle(client: Client) -> bool:
+def _may_idle(client: ClientRequests) -> bool:
     """Return whether a connection can exceed the idle limit, between two requests or while awaiting an answer."""
     e = client.event
     return 0 < client.idle_limit < max(e.per // e.count, e.takes)
 
 
-def _is_forgotten(client: Client, last_used: dict[str, Micros], origin: str, at: Micros) -> bool:
+def _is_connection_expired(client: ClientRequests, last_used: dict[str, Micros], origin: str, at: Micros) -> bool:
     """Return whether the load balancer has dropped this request's connection. The next request then opens a new one."""
     expired = max(at - last_used.pop(origin, at), client.event.takes) > client.idle_limit
     if not expired:
@@ -161,7 +163,9 @@ def _is_forgotten(client: Client, last_used: dict[str, Micros], origin: str, at:
     return expired
 
 
-def _share(client: Client, traffic: Traffic, node: str, table: Table, count: int, span: Span) -> None:
+def _distribute(
+    client: ClientRequests, traffic: Traffic, node: str, table: BalancerTable, count: int, span: Span
+) -> None:
     """Distribute a node's requests over the tasks in its table and record the results. Nothing changes in `span`."""
     if not count:
         return
@@ -172,18 +176,18 @@ def _share(client: Client, traffic: Traffic, node: str, table: Table, count: int
     if not targets:
         client.add(REFUSED, count, span)
     for task, task_count in targets:
-        result = traffic.fate(node, task, span.since, client.event)
+        result = traffic.request_result(node, task, span.since, client.event)
         client.add(result, task_count, span)
         if result is CUT and traffic.containers[task].killed:
             client.killed += task_count
         for tap in traffic.taps(node, task, span.since, client.event):
-            client.hear(tap.seq, node, traffic.containers[task].node, task_count, span)
+            client.record_interception(tap.seq, node, traffic.containers[task].node, task_count, span)
 
 
-def _askers(client: Client, traffic: Traffic) -> list[Askers]:
+def _origins(client: ClientRequests, traffic: Traffic) -> list[RequestOrigins]:
     """Return where requests originate over time: at fixed nodes, or at the containers of the client's service."""
     if not client.event.source:
-        return [Askers(client.since, client.event.nodes)]
+        return [RequestOrigins(client.since, client.event.nodes)]
     tasks = {task: traffic.containers[task] for task in traffic.tasks.get(client.event.source, ())}
     origins = [(task if client.proxy else container.node, container) for task, container in tasks.items()]
     times = {
@@ -193,12 +197,12 @@ def _askers(client: Client, traffic: Traffic) -> list[Askers]:
         if client.since < at < client.until
     }
     return [
-        Askers(at, tuple(origin for origin, container in origins if container.started <= at < container.ended))
+        RequestOrigins(at, tuple(origin for origin, container in origins if container.started <= at < container.ended))
         for at in sorted({client.since, *times})
     ]
 
 
-def turns(first: int, last: int, nodes: Sequence[str], node: str) -> int:
+def count_from_node(first: int, last: int, nodes: Sequence[str], node: str) -> int:
     """Count the requests numbered from `first` up to, but excluding, `last` that originate at `node`."""
     size = len(nodes)
     positions = [i for i, name in enumerate(nodes) if name == node]
@@ -210,7 +214,7 @@ def _spans(times: Iterable[Micros], since: Micros, until: Micros) -> Iterator[Sp
     return (Span(a, b) for a, b in pairwise([since, *inner, until]))
 
 
-class Table:
+class BalancerTable:
     """The tasks of one service in one node's load balancer, replayed over time.
 
     Round robin, as in `agent.load_balancer`.
@@ -220,12 +224,12 @@ class Table:
         self.steps = steps
         self.tasks: dict[str, None] = {}
         self._next = 0  # the index of the task that gets the next request
-        self._done = 0
+        self._steps_applied = 0
 
-    def forward(self, to: Micros) -> None:
-        while self._done < len(self.steps) and self.steps[self._done].at <= to:
-            step = self.steps[self._done]
-            self._done += 1
+    def advance(self, to: Micros) -> None:
+        while self._steps_applied < len(self.steps) and self.steps[self._steps_applied].at <= to:
+            step = self.steps[self._steps_applied]
+            self._steps_applied += 1
             if step.change == "learn":
                 self.tasks.setdefault(step.task)
             elif step.change == "drop":

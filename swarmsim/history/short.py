@@ -13,10 +13,10 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from ..api.values import Micros
-from .services import Level, Service
+from .services import ReplicaLevel, ServiceHistory
 
 
-class Outage(NamedTuple):
+class ServiceOutage(NamedTuple):
     """A period in which a service was under-replicated."""
 
     since: Micros
@@ -26,7 +26,7 @@ class Outage(NamedTuple):
     #: The lowest number of serving tasks, not counting the ramp-up after a create or scale.
     lowest: int
     #: The desired number at the time of `lowest`.
-    wanted: int
+    desired: int
 
     @property
     def length(self) -> Micros:
@@ -37,54 +37,54 @@ class Outage(NamedTuple):
         return self.seq > 0
 
 
-def outages(service: Service, end: Micros) -> list[Outage]:
+def outages(service: ServiceHistory, end: Micros) -> list[ServiceOutage]:
     """Return the service's outages in order, for a run that ended at `end`."""
     return [] if service.is_job else outages_of_levels(service.levels, end)
 
 
-def outages_of_levels(levels: Sequence[Level], end: Micros) -> list[Outage]:
+def outages_of_levels(levels: Sequence[ReplicaLevel], end: Micros) -> list[ServiceOutage]:
     """Return the outages in a series of replica counts, in order."""
-    levels = [level for level in whole_microseconds(levels) if level.at < end]
+    levels = [level for level in last_per_microsecond(levels) if level.at < end]
     if not levels:
         return []
-    periods: list[Outage] = []
+    periods: list[ServiceOutage] = []
     since: Micros | None = None
-    for level, required in owed(levels):
+    for level, required in required_replicas(levels):
         if level.serving < required:
             since = level.at if since is None else since
         elif since is not None:
             periods.append(_outage(levels, since, level.at, level.seq))
             since = None
-    if levels[-1].serving < levels[-1].wanted:
-        since = _wanting_since(levels)  # include replicas that never started, and absorb later outages
+    if levels[-1].serving < levels[-1].desired:
+        since = _under_replicated_since(levels)  # include replicas that never started, and absorb later outages
         periods = [period for period in periods if period.until <= since]
         periods.append(_outage(levels, since, end, 0))
     return periods
 
 
-def owed(levels: Sequence[Level]) -> Iterator[tuple[Level, int]]:
+def required_replicas(levels: Sequence[ReplicaLevel]) -> Iterator[tuple[ReplicaLevel, int]]:
     """Yield each level with its required replicas: the most that have served so far, capped at the desired number."""
     required = 0
     for level in levels:
-        required = min(level.wanted, max(required, level.serving))
+        required = min(level.desired, max(required, level.serving))
         yield level, required
 
 
-def whole_microseconds(levels: Sequence[Level]) -> list[Level]:
+def last_per_microsecond(levels: Sequence[ReplicaLevel]) -> list[ReplicaLevel]:
     """Keep only the last level of each microsecond."""
     return [a for i, a in enumerate(levels) if i + 1 == len(levels) or levels[i + 1].at != a.at]
 
 
-def _wanting_since(levels: Sequence[Level]) -> Micros:
+def _under_replicated_since(levels: Sequence[ReplicaLevel]) -> Micros:
     """Return the start of the final, unbroken period in which fewer tasks served than were desired."""
     since = levels[0].at
     for before, level in pairwise(levels):
-        if before.serving >= before.wanted:
+        if before.serving >= before.desired:
             since = level.at
     return since
 
 
-def _outage(levels: Sequence[Level], since: Micros, until: Micros, seq: int) -> Outage:
+def _outage(levels: Sequence[ReplicaLevel], since: Micros, until: Micros, seq: int) -> ServiceOutage:
     """Build an outage with the worst level of the period. Of an initial ramp-up, only the last level is considered."""
     before = next((level.serving for level in reversed(levels) if level.at < since), 0)
     within = [level for level in levels if since <= level.at < until]
@@ -93,4 +93,4 @@ def _outage(levels: Sequence[Level], since: Micros, until: Micros, seq: int) -> 
         before = within[start].serving
         start += 1
     worst = min(within[start:], key=lambda level: level.serving)
-    return Outage(since, until, seq, worst.serving, worst.wanted)
+    return ServiceOutage(since, until, seq, worst.serving, worst.desired)

@@ -32,7 +32,7 @@ class Stage(StrEnum):
     STORE = "store"
 
 
-class Change(IntEnum):
+class StoreChange(IntEnum):
     """The kind of change that a write to the store made."""
 
     CREATED = auto()
@@ -49,11 +49,11 @@ class Change(IntEnum):
     OTHER = auto()
 
 
-class Action(NamedTuple):
+class StageAction(NamedTuple):
     """The stage that caused an event, and its change. `change` is None if the event is not a write to the store."""
 
     stage: Stage
-    change: Change | None = None
+    change: StoreChange | None = None
 
 
 _WRITERS = {
@@ -67,111 +67,115 @@ _WRITERS = {
 }
 
 #: Events that always come from the same stage.
-_FIXED: dict[type, Action] = {
-    ev.RequestRefused: Action(Stage.API),
-    ev.RestartScheduled: Action(Stage.ORCHESTRATOR),
-    ev.RestartRefused: Action(Stage.ORCHESTRATOR),
-    ev.NodeNotAllocated: Action(Stage.ALLOCATOR),
-    ev.TaskNotAllocated: Action(Stage.ALLOCATOR),
-    ev.TaskPlaced: Action(Stage.SCHEDULER),
-    ev.TaskNotPlaced: Action(Stage.SCHEDULER),
-    ev.NodeRegistered: Action(Stage.DISPATCHER),
-    ev.HeartbeatExpired: Action(Stage.DISPATCHER),
-    ev.AssignmentsSent: Action(Stage.DISPATCHER),
-    ev.SessionFailed: Action(Stage.AGENT),
-    ev.TaskAccepted: Action(Stage.AGENT),
-    ev.ImagePulled: Action(Stage.AGENT),
-    ev.ContainerStarted: Action(Stage.AGENT),
+_FIXED_ACTIONS: dict[type, StageAction] = {
+    ev.RequestRefused: StageAction(Stage.API),
+    ev.RestartScheduled: StageAction(Stage.ORCHESTRATOR),
+    ev.RestartRefused: StageAction(Stage.ORCHESTRATOR),
+    ev.NodeNotAllocated: StageAction(Stage.ALLOCATOR),
+    ev.TaskNotAllocated: StageAction(Stage.ALLOCATOR),
+    ev.TaskPlaced: StageAction(Stage.SCHEDULER),
+    ev.TaskNotPlaced: StageAction(Stage.SCHEDULER),
+    ev.NodeRegistered: StageAction(Stage.DISPATCHER),
+    ev.HeartbeatExpired: StageAction(Stage.DISPATCHER),
+    ev.AssignmentsSent: StageAction(Stage.DISPATCHER),
+    ev.SessionFailed: StageAction(Stage.AGENT),
+    ev.TaskAccepted: StageAction(Stage.AGENT),
+    ev.ImagePulled: StageAction(Stage.AGENT),
+    ev.ContainerStarted: StageAction(Stage.AGENT),
 }
-_OBJECTS = (ev.ServiceChanged, ev.NodeChanged, ev.ObjectChanged, ev.ClusterChanged)
-_LIFE = {"CREATE": Change.CREATED, "REMOVE": Change.DELETED}
+_OBJECT_EVENTS = (ev.ServiceChanged, ev.NodeChanged, ev.ObjectChanged, ev.ClusterChanged)
+_LIFECYCLE_CHANGES = {"CREATE": StoreChange.CREATED, "REMOVE": StoreChange.DELETED}
 #: SwarmKit's status message for `docker service rollback` (controlapi/service.go).
 _MANUAL_ROLLBACK = "manually requested rollback"
 
 
-def read_actions(trace: Trace) -> dict[int, Action]:
+def read_actions(trace: Trace) -> dict[int, StageAction]:
     """Return the action behind each event that a stage caused, by seq."""
     reader = ActionReader(trace)
     reader.read(trace)
-    return reader.found
+    return reader.actions
 
 
 class ActionReader:
     """An incremental version of `read_actions`, for a trace that is still growing."""
 
     def __init__(self, trace: Trace) -> None:
-        self.found: dict[int, Action] = {}
+        self.actions: dict[int, StageAction] = {}
         self._trace = trace
         self._desired: dict[str, TaskState] = {}
         self._latest: dict[str, Any] = {}
 
     def read(self, events: Iterable[Recorded]) -> None:
         """Add the actions of the trace's next events to `actions`."""
-        actions, desired, latest = self.found, self._desired, self._latest
+        actions, desired, latest = self.actions, self._desired, self._latest
         for recorded in events:
             e = recorded.event
             if type(e) is ev.TaskChanged:
-                actions[recorded.seq] = Action(_WRITERS[e.component], _task_change(e, desired.get(e.task)))
+                actions[recorded.seq] = StageAction(_WRITERS[e.component], _task_change(e, desired.get(e.task)))
                 desired[e.task] = e.desired
-            elif type(e) in _FIXED:
-                actions[recorded.seq] = _FIXED[type(e)]
-            elif type(e) in _OBJECTS:
+            elif type(e) in _FIXED_ACTIONS:
+                actions[recorded.seq] = _FIXED_ACTIONS[type(e)]
+            elif type(e) in _OBJECT_EVENTS:
                 actions[recorded.seq] = _object_action(self._trace, recorded, latest.get(e.id))
                 latest[e.id] = e
 
 
-def _task_change(e: ev.TaskChanged, desired_before: TaskState | None) -> Change:
-    if e.action in _LIFE:
-        return _LIFE[e.action]
+def _task_change(e: ev.TaskChanged, desired_before: TaskState | None) -> StoreChange:
+    if e.action in _LIFECYCLE_CHANGES:
+        return _LIFECYCLE_CHANGES[e.action]
     if e.was is e.now:
-        return Change.OTHER if e.desired is desired_before else Change.DESIRED_STATE
+        return StoreChange.OTHER if e.desired is desired_before else StoreChange.DESIRED_STATE
     if e.now is TaskState.ASSIGNED:
-        return Change.ASSIGNED
+        return StoreChange.ASSIGNED
     reported = e.component is Component.DISPATCHER and e.now is not TaskState.ORPHANED
-    return Change.REPORTED if reported else Change.STATE
+    return StoreChange.REPORTED if reported else StoreChange.STATE
 
 
-def _object_action(trace: Trace, recorded: Recorded, before: Any) -> Action:
+def _object_action(trace: Trace, recorded: Recorded, before: Any) -> StageAction:
     e = recorded.event
     if not recorded.at and not recorded.cause:  # the cluster starts with this object
-        return Action(Stage.STORE, Change.OTHER)
+        return StageAction(Stage.STORE, StoreChange.OTHER)
     if type(e) is ev.ServiceChanged:
         return _service_action(e, before)
     if type(e) is ev.NodeChanged:
         return _node_action(e, before)
     cause = trace[recorded.cause].event if recorded.cause else None
     if type(cause) in (ev.StepSent, ev.ClientSaid):
-        return Action(Stage.API, _LIFE.get(e.action, Change.SPEC))
+        return StageAction(Stage.API, _LIFECYCLE_CHANGES.get(e.action, StoreChange.SPEC))
     if type(e) is ev.ObjectChanged and e.kind == "network" and e.action == "UPDATE":
-        return Action(Stage.ALLOCATOR, Change.ALLOCATED)
-    return Action(Stage.STORE, _LIFE.get(e.action, Change.OTHER))
+        return StageAction(Stage.ALLOCATOR, StoreChange.ALLOCATED)
+    return StageAction(Stage.STORE, _LIFECYCLE_CHANGES.get(e.action, StoreChange.OTHER))
 
 
-def _service_action(e: ev.ServiceChanged, before: ev.ServiceChanged | None) -> Action:
-    if before is None or e.action in _LIFE:
-        return Action(Stage.API, _LIFE.get(e.action, Change.SPEC))
+def _service_action(e: ev.ServiceChanged, before: ev.ServiceChanged | None) -> StageAction:
+    if before is None or e.action in _LIFECYCLE_CHANGES:
+        return StageAction(Stage.API, _LIFECYCLE_CHANGES.get(e.action, StoreChange.SPEC))
     if e.spec_version != before.spec_version:
         if e.update is UpdateState.ROLLBACK_STARTED and e.message != _MANUAL_ROLLBACK:
-            return Action(Stage.ORCHESTRATOR, Change.ROLLED_BACK)
-        return Action(Stage.API, Change.SPEC)
+            return StageAction(Stage.ORCHESTRATOR, StoreChange.ROLLED_BACK)
+        return StageAction(Stage.API, StoreChange.SPEC)
     if (e.update, e.message) != (before.update, before.message):
-        return Action(Stage.ORCHESTRATOR, Change.STATE) if e.update is not None else Action(Stage.API, Change.SPEC)
+        return (
+            StageAction(Stage.ORCHESTRATOR, StoreChange.STATE)
+            if e.update is not None
+            else StageAction(Stage.API, StoreChange.SPEC)
+        )
     if e.ports != before.ports or e.update is None:
-        return Action(Stage.ALLOCATOR, Change.ALLOCATED)
-    return Action(Stage.STORE, Change.OTHER)
+        return StageAction(Stage.ALLOCATOR, StoreChange.ALLOCATED)
+    return StageAction(Stage.STORE, StoreChange.OTHER)
 
 
-def _node_action(e: ev.NodeChanged, before: ev.NodeChanged | None) -> Action:
+def _node_action(e: ev.NodeChanged, before: ev.NodeChanged | None) -> StageAction:
     if e.action == "REMOVE":
-        return Action(Stage.API, Change.DELETED)
+        return StageAction(Stage.API, StoreChange.DELETED)
     if before is None or e.action == "CREATE":
-        return Action(Stage.CA, Change.CREATED)
+        return StageAction(Stage.CA, StoreChange.CREATED)
     if (e.availability, e.desired_role, e.labels) != (before.availability, before.desired_role, before.labels):
-        return Action(Stage.API, Change.SPEC)
+        return StageAction(Stage.API, StoreChange.SPEC)
     if (e.state, e.message, e.addr) != (before.state, before.message, before.addr):
-        return Action(Stage.DISPATCHER, Change.STATE)
+        return StageAction(Stage.DISPATCHER, StoreChange.STATE)
     if e.role is not before.role:
-        return Action(Stage.ROLE_MANAGER, Change.ROLE)
+        return StageAction(Stage.ROLE_MANAGER, StoreChange.ROLE)
     if e.certificate is not before.certificate:
-        return Action(Stage.CA, Change.CERTIFICATE)
-    return Action(Stage.STORE, Change.OTHER)
+        return StageAction(Stage.CA, StoreChange.CERTIFICATE)
+    return StageAction(Stage.STORE, StoreChange.OTHER)

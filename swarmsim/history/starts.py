@@ -12,14 +12,14 @@ from typing import TYPE_CHECKING
 from ..api.states import TaskState
 from ..api.values import Micros
 from ..trace.events import ContainerExited, ContainerFailing, ContainerRecovered, TaskChanged
-from .services import Service, is_wanted
-from .tasks import Task
+from .services import ServiceHistory, should_run
+from .tasks import TaskHistory
 
 if TYPE_CHECKING:
     from . import History
 
 #: A healthy swarm delivers a new task to a node within this time. The scheduler alone may take a second.
-MAX_WAIT: Micros = 2_000_000
+MAX_DISPATCH_TIME: Micros = 2_000_000
 FOREVER: Micros = 1 << 62
 
 Span = tuple[Micros, Micros]
@@ -33,11 +33,11 @@ def interruptions(history: History, cut_off: Spans) -> dict[str, list[Micros]]:
     """
     stopped = {node: list(spans) for node, spans in cut_off.items()}
     no_registry: dict[str, list[Span]] = {}
-    for action in history.entries.acts:
+    for action in history.entries.actions:
         kind = getattr(action.event, "kind", "")
         if kind in ("freeze", "registry"):
             for name in getattr(action.event, "nodes", ()):
-                span = action.at, FOREVER if action.over_at is None else action.over_at
+                span = action.at, FOREVER if action.ended_at is None else action.ended_at
                 (stopped if kind == "freeze" else no_registry).setdefault(name, []).append(span)
     for name, node in history.nodes.by_name.items():
         stopped.setdefault(name, []).extend((a, b) for a, b, on in node.on.spans(0, history.end) if not on)
@@ -55,13 +55,18 @@ def interruptions(history: History, cut_off: Spans) -> dict[str, list[Micros]]:
         served = history.services.served.get(task_id)
         requested_at = task.created_at if task.last.name in slots else _requested_at(service, task)
         slots.add(task.last.name)
-        times = (failed_at.get(task_id, FOREVER), *_held_up(service, task, requested_at, stopped, no_registry))
+        times = (
+            failed_at.get(task_id, FOREVER),
+            *_interruption_times(service, task, requested_at, stopped, no_registry),
+        )
         if min(times) < (served[0].since if served else FOREVER):
             times_by_service.setdefault(service.name, []).append(min(times))
     return {name: sorted(times) for name, times in times_by_service.items()}
 
 
-def _held_up(service: Service, task: Task, requested: Micros, stopped: Spans, no_registry: Spans) -> Iterator[Micros]:
+def _interruption_times(
+    service: ServiceHistory, task: TaskHistory, requested: Micros, stopped: Spans, no_registry: Spans
+) -> Iterator[Micros]:
     accepted_at = assigned_at = stopped_at = FOREVER
     for recorded in task.events:
         e: TaskChanged = recorded.event
@@ -69,12 +74,12 @@ def _held_up(service: Service, task: Task, requested: Micros, stopped: Spans, no
         accepted_at = min(accepted_at, recorded.at if e.now > TaskState.ASSIGNED else FOREVER)
         if e.now in (TaskState.FAILED, TaskState.REJECTED):
             yield recorded.at
-        if not is_wanted(e):
+        if not should_run(e):
             stopped_at = recorded.at
-            if e.desired is TaskState.SHUTDOWN and (service.mode != "global" or service.updating(recorded.seq)):
+            if e.desired is TaskState.SHUTDOWN and (service.mode != "global" or service.is_updating(recorded.seq)):
                 yield recorded.at
             break
-    deadline = requested + MAX_WAIT
+    deadline = requested + MAX_DISPATCH_TIME
     if deadline < min(accepted_at, stopped_at):
         yield deadline
     for since, until in stopped.get(task.last.node, ()):
@@ -84,8 +89,8 @@ def _held_up(service: Service, task: Task, requested: Micros, stopped: Spans, no
         yield assigned_at
 
 
-def _requested_at(service: Service, task: Task) -> Micros:
+def _requested_at(service: ServiceHistory, task: TaskHistory) -> Micros:
     """Return when the task was requested. Without a leader, a slot's first task is created long after the command."""
-    times, counts = service.wanted.times, service.wanted.values
+    times, counts = service.desired.times, service.desired.values
     i = bisect_right(times, task.created_at) - 1
     return times[i] if i >= 0 and (not i or counts[i] > counts[i - 1]) and service.mode != "global" else task.created_at

@@ -50,7 +50,7 @@ class StepFunction(Generic[T]):
             i += 1
 
 
-def together(
+def joint_spans(
     start: Micros, end: Micros, *functions: StepFunction[Any]
 ) -> Iterator[tuple[Micros, Micros, tuple[Any, ...]]]:
     """Yield (since, until, values) for each period in [start, end) in which none of the functions changes."""

@@ -8,11 +8,11 @@ from collections.abc import Callable
 from ..api.values import Micros
 from ..trace.events import ContainerExited, ContainerStarted, RestartScheduled, TaskChanged, TaskNotAllocated
 from ..trace.recorder import Recorded
-from .services import Services
+from .services import ServiceHistories
 from .step_function import StepFunction
 
 
-class Task:
+class TaskHistory:
     """The history of one task."""
 
     __slots__ = ("container", "events")
@@ -32,7 +32,7 @@ class Task:
         return self.events[0].at
 
     @property
-    def since(self) -> Micros:
+    def status_since(self) -> Micros:
         """The time at which its status last changed. `docker service ps` counts from this time."""
         at, status = self.events[0].at, None
         for recorded in self.events:
@@ -48,49 +48,49 @@ class Task:
         return None if version is None or version.action == "REMOVE" else version
 
 
-class Tasks:
+class TaskHistories:
     """The history of all tasks by id. Each change is also passed to `services`, with the task's previous version."""
 
-    def __init__(self, services: Services) -> None:
-        self.by_id: dict[str, Task] = {}
+    def __init__(self, services: ServiceHistories) -> None:
+        self.by_id: dict[str, TaskHistory] = {}
         self.containers: dict[str, str] = {}  # task -> node, for the containers that are running now
         self.unallocated: dict[str, str] = {}  # task -> the latest reason why it stayed NEW
         self.restarts: dict[str, RestartScheduled] = {}  # by the id of the replacement task
         self._services = services
         self.handlers: dict[type, Callable[[Recorded], None]] = {
-            TaskChanged: self._changed,
-            TaskNotAllocated: self._not_allocated,
-            RestartScheduled: self._restarted,
-            ContainerStarted: self._started,
-            ContainerExited: self._exited,
+            TaskChanged: self._on_task_changed,
+            TaskNotAllocated: self._on_task_not_allocated,
+            RestartScheduled: self._on_restart_scheduled,
+            ContainerStarted: self._on_container_started,
+            ContainerExited: self._on_container_exited,
         }
 
-    def _changed(self, recorded: Recorded) -> None:
+    def _on_task_changed(self, recorded: Recorded) -> None:
         e: TaskChanged = recorded.event
         task = self.by_id.get(e.task)
         before = None
         if task is None:
-            task = self.by_id[e.task] = Task()
+            task = self.by_id[e.task] = TaskHistory()
         else:
             before = task.last
         task.events.append(recorded)
-        self._services.get(e.service).task_changed(recorded, before)
+        self._services.get(e.service).on_task_changed(recorded, before)
 
-    def _not_allocated(self, recorded: Recorded) -> None:
+    def _on_task_not_allocated(self, recorded: Recorded) -> None:
         self.unallocated[recorded.event.task] = recorded.event.explanation
 
-    def _restarted(self, recorded: Recorded) -> None:
+    def _on_restart_scheduled(self, recorded: Recorded) -> None:
         self.restarts[recorded.event.replacement] = recorded.event
 
-    def _started(self, recorded: Recorded) -> None:
+    def _on_container_started(self, recorded: Recorded) -> None:
         self.containers[recorded.event.task] = recorded.event.node
-        self._runs(recorded, recorded.event.node)
+        self._set_container_node(recorded, recorded.event.node)
 
-    def _exited(self, recorded: Recorded) -> None:
+    def _on_container_exited(self, recorded: Recorded) -> None:
         self.containers.pop(recorded.event.task, None)
-        self._runs(recorded, "")
+        self._set_container_node(recorded, "")
 
-    def _runs(self, recorded: Recorded, node: str) -> None:
+    def _set_container_node(self, recorded: Recorded, node: str) -> None:
         task = self.by_id.get(recorded.event.task)
         if task is not None:
             task.container.put(recorded.at, node)

@@ -29,12 +29,12 @@ from ..trace.events import (
 from ..trace.recorder import Recorded, Trace
 
 NEVER: Micros = 1 << 62
-SIGKILLED = 137
+SIGKILL_EXIT_CODE = 137
 #: The port or protocol of traffic between containers on different nodes, by whether their network is encrypted.
-CARRIERS = {False: "4789", True: "esp"}
+OVERLAY_PORTS = {False: "4789", True: "esp"}
 
 
-class Fate(StrEnum):
+class RequestResult(StrEnum):
     """The result of a request, as the client sees it."""
 
     SERVED = "served"
@@ -44,11 +44,11 @@ class Fate(StrEnum):
     FAILED = "failed"  # the container accepted the request but could not serve it
 
 
-SERVED, REFUSED, CUT, TIMED_OUT, FAILED = Fate
+SERVED, REFUSED, CUT, TIMED_OUT, FAILED = RequestResult
 
 
 @dataclass
-class Container:
+class ContainerLifetime:
     """The lifetime of one task's container."""
 
     node: str
@@ -61,7 +61,7 @@ class Container:
 
 
 @dataclass
-class Ways:
+class LinkPeriod:
     """The links between `nodes` and `peers`, from `since` until `until`."""
 
     since: Micros
@@ -74,14 +74,14 @@ class Ways:
 
 
 @dataclass
-class Closed(Ways):
+class BlockedPeriod(LinkPeriod):
     """A period in which links are blocked, or in which a host is off."""
 
     port: str = ""  # if set, only traffic to this port is blocked
 
 
 @dataclass
-class Tapped(Ways):
+class TappedPeriod(LinkPeriod):
     """A period in which an eavesdropper reads all traffic on the links."""
 
     #: Of the event that started the fault.
@@ -100,97 +100,99 @@ class Traffic:
     """The state of load balancers, containers, hosts and links over time. It is read once and shared by all clients."""
 
     def __init__(self, trace: Trace) -> None:
-        self.containers: dict[str, Container] = {}  # by task
+        self.containers: dict[str, ContainerLifetime] = {}  # by task
         self.tasks: dict[str, list[str]] = {}  # service -> its tasks whose containers ran
         self._ingress = ""  # the ingress network's id
         self._networks: dict[str, dict[str, None]] = {}  # service -> networks on which its tasks take traffic
         self._tables: dict[str, list[Recorded]] = {}  # node -> the events that changed its load balancer
-        self._off: dict[str, list[Closed]] = {}  # hosts without power
-        self._stopped: dict[str, list[Closed]] = {}  # hosts whose engine was shut down
-        self._cuts: dict[str, list[Closed]] = {}  # blocked links, by timeline entry
-        self._taps: dict[str, list[Tapped]] = {}  # by entry
+        self._off: dict[str, list[BlockedPeriod]] = {}  # hosts without power
+        self._stopped: dict[str, list[BlockedPeriod]] = {}  # hosts whose engine was shut down
+        self._cuts: dict[str, list[BlockedPeriod]] = {}  # blocked links, by timeline entry
+        self._taps: dict[str, list[TappedPeriod]] = {}  # by entry
         self._boots: dict[str, Micros] = {}
         self._failing: dict[str, list[Micros]] = {}  # by task; may begin just before the container starts
         handlers: dict[type, Callable[[Recorded], None]] = {
-            ObjectChanged: self._object,
-            EndpointLearned: self._endpoint,
-            EndpointDropped: self._endpoint,
-            ContainerBoots: self._boots_first,
-            ContainerStarted: self._started,
-            ContainerExited: self._exited,
-            ContainerFailing: self._fails_or_recovers,
-            ContainerRecovered: self._fails_or_recovers,
-            HostCrashed: self._crashed,
-            HostStarted: self._host_started,
-            NodeLeft: self._cleared,
-            FaultStarted: self._fault,
-            PortBlocked: self._one_port,
-            FaultEnded: self._fault_ended,
+            ObjectChanged: self._on_object_changed,
+            EndpointLearned: self._on_endpoint_changed,
+            EndpointDropped: self._on_endpoint_changed,
+            ContainerBoots: self._on_container_boots,
+            ContainerStarted: self._on_container_started,
+            ContainerExited: self._on_container_exited,
+            ContainerFailing: self._on_failing_or_recovered,
+            ContainerRecovered: self._on_failing_or_recovered,
+            HostCrashed: self._on_host_crashed,
+            HostStarted: self._on_host_started,
+            NodeLeft: self._clear_table,
+            FaultStarted: self._on_fault_started,
+            PortBlocked: self._on_port_blocked,
+            FaultEnded: self._on_fault_ended,
         }
         for recorded in trace.of(*handlers):
             handlers[type(recorded.event)](recorded)
 
     # -- event handlers --
-    def _object(self, recorded: Recorded) -> None:
+    def _on_object_changed(self, recorded: Recorded) -> None:
         e: ObjectChanged = recorded.event
         if e.kind == "network" and e.name == "ingress":
             self._ingress = e.id
 
-    def _endpoint(self, recorded: Recorded) -> None:
+    def _on_endpoint_changed(self, recorded: Recorded) -> None:
         e: EndpointLearned | EndpointDropped = recorded.event
         self._tables.setdefault(e.node, []).append(recorded)
         self._networks.setdefault(service_of(e.name), {})[e.network] = None
 
-    def _cleared(self, recorded: Recorded) -> None:
+    def _clear_table(self, recorded: Recorded) -> None:
         self._tables.setdefault(recorded.event.node, []).append(recorded)
 
-    def _boots_first(self, recorded: Recorded) -> None:
+    def _on_container_boots(self, recorded: Recorded) -> None:
         self._boots[recorded.event.task] = recorded.event.takes
 
-    def _started(self, recorded: Recorded) -> None:
+    def _on_container_started(self, recorded: Recorded) -> None:
         e: ContainerStarted = recorded.event
         listens = recorded.at + self._boots.get(e.task, 0)
-        self.containers[e.task] = Container(e.node, recorded.at, listens, NEVER, self._failing.setdefault(e.task, []))
+        self.containers[e.task] = ContainerLifetime(
+            e.node, recorded.at, listens, NEVER, self._failing.setdefault(e.task, [])
+        )
         self.tasks.setdefault(e.service, []).append(e.task)
 
-    def _fails_or_recovers(self, recorded: Recorded) -> None:
+    def _on_failing_or_recovered(self, recorded: Recorded) -> None:
         times = self._failing.setdefault(recorded.event.task, [])
         if len(times) % 2 == (type(recorded.event) is ContainerRecovered):
             times.append(recorded.at)
 
-    def _exited(self, recorded: Recorded) -> None:
+    def _on_container_exited(self, recorded: Recorded) -> None:
         e: ContainerExited = recorded.event
         container = self.containers[e.task]
-        container.ended, container.killed = recorded.at, e.why == "stopped" and e.code == SIGKILLED
+        container.ended, container.killed = recorded.at, e.why == "stopped" and e.code == SIGKILL_EXIT_CODE
 
-    def _crashed(self, recorded: Recorded) -> None:
+    def _on_host_crashed(self, recorded: Recorded) -> None:
         """Record that a host went down. If only the engine was killed, its kernel rules stay until it restarts."""
         e: HostCrashed = recorded.event
         if e.how == "power":
-            self._off.setdefault(e.node, []).append(Closed(recorded.at))
+            self._off.setdefault(e.node, []).append(BlockedPeriod(recorded.at))
         elif e.how == "stopped":
-            self._stopped.setdefault(e.node, []).append(Closed(recorded.at))
-            self._cleared(recorded)
+            self._stopped.setdefault(e.node, []).append(BlockedPeriod(recorded.at))
+            self._clear_table(recorded)
 
-    def _host_started(self, recorded: Recorded) -> None:
-        self._cleared(recorded)
+    def _on_host_started(self, recorded: Recorded) -> None:
+        self._clear_table(recorded)
         for closed in (*self._off.get(recorded.event.node, ())[-1:], *self._stopped.get(recorded.event.node, ())[-1:]):
             closed.until = min(closed.until, recorded.at)
 
-    def _fault(self, recorded: Recorded) -> None:
+    def _on_fault_started(self, recorded: Recorded) -> None:
         """Record a partition or a tap. A request needs both directions, so a partition's direction is ignored."""
         e: FaultStarted = recorded.event
         if e.is_partition:
-            closed = Closed(recorded.at, NEVER, frozenset(e.nodes), frozenset(e.peers))
+            closed = BlockedPeriod(recorded.at, NEVER, frozenset(e.nodes), frozenset(e.peers))
             self._cuts.setdefault(e.entry, []).append(closed)
         elif e.kind == "eavesdrop":
-            tapped = Tapped(recorded.at, NEVER, frozenset(e.nodes), frozenset(e.peers), recorded.seq)
+            tapped = TappedPeriod(recorded.at, NEVER, frozenset(e.nodes), frozenset(e.peers), recorded.seq)
             self._taps.setdefault(e.entry, []).append(tapped)
 
-    def _one_port(self, recorded: Recorded) -> None:
+    def _on_port_blocked(self, recorded: Recorded) -> None:
         self._cuts[recorded.event.entry][-1].port = recorded.event.port
 
-    def _fault_ended(self, recorded: Recorded) -> None:
+    def _on_fault_ended(self, recorded: Recorded) -> None:
         entry = recorded.event.entry
         for period in (*self._cuts.get(entry, ())[-1:], *self._taps.get(entry, ())[-1:]):
             period.until = recorded.at
@@ -199,7 +201,7 @@ class Traffic:
     def table(self, node: str, client: ClientStarted) -> list[TableStep]:
         """Return the changes to the node's table of tasks for the client's service."""
         if client.host_mode:
-            return self._on_host(node, client.service)
+            return self._host_mode_table(node, client.service)
         network, steps = self._network(client), []
         for at, e in ((recorded.at, recorded.event) for recorded in self._tables.get(node, ())):
             if type(e) is not EndpointLearned and type(e) is not EndpointDropped:
@@ -208,7 +210,7 @@ class Traffic:
                 steps.append(TableStep(at, "learn" if type(e) is EndpointLearned else "drop", e.task))
         return steps
 
-    def _on_host(self, node: str, service: str) -> list[TableStep]:
+    def _host_mode_table(self, node: str, service: str) -> list[TableStep]:
         """Return the table for a port in host mode, which leads only to the container on the same node."""
         steps = []
         for task in self.tasks.get(service, ()):
@@ -238,10 +240,10 @@ class Traffic:
         )
         return any(closed.since <= at < closed.until for closed in periods)
 
-    def fate(self, node: str, task: str, sent: Micros, client: ClientStarted) -> Fate:
+    def request_result(self, node: str, task: str, sent: Micros, client: ClientStarted) -> RequestResult:
         """Return the result of a request that `node` forwarded to `task`. A failure counts if it comes first."""
         container, answered_at = self.containers[task], sent + client.takes
-        unreachable_at = self._silent_from(node, container.node, sent, CARRIERS[client.encrypted])
+        unreachable_at = self._unreachable_from(node, container.node, sent, OVERLAY_PORTS[client.encrypted])
         if unreachable_at <= sent:
             return TIMED_OUT
         if not container.listens <= sent < container.ended:
@@ -250,7 +252,7 @@ class Traffic:
             return FAILED if bisect_right(container.failing, sent) % 2 else SERVED
         return CUT if container.ended < unreachable_at else TIMED_OUT
 
-    def taps(self, node: str, task: str, sent: Micros, client: ClientStarted) -> list[Tapped]:
+    def taps(self, node: str, task: str, sent: Micros, client: ClientStarted) -> list[TappedPeriod]:
         """Return the taps that see part of the request or its answer between two nodes.
 
         No data is sent to a program that is unreachable or not listening.
@@ -259,13 +261,13 @@ class Traffic:
         matching = [tap for taps in self._taps.values() for tap in taps if tap.between(node, container.node)]
         if not matching or node == container.node or not container.listens <= sent < container.ended:
             return []
-        unreachable_at = self._silent_from(node, container.node, sent, CARRIERS[client.encrypted])
+        unreachable_at = self._unreachable_from(node, container.node, sent, OVERLAY_PORTS[client.encrypted])
         end = min(sent + client.takes, container.ended, unreachable_at)
         if sent >= unreachable_at:
             return []
         return [tap for tap in matching if max(sent, tap.since) < tap.until and tap.since <= end]
 
-    def _silent_from(self, a: str, b: str, sent: Micros, port: str) -> Micros:
+    def _unreachable_from(self, a: str, b: str, sent: Micros, port: str) -> Micros:
         """Return the start of the current or next period in which either host is off or their link is blocked."""
         closed = [period for name in dict.fromkeys((a, b)) for period in self._off.get(name, ())]
         if a != b:
@@ -274,7 +276,7 @@ class Traffic:
         return min((period.since for period in closed if sent < period.until), default=NEVER)
 
     def reaches_manager(self, node: str, manager: str, at: Micros) -> bool:
-        return at < self._silent_from(node, manager, at, "2377")
+        return at < self._unreachable_from(node, manager, at, "2377")
 
     def link_changes(self) -> list[Micros]:
         """Return the times at which a host went off or came back, or a partition began or ended."""
@@ -287,7 +289,11 @@ class Traffic:
         Each change also affects the requests in flight, so its time minus the duration of a request is included.
         """
         containers = [self.containers[task] for task in self.tasks.get(client.service, ())]
-        tables: list[list[Closed] | list[Tapped]] = [*self._off.values(), *self._cuts.values(), *self._taps.values()]
+        tables: list[list[BlockedPeriod] | list[TappedPeriod]] = [
+            *self._off.values(),
+            *self._cuts.values(),
+            *self._taps.values(),
+        ]
         all_periods = [period for periods in tables for period in periods]
         times = [at for container in containers for at in (container.listens, container.ended, *container.failing)]
         times += [at for period in all_periods for at in (period.since, period.until)]

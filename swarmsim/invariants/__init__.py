@@ -24,24 +24,24 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ..checks import FAIL, PASS, UNKNOWN, Convergence, Timeline, Verdict
+from ..checks import FAIL, PASS, UNKNOWN, Convergence, TimelineCheck, Verdict
 from ..checks.outcome import EXPECTED, Outcome
 from ..checks.problems import first_reasons
 from ..checks.verdict import Broken
 from .judge import STOPPED_EARLY, judge
-from .observer import Observer
+from .observer import InvariantObserver
 from .rest import PROBE
-from .result import Result
+from .result import FinishedRun
 
 NAME, STRICT = "invariants", "strict"
 
 
-def wrong_in(result: Result) -> tuple[str, ...]:
+def violation_texts(result: FinishedRun) -> tuple[str, ...]:
     """Return the text of each violation."""
     return tuple(problem.text for problem in result.judgement.violations)
 
 
-def verdicts_of(result: Result, strict: bool) -> list[Verdict]:
+def verdicts_of(result: FinishedRun, strict: bool) -> list[Verdict]:
     """Return the standard verdicts, plus an `invariants` verdict for the violations that none of them reports.
 
     With `checks: invariants`, that verdict is always present and replaces *timeline* and *convergence*. `strict` adds a
@@ -49,7 +49,7 @@ def verdicts_of(result: Result, strict: bool) -> list[Verdict]:
     """
     by_invariants, judgement = result.scenario.by_invariants, result.judgement
     verdicts = [
-        v for v in result.standard_verdicts if not (by_invariants and v.name in (Timeline.name, Convergence.name))
+        v for v in result.standard_verdicts if not (by_invariants and v.name in (TimelineCheck.name, Convergence.name))
     ]
     reported = {(p.kind, p.at) for verdict in verdicts for p in verdict.violations}
     violations = (f for f in judgement.findings if f.outcome is Outcome.VIOLATION and f.name != EXPECTED)
@@ -71,9 +71,9 @@ def verdicts_of(result: Result, strict: bool) -> list[Verdict]:
     return verdicts
 
 
-def verdicts_by_invariants(result: Result) -> list[Verdict]:
+def verdicts_by_invariants(result: FinishedRun) -> list[Verdict]:
     """Call `verdicts_of` under the name that it had in earlier releases."""
     return verdicts_of(result, strict=False)
 
 
-__all__ = ["PROBE", "Observer", "Outcome", "judge", "verdicts_by_invariants", "verdicts_of", "wrong_in"]
+__all__ = ["PROBE", "InvariantObserver", "Outcome", "judge", "verdicts_by_invariants", "verdicts_of", "violation_texts"]

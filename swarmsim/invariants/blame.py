@@ -23,25 +23,25 @@ from ..manager.scheduler.spread import Spread
 from ..raft.raft import RawNode
 from ..trace import events
 from ..trace.recorder import Recorded
-from .conduct import MOMENT
-from .restless import NEVER_RESTS
-from .result import Result
-from .scope import changes_of
+from .conduct import TIME_MARGIN
+from .restless import CHURN
+from .result import FinishedRun
+from .scope import swarm_components
 
 #: A component shifts the timing of a run, and many limitations are races. Unmodified SwarmKit therefore runs the
 #: scenario with up to this many seeds, starting with the run's own, until it shows the same limitation.
-SEEDS = 8
+MAX_SEEDS = 8
 
 
-def attributed(findings: Sequence[Finding], result: Result) -> list[Finding]:
+def attribute_findings(findings: Sequence[Finding], result: FinishedRun) -> list[Finding]:
     """Turn limitations that unmodified SwarmKit lacks into violations, and name the component in each violation."""
-    components = changes_of(result.scenario)
+    components = swarm_components(result.scenario)
     if not components:
         return list(findings)
     missing = _not_reproduced({_key(f) for f in findings if f.outcome is Outcome.LIMITATION}, result)
-    judged = [_denied(f) if f.outcome is Outcome.LIMITATION and _key(f) in missing else f for f in findings]
+    judged = [_as_violation(f) if f.outcome is Outcome.LIMITATION and _key(f) in missing else f for f in findings]
     return [
-        f._replace(problem=_blamed(f.problem, components, result)) if f.outcome is Outcome.VIOLATION else f
+        f._replace(problem=_with_component(f.problem, components, result)) if f.outcome is Outcome.VIOLATION else f
         for f in judged
     ]
 
@@ -50,21 +50,21 @@ def _key(finding: Finding) -> tuple[str, str]:
     return finding.name, finding.problem.service
 
 
-def _not_reproduced(remaining: set[tuple[str, str]], result: Result) -> set[tuple[str, str]]:
-    for seed in range(result.seed, result.seed + SEEDS):
+def _not_reproduced(remaining: set[tuple[str, str]], result: FinishedRun) -> set[tuple[str, str]]:
+    for seed in range(result.seed, result.seed + MAX_SEEDS):
         if not remaining:
             break
         remaining = remaining - set(map(_key, result.without_components(seed).judgement.findings))
     return remaining
 
 
-def _denied(finding: Finding) -> Finding:
+def _as_violation(finding: Finding) -> Finding:
     problem = finding.problem
     template = problem.template + "; unmodified SwarmKit does not have this problem in this scenario"
     return Finding.violation(replace(problem, template=template))
 
 
-def _blamed(problem: Violation, components: Sequence[type], result: Result) -> Violation:
+def _with_component(problem: Violation, components: Sequence[type], result: FinishedRun) -> Violation:
     """Name the component with the latest decision about the problem's slot or node, or all if none made one."""
     if problem.decision:  # a node was changed, which only an orchestrator can do
         orchestrators = (kind for kind in components if issubclass(kind, Orchestrator))
@@ -75,19 +75,19 @@ def _blamed(problem: Violation, components: Sequence[type], result: Result) -> V
     if not decisions:
         return replace(problem, component=", ".join(map(name_of, components)))
     # In the trace, an orchestrator's writes look like an updater's. Only churn is more likely the orchestrator's.
-    suspects_moves = problem.kind == NEVER_RESTS
+    suspects_moves = problem.kind == CHURN
     _, text, kind = max(decisions, key=lambda item: (item[0], issubclass(item[2], Orchestrator) is suspects_moves))
     return replace(problem, component=name_of(kind), decision=text)
 
 
-def _last_decision(kind: type, problem: Violation, result: Result) -> Iterator[tuple[Recorded, str]]:
+def _last_decision(kind: type, problem: Violation, result: FinishedRun) -> Iterator[tuple[Recorded, str]]:
     """Yield at most one decision: the last about the same slot if there is one, else about the service or node."""
     tasks = {r.event.task: r.event for r in result.trace.of(events.TaskChanged)}
     best: tuple[int, Recorded, str] | None = None
     moves = [r for r in result.trace.of(events.RestartScheduled) if r.event.reason == move_reason(kind)]
-    for recorded in moves or result.trace.of(*_decisions_of(kind)):
+    for recorded in moves or result.trace.of(*_decision_events(kind)):
         event = recorded.event
-        if problem.at and recorded.at > problem.at + MOMENT:
+        if problem.at and recorded.at > problem.at + TIME_MARGIN:
             break
         task = tasks.get(getattr(event, "task", ""))
         if task is None:
@@ -96,14 +96,14 @@ def _last_decision(kind: type, problem: Violation, result: Result) -> Iterator[t
             in_slot = problem.slot in (task.slot, task.node)
             on_node = problem.slot is None and task.node == problem.node != ""
             closeness = (1 + in_slot + on_node) * (task.service == problem.service) or int(not problem.service)
-        text = _described(event, kind)
+        text = _describe_decision(event, kind)
         if text and closeness and (best is None or closeness >= best[0]):
             best = closeness, recorded, text
     if best is not None:
         yield best[1], f"at {best[1].at / 1e6:.3f} s it {best[2]} (event {best[1].seq})"
 
 
-def _decisions_of(kind: type) -> tuple[type, ...]:
+def _decision_events(kind: type) -> tuple[type, ...]:
     """Return the event classes that record the decisions of this kind of component."""
     if issubclass(kind, Placement | Spread | Scheduler | NodeSet):
         return events.TaskPlaced, events.TaskNotPlaced
@@ -116,7 +116,7 @@ def _decisions_of(kind: type) -> tuple[type, ...]:
     return (events.TaskChanged,)
 
 
-def _described(event: object, kind: type) -> str:
+def _describe_decision(event: object, kind: type) -> str:
     """Return a phrase that completes "it ...", or "" if the event is not a decision."""
     match event:
         case events.TaskPlaced():

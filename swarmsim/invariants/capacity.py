@@ -11,7 +11,7 @@ from collections.abc import Callable
 from ..api.objects import Node, Service, Task
 from ..api.states import NodeRole, TaskState
 from ..api.values import Micros
-from ..checks.limits import LONGEST_WAIT, Limits
+from ..checks.limits import MAX_COMPONENT_WAIT, TimeLimits
 from ..manager.orchestrator.task import restart_delay
 from ..trace.events import (
     BecameCandidate,
@@ -27,87 +27,87 @@ from ..trace.events import (
     SwarmReady,
 )
 from ..trace.recorder import Recorded
-from .conduct import MOMENT, WAITS
+from .conduct import OLD_TASK_TIMEOUT, TIME_MARGIN
 from .monitor import Monitor
 from .placement import surely_fits
-from .stored import Stored
-from .troubles import Troubles
+from .stored import StoreView
+from .troubles import ActiveFaults
 
-UNUSED = "capacity-unused"
+CAPACITY_UNUSED = "capacity-unused"
 #: A scheduler that can write decides within a second, and a leader that cannot write steps down within 25 s.
-PATIENCE: Micros = 30_000_000
+MAX_PENDING_TIME: Micros = 30_000_000
 
 GETS_ROOM = "a task that fitted no node gets room"
 
 
-class Capacity(Monitor):
+class CapacityMonitor(Monitor):
     """A monitor of tasks that wait for a node (if `pending`) and of placed tasks that wait to start (if `held`)."""
 
-    def __init__(self, view: Stored, faults: Troubles, limits: Limits, pending: bool, held: bool) -> None:
+    def __init__(self, view: StoreView, faults: ActiveFaults, limits: TimeLimits, pending: bool, held: bool) -> None:
         super().__init__()
         self.situations = (GETS_ROOM,) if pending else ()
-        self._stored = view
-        self._troubles = faults
-        self._judges_pending, self._judges_held = pending, held
-        self._least_delay = LONGEST_WAIT if limits.own_restart_delay else 0
+        self._view = view
+        self._faults = faults
+        self._checks_pending, self._checks_held = pending, held
+        self._min_delay = MAX_COMPONENT_WAIT if limits.own_restart_delay else 0
         self._delays: dict[str, Micros] = {}  # the longest restart delay that each service has had
         self._newest: Counter[str] = Counter()  # the highest spec version of each service
         self._pending: dict[str, dict[str, Micros]] = {}  # task -> node with room -> since when
         self._held: dict[str, Micros] = {}  # placed task whose desired state is still READY -> since when
         self._leader = ""
         self._last: Micros = 0  # the time of the last write or fault
-        self._looked: Micros = 0
+        self._last_scan: Micros = 0
         resets = (BecameCandidate, MembershipChanged, NewClusterForced)
         ends = (LeadershipEnded, ManagerStopped, NodeLeft, NodeStopped)
         handlers: dict[tuple[type, ...], Callable[[Recorded], None]] = {
-            (SwarmReady, LeadershipGained): self._led,
-            (FaultStarted, FaultEnded): self._fault,
-            resets: self._forget,
-            ends: self._ended,
+            (SwarmReady, LeadershipGained): self._on_new_leader,
+            (FaultStarted, FaultEnded): self._on_fault,
+            resets: self._reset_waits,
+            ends: self._on_leader_stopped,
         }
         self.handlers = {kind: handler for kinds, handler in handlers.items() for kind in kinds}
-        view.watchers[Task].append(self._task)
-        view.watchers[Service].append(self._service)
-        view.watchers[Node].append(lambda old, new: self._look(view.now))
+        view.watchers[Task].append(self._on_task)
+        view.watchers[Service].append(self._on_service)
+        view.watchers[Node].append(lambda old, new: self._scan_nodes(view.now))
 
-    def _led(self, recorded: Recorded) -> None:
+    def _on_new_leader(self, recorded: Recorded) -> None:
         e = recorded.event
         self._leader = e.leader if type(e) is SwarmReady else e.node
-        self._forget(recorded)
+        self._reset_waits(recorded)
 
-    def _ended(self, recorded: Recorded) -> None:
+    def _on_leader_stopped(self, recorded: Recorded) -> None:
         self._leader = "" if recorded.event.node == self._leader else self._leader
-        self._forget(recorded)
+        self._reset_waits(recorded)
 
-    def _fault(self, recorded: Recorded) -> None:
-        self._look(recorded.at)
+    def _on_fault(self, recorded: Recorded) -> None:
+        self._scan_nodes(recorded.at)
         for id in (*self._pending, *self._held):
-            self._judge(self._stored.tasks[id], recorded.at)
+            self._check_wait(self._view.tasks[id], recorded.at)
         if not getattr(recorded.event, "at_once", False):
-            self._forget(recorded)
+            self._reset_waits(recorded)
 
-    def _forget(self, recorded: Recorded) -> None:
+    def _reset_waits(self, recorded: Recorded) -> None:
         """Restart all waiting times, because the leader may have been unable to write."""
         self._last = recorded.at
         self._pending = {id: {} for id in self._pending}
         self._held = dict.fromkeys(self._held, recorded.at)
 
-    def _service(self, old: Service | None, new: Service | None) -> None:
-        self._look(self._stored.now)
+    def _on_service(self, old: Service | None, new: Service | None) -> None:
+        self._scan_nodes(self._view.now)
         if new is not None:
             self._newest[new.id] = max(self._newest[new.id], new.spec_version)
 
-    def _task(self, old: Task | None, new: Task | None) -> None:
-        now, task = self._stored.now, new or old
-        self._look(now)
+    def _on_task(self, old: Task | None, new: Task | None) -> None:
+        now, task = self._view.now, new or old
+        self._scan_nodes(now)
         assert task is not None
         if old is None:
             self._delays[task.service_id] = max(self._delays.get(task.service_id, 0), restart_delay(task))
         should_run = new is not None and new.desired_state <= TaskState.COMPLETE
-        is_pending = should_run and task.state is TaskState.PENDING and self._judges_pending
-        is_held = should_run and task.state is task.desired_state is TaskState.READY and self._judges_held
+        is_pending = should_run and task.state is TaskState.PENDING and self._checks_pending
+        is_held = should_run and task.state is task.desired_state is TaskState.READY and self._checks_held
         if old is not None and not (is_pending or is_held) and (task.id in self._pending or task.id in self._held):
-            self._judge(old, now)
+            self._check_wait(old, now)
             if self._pending.pop(task.id, None) is not None:
                 self.reach(GETS_ROOM, old.status.err and task.state is TaskState.ASSIGNED)
             self._held.pop(task.id, None)
@@ -116,12 +116,12 @@ class Capacity(Monitor):
         elif is_held:
             self._held.setdefault(task.id, now)
 
-    def _look(self, now: Micros) -> None:
+    def _scan_nodes(self, now: Micros) -> None:
         """Before a write, record which nodes have had room since the previous one. This runs at most once a second."""
         since, self._last = self._last, now
-        if not self._pending or now - self._looked < MOMENT or now == since:
+        if not self._pending or now - self._last_scan < TIME_MARGIN or now == since:
             return
-        self._looked, view, can_write = now, self._stored, self._can_write()
+        self._last_scan, view, can_write = now, self._view, self._can_write()
         fitting: dict[tuple[str, int | None, str], list[str]] = {}  # the same for all tasks of one spec
         for id, previous in self._pending.items():
             task = view.tasks[id]
@@ -131,25 +131,25 @@ class Capacity(Monitor):
                 nodes = (node for node in view.nodes.values() if is_tried and task.node_id in ("", node.id))
                 fitting[key] = [node.id for node in nodes if surely_fits(task, node, view.on_node[node.id].values())]
             if previous.keys() - fitting[key]:
-                self._judge(task, since)
+                self._check_wait(task, since)
             self._pending[id] = {node: previous.get(node, since) for node in fitting[key]}
 
     def _can_write(self) -> bool:
-        managers = [node.hostname for node in self._stored.nodes.values() if node.role is NodeRole.MANAGER]
-        off = self._troubles.off
+        managers = [node.hostname for node in self._view.nodes.values() if node.role is NodeRole.MANAGER]
+        off = self._faults.off_nodes
         has_quorum = 2 * sum(name in off for name in managers) < len(managers)
-        return bool(self._leader) and self._leader not in off and has_quorum and not self._troubles.cuts
+        return bool(self._leader) and self._leader not in off and has_quorum and not self._faults.disruptions
 
-    def _judge(self, task: Task, until: Micros) -> None:
-        if task.service_id not in self._stored.services:
+    def _check_wait(self, task: Task, until: Micros) -> None:
+        if task.service_id not in self._view.services:
             return
         if task.id in self._held:
             since, node, variant = self._held[task.id], task.node_id, "delayed"
-            allowed = max(self._delays.get(task.service_id, 0), self._least_delay, WAITS) + PATIENCE
+            allowed = max(self._delays.get(task.service_id, 0), self._min_delay, OLD_TASK_TIMEOUT) + MAX_PENDING_TIME
             template = "{name} was ready on {node} for {seconds:.0f} s, and was not started"
         else:
             since, node = min(((at, node) for node, at in self._pending[task.id].items()), default=(until, ""))
-            allowed, variant = PATIENCE, "pending"
+            allowed, variant = MAX_PENDING_TIME, "pending"
             template = "{name} was left pending for {seconds:.0f} s while {node} had room for it"
         if until - since > allowed and self._can_write():
-            self.report(UNUSED, template, task, node=node, seconds=(until - since) / 1e6, variant=variant)
+            self.report(CAPACITY_UNUSED, template, task, node=node, seconds=(until - since) / 1e6, variant=variant)

@@ -27,55 +27,57 @@ from ..trace.events import (
     StepSent,
     TaskChanged,
 )
-from .endpoints import wrong_endpoints
-from .leaks import leaks
-from .logs import wrong_replays
-from .placement import misplaced
-from .rest import MEMBER_BEHIND, PROBE, at_rest, behind, creates_probe
-from .result import Result
-from .snapshot import MOVING, UNDISTURBED, Snapshot
-from .updates import unfinished
-from .volumes import kept_volumes
+from .endpoints import check_endpoints
+from .leaks import check_leaks
+from .logs import check_log_replay
+from .placement import check_final_placement
+from .rest import MEMBER_BEHIND, PROBE, creates_probe, lagging_members, snapshot_at_pause
+from .result import FinishedRun
+from .snapshot import RECOVERY_TIME, TRANSITION_TIME, RunSnapshot
+from .updates import check_updates_ended
+from .volumes import check_volumes_released
 
 #: The swarm counts as healed if all other entries started at least this long before the probe.
-HEALS: Micros = 30_000_000
+MIN_TIME_BEFORE_PROBE: Micros = 30_000_000
 
 NODE_DOWN, NEVER_JOINED = "node-not-ready", "node-never-joined"
 
 
-def moving_tasks(result: Result) -> set[str]:
+def tasks_in_transition(result: FinishedRun) -> set[str]:
     """Return the tasks that changed shortly before the end. They are exempt, because a service may restart forever."""
-    return {r.event.task for r in result.trace.of(TaskChanged, ContainerExited) if r.at >= result.ended_at - MOVING}
+    return {
+        r.event.task for r in result.trace.of(TaskChanged, ContainerExited) if r.at >= result.ended_at - TRANSITION_TIME
+    }
 
 
-def is_healed(end: Snapshot) -> bool:
+def is_healed(end: RunSnapshot) -> bool:
     """Return whether the swarm has had time to recover: there is a late probe, or all faults ended long ago."""
     entries = list(end.events(StepSent, FaultStarted))
     probes = [r for r in entries if creates_probe(r, end.result)]
     # The probe of a Raft-only cluster.
     probes += [r for r in (*entries, *end.events(EntryNotFired)) if r.event.entry == PROBE]
-    if probes and all(r is probes[-1] or r.at <= probes[-1].at - HEALS for r in entries):
+    if probes and all(r is probes[-1] or r.at <= probes[-1].at - MIN_TIME_BEFORE_PROBE for r in entries):
         return True
-    return not end.lasting_faults and end.last_disturbance <= end.at - UNDISTURBED
+    return not end.lasting_faults and end.last_disturbance <= end.at - RECOVERY_TIME
 
 
-def end_problems(end: Snapshot) -> list[Violation]:
+def end_problems(end: RunSnapshot) -> list[Violation]:
     """Return the violated end conditions of a swarm with a leader. Their time defaults to the end of the run."""
     result = end.result
-    exempt = moving_tasks(result)
+    exempt = tasks_in_transition(result)
     problems = [
-        *_tasks(result, exempt),
-        *misplaced(result, exempt),
-        *_secrets(result, exempt),
-        *leaks(result, exempt),
-        *kept_volumes(end.store, exempt),
-        *wrong_replays(result.cluster),
-        *_unanswered(result),
-        *unfinished(result),
-        *_stores(end),
-        *_copies(result.cluster),
-        *wrong_endpoints(result),
-        *_outages(result),
+        *_check_tasks(result, exempt),
+        *check_final_placement(result, exempt),
+        *_check_secrets(result, exempt),
+        *check_leaks(result, exempt),
+        *check_volumes_released(end.store, exempt),
+        *check_log_replay(result.cluster),
+        *_check_first_command(result),
+        *check_updates_ended(result),
+        *_check_members_caught_up(end),
+        *_check_stores_equal(result.cluster),
+        *check_endpoints(result),
+        *_check_outages_disjoint(result),
     ]
     return [problem if problem.at else replace(problem, at=end.at) for problem in problems]
 
@@ -98,7 +100,7 @@ def absent_nodes(cluster: Cluster) -> Iterator[Violation]:
                 yield violation(NEVER_JOINED, template, node=entry.id, error=str(node.error), at=entry.updated_at)
 
 
-def _tasks(result: Result, exempt: set[str]) -> Iterator[Violation]:
+def _check_tasks(result: FinishedRun, exempt: set[str]) -> Iterator[Violation]:
     cluster = result.cluster
     store = cluster.store()
     running = {container.task for container in cluster.containers()}
@@ -114,7 +116,7 @@ def _tasks(result: Result, exempt: set[str]) -> Iterator[Violation]:
             yield violation("task-not-stopped", "{name} on {node} should have stopped, but is still running", task)
 
 
-def _secrets(result: Result, exempt: set[str]) -> Iterator[Violation]:
+def _check_secrets(result: FinishedRun, exempt: set[str]) -> Iterator[Violation]:
     """Check that each node has the secrets of its running tasks. *secrets stay* checks that it has no others."""
     store = result.cluster.store()
     for container in result.cluster.containers() if store.secrets else ():
@@ -129,7 +131,7 @@ def _secrets(result: Result, exempt: set[str]) -> Iterator[Violation]:
                 yield violation("secret-missing", template, task, secret=secret.name)
 
 
-def _unanswered(result: Result) -> Iterator[Violation]:
+def _check_first_command(result: FinishedRun) -> Iterator[Violation]:
     """Check that the first command, sent before any fault, does not time out. It may be refused."""
     first = [r.event for r in result.trace.of(FaultStarted, StepSent, StepAnswered) if r.event.entry][:2]
     network = result.scenario.cluster.network
@@ -141,7 +143,7 @@ def _unanswered(result: Result) -> Iterator[Violation]:
         yield violation("command-timed-out", "`{verb}` timed out, though nothing was wrong", verb=answer.verb)
 
 
-def _stores(end: Snapshot) -> Iterator[Violation]:
+def _check_members_caught_up(end: RunSnapshot) -> Iterator[Violation]:
     """Check that members which know the leader have applied the entries that were committed long ago."""
     cluster = end.cluster
     leader = cluster.leader()
@@ -150,15 +152,17 @@ def _stores(end: Snapshot) -> Iterator[Violation]:
     terms = [node.raft.term for node in cluster.nodes.values() if node.raft is not None]
     if raft is not None and raft.term < max(terms):
         members = tuple(name for name in members if name != leader)  # it may have been replaced without noticing
-    for problem in (problem for now in (end, at_rest(end.result)) if now is not None for problem in behind(now)):
+    for problem in (
+        problem for now in (end, snapshot_at_pause(end.result)) if now is not None for problem in lagging_members(now)
+    ):
         peer = cluster.nodes[problem.node].raft if problem.node in members and cluster.hosts[problem.node].up else None
         if peer is not None and leader in peer.members():
             yield problem
     if raft is not None and not cluster.spec.only:
-        yield from _unable_to_answer(end, raft.term, members)
+        yield from _check_members_know_leader(end, raft.term, members)
 
 
-def _unable_to_answer(end: Snapshot, term: int, members: Collection[str]) -> Iterator[Violation]:
+def _check_members_know_leader(end: RunSnapshot, term: int, members: Collection[str]) -> Iterator[Violation]:
     """Check that all members know the leader. One that does not is still Reachable, so nothing else shows it."""
     leader = end.cluster.leader()
     for name in dict.fromkeys(r.event.node for r in end.events(LeaderUnknown) if r.event.term == term):
@@ -168,7 +172,7 @@ def _unable_to_answer(end: Snapshot, term: int, members: Collection[str]) -> Ite
             yield violation(MEMBER_BEHIND, template, node=name, at=end.at)
 
 
-def _copies(cluster: Cluster) -> Iterator[Violation]:
+def _check_stores_equal(cluster: Cluster) -> Iterator[Violation]:
     """Check that managers that have applied the same entries have the same store, with or without a snapshot."""
     leader, store = cluster.leader(), cluster.store()
     for name, node in cluster.nodes.items():
@@ -185,7 +189,7 @@ def _copies(cluster: Cluster) -> Iterator[Violation]:
             yield violation("stores-differ", template, node=name, leader=leader)
 
 
-def _outages(result: Result) -> Iterator[Violation]:
+def _check_outages_disjoint(result: FinishedRun) -> Iterator[Violation]:
     """Check that a service's outages do not overlap, because reports add them up."""
     for service in result.history.services.by_name.values():
         if any(earlier.until > later.since for earlier, later in pairwise(outages(service, result.ended_at))):

@@ -9,19 +9,19 @@ from ..checks.violation import Violation
 from ..manager.orchestrator.beside import Orchestrator, move_reason
 from ..trace.events import RestartScheduled
 from .placement import nodes_that_fit
-from .snapshot import MOVING, Snapshot
+from .snapshot import TRANSITION_TIME, RunSnapshot
 
 
-def _orchestrators(now: Snapshot) -> list[type]:
+def _orchestrators(now: RunSnapshot) -> list[type]:
     return [kind for kind in now.result.scenario.components if issubclass(kind, Orchestrator)]
 
 
-def is_being_moved(problem: Violation, now: Snapshot) -> bool:
+def is_being_moved(problem: Violation, now: RunSnapshot) -> bool:
     """Return whether the problem comes from a recent move, whose new task is starting or old task is stopping."""
     spec, reasons = now.spec(problem), {move_reason(kind) for kind in _orchestrators(now)}
     if spec is None or not reasons:
         return False
-    since = now.at - spec.stop_grace - spec.start_time - MOVING
+    since = now.at - spec.stop_grace - spec.start_time - TRANSITION_TIME
     moves = (r.event for r in now.events(RestartScheduled) if r.at >= since and r.event.reason in reasons)
     new = {move.replacement for move in moves} & {r.event.task for r in now.slot_changes(problem.service, None)}
     if problem.kind == slots.EXTRA_CONTAINERS:
@@ -29,7 +29,7 @@ def is_being_moved(problem: Violation, now: Snapshot) -> bool:
     return problem.kind == slots.NOT_RUNNING and problem.task in new
 
 
-def withheld_node(problem: Violation, now: Snapshot) -> tuple[str, Micros] | None:
+def withheld_node(problem: Violation, now: RunSnapshot) -> tuple[str, Micros] | None:
     """Return a node that would take the pending task if an orchestrator had not changed it, and the change's time."""
     task = now.task(problem)
     if problem.kind != slots.NOT_RUNNING or task is None or task.state is not TaskState.PENDING:

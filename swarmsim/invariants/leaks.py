@@ -10,16 +10,20 @@ from ..api.states import TaskState
 from ..checks.violation import Violation, violation
 from ..manager.allocator.allocator import Allocator
 from ..trace.events import LeadershipGained, NodeChanged, ObjectChanged, ServiceChanged, StepSent
-from .result import Result
-from .snapshot import MOVING
+from .result import FinishedRun
+from .snapshot import TRANSITION_TIME
 
 
-def leaks(result: Result, exempt: set[str]) -> list[Violation]:
+def check_leaks(result: FinishedRun, exempt: set[str]) -> list[Violation]:
     """Return all leaks. `exempt` has the ids of tasks that changed too recently to be checked."""
-    return [*_leftovers(result, exempt), *_history(result, exempt), *_bookings(result, exempt)]
+    return [
+        *_check_leftovers(result, exempt),
+        *_check_task_history(result, exempt),
+        *_check_allocations(result, exempt),
+    ]
 
 
-def _leftovers(result: Result, exempt: set[str]) -> Iterator[Violation]:
+def _check_leftovers(result: FinishedRun, exempt: set[str]) -> Iterator[Violation]:
     """Check for removed tasks that have ended, and for node addresses on networks where the node has no task."""
     store = result.cluster.store()
     for task in store.tasks.values():
@@ -34,7 +38,7 @@ def _leftovers(result: Result, exempt: set[str]) -> Iterator[Violation]:
                 yield violation("node-address-leaked", template, node=node.hostname, network=network.name)
 
 
-def _history(result: Result, exempt: set[str]) -> Iterator[Violation]:
+def _check_task_history(result: FinishedRun, exempt: set[str]) -> Iterator[Violation]:
     """Check that no slot keeps more ended tasks than the task history limit allows (orchestrator/taskreaper)."""
     store = result.cluster.store()
     if store.cluster is None or any(r.event.verb == "update_swarm" for r in result.trace.of(StepSent)):
@@ -58,7 +62,7 @@ def _history(result: Result, exempt: set[str]) -> Iterator[Violation]:
             yield violation("history-too-long", template, count=count, limit=limit, **facts)
 
 
-def _bookings(result: Result, exempt: set[str]) -> Iterator[Violation]:
+def _check_allocations(result: FinishedRun, exempt: set[str]) -> Iterator[Violation]:
     """Check the leader's allocator directly. The store would show a leak only once a pool is exhausted."""
     cluster, store = result.cluster, result.cluster.store()
     driver = cluster.hosts[cluster.leader() or ""].drivers.get("allocator")
@@ -66,7 +70,7 @@ def _bookings(result: Result, exempt: set[str]) -> Iterator[Violation]:
         return
     allocated = driver.machine.networks
     changes = result.trace.of(ServiceChanged, NodeChanged, ObjectChanged)
-    recent = [r.event.id for r in changes if r.at >= result.ended_at - MOVING]
+    recent = [r.event.id for r in changes if r.at >= result.ended_at - TRANSITION_TIME]
     tasks = [task.id for task in store.tasks.values() if task.state <= TaskState.RUNNING]
     live_ids = {*store.services, *store.nodes, *store.networks, *tasks, *recent, *exempt}
     for id, subnets in allocated.networks.items():
@@ -83,4 +87,4 @@ def _bookings(result: Result, exempt: set[str]) -> Iterator[Violation]:
             yield violation("port-leaked", template, port=port, protocol=protocol)
 
 
-__all__ = ["leaks"]
+__all__ = ["check_leaks"]

@@ -10,7 +10,7 @@ from ..errors import ApiError
 from ..store.actions import REMOVE
 
 
-def wrong_replays(cluster: Cluster) -> Iterator[Violation]:
+def check_log_replay(cluster: Cluster) -> Iterator[Violation]:
     """Query the leader's log directly at the end of the run, because no Docker command resumes a watch."""
     leader, store = cluster.leader() or "", cluster.store()
     raft = cluster.nodes[leader].raft
@@ -32,4 +32,4 @@ def wrong_replays(cluster: Cluster) -> Iterator[Violation]:
         yield violation("changes-beyond-log", "{node} returns changes beyond the end of its log", node=leader)
 
 
-__all__ = ["wrong_replays"]
+__all__ = ["check_log_replay"]

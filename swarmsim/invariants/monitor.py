@@ -19,7 +19,7 @@ class Monitor:
     situations: tuple[str, ...] = ()
 
     def __init__(self) -> None:
-        self.found: list[Violation] = []
+        self.violations: list[Violation] = []
         self.handlers: Handlers = {}
         self.reached: Counter[str] = Counter()
 
@@ -31,4 +31,4 @@ class Monitor:
 
     def report(self, kind: str, template: str, subject: Task | TaskChanged | None = None, /, **values: Any) -> None:
         """Record a violation. The arguments are those of `violation`."""
-        self.found.append(violation(kind, template, subject, **values))
+        self.violations.append(violation(kind, template, subject, **values))

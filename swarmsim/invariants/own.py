@@ -28,54 +28,58 @@ from ..trace.recorder import Recorded
 _WRITES = (TaskChanged, ServiceChanged, NodeChanged, ObjectChanged, ClusterChanged)
 
 
-class OwnInvariant:
+class UserInvariantRunner:
     def __init__(self, kind: type[Invariant], scenario: Scenario, cluster: Cluster) -> None:
         self._scenario = scenario
         self._services: dict[str, str] = {}  # full name or name in the stack file -> full name
-        self._asked: dict[str, None] = {}
+        self._queried_services: dict[str, None] = {}
         self._name = kind.__name__
         self._invariant = kind()
         self._cluster = cluster
-        self._hears_all = kind.on_event is not Invariant.on_event
-        self._checks = kind.check is not Invariant.check
+        self._has_on_event = kind.on_event is not Invariant.on_event
+        self._has_check = kind.check is not Invariant.check
         self._skipped_end = False
         self._index = -1  # of the last commit that was checked
-        self._found: Violation | None = None
+        self._violation: Violation | None = None
         declared = self._invariant.situations
         self._reached = dict.fromkeys([declared] if isinstance(declared, str) else declared, 0)
 
-    def hear(self, recorded: Recorded) -> None:
+    def on_event(self, recorded: Recorded) -> None:
         event = recorded.event
         if isinstance(event, ServiceChanged):
             self._services[event.service] = event.service
             self._services.setdefault(self._scenario.stack.short_name(event.service), event.service)
-        if self._hears_all:
-            self._ask(self._invariant.on_event, recorded.at, recorded.seq, event)
+        if self._has_on_event:
+            self._call_hook(self._invariant.on_event, recorded.at, recorded.seq, event)
         if isinstance(event, _WRITES):
             is_due, self._index = event.index != self._index, event.index
         else:
             is_due = isinstance(event, ContainerStarted | ContainerExited)
-        if is_due and self._checks:
-            self._ask(self._invariant.check, recorded.at, recorded.seq)
+        if is_due and self._has_check:
+            self._call_hook(self._invariant.check, recorded.at, recorded.seq)
 
     def finish(self, at: Micros, is_complete: bool) -> None:
         """Call `at_end`, unless `is_complete` is False because another violation ended the run early."""
         if is_complete:
-            self._ask(self._invariant.at_end, at, 0)
+            self._call_hook(self._invariant.at_end, at, 0)
         else:
             self._skipped_end = type(self._invariant).at_end is not Invariant.at_end
 
     def verdict(self) -> Verdict:
-        problem = self._found
+        problem = self._violation
         if problem is None and self._skipped_end:
             return Verdict(self._name, UNKNOWN, "another violation ended the run before `at_end` could be called")
-        unknown = [name for name in self._asked if name not in self._services and name not in self._scenario.services]
+        unknown = [
+            name
+            for name in self._queried_services
+            if name not in self._services and name not in self._scenario.services
+        ]
         if problem is None and unknown and not self._scenario.cluster.only:
             return Verdict(self._name, UNKNOWN, f"it asks about the service `{unknown[0]}`, which this run never has")
         if problem is None:
             return Verdict(self._name, PASS, "held throughout")
         broken = (Broken(problem.at, problem.cause, self._name, problem.facts["text"]),) if problem.cause else ()
-        seen = broken[0].said(self._name) if broken else f"{problem.facts['text']} at the end of the run"
+        seen = broken[0].describe(self._name) if broken else f"{problem.facts['text']} at the end of the run"
         return Verdict(self._name, FAIL, seen, broken=broken, at=problem.at, violations=(problem,))
 
     def situations(self) -> dict[str, int]:
@@ -87,25 +91,25 @@ class OwnInvariant:
         self._reached[situation] += 1
 
     def _full_name(self, service: str) -> str:
-        self._asked[service] = None
+        self._queried_services[service] = None
         return self._services.get(service, service)
 
-    def _ask(self, method: Callable[..., InvariantAnswer], at: Micros, cause: int, *arguments: Any) -> None:
-        if self._found is not None:
+    def _call_hook(self, method: Callable[..., InvariantAnswer], at: Micros, cause: int, *arguments: Any) -> None:
+        if self._violation is not None:
             return
         cluster = self._cluster
         swarm = Swarm(at, cluster.leader(), cluster.store(), cluster.containers, self._full_name, self._reach)
         try:
             text = _message(method, method(*arguments, swarm))
-        except _failures() as error:
+        except _assertion_errors() as error:
             text = (
                 str(error).partition("\n")[0] or traceback.extract_tb(error.__traceback__)[-1].line or "assert failed"
             )
         if text:
-            self._found = violation(self._name, "{name}: {text}", name=self._name, text=text, at=at, cause=cause)
+            self._violation = violation(self._name, "{name}: {text}", name=self._name, text=text, at=at, cause=cause)
 
 
-def _failures() -> tuple[type[BaseException], ...]:
+def _assertion_errors() -> tuple[type[BaseException], ...]:
     """Return the exceptions that a failed assertion raises. `pytest.fail` and `pytest.raises` use their own."""
     pytest = sys.modules.get("pytest")
     return (AssertionError,) if pytest is None else (AssertionError, pytest.fail.Exception)

@@ -21,13 +21,13 @@ from ..manager.scheduler.node_info import NodeInfo, reservations
 from ..manager.scheduler.volumes import cluster_mounts
 from ..store import MemoryStore
 from ..trace.events import ServiceChanged
-from .conduct import FAILURES
+from .conduct import MAX_FAILURES
 from .monitor import Monitor
-from .result import Result
-from .stored import Stored
+from .result import FinishedRun
+from .stored import StoreView
 from .volumes import has_volumes
 
-ANYWHERE = Placement()
+DEFAULT_PLACEMENT = Placement()
 
 # The values of `Monitor.situations`.
 RESERVES = "a task with a reservation is placed"
@@ -36,58 +36,65 @@ LIMITED = "a task with a limit of replicas per node is placed"
 NODE_CLOSED = "a task is placed while a node is paused or drained"
 
 
-class Placements(Monitor):
+class PlacementMonitor(Monitor):
     """A monitor of task assignments. `default_spread` is true if the placement strategy is SwarmKit's."""
 
     situations = (RESERVES, HOST_PORT, LIMITED, NODE_CLOSED)
 
-    def __init__(self, view: Stored, default_spread: bool) -> None:
+    def __init__(self, view: StoreView, default_spread: bool) -> None:
         super().__init__()
-        self._stored = view
-        self._spreads = default_spread
+        self._view = view
+        self._default_spread = default_spread
         self._failures: Counter[tuple[str, str]] = Counter()  # by service and node
-        view.watchers[Task].append(self._task)
+        view.watchers[Task].append(self._on_task)
 
-    def _task(self, old: Task | None, task: Task | None) -> None:
+    def _on_task(self, old: Task | None, task: Task | None) -> None:
         if old is None or task is None or old.state is task.state:
             return
-        view = self._stored
+        view = self._view
         if task.state in (TaskState.FAILED, TaskState.REJECTED):
             self._failures[task.service_id, task.node_id] += 1
         if task.state is not TaskState.ASSIGNED or (node := view.nodes.get(task.node_id)) is None:
             return
-        seen = view.written[task.id]  # the scheduler knew the store at least up to this index
+        seen = view.write_index[task.id]  # the scheduler knew the store at least up to this index
         self.reach(RESERVES, when=reservations(task).nano_cpus or reservations(task).memory_bytes)
         self.reach(HOST_PORT, when=_host_ports(task))
-        self.reach(LIMITED, when=(task.spec.placement or ANYWHERE).max_replicas)
+        self.reach(LIMITED, when=(task.spec.placement or DEFAULT_PLACEMENT).max_replicas)
         self.reach(NODE_CLOSED, when=any(n.spec.availability is not Availability.ACTIVE for n in view.nodes.values()))
         template = "{name} was placed on {node}, {why}"
-        if why := _no_room(task, node, view.on_node[node.id].values()):
+        if why := _why_no_room(task, node, view.on_node[node.id].values()):
             self.report("placed-on-full-node", template, task, node=node.hostname, why=why)
-        elif view.written[node.id] <= seen and (why := _unsuited(task, node)):
+        elif view.write_index[node.id] <= seen and (why := _why_ineligible(task, node)):
             self.report("placed-on-unsuitable-node", template, task, node=node.hostname, why=why)
-        elif self._spreads and not old.node_id and seen == view.last_index and (why := self._crowded(task, node)):
+        elif (
+            self._default_spread
+            and not old.node_id
+            and seen == view.previous_index
+            and (why := self._why_too_crowded(task, node))
+        ):
             self.report("placed-on-crowded-node", template, task, node=node.hostname, why=why)
 
-    def _crowded(self, task: Task, chosen: Node) -> str:
+    def _why_too_crowded(self, task: Task, chosen: Node) -> str:
         """Return why `chosen` is too crowded, or "".
 
         The first task of a batch must go to a node with the fewest tasks of its service (scheduler.go `nodeLess`).
         """
-        if not _is_plain(task) or task.volumes or (task.spec.placement or ANYWHERE).preferences:
+        if not _has_simple_needs(task) or task.volumes or (task.spec.placement or DEFAULT_PLACEMENT).preferences:
             return ""
         if task.spec.container.behaviour.starts_on[task.slot - 1 : task.slot] == (chosen.id,):
             return ""  # the scenario chose this node
-        count = _replicas(task, self._stored.on_node[chosen.id].values())
-        for node in self._stored.nodes.values() if count else ():
-            tasks = self._stored.on_node[node.id].values()
-            failing = self._failures[task.service_id, node.id] >= FAILURES
-            if _replicas(task, tasks) < count and not (failing or _unsuited(task, node) or _no_room(task, node, tasks)):
+        count = _count_replicas(task, self._view.on_node[chosen.id].values())
+        for node in self._view.nodes.values() if count else ():
+            tasks = self._view.on_node[node.id].values()
+            failing = self._failures[task.service_id, node.id] >= MAX_FAILURES
+            if _count_replicas(task, tasks) < count and not (
+                failing or _why_ineligible(task, node) or _why_no_room(task, node, tasks)
+            ):
                 return f"though {node.hostname} has fewer tasks of its service"
         return ""
 
 
-def misplaced(result: Result, exempt: Collection[str]) -> Iterator[Violation]:
+def check_final_placement(result: FinishedRun, exempt: Collection[str]) -> Iterator[Violation]:
     """Yield the tasks that should have left their node by the end of a run, or are PENDING without a reason."""
     store = result.cluster.store()
     newest: Counter[str] = Counter()  # spec version, by service
@@ -118,7 +125,11 @@ def nodes_that_fit(task: Task, store: MemoryStore, among: Collection[Node] | Non
     nodes = store.nodes.values() if among is None else among
     for node in (node for node in nodes if task.node_id in ("", node.id)):
         tasks = [t for t in store.tasks_on_node(node.id) if TaskState.ASSIGNED <= t.state <= TaskState.RUNNING]
-        if _unsuited(task, node) or _no_room(task, node, tasks) or not _is_equipped(task, node, tasks, store):
+        if (
+            _why_ineligible(task, node)
+            or _why_no_room(task, node, tasks)
+            or not _has_features(task, node, tasks, store)
+        ):
             continue
         if has_volumes(task, node, store):
             fitting.append(node)
@@ -132,12 +143,21 @@ def surely_fits(task: Task, node: Node, tasks: Collection[Task]) -> bool:
 
     Replicas that are stopping count toward the limit, because the scheduler only retries once they have ended.
     """
-    if not _is_plain(task) or cluster_mounts(task) or _unsuited(task, node) or _no_room(task, node, tasks):
+    if (
+        not _has_simple_needs(task)
+        or cluster_mounts(task)
+        or _why_ineligible(task, node)
+        or _why_no_room(task, node, tasks)
+    ):
         return False
-    return not 0 < (task.spec.placement or ANYWHERE).max_replicas <= sum(t.service_id == task.service_id for t in tasks)
+    return (
+        not 0
+        < (task.spec.placement or DEFAULT_PLACEMENT).max_replicas
+        <= sum(t.service_id == task.service_id for t in tasks)
+    )
 
 
-def _is_equipped(task: Task, node: Node, tasks: Collection[Task], store: MemoryStore) -> bool:
+def _has_features(task: Task, node: Node, tasks: Collection[Task], store: MemoryStore) -> bool:
     """Return whether the node has the platform, the plugins and the generic resources that the task needs."""
     info = NodeInfo(node)
     for required, check in ((platforms(task, store), check_platforms), (plugins(task, store), check_plugins)):
@@ -149,20 +169,22 @@ def _is_equipped(task: Task, node: Node, tasks: Collection[Task], store: MemoryS
     return all(generic.has_enough(free, kind) for kind in reservations(task).generic)
 
 
-def _is_plain(task: Task) -> bool:
+def _has_simple_needs(task: Task) -> bool:
     """Return whether the task needs no platform, plugin or generic resource, and at most one cluster volume."""
     spec = task.spec
     drivers = any(mount.volume_driver for mount in spec.container.mounts) or len(cluster_mounts(task)) > 1
-    return not ((spec.placement or ANYWHERE).platforms or drivers or spec.log_driver or reservations(task).generic)
+    return not (
+        (spec.placement or DEFAULT_PLACEMENT).platforms or drivers or spec.log_driver or reservations(task).generic
+    )
 
 
-def _unsuited(task: Task, node: Node) -> str:
+def _why_ineligible(task: Task, node: Node) -> str:
     if node.status.state is not NodeState.READY or node.spec.availability is not Availability.ACTIVE:
         return "which takes no tasks"
     return "" if node_matches(constraints_of(task.spec.placement), node) else "which its constraints exclude"
 
 
-def _no_room(task: Task, node: Node, tasks: Collection[Task]) -> str:
+def _why_no_room(task: Task, node: Node, tasks: Collection[Task]) -> str:
     for resource, field in (("processors", "nano_cpus"), ("memory", "memory_bytes")):
         if getattr(reservations(task), field) and node.description is not None:
             reserved = sum(getattr(reservations(other), field) for other in (task, *tasks))
@@ -171,7 +193,7 @@ def _no_room(task: Task, node: Node, tasks: Collection[Task]) -> str:
     ports = _host_ports(task)
     if ports and any(ports & _host_ports(other) for other in tasks):
         return "where its port is in use"
-    if 0 < (task.spec.placement or ANYWHERE).max_replicas <= _replicas(task, tasks):
+    if 0 < (task.spec.placement or DEFAULT_PLACEMENT).max_replicas <= _count_replicas(task, tasks):
         return "which has as many replicas as its service allows"
     return ""
 
@@ -181,8 +203,8 @@ def _host_ports(task: Task) -> set[tuple[str, int]]:
     return {(p.protocol, p.published_port) for p in ports if p.publish_mode is PublishMode.HOST and p.published_port}
 
 
-def _replicas(task: Task, tasks: Collection[Task]) -> int:
+def _count_replicas(task: Task, tasks: Collection[Task]) -> int:
     return sum(other.service_id == task.service_id and other.desired_state <= TaskState.COMPLETE for other in tasks)
 
 
-__all__ = ["Placements", "misplaced", "nodes_that_fit", "surely_fits"]
+__all__ = ["PlacementMonitor", "check_final_placement", "nodes_that_fit", "surely_fits"]

@@ -19,9 +19,9 @@ from ..manager.scheduler.node_info import reservations
 from ..store.memory_store import SlotKey, slot_key
 from ..trace.events import LeadershipGained, TaskChanged
 from ..trace.recorder import Recorded
-from .conduct import QUEUED
+from .conduct import MAX_WRITE_DELAY
 from .monitor import Monitor
-from .stored import Stored
+from .stored import StoreView
 
 STOPPED = "a task that has not ended is told to stop"
 EVICTED = "a task is evicted from a node that no longer suits it"
@@ -30,64 +30,64 @@ SCALED_DOWN = "a scale-down chooses among tasks on several nodes"
 SCALED_DOWN_EARLY = "a scale-down chooses between running tasks and others"
 NEVER_RAN = "the new task of a start-first update fails before it runs"
 
-_ENDED = (UpdateState.COMPLETED, UpdateState.ROLLBACK_COMPLETED)
+_COMPLETED_STATES = (UpdateState.COMPLETED, UpdateState.ROLLBACK_COMPLETED)
 
 
-class StopReasons(Monitor):
+class StopReasonMonitor(Monitor):
     situations = (STOPPED, EVICTED, PLACEMENT_CHANGED, SCALED_DOWN, SCALED_DOWN_EARLY, NEVER_RAN)
 
-    def __init__(self, view: Stored) -> None:
+    def __init__(self, view: StoreView) -> None:
         super().__init__()
-        self._stored = view
-        self._wanted: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # by service: the tasks that should run
+        self._view = view
+        self._live_tasks: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # by service: the tasks that should run
         self._in_slot: defaultdict[SlotKey, set[str]] = defaultdict(set)  # the same tasks, by slot
-        self._on_node: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # by node: those that have not ended
+        self._tasks_by_node: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # by node: those that have not ended
         self._may_stop: set[str] = set()
         self._may_evict: set[str] = set()
         self._changed_at: dict[str, Micros] = {}  # when a service's spec or a node's state last changed
-        self._shrunk: set[str] = set()  # services that have been scaled down
+        self._scaled_down_ids: set[str] = set()  # services that have been scaled down
         self._scaling: dict[str, list[Task]] = {}  # the tasks that a scale-down has removed, until another task changes
-        self._evicted: Task | None = None  # the task's previous version, if the current write changed its state
-        self._unproven: dict[SlotKey, Task] = {}  # new tasks of start-first updates that have not run
+        self._before_write: Task | None = None  # the task's previous version, if the current write changed its state
+        self._unstarted: dict[SlotKey, Task] = {}  # new tasks of start-first updates that have not run
         self._overtaken: set[SlotKey] = set()  # slots whose outdated task was restarted before the updater reached it
-        self.handlers = {TaskChanged: self._written, LeadershipGained: lambda recorded: self._unproven.clear()}
-        view.watchers[Service].append(self._service)
-        view.watchers[Node].append(self._node)
-        view.watchers[Task].append(self._task)
+        self.handlers = {TaskChanged: self._check_eviction, LeadershipGained: lambda recorded: self._unstarted.clear()}
+        view.watchers[Service].append(self._on_service)
+        view.watchers[Node].append(self._on_node_written)
+        view.watchers[Task].append(self._on_task)
 
-    def _service(self, old: Service | None, new: Service | None) -> None:
+    def _on_service(self, old: Service | None, new: Service | None) -> None:
         if new is not None and not _is_still_updating(old, new):  # the next updater may use any task that is current
-            self._unproven = {slot: task for slot, task in self._unproven.items() if task.service_id != new.id}
-        if new is not None and new.update_status is not None and new.update_status.state in _ENDED:
-            self._overtaken -= {slot_key(task) for task in self._wanted[new.id].values()}
+            self._unstarted = {slot: task for slot, task in self._unstarted.items() if task.service_id != new.id}
+        if new is not None and new.update_status is not None and new.update_status.state in _COMPLETED_STATES:
+            self._overtaken -= {slot_key(task) for task in self._live_tasks[new.id].values()}
         if old is None or (new is not None and (old.spec, old.job_iteration) == (new.spec, new.job_iteration)):
             return
-        self._changed_at[old.id] = self._stored.now
+        self._changed_at[old.id] = self._view.now
         self._scaling.pop(old.id, None)
-        tasks = self._wanted[old.id]
+        tasks = self._live_tasks[old.id]
         if new is not None and _replicas(new) < _replicas(old):
-            self._shrunk.add(new.id)
+            self._scaled_down_ids.add(new.id)
             self._scaling[new.id] = []
         for task in tasks.values():
-            self._note_reasons(task, new, self._stored.nodes.get(task.node_id))
+            self._note_reasons(task, new, self._view.nodes.get(task.node_id))
 
-    def _node(self, old: Node | None, new: Node | None) -> None:
+    def _on_node_written(self, old: Node | None, new: Node | None) -> None:
         if old is None:
             return
         if new is None or (old.spec.availability, old.status.state) != (new.spec.availability, new.status.state):
-            self._changed_at[old.id] = self._stored.now
-        tasks = self._on_node[old.id]
+            self._changed_at[old.id] = self._view.now
+        tasks = self._tasks_by_node[old.id]
         if new is not None and old.description != new.description:
             self._may_evict.update(tasks)
         for task in tasks.values():
-            self._note_reasons(task, self._stored.services.get(task.service_id), new)
+            self._note_reasons(task, self._view.services.get(task.service_id), new)
 
     def _note_reasons(self, task: Task, service: Service | None, node: Node | None) -> None:
         placement = (task.spec if service is None else service.spec.task).placement
         matches = node is not None and node_matches(constraints_of(placement), node)
         if task.node_id and not matches:
             self._may_evict.add(task.id)
-        if service is None or (task.node_id and (_is_lost(node) or not matches)):
+        if service is None or (task.node_id and (_is_unavailable(node) or not matches)):
             self._may_stop.add(task.id)
             return
         is_outdated = service.spec.task != task.spec
@@ -98,37 +98,37 @@ class StopReasons(Monitor):
         if is_outdated or is_of_earlier_run or service.spec.endpoint != task.endpoint_spec:
             self._may_stop.add(task.id)
 
-    def _task(self, old: Task | None, new: Task | None) -> None:
+    def _on_task(self, old: Task | None, new: Task | None) -> None:
         task = new or old
         assert task is not None
-        live, slot = self._wanted[task.service_id], self._in_slot[slot_key(task)]
-        self._evicted = old if old is not None and new is not None and old.state is not new.state else None
-        self._start_first(old, task)
+        live, slot = self._live_tasks[task.service_id], self._in_slot[slot_key(task)]
+        self._before_write = old if old is not None and new is not None and old.state is not new.state else None
+        self._check_start_first(old, task)
         if new is not None and new.node_id and new.state < TaskState.COMPLETE >= new.desired_state:
-            self._on_node[task.node_id][task.id] = new
+            self._tasks_by_node[task.node_id][task.id] = new
         else:
-            self._on_node[task.node_id].pop(task.id, None)
+            self._tasks_by_node[task.node_id].pop(task.id, None)
         if new is not None and new.desired_state <= TaskState.COMPLETE:
             live[task.id] = new
             slot.add(task.id)
             self._scaling.pop(task.service_id, None)
             if old is None or old.node_id != new.node_id:
-                self._arrives(new, slot, is_created=old is None)
+                self._on_task_added(new, slot, is_created=old is None)
         elif old is not None and live.pop(task.id, None) is not None:
             slot.discard(task.id)
-            self._stops(old, new)
-            service = self._stored.services.get(old.service_id)
+            self._on_task_stopped(old, new)
+            service = self._view.services.get(old.service_id)
             if not slot and service is not None and not _has_spec(old, service):
                 self._overtaken.add(slot_key(old))
         elif new is None or new.desired_state is TaskState.REMOVE:
             self._scaling.pop(task.service_id, None)  # a slot whose task was not restarted also affects the choice
 
-    def _start_first(self, old: Task | None, task: Task) -> None:
+    def _check_start_first(self, old: Task | None, task: Task) -> None:
         """Check that the old task stays if the new one fails without having run (updater.go `updateTask`)."""
-        slot, service = slot_key(task), self._stored.services.get(task.service_id)
+        slot, service = slot_key(task), self._view.services.get(task.service_id)
         if service is None or service.spec.update is None or service.spec.update.order is not UpdateOrder.START_FIRST:
             return
-        new = self._unproven.get(slot)
+        new = self._unstarted.get(slot)
         if old is None:
             is_updating = service.update_status is not None and service.update_status.state is UpdateState.UPDATING
             if (
@@ -137,18 +137,20 @@ class StopReasons(Monitor):
                 and len(self._in_slot[slot]) == 1
                 and task.spec_version == service.spec_version
             ):
-                self._unproven[slot] = task
+                self._unstarted[slot] = task
         elif new is not None and task.id == new.id:
             self.reach(NEVER_RAN, old.state < TaskState.RUNNING < task.state)
             if task.state is TaskState.RUNNING:
-                del self._unproven[slot]
+                del self._unstarted[slot]
         elif new is not None and task.state is old.desired_state is TaskState.RUNNING and task.spec != new.spec:
-            node, failed = self._stored.nodes.get(task.node_id), self._stored.tasks.get(new.id)
+            node, failed = self._view.nodes.get(task.node_id), self._view.tasks.get(new.id)
             # Any write of a node makes the global orchestrator replace the outdated tasks on it.
-            changed = self._changed_at.get(task.node_id, -QUEUED) if task.slot or node is None else node.updated_at
-            must_stay = not _is_lost(node) and changed < new.created_at - QUEUED
+            changed = (
+                self._changed_at.get(task.node_id, -MAX_WRITE_DELAY) if task.slot or node is None else node.updated_at
+            )
+            must_stay = not _is_unavailable(node) and changed < new.created_at - MAX_WRITE_DELAY
             if service.spec.task != new.spec:  # a rollback keeps the only task that is current
-                others = (self._stored.tasks[id] for id in self._in_slot[slot] - {task.id})
+                others = (self._view.tasks[id] for id in self._in_slot[slot] - {task.id})
                 is_current = _has_spec(task, service)
                 must_stay = must_stay and is_current and all(other.spec != task.spec for other in others)
             has_failed = failed is not None and failed.state > TaskState.RUNNING
@@ -156,38 +158,40 @@ class StopReasons(Monitor):
                 template = "the old {name} was stopped, though the new one failed to start, despite start-first"
                 self.report("start-first-ignored", template, task)
 
-    def _arrives(self, task: Task, slot: set[str], is_created: bool) -> None:
+    def _on_task_added(self, task: Task, slot: set[str], is_created: bool) -> None:
         """Note the reasons to stop a newly created or assigned task.
 
         An orchestrator may still use the previous spec.
         """
-        view = self._stored
-        if is_created and (len(slot) > 1 or view.now - self._changed_at.get(task.service_id, -QUEUED) < QUEUED):
+        view = self._view
+        if is_created and (
+            len(slot) > 1 or view.now - self._changed_at.get(task.service_id, -MAX_WRITE_DELAY) < MAX_WRITE_DELAY
+        ):
             # A task that an updater has just replaced needs a reason of its own.
             self._may_stop.update([task.id] if task.desired_state is TaskState.READY else slot)
         if is_created and len(slot) > 1 and slot_key(task) in self._overtaken:
             # updater.go `Run` lists its slots once, so it adds a second current task. Its next run keeps either one.
             self._overtaken.remove(slot_key(task))
             self._may_stop.update(id for id in slot - {task.id} if view.tasks[id].spec == task.spec)
-        node, on_node = view.nodes.get(task.node_id), self._on_node[task.node_id]
+        node, on_node = view.nodes.get(task.node_id), self._tasks_by_node[task.node_id]
         if is_created and node is not None and task.desired_state is not TaskState.READY:
-            self._bound(task, node)
+            self._check_bound_node(task, node)
         if node is not None and task.spec.resources is not None and _is_overcommitted(node, list(on_node.values())):
             self._may_evict.update(on_node)  # the enforcer also counts global tasks that the scheduler has not accepted
         self._note_reasons(task, view.services.get(task.service_id), node)
 
-    def _bound(self, task: Task, node: Node) -> None:
+    def _check_bound_node(self, task: Task, node: Node) -> None:
         """Check that a changed global service gets no task on a node that became unavailable well before the change."""
-        service = self._stored.services.get(task.service_id)
-        is_known = service is not None and self._changed_at.get(node.id, 0) < service.updated_at - QUEUED
+        service = self._view.services.get(task.service_id)
+        is_known = service is not None and self._changed_at.get(node.id, 0) < service.updated_at - MAX_WRITE_DELAY
         if is_known and (node.status.state is NodeState.DOWN or node.spec.availability is not Availability.ACTIVE):
             template = "{name} was created for {node}, which is drained, paused or DOWN"
             self.report("created-for-unavailable-node", template, task)
 
-    def _stops(self, old: Task, new: Task | None) -> None:
+    def _on_task_stopped(self, old: Task, new: Task | None) -> None:
         self.reach(STOPPED, old.state <= TaskState.RUNNING)
         is_removed = new is not None and new.desired_state is TaskState.REMOVE
-        is_surplus = is_removed and old.service_id in self._shrunk
+        is_surplus = is_removed and old.service_id in self._scaled_down_ids
         if old.state <= TaskState.RUNNING and old.id not in self._may_stop and not is_surplus:
             template = "{name} was stopped, though it is up to date and its node suits it"
             self.report("stopped-without-reason", template, old)
@@ -196,13 +200,13 @@ class StopReasons(Monitor):
             self._scaling.pop(old.service_id, None)
             return
         removed.append(old)
-        if len(self._wanted[old.service_id]) == _replicas(self._stored.services[old.service_id]):
+        if len(self._live_tasks[old.service_id]) == _replicas(self._view.services[old.service_id]):
             del self._scaling[old.service_id]
-            kept = list(self._wanted[old.service_id].values())
+            kept = list(self._live_tasks[old.service_id].values())
             if len({task.slot for task in (*kept, *removed)}) == len(kept) + len(removed):
-                self._scaled_down(kept, removed)
+                self._check_scale_down(kept, removed)
 
-    def _scaled_down(self, kept: list[Task], removed: list[Task]) -> None:
+    def _check_scale_down(self, kept: list[Task], removed: list[Task]) -> None:
         """Check the order in which a scale-down removes tasks (replicated/services.go `reconcile`).
 
         Tasks without a node go first, then those on the most crowded nodes. Next, a task that is not running goes
@@ -221,8 +225,8 @@ class StopReasons(Monitor):
             template = "a scale-down removed {name} and kept {other}, which should have gone first"
             self.report("wrong-task-scaled-down", template, best_removed, other=worst_kept.name)
 
-    def _written(self, recorded: Recorded) -> None:
-        task, self._evicted = self._evicted, None
+    def _check_eviction(self, recorded: Recorded) -> None:
+        task, self._before_write = self._before_write, None
         if task is None or recorded.event.component is not Component.ENFORCER or task.volumes:
             return
         self.reach(EVICTED)
@@ -247,7 +251,7 @@ def _replicas(service: Service) -> int:
     return service.spec.mode.replicas if isinstance(service.spec.mode, Replicated) else 0
 
 
-def _is_lost(node: Node | None) -> bool:
+def _is_unavailable(node: Node | None) -> bool:
     return node is None or node.status.state is NodeState.DOWN or node.spec.availability is Availability.DRAIN
 
 
@@ -260,4 +264,4 @@ def _is_overcommitted(node: Node, tasks: list[Task]) -> bool:
     )
 
 
-__all__ = ["StopReasons"]
+__all__ = ["StopReasonMonitor"]

@@ -17,7 +17,7 @@ from ..manager.scheduler.node_info import reservations
 from ..store import MemoryStore
 
 
-def scheduler_records(scheduler: Scheduler, store: MemoryStore) -> Iterator[Violation]:
+def check_scheduler_cache(scheduler: Scheduler, store: MemoryStore) -> Iterator[Violation]:
     for node in store.nodes.values():
         info = scheduler.nodes.infos.get(node.id)
         if info is None:
@@ -42,7 +42,7 @@ def scheduler_records(scheduler: Scheduler, store: MemoryStore) -> Iterator[Viol
             yield violation("wrong-node-record", template, node=node.hostname, what=aspect)
 
 
-def allocator_records(allocator: Allocator, store: MemoryStore) -> Iterator[Violation]:
+def check_allocator_cache(allocator: Allocator, store: MemoryStore) -> Iterator[Violation]:
     """Check that the allocator has recorded every address and port in the store, and nothing else.
 
     An unrecorded one could be allocated twice, and a surplus record is a leak.
@@ -80,4 +80,4 @@ def _name(network_id: str, store: MemoryStore) -> str:
     return "a network that was removed" if network is None else network.name
 
 
-__all__ = ["allocator_records", "scheduler_records"]
+__all__ = ["check_allocator_cache", "check_scheduler_cache"]

@@ -12,7 +12,7 @@ from .monitor import Monitor
 
 #: Error code -> the messages that have it in SwarmKit's manager/controlapi. A plain error has the code Unknown.
 #: The codes matter because client programs depend on them.
-CODES = {
+MESSAGES_BY_CODE = {
     "Unknown": r"constraint expected one operator|(key|value) '.*' is invalid|update out of sequence",
     "InvalidArgument": r"invalid (cpu|memory) value|port '\d+' is already in use",
     "FailedPrecondition": r"network \S+ is in use by|volume is still in use|service \S+ does not have a previous spec"
@@ -25,7 +25,7 @@ REFUSED = "the managers refuse a command"
 LAST_NODE_FILLED = "two tasks of one batch compete for a node"
 
 
-class Refusals(Monitor):
+class RefusalMonitor(Monitor):
     """A monitor of error messages. `check_counts` is true if the scheduler visits nodes in SwarmKit's order."""
 
     situations: tuple[str, ...] = (REFUSED, LAST_NODE_FILLED)
@@ -34,26 +34,26 @@ class Refusals(Monitor):
         super().__init__()
         self._placed: list[TaskPlaced] = []  # in the scheduler's latest pass
         self._at = -1
-        self.handlers = {StepAnswered: self._answered}
+        self.handlers = {StepAnswered: self._on_step_answered}
         self.situations = self.situations if check_counts else (REFUSED,)
         if check_counts:
-            self.handlers = {**self.handlers, TaskPlaced: self._task_placed, TaskNotPlaced: self._not_placed}
+            self.handlers = {**self.handlers, TaskPlaced: self._on_task_placed, TaskNotPlaced: self._on_task_not_placed}
 
-    def _answered(self, recorded: Recorded) -> None:
+    def _on_step_answered(self, recorded: Recorded) -> None:
         e: StepAnswered = recorded.event
         match = re.search(r"code = (\w+) desc = (.*)", e.error)
         self.reach(REFUSED, when=match)
-        for code, texts in CODES.items():
+        for code, texts in MESSAGES_BY_CODE.items():
             if match is not None and match[1] != code and re.match(texts, match[2]):
                 template = "`{verb}` was refused with the code {got}, not {code}: {error}"
                 self.report("wrong-error-code", template, verb=e.verb, got=match[1], code=code, error=match[2])
 
-    def _task_placed(self, recorded: Recorded) -> None:
+    def _on_task_placed(self, recorded: Recorded) -> None:
         if recorded.at != self._at:
             self._placed, self._at = [], recorded.at
         self._placed.append(recorded.event)
 
-    def _not_placed(self, recorded: Recorded) -> None:
+    def _on_task_not_placed(self, recorded: Recorded) -> None:
         """Check the number of nodes in a `no suitable node` message.
 
         The counts are reset whenever a node passes the filters (pipeline.go `Process`). So after one task has filled
@@ -77,4 +77,4 @@ class Refusals(Monitor):
             self.report("wrong-node-count", template, counted=counted, refused=refused, **facts)
 
 
-__all__ = ["Refusals"]
+__all__ = ["RefusalMonitor"]

@@ -10,7 +10,7 @@ from ..api.states import TaskState
 from ..trace.events import LeadershipEnded, RestartRefused, RestartScheduled
 from ..trace.recorder import Recorded
 from .monitor import Monitor
-from .stored import Stored
+from .stored import StoreView
 
 # The values of `Monitor.situations`.
 JOB_LIMITED = "a job has more to do than it may start at once"
@@ -18,7 +18,7 @@ CONDITION_FORBIDS = "a restart condition forbids a restart"
 ATTEMPTS_USED = "a slot uses up its restart attempts"
 
 
-class Restarts(Monitor):
+class RestartMonitor(Monitor):
     """A monitor of restart conditions and job limits.
 
     `default_restarts` is true if SwarmKit decides on restarts, and `may_move` if a component may move running tasks.
@@ -26,39 +26,43 @@ class Restarts(Monitor):
 
     situations: tuple[str, ...] = (JOB_LIMITED, CONDITION_FORBIDS, ATTEMPTS_USED)
 
-    def __init__(self, view: Stored, default_restarts: bool, may_move: bool) -> None:
+    def __init__(self, view: StoreView, default_restarts: bool, may_move: bool) -> None:
         super().__init__()
-        self._stored = view
-        self._moves = may_move
+        self._view = view
+        self._may_move = may_move
         self._created: Counter[tuple[str, int]] = Counter()  # by service and slot; slot 0 covers all nodes
         self._shut_down: dict[str, Task] = {}  # tasks as they were when they were shut down
         self._runs: defaultdict[tuple[str, int], dict[str, Task]] = defaultdict(dict)  # the tasks of a job's iteration
-        self._led_before = False  # a re-elected leader runs two job orchestrators (moby#53632)
-        policy_handlers = {RestartScheduled: self._restarted, RestartRefused: self._refused} if default_restarts else {}
+        self._leadership_ended = False  # a re-elected leader runs two job orchestrators (moby#53632)
+        policy_handlers = (
+            {RestartScheduled: self._on_restart_scheduled, RestartRefused: self._on_restart_refused}
+            if default_restarts
+            else {}
+        )
         self.situations = self.situations if default_restarts else (JOB_LIMITED,)
-        self.handlers = {LeadershipEnded: self._ended, **policy_handlers}
-        view.watchers[Task].append(self._task)
+        self.handlers = {LeadershipEnded: self._on_leadership_ended, **policy_handlers}
+        view.watchers[Task].append(self._on_task)
 
-    def _ended(self, recorded: Recorded) -> None:
-        self._led_before = True
+    def _on_leadership_ended(self, recorded: Recorded) -> None:
+        self._leadership_ended = True
 
-    def _task(self, old: Task | None, task: Task | None) -> None:
+    def _on_task(self, old: Task | None, task: Task | None) -> None:
         if task is None:
             return
         if old is None:
             self._created[task.service_id, task.slot] += 1
         elif old.desired_state < TaskState.SHUTDOWN <= task.desired_state:
             self._shut_down[task.id] = task
-        if task.job_iteration is not None and not self._led_before:
+        if task.job_iteration is not None and not self._leadership_ended:
             run = self._runs[task.service_id, task.job_iteration]
             run[task.id] = task
             if task.desired_state > TaskState.COMPLETE or task.state > TaskState.COMPLETE:
                 del run[task.id]
             elif old is None:
-                self._count(task, run)
+                self._check_job_limits(task, run)
 
-    def _count(self, task: Task, run: dict[str, Task]) -> None:
-        job = self._stored.services.get(task.service_id)
+    def _check_job_limits(self, task: Task, run: dict[str, Task]) -> None:
+        job = self._view.services.get(task.service_id)
         if job is None or job.job_iteration != task.job_iteration or not isinstance(job.spec.mode, ReplicatedJob):
             return
         limit = job.spec.mode.max_concurrent
@@ -68,14 +72,14 @@ class Restarts(Monitor):
         elif len(run) > limit and sum(other.state < TaskState.COMPLETE for other in run.values()) > limit:
             self.report("job-too-concurrent", "{service} has more tasks at once than it allows", task)
 
-    def _restarted(self, recorded: Recorded) -> None:
+    def _on_restart_scheduled(self, recorded: Recorded) -> None:
         task = self._shut_down.pop(recorded.event.task, None)
-        if task is None or (self._moves and task.state <= TaskState.RUNNING):
+        if task is None or (self._may_move and task.state <= TaskState.RUNNING):
             return
         if not _meets_condition(task):
             self.report("restart-against-policy", "{name} was restarted against its restart condition", task)
 
-    def _refused(self, recorded: Recorded) -> None:
+    def _on_restart_refused(self, recorded: Recorded) -> None:
         task = self._shut_down.pop(recorded.event.task, None)
         self.reach(CONDITION_FORBIDS, when=task is not None and not _meets_condition(task))
         if task is None or not _meets_condition(task):
@@ -92,4 +96,4 @@ def _meets_condition(task: Task) -> bool:
     return condition is not RestartCondition.NONE
 
 
-__all__ = ["Restarts"]
+__all__ = ["RestartMonitor"]

@@ -8,39 +8,43 @@ from ..api.states import TaskState
 from ..trace.events import FaultEnded, FaultStarted, LeadershipGained, NodeChanged, StepAnswered, StepSent, TaskChanged
 from ..trace.recorder import Recorded
 from .monitor import Monitor
-from .stored import Stored
-from .troubles import Troubles
+from .stored import StoreView
+from .troubles import ActiveFaults
 
-NEVER_RESTS = "never-rests"
+CHURN = "never-rests"
 
 
-class Restless(Monitor):
+class ChurnMonitor(Monitor):
     """A monitor that counts each service's running tasks that were created and stopped since the last disturbance.
 
     An update or a rebalancing replaces each slot only once, which is allowed. A failing task counts as a disturbance.
     """
 
-    def __init__(self, view: Stored, faults: Troubles) -> None:
+    def __init__(self, view: StoreView, faults: ActiveFaults) -> None:
         super().__init__()
-        self._stored = view
-        self._troubles = faults
+        self._view = view
+        self._faults = faults
         self._created: set[str] = set()
         self._stopped: Counter[str] = Counter()
         self._nodes: dict[str, object] = {}
         disturbances = (FaultStarted, FaultEnded, StepSent, StepAnswered, LeadershipGained)
-        self.handlers = {TaskChanged: self._task, NodeChanged: self._node, **dict.fromkeys(disturbances, self._reset)}
+        self.handlers = {
+            TaskChanged: self._on_task_changed,
+            NodeChanged: self._on_node_changed,
+            **dict.fromkeys(disturbances, self._reset),
+        }
 
     def _reset(self, recorded: Recorded) -> None:
         self._created.clear()
         self._stopped.clear()
 
-    def _node(self, recorded: Recorded) -> None:
+    def _on_node_changed(self, recorded: Recorded) -> None:
         e: NodeChanged = recorded.event
         if self._nodes.get(e.id) != e.state:
             self._nodes[e.id] = e.state
             self._reset(recorded)
 
-    def _task(self, recorded: Recorded) -> None:
+    def _on_task_changed(self, recorded: Recorded) -> None:
         e: TaskChanged = recorded.event
         if e.action == "CREATE":
             self._created.add(e.task)
@@ -48,12 +52,12 @@ class Restless(Monitor):
             del self._stopped[e.service]
         elif e.task in self._created and e.now is TaskState.RUNNING and e.desired >= TaskState.SHUTDOWN:
             self._created.remove(e.task)
-            if e.iteration is None and not self._troubles.cuts:
+            if e.iteration is None and not self._faults.disruptions:
                 self._stopped[e.service] += 1
-            if self._stopped[e.service] > 2 + self._slots(e.service):
+            if self._stopped[e.service] > 2 + self._count_slots(e.service):
                 template = "{service} never stabilizes: {count} running tasks were replaced again without a disturbance"
-                self.report(NEVER_RESTS, template, e, count=self._stopped[e.service])
+                self.report(CHURN, template, e, count=self._stopped[e.service])
 
-    def _slots(self, service: str) -> int:
-        tasks = (task for task in self._stored.tasks.values() if task.service_name == service)
+    def _count_slots(self, service: str) -> int:
+        tasks = (task for task in self._view.tasks.values() if task.service_name == service)
         return len({task.slot or task.node_id for task in tasks})

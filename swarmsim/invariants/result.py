@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Protocol
 
 from ..api.values import Micros
-from ..checks.limits import Limits
+from ..checks.limits import TimeLimits
 from ..checks.outcome import Judgement
 from ..checks.verdict import Verdict
 from ..checks.violation import Violation
@@ -17,14 +17,14 @@ from ..store import MemoryStore
 from ..trace.recorder import Recorded, Trace
 
 
-class Observed(Protocol):
+class ObserverLike(Protocol):
     """The data that the `InvariantObserver` of a run has collected."""
 
     violations: list[Violation]
     last_pause: tuple[Recorded, MemoryStore] | None
 
 
-class Result(Protocol):
+class FinishedRun(Protocol):
     """The subset of `swarmsim.Result` that the invariants use."""
 
     scenario: Scenario
@@ -34,13 +34,13 @@ class Result(Protocol):
     ended_at: Micros
 
     @property
-    def observer(self) -> Observed | None: ...
+    def observer(self) -> ObserverLike | None: ...
 
     @property
     def history(self) -> History: ...
 
     @property
-    def limits(self) -> Limits: ...
+    def limits(self) -> TimeLimits: ...
 
     @property
     def judgement(self) -> Judgement: ...
@@ -50,4 +50,4 @@ class Result(Protocol):
 
     def compared(self) -> Sequence[Violation]: ...
 
-    def without_components(self, seed: int) -> Result: ...
+    def without_components(self, seed: int) -> FinishedRun: ...

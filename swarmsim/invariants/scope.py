@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from ..api.values import Micros
 from ..checks import CHECKS
-from ..checks.limits import Limits
+from ..checks.limits import TimeLimits
 from ..components.invariant import Invariant
 from ..components.named import name_of
 from ..manager.dispatcher import Dispatcher
@@ -20,7 +20,9 @@ from ..manager.scheduler.spread import Spread
 from ..scenario.loader import Scenario
 from ..store import MemoryStore
 
-_NEEDS_A_REASON = "stopped-without-reason, evicted-without-reason, wrong-task-scaled-down, created-for-unavailable-node"
+_STOP_REASON_KINDS = (
+    "stopped-without-reason, evicted-without-reason, wrong-task-scaled-down, created-for-unavailable-node"
+)
 #: These violations fail a standard check, so a waiver must not hide them from the outcome.
 _ALWAYS_CHECKED = frozenset(check.name.replace(" ", "-") for check in CHECKS)
 
@@ -28,19 +30,19 @@ _ALWAYS_CHECKED = frozenset(check.name.replace(" ", "-") for check in CHECKS)
 class Scope(NamedTuple):
     """The assumptions about the swarm's behavior that still hold with the user's components loaded."""
 
-    spreads: bool  # tasks are spread as SwarmKit spreads them
-    ranks: bool  # SwarmKit ranks the nodes, so it avoids those on which a service fails
-    moves: bool  # a user's orchestrator may move running tasks
-    by_policy: bool  # SwarmKit decides whether a task is restarted
+    default_spread: bool  # tasks are spread as SwarmKit spreads them
+    default_ranking: bool  # SwarmKit ranks the nodes, so it avoids those on which a service fails
+    may_move_tasks: bool  # a user's orchestrator may move running tasks
+    default_restarts: bool  # SwarmKit decides whether a task is restarted
     waived: frozenset[str]  # kinds of violation that a component declares to be intended
-    limits: Limits
+    limits: TimeLimits
     disabled: tuple[str, ...]  # descriptions of the disabled invariants, for reports
-    places: bool  # a task must get a node that has room for it
-    starts: bool  # a task that has a node must be started
+    must_place: bool  # a task must get a node that has room for it
+    must_start: bool  # a task that has a node must be started
 
     @classmethod
     def of(cls, scenario: Scenario) -> Scope:
-        components = changes_of(scenario)
+        components = swarm_components(scenario)
         spreading = [kind for kind in components if issubclass(kind, Placement | Spread | Scheduler)]
         ranking = [kind for kind in components if issubclass(kind, Placement)]
         moving = [kind for kind in components if issubclass(kind, Orchestrator)]
@@ -52,7 +54,7 @@ class Scope(NamedTuple):
             *(f"placed-on-crowded-node, wrong-node-count ({name_of(kind)} chooses nodes)" for kind in spreading),
             *(f"placed-on-failing-node ({name_of(kind)} chooses nodes)" for kind in ranking),
             *(f"task-not-scheduled, wrong-node-record ({name_of(kind)} chooses nodes)" for kind in spreading),
-            *(f"{_NEEDS_A_REASON} ({name_of(kind)} may move tasks)" for kind in moving),
+            *(f"{_STOP_REASON_KINDS} ({name_of(kind)} may move tasks)" for kind in moving),
             *(f"healthy-task-replaced ({name_of(kind)} may move tasks)" for kind in moving),
             *(f"restart-against-policy ({name_of(kind)} decides on restarts)" for kind in refusing),
             *(f"{name} ({name_of(kind)} waives it)" for kind, name in waived),
@@ -67,16 +69,16 @@ class Scope(NamedTuple):
         return cls(not spreading, not ranking, bool(moving), not refusing, kinds, limits, disabled, places, starts)
 
 
-def changes_of(scenario: Scenario) -> list[type]:
+def swarm_components(scenario: Scenario) -> list[type]:
     """Return the user's components that change the swarm's behavior, as opposed to those that only check it."""
     return [kind for kind in scenario.components if not issubclass(kind, Invariant)]
 
 
-def limits_of(scenario: Scenario) -> Limits:
-    components = changes_of(scenario)
+def limits_of(scenario: Scenario) -> TimeLimits:
+    components = swarm_components(scenario)
     dispatchers = _overriding(components, Dispatcher, "grace") + _overriding(components, Dispatcher, "unknown_period")
-    return Limits(
-        _grace_of(dispatchers) if dispatchers else None,
+    return TimeLimits(
+        _grace_function(dispatchers) if dispatchers else None,
         bool(_overriding(components, RestartSupervisor, "delay_of")),
         bool(_overriding(components, Updater, "delay_after")),
     )
@@ -88,7 +90,7 @@ def _overriding(components: list[type], base: type, method: str) -> list[type]:
     ]
 
 
-def _grace_of(dispatchers: list[type]) -> Callable[[Micros], tuple[Micros, Micros]]:
+def _grace_function(dispatchers: list[type]) -> Callable[[Micros], tuple[Micros, Micros]]:
     """Return a function that queries a spare dispatcher for its timeouts, so that the queries cannot affect the run."""
     spare: Dispatcher = type("Spare", tuple(dict.fromkeys(dispatchers)), {})("", MemoryStore(), tuple)
 

@@ -29,18 +29,18 @@ from ..trace.events import (
     TaskChanged,
 )
 from ..trace.recorder import Recorded
-from .result import Result
+from .result import FinishedRun
 
 #: A task that changed this recently may still be in transition: restart delay, pull and start usually take less.
-MOVING: Micros = 10_000_000
+TRANSITION_TIME: Micros = 10_000_000
 #: A swarm that has a leader and is undisturbed for this long has had time to fix whatever it can.
-UNDISTURBED: Micros = 90_000_000
+RECOVERY_TIME: Micros = 90_000_000
 
 
-class Snapshot:
+class RunSnapshot:
     """The state at the end of a run or, given `before` and the `store` of that time, just before that event."""
 
-    def __init__(self, result: Result, before: Recorded | None = None, store: MemoryStore | None = None) -> None:
+    def __init__(self, result: FinishedRun, before: Recorded | None = None, store: MemoryStore | None = None) -> None:
         self.result = result
         self.cluster = result.cluster
         self.at = result.ended_at if before is None else before.at
@@ -53,8 +53,8 @@ class Snapshot:
     @cached_property
     def watch(self) -> ConvergenceWatch:
         watch = ConvergenceWatch()
-        for recorded in self.events(*watch.heeds):
-            watch.feed(recorded)
+        for recorded in self.events(*watch.event_types):
+            watch.on_event(recorded)
         return watch
 
     @property
@@ -75,7 +75,7 @@ class Snapshot:
         tracked = self.watch.services.get(problem.service)
         return tracked.event if tracked is not None else None
 
-    def wanted_tasks(self, service: Service) -> list[Task]:
+    def desired_tasks(self, service: Service) -> list[Task]:
         return [task for task in self.store.tasks_of_service(service.id) if task.desired_state <= TaskState.COMPLETE]
 
     def service_changes(self, problem: Violation) -> list[Recorded]:
@@ -106,7 +106,7 @@ class Snapshot:
         node = self.store.nodes.get(node_id)
         return node is not None and node.status.state is NodeState.READY
 
-    def takes_tasks(self, node_id: str) -> bool:
+    def accepts_tasks(self, node_id: str) -> bool:
         return self.is_ready(node_id) and self.store.nodes[node_id].spec.availability is Availability.ACTIVE
 
     @cached_property
@@ -158,9 +158,9 @@ class Snapshot:
                 faults += 1
             elif isinstance(event, FaultEnded):
                 faults -= 1
-            if not faults and stop.at - start.at >= UNDISTURBED and leader.at(stop.at - 1):
+            if not faults and stop.at - start.at >= RECOVERY_TIME and leader.at(stop.at - 1):
                 last = stop
-        earlier = [] if last is None else Snapshot(self.result, last).watch.problems()
+        earlier = [] if last is None else RunSnapshot(self.result, last).watch.problems()
         return any(
             (p.kind, p.service, p.slot, p.node) == (problem.kind, problem.service, problem.slot, problem.node)
             for p in earlier

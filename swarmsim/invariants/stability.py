@@ -6,35 +6,35 @@ from ..api.objects import Network, Service, Task
 from ..api.specs import ServiceSpec
 from ..api.states import TaskState
 from .monitor import Monitor
-from .stored import Stored
+from .stored import StoreView
 
 VERSION_RESTORED = "a rollback restores an earlier version of a spec"
 REALLOCATED = "the endpoint of a service that has addresses or ports is written again"
 
 
-class Stability(Monitor):
+class StabilityMonitor(Monitor):
     situations = (VERSION_RESTORED, REALLOCATED)
 
-    def __init__(self, view: Stored) -> None:
+    def __init__(self, view: StoreView) -> None:
         super().__init__()
         self._specs: dict[tuple[str, int], ServiceSpec] = {}  # by service and version
-        view.watchers[Network].append(self._network)
-        view.watchers[Service].append(self._service)
-        view.watchers[Task].append(self._task)
+        view.watchers[Network].append(self._on_network)
+        view.watchers[Service].append(self._on_service)
+        view.watchers[Task].append(self._on_task)
 
-    def _network(self, old: Network | None, new: Network | None) -> None:
+    def _on_network(self, old: Network | None, new: Network | None) -> None:
         if old is not None and new is not None and old.subnet and (old.subnet, old.vni) != (new.subnet, new.vni):
-            self._changed(new.name, "subnet or VXLAN id")
+            self._report_change(new.name, "subnet or VXLAN id")
 
-    def _task(self, old: Task | None, new: Task | None) -> None:
+    def _on_task(self, old: Task | None, new: Task | None) -> None:
         if old is None or new is None:
             return
         if old.node_id not in ("", new.node_id):
-            self._changed(new.name, "node")
+            self._report_change(new.name, "node")
         if TaskState.PENDING <= old.state <= new.state <= TaskState.RUNNING and old.networks != new.networks:
-            self._changed(new.name, "address")
+            self._report_change(new.name, "address")
 
-    def _service(self, old: Service | None, new: Service | None) -> None:
+    def _on_service(self, old: Service | None, new: Service | None) -> None:
         if new is None:
             return
         self.reach(VERSION_RESTORED, old is not None and new.spec_version < old.spec_version)
@@ -50,19 +50,19 @@ class Stability(Monitor):
         if must_keep and any(
             new_ips.get(network, address) != address for network, address in old_ips.items() if address
         ):
-            self._changed(new.name, "virtual IP")
+            self._report_change(new.name, "virtual IP")
         same_spec = {*old.endpoint.spec.ports} == {*new.endpoint.spec.ports}
         if (
             same_spec
             and len(old.endpoint.ports) == len(new.endpoint.ports)
             and {*old.endpoint.ports} != {*new.endpoint.ports}
         ):
-            self._changed(new.name, "published port")
+            self._report_change(new.name, "published port")
 
-    def _changed(self, name: str, resource: str) -> None:
+    def _report_change(self, name: str, resource: str) -> None:
         self.report(
             "allocation-changed", "{owner} was given another {what} without a reason", owner=name, what=resource
         )
 
 
-__all__ = ["Stability"]
+__all__ = ["StabilityMonitor"]

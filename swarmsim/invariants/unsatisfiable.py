@@ -17,7 +17,7 @@ from ..api.specs import ContainerSpec
 from ..api.states import TaskState
 from ..api.values import Micros
 from ..checks import slots
-from ..checks.limits import LONGEST_WAIT
+from ..checks.limits import MAX_COMPONENT_WAIT
 from ..checks.violation import Violation
 from ..manager.orchestrator.restart import RestartSupervisor
 from ..manager.scheduler.placement import Placement
@@ -25,7 +25,7 @@ from ..store import MemoryStore
 from ..trace.events import ContainerFailing, OutOfMemory, PullDenied, RestartRefused, RestartScheduled, TaskChanged
 from .interference import withheld_node
 from .placement import nodes_that_fit
-from .snapshot import MOVING, Snapshot
+from .snapshot import TRANSITION_TIME, RunSnapshot
 
 DECLARED = "declared-by-component"
 
@@ -33,28 +33,28 @@ DECLARED = "declared-by-component"
 class Reason(NamedTuple):
     name: str
     summary: str
-    applies: Callable[[Violation, Snapshot], bool]
+    applies: Callable[[Violation, RunSnapshot], bool]
 
 
-def free_nodes(problem: Violation, now: Snapshot) -> list[str] | None:
+def free_nodes(problem: Violation, now: RunSnapshot) -> list[str] | None:
     """Return the nodes that have had room for the problem's task for a while, or None if it is not PENDING."""
     task = now.task(problem)
     if problem.kind != slots.NOT_RUNNING or task is None or task.state is not TaskState.PENDING:
         return None
-    recent = (r.event for r in now.events(TaskChanged) if r.at >= now.at - MOVING)
+    recent = (r.event for r in now.events(TaskChanged) if r.at >= now.at - TRANSITION_TIME)
     just_freed = {e.node for e in recent if max(e.now, e.desired) > TaskState.RUNNING}
     return [node.hostname for node in nodes_that_fit(task, now.store) if node.id not in just_freed]
 
 
-def _no_suitable_node(problem: Violation, now: Snapshot) -> bool:
+def _no_suitable_node(problem: Violation, now: RunSnapshot) -> bool:
     """Return whether no node fits the task. A task bound to an unavailable node is left to the limitations."""
     task = now.task(problem)
     if task is None or free_nodes(problem, now) != [] or withheld_node(problem, now):
         return False
-    return not task.node_id or now.takes_tasks(task.node_id)
+    return not task.node_id or now.accepts_tasks(task.node_id)
 
 
-def _no_address_left(problem: Violation, now: Snapshot) -> bool:
+def _no_address_left(problem: Violation, now: RunSnapshot) -> bool:
     task = now.task(problem)
     if problem.kind != slots.NOT_RUNNING or task is None or task.state is not TaskState.NEW:
         return False
@@ -75,11 +75,11 @@ def _is_full(network: Network, store: MemoryStore) -> bool:
     return len(used) >= sum(ip_network(subnet, strict=False).num_addresses - 3 for subnet in subnets)
 
 
-def _cannot_start(problem: Violation, now: Snapshot) -> bool:
+def _cannot_start(problem: Violation, now: RunSnapshot) -> bool:
     return _is_retried(problem, now, lambda task: _fails_to_start(task, now))
 
 
-def _keeps_exiting(problem: Violation, now: Snapshot) -> bool:
+def _keeps_exiting(problem: Violation, now: RunSnapshot) -> bool:
     """Return whether the containers keep exiting due to `x-sim: run`, lack of memory or an unavailable dependency."""
     failed = {r.event.task for r in now.events(OutOfMemory, ContainerFailing)}
     return _is_retried(problem, now, lambda task: task.id in failed or _exits(task))
@@ -90,13 +90,13 @@ def _exits(task: Task) -> bool:
     return behaviour.run is not None and (task.job_iteration is None or behaviour.exit != 0)
 
 
-def is_broken(task: Task, now: Snapshot) -> bool:
+def is_broken(task: Task, now: RunSnapshot) -> bool:
     """Return whether the task's spec keeps it from starting or from staying up."""
     failed = (r.event.task for r in now.events(OutOfMemory, ContainerFailing))
     return _exits(task) or _fails_to_start(task, now) or task.id in failed
 
 
-def _fails_to_start(task: Task, now: Snapshot) -> bool:
+def _fails_to_start(task: Task, now: RunSnapshot) -> bool:
     container = task.spec.container
     sources = (mount.source for mount in container.mounts if mount.type == "bind")
     return (
@@ -118,7 +118,7 @@ def _unhealthy_after(container: ContainerSpec) -> Micros | None:
     return verdict.after if verdict.health is Health.UNHEALTHY else None
 
 
-def _is_retried(problem: Violation, now: Snapshot, must_fail: Callable[[Task], bool]) -> bool:
+def _is_retried(problem: Violation, now: RunSnapshot, must_fail: Callable[[Task], bool]) -> bool:
     """Return whether the slot's task or its predecessor must fail, and the slot is still retried on time."""
     task, spec = now.task(problem), now.spec(problem)
     if problem.kind not in (slots.NOT_RUNNING, slots.NO_CONTAINER) or task is None or spec is None:
@@ -130,18 +130,18 @@ def _is_retried(problem: Violation, now: Snapshot, must_fail: Callable[[Task], b
     ]
     cycle = max(spec.restart_delay, scheduled_delay(problem, now)) + spec.start_time + spec.stop_grace
     cycle += _unhealthy_after(task.spec.container) or (spec.run_time if task.job_iteration is not None else 0)
-    return any(map(must_fail, tasks)) and now.at - problem.at <= cycle + MOVING
+    return any(map(must_fail, tasks)) and now.at - problem.at <= cycle + TRANSITION_TIME
 
 
-def scheduled_delay(problem: Violation, now: Snapshot) -> Micros:
+def scheduled_delay(problem: Violation, now: RunSnapshot) -> Micros:
     """Return the restart delay that a component chose for the task, or 0 if the checks do not allow for it."""
     if not now.result.limits.own_restart_delay:
         return 0
     delays = (r.event.delay for r in now.events(RestartScheduled) if r.event.replacement == problem.task)
-    return max((delay for delay in delays if delay <= LONGEST_WAIT), default=0)
+    return max((delay for delay in delays if delay <= MAX_COMPONENT_WAIT), default=0)
 
 
-def _restart_policy(problem: Violation, now: Snapshot) -> bool:
+def _restart_policy(problem: Violation, now: RunSnapshot) -> bool:
     """Return whether the restart policy leaves the slot empty. The ended task's policy counts, not the service's."""
     changes = [r.event for r in now.task_changes(problem)]
     if problem.kind != slots.LEFT_EMPTY or not changes:
@@ -159,7 +159,7 @@ def _restart_policy(problem: Violation, now: Snapshot) -> bool:
     return bool(0 < spec.max_attempts <= max(restarts, len(same_spec) - 1))
 
 
-def _job_never_ends(problem: Violation, now: Snapshot) -> bool:
+def _job_never_ends(problem: Violation, now: RunSnapshot) -> bool:
     spec, task = now.spec(problem), now.task(problem)
     if problem.kind == slots.JOB_INCOMPLETE:
         return spec is not None and not spec.replicas
@@ -168,7 +168,7 @@ def _job_never_ends(problem: Violation, now: Snapshot) -> bool:
     return problem.kind == slots.NOT_RUNNING and is_endless and (is_running or now.at < now.result.ended_at)
 
 
-def _is_declared(problem: Violation, now: Snapshot) -> bool:
+def _is_declared(problem: Violation, now: RunSnapshot) -> bool:
     """Return whether a component declares that it leaves slots empty, in a way that its kind can cause."""
     declaring = [kind for kind in now.result.scenario.components if getattr(kind, "leaves_slots_empty", False)]
     task = now.task(problem)

@@ -13,7 +13,7 @@ from ..store import MemoryStore
 from ..trace.events import TaskPlaced
 from ..trace.recorder import Recorded
 from .monitor import Monitor
-from .stored import Stored
+from .stored import StoreView
 
 # The values of `Monitor.situations`.
 SHARED = "a task gets a volume that another task is using"
@@ -21,43 +21,43 @@ TOPOLOGY = "a task gets a volume that has a topology"
 CLOSED = "a volume is paused or drained while it is in use"
 
 
-class Volumes(Monitor):
+class VolumeMonitor(Monitor):
     situations = (SHARED, TOPOLOGY, CLOSED)
 
-    def __init__(self, view: Stored) -> None:
+    def __init__(self, view: StoreView) -> None:
         super().__init__()
-        self._stored = view
-        view.watchers[Task].append(self._task)
-        view.watchers[Volume].append(self._volume)
-        self.handlers = {TaskPlaced: self._placed}
+        self._view = view
+        view.watchers[Task].append(self._on_task)
+        view.watchers[Volume].append(self._on_volume)
+        self.handlers = {TaskPlaced: self._on_task_placed}
 
-    def _task(self, old: Task | None, task: Task | None) -> None:
+    def _on_task(self, old: Task | None, task: Task | None) -> None:
         if old is None or task is None or not task.volumes or old.volumes:
             return
-        view = self._stored
+        view = self._view
         node = view.nodes.get(task.node_id)
         for attachment, mount in zip(task.volumes, cluster_mounts(task), strict=True):
             volume = view.volumes[attachment.id]
             self.reach(SHARED, when=_users(volume, view.tasks.values()))
             self.reach(TOPOLOGY, when=volume.info is not None and volume.info.topologies)
-            if node is not None and (why := _unusable(volume, mount, node, view.tasks.values())):
+            if node is not None and (why := _why_unusable(volume, mount, node, view.tasks.values())):
                 template = "{name} on {node} was given the volume {volume}, {why}"
                 self.report("unusable-volume", template, task, node=node.hostname, volume=volume.name, why=why)
 
-    def _placed(self, recorded: Recorded) -> None:
+    def _on_task_placed(self, recorded: Recorded) -> None:
         """Check that a task's volumes are marked for publishing in the same commit that places the task."""
-        view = self._stored
+        view = self._view
         task = view.tasks.get(recorded.event.task)
-        if task is not None and view.written[task.id] == view.index:
+        if task is not None and view.write_index[task.id] == view.index:
             for volume in (view.volumes.get(attachment.id) for attachment in task.volumes):
                 if volume is not None and state_on(volume, task.node_id) is None:
                     template = "{name} was placed, but its volume {volume} was not marked to be published"
                     self.report("volume-not-published", template, task, volume=volume.name)
 
-    def _volume(self, old: Volume | None, volume: Volume | None) -> None:
+    def _on_volume(self, old: Volume | None, volume: Volume | None) -> None:
         if old is None or volume is None:
             return
-        for task in _users(volume, self._stored.tasks.values()):
+        for task in _users(volume, self._view.tasks.values()):
             self.reach(CLOSED, when=old.spec.availability is Availability.ACTIVE is not volume.spec.availability)
             change = state_on(old, task.node_id), state_on(volume, task.node_id)
             if change == (PublishState.PUBLISHED, PublishState.PENDING_NODE_UNPUBLISH):
@@ -76,14 +76,14 @@ def has_volumes(task: Task, node: Node, store: MemoryStore) -> bool:
     return all(
         any(
             mount.source in (volume.name, f"group:{volume.spec.group}")
-            and not _unusable(volume, mount, node, store.tasks.values())
+            and not _why_unusable(volume, mount, node, store.tasks.values())
             for volume in created
         )
         for mount in cluster_mounts(task)
     )
 
 
-def kept_volumes(store: MemoryStore, exempt: Collection[str]) -> Iterator[Violation]:
+def check_volumes_released(store: MemoryStore, exempt: Collection[str]) -> Iterator[Violation]:
     """Yield the volumes that should have been unpublished from a node, or lost their tasks, by the end of a run."""
     recent_nodes = {task.node_id for id in exempt if (task := store.tasks.get(id)) is not None and task.volumes}
     for volume in store.volumes.values():
@@ -103,7 +103,7 @@ def _users(volume: Volume, tasks: Iterable[Task]) -> list[Task]:
     return [task for task in tasks if task.state <= TaskState.RUNNING and any(v.id == volume.id for v in task.volumes)]
 
 
-def _unusable(volume: Volume, mount: Mount, node: Node, tasks: Iterable[Task]) -> str:
+def _why_unusable(volume: Volume, mount: Mount, node: Node, tasks: Iterable[Task]) -> str:
     mode, users = volume.spec.access_mode, _users(volume, tasks)
     if mode is None or volume.spec.availability is not Availability.ACTIVE:
         return "which takes no tasks"
@@ -118,10 +118,10 @@ def _unusable(volume: Volume, mount: Mount, node: Node, tasks: Iterable[Task]) -
     }
     if forbidden.get(mode.sharing):
         return "which cannot be shared in that way"
-    return "" if _reaches(node, volume) else "which cannot be reached from there"
+    return "" if _can_reach(node, volume) else "which cannot be reached from there"
 
 
-def _reaches(node: Node, volume: Volume) -> bool:
+def _can_reach(node: Node, volume: Volume) -> bool:
     """Return whether the node is in the volume's topology. One without a topology is (scheduler/topology.go)."""
     if node.description is None or volume.info is None or volume.spec.driver is None or not volume.info.topologies:
         return True
@@ -129,4 +129,4 @@ def _reaches(node: Node, volume: Volume) -> bool:
     return topology is None or any(segments.items() <= topology.items() for segments in volume.info.topologies)
 
 
-__all__ = ["Volumes", "has_volumes", "kept_volumes", "state_on"]
+__all__ = ["VolumeMonitor", "has_volumes", "check_volumes_released", "state_on"]

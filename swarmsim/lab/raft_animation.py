@@ -11,7 +11,7 @@ from ..sim.network import Network, Packet
 from ..trace import events as ev
 from ..trace.recorder import Recorded
 from ..web.failure_page import page_of_failure
-from ..web.recording import MAX_PARTS, Server
+from ..web.recording import MAX_PARTS, RecordedServer
 from .raft import AppendEntries, AppendEntriesReply, Entry, Message, RequestVote, RequestVoteReply
 from .raft_rules import State, common
 from .submission import Failure
@@ -88,7 +88,9 @@ class Animation:
         self._show("log", name, 1, _cells(new.log))
         progress = {peer: indexes for peer in machine.peers if (indexes := machine.progress(peer))}
         log = 1, len(new.log), new.commit_index
-        server = Server(new.role, term, new.voted_for or "", leader, *log, self.names, dict(votes), progress, False)
+        server = RecordedServer(
+            new.role, term, new.voted_for or "", leader, *log, self.names, dict(votes), progress, False
+        )
         self._show("server", name, list(server))
         timers = [
             timer for timer in machine.out.driver.timers() if timer[1] >= SHORTEST_TIMEOUT and new.role != "leader"

@@ -195,7 +195,7 @@ def run(submission: Submission, stage: str, data: Words, seed: int, record: bool
     lab_run.note(f"{failure.rule}: {failure.seen}")
     now = lab_run.simulation.now
     trace.record(RunEnded("a rule is broken"), now, len(trace) if trace.events[-1].at == now else 0)
-    picture = {"recording": recording.since(), "pace": {"speed": 1}, "heartbeats": False, "view": "cluster"}
+    picture = {"recording": recording.rows_since(), "pace": {"speed": 1}, "heartbeats": False, "view": "cluster"}
     page = page_of_failure(trace, failure.rule, failure.seen, actions, picture)
     return Outcome(failure, actions, page, LOG_HEADING + lab_run.log.getvalue())
 

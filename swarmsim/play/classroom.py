@@ -18,12 +18,12 @@ from importlib.resources import files
 from typing import Any
 
 from ..api.values import Micros, format_duration
-from ..checks import FAIL, Timeline
+from ..checks import FAIL, TimelineCheck
 from ..checks.outcome import Outcome
 from ..errors import Problem, SwarmsimError, describe_value
 from ..scenario.words import VERBS, format_names
 from ..scenario.writer import as_file
-from ..web.html import Extension, embedded
+from ..web.html import Extension, embed_json
 from .conditions import Evidence
 from .lessons import Attempt, Challenge, Lesson, load_lesson
 from .pasted import scenario_of_text
@@ -154,7 +154,7 @@ class Classroom(Session):
 
     def evidence(self, since: Micros) -> Evidence:
         result = self.simulation.result()
-        self.recording.look()
+        self.recording.poll()
         if self.recording.until is not None:
             raise SwarmsimError("this run is too long to be checked; start over")
         return Evidence(result, self.recording, since)
@@ -192,7 +192,7 @@ def extension(lessons: Sequence[Lesson], start: str = LOCAL_START, policy: str =
 
     `start` is code that calls `openClassroom` with `LESSONS` and a transport.
     """
-    texts = embedded([lesson.for_page() for lesson in lessons])
+    texts = embed_json([lesson.for_page() for lesson in lessons])
     code = "\n".join([*map(static, MODULES), f"const LESSONS = {texts};", start])
     return Extension(code, static("lessons.css"), policy)
 
@@ -209,7 +209,7 @@ def verify(name: str, file: str) -> list[Problem]:
         failed = [
             verdict.seen
             for verdict in evidence.result.verdicts
-            if verdict.name == Timeline.name and verdict.state is FAIL
+            if verdict.name == TimelineCheck.name and verdict.state is FAIL
         ]
         problems += [Problem(file, step.line, f"the story fails by step {step.number}: {text}") for text in failed]
         problems += [

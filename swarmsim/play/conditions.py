@@ -20,7 +20,7 @@ from typing import Any
 
 from ..api.values import Micros
 from ..checks import judge
-from ..checks.verdict import Counts, counts_said, in_counts
+from ..checks.verdict import Counts, format_counts, in_counts
 from ..errors import describe_value
 from ..runner.result import Result
 from ..scenario import expectations
@@ -29,7 +29,7 @@ from ..scenario.problems import Path, ProblemCollector, unknown_key, with_key_pr
 from ..scenario.schema import EventCondition, Expectation, parse_counts
 from ..scenario.words import format_names
 from ..trace.recorder import to_json_value
-from ..web.recording import Recording, Server
+from ..web.recording import RecordedServer, Recording
 
 #: The keys of an `entry` condition, and their wording in a failure message.
 ENTRY_COUNTS = {"stored": "is stored on", "committed": "is committed on", "ever_stored": "has been stored on"}
@@ -51,7 +51,7 @@ class Evidence:
         # All values that each server has ever stored.
         self.ever: dict[str, set[str]] = {}
         self.commits: dict[str, int] = {}
-        self.running: dict[str, Server] = {}
+        self.running: dict[str, RecordedServer] = {}
         self.messages: Counter[str] = Counter()
         for kind, at, node, *values in recording.rows:
             if kind == "message" and at >= since and values[1] != "agent":
@@ -64,7 +64,7 @@ class Evidence:
             elif kind == "server" and values[0] is None:
                 self.running.pop(node, None)
             elif kind == "server":
-                server = self.running[node] = Server(*values[0])
+                server = self.running[node] = RecordedServer(*values[0])
                 self.commits[node] = server.commit
                 self.logs[node] = {i: text for i, text in self.logs.get(node, {}).items() if i <= server.last}
 
@@ -89,7 +89,7 @@ def _entry(text: str, expected: Mapping[str, Counts], evidence: Evidence) -> str
         "ever_stored": sum(value in values for values in evidence.ever.values()),
     }
     return "; ".join(
-        f"{text} {ENTRY_COUNTS[key]} {actual[key]} of the servers, expected {counts_said(counts)}"
+        f"{text} {ENTRY_COUNTS[key]} {actual[key]} of the servers, expected {format_counts(counts)}"
         for key, counts in expected.items()
         if not in_counts(actual[key], counts)
     )
@@ -100,8 +100,8 @@ def _members(counts: Counts, total: Counts, evidence: Evidence) -> str:
     voters = max(leaders, key=lambda server: server.term).voters if leaders else []
     actual = sum(name in evidence.running for name in voters)
     if not in_counts(len(voters), total):
-        return f"{len(voters)} members in all, expected {counts_said(total)}"
-    return "" if in_counts(actual, counts) else f"{actual} running members, expected {counts_said(counts)}"
+        return f"{len(voters)} members in all, expected {format_counts(total)}"
+    return "" if in_counts(actual, counts) else f"{actual} running members, expected {format_counts(counts)}"
 
 
 def _image(image: str, counts: Counts, evidence: Evidence) -> str:
@@ -109,13 +109,15 @@ def _image(image: str, counts: Counts, evidence: Evidence) -> str:
     running = [task.last.image for task in history.tasks.by_id.values() if task.container.at(history.end)]
     actual = sum(image in (reference, reference.partition("@")[0]) for reference in running)
     return (
-        "" if in_counts(actual, counts) else f"running containers of {image}: {actual}, expected {counts_said(counts)}"
+        ""
+        if in_counts(actual, counts)
+        else f"running containers of {image}: {actual}, expected {format_counts(counts)}"
     )
 
 
 def _messages(kind: str, counts: Counts, evidence: Evidence) -> str:
     actual = evidence.messages[kind]
-    return "" if in_counts(actual, counts) else f"{actual} × {kind}, expected {counts_said(counts)}"
+    return "" if in_counts(actual, counts) else f"{actual} × {kind}, expected {format_counts(counts)}"
 
 
 def _events(expected: EventCondition, counts: Counts, evidence: Evidence) -> str:
@@ -126,7 +128,7 @@ def _events(expected: EventCondition, counts: Counts, evidence: Evidence) -> str
         for recorded in evidence.result.trace
     )
     fields = "".join(f", {key}: {value}" for key, value in expected.fields)
-    return "" if in_counts(actual, counts) else f"{actual} × {expected.event}{fields}, expected {counts_said(counts)}"
+    return "" if in_counts(actual, counts) else f"{actual} × {expected.event}{fields}, expected {format_counts(counts)}"
 
 
 def _expected(expectation: Expectation, evidence: Evidence) -> str:

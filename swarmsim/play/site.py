@@ -25,7 +25,7 @@ from tempfile import TemporaryDirectory
 from ..compose.reader import read_text
 from ..errors import SwarmsimError
 from ..scenario.shipped import FOLDER
-from ..web.html import embedded, hashed, live_page, script, source
+from ..web.html import bundle_script, csp_hash, embed_json, live_page, read_static
 from .classroom import Classroom, extension, static
 from .lessons import Lesson, load_lesson
 from .pasted import outside
@@ -103,13 +103,13 @@ def pages(lessons: Sequence[Lesson]) -> Files:
 
 
 def _survive_page() -> str:
-    example = embedded(read_text(str(FOLDER / "scenarios" / "shop.yml")))
+    example = embed_json(read_text(str(FOLDER / "scenarios" / "shop.yml")))
     modules = map(static, ("python.js", "typed.js", "survive.js"))
-    code = script(("dom.js",), "\n".join([*modules, f"openSurvive({example});"]))
-    style = source("style.css") + static("survive.css")
+    code = bundle_script(("dom.js",), "\n".join([*modules, f"openSurvive({example});"]))
+    style = read_static("style.css") + static("survive.css")
     # The page of the worst run is opened from a blob, so it inherits this policy.
-    scripts = f"{hashed(code)} {hashed(script())}"
-    styles = f"{hashed(style)} {hashed(source('style.css') + source('picture.css'))}"
+    scripts = f"{csp_hash(code)} {csp_hash(bundle_script())}"
+    styles = f"{csp_hash(style)} {csp_hash(read_static('style.css') + read_static('picture.css'))}"
     policy = f"default-src 'none'; script-src {scripts}; style-src {styles}; worker-src 'self'; "
     policy += "base-uri 'none'; form-action 'none'"
     return Template(static("survive.html")).substitute(policy=policy, style=style, script=code)

@@ -29,9 +29,9 @@ from ..history import History
 from ..runner.live import Simulation
 from ..runner.timeline import Fate
 from ..web.data import run_data
-from ..web.pace import pace
+from ..web.pace import initial_pace
 from ..web.recording import Recording
-from ..web.updates import Updates
+from ..web.updates import LiveUpdates
 from .forms import read_form, verbs
 
 T = TypeVar("T")
@@ -61,7 +61,7 @@ class Viewer:
     def _show(self, simulation: Simulation, recording: Recording) -> None:
         """Switch all pages to this simulation."""
         self.simulation, self.recording = simulation, recording
-        self._updates = Updates(simulation.trace)
+        self._updates = LiveUpdates(simulation.trace)
         self._epoch += 1
         self.revision += 1
 
@@ -95,7 +95,7 @@ class Viewer:
         return dict(serve(request) or {})
 
     def _news(self, request: Request) -> Answer:
-        self.recording.look()  # an action may have changed a server since the last event
+        self.recording.poll()  # an action may have changed a server since the last event
         position = [self._epoch, len(self.simulation.trace), len(self.recording.rows)]
         since = request.get("since")
         valid = isinstance(since, list) and len(since) == 3 and all(type(number) is int for number in since)
@@ -107,8 +107,8 @@ class Viewer:
             "stopped": self.simulation.stopped,
             "revision": self.revision,
             "position": position,
-            "data": self._updates.after(events),
-            "recording": self.recording.since(rows),
+            "data": self._updates.changes_after(events),
+            "recording": self.recording.rows_since(rows),
             **({} if since else {"setup": self.setup()}),
             **({} if since and request.get("revision") == self.revision else self.actions()),
         }
@@ -119,7 +119,7 @@ class Viewer:
         return {
             "title": scenario.question[:1].upper() + scenario.question[1:] or scenario.name,
             "driven": True,
-            "pace": pace(self.simulation.cluster.spec),
+            "pace": initial_pace(self.simulation.cluster.spec),
             "verbs": [] if self.read_only else verbs(bool(scenario.cluster.only)),
             "spare": list(scenario.spare),
             "without": list(scenario.without),

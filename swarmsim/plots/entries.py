@@ -14,11 +14,11 @@ from matplotlib.axes import Axes
 
 from ..api.values import Micros
 from ..history import History, StepFunction, read
-from ..history.entries import Act, asked
+from ..history.entries import TimelineAction, format_step
 from ..trace.events import EntryNotFired, HostCrashed, SteadyReached, StepSent
 from ..trace.recorder import Trace
-from .names import listed, short_names
-from .steps import thinned
+from .names import list_nodes, short_names
+from .steps import thin_out
 from .style import (
     BLACK,
     BLUE,
@@ -26,32 +26,32 @@ from .style import (
     SMALL,
     VERMILLION,
     YELLOW,
-    Key,
-    Look,
-    fitted,
-    head,
-    mark,
-    panel,
+    LegendKey,
+    Props,
+    draw_header,
+    marker_props,
+    panel_axes,
     styled,
     text_width,
+    truncate,
     width_of,
 )
-from .time_axis import end_of, time_axis
+from .time_axis import draw_time_axis, plot_end
 
 MAX_ROWS = 8
-ROW = 0.19  # inches
-LABEL = SMALL + 0.5
-BAR = "#F6D5BD"  # a pale vermillion
-FAULT = Key("fault", BAR, VERMILLION)
-SIGNS = {
-    "fault": Key("instant fault", VERMILLION, marker="X"),
-    "step": Key("operator command", BLUE, marker="v"),
-    "steady": Key("converged", "white", marker="D"),
-    "missed": Key("skipped", YELLOW, marker="X"),
+ROW_HEIGHT = 0.19  # inches
+LABEL_SIZE = SMALL + 0.5
+BAR_COLOR = "#F6D5BD"  # a pale vermillion
+FAULT_KEY = LegendKey("fault", BAR_COLOR, VERMILLION)
+MARKERS = {
+    "fault": LegendKey("instant fault", VERMILLION, marker="X"),
+    "step": LegendKey("operator command", BLUE, marker="v"),
+    "steady": LegendKey("converged", "white", marker="D"),
+    "missed": LegendKey("skipped", YELLOW, marker="X"),
 }
 
 
-class Window(NamedTuple):
+class EntryWindow(NamedTuple):
     """A timeline entry with its label and its span of time."""
 
     start: Micros
@@ -61,59 +61,64 @@ class Window(NamedTuple):
     kind: str
     label: str
     nodes: tuple[str, ...] = ()
-    of_links: bool = False
+    disturbs_links: bool = False
 
 
 #: The same wording as the faults themselves use.
-_HOW = {"power": "power off", "process": "process killed", "engine": "engine killed", "stopped": "stopped gracefully"}
+_CRASH_LABELS = {
+    "power": "power off",
+    "process": "process killed",
+    "engine": "engine killed",
+    "stopped": "stopped gracefully",
+}
 
 
-def windows(history: History, end: Micros) -> list[Window]:
+def entry_windows(history: History, end: Micros) -> list[EntryWindow]:
     """Return all entries up to `end`, in order of time. Objects created at 0 s do not count as entries."""
     names = short_names(history)
-    spans = [_window(act, end, names) for act in history.entries.acts]
+    spans = [_window(act, end, names) for act in history.entries.actions]
     for recorded in history.trace.of(SteadyReached, EntryNotFired):
         if type(recorded.event) is SteadyReached:
-            spans.append(Window(recorded.at, None, "steady", "steady"))
+            spans.append(EntryWindow(recorded.at, None, "steady", "steady"))
         else:
-            spans.append(Window(recorded.at, None, "missed", f"{recorded.event.entry} skipped"))
+            spans.append(EntryWindow(recorded.at, None, "missed", f"{recorded.event.entry} skipped"))
     return sorted((w for w in spans if w.start <= end), key=lambda w: w.start)
 
 
-def _window(act: Act, end: Micros, names: Mapping[str, str]) -> Window:
-    event, until = act.event, min(end if act.over_at is None else act.over_at, end)
+def _window(act: TimelineAction, end: Micros, names: Mapping[str, str]) -> EntryWindow:
+    event, until = act.event, min(end if act.ended_at is None else act.ended_at, end)
     if isinstance(event, StepSent):
-        return Window(act.at, None, "step", asked(event) + (" (refused)" if act.error else ""))
+        return EntryWindow(act.at, None, "step", format_step(event) + (" (refused)" if act.error else ""))
     if isinstance(event, HostCrashed):
         verb = "stop_engine" if event.how == "stopped" else "crash"
-        label = f"{verb} {names.get(event.node, event.node)}: {_HOW[event.how]}"
-        return Window(act.at, until, "fault", label, (event.node,))
-    parts = [event.kind, listed(event.tasks or event.nodes, names)]
+        label = f"{verb} {names.get(event.node, event.node)}: {_CRASH_LABELS[event.how]}"
+        return EntryWindow(act.at, until, "fault", label, (event.node,))
+    parts = [event.kind, list_nodes(event.tasks or event.nodes, names)]
     if event.peers:
-        peers = "all others" if len(event.nodes) + len(event.peers) == len(names) else listed(event.peers, names)
+        peers = "all others" if len(event.nodes) + len(event.peers) == len(names) else list_nodes(event.peers, names)
         parts.append(f"from {peers}" if event.kind == "partition" else f"to {peers}")
     label = " ".join(parts) + (f": {event.detail}" if event.detail else "")
-    return Window(act.at, None if event.at_once else until, "fault", label, event.nodes, event.disturbs_links)
+    return EntryWindow(act.at, None if event.at_once else until, "fault", label, event.nodes, event.disturbs_links)
 
 
 # ---- background of the panels -----------------------------------------------------------------------------
 
 
-def shade(axes: Axes, spans: Sequence[Window]) -> None:
+def shade_faults(axes: Axes, spans: Sequence[EntryWindow]) -> None:
     """Draw faults as pale bands with dashed edges, darker where they overlap, and instant entries as dotted lines."""
-    for start, until, depth in _depths(spans).spans(0, max((w.until or 0 for w in spans), default=0)):
+    for start, until, depth in _count_active_faults(spans).spans(0, max((w.until or 0 for w in spans), default=0)):
         if depth:
-            props: Look = {"facecolor": VERMILLION, "linewidth": 0, "zorder": 0.4}
+            props: Props = {"facecolor": VERMILLION, "linewidth": 0, "zorder": 0.4}
             axes.axvspan(start / 1e6, until / 1e6, alpha=0.08 * min(depth, 4), **props)
     lasting = [w for w in spans if w.until is not None]
     edges = [edge for w in lasting for edge in (w.start, w.until or 0)]
-    _verticals(axes, edges, VERMILLION, (4, 3))
+    _draw_verticals(axes, edges, VERMILLION, (4, 3))
     for kind in ("fault", "step", "steady"):
         at = [w.start for w in spans if w.kind == kind and w.until is None]
-        _verticals(axes, at, _colour(kind), (1, 2))
+        _draw_verticals(axes, at, _color(kind), (1, 2))
 
 
-def _depths(spans: Sequence[Window]) -> StepFunction[int]:
+def _count_active_faults(spans: Sequence[EntryWindow]) -> StepFunction[int]:
     """Return the number of active faults over time."""
     changes: dict[Micros, int] = {}
     for w in spans:
@@ -126,24 +131,24 @@ def _depths(spans: Sequence[Window]) -> StepFunction[int]:
     return depths
 
 
-def _verticals(axes: Axes, times: list[Micros], color: str, dashes: tuple[int, int]) -> None:
+def _draw_verticals(axes: Axes, times: list[Micros], color: str, dashes: tuple[int, int]) -> None:
     """Draw a vertical line at each time, skipping lines that would be too close together."""
     end = round(axes.get_xlim()[1] * 1e6)
-    for at in thinned(sorted(times), end, round(width_of(axes) * 8)):
+    for at in thin_out(sorted(times), end, round(width_of(axes) * 8)):
         axes.axvline(at / 1e6, color=color, linewidth=0.7, linestyle=(0, dashes), alpha=0.8, zorder=0.5)
 
 
-def _colour(kind: str) -> str:
+def _color(kind: str) -> str:
     return {"fault": VERMILLION, "step": BLUE}.get(kind, BLACK)
 
 
 # ---- panel with the labels --------------------------------------------------------------------------------
 
 
-class Place(NamedTuple):
+class PlacedLabel(NamedTuple):
     """The position of an entry's label."""
 
-    window: Window
+    window: EntryWindow
     row: int
     text: str
     #: The left edge, in inches.
@@ -152,23 +157,23 @@ class Place(NamedTuple):
     inside: bool
 
 
-def place(spans: Sequence[Window], end: Micros, width: float) -> tuple[list[Place], int]:
+def place_labels(spans: Sequence[EntryWindow], end: Micros, width: float) -> tuple[list[PlacedLabel], int]:
     """Assign each label to the first row in which it overlaps no other. Also return how many labels did not fit."""
     free_from: list[float] = []  # for each row, the x position in inches from which it is free
     placed = []
     left_out = 0
     for window in sorted(spans, key=lambda w: w.start):
-        text, x, start, until, inside = _spot(window, end, width)
+        text, x, start, until, inside = _position_label(window, end, width)
         row = next((i for i, edge in enumerate(free_from) if edge <= start), len(free_from))
         if row >= MAX_ROWS:
             left_out += 1
             continue
         free_from[row : row + 1] = [until + 0.12]
-        placed.append(Place(window, row, text, x, inside))
+        placed.append(PlacedLabel(window, row, text, x, inside))
     return placed, left_out
 
 
-def _spot(window: Window, end: Micros, width: float) -> tuple[str, float, float, float, bool]:
+def _position_label(window: EntryWindow, end: Micros, width: float) -> tuple[str, float, float, float, bool]:
     """Return the text, its left edge, the extent of bar plus text (in inches), and whether it is in the bar.
 
     The text goes inside the bar, or else to its right, or else to its left. If it fits nowhere, it is truncated to the
@@ -178,10 +183,10 @@ def _spot(window: Window, end: Micros, width: float) -> tuple[str, float, float,
     until = start if window.until is None else window.until * width / end
     gap = 0.1 if window.until is None else 0.05
     spaces = (until - start - 0.12, width - until - gap, start - gap)
-    needed = text_width(window.label, LABEL, _weight(window))
+    needed = text_width(window.label, LABEL_SIZE, _weight(window))
     side = next((i for i, space in enumerate(spaces) if needed <= space), spaces.index(max(spaces)))
-    text = fitted(window.label, spaces[side], LABEL, _weight(window))
-    needed = text_width(text, LABEL, _weight(window))
+    text = truncate(window.label, spaces[side], LABEL_SIZE, _weight(window))
+    needed = text_width(text, LABEL_SIZE, _weight(window))
     if side == 0:
         return text, start + 0.06, start, until, True
     if side == 1:
@@ -190,40 +195,40 @@ def _spot(window: Window, end: Micros, width: float) -> tuple[str, float, float,
     return text, x, x, max(until, start + 0.06), False
 
 
-def _weight(window: Window) -> str:
+def _weight(window: EntryWindow) -> str:
     return "bold" if window.kind == "missed" else "normal"
 
 
-def strip_height(spans: Sequence[Window], end: Micros, width: float) -> float:
+def strip_height(spans: Sequence[EntryWindow], end: Micros, width: float) -> float:
     """Return the height in inches that the rows of labels need."""
-    placed, left_out = place(spans, end, width)
-    return ROW * (max((p.row for p in placed), default=-1) + 1 + bool(left_out))
+    placed, left_out = place_labels(spans, end, width)
+    return ROW_HEIGHT * (max((p.row for p in placed), default=-1) + 1 + bool(left_out))
 
 
 @styled
 def entries(trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True) -> Axes:
     """Plot faults and operator commands over time."""
     history = read(trace)
-    until = end_of(history, end)
-    spans = windows(history, until)
-    axes = panel(axes, max(ROW, strip_height(spans, until, width_of(axes) if axes is not None else 8.35)))
-    draw(axes, spans, until)
-    time_axis(axes, history, until, labels)
+    until = plot_end(history, end)
+    spans = entry_windows(history, until)
+    axes = panel_axes(axes, max(ROW_HEIGHT, strip_height(spans, until, width_of(axes) if axes is not None else 8.35)))
+    draw_strip(axes, spans, until)
+    draw_time_axis(axes, history, until, labels)
     axes.grid(visible=labels)
-    head(axes, "Faults and commands", _keys(spans))
+    draw_header(axes, "Faults and commands", _legend_keys(spans))
     return axes
 
 
-def _keys(spans: Sequence[Window]) -> list[Key]:
+def _legend_keys(spans: Sequence[EntryWindow]) -> list[LegendKey]:
     instant_kinds = {w.kind for w in spans if w.until is None}
-    lasting = [FAULT] if any(w.until is not None for w in spans) else []
-    return lasting + [key for kind, key in SIGNS.items() if kind in instant_kinds]
+    lasting = [FAULT_KEY] if any(w.until is not None for w in spans) else []
+    return lasting + [key for kind, key in MARKERS.items() if kind in instant_kinds]
 
 
-def draw(axes: Axes, spans: Sequence[Window], end: Micros) -> None:
+def draw_strip(axes: Axes, spans: Sequence[EntryWindow], end: Micros) -> None:
     """Draw the bars, markers and labels, without a time axis."""
     width = width_of(axes)
-    placed, left_out = place(spans, end, width)
+    placed, left_out = place_labels(spans, end, width)
     count = max((p.row for p in placed), default=-1) + 1 + bool(left_out)
     axes.set_ylim(max(count, 1), 0)
     axes.set_yticks([])
@@ -231,17 +236,19 @@ def draw(axes: Axes, spans: Sequence[Window], end: Micros) -> None:
         axes.spines[side].set_visible(False)
     axes.set_xlim(0, end / 1e6)
     for label in placed:
-        _draw_one(axes, label, end / 1e6 / width)
+        _draw_entry(axes, label, end / 1e6 / width)
     if left_out:
-        axes.text(0, count - 0.5, f"and {left_out} more, not shown", size=LABEL, va="center", style="italic")
+        axes.text(0, count - 0.5, f"and {left_out} more, not shown", size=LABEL_SIZE, va="center", style="italic")
 
 
-def _draw_one(axes: Axes, label: Place, secs_per_inch: float) -> None:
+def _draw_entry(axes: Axes, label: PlacedLabel, secs_per_inch: float) -> None:
     window, middle = label.window, label.row + 0.5
     start = window.start / 1e6
     if window.until is not None:
         bar = (start, max(window.until / 1e6 - start, 0.02 * secs_per_inch))
-        axes.broken_barh([bar], (label.row + 0.08, 0.84), facecolor=BAR, edgecolor=VERMILLION, linewidth=0.7)
+        axes.broken_barh([bar], (label.row + 0.08, 0.84), facecolor=BAR_COLOR, edgecolor=VERMILLION, linewidth=0.7)
     else:
-        axes.plot([start], [middle], linestyle="", clip_on=False, zorder=3, **mark(SIGNS[window.kind]))
-    axes.text(label.x * secs_per_inch, middle, label.text, size=LABEL, va="center", color=INK, weight=_weight(window))
+        axes.plot([start], [middle], linestyle="", clip_on=False, zorder=3, **marker_props(MARKERS[window.kind]))
+    axes.text(
+        label.x * secs_per_inch, middle, label.text, size=LABEL_SIZE, va="center", color=INK, weight=_weight(window)
+    )

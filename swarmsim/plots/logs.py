@@ -23,12 +23,12 @@ from matplotlib.colors import to_hex, to_rgb
 
 from ..api.values import Micros
 from ..history import History, read
-from ..history.logs import CLASH, LOST, Life, Logs, Mark
+from ..history.logs import CLASH, LOST, EntrySpan, LogAnomaly, LogHistories
 from ..trace.recorder import Trace
-from .entries import shade, windows
+from .entries import entry_windows, shade_faults
 from .lanes import OFF_KEY
 from .names import short_names
-from .steps import DOTS, thinned
+from .steps import RESOLUTION, thin_out
 from .style import (
     BLUE,
     GREEN,
@@ -42,54 +42,54 @@ from .style import (
     SOFT,
     VERMILLION,
     YELLOW,
-    Key,
-    Look,
-    head,
-    mark,
-    nothing,
-    panel,
+    LegendKey,
+    Props,
+    draw_header,
+    draw_placeholder,
+    draw_row_lines,
+    marker_props,
+    panel_axes,
     row_height,
-    row_lines,
-    rows,
+    set_up_rows,
     styled,
     text_width,
     width_of,
 )
-from .time_axis import end_of, time_axis
+from .time_axis import draw_time_axis, plot_end
 
 #: Heights in inches: of one level, of all rows together, the smallest visible one, and the smallest that fits a label.
-LEVEL, TOTAL, THINNEST, READABLE = 0.15, 4.2, 0.03, 0.105
+LEVEL_HEIGHT, MAX_HEIGHT, MIN_LEVEL_HEIGHT, TEXT_HEIGHT = 0.15, 4.2, 0.03, 0.105
 #: The fraction of a row that stays free above and below its log.
-FREE = 0.06
-SCALE = 6.0  # points
+PADDING = 0.06
+SCALE_SIZE = 6.0  # points
 #: The colors of terms 2, 3, 4 and so on, starting with those that do not stand for a role in the panel above.
-TERMS = (GREEN, PURPLE, YELLOW, SKY, BLUE, ORANGE)
+TERM_COLORS = (GREEN, PURPLE, YELLOW, SKY, BLUE, ORANGE)
 #: The fraction of white mixed into a term's color for applied entries (to keep labels readable) and for unapplied ones,
 #: and the factor that darkens the color for hatches.
-SOLID, FAINT, DARK = 0.3, 0.8, 0.75
-NOT_YET, SNAPSHOT = "\\\\\\\\\\", "||||"
-GREY = "#8C8C8C"
-SIGNS = {
-    CLASH: Key("contradicts a committed entry", VERMILLION, marker="X"),
-    LOST: Key("loses a committed entry", YELLOW, marker="<"),
+APPLIED_TINT, UNAPPLIED_TINT, HATCH_SHADE = 0.3, 0.8, 0.75
+UNAPPLIED_HATCH, SNAPSHOT_HATCH = "\\\\\\\\\\", "||||"
+GRAY = "#8C8C8C"
+MARKERS = {
+    CLASH: LegendKey("contradicts a committed entry", VERMILLION, marker="X"),
+    LOST: LegendKey("loses a committed entry", YELLOW, marker="<"),
 }
 KEYS = {
-    "unknown": Key("term unknown", PALE),
-    "not yet": Key("not applied", "white", hatch=NOT_YET),
-    "applied": Key("applied", GREY),
-    "snapshot": Key("snapshot", GREY, hatch=SNAPSHOT),
+    "unknown": LegendKey("term unknown", PALE),
+    "not yet": LegendKey("not applied", "white", hatch=UNAPPLIED_HATCH),
+    "applied": LegendKey("applied", GRAY),
+    "snapshot": LegendKey("snapshot", GRAY, hatch=SNAPSHOT_HATCH),
 }
 TITLE = "Logs: index and term"
 Box = list[tuple[float, float]]
-Span = tuple[Micros, Micros]
+TimeSpan = tuple[Micros, Micros]
 
 
 # ---- layout -----------------------------------------------------------------------------------------------
 
 
-def joined(spans: Iterable[Life], dot: Micros) -> list[Life]:
+def merge_spans(spans: Iterable[EntrySpan], dot: Micros) -> list[EntrySpan]:
     """Merge spans with consecutive indexes that have the same term, and the same times at a resolution of `dot`."""
-    merged: list[Life] = []
+    merged: list[EntrySpan] = []
     latest: dict[tuple[object, ...], int] = {}  # appearance -> position in `merged`
     for span in sorted(spans):
         applied = None if span.applied is None else span.applied // dot
@@ -103,7 +103,7 @@ def joined(spans: Iterable[Life], dot: Micros) -> list[Life]:
     return merged
 
 
-def levels(spans: Sequence[Sequence[Life]], lowest: int, limit: int) -> list[int]:
+def level_ends(spans: Sequence[Sequence[EntrySpan]], lowest: int, limit: int) -> list[int]:
     """Return the last index of each level, lowest first. Consecutive indexes that never differ get one level.
 
     If that gives more than `limit` levels, the boundaries between terms are kept, unless there are too many of them,
@@ -113,13 +113,13 @@ def levels(spans: Sequence[Sequence[Life]], lowest: int, limit: int) -> list[int
     all_ends = sorted(end for end in ends if end >= lowest)
     if len(all_ends) <= limit:
         return all_ends
-    term_ends = sorted({end for server in spans for end in _ends_of_terms(server) if end >= lowest} | {all_ends[-1]})
+    term_ends = sorted({end for server in spans for end in _term_boundaries(server) if end >= lowest} | {all_ends[-1]})
     if len(term_ends) > limit // 2:
-        return _evenly(all_ends, limit)
-    return sorted({*term_ends, *_evenly(all_ends, limit - len(term_ends))})
+        return _sample_evenly(all_ends, limit)
+    return sorted({*term_ends, *_sample_evenly(all_ends, limit - len(term_ends))})
 
 
-def _ends_of_terms(spans: Sequence[Life]) -> Iterator[int]:
+def _term_boundaries(spans: Sequence[EntrySpan]) -> Iterator[int]:
     """Yield the indexes at which the term changes: the one before the first index of each term, and its last one."""
     ranges: dict[tuple[int, bool], tuple[int, int]] = {}
     for span in spans:  # in order of their first index
@@ -133,20 +133,20 @@ def _ends_of_terms(spans: Sequence[Life]) -> Iterator[int]:
         yield from (first - 1, last)
 
 
-def _evenly(ends: Sequence[int], limit: int) -> list[int]:
+def _sample_evenly(ends: Sequence[int], limit: int) -> list[int]:
     """Return `limit` evenly spaced items of `ends`, including the last one."""
     return [ends[(i + 1) * len(ends) // limit - 1] for i in range(limit)]
 
 
-class Bar(NamedTuple):
+class LogBar(NamedTuple):
     """A span of log entries, drawn on the levels from `low` to `high`."""
 
     low: int
     high: int
-    life: Life
+    span: EntrySpan
 
 
-def bars(spans: Sequence[Life], ends: Sequence[int], lowest: int) -> list[Bar]:
+def make_bars(spans: Sequence[EntrySpan], ends: Sequence[int], lowest: int) -> list[LogBar]:
     """Return the bars for one log. A level with several entries shows the last one, which implies the others."""
     result = []
     low = 0
@@ -160,15 +160,15 @@ def bars(spans: Sequence[Life], ends: Sequence[int], lowest: int) -> list[Bar]:
         high = bisect_right(ends, span.last, lo=low)
         if high > low:
             level_start = ends[low - 1] + 1 if low else lowest
-            result.append(Bar(low, high - 1, span._replace(first=max(first, level_start))))
+            result.append(LogBar(low, high - 1, span._replace(first=max(first, level_start))))
     return result
 
 
-class Shown(NamedTuple):
+class LogLayout(NamedTuple):
     """Everything that the panel draws."""
 
-    bars: dict[str, list[Bar]]
-    marks: list[Mark]
+    bars: dict[str, list[LogBar]]
+    marks: list[LogAnomaly]
     #: The last index of each level.
     ends: list[int]
     #: The first index of the lowest level.
@@ -176,29 +176,29 @@ class Shown(NamedTuple):
     terms: dict[str, set[int]]  # the terms in each server's log, including those that no bar shows
 
 
-def shown(history: History, end: Micros) -> Shown:
-    reader = history.logs if end == history.end else Logs(history.trace, end)
-    dot = max(1, end // DOTS)
-    spans = {name: joined(log.lives, dot) for name, log in reader.logs.items()}
-    lowest = reader.lowest
+def lay_out_logs(history: History, end: Micros) -> LogLayout:
+    reader = history.logs if end == history.end else LogHistories(history.trace, end)
+    dot = max(1, end // RESOLUTION)
+    spans = {name: merge_spans(log.spans, dot) for name, log in reader.logs.items()}
+    lowest = reader.lowest_index
     if lowest is None:
-        return Shown({name: [] for name in spans}, [], [], 1, {})
-    limit = max(4, round(_most_of_a_row(len(spans)) / THINNEST))
-    ends = levels(list(spans.values()), lowest, limit)
-    server_bars = {name: bars(log_spans, ends, lowest) for name, log_spans in spans.items()}
+        return LogLayout({name: [] for name in spans}, [], [], 1, {})
+    limit = max(4, round(_max_row_height(len(spans)) / MIN_LEVEL_HEIGHT))
+    ends = level_ends(list(spans.values()), lowest, limit)
+    server_bars = {name: make_bars(log_spans, ends, lowest) for name, log_spans in spans.items()}
     terms = {name: {span.term for span in log_spans if span.last >= lowest} - {0} for name, log_spans in spans.items()}
-    return Shown(server_bars, reader.marks, ends, lowest, terms)
+    return LogLayout(server_bars, reader.anomalies, ends, lowest, terms)
 
 
-def _most_of_a_row(servers: int) -> float:
-    return max(0.12, min(1.4, TOTAL / max(1, servers)))
+def _max_row_height(servers: int) -> float:
+    return max(0.12, min(1.4, MAX_HEIGHT / max(1, servers)))
 
 
-def logs_height(layout: Shown) -> float:
+def logs_height(layout: LogLayout) -> float:
     """Return the height of the panel in inches."""
     if not layout.ends:
         return 0.4
-    row = min(max(0.3, LEVEL * len(layout.ends) + 0.04), _most_of_a_row(len(layout.bars)))
+    row = min(max(0.3, LEVEL_HEIGHT * len(layout.ends) + 0.04), _max_row_height(len(layout.bars)))
     return max(1, len(layout.bars)) * row
 
 
@@ -209,37 +209,41 @@ def logs_height(layout: Shown) -> float:
 def logs(trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True) -> Axes:
     """Plot each server's log entries over time, by index and term, and show which of them it has applied."""
     history = read(trace)
-    until = end_of(history, end)
-    layout = shown(history, until)
-    axes = panel(axes, logs_height(layout))
-    time_axis(axes, history, until, labels)
-    shade(axes, windows(history, until))
+    until = plot_end(history, end)
+    layout = lay_out_logs(history, until)
+    axes = panel_axes(axes, logs_height(layout))
+    draw_time_axis(axes, history, until, labels)
+    shade_faults(axes, entry_windows(history, until))
     if not layout.ends:
-        nothing(axes, "no log entries in this run")
-        head(axes, TITLE)
+        draw_placeholder(axes, "no log entries in this run")
+        draw_header(axes, TITLE)
         return axes
     names = short_names(history)
-    rows(axes, [names.get(name, name) for name in layout.bars], max(_width(text) for text in _numbers(layout)) + 0.06)
-    row_lines(axes, len(layout.bars))
-    _bars(axes, layout)
-    off = {name: _off(history, name, until) for name in layout.bars}
+    set_up_rows(
+        axes,
+        [names.get(name, name) for name in layout.bars],
+        max(_label_width(text) for text in _level_labels(layout)) + 0.06,
+    )
+    draw_row_lines(axes, len(layout.bars))
+    _draw_bars(axes, layout)
+    off = {name: _off_periods(history, name, until) for name in layout.bars}
     for row, (name, row_bars) in enumerate(layout.bars.items()):
-        _scale(axes, row, layout)
-        _grey(axes, row, off[name])
+        _draw_scale(axes, row, layout)
+        _gray_out(axes, row, off[name])
         markers = [marker for marker in layout.marks if marker.server == name]
         labeled = False
-        for bar in _grouped(row_bars, _level(axes, layout), round(_inch(axes))):
-            near = {marker.at for marker in markers if bar.life.first <= marker.first <= bar.life.last}
-            labeled |= _label(axes, row, layout, bar, off[name], near)
+        for bar in _bars_to_label(row_bars, _level_height(axes, layout), round(_us_per_inch(axes))):
+            near = {marker.at for marker in markers if bar.span.first <= marker.first <= bar.span.last}
+            labeled |= _draw_label(axes, row, layout, bar, off[name], near)
         if not labeled:
-            _sum(axes, row, layout, name)
-    _marks(axes, layout, until)
-    head(axes, TITLE, _keys(layout, any(off.values())))
+            _draw_term_summary(axes, row, layout, name)
+    _draw_markers(axes, layout, until)
+    draw_header(axes, TITLE, _legend_keys(layout, any(off.values())))
     return axes
 
 
-def _keys(layout: Shown, off: bool) -> list[Key]:
-    spans = [bar.life for row_bars in layout.bars.values() for bar in row_bars]
+def _legend_keys(layout: LogLayout, off: bool) -> list[LegendKey]:
+    spans = [bar.span for row_bars in layout.bars.values() for bar in row_bars]
     used = {
         "unknown": any(not span.term for span in spans),
         "not yet": any(span.term and span.applied != span.start for span in spans),
@@ -250,113 +254,119 @@ def _keys(layout: Shown, off: bool) -> list[Key]:
     return [
         *(key for kind, key in KEYS.items() if used[kind]),
         *([OFF_KEY] if off else []),
-        *(key for kind, key in SIGNS.items() if kind in marker_kinds),
+        *(key for kind, key in MARKERS.items() if kind in marker_kinds),
     ]
 
 
-def _off(history: History, name: str, end: Micros) -> list[Span]:
+def _off_periods(history: History, name: str, end: Micros) -> list[TimeSpan]:
     node = history.nodes.by_name.get(name)
     return [(start, until) for start, until, on in node.on.spans(0, end) if not on] if node is not None else []
 
 
-def colour_of(term: int, solid: bool) -> str:
+def term_color(term: int, solid: bool) -> str:
     """Return a term's color, which is the same in all figures. Unless `solid`, it is the paler shade."""
     if not term:
         return PALE
-    white = SOLID if solid else FAINT
-    red, green, blue = (white + (1 - white) * part for part in to_rgb(TERMS[(term - 2) % len(TERMS)]))
+    white = APPLIED_TINT if solid else UNAPPLIED_TINT
+    red, green, blue = (white + (1 - white) * part for part in to_rgb(TERM_COLORS[(term - 2) % len(TERM_COLORS)]))
     return to_hex((red, green, blue))
 
 
-def _y(layout: Shown, row: int, level: float) -> float:
+def _level_y(layout: LogLayout, row: int, level: float) -> float:
     """Return the y position of the lower edge of a level in a row."""
-    return row + 1 - FREE - (1 - 2 * FREE) * level / len(layout.ends)
+    return row + 1 - PADDING - (1 - 2 * PADDING) * level / len(layout.ends)
 
 
-def _level(axes: Axes, layout: Shown) -> float:
+def _level_height(axes: Axes, layout: LogLayout) -> float:
     """Return the height of one level in inches."""
-    return row_height(axes) * (1 - 2 * FREE) / len(layout.ends)
+    return row_height(axes) * (1 - 2 * PADDING) / len(layout.ends)
 
 
-def _bars(axes: Axes, layout: Shown) -> None:
+def _draw_bars(axes: Axes, layout: LogLayout) -> None:
     """Draw the bars as one collection for each style, because a collection has only one hatch color."""
     shapes: dict[tuple[str, str, str], list[Box]] = {}
     for row, row_bars in enumerate(layout.bars.values()):
         for low, high, span in row_bars:
-            bottom, top = _y(layout, row, low), _y(layout, row, high + 1)
+            bottom, top = _level_y(layout, row, low), _level_y(layout, row, high + 1)
             for solid, start, until in span.parts:
                 if start < until:
-                    shapes.setdefault(_look(span, solid), []).append(_box(start, until, bottom, top))
-    width = 0.6 if _level(axes, layout) >= READABLE else 0.0  # on thin levels, edges would cross the labels
+                    shapes.setdefault(_bar_style(span, solid), []).append(_box(start, until, bottom, top))
+    width = 0.6 if _level_height(axes, layout) >= TEXT_HEIGHT else 0.0  # on thin levels, edges would cross the labels
     for (face, edge, hatch), boxes in shapes.items():
-        props: Look = {"facecolor": face, "edgecolor": edge, "hatch": hatch or None, "linewidth": width}
+        props: Props = {"facecolor": face, "edgecolor": edge, "hatch": hatch or None, "linewidth": width}
         axes.add_collection(PolyCollection(boxes, zorder=2, **props), autolim=False)
 
 
-def _look(span: Life, solid: bool) -> tuple[str, str, str]:
+def _bar_style(span: EntrySpan, solid: bool) -> tuple[str, str, str]:
     """Return the face color, edge color and hatch of a bar."""
-    face = colour_of(span.term, solid)
+    face = term_color(span.term, solid)
     if solid or not span.term:
-        return face, INK, SNAPSHOT if span.snapshot else ""
-    red, green, blue = to_rgb(TERMS[(span.term - 2) % len(TERMS)])
-    return face, to_hex((DARK * red, DARK * green, DARK * blue)), NOT_YET
+        return face, INK, SNAPSHOT_HATCH if span.snapshot else ""
+    red, green, blue = to_rgb(TERM_COLORS[(span.term - 2) % len(TERM_COLORS)])
+    return face, to_hex((HATCH_SHADE * red, HATCH_SHADE * green, HATCH_SHADE * blue)), UNAPPLIED_HATCH
 
 
 def _box(start: Micros, until: Micros, bottom: float, top: float) -> Box:
     return [(start / 1e6, bottom), (start / 1e6, top), (until / 1e6, top), (until / 1e6, bottom)]
 
 
-def _grey(axes: Axes, row: int, off: Sequence[Span]) -> None:
+def _gray_out(axes: Axes, row: int, off: Sequence[TimeSpan]) -> None:
     """Gray out a log while its host is off: the log is on the disk, but nothing reads it."""
     spans = [(start / 1e6, (until - start) / 1e6) for start, until in off]
     if spans:
         axes.broken_barh(spans, (row, 1), facecolor=OFF, alpha=0.75, linewidth=0, zorder=3)
 
 
-def _numbers(layout: Shown) -> list[str]:
+def _level_labels(layout: LogLayout) -> list[str]:
     """Return the index or range of indexes of each level, lowest first."""
     firsts = [layout.lowest, *(end + 1 for end in layout.ends[:-1])]
     return [str(a) if a == b else f"{a}–{b}" for a, b in zip(firsts, layout.ends, strict=True)]
 
 
-def _width(number: str) -> float:
-    return text_width(number, SCALE)
+def _label_width(number: str) -> float:
+    return text_width(number, SCALE_SIZE)
 
 
-def _scale(axes: Axes, row: int, layout: Shown) -> None:
+def _draw_scale(axes: Axes, row: int, layout: LogLayout) -> None:
     """Label the left edge with all indexes, or with the lowest and the highest if the levels are thin."""
-    labels = dict(enumerate(_numbers(layout)))
-    if _level(axes, layout) < READABLE * 0.9:
+    labels = dict(enumerate(_level_labels(layout)))
+    if _level_height(axes, layout) < TEXT_HEIGHT * 0.9:
         low, high = str(layout.lowest), str(layout.ends[-1])
-        labels = {0: low, len(labels) - 1: high} if row_height(axes) > 2.2 * READABLE else {}
-    props: Look = {"transform": axes.get_yaxis_transform(), "size": SCALE, "color": SOFT, "ha": "right", "va": "center"}
+        labels = {0: low, len(labels) - 1: high} if row_height(axes) > 2.2 * TEXT_HEIGHT else {}
+    props: Props = {
+        "transform": axes.get_yaxis_transform(),
+        "size": SCALE_SIZE,
+        "color": SOFT,
+        "ha": "right",
+        "va": "center",
+    }
     for level, number in labels.items():
-        axes.text(-0.006, _y(layout, row, level + 0.5), number, **props)
+        axes.text(-0.006, _level_y(layout, row, level + 0.5), number, **props)
 
 
 # ---- labels on bars ---------------------------------------------------------------------------------------
 
 
-def _grouped(row_bars: Sequence[Bar], level_height: float, min_duration: Micros) -> list[Bar]:
+def _bars_to_label(row_bars: Sequence[LogBar], level_height: float, min_duration: Micros) -> list[LogBar]:
     """Return the bars that are high enough for a label. Thin bars of one term are stacked to make room."""
-    if level_height >= READABLE:
+    if level_height >= TEXT_HEIGHT:
         return list(row_bars)
-    stacks: list[Bar] = []
-    for bar in sorted(row_bars, key=lambda bar: (bar.life.term, bar.low, bar.life.start)):
-        stacked = _both(stacks[-1], bar, min_duration) if stacks else None
+    stacks: list[LogBar] = []
+    for bar in sorted(row_bars, key=lambda bar: (bar.span.term, bar.low, bar.span.start)):
+        stacked = _stack_bars(stacks[-1], bar, min_duration) if stacks else None
         if stacked is None:
             stacks.append(bar)
         else:
             stacks[-1] = stacked
-    return [bar for bar in stacks if (bar.high - bar.low + 1) * level_height >= READABLE]
+    return [bar for bar in stacks if (bar.high - bar.low + 1) * level_height >= TEXT_HEIGHT]
 
 
-def _both(a: Bar, b: Bar, min_duration: Micros) -> Bar | None:
+def _stack_bars(a: LogBar, b: LogBar, min_duration: Micros) -> LogBar | None:
     """Combine two adjacent, similar bars over the time they have in common, or return None.
 
     That time must be at least `min_duration`, and at least half the length of each bar.
     """
-    lower, upper = a.life, b.life
+    lower, upper = a.span, b.span
     start, until = max(lower.start, upper.start), min(lower.until, upper.until)
     same_state = (lower.applied is None) == (upper.applied is None)
     similar = lower.term == upper.term and same_state and not lower.snapshot and not upper.snapshot
@@ -364,47 +374,51 @@ def _both(a: Bar, b: Bar, min_duration: Micros) -> Bar | None:
     if not similar or not long_enough or b.low != a.high + 1:
         return None
     applied = None if lower.applied is None or upper.applied is None else max(lower.applied, upper.applied, start)
-    return Bar(a.low, b.high, Life(lower.first, upper.last, lower.term, start, until, applied))
+    return LogBar(a.low, b.high, EntrySpan(lower.first, upper.last, lower.term, start, until, applied))
 
 
-def _label(axes: Axes, row: int, layout: Shown, bar: Bar, off: Sequence[Span], markers_at: Collection[Micros]) -> bool:
+def _draw_label(
+    axes: Axes, row: int, layout: LogLayout, bar: LogBar, off: Sequence[TimeSpan], markers_at: Collection[Micros]
+) -> bool:
     """Label the unapplied and the applied part of a bar, and return whether any label fit.
 
     The bare term number is used only if no longer label fits.
     """
-    middle = _y(layout, row, (bar.low + bar.high + 1) / 2)
-    for texts in (_texts(bar.life), [str(bar.life.term)] if bar.life.term else []):
+    middle = _level_y(layout, row, (bar.low + bar.high + 1) / 2)
+    for texts in (_label_choices(bar.span), [str(bar.span.term)] if bar.span.term else []):
         labeled = False
-        for solid, start, until in bar.life.parts:
-            spot = _spot(axes, texts, (start, until), off, markers_at)
+        for solid, start, until in bar.span.parts:
+            spot = _find_spot(axes, texts, (start, until), off, markers_at)
             if spot is not None:
                 labeled = True
-                axes.text(spot.x, middle, spot.text, **_type(bar.life, solid, spot.on))
+                axes.text(spot.x, middle, spot.text, **_text_props(bar.span, solid, spot.on))
         if labeled:
             return True
     return False
 
 
-def _sum(axes: Axes, row: int, layout: Shown, name: str) -> None:
+def _draw_term_summary(axes: Axes, row: int, layout: LogLayout, name: str) -> None:
     """Write the range of terms in the empty top left corner of a row, for a log whose bars have no room for labels."""
     terms = layout.terms[name]
-    height = 1.3 * READABLE / row_height(axes)
-    if not terms or height > 1 - FREE:
+    height = 1.3 * TEXT_HEIGHT / row_height(axes)
+    if not terms or height > 1 - PADDING:
         return
     text = f"terms {min(terms)} to {max(terms)}" if len(terms) > 1 else f"term {min(terms)}"
-    top_starts = [bar.life.start for bar in layout.bars[name] if _y(layout, row, bar.high + 1) < row + FREE + height]
-    if text_width(text, SMALL) + 0.1 < min(top_starts, default=0) / _inch(axes):
-        axes.text(0.05 * _inch(axes) / 1e6, row + FREE + height / 2, text, size=SMALL, va="center", color=INK)
+    top_starts = [
+        bar.span.start for bar in layout.bars[name] if _level_y(layout, row, bar.high + 1) < row + PADDING + height
+    ]
+    if text_width(text, SMALL) + 0.1 < min(top_starts, default=0) / _us_per_inch(axes):
+        axes.text(0.05 * _us_per_inch(axes) / 1e6, row + PADDING + height / 2, text, size=SMALL, va="center", color=INK)
 
 
-def _type(span: Life, solid: bool, on: bool) -> Look:
-    props: Look = {"size": SMALL, "va": "center", "zorder": 4, "color": INK}
+def _text_props(span: EntrySpan, solid: bool, on: bool) -> Props:
+    props: Props = {"size": SMALL, "va": "center", "zorder": 4, "color": INK}
     if span.snapshot or not solid or not on:  # keep hatches from running through the text
-        props["bbox"] = {"facecolor": colour_of(span.term, solid) if on else OFF, "edgecolor": "none", "pad": 0.4}
+        props["bbox"] = {"facecolor": term_color(span.term, solid) if on else OFF, "edgecolor": "none", "pad": 0.4}
     return props
 
 
-class Spot(NamedTuple):
+class LabelSpot(NamedTuple):
     """The position and text of a label, and whether the host is on at that position."""
 
     x: float
@@ -412,27 +426,27 @@ class Spot(NamedTuple):
     on: bool
 
 
-def _spot(
-    axes: Axes, texts: Sequence[str], span: Span, off: Sequence[Span], markers_at: Collection[Micros]
-) -> Spot | None:
+def _find_spot(
+    axes: Axes, texts: Sequence[str], span: TimeSpan, off: Sequence[TimeSpan], markers_at: Collection[Micros]
+) -> LabelSpot | None:
     """Return the longest label that fits, at its earliest position. Prefer the periods in which the host is on."""
-    inch = _inch(axes)
-    on_parts, off_parts = _parts(span, off)
+    inch = _us_per_inch(axes)
+    on_parts, off_parts = _split_by_power(span, off)
     for parts in (on_parts, off_parts):
         for text in texts:
             for start, until in parts:
                 left, right = ((0.1 if edge in markers_at else 0.04) * inch for edge in (start, until))
                 if until - start >= left + text_width(text, SMALL) * inch + right:
-                    return Spot((start + left) / 1e6, text, parts is on_parts)
+                    return LabelSpot((start + left) / 1e6, text, parts is on_parts)
     return None
 
 
-def _inch(axes: Axes) -> float:
+def _us_per_inch(axes: Axes) -> float:
     """Return the number of microseconds that one inch of the time axis covers."""
     return round(axes.get_xlim()[1] * 1e6) / width_of(axes)
 
 
-def _texts(span: Life) -> list[str]:
+def _label_choices(span: EntrySpan) -> list[str]:
     """Return the possible labels for a span of entries, most informative first."""
     if not span.term:
         return []
@@ -442,7 +456,7 @@ def _texts(span: Life) -> list[str]:
     return [f"index {indices}, term {span.term}", f"{indices}: term {span.term}", f"term {span.term}"]
 
 
-def _parts(span: Span, off: Sequence[Span]) -> tuple[list[Span], list[Span]]:
+def _split_by_power(span: TimeSpan, off: Sequence[TimeSpan]) -> tuple[list[TimeSpan], list[TimeSpan]]:
     """Split a span of time into the parts in which the host is on, and those in which it is off."""
     start, until = span
     on_parts, off_parts = [], []
@@ -454,15 +468,15 @@ def _parts(span: Span, off: Sequence[Span]) -> tuple[list[Span], list[Span]]:
     return [*on_parts, (start, until)], off_parts
 
 
-def _marks(axes: Axes, layout: Shown, end: Micros) -> None:
+def _draw_markers(axes: Axes, layout: LogLayout, end: Micros) -> None:
     """Draw the markers for conflicts and lost entries, skipping those that would be too close together."""
     order = list(layout.bars)
-    for kind, key in SIGNS.items():
+    for kind, key in MARKERS.items():
         for row, name in enumerate(order):
             by_time = {
                 marker.at: marker for marker in reversed(layout.marks) if (marker.server, marker.kind) == (name, kind)
             }
-            for at in thinned(sorted(by_time), end, round(width_of(axes) * 12)):
+            for at in thin_out(sorted(by_time), end, round(width_of(axes) * 12)):
                 level = bisect_left(layout.ends, by_time[at].first)
-                y = _y(layout, row, min(level, len(layout.ends) - 1) + 0.5)
-                axes.plot([at / 1e6], [y], linestyle="", clip_on=False, zorder=5, **mark(key))
+                y = _level_y(layout, row, min(level, len(layout.ends) - 1) + 0.5)
+                axes.plot([at / 1e6], [y], linestyle="", clip_on=False, zorder=5, **marker_props(key))

@@ -14,12 +14,12 @@ from ..api.values import Micros
 T = TypeVar("T")
 
 #: The maximum number of steps in a panel: one per dot, at 120 dots per inch.
-DOTS = 1000
+RESOLUTION = 1000
 
 
-def coarse(spans: Sequence[tuple[Micros, Micros, T]], end: Micros) -> list[tuple[Micros, Micros, T]]:
+def downsample(spans: Sequence[tuple[Micros, Micros, T]], end: Micros) -> list[tuple[Micros, Micros, T]]:
     """Merge the (start, end, value) spans that start within the same dot, keeping the last value."""
-    width = max(1, end // DOTS)
+    width = max(1, end // RESOLUTION)
     kept: list[tuple[Micros, Micros, T]] = []
     for start, until, value in spans:
         if kept and len(kept) > 1 and kept[-1][0] // width == start // width:
@@ -28,7 +28,7 @@ def coarse(spans: Sequence[tuple[Micros, Micros, T]], end: Micros) -> list[tuple
     return kept
 
 
-def thinned(times: Iterable[Micros], end: Micros, dots: int) -> list[Micros]:
+def thin_out(times: Iterable[Micros], end: Micros, dots: int) -> list[Micros]:
     """Divide the time axis into `dots` parts, and keep only the first of the times in each part."""
     kept: dict[int, Micros] = {}
     for at in times:
@@ -36,12 +36,12 @@ def thinned(times: Iterable[Micros], end: Micros, dots: int) -> list[Micros]:
     return list(kept.values())
 
 
-def fine(width: float, steps: int, dots: int = DOTS) -> float:
+def line_width(width: float, steps: int, dots: int = RESOLUTION) -> float:
     """Return the width for a line with this many steps. A dense line is thinner, or it would cover the panel."""
     return width if steps < dots / 4 else width / 4
 
 
-def briefest(end: Micros) -> Micros:
+def min_visible_time(end: Micros) -> Micros:
     """Return the duration that a state must exceed to be visible in a plot that ends at `end`."""
     return end // 200
 
@@ -55,7 +55,7 @@ class Slab(NamedTuple):
     high: float
 
 
-def staircases(slabs: Iterable[Slab]) -> list[list[tuple[float, float]]]:
+def to_polygons(slabs: Iterable[Slab]) -> list[list[tuple[float, float]]]:
     """Convert slabs, in order of time, to polygons with x in seconds.
 
     Adjacent slabs are merged, and flat ones dropped.
@@ -64,14 +64,14 @@ def staircases(slabs: Iterable[Slab]) -> list[list[tuple[float, float]]]:
     for slab in slabs:
         if slab.low == slab.high:
             continue
-        if groups and groups[-1][-1].until == slab.start and _overlap(groups[-1][-1], slab):
+        if groups and groups[-1][-1].until == slab.start and _slabs_overlap(groups[-1][-1], slab):
             groups[-1].append(slab)
         else:
             groups.append([slab])
     return [_outline(group) for group in groups]
 
 
-def _overlap(a: Slab, b: Slab) -> bool:
+def _slabs_overlap(a: Slab, b: Slab) -> bool:
     """Return whether the slabs overlap vertically. Merging slabs that touch only at a corner would give a bow tie."""
     (a_low, a_high), (b_low, b_high) = sorted(a[2:]), sorted(b[2:])
     return a_low < b_high and b_low < a_high

@@ -28,21 +28,21 @@ from ..errors import printable
 
 P = ParamSpec("P")
 R = TypeVar("R")
-Look = dict[str, Any]  # keyword arguments for a matplotlib artist, or rcParams
+Props = dict[str, Any]  # keyword arguments for a matplotlib artist, or rcParams
 
 ORANGE, SKY, GREEN, YELLOW = "#E69F00", "#56B4E9", "#009E73", "#F0E442"
 BLUE, VERMILLION, PURPLE, BLACK = "#0072B2", "#D55E00", "#CC79A7", "#000000"
 INK, SOFT, PALE, OFF = "#222222", "#595959", "#E6E6E6", "#C4C4C4"
 
 FONT = "DejaVu Sans"
-MISSING = "(?s)Glyph .* missing"  # matplotlib's warning for a character that the font lacks
+MISSING_GLYPH = "(?s)Glyph .* missing"  # matplotlib's warning for a character that the font lacks
 #: Font sizes in points. Text is measured at the last size, and the result is scaled.
-SMALL, NORMAL, LARGE, MEASURED = 7.0, 8.5, 12.0, 100.0
+SMALL, NORMAL, LARGE, MEASURING_SIZE = 7.0, 8.5, 12.0, 100.0
 
 #: The width and margins of a figure, in inches. All panels have the same margins, so their time axes line up.
 WIDTH, LEFT, RIGHT = 9.6, 1.2, 0.2
 
-STYLE: Look = {
+STYLE: Props = {
     "font.family": [FONT],
     "font.size": NORMAL,
     "text.color": INK,
@@ -81,17 +81,17 @@ def styled(draw: Callable[P, R]) -> Callable[P, R]:
 class Picture(Figure):
     """A figure that displays in a notebook and always saves to the same bytes. It needs no window and no pyplot."""
 
-    said = ""  # a description of the figure, for readers who cannot see it
+    alt_text = ""  # a description of the figure, for readers who cannot see it
 
     @styled
     def savefig(self, fname: Any, *, transparent: bool | None = None, **settings: Any) -> None:
         """Save the figure as matplotlib does, in swarmsim's style and without metadata that varies between runs."""
         kind = settings.pop("format", None) or Path(str(fname)).suffix.lstrip(".").lower() or "svg"
-        settings.setdefault("metadata", _metadata(kind, printable(self.said)))
+        settings.setdefault("metadata", _metadata(kind, printable(self.alt_text)))
         for text in self.findobj(Text):  # an SVG file repeats each text in a comment
             text.set_text(printable(text.get_text()))
         with warnings.catch_warnings():
-            warnings.filterwarnings("ignore", MISSING)
+            warnings.filterwarnings("ignore", MISSING_GLYPH)
             super().savefig(fname, format=kind, transparent=transparent, **settings)
 
     def _repr_png_(self) -> bytes:
@@ -100,7 +100,7 @@ class Picture(Figure):
         return out.getvalue()
 
     def __repr__(self) -> str:
-        return f"<{self.said or 'a figure'}>"
+        return f"<{self.alt_text or 'a figure'}>"
 
 
 def _metadata(kind: str, title: str) -> dict[str, Any]:
@@ -114,7 +114,7 @@ def _metadata(kind: str, title: str) -> dict[str, Any]:
     return {}
 
 
-def panel(axes: Axes | None, height: float) -> Axes:
+def panel_axes(axes: Axes | None, height: float) -> Axes:
     """Return `axes`, or if it is None, the axes of a new figure with a panel that is `height` inches high."""
     if axes is not None:
         return axes
@@ -130,24 +130,24 @@ def panel(axes: Axes | None, height: float) -> Axes:
 
 def text_width(text: str, size: float = NORMAL, weight: str = "normal") -> float:
     """Estimate a text's width in inches. For speed, this ignores kerning, which makes some texts a little narrower."""
-    return sum(_advance(letter, weight) for letter in text) * size / 72
+    return sum(_char_width(letter, weight) for letter in text) * size / 72
 
 
 @cache
-def _advance(letter: str, weight: str) -> float:
+def _char_width(letter: str, weight: str) -> float:
     """Return a character's width as a multiple of the font size, measured between bars because they have no kerning."""
-    return (_measured(f"|{letter}|", weight) - _measured("||", weight)) / MEASURED
+    return (_measure(f"|{letter}|", weight) - _measure("||", weight)) / MEASURING_SIZE
 
 
-def _measured(text: str, weight: str) -> float:
-    font = FontProperties(family=FONT, size=MEASURED, weight=weight)
+def _measure(text: str, weight: str) -> float:
+    font = FontProperties(family=FONT, size=MEASURING_SIZE, weight=weight)
     with warnings.catch_warnings():
-        warnings.filterwarnings("ignore", MISSING)
+        warnings.filterwarnings("ignore", MISSING_GLYPH)
         width, _, _ = text_to_path.get_text_width_height_descent(text, font, ismath=False)
     return float(width)
 
 
-def fitted(text: str, max_width: float, size: float = NORMAL, weight: str = "normal") -> str:
+def truncate(text: str, max_width: float, size: float = NORMAL, weight: str = "normal") -> str:
     """Shorten a text to `max_width` inches, replacing its end with an ellipsis."""
     if text_width(text, size, weight) <= max_width:
         return text
@@ -157,7 +157,7 @@ def fitted(text: str, max_width: float, size: float = NORMAL, weight: str = "nor
     return kept.rstrip() + "…"
 
 
-def fitted_end(text: str, max_width: float, size: float = NORMAL) -> str:
+def truncate_start(text: str, max_width: float, size: float = NORMAL) -> str:
     """Shorten a text to `max_width` inches, keeping its end, because long names often differ only there."""
     kept = text
     while text_width(kept if kept == text else "…" + kept, size) > max_width and len(kept) > 1:
@@ -165,7 +165,7 @@ def fitted_end(text: str, max_width: float, size: float = NORMAL) -> str:
     return kept if kept == text else "…" + kept
 
 
-def broken(text: str, max_width: float, max_lines: int, size: float = NORMAL) -> str:
+def wrap_name(text: str, max_width: float, max_lines: int, size: float = NORMAL) -> str:
     """Wrap a long name into at most `max_lines` lines, breaking after a hyphen or similar character if possible."""
     out: list[str] = []
     while text and len(out) < max_lines - 1:
@@ -174,10 +174,10 @@ def broken(text: str, max_width: float, max_lines: int, size: float = NORMAL) ->
         length = breaks[-1] if breaks and length < len(text) else length
         out.append(text[:length])
         text = text[length:]
-    return "\n".join([*out, fitted_end(text, max_width, size)] if text else out)
+    return "\n".join([*out, truncate_start(text, max_width, size)] if text else out)
 
 
-def wrapped(text: str, max_width: float, max_lines: int, size: float = NORMAL, weight: str = "normal") -> list[str]:
+def wrap_text(text: str, max_width: float, max_lines: int, size: float = NORMAL, weight: str = "normal") -> list[str]:
     """Wrap a text into at most `max_lines` lines. If it does not fit, the last line ends in an ellipsis."""
     out: list[str] = []
     tokens = text.split()
@@ -189,7 +189,7 @@ def wrapped(text: str, max_width: float, max_lines: int, size: float = NORMAL, w
             break
         out.append(" ".join(tokens[:n]))
         tokens = tokens[n:]
-    return [*out, fitted(" ".join(tokens), max_width, size, weight)] if tokens else out
+    return [*out, truncate(" ".join(tokens), max_width, size, weight)] if tokens else out
 
 
 def width_of(axes: Axes) -> float:
@@ -210,11 +210,11 @@ def row_height(axes: Axes) -> float:
 # ---- headers, rows and legends ----------------------------------------------------------------------------
 
 
-class Key(NamedTuple):
+class LegendKey(NamedTuple):
     """One entry of a panel's legend. It is drawn as a patch, unless it has a `line` style or a `marker`."""
 
     label: str
-    colour: str
+    color: str
     edge: str = INK
     hatch: str = ""
     line: Any = ""
@@ -222,7 +222,7 @@ class Key(NamedTuple):
     height: float = 1.0
 
 
-def head(axes: Axes, title: str, keys: Sequence[Key] = ()) -> None:
+def draw_header(axes: Axes, title: str, keys: Sequence[LegendKey] = ()) -> None:
     """Draw the panel's title, with the legend to its right. Legend entries that do not fit are left out."""
     # `inch_x` and `inch_y` are one inch in axes coordinates.
     inch_x = 1 / width_of(axes)
@@ -230,7 +230,7 @@ def head(axes: Axes, title: str, keys: Sequence[Key] = ()) -> None:
     assert figure is not None
     inch_y = 1 / (axes.get_position().height * figure.get_figheight())
     y = 1 + 0.13 * inch_y
-    placement: Look = {"transform": axes.transAxes, "clip_on": False}
+    placement: Props = {"transform": axes.transAxes, "clip_on": False}
     axes.text(0, y, title, weight="bold", va="center", **placement)
     x = 1.0
     for key in reversed(keys):
@@ -239,30 +239,30 @@ def head(axes: Axes, title: str, keys: Sequence[Key] = ()) -> None:
             break
         axes.text(x, y, key.label, size=SMALL + 0.5, va="center", **placement)
         x -= 0.3 * inch_x
-        axes.add_artist(_sample(key, x, y, inch_x, inch_y, axes))
+        axes.add_artist(_legend_swatch(key, x, y, inch_x, inch_y, axes))
         x -= 0.14 * inch_x
 
 
-def mark(key: Key) -> Look:
+def marker_props(key: LegendKey) -> Props:
     """Return the properties of a marker. Its dark edge keeps it visible on any background and in grayscale."""
     return {
         "marker": key.marker,
         "markersize": 5.0,
-        "markerfacecolor": key.colour,
+        "markerfacecolor": key.color,
         "markeredgecolor": INK,
         "markeredgewidth": 0.6,
     }
 
 
-def _sample(key: Key, x: float, y: float, inch_x: float, inch_y: float, axes: Axes) -> Artist:
-    placement: Look = {"transform": axes.transAxes, "clip_on": False}
+def _legend_swatch(key: LegendKey, x: float, y: float, inch_x: float, inch_y: float, axes: Axes) -> Artist:
+    placement: Props = {"transform": axes.transAxes, "clip_on": False}
     if key.marker:
-        return Line2D([x + 0.17 * inch_x], [y], linestyle="", **mark(key), **placement)
+        return Line2D([x + 0.17 * inch_x], [y], linestyle="", **marker_props(key), **placement)
     if key.line:
-        return Line2D([x, x + 0.25 * inch_x], [y, y], color=key.colour, linestyle=key.line, linewidth=1.3, **placement)
+        return Line2D([x, x + 0.25 * inch_x], [y, y], color=key.color, linestyle=key.line, linewidth=1.3, **placement)
     height = 0.11 * inch_y * key.height
-    props: Look = {
-        "facecolor": key.colour,
+    props: Props = {
+        "facecolor": key.color,
         "edgecolor": key.edge,
         "hatch": key.hatch or None,
         "linewidth": 0.5,
@@ -270,7 +270,7 @@ def _sample(key: Key, x: float, y: float, inch_x: float, inch_y: float, axes: Ax
     return Rectangle((x, y - height / 2), 0.25 * inch_x, height, **props, **placement)
 
 
-def rows(axes: Axes, names: Sequence[str], scale_width: float = 0.0) -> None:
+def set_up_rows(axes: Axes, names: Sequence[str], scale_width: float = 0.0) -> None:
     """Set up one labeled row for each name, from the top down: row `i` reaches from y = i to y = i + 1.
 
     `scale_width` inches are left free between the labels and the axes.
@@ -278,19 +278,19 @@ def rows(axes: Axes, names: Sequence[str], scale_width: float = 0.0) -> None:
     axes.set_ylim(max(len(names), 1), 0)
     size = min(NORMAL, row_height(axes) * 72 * 0.8)
     max_lines = 1 if row_height(axes) < 0.5 else 3
-    shown = [broken(name, LEFT - 0.2 - scale_width, max_lines, size) for name in names]
+    shown = [wrap_name(name, LEFT - 0.2 - scale_width, max_lines, size) for name in names]
     axes.set_yticks([i + 0.5 for i in range(len(names))], shown, size=size)
     axes.tick_params(axis="y", length=0, pad=4 + scale_width * 72)
     axes.spines["left"].set_visible(False)
 
 
-def row_lines(axes: Axes, count: int) -> None:
+def draw_row_lines(axes: Axes, count: int) -> None:
     """Draw thin lines between the rows."""
     for i in range(1, count):
         axes.axhline(i, color=PALE, linewidth=0.6, zorder=0.6)
 
 
-def nothing(axes: Axes, text: str) -> None:
+def draw_placeholder(axes: Axes, text: str) -> None:
     """Show a message in the middle of a panel that has no data."""
     axes.set_ylim(1, 0)
     axes.set_yticks([])

@@ -28,11 +28,11 @@ from .style import (
     SOFT,
     VERMILLION,
     WIDTH,
-    Look,
     Picture,
-    broken,
-    fitted_end,
+    Props,
     styled,
+    truncate_start,
+    wrap_name,
 )
 
 #: A value with the bounds of its confidence interval, which are None if unknown.
@@ -50,7 +50,7 @@ class Dimension(NamedTuple):
     positions: Sequence[float] | None  # None if the values are not numbers
 
 
-class Panel(NamedTuple):
+class SweepPanel(NamedTuple):
     """The data for one measure. Both sequences are in the order of the Cartesian product of the dimensions."""
 
     title: str
@@ -58,24 +58,24 @@ class Panel(NamedTuple):
     samples: Sequence[Sequence[float]]
 
     @classmethod
-    def of_rates(cls, title: str, rates: Sequence[Estimate]) -> Panel:
+    def of_rates(cls, title: str, rates: Sequence[Estimate]) -> SweepPanel:
         """Return a panel of rates. A rate takes the place of the median, and has no percentile and no samples."""
         return cls(title, [(rate, (nan, None, None)) for rate in rates], [()] * len(rates))
 
 
 @styled
-def sweep_figure(heading: str, dimensions: Sequence[Dimension], panels: Sequence[Panel]) -> Picture:
+def sweep_figure(heading: str, dimensions: Sequence[Dimension], panels: Sequence[SweepPanel]) -> Picture:
     """Draw the panels in two columns, with as many rows as needed."""
     variants = len(panels[0].samples)
     long_dimensions = [dimension for dimension in dimensions if len(dimension.labels) > 2]
     if len(long_dimensions) == 1 and long_dimensions[0].positions and variants <= 2 * len(long_dimensions[0].labels):
-        draw, height = _lines, 2.7
+        draw, height = _draw_lines, 2.7
         caption = "solid: median, with its 95% confidence interval · dashed: 95th percentile"
     elif len(dimensions) > 1 and variants > 8:
-        draw, height = _heat_map, 1.1 + 0.38 * min(variants / len(dimensions[-1].labels), MAX_LABELS)
+        draw, height = _draw_heat_map, 1.1 + 0.38 * min(variants / len(dimensions[-1].labels), MAX_LABELS)
         caption = "each cell: the median, and the 95th percentile in brackets"
     else:
-        draw, height = _distributions, 1.0 + 0.55 * min(variants, MAX_LABELS)
+        draw, height = _draw_distributions, 1.0 + 0.55 * min(variants, MAX_LABELS)
         caption = "dots: runs · diamond: median, with its 95% confidence interval · bar: 95th percentile"
     if not panels[-1].samples[0]:
         caption = caption.replace("median", "median or rate")
@@ -84,20 +84,20 @@ def sweep_figure(heading: str, dimensions: Sequence[Dimension], panels: Sequence
     figure = Picture(
         figsize=(WIDTH if columns > 1 else 0.7 * WIDTH, 0.6 + rows * height), dpi=100, layout="constrained"
     )
-    figure.said = f"{heading}: {', '.join(panel.title for panel in panels)}"
-    figure.suptitle(fitted_end(heading, 4), size=LARGE, weight="bold")
+    figure.alt_text = f"{heading}: {', '.join(panel.title for panel in panels)}"
+    figure.suptitle(truncate_start(heading, 4), size=LARGE, weight="bold")
     figure.supxlabel(caption, size=SMALL + 1, color=SOFT)
     for n, panel in enumerate(panels, 1):
         axes = figure.add_subplot(rows, columns, n)
         axes.set_title(panel.title, loc="left", weight="bold", size=9.5)
         draw(axes, dimensions, panel)
-        if draw is not _lines and n % 2 == 0:  # the panel on the left already labels the rows
+        if draw is not _draw_lines and n % 2 == 0:  # the panel on the left already labels the rows
             axes.set_ylabel("")
             axes.tick_params(labelleft=False)
     return figure
 
 
-def _lines(axes: Axes, dimensions: Sequence[Dimension], panel: Panel) -> None:
+def _draw_lines(axes: Axes, dimensions: Sequence[Dimension], panel: SweepPanel) -> None:
     x_dimension = max(dimensions, key=lambda dimension: len(dimension.labels))
     other = next((dimension for dimension in dimensions if dimension is not x_dimension), Dimension("", [""], None))
     positions = x_dimension.positions or []
@@ -108,27 +108,34 @@ def _lines(axes: Axes, dimensions: Sequence[Dimension], panel: Panel) -> None:
         medians, p95 = zip(*(panel.estimates[cell] for cell in cells), strict=True)
         middle, low, high = ([_finite(estimate[part]) for estimate in medians] for part in range(3))
         axes.fill_between(x, low, high, color=color, alpha=0.2, linewidth=0)
-        axes.plot(x, middle, color=color, marker=marker, markersize=4, label=fitted_end(label, 2), clip_on=False)
+        axes.plot(x, middle, color=color, marker=marker, markersize=4, label=truncate_start(label, 2), clip_on=False)
         axes.plot(x, [_finite(estimate[0]) for estimate in p95], color=color, linestyle="--", linewidth=1, marker="_")
         for at, cell in zip(x, cells, strict=True) if len(x) <= MAX_LABELS else ():
-            placement: Look = {"transform": axes.get_xaxis_transform(), "ha": "center", "va": "top"}
-            axes.text(at, 1 - 0.12 * series, _never(panel.samples[cell], "\n"), color=color, size=SMALL, **placement)
+            placement: Props = {"transform": axes.get_xaxis_transform(), "ha": "center", "va": "top"}
+            axes.text(
+                at,
+                1 - 0.12 * series,
+                _count_unfinished(panel.samples[cell], "\n"),
+                color=color,
+                size=SMALL,
+                **placement,
+            )
     if x[0] > 0 and x[-1] / x[0] >= 16 and x[len(x) // 2] < x[-1] / 3:
         axes.set_xscale("log")
         axes.minorticks_off()
     step = ceil(len(x) / 12)
     axes.set_xticks(x[::step], [x_dimension.labels[n] for n in order][::step])
     axes.update_datalim([(x[0], 0), (x[-1], 0)])
-    axes.margins(x=0.08, y=0.2 + 0.2 * len(other.labels) if any(map(_never, panel.samples)) else 0.08)
+    axes.margins(x=0.08, y=0.2 + 0.2 * len(other.labels) if any(map(_count_unfinished, panel.samples)) else 0.08)
     axes.set_ylim(bottom=min(0, axes.dataLim.y0))
     axes.yaxis.set_major_locator(MaxNLocator(6, steps=[1, 2, 5, 10], integer=True))
-    axes.set_xlabel(fitted_end(x_dimension.name, 4))
+    axes.set_xlabel(truncate_start(x_dimension.name, 4))
     axes.grid(axis="y", color=PALE, linewidth=0.6)
     if other.name:
-        axes.legend(title=fitted_end(other.name, 3.8), frameon=False, ncols=2)
+        axes.legend(title=truncate_start(other.name, 3.8), frameon=False, ncols=2)
 
 
-def _distributions(axes: Axes, dimensions: Sequence[Dimension], panel: Panel) -> None:
+def _draw_distributions(axes: Axes, dimensions: Sequence[Dimension], panel: SweepPanel) -> None:
     bounds = [[_finite(value) for value in median] for median, _ in panel.estimates]
     known = [0, *filter(isfinite, chain(*panel.samples, *bounds))]
     low, width = min(known), max(known) - min(known) or 1
@@ -145,16 +152,16 @@ def _distributions(axes: Axes, dimensions: Sequence[Dimension], panel: Panel) ->
             if count > max(1, len(sample) / 10) and all(abs(value - other) > width / 7 for other in labeled):
                 axes.annotate(f"{count} runs", (value, y + 0.27), ha="center", va="top", color=SOFT, size=SMALL)
                 labeled.append(value)
-        placement: Look = {"transform": axes.get_yaxis_transform(), "ha": "right", "va": "center"}
-        axes.text(0.99, y, _never(sample, "\n"), color=VERMILLION, size=SMALL, **placement)
-    right_margin = 0.3 if any(map(_never, panel.samples)) else 0.08  # for the count of unfinished runs
+        placement: Props = {"transform": axes.get_yaxis_transform(), "ha": "right", "va": "center"}
+        axes.text(0.99, y, _count_unfinished(sample, "\n"), color=VERMILLION, size=SMALL, **placement)
+    right_margin = 0.3 if any(map(_count_unfinished, panel.samples)) else 0.08  # for the count of unfinished runs
     axes.set_xlim(low - 0.08 * width, low + (1 + right_margin) * width)
     axes.xaxis.set_major_locator(MaxNLocator(6, steps=[1, 2, 5, 10], integer=True))
     axes.grid(axis="x", color=PALE, linewidth=0.6)
     _label_rows(axes, dimensions)
 
 
-def _heat_map(axes: Axes, dimensions: Sequence[Dimension], panel: Panel) -> None:
+def _draw_heat_map(axes: Axes, dimensions: Sequence[Dimension], panel: SweepPanel) -> None:
     *others, x_dimension = dimensions
     width = len(x_dimension.labels)
     medians = [_finite(median[0]) for median, _ in panel.estimates]
@@ -165,38 +172,44 @@ def _heat_map(axes: Axes, dimensions: Sequence[Dimension], panel: Panel) -> None
     image = axes.imshow(cells, cmap=colors, vmin=low, vmax=high, aspect="auto", interpolation="none")
     if width <= 8 and len(cells) <= MAX_LABELS:
         for n, (median, p95) in enumerate(panel.estimates):
-            text = _number(median[0]) + ("" if isnan(p95[0]) or median[0] == inf else f" [{_number(p95[0])}]")
-            lines = [text.replace(" ", "\n") if width > 4 else text, _never(panel.samples[n])]
-            props: Look = {"color": "white" if medians[n] - low > 0.55 * (high - low) else INK}
+            text = _format_number(median[0]) + (
+                "" if isnan(p95[0]) or median[0] == inf else f" [{_format_number(p95[0])}]"
+            )
+            lines = [text.replace(" ", "\n") if width > 4 else text, _count_unfinished(panel.samples[n])]
+            props: Props = {"color": "white" if medians[n] - low > 0.55 * (high - low) else INK}
             props["size"] = NORMAL if width <= 4 and not lines[1] else SMALL
             axes.text(n % width, n // width, "\n".join(filter(None, lines)), ha="center", va="center", **props)
     else:
-        note = " (orange: never, or not measured; ×: some runs never)" if any(map(_never, panel.samples)) else ""
+        note = (
+            " (orange: never, or not measured; ×: some runs never)"
+            if any(map(_count_unfinished, panel.samples))
+            else ""
+        )
         axes.figure.colorbar(image, ax=axes, label=f"median{note}")
         marked = [n for n, sample in enumerate(panel.samples) if inf in sample]
         axes.plot([n % width for n in marked], [n // width for n in marked], "x", color=VERMILLION, markersize=3)
     step = ceil(width / 10)
     axes.set_xticks(
-        range(0, width, step), [fitted_end(label, 3.2 * step / width) for label in x_dimension.labels[::step]]
+        range(0, width, step), [truncate_start(label, 3.2 * step / width) for label in x_dimension.labels[::step]]
     )
-    axes.set_xlabel(fitted_end(x_dimension.name, 4))
+    axes.set_xlabel(truncate_start(x_dimension.name, 4))
     _label_rows(axes, others)
 
 
 def _label_rows(axes: Axes, dimensions: Sequence[Dimension]) -> None:
     labels = [", ".join(labels) for labels in product(*(dimension.labels for dimension in dimensions))]
     step = ceil(len(labels) / MAX_LABELS)
-    axes.set_yticks(range(0, len(labels), step), [fitted_end(label, 1.8) for label in labels[::step]])
+    axes.set_yticks(range(0, len(labels), step), [truncate_start(label, 1.8) for label in labels[::step]])
     axes.set_ylim(len(labels) - 0.5, -0.5)
     room = 0.6 + 0.38 * min(len(labels), MAX_LABELS)
-    axes.set_ylabel("\n".join(broken(dimension.name, room, 2) for dimension in dimensions))
+    axes.set_ylabel("\n".join(wrap_name(dimension.name, room, 2) for dimension in dimensions))
 
 
 def _finite(value: float | None) -> float:
     return value if value is not None and isfinite(value) else nan
 
 
-def _number(value: float) -> str:
+def _format_number(value: float) -> str:
     if isnan(value):
         return ""
     if value == inf:
@@ -204,9 +217,9 @@ def _number(value: float) -> str:
     return f"{value:.0f}" if abs(value) >= 100 else f"{value:.3g}"
 
 
-def _never(sample: Sequence[float], space: str = " ") -> str:
+def _count_unfinished(sample: Sequence[float], space: str = " ") -> str:
     counts = {"recovered": sample.count(inf), "measured": sum(map(isnan, sample))}
     return "\n".join(f"{count} not{space}{outcome}" for outcome, count in counts.items() if count)
 
 
-__all__ = ["Dimension", "Panel", "sweep_figure"]
+__all__ = ["Dimension", "SweepPanel", "sweep_figure"]

@@ -18,22 +18,37 @@ from ..history import History, read
 from ..history.reachability import CONTROL, PORTS, Split, checked_port
 from ..trace.recorder import Trace
 from .names import short_names
-from .style import BLUE, INK, OFF, ORANGE, SMALL, SOFT, Key, Look, fitted, fitted_end, head, panel, styled, width_of
-from .time_axis import said
+from .style import (
+    BLUE,
+    INK,
+    OFF,
+    ORANGE,
+    SMALL,
+    SOFT,
+    LegendKey,
+    Props,
+    draw_header,
+    panel_axes,
+    styled,
+    truncate,
+    truncate_start,
+    width_of,
+)
+from .time_axis import format_time
 
 #: In inches: the height of the panel, the radius of the circle of hosts, and half the width of a symbol.
-HEIGHT, RADIUS, SYMBOL = 2.05, 0.55, 0.075
+HEIGHT, RADIUS, SYMBOL_RADIUS = 2.05, 0.55, 0.075
 MAX_GRAPHS, MAX_SYMBOLS = 3, 12
 
-QUORUM = Key("quorum", BLUE)
-CONNECTED = Key("connected", "white")
-CUT_OFF = Key("cut off", ORANGE, hatch="/////")
-NO_QUORUM = Key("no quorum", "white", hatch="xxxxx")
-DOWN = Key("off", OFF, OFF)
-LINK = Key("working link", SOFT, line="-")
+QUORUM = LegendKey("quorum", BLUE)
+CONNECTED = LegendKey("connected", "white")
+CUT_OFF = LegendKey("cut off", ORANGE, hatch="/////")
+NO_QUORUM = LegendKey("no quorum", "white", hatch="xxxxx")
+DOWN = LegendKey("off", OFF, OFF)
+LINK = LegendKey("working link", SOFT, line="-")
 
 
-class Snapshot(NamedTuple):
+class GraphChoice(NamedTuple):
     """The time and the port for which one graph is drawn."""
 
     at: Micros
@@ -42,15 +57,15 @@ class Snapshot(NamedTuple):
 
 class Symbol(NamedTuple):
     hosts: Sequence[str]
-    key: Key
+    key: LegendKey
     manager: bool
 
 
-def snapshots(history: History, until: Micros) -> list[Snapshot]:
+def graph_choices(history: History, until: Micros) -> list[GraphChoice]:
     """Return each time at which the active partitions change, once for each port that they affect."""
     reachability = history.reachability
     times = [at for at in reachability.blocks.times if at <= until]
-    return [Snapshot(at, split.port) for at in times for split in reachability.splits(at)]
+    return [GraphChoice(at, split.port) for at in times for split in reachability.splits(at)]
 
 
 @styled
@@ -72,31 +87,35 @@ def topology(
     chosen_port = None if port is None else checked_port(port)
     if at is None:
         choices = list(
-            dict.fromkeys(Snapshot(choice.at, chosen_port or choice.port) for choice in snapshots(history, until))
+            dict.fromkeys(
+                GraphChoice(choice.at, chosen_port or choice.port) for choice in graph_choices(history, until)
+            )
         )
     else:
         until = round(at * 1e6)
-        choices = [] if chosen_port else [Snapshot(until, split.port) for split in history.reachability.splits(until)]
-    choices = choices or [Snapshot(until, chosen_port or CONTROL)]
+        choices = (
+            [] if chosen_port else [GraphChoice(until, split.port) for split in history.reachability.splits(until)]
+        )
+    choices = choices or [GraphChoice(until, chosen_port or CONTROL)]
     shown = choices[:MAX_GRAPHS]
-    axes = panel(axes, HEIGHT)
+    axes = panel_axes(axes, HEIGHT)
     width = width_of(axes)
     axes.set(xlim=(0, width), ylim=(HEIGHT, 0))
     axes.set_axis_off()
     graph_width = width / len(shown)
-    used: list[Key] = []
+    used: list[LegendKey] = []
     for i, choice in enumerate(shown):
-        used += _graph(axes, history, choice, (i + 0.5) * graph_width, graph_width)
+        used += _draw_graph(axes, history, choice, (i + 0.5) * graph_width, graph_width)
     more = f" (first {len(shown)} of {len(choices)})" if len(choices) > len(shown) else ""
     keys = [key for key in (QUORUM, NO_QUORUM, CONNECTED, CUT_OFF, DOWN) if key in used]
-    head(axes, f"Reachability{more}", [*keys, LINK])
+    draw_header(axes, f"Reachability{more}", [*keys, LINK])
     return axes
 
 
-def _graph(axes: Axes, history: History, choice: Snapshot, middle: float, width: float) -> list[Key]:
+def _draw_graph(axes: Axes, history: History, choice: GraphChoice, middle: float, width: float) -> list[LegendKey]:
     """Draw one graph, and return the keys that it uses."""
     at, port = choice
-    symbols = _symbols(history, history.reachability.split(at, port), at)
+    symbols = _make_symbols(history, history.reachability.split(at, port), at)
     hidden = sum(len(symbol.hosts) for symbol in symbols[MAX_SYMBOLS:])
     symbols = symbols[:MAX_SYMBOLS]
     angles = {symbol.hosts[0]: 2 * pi * (i + 0.5) / len(symbols) for i, symbol in enumerate(symbols)}
@@ -105,29 +124,29 @@ def _graph(axes: Axes, history: History, choice: Snapshot, middle: float, width:
     graph = history.reachability.graph(at, port, places)
     for a, b in graph.edges:
         if not graph.has_edge(b, a):
-            props: Look = {"mutation_scale": 8, "shrinkA": 7, "shrinkB": 7, "color": INK, "linewidth": 0.8}
+            props: Props = {"mutation_scale": 8, "shrinkA": 7, "shrinkB": 7, "color": INK, "linewidth": 0.8}
             axes.add_patch(FancyArrowPatch(places[a], places[b], arrowstyle="-|>", **props))
         elif a < b:
             axes.plot(*zip(places[a], places[b], strict=True), color=SOFT, linewidth=0.7, zorder=1)
     names = short_names(history)
     for symbol in symbols:
         name = symbol.hosts[0]
-        _symbol(axes, symbol, places[name], angles[name], _label(symbol, names, width / 2 - RADIUS - 0.2))
-    used_by = "Raft" if history.only_raft and port == CONTROL else PORTS[port]
-    caption = f"at {said(at)}, {'ESP' if port == 'esp' else f'port {port}'}: {used_by}"
-    axes.text(middle, HEIGHT - 0.2, fitted(caption, width - 0.1, SMALL + 0.5), size=SMALL + 0.5, ha="center")
+        _draw_symbol(axes, symbol, places[name], angles[name], _label(symbol, names, width / 2 - RADIUS - 0.2))
+    used_by = "Raft" if history.is_raft_only and port == CONTROL else PORTS[port]
+    caption = f"at {format_time(at)}, {'ESP' if port == 'esp' else f'port {port}'}: {used_by}"
+    axes.text(middle, HEIGHT - 0.2, truncate(caption, width - 0.1, SMALL + 0.5), size=SMALL + 0.5, ha="center")
     if hidden:
         axes.text(middle, HEIGHT - 0.06, f"{hidden} more hosts are not shown", size=SMALL, ha="center", color=SOFT)
     return [symbol.key for symbol in symbols]
 
 
-def _symbols(history: History, split: Split, at: Micros) -> list[Symbol]:
+def _make_symbols(history: History, split: Split, at: Micros) -> list[Symbol]:
     """Return the symbols in their order on the circle, in which hosts on the same side of a partition are adjacent."""
     reachability = history.reachability
     members = reachability.membership.at(at).members
     cut_off = set(split.cut_off)
 
-    def key(name: str) -> Key:
+    def key(name: str) -> LegendKey:
         if not reachability.is_up(name, at, split.port):
             return DOWN
         if name in cut_off:
@@ -136,7 +155,7 @@ def _symbols(history: History, split: Split, at: Micros) -> list[Symbol]:
             return QUORUM if split.quorum else NO_QUORUM
         return CONNECTED
 
-    similar: dict[tuple[int, Key, bool], list[str]] = {}
+    similar: dict[tuple[int, LegendKey, bool], list[str]] = {}
     for i, group in enumerate(reachability.groups(reachability.hosts(at), at)):
         for name in group:
             similar.setdefault((i, key(name), name in members), []).append(name)
@@ -152,14 +171,14 @@ def _symbols(history: History, split: Split, at: Micros) -> list[Symbol]:
 
 def _label(symbol: Symbol, names: Mapping[str, str], max_width: float) -> str:
     more = f"\n+ {len(symbol.hosts) - 1}" if len(symbol.hosts) > 1 else ""
-    return fitted_end(names[symbol.hosts[0]], max_width, SMALL + 0.5) + more
+    return truncate_start(names[symbol.hosts[0]], max_width, SMALL + 0.5) + more
 
 
-def _symbol(axes: Axes, symbol: Symbol, place: tuple[float, float], angle: float, label: str) -> None:
+def _draw_symbol(axes: Axes, symbol: Symbol, place: tuple[float, float], angle: float, label: str) -> None:
     (x, y), key = place, symbol.key
-    props: Look = {"facecolor": key.colour, "edgecolor": key.edge, "hatch": key.hatch or None, "linewidth": 0.6}
-    square = Rectangle((x - SYMBOL, y - SYMBOL), 2 * SYMBOL, 2 * SYMBOL, zorder=2, **props)
-    axes.add_patch(square if symbol.manager else Circle(place, SYMBOL, zorder=2, **props))
+    props: Props = {"facecolor": key.color, "edgecolor": key.edge, "hatch": key.hatch or None, "linewidth": 0.6}
+    square = Rectangle((x - SYMBOL_RADIUS, y - SYMBOL_RADIUS), 2 * SYMBOL_RADIUS, 2 * SYMBOL_RADIUS, zorder=2, **props)
+    axes.add_patch(square if symbol.manager else Circle(place, SYMBOL_RADIUS, zorder=2, **props))
     right, down = -sin(angle), -cos(angle)
     align = "center" if abs(right) < 0.1 else "left" if right > 0 else "right"
     axes.text(

@@ -10,34 +10,34 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from ..api.values import Micros
-from ..checks.verdict import seconds
+from ..checks.verdict import format_seconds
 from ..history import History
 from ..history.elections import Timeout
 from .partitions import explain_partitions
 from .sentences import describe
 
 
-class Link(NamedTuple):
+class ChainLink(NamedTuple):
     at: Micros
     text: str
 
 
-def chain(history: History, seq: int) -> list[Link]:
+def chain(history: History, seq: int) -> list[ChainLink]:
     """Return the event `seq` and its causes, latest first."""
-    links: list[Link] = []
+    links: list[ChainLink] = []
     for recorded in history.trace.chain(seq):
-        links += [Link(recorded.at, text) for text in partition_effects(history, recorded.seq) if links]
+        links += [ChainLink(recorded.at, text) for text in partition_effects(history, recorded.seq) if links]
         links.append(link(history, recorded.seq))
         if recorded.seq in history.pipeline.via:
             links.append(link(history, history.pipeline.via[recorded.seq]))
         if recorded.seq in history.election_timeouts:
-            links.append(Link(recorded.at, timeout_text(history.election_timeouts[recorded.seq])))
+            links.append(ChainLink(recorded.at, timeout_text(history.election_timeouts[recorded.seq])))
     return links
 
 
-def link(history: History, seq: int) -> Link:
+def link(history: History, seq: int) -> ChainLink:
     recorded = history.trace[seq]
-    return Link(recorded.at, describe(recorded.event, history.actions.get(seq)))
+    return ChainLink(recorded.at, describe(recorded.event, history.actions.get(seq)))
 
 
 def partition_effects(history: History, seq: int) -> list[str]:
@@ -53,5 +53,5 @@ def timeout_text(timeout: Timeout) -> str:
         return f"{expires}: its election in term {timeout.failed_term} got no majority"
     if not timeout.leader:
         return f"{expires}: it knows of no leader"
-    duration = f" for at least {seconds(timeout.silent)}" if timeout.silent else ""
+    duration = f" for at least {format_seconds(timeout.silent)}" if timeout.silent else ""
     return f"{expires}: no heartbeat from the leader {timeout.leader}{duration}"

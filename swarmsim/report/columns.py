@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from ..api.states import NodeState
 from ..api.values import Micros
 from ..history import History
-from ..history.nodes import Role
+from ..history.nodes import RaftRole
 from ..scenario.selectors import NodeNames, SelectorList
 from ..trace.events import FaultStarted
 
@@ -23,36 +23,36 @@ if TYPE_CHECKING:
 
 
 WIDTH = 100
-MIN_TEXT = 48  # characters reserved for the text to the right of the node columns
-NAME_SHORT, MAX_NAME = 8, 12  # headings are abbreviated above the first length, and cut at the second
+MIN_TEXT_WIDTH = 48  # characters reserved for the text to the right of the node columns
+SHORT_NAME_WIDTH, MAX_NAME_WIDTH = 8, 12  # headings are abbreviated above the first length, and cut at the second
 #: Drawn in a column whose state is unchanged: normally, during a network fault, and while the node is off.
-LEAD, CUT, GAP = "│", "┊", " "
+SOLID_LINE, DOTTED_LINE, GAP = "│", "┊", " "
 OFF, DOWN, UNKNOWN = "×", "D", "?"
 _MARKS = {NodeState.DOWN: DOWN, NodeState.UNKNOWN: UNKNOWN}
 
 
-_UNIT = re.compile(r"(?<=\d) (?=(s|ms|min|h|d)\b)")
+_SPACE_BEFORE_UNIT = re.compile(r"(?<=\d) (?=(s|ms|min|h|d)\b)")
 
 
 def wrap(text: str, width: int, first: str = "", then: str = "") -> list[str]:
     """Wrap text, keeping each number with its unit. `first` and `then` indent the first and the later lines."""
-    protected = _UNIT.sub("\u00a0", text)
+    protected = _SPACE_BEFORE_UNIT.sub("\u00a0", text)
     lines = textwrap.wrap(protected, width, initial_indent=first, subsequent_indent=then, break_on_hyphens=False)
     return [line.replace("\u00a0", " ") for line in lines]
 
 
-def aligned(rows: Sequence[Sequence[str]], gap: int = 2, right: bool = False, least: int = 0) -> list[str]:
+def align_table(rows: Sequence[Sequence[str]], gap: int = 2, right: bool = False, min_width: int = 0) -> list[str]:
     """Return the lines of a table. `right` right-aligns all columns but the first; `min_width` includes the gap."""
-    widths = [max(least - gap, *map(len, column)) for column in zip(*rows, strict=True)]
+    widths = [max(min_width - gap, *map(len, column)) for column in zip(*rows, strict=True)]
     pads = [str.rjust if right and i else str.ljust for i in range(len(widths))]
     cells = ((pad(cell, width) for pad, cell, width in zip(pads, row, widths, strict=True)) for row in rows)
     return [(" " * gap).join(row).rstrip() for row in cells]
 
 
-def with_remarks(rows: Sequence[Sequence[str]], gap: int = 2) -> list[str]:
+def align_with_remarks(rows: Sequence[Sequence[str]], gap: int = 2) -> list[str]:
     """Return the lines of a table of numbers. Its last column is free text, and moves below the row if too long."""
     out = []
-    for text, (*_, remark) in zip(aligned([row[:-1] for row in rows], gap, right=True), rows, strict=True):
+    for text, (*_, remark) in zip(align_table([row[:-1] for row in rows], gap, right=True), rows, strict=True):
         fits = len(text) + 3 + len(remark) <= WIDTH
         out += [f"{text}   {remark}".rstrip()] if fits else [text, *wrap(remark, WIDTH, "    ", "    ")]
     return out
@@ -66,91 +66,93 @@ class Line(NamedTuple):
     cells: int = 0
 
 
-class Grid:
+class NodeGrid:
     """A renderer of timeline rows. Rows must be added in order of time, because cells show only changes."""
 
-    def __init__(self, history: History, scenario: Scenario | None, min_text_width: int = MIN_TEXT) -> None:
+    def __init__(self, history: History, scenario: Scenario | None, min_text_width: int = MIN_TEXT_WIDTH) -> None:
         self.history = history
         names = list(history.nodes.by_name)
-        self.clock = max(8, len(f"{history.end / 1e6:.3f}"))
+        self.time_width = max(8, len(f"{history.end / 1e6:.3f}"))
         heads = dict(zip(names, short_names(names), strict=True))
-        numbers = [n.term if history.only_raft else n.running for n in history.nodes.by_name.values()]
+        numbers = [n.term if history.is_raft_only else n.running for n in history.nodes.by_name.values()]
         digits = max((len(str(max(s.values))) for s in numbers), default=1)
         self._digits = digits
-        available_width = WIDTH - self.clock - 2 - min_text_width
-        self.shown = chosen(names, urgent(history, scenario), lambda n: self._width(heads[n]), available_width)
+        available_width = WIDTH - self.time_width - 2 - min_text_width
+        self.shown = choose_columns(
+            names, nodes_by_relevance(history, scenario), lambda n: self._width(heads[n]), available_width
+        )
         self.hidden = [n for n in names if n not in self.shown]
-        self.heads = [heads[n] for n in self.shown] + ([f"+{len(self.hidden)}"] if self.hidden else [])
-        self.widths = [self._width(head) for head in self.heads]
-        self.text_at = self.clock + 2 + sum(self.widths)
-        self._said: dict[str, str] = {}
+        self.headings = [heads[n] for n in self.shown] + ([f"+{len(self.hidden)}"] if self.hidden else [])
+        self.widths = [self._width(head) for head in self.headings]
+        self.text_start = self.time_width + 2 + sum(self.widths)
+        self._last_cells: dict[str, str] = {}
         self._at: Micros = 0
-        self.marks: dict[str, None] = {}  # which of `UNKNOWN` and `CUT` have appeared, for the legend
+        self.used_marks: dict[str, None] = {}  # which of `UNKNOWN` and `DOTTED_LINE` have appeared, for the legend
 
     def _width(self, head: str) -> int:
         """Return a column's width: its heading plus two spaces, or a cell such as `DL2` plus one."""
         return max(5, len(head) + 2, 3 + self._digits)
 
-    def head(self) -> Line:
-        heads = "".join(h.ljust(w) for h, w in zip(self.heads, self.widths, strict=True))
-        return Line(f"{'seconds':>{self.clock}}  {heads}".rstrip())
+    def heading_line(self) -> Line:
+        heads = "".join(h.ljust(w) for h, w in zip(self.headings, self.widths, strict=True))
+        return Line(f"{'seconds':>{self.time_width}}  {heads}".rstrip())
 
     def row(self, at: Micros, state_at: Micros, mark: str, texts: Sequence[str], full: bool = False) -> list[Line]:
         """Return the lines for one event: its time, the cells that changed up to `state_at`, and its texts."""
         self._at = max(self._at, at, state_at)
         cells = [self._cell(name, full) for name in self.shown]
         if self.hidden:
-            cells.append(self._rest(full))
+            cells.append(self._hidden_cell(full))
         first, *more = texts
-        wrapped = self._wrapped(f"{mark} {first}" if mark else first, "    ")
+        wrapped = self._wrap(f"{mark} {first}" if mark else first, "    ")
         out = [self._line(f"{at / 1e6:.3f}", cells, wrapped[0])]
-        fillers = self._leads()
+        fillers = self._fillers()
         out += [self._line("", fillers, part) for part in wrapped[1:]]
         for text in more:
-            out += [self._line("", fillers, part) for part in self._wrapped("  " + text, "    ")]
+            out += [self._line("", fillers, part) for part in self._wrap("  " + text, "    ")]
         return out
 
-    def _wrapped(self, text: str, indent: str) -> list[str]:
+    def _wrap(self, text: str, indent: str) -> list[str]:
         start = re.match(r" *", text)
         first_indent = start[0] if start else ""
-        width = WIDTH - self.text_at
+        width = WIDTH - self.text_start
         return wrap(text.strip(), width, first_indent, indent) or [""]
 
     def _line(self, time: str, cells: list[str], text: str) -> Line:
         body = "".join(c.ljust(w) for c, w in zip(cells, self.widths, strict=True))
-        return Line(f"{time:>{self.clock}}  {body}{text}".rstrip(), self.text_at)
+        return Line(f"{time:>{self.time_width}}  {body}{text}".rstrip(), self.text_start)
 
-    def _leads(self) -> list[str]:
-        return [self._lead(name) for name in self.shown] + ([LEAD] if self.hidden else [])
+    def _fillers(self) -> list[str]:
+        return [self._filler(name) for name in self.shown] + ([SOLID_LINE] if self.hidden else [])
 
-    def _lead(self, name: str) -> str:
+    def _filler(self, name: str) -> str:
         node = self.history.nodes.by_name[name]
         if self._at < node.since or not node.on.at(self._at):
             return GAP
-        if node.disturbed.at(self._at):
-            self.marks[CUT] = None
-            return CUT
-        return LEAD
+        if node.link_fault_count.at(self._at):
+            self.used_marks[DOTTED_LINE] = None
+            return DOTTED_LINE
+        return SOLID_LINE
 
     def _cell(self, name: str, full: bool) -> str:
-        text = cell(self.history, name, self._at)
-        if self._said.get(name) == text and not full:
-            return self._lead(name)
-        self._said[name] = text
+        text = format_cell(self.history, name, self._at)
+        if self._last_cells.get(name) == text and not full:
+            return self._filler(name)
+        self._last_cells[name] = text
         if UNKNOWN in text:
-            self.marks[UNKNOWN] = None
+            self.used_marks[UNKNOWN] = None
         return text
 
-    def _rest(self, full: bool) -> str:
+    def _hidden_cell(self, full: bool) -> str:
         """Return the cell of the last column: the number of containers on all nodes that have no column."""
         text = f" {sum(self.history.nodes.by_name[n].running.at(self._at) for n in self.hidden)}"
-        if self._said.get("") == text and not full:
-            return LEAD
-        self._said[""] = text
+        if self._last_cells.get("") == text and not full:
+            return SOLID_LINE
+        self._last_cells[""] = text
         return text
 
 
-def cell(history: History, name: str, at: Micros) -> str:
+def format_cell(history: History, name: str, at: Micros) -> str:
     """Return a node's cell, such as `L2`, ` 4`, `×` or `D`.
 
     The number counts running containers. In a Raft-only cluster it is the term.
@@ -159,8 +161,8 @@ def cell(history: History, name: str, at: Micros) -> str:
     if at < node.since:
         return GAP  # the node joins later
     role = node.role.at(at)
-    letter = role[0].upper() if role is not Role.NONE else ""
-    if history.only_raft:
+    letter = role[0].upper() if role is not RaftRole.NONE else ""
+    if history.is_raft_only:
         if not node.on.at(at):
             return OFF
         return f"{letter}{node.term.at(at)}" if letter else GAP
@@ -175,7 +177,7 @@ def cell(history: History, name: str, at: Micros) -> str:
 # ---- choice of nodes and headings -------------------------------------------------------------------------
 
 
-def chosen(names: list[str], priority: list[str], width: Any, available: int) -> list[str]:
+def choose_columns(names: list[str], priority: list[str], width: Any, available: int) -> list[str]:
     """Return as many nodes as fit, chosen by `priority` and listed in cluster order."""
     if sum(width(n) for n in names) <= available:
         return names
@@ -191,7 +193,7 @@ def chosen(names: list[str], priority: list[str], width: Any, available: int) ->
     return [n for n in names if n in selected]
 
 
-def urgent(history: History, scenario: Scenario | None) -> list[str]:
+def nodes_by_relevance(history: History, scenario: Scenario | None) -> list[str]:
     """Return all nodes, starting with managers, then nodes that the scenario names, then targets of faults."""
     managers = [m.name for m in history.nodes.managers()]
     named = named_nodes(scenario) if scenario is not None else []
@@ -205,32 +207,32 @@ def named_nodes(scenario: Scenario) -> list[str]:
     names: list[str] = []
     for entry in scenario.timeline:
         for selector in entry.targets.values():
-            names += _names(selector)
+            names += _selected_names(selector)
     for expectation in scenario.expect:
-        names += _names(expectation.target)
+        names += _selected_names(expectation.target)
     return names
 
 
-def _names(selector: Any) -> list[str]:
+def _selected_names(selector: Any) -> list[str]:
     if isinstance(selector, SelectorList):
-        return [name for part in selector.parts for name in _names(part)]
+        return [name for part in selector.parts for name in _selected_names(part)]
     return list(selector.names) if isinstance(selector, NodeNames) else []
 
 
 def short_names(names: list[str]) -> list[str]:
     """Abbreviate long host names for headings: drop the domain and the common prefix, then keep only the end."""
-    if max(map(len, names), default=0) <= NAME_SHORT:
+    if max(map(len, names), default=0) <= SHORT_NAME_WIDTH:
         return names
     short = [n.split(".")[0] for n in names]
     if len(set(short)) < len(names):
         short = names
-    prefix_length = len(_shared([re.findall(r"[^-.]*[-.]?", n) for n in short]))
+    prefix_length = len(_common_prefix([re.findall(r"[^-.]*[-.]?", n) for n in short]))
     short = ["…" + n[prefix_length:] if prefix_length > 1 else n for n in short]
-    truncated = [n if len(n) <= MAX_NAME else "…" + n[1 - MAX_NAME :] for n in short]
+    truncated = [n if len(n) <= MAX_NAME_WIDTH else "…" + n[1 - MAX_NAME_WIDTH :] for n in short]
     return truncated if len(set(truncated)) == len(names) else [f"node{i + 1}" for i in range(len(names))]
 
 
-def _shared(split_names: list[list[str]]) -> str:
+def _common_prefix(split_names: list[list[str]]) -> str:
     """Return the leading parts that all names have in common. A name's last part is never included."""
     prefix = ""
     for parts in zip(*split_names, strict=False):

@@ -14,20 +14,20 @@ from math import isnan
 from typing import NamedTuple
 
 from ..api.values import Micros
-from ..checks.verdict import seconds
+from ..checks.verdict import format_seconds
 from ..history import History
 from ..history.metrics import METRICS, Reading
 from ..trace import events as ev
 from ..trace.recorder import Recorded, Trace, to_json_value
 from .chain import chain
-from .columns import WIDTH, aligned, wrap
+from .columns import WIDTH, align_table, wrap
 
 TOLERANCE: Micros = 1_000_000
 #: The maximum number of causes shown for an event. The middle of a longer chain is left out.
-CAUSES = 8
+MAX_CAUSES = 8
 
 #: For each kind of event that is compared: the fields that identify its subject, and the fields with its details.
-NOTICED: dict[type, tuple[tuple[str, ...], tuple[str, ...]]] = {
+COMPARED_FIELDS: dict[type, tuple[tuple[str, ...], tuple[str, ...]]] = {
     ev.FaultStarted: (("entry",), ("kind", "nodes", "tasks", "detail")),
     ev.FaultEnded: (("entry",), ()),
     ev.EntryNotFired: (("entry",), ()),
@@ -48,7 +48,7 @@ _REPEATED = (ev.NodeChanged, ev.ServiceChanged, ev.TaskNotPlaced)
 Pair = tuple[Recorded | None, Recorded | None]
 
 
-class Side(NamedTuple):
+class ComparedRun(NamedTuple):
     """One of the two runs."""
 
     history: History
@@ -56,24 +56,24 @@ class Side(NamedTuple):
     verdicts: dict[str, str] | None
 
 
-def compared(a: Side, b: Side) -> Iterator[str]:
+def diff_lines(a: ComparedRun, b: ComparedRun) -> Iterator[str]:
     """Yield the lines of the report on two runs whose digests differ."""
     pair = first_meaningful(a.history.trace, b.history.trace)
     if pair is None:
-        end = seconds(min(a.history.end, b.history.end))
-        yield f"Up to {end}, the same things happen in both runs, at most {seconds(TOLERANCE)} apart."
+        end = format_seconds(min(a.history.end, b.history.end))
+        yield f"Up to {end}, the same things happen in both runs, at most {format_seconds(TOLERANCE)} apart."
         yield from first_exact(a.history, b.history)
     else:
         yield "First meaningful difference:"
         for name, run, recorded in zip("AB", (a, b), pair, strict=True):
             yield from _with_causes(name, run.history, recorded)
     yield ""
-    yield from _outcomes(a, b)
+    yield from _outcome_lines(a, b)
 
 
 def first_meaningful(a: Trace, b: Trace) -> Pair | None:
     """Return the earliest noticeable event that differs, and its counterpart, within the time that both runs cover."""
-    events_a, events_b = _noticed(a), _noticed(b)
+    events_a, events_b = _index_events(a), _index_events(b)
     end = min(a.events[-1].at, b.events[-1].at)
     differences = []
     for key in {**events_a, **events_b}:
@@ -82,27 +82,27 @@ def first_meaningful(a: Trace, b: Trace) -> Pair | None:
         if pair[0] is None or pair[1] is None:
             differs = first[0] + TOLERANCE < end
         else:
-            differs = _what(pair[0]) != _what(pair[1]) or abs(pair[0].at - pair[1].at) > TOLERANCE
+            differs = _details(pair[0]) != _details(pair[1]) or abs(pair[0].at - pair[1].at) > TOLERANCE
         differences += [(first, pair)] if differs else []
     return min(differences, key=lambda item: item[0])[1] if differences else None
 
 
-def _noticed(trace: Trace) -> dict[Hashable, Recorded]:
+def _index_events(trace: Trace) -> dict[Hashable, Recorded]:
     """Index noticeable events by kind, subject and occurrence. The initial state of the cluster is left out."""
     index: dict[Hashable, Recorded] = {}
     counts: Counter[Hashable] = Counter()
-    for recorded in trace.of(*NOTICED):
+    for recorded in trace.of(*COMPARED_FIELDS):
         kind = type(recorded.event)
-        subject = kind, *(getattr(recorded.event, field) for field in NOTICED[kind][0])
+        subject = kind, *(getattr(recorded.event, field) for field in COMPARED_FIELDS[kind][0])
         previous = index.get((subject, counts[subject]))
-        if kind not in _REPEATED or previous is None or _what(previous) != _what(recorded):
+        if kind not in _REPEATED or previous is None or _details(previous) != _details(recorded):
             counts[subject] += 1
             index[subject, counts[subject]] = recorded
     return {key: item for key, item in index.items() if item.at or type(item.event) is ev.FaultStarted}
 
 
-def _what(recorded: Recorded) -> list[object]:
-    return [getattr(recorded.event, field) for field in NOTICED[type(recorded.event)][1]]
+def _details(recorded: Recorded) -> list[object]:
+    return [getattr(recorded.event, field) for field in COMPARED_FIELDS[type(recorded.event)][1]]
 
 
 def _with_causes(name: str, history: History, recorded: Recorded | None) -> Iterator[str]:
@@ -111,11 +111,11 @@ def _with_causes(name: str, history: History, recorded: Recorded | None) -> Iter
         return
     links = chain(history, recorded.seq)
     for n, link in enumerate(links):
-        if n < CAUSES or n == len(links) - 1:
+        if n < MAX_CAUSES or n == len(links) - 1:
             start = f"  {' ' if n else name} {link.at / 1e6:9.3f}  {'because ' if n else ''}"
             yield from wrap(link.text, WIDTH, start, " " * 23)
-        elif n == CAUSES:
-            yield f"{'':15}({len(links) - CAUSES - 1} more)"
+        elif n == MAX_CAUSES:
+            yield f"{'':15}({len(links) - MAX_CAUSES - 1} more)"
 
 
 def first_exact(a: History, b: History) -> Iterator[str]:
@@ -133,8 +133,8 @@ def first_exact(a: History, b: History) -> Iterator[str]:
             return
 
 
-def _outcomes(a: Side, b: Side) -> Iterator[str]:
-    outcome_a, outcome_b = _outcome(a), _outcome(b)
+def _outcome_lines(a: ComparedRun, b: ComparedRun) -> Iterator[str]:
+    outcome_a, outcome_b = _measure_outcome(a), _measure_outcome(b)
     rows = [(name, outcome_a.get(name, "-"), outcome_b.get(name, "-")) for name in {**outcome_a, **outcome_b}]
     if a.verdicts is not None and b.verdicts is not None:
         rows += [(name, a.verdicts.get(name, "-"), b.verdicts.get(name, "-")) for name in {**a.verdicts, **b.verdicts}]
@@ -146,17 +146,19 @@ def _outcomes(a: Side, b: Side) -> Iterator[str]:
         yield "Verdicts were not compared, because a trace does not record them."
 
 
-def _outcome(run: Side) -> dict[str, str]:
+def _measure_outcome(run: ComparedRun) -> dict[str, str]:
     history = run.history
     services = list(history.services.by_name)
     values = {"nodes": str(len(history.nodes.by_name))}
-    values |= {metric.title: _reading(metric.read(history, services), metric.unit) for metric in METRICS.values()}
+    values |= {
+        metric.title: _format_reading(metric.read(history, services), metric.unit) for metric in METRICS.values()
+    }
     for name, service in history.services.by_name.items():
-        values[f"{name} at the end"] = f"{service.serving.now} of {service.wanted.now}"
+        values[f"{name} at the end"] = f"{service.serving.now} of {service.desired.now}"
     return values
 
 
-def _reading(reading: Reading, unit: str) -> str:
+def _format_reading(reading: Reading, unit: str) -> str:
     if isnan(reading.value):
         return "not measured"
     text = f"{reading.value:.1f} {unit}" if unit else f"{reading.value:.0f}"
@@ -164,7 +166,7 @@ def _reading(reading: Reading, unit: str) -> str:
 
 
 def _table(rows: Sequence[tuple[str, str, str]]) -> list[str]:
-    return aligned([rows[0], *((f"  {name}", *values) for name, *values in rows[1:])])
+    return align_table([rows[0], *((f"  {name}", *values) for name, *values in rows[1:])])
 
 
-__all__ = ["Side", "compared", "first_exact", "first_meaningful"]
+__all__ = ["ComparedRun", "diff_lines", "first_exact", "first_meaningful"]

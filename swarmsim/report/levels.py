@@ -11,65 +11,69 @@ from typing import Any
 
 from ..api.values import Micros
 from ..history import History
-from ..history.services import Level, Service
-from ..history.short import owed
+from ..history.services import ReplicaLevel, ServiceHistory
+from ..history.short import required_replicas
 from ..trace.events import ContainerExited, StepSent, TaskChanged
-from .notes import Above, Below, Note, Settled
+from .notes import Note, ServiceRecovered, TooFewTasks, TooManyTasks
 
 #: A service that reaches its desired level up to this long after `steady` is covered by the `steady` line.
-WITH_STEADY: Micros = 100_000
+STEADY_TOLERANCE: Micros = 100_000
 
 
-def levels(history: History, service: Service) -> Iterator[Note[Any]]:
+def level_notes(history: History, service: ServiceHistory) -> Iterator[Note[Any]]:
     """Yield the service's notes, except for updates and the initial startup, which have their own lines."""
     if service.is_job:
         return
-    previous = Level(0, 0, 0, 0)
+    previous = ReplicaLevel(0, 0, 0, 0)
     # The current deviation from the desired count: its start, its root, and the highest count reported during it.
     since = origin = reported_peak = 0
     own_exit = False  # the deviation began with a container that exited on its own
-    for level, required in owed(service.levels):
+    for level, required in required_replicas(service.levels):
         root = history.roots[level.seq]
-        was_equal = previous.serving == previous.wanted
-        if (was_equal or not previous.wanted) and level.serving != level.wanted:
-            since, origin = level.at, _origin(history, root)
-            reported_peak, own_exit = level.wanted, _alone(history, level.seq)
-        if _updating(history, service, level.seq):
+        was_equal = previous.serving == previous.desired
+        if (was_equal or not previous.desired) and level.serving != level.desired:
+            since, origin = level.at, _canonical_root(history, root)
+            reported_peak, own_exit = level.desired, _is_own_exit(history, level.seq)
+        if _is_part_of_update(history, service, level.seq):
             pass
         elif level.serving < previous.serving and level.serving < required:
-            yield _below(history, service, level)
-        elif level.serving > max(level.wanted, previous.serving, reported_peak):
+            yield _too_few_note(history, service, level)
+        elif level.serving > max(level.desired, previous.serving, reported_peak):
             reported_peak = level.serving
-            yield Note(level.at, level.seq, Above(service.name, level), root, service.name)
-        elif level.serving == level.wanted and not was_equal and (own_exit or not _first(history, origin, level.at)):
-            yield from _settled(history, service, (previous, level), since, 0 if own_exit else origin)
+            yield Note(level.at, level.seq, TooManyTasks(service.name, level), root, service.name)
+        elif (
+            level.serving == level.desired
+            and not was_equal
+            and (own_exit or not _is_initial_startup(history, origin, level.at))
+        ):
+            yield from _recovered_note(history, service, (previous, level), since, 0 if own_exit else origin)
         previous = level
 
 
-def _below(history: History, service: Service, level: Level) -> Note[Below]:
+def _too_few_note(history: History, service: ServiceHistory, level: ReplicaLevel) -> Note[TooFewTasks]:
     """Return the note for a drop. Containers that exit on their own are grouped by exit code, others by root."""
-    fact = Below(service.name, level)
-    if _alone(history, level.seq):
+    fact = TooFewTasks(service.name, level)
+    if _is_own_exit(history, level.seq):
         return Note(level.at, level.seq, fact, 0, f"{service.name} {history.trace[level.seq].event.code}")
     return Note(level.at, level.seq, fact, history.roots[level.seq])
 
 
-def _settled(
-    history: History, service: Service, change: tuple[Level, Level], since: Micros, origin: int
-) -> Iterator[Note[Settled]]:
+def _recovered_note(
+    history: History, service: ServiceHistory, change: tuple[ReplicaLevel, ReplicaLevel], since: Micros, origin: int
+) -> Iterator[Note[ServiceRecovered]]:
     """Yield a note if the desired level was reached by a start, an orderly stop, or a lower desired count."""
     previous, level = change
     event = history.trace[level.seq].event
     if type(event) is ContainerExited and event.why != "stopped":
         return  # the count matches, but the remaining containers are not the desired ones
-    vacated_node = event.node if type(event) is TaskChanged and level.wanted < previous.wanted else ""
+    vacated_node = event.node if type(event) is TaskChanged and level.desired < previous.desired else ""
     key = "" if origin else service.name
     if vacated_node:
         key = "gone"
-    yield Note(level.at, level.seq, Settled(service.name, since, vacated_node), origin, key)
+    yield Note(level.at, level.seq, ServiceRecovered(service.name, since, vacated_node), origin, key)
 
 
-def _origin(history: History, root: int) -> int:
+def _canonical_root(history: History, root: int) -> int:
     """Return the root to group by. All steps that create objects at 0 s count as one root."""
     event = history.trace[root].event
     if type(event) is StepSent and not event.entry:
@@ -77,24 +81,24 @@ def _origin(history: History, root: int) -> int:
     return root
 
 
-def _alone(history: History, seq: int) -> bool:
+def _is_own_exit(history: History, seq: int) -> bool:
     """Return whether the event `seq` is a container exiting on its own."""
     event = history.trace[seq].event
     return type(event) is ContainerExited and event.why == "exited"
 
 
-def _updating(history: History, service: Service, seq: int) -> bool:
+def _is_part_of_update(history: History, service: ServiceHistory, seq: int) -> bool:
     """Return whether an update caused this start or stop. A container that fails during an update does not count."""
     event, root = history.trace[seq].event, history.root(seq)
     if type(event) is ContainerExited and event.why != "stopped":
         return False
     step = root.event
-    return service.updating(seq) or (type(step) is StepSent and step.updates and service.stored.at(root.at))
+    return service.is_updating(seq) or (type(step) is StepSent and step.updates and service.stored.at(root.at))
 
 
-def _first(history: History, root: int, at: Micros) -> bool:
+def _is_initial_startup(history: History, root: int, at: Micros) -> bool:
     """Return whether this is the first startup of the initial services, which the `steady` line reports."""
     steady = history.entries.steady_at
     event = history.trace[root].event
     is_creation = type(event) is StepSent and (event.verb == "create" or not event.entry)
-    return is_creation and steady is not None and at <= steady + WITH_STEADY
+    return is_creation and steady is not None and at <= steady + STEADY_TOLERANCE

@@ -19,17 +19,17 @@ from ..trace.events import (
     NodeStopped,
     ProcessPanicked,
 )
-from .notes import Below, FaultNote, Leaderless, NodeReady, Note, StepNote
+from .notes import FaultNote, Leaderless, NodeReady, Note, StepNote, TooFewTasks
 
 T = TypeVar("T")
-Key = tuple[type, int, str]  # note kind, root cause, note key
+GroupKey = tuple[type, int, str]  # note kind, root cause, note key
 
 #: Similar notes within this time go on one line.
-WINDOW: Micros = 100_000
-#: Windows are widened if there are more lines than this: for one `Key`, and in total.
-MAX_ALIKE, MAX_LINES = 4, 40
+DEFAULT_WINDOW: Micros = 100_000
+#: Windows are widened if there are more lines than this: for one `GroupKey`, and in total.
+MAX_SIMILAR_LINES, MAX_LINES = 4, 40
 #: Wider default windows for notes that trickle in from many nodes.
-WINDOWS: dict[type, Micros] = {
+WINDOW_BY_KIND: dict[type, Micros] = {
     NodeReady: 2_000_000,
     BecameCandidate: 60_000_000,
     ManagerStopped: 3_600_000_000,
@@ -39,25 +39,25 @@ WINDOWS: dict[type, Micros] = {
     Broken: 3_600_000_000,
 }
 #: The smallest window after widening.
-WIDE: Micros = 100_000_000
+WIDE_WINDOW: Micros = 100_000_000
 
 
 @dataclass
-class Group(Generic[T]):
+class NoteGroup(Generic[T]):
     """The notes that make up one line."""
 
     notes: list[Note[T]]
     #: Groups that are reported at the end of this line instead of on their own.
-    with_: list[Group[Any]] = field(default_factory=list)
-    again: bool = False  # an earlier line has the same `Key`
+    attached: list[NoteGroup[Any]] = field(default_factory=list)
+    is_repeat: bool = False  # an earlier line has the same `GroupKey`
 
     @property
     def kind(self) -> type[T]:
-        return type(self.notes[0].what)
+        return type(self.notes[0].fact)
 
     @property
     def first(self) -> T:
-        return self.notes[0].what
+        return self.notes[0].fact
 
     @property
     def root(self) -> int:
@@ -72,58 +72,65 @@ class Group(Generic[T]):
         return self.notes[0].at
 
     @property
-    def last(self) -> Micros:
+    def last_at(self) -> Micros:
         return self.notes[-1].at
 
 
-def gather(notes: list[Note[Any]]) -> list[Group[Any]]:
+def group_notes(notes: list[Note[Any]]) -> list[NoteGroup[Any]]:
     """Return one group for each line, in order of time."""
     notes.sort(key=lambda note: (note.at, note.seq))
-    windows: dict[Key, Micros] = {}
+    windows: dict[GroupKey, Micros] = {}
     while True:
-        groups = _attach(_together(notes, windows))
-        counts: dict[Key, int] = {}
+        groups = _attach_groups(_group_by_window(notes, windows))
+        counts: dict[GroupKey, int] = {}
         for group in groups:
             key = (group.kind, group.root, group.key)
             counts[key] = counts.get(key, 0) + 1
         busiest = max(counts, key=lambda key: counts[key], default=None)
-        if busiest is None or counts[busiest] < 3 or (counts[busiest] <= MAX_ALIKE and len(groups) <= MAX_LINES):
+        if (
+            busiest is None
+            or counts[busiest] < 3
+            or (counts[busiest] <= MAX_SIMILAR_LINES and len(groups) <= MAX_LINES)
+        ):
             return groups
-        windows[busiest] = max(WIDE, windows.get(busiest, 0) * 10)
+        windows[busiest] = max(WIDE_WINDOW, windows.get(busiest, 0) * 10)
 
 
-def _together(notes: list[Note[Any]], windows: dict[Key, Micros]) -> list[Group[Any]]:
+def _group_by_window(notes: list[Note[Any]], windows: dict[GroupKey, Micros]) -> list[NoteGroup[Any]]:
     """Group the notes. The first line for each key keeps the default window, so one occurrence is shown in full."""
-    open_groups: dict[Key, Group[Any]] = {}
-    groups: list[Group[Any]] = []
+    open_groups: dict[GroupKey, NoteGroup[Any]] = {}
+    groups: list[NoteGroup[Any]] = []
     for note in notes:
-        kind = type(note.what)
+        kind = type(note.fact)
         key = (kind, note.root, note.key)
         group = open_groups.get(key)
-        default_window = WINDOWS.get(kind, WINDOW)
-        window = windows.get(key, default_window) if group is not None and group.again else default_window
+        default_window = WINDOW_BY_KIND.get(kind, DEFAULT_WINDOW)
+        window = windows.get(key, default_window) if group is not None and group.is_repeat else default_window
         if group is not None and note.at - group.at <= window:
             group.notes.append(note)
             continue
-        group = open_groups[key] = Group([note], again=group is not None)
+        group = open_groups[key] = NoteGroup([note], is_repeat=group is not None)
         groups.append(group)
     return groups
 
 
 #: For each kind, the kinds of lines that it is appended to. That line must have the same root (for exits, also the same
 #: key) and be at most `DEFAULT_WINDOW` older.
-_ATTACHED: dict[type, tuple[type, ...]] = {Below: (FaultNote, ContainerExited, StepNote), Leaderless: (FaultNote,)}
+_ATTACHES_TO: dict[type, tuple[type, ...]] = {
+    TooFewTasks: (FaultNote, ContainerExited, StepNote),
+    Leaderless: (FaultNote,),
+}
 
 
-def _attach(groups: list[Group[Any]]) -> list[Group[Any]]:
-    out: list[Group[Any]] = []
-    parents: dict[Key, Group[Any]] = {}
+def _attach_groups(groups: list[NoteGroup[Any]]) -> list[NoteGroup[Any]]:
+    out: list[NoteGroup[Any]] = []
+    parents: dict[GroupKey, NoteGroup[Any]] = {}
     for group in groups:
-        keys = [(kind, group.root, group.key) for kind in _ATTACHED.get(group.kind, ())]
+        keys = [(kind, group.root, group.key) for kind in _ATTACHES_TO.get(group.kind, ())]
         candidates = [parents[key] for key in keys if key in parents]
-        parent = next((other for other in candidates if group.at - other.last <= WINDOW), None)
+        parent = next((other for other in candidates if group.at - other.last_at <= DEFAULT_WINDOW), None)
         if parent is not None:
-            parent.with_.append(group)
+            parent.attached.append(group)
             continue
         parents[group.kind, group.root, group.key if group.kind is ContainerExited else ""] = group
         out.append(group)

@@ -11,12 +11,12 @@ from typing import Any
 
 from ..api.specs import ServiceSpec
 from ..api.values import format_size
-from ..checks.verdict import seconds
+from ..checks.verdict import format_seconds
 from ..errors import ScenarioError
 from ..trace.events import ContainerExited, ContainerStarted, StepSent
 from ..trace.recorder import Trace
 from ..workload.update import Update
-from .phrases import both
+from .phrases import join_and
 
 
 def overcommitted(scenario: Any, trace: Trace) -> list[str]:
@@ -43,9 +43,9 @@ def overcommitted(scenario: Any, trace: Trace) -> list[str]:
         return []
     node = max(worst, key=lambda name: worst[name][0] / memory[name])
     total, at = worst.pop(node)
-    others = f" (likewise {both(list(worst))})" if worst else ""
+    others = f" (likewise {join_and(list(worst))})" if worst else ""
     return [
-        f"at {seconds(at)} the memory limits on {node} add up to {format_size(total)}, and it has "
+        f"at {format_seconds(at)} the memory limits on {node} add up to {format_size(total)}, and it has "
         f"{format_size(memory[node])}{others}; the scheduler counts only reservations, so set those too"
     ]
 

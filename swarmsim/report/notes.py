@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import Generic, NamedTuple, TypeVar
 
 from ..api.values import Micros
-from ..history.services import Level
+from ..history.services import ReplicaLevel
 from ..trace.events import (
     DrawMade,
     EntryNotFired,
@@ -31,7 +31,7 @@ class Note(NamedTuple, Generic[T_co]):
 
     at: Micros
     seq: int
-    what: T_co
+    fact: T_co
     #: The sequence number of the root cause: the event at the start of the chain of causes. 0 to ignore causes.
     root: int = 0
     key: str = ""
@@ -66,7 +66,7 @@ class NotFired(NamedTuple):
 
 
 # ---- nodes and leaders -----------------------------------------------------------------------------------
-class OfNode(NamedTuple):
+class NodeNote(NamedTuple):
     """The base class for changes to a node object in the store."""
 
     event: NodeChanged
@@ -76,27 +76,27 @@ class OfNode(NamedTuple):
         return self.event.node
 
 
-class NodeDown(OfNode):
+class NodeDown(NodeNote):
     """The managers marked the node DOWN."""
 
 
-class NodeUnknown(OfNode):
+class NodeUnknown(NodeNote):
     """A new leader has had no contact with the node yet."""
 
 
-class NodeReady(OfNode):
+class NodeReady(NodeNote):
     """The node became READY, again or for the first time."""
 
 
-class NodeDisconnected(OfNode):
+class NodeDisconnected(NodeNote):
     """The node announced that it is disconnecting."""
 
 
-class NodeRemoved(OfNode):
+class NodeRemoved(NodeNote):
     """The node was removed from the swarm."""
 
 
-class NodeRoleChanged(OfNode):
+class NodeRoleChanged(NodeNote):
     """The node was promoted or demoted."""
 
 
@@ -107,28 +107,28 @@ class Leaderless(NamedTuple):
 
 
 # ---- services --------------------------------------------------------------------------------------------
-class Below(NamedTuple):
+class TooFewTasks(NamedTuple):
     """Fewer tasks are serving than the service had already reached and still needs."""
 
     service: str
-    level: Level
+    level: ReplicaLevel
 
 
-class Above(NamedTuple):
+class TooManyTasks(NamedTuple):
     """More tasks are serving than desired."""
 
     service: str
-    level: Level
+    level: ReplicaLevel
 
 
-class Settled(NamedTuple):
+class ServiceRecovered(NamedTuple):
     """The desired number of tasks is serving again."""
 
     service: str
     #: When the number began to differ.
     since: Micros
     #: The node on which a task is no longer desired, if that is why the numbers match.
-    gone: str = ""
+    vacated_node: str = ""
 
 
 class UpdateChanged(NamedTuple):

@@ -11,8 +11,8 @@ from collections.abc import Sequence
 
 from ..api.states import NodeState, TaskState
 from ..api.values import Micros
-from ..history import History, Outage
-from ..history.services import Service, is_wanted
+from ..history import History, ServiceOutage
+from ..history.services import ServiceHistory, should_run
 from ..history.traffic import service_of
 from ..trace.events import (
     BecameCandidate,
@@ -41,21 +41,23 @@ from ..trace.recorder import Recorded
 from .phrases import with_short_digests
 
 #: Shorter steps are added to the next phase, because the time of a message or commit is not worth reporting.
-MIN_PART: Micros = 50_000
+MIN_PHASE_TIME: Micros = 50_000
 
 
-def main_part(history: History, outage: Outage) -> str:
+def main_phase(history: History, outage: ServiceOutage) -> str:
     """Return the phase that took more than half of a finished outage, such as `restart delay`, or "" if none did."""
-    longest = max(parts(history, outage), key=lambda phase: phase[1], default=("", 0)) if outage.is_over else ("", 0)
+    longest = (
+        max(outage_phases(history, outage), key=lambda phase: phase[1], default=("", 0)) if outage.is_over else ("", 0)
+    )
     return longest[0] if longest[1] * 2 > outage.length else ""
 
 
-def why_still(history: History, service: Service) -> str:
+def why_under_replicated(history: History, service: ServiceHistory) -> str:
     """Explain, from the state of the store, why the service still lacks containers at the end of the run."""
     if not history.nodes.leader.now:
         return "there is no leader, so no task is replaced"
     tasks = (task.last for task in history.tasks.by_id.values())
-    desired = [e for e in tasks if e.service == service.name and is_wanted(e)]
+    desired = [e for e in tasks if e.service == service.name and should_run(e)]
     waiting = [e for e in desired if e.now < TaskState.RUNNING or e.now is TaskState.REJECTED]
     if waiting:
         states = Counter(e.now.name for e in waiting)
@@ -68,7 +70,7 @@ def why_still(history: History, service: Service) -> str:
         counts = ", ".join(f"{n} {state}" for state, n in states.items())
         if errors:
             return f"{counts}: {with_short_digests(next(iter(errors)))}"
-        reason = lacks_address(history, waiting) or _failed_before(history, waiting)
+        reason = why_no_address(history, waiting) or _previous_failure(history, waiting)
         return f"{counts}: {reason}" if reason else counts
     if not desired and service.mode == "global":
         if not any(service_of(r.event.name) == service.name for r in history.trace.of(RestartRefused)):
@@ -76,14 +78,14 @@ def why_still(history: History, service: Service) -> str:
     stale = sum(e.now is TaskState.RUNNING and e.task not in history.tasks.containers for e in desired)
     if stale:
         return f"{stale} RUNNING in the store, but without a container"
-    empty_slots = service.wanted.now - len({e.name for e in desired})
+    empty_slots = service.desired.now - len({e.name for e in desired})
     if empty_slots <= 0:
         return ""
     refused = [r.event.reason for r in history.trace.of(RestartRefused) if service_of(r.event.name) == service.name]
     return f"{empty_slots} not restarted because of the restart policy" + (f": {refused[-1]}" if refused else "")
 
 
-def lacks_address(history: History, tasks: Sequence[TaskChanged]) -> str:
+def why_no_address(history: History, tasks: Sequence[TaskChanged]) -> str:
     """Explain why one of these tasks stays PREPARING, if its node got no address on the task's network."""
     nodes = {e.node for e in tasks if e.now is TaskState.PREPARING}
     return next((r.event.explanation for r in history.trace.of(NodeNotAllocated) if r.event.node in nodes), "")
@@ -102,7 +104,7 @@ def killed_while_starting(history: History, service: str) -> list[str]:
     return [task for task, health in verdicts.items() if health == "unhealthy"]
 
 
-def _failed_before(history: History, waiting: Sequence[TaskChanged]) -> str:
+def _previous_failure(history: History, waiting: Sequence[TaskChanged]) -> str:
     """Describe the failure of a task that one of the waiting tasks replaces, or return "" if none failed."""
     for event in waiting:
         restart = history.tasks.restarts.get(event.task)
@@ -118,7 +120,7 @@ def _failed_before(history: History, waiting: Sequence[TaskChanged]) -> str:
 # ---- phases of an outage -----------------------------------------------------------------------------------
 
 
-def parts(history: History, outage: Outage) -> list[tuple[str, Micros]]:
+def outage_phases(history: History, outage: ServiceOutage) -> list[tuple[str, Micros]]:
     """Return (name, duration) for each phase, in order. The durations add up to the whole outage."""
     chain = history.trace.chain(outage.seq)[::-1]
     durations: dict[str, Micros] = {}
@@ -128,14 +130,14 @@ def parts(history: History, outage: Outage) -> list[tuple[str, Micros]]:
             continue
         elapsed = recorded.at - at + carry
         starting = i > 0 and type(chain[i - 1].event) is EngineStarting and type(recorded.event) is HostStarted
-        name = "engine start" if starting else _part(recorded, history)
+        name = "engine start" if starting else _phase_ended_by(recorded, history)
         if name == "registration":  # a node cannot register while there is no leader
             spans = history.nodes.leader.spans(at, recorded.at)
             if leaderless := sum(end - start for start, end, leader in spans if not leader):
                 durations["election"] = durations.get("election", 0) + leaderless
                 elapsed -= leaderless
         at = recorded.at
-        if name is None or (elapsed < MIN_PART and i + 1 < len(chain)):
+        if name is None or (elapsed < MIN_PHASE_TIME and i + 1 < len(chain)):
             carry = elapsed
         else:
             durations[name] = durations.get(name, 0) + elapsed
@@ -148,11 +150,11 @@ def parts(history: History, outage: Outage) -> list[tuple[str, Micros]]:
     return list(durations.items())
 
 
-def _part(recorded: Recorded, history: History) -> str | None:
+def _phase_ended_by(recorded: Recorded, history: History) -> str | None:
     """Return the name of the phase that this event ends, or None if it ends no named phase."""
     event = recorded.event
     if type(event) is TaskChanged:
-        return _task_part(event, history)
+        return _task_phase(event, history)
     if type(event) is NodeChanged:
         if event.state is not NodeState.READY:
             return "detection"
@@ -164,10 +166,10 @@ def _part(recorded: Recorded, history: History) -> str | None:
         return "stop" if event.why == "stopped" else "run"
     if type(event) in (ContainerFailing, ContainerRecovered):
         return f"waiting for {event.needs}" if event.needs else "hang"
-    return _NAMES.get(type(event))
+    return _PHASE_BY_EVENT.get(type(event))
 
 
-_NAMES: dict[type, str] = {
+_PHASE_BY_EVENT: dict[type, str] = {
     HeartbeatExpired: "detection",
     BecameCandidate: "election",
     BecameLeader: "election",
@@ -184,7 +186,7 @@ _NAMES: dict[type, str] = {
 }
 
 
-def _task_part(event: TaskChanged, history: History) -> str | None:
+def _task_phase(event: TaskChanged, history: History) -> str | None:
     """Return the name of the phase that this change to a task ends, or None."""
     if event.was is not event.now and event.now in (TaskState.ASSIGNED, TaskState.PENDING):
         return "pending"

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ..checks.outcome import Finding, Judgement, Outcome, Tally
+from ..checks.outcome import Finding, Judgement, Outcome, OutcomeTally
 from ..checks.verdict import Verdict
 
 #: The maximum number of problems that a report lists for one limitation or reason.
-EXAMPLES = 3
+MAX_EXAMPLES = 3
 
 
 def outcome_lines(judgement: Judgement, verdicts: Sequence[Verdict]) -> list[str]:
@@ -21,14 +21,14 @@ def outcome_lines(judgement: Judgement, verdicts: Sequence[Verdict]) -> list[str
     for (outcome, name, reason), findings in explained.items():
         more = f" (swarmsim list limitations {name})" if outcome is Outcome.LIMITATION else ""
         texts = list(dict.fromkeys(finding.problem.text for finding in findings))
-        lines += [f"  {name}: {reason}{more}", *(f"    {text}" for text in texts[:EXAMPLES])]
-        lines += [f"    and {len(texts) - EXAMPLES} more"] if len(texts) > EXAMPLES else []
+        lines += [f"  {name}: {reason}{more}", *(f"    {text}" for text in texts[:MAX_EXAMPLES])]
+        lines += [f"    and {len(texts) - MAX_EXAMPLES} more"] if len(texts) > MAX_EXAMPLES else []
     shown = {problem for verdict in verdicts for problem in verdict.violations}  # these name their component already
     blamed = [problem for problem in judgement.violations[:1] if problem.component and problem not in shown]
     return [*lines, *(f"  {problem.responsible}" for problem in blamed), *_disabled(judgement.disabled)]
 
 
-def tally_lines(tally: Tally, search: str = "") -> list[str]:
+def tally_lines(tally: OutcomeTally, search: str = "") -> list[str]:
     """Summarize many runs. With `search`, the `explore` command without seeds, list each limitation and reason."""
     if not tally.outcomes:
         return []

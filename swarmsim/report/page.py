@@ -19,23 +19,23 @@ from ..errors import printable
 from ..history import History
 from ..scenario.words import count_of
 from ..trace.events import HostsReady, RunEnded, SteadyReached, SwarmReady
-from .collect import broken, collect
-from .columns import CUT, UNKNOWN, WIDTH, Grid, Line, wrap
-from .lines import gather
+from .collect import collect_notes, violation_notes
+from .columns import DOTTED_LINE, UNKNOWN, WIDTH, Line, NodeGrid, wrap
+from .lines import group_notes
 from .memory_limits import overcommitted
-from .outages import main_part
+from .outages import main_phase
 from .outcomes import outcome_lines
-from .phrases import both, exact
-from .requests import requests
-from .summary import docker, services
+from .phrases import format_exact, join_and
+from .requests import request_lines
+from .summary import docker_lines, service_lines
 from .unused import Unused
-from .verdicts import STATE_WIDTH, verdicts
-from .wording import mark, words_of
+from .verdicts import STATE_WIDTH, verdict_lines
+from .wording import format_group, group_mark
 
 MAX_WARNINGS = 5
 
 
-class Result(Protocol):
+class ReportableResult(Protocol):
     """The part of `swarmsim.Result` that a report needs."""
 
     scenario: Any
@@ -65,43 +65,45 @@ class Result(Protocol):
     def again(self) -> str: ...
 
 
-def print_run(result: Result, *, quiet: bool = False, figure: str | None = None, file: TextIO | None = None) -> None:
+def print_run(
+    result: ReportableResult, *, quiet: bool = False, figure: str | None = None, file: TextIO | None = None
+) -> None:
     """Print the report of a run. With `quiet`, print only the problems and the footer."""
     out = sys.stdout if file is None else file
-    page = quiet_lines(result, figure) if quiet else lines(result, figure)
-    texts = [Line(spell(printable(line.text), out), line.cells) for line in page]
+    page = quiet_lines(result, figure) if quiet else full_lines(result, figure)
+    texts = [Line(make_encodable(printable(line.text), out), line.cells) for line in page]
     if out.isatty() and not os.environ.get("NO_COLOR"):
-        _print_coloured(texts, out)
+        _print_colored(texts, out)
     else:
         out.writelines(line.text + "\n" for line in texts)
 
 
-def lines(result: Result, figure: str | None = None) -> list[Line]:
+def full_lines(result: ReportableResult, figure: str | None = None) -> list[Line]:
     history = result.history
     sections = [
-        *head_and_timeline(result, history),
-        [*verdicts(result.verdicts, result.scenario.file), *outcome(result)],
-        services(history, result.scenario.services),
+        *_header_and_timeline(result, history),
+        [*verdict_lines(result.verdicts, result.scenario.file), *_outcome_section(result)],
+        service_lines(history, result.scenario.services),
         _memory_warning(result),
-        _unused(result),
-        requests(history),
-        docker(history),
+        _unused_warnings(result),
+        request_lines(history),
+        docker_lines(history),
         _replay_lines(result),
-        closing(result, figure),
+        footer_lines(result, figure),
     ]
-    return _joined([section for section in sections if section])
+    return _join_sections([section for section in sections if section])
 
 
-def _memory_warning(result: Result) -> list[Line]:
+def _memory_warning(result: ReportableResult) -> list[Line]:
     warnings = overcommitted(result.scenario, result.history.trace)
     return [Line(line) for text in warnings for line in wrap(f"warning: {text}", WIDTH, then="  ")]
 
 
-def _unused(result: Result) -> list[Line]:
+def _unused_warnings(result: ReportableResult) -> list[Line]:
     return [Line(line) for unused in result.unused for line in wrap(unused.warning, WIDTH, then="  ")]
 
 
-def replay_notes(result: Result) -> list[str]:
+def replay_notes(result: ReportableResult) -> list[str]:
     """Return notes on how a replay adjusted a session, and on a non-passing file saved by another release."""
     stamp, changes = result.scenario.stamp, result.scenario.adjustments
     more = [f"{len(changes) - MAX_WARNINGS} more adjustments"] if len(changes) > MAX_WARNINGS else []
@@ -111,34 +113,34 @@ def replay_notes(result: Result) -> list[str]:
     return [f"note: {note}" for note in notes if note]
 
 
-def _replay_lines(result: Result) -> list[Line]:
+def _replay_lines(result: ReportableResult) -> list[Line]:
     return [Line(line) for note in replay_notes(result) for line in wrap(note, WIDTH, then="  ")]
 
 
-def story(result: Result) -> str:
+def story(result: ReportableResult) -> str:
     """Return the header and the timeline of a run, without verdicts and tables. Meant for notebooks."""
-    return "\n".join(line.text for line in _joined(head_and_timeline(result, result.history)))
+    return "\n".join(line.text for line in _join_sections(_header_and_timeline(result, result.history)))
 
 
-def quiet_lines(result: Result, figure: str | None = None) -> list[Line]:
+def quiet_lines(result: ReportableResult, figure: str | None = None) -> list[Line]:
     not_passed = [v for v in result.verdicts if not v.passed]
-    reasons = outcome(result) if result.judgement.findings or result.judgement.disabled else []
+    reasons = _outcome_section(result) if result.judgement.findings or result.judgement.disabled else []
     return [
-        *verdicts(not_passed, result.scenario.file),
+        *verdict_lines(not_passed, result.scenario.file),
         *reasons,
-        *_unused(result),
+        *_unused_warnings(result),
         *_replay_lines(result),
-        *closing(result, figure),
+        *footer_lines(result, figure),
     ]
 
 
-def outcome(result: Result) -> list[Line]:
+def _outcome_section(result: ReportableResult) -> list[Line]:
     texts = outcome_lines(result.judgement, result.verdicts)
     indents = ((text.lstrip(), " " * (len(text) - len(text.lstrip()))) for text in texts)
     return [Line(line) for text, indent in indents for line in wrap(text, WIDTH, indent, indent + "    ")]
 
 
-def _joined(sections: list[list[Line]]) -> list[Line]:
+def _join_sections(sections: list[list[Line]]) -> list[Line]:
     """Join the sections with a blank line between them."""
     out: list[Line] = []
     for section in sections:
@@ -149,10 +151,10 @@ def _joined(sections: list[list[Line]]) -> list[Line]:
 # ---- header -----------------------------------------------------------------------------------------------
 
 
-def header(result: Result) -> list[Line]:
+def header_lines(result: ReportableResult) -> list[Line]:
     scenario = result.scenario
     question = wrap(scenario.question[:1].upper() + scenario.question[1:], WIDTH)
-    rules = [line for text in rules_off(result) for line in wrap(text, WIDTH, then="  ")]
+    rules = [line for text in describe_modifications(result) for line in wrap(text, WIDTH, then="  ")]
     shown = scenario.warnings[:MAX_WARNINGS]
     warnings = [line for text in shown for line in wrap(f"warning: {text}", WIDTH, then="  ")]
     if len(scenario.warnings) > len(shown):
@@ -160,15 +162,15 @@ def header(result: Result) -> list[Line]:
     texts = [
         *question,
         *wrap(" · ".join(facts(result)), WIDTH),
-        *assumptions(scenario),
-        *images_said(scenario),
+        *_node_assumptions(scenario),
+        *_image_assumptions(scenario),
         *rules,
         *warnings,
     ]
     return [Line(text) for text in texts]
 
 
-def assumptions(scenario: Any) -> list[str]:
+def _node_assumptions(scenario: Any) -> list[str]:
     """Describe the nodes that were assumed for a stack file, as options that the user can copy and edit."""
     if not scenario.assumed:
         return []
@@ -181,7 +183,7 @@ def assumptions(scenario: Any) -> list[str]:
     return out
 
 
-def images_said(scenario: Any) -> list[str]:
+def _image_assumptions(scenario: Any) -> list[str]:
     """State the assumptions about images, and how to override them.
 
     The images of a user's stack are assumed to exist, so a misspelled tag goes unnoticed. If some nodes are not
@@ -194,29 +196,29 @@ def images_said(scenario: Any) -> list[str]:
     images = dict.fromkeys(spec.task.container.image for spec in scenario.services.values())
     undeclared = [image for image in images if image not in scenario.cluster.images]
     if platform_names and undeclared:
-        text = f"images are assumed to support {both(platform_names)} as well; if one does not, write for example"
+        text = f"images are assumed to support {join_and(platform_names)} as well; if one does not, write for example"
         example = f'cluster: {{images: {{"{undeclared[0]}": linux/amd64}}}}'
         example += " in the file that you pass to --nodes" if scenario.stack.name else ""
         out += wrap(f"{text} {example}", WIDTH, then="  ")
     return out
 
 
-def facts(result: Result) -> list[str]:
+def facts(result: ReportableResult) -> list[str]:
     """Return the parts of the run's one-line summary: name, seed, duration, nodes and services."""
     scenario = result.scenario
-    parts = [scenario.name, f"seed {result.seed}", simulated(result.ended_at), _nodes_said(scenario)]
-    return [*parts, *_services_said(result)]
+    parts = [scenario.name, f"seed {result.seed}", format_run_time(result.ended_at), _describe_nodes(scenario)]
+    return [*parts, *_describe_services(result)]
 
 
-def remarks(result: Result) -> list[str]:
+def remarks(result: ReportableResult) -> list[str]:
     """Return the remarks for an HTML report: how the swarm was modified, and why it did not recover."""
     judgement = result.judgement
     is_plain = not (judgement.findings or judgement.disabled)
     reasons = () if is_plain else map(str.strip, outcome_lines(judgement, result.verdicts))
-    return [*rules_off(result), *reasons, *replay_notes(result)]
+    return [*describe_modifications(result), *reasons, *replay_notes(result)]
 
 
-def rules_off(result: Result) -> list[str]:
+def describe_modifications(result: ReportableResult) -> list[str]:
     """Describe how the simulated swarm differs from SwarmKit.
 
     Lists the user's components, the purpose of each disabled rule, and the effect that the scenario's author expects.
@@ -233,40 +235,40 @@ def rules_off(result: Result) -> list[str]:
     return texts
 
 
-def _nodes_said(scenario: Any) -> str:
+def _describe_nodes(scenario: Any) -> str:
     managers, workers = len(scenario.managers), len(scenario.workers)
     if scenario.cluster.only:
         return f"Raft-only cluster, {count_of(managers, 'server')}"
     return f"{count_of(managers, 'manager')}, {count_of(workers, 'worker')}"
 
 
-def _services_said(result: Result) -> list[str]:
+def _describe_services(result: ReportableResult) -> list[str]:
     from ..workload.create import describe
 
     specs = result.scenario.services
     if not specs:
         return []
-    texts = [f"{name} {_size(describe(spec))}" for name, spec in specs.items()]
+    texts = [f"{name} {_service_size(describe(spec))}" for name, spec in specs.items()]
     return [", ".join(texts) if len(texts) <= 4 else f"{len(texts)} services"]
 
 
-def _size(description: str) -> str:
+def _service_size(description: str) -> str:
     """Shorten a service's description to its size: `×12`, `global` or `job of 5`."""
     size = description.split(" × ", maxsplit=1)[0]
     return f"×{size}" if size.isdigit() else size
 
 
-def simulated(us: int) -> str:
+def format_run_time(us: int) -> str:
     """Format a simulated duration: `60 s`, `47.6 s` or `1 h 30 min`."""
-    return f"{us / 1e6:.1f}".removesuffix(".0") + " s" if us < 600_000_000 else exact(us - us % 1_000_000)
+    return f"{us / 1e6:.1f}".removesuffix(".0") + " s" if us < 600_000_000 else format_exact(us - us % 1_000_000)
 
 
-def legend(grid: Grid) -> list[Line]:
-    raft_only = grid.history.only_raft
+def legend(grid: NodeGrid) -> list[Line]:
+    raft_only = grid.history.is_raft_only
     items = ["number: term" if raft_only else "number: running containers"]
     items += ["L leader  F follower  C candidate", "× off", *([] if raft_only else ["D marked DOWN"])]
-    items += ["? UNKNOWN"] if UNKNOWN in grid.marks else []
-    items += [f"{CUT} network fault"] if CUT in grid.marks else []
+    items += ["? UNKNOWN"] if UNKNOWN in grid.used_marks else []
+    items += [f"{DOTTED_LINE} network fault"] if DOTTED_LINE in grid.used_marks else []
     out = [items[0]]
     for item in items[1:]:
         if len(out[-1]) + 3 + len(item) <= WIDTH:
@@ -279,29 +281,29 @@ def legend(grid: Grid) -> list[Line]:
 # ---- timeline ---------------------------------------------------------------------------------------------
 
 
-def head_and_timeline(result: Result, history: History) -> list[list[Line]]:
+def _header_and_timeline(result: ReportableResult, history: History) -> list[list[Line]]:
     """Return the header and the timeline. They are built together because the legend depends on the rows."""
     if history.ready is None:
-        return [header(result)]
-    grid = Grid(history, result.scenario)
+        return [header_lines(result)]
+    grid = NodeGrid(history, result.scenario)
     rows: list[Line] = []
     violations = [violation for verdict in result.verdicts for violation in verdict.broken]
-    for group in gather([*collect(history), *broken(violations)]):
-        state_at = min(group.last, group.at + 100_000)
+    for group in group_notes([*collect_notes(history), *violation_notes(violations)]):
+        state_at = min(group.last_at, group.at + 100_000)
         all_cells = group.kind in (SwarmReady, HostsReady, SteadyReached, RunEnded)
-        rows += grid.row(group.at, state_at, mark(group), words_of(group, history), all_cells)
-    return [[*header(result), *legend(grid)], [grid.head(), *rows]]
+        rows += grid.row(group.at, state_at, group_mark(group), format_group(group, history), all_cells)
+    return [[*header_lines(result), *legend(grid)], [grid.heading_line(), *rows]]
 
 
 # ---- footer -----------------------------------------------------------------------------------------------
 
 
-def closing(result: Result, figure: str | None) -> list[Line]:
+def footer_lines(result: ReportableResult, figure: str | None) -> list[Line]:
     passed = sum(v.passed for v in result.verdicts)
     facts = [
         f"{passed} of {count_of(len(result.verdicts), 'check')}",
-        *worst_said(result.history),
-        f"{simulated(result.ended_at)} in {result.took:.2f} s",
+        *describe_worst_outage(result.history),
+        f"{format_run_time(result.ended_at)} in {result.took:.2f} s",
         f"digest {result.digest[:12]}",
         *([f"figure {figure}"] if figure else []),
     ]
@@ -315,59 +317,59 @@ def closing(result: Result, figure: str | None) -> list[Line]:
     return [Line(text) for text in [*out, f"again: {result.again}", *overrides.input_note(file)]]
 
 
-def worst_said(history: History) -> list[str]:
+def describe_worst_outage(history: History) -> list[str]:
     """Describe the worst outage, which a PASS would hide: `worst: web 0/1 for 1 d, mostly restart delay`."""
     worst = history.worst_outage
     if worst is None:
         return []
     name, outage = worst
     until = "" if outage.is_over else " until the end"
-    phase = main_part(history, outage)
-    text = f"worst: {name} {outage.lowest}/{outage.wanted} for {simulated(outage.length)}{until}"
+    phase = main_phase(history, outage)
+    text = f"worst: {name} {outage.lowest}/{outage.desired} for {format_run_time(outage.length)}{until}"
     return [f"{text}, mostly {phase}" if phase else text]
 
 
 # ---- encoding and colors ----------------------------------------------------------------------------------
 
 #: Each replacement is one character, to keep columns aligned. Arrows may be longer: they appear only in sentences.
-_PLAIN = str.maketrans({"│": "|", "┊": ":", "×": "x", "✗": "X", "·": "-", "…": "~", "→": "->", "↔": "<->"})
+_ASCII_FALLBACKS = str.maketrans({"│": "|", "┊": ":", "×": "x", "✗": "X", "·": "-", "…": "~", "→": "->", "↔": "<->"})
 
 
-def spell(text: str, out: TextIO) -> str:
+def make_encodable(text: str, out: TextIO) -> str:
     """Return the text, converted to ASCII if the encoding of `out` cannot represent it."""
     encoding = getattr(out, "encoding", None) or "utf-8"
     try:
         text.encode(encoding)
     except (UnicodeEncodeError, LookupError):
-        return text.translate(_PLAIN).encode("ascii", "replace").decode("ascii")
+        return text.translate(_ASCII_FALLBACKS).encode("ascii", "replace").decode("ascii")
     return text
 
 
-_STATES = {"PASS": "green", "FAIL": "bold red", "UNKNOWN": "yellow"}
+_VERDICT_STYLES = {"PASS": "green", "FAIL": "bold red", "UNKNOWN": "yellow"}
 
 
-def _print_coloured(page: Sequence[Line], out: TextIO) -> None:
+def _print_colored(page: Sequence[Line], out: TextIO) -> None:
     from rich.console import Console
 
     console = Console(file=out, highlight=False, soft_wrap=True)
     for line in page:
-        console.print(_painted(line), markup=False)
+        console.print(_colorize(line), markup=False)
 
 
-def _painted(line: Line) -> Any:
+def _colorize(line: Line) -> Any:
     """Color the verdict at the start of a line, and the symbols of a timeline row."""
     from rich.text import Text
 
     text = Text(line.text)
     state = line.text.split(" ", 1)[0]
-    if state in _STATES:
-        text.stylize(_STATES[state], 0, len(state))
+    if state in _VERDICT_STYLES:
+        text.stylize(_VERDICT_STYLES[state], 0, len(state))
     if line.cells:
-        _paint_row(text, line)
+        _colorize_row(text, line)
     return text
 
 
-def _paint_row(text: Any, line: Line) -> None:
+def _colorize_row(text: Any, line: Line) -> None:
     for i, letter in enumerate(line.text[: line.cells]):
         style = {"│": "dim", "┊": "yellow", "×": "bold red", "D": "red", "?": "yellow", "L": "green"}.get(letter)
         if style:

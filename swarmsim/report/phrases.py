@@ -7,31 +7,31 @@ from collections.abc import Sequence
 from typing import Any
 
 from ..api.values import Micros, format_duration
-from ..checks.verdict import seconds
+from ..checks.verdict import format_seconds
 from ..history import History
 from ..trace.events import (
     FaultEnded,
     FaultStarted,
     StepSent,
 )
-from .lines import Group
-from .tables import natural
+from .lines import NoteGroup
+from .tables import natural_key
 
 
-def exact(us: Micros) -> str:
+def format_exact(us: Micros) -> str:
     """Format a configured duration, such as `30 s` or `1 h 30 min`. From 10 ms up, it is rounded to milliseconds."""
     us = us if us < 10_000 else round(us, -3)
     parts = re.findall(r"([\d.]+)([a-z]+)", format_duration(us))
     return " ".join(f"{number} {'min' if unit == 'm' else unit}" for number, unit in parts)
 
 
-def between(times: Sequence[Micros]) -> str:
+def format_range(times: Sequence[Micros]) -> str:
     """Format the range of some durations: `14.2 s` or `13.6 s to 16.1 s`."""
-    low, high = seconds(min(times)), seconds(max(times))
+    low, high = format_seconds(min(times)), format_seconds(max(times))
     return low if low == high else f"{low} to {high}"
 
 
-def both(names: Sequence[str], limit: int = 3) -> str:
+def join_and(names: Sequence[str], limit: int = 3) -> str:
     """Join distinct names as `a and b`, or as `a, b and 9 more` if there are more than `limit`."""
     names = list(dict.fromkeys(names))
     if len(names) <= 1:
@@ -41,13 +41,13 @@ def both(names: Sequence[str], limit: int = 3) -> str:
     return f"{', '.join(names[: limit - 1])} and {len(names) - limit + 1} more"
 
 
-def comma(names: Sequence[str], limit: int = 4) -> str:
+def join_commas(names: Sequence[str], limit: int = 4) -> str:
     """Join distinct names as `a, b`, or as `a, b and 9 more` if there are more than `limit`."""
     names = list(dict.fromkeys(names))
-    return ", ".join(names) if len(names) <= limit else both(names, limit)
+    return ", ".join(names) if len(names) <= limit else join_and(names, limit)
 
 
-def bare(error: str) -> str:
+def strip_error(error: str) -> str:
     """Return Docker's error message on one line, without the prefixes that the engine and gRPC add."""
     return re.sub(r"(Error response from daemon: )?(rpc error: code = \w+ desc = )?", "", error).replace("\n", "; ")
 
@@ -60,7 +60,7 @@ def with_short_digests(text: str) -> str:
     return _DIGEST.sub(r"\1", text)
 
 
-def called(entry: str, verb: str) -> str:
+def label_suffix(entry: str, verb: str) -> str:
     """Return a timeline entry's label in parentheses, or "" if the label is just its verb."""
     return f" ({entry})" if entry and entry != verb else ""
 
@@ -68,7 +68,7 @@ def called(entry: str, verb: str) -> str:
 _FAULT_NOUNS = {"unhealthy": "hang", "oom": "memory leak", "memory": "memory shortage", "storage": "storage outage"}
 
 
-def after(history: History, root: int) -> str:
+def cause_name(history: History, root: int) -> str:
     """Name the fault or step with the sequence number `root`, or return "" for any other event.
 
     Examples: `the crash`, `the end of the partition`, `the scale command`, or the entry's label in backticks.
@@ -82,14 +82,14 @@ def after(history: History, root: int) -> str:
     return ""
 
 
-def times(count: int) -> str:
+def format_times(count: int) -> str:
     return "once" if count == 1 else f"{count} times"
 
 
-def spread(group: Group[Any]) -> str:
+def last_suffix(group: NoteGroup[Any]) -> str:
     """Return the time of a line's last note as a suffix, if its notes span more than a second."""
-    return f", the last at {group.last / 1e6:.1f} s" if group.last - group.at > 1_000_000 else ""
+    return f", the last at {group.last_at / 1e6:.1f} s" if group.last_at - group.at > 1_000_000 else ""
 
 
-def names_of(group: Group[Any]) -> str:
-    return both(sorted((note.what.name for note in group.notes), key=natural))
+def task_names(group: NoteGroup[Any]) -> str:
+    return join_and(sorted((note.fact.name for note in group.notes), key=natural_key))

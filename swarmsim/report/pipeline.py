@@ -5,12 +5,12 @@ from __future__ import annotations
 from ..api.values import Micros
 from ..errors import SwarmsimError
 from ..history import History
-from ..history.tasks import Task
+from ..history.tasks import TaskHistory
 from ..scenario.words import did_you_mean, format_names
 from .columns import WIDTH, wrap
 from .phrases import with_short_digests
 from .sentences import WRITES, describe
-from .tables import ID_LENGTH, natural
+from .tables import ID_LENGTH, natural_key
 
 
 def pipeline(history: History, subject: str) -> list[str]:
@@ -20,12 +20,12 @@ def pipeline(history: History, subject: str) -> list[str]:
         return [f"the orchestrator created no task for {subject}"]
     tasks = tasks or [task for id, task in history.tasks.by_id.items() if subject and id.startswith(subject)]
     if not tasks:
-        raise SwarmsimError(_unknown(history, subject))
-    tasks.sort(key=lambda task: (natural(task.last.name), task.events[0].seq))
+        raise SwarmsimError(_not_found_message(history, subject))
+    tasks.sort(key=lambda task: (natural_key(task.last.name), task.events[0].seq))
     return [line for task in tasks for line in ("", *task_table(history, task, history.end))][1:]
 
 
-def task_table(history: History, task: Task, until: Micros) -> list[str]:
+def task_table(history: History, task: TaskHistory, until: Micros) -> list[str]:
     """Return the table of one task's steps up to the time `until`."""
     last = task.last
     time_width = max(9, len(f"{until / 1e6:.3f}"))
@@ -43,7 +43,7 @@ def task_table(history: History, task: Task, until: Micros) -> list[str]:
     return lines
 
 
-def _unknown(history: History, subject: str) -> str:
+def _not_found_message(history: History, subject: str) -> str:
     services = list(history.services.by_name)
     slots = dict.fromkeys(task.last.name for task in history.tasks.by_id.values())
     suggestion = did_you_mean(subject, [*services, *slots])

@@ -5,14 +5,14 @@ from __future__ import annotations
 from itertools import groupby
 from typing import TYPE_CHECKING, NamedTuple
 
-from .tables import columns
+from .tables import format_table
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
     from ..raft.raft import RawNode
 
 #: The table shows the end of a log as at most this many ranges, each with the entries of one term.
-RUNS_SHOWN = 6
+MAX_LOG_RANGES = 6
 
 
 class LogEntry(NamedTuple):
@@ -21,19 +21,19 @@ class LogEntry(NamedTuple):
     committed: bool  # as far as this server knows
 
 
-class Server(NamedTuple):
+class ServerView(NamedTuple):
     """A server by name. `raft` is None while the host is off or its Raft member is not running."""
 
     name: str
     raft: RawNode | None
 
 
-def servers(cluster: Cluster) -> list[Server]:
+def list_servers(cluster: Cluster) -> list[ServerView]:
     views = []
     for name in cluster.managers:
         member = cluster.nodes[name].raft
         running = member is not None and "raft" in cluster.hosts[name].drivers
-        views.append(Server(name, getattr(member, "raw", None) if running else None))
+        views.append(ServerView(name, getattr(member, "raw", None) if running else None))
     return views
 
 
@@ -44,11 +44,11 @@ def log_of(raft: RawNode) -> list[LogEntry]:
 
 def table(cluster: Cluster) -> str:
     names = {node.identity.raft_id: name for name, node in cluster.nodes.items() if node.identity is not None}
-    rows = [_row(server, names) for server in servers(cluster)]
-    return "\n".join(columns(("SERVER", "ROLE", "TERM", "VOTED FOR", "COMMITTED", "LOG"), rows))
+    rows = [_row(server, names) for server in list_servers(cluster)]
+    return "\n".join(format_table(("SERVER", "ROLE", "TERM", "VOTED FOR", "COMMITTED", "LOG"), rows))
 
 
-def _row(server: Server, names: dict[int, str]) -> tuple[str, ...]:
+def _row(server: ServerView, names: dict[int, str]) -> tuple[str, ...]:
     raft = server.raft
     if raft is None:
         return (server.name, "off", "", "", "", "")
@@ -63,4 +63,4 @@ def _log_summary(raft: RawNode) -> str:
     for term, entries in groupby(log_of(raft), key=lambda entry: entry.term):
         first, *rest = (entry.index for entry in entries)
         parts.append(f"{first}..{rest[-1]} in term {term}" if rest else f"{first} in term {term}")
-    return ", ".join(parts if len(parts) <= RUNS_SHOWN else ["…", *parts[-RUNS_SHOWN:]])
+    return ", ".join(parts if len(parts) <= MAX_LOG_RANGES else ["…", *parts[-MAX_LOG_RANGES:]])

@@ -28,8 +28,8 @@ from ..trace.recorder import Trace
 if TYPE_CHECKING:
     from ..trace.recorder import Recorded
 
-_MARKS = {"activate": "active", "remove_node": "remove-node", "remove_stack": "remove-stack"}
-_HOW = {"engine": "process", "stopped": "graceful"}
+_MARK_BY_VERB = {"activate": "active", "remove_node": "remove-node", "remove_stack": "remove-stack"}
+_STOP_METHODS = {"engine": "process", "stopped": "graceful"}
 
 
 def lines(trace: Trace, name: str) -> Iterator[str]:
@@ -38,20 +38,20 @@ def lines(trace: Trace, name: str) -> Iterator[str]:
     # A task keeps the ID from its first line, where slot 0 of a job has no node name yet.
     first_ids: dict[tuple[str, str], str] = {}
     for recorded in trace:
-        for fields in _fields(recorded, name):
+        for fields in _to_records(recorded, name):
             identity = fields.pop("_ident", None)
             if identity is not None:
                 if "id" in fields:
                     fields["id"] = first_ids.setdefault(identity, fields["id"])
                 if recorded.at == 0 and identity[0] == "node":
                     continue  # recordings start when all nodes are ready, and show a node's first later change
-                if _same(last_written.get(identity), fields):
+                if _is_unchanged(last_written.get(identity), fields):
                     continue
                 last_written[identity] = fields
             yield json.dumps({"t": round(recorded.at / 1e6, 6), **fields})
 
 
-def _same(before: dict[str, Any] | None, now: dict[str, Any]) -> bool:
+def _is_unchanged(before: dict[str, Any] | None, now: dict[str, Any]) -> bool:
     """Return whether a record adds nothing. The change from CREATE to UPDATE and a first certificate do not count."""
     if before is None or now["action"] == "REMOVE":
         return False
@@ -59,20 +59,20 @@ def _same(before: dict[str, Any] | None, now: dict[str, Any]) -> bool:
     return all(before.get(key) == now.get(key) for key in (before.keys() | now.keys()) - ignored)
 
 
-def _fields(recorded: Recorded, name: str) -> Iterator[dict[str, Any]]:
+def _to_records(recorded: Recorded, name: str) -> Iterator[dict[str, Any]]:
     event = recorded.event
     kind = type(event)
     if kind is TaskChanged:
-        yield _task(event)
+        yield _task_record(event)
     elif kind is NodeChanged:
-        yield _node(event)
+        yield _node_record(event)
     elif kind is ServiceChanged:
-        yield _service(event)
+        yield _service_record(event)
     elif kind is StepSent:
-        yield from _step(event)
+        yield from _step_marks(event)
     elif kind is FaultStarted and event.off:
         for node in event.nodes:
-            yield {"ev": "mark", "what": "stop-node", "node": node, "how": _HOW.get(event.off, event.off)}
+            yield {"ev": "mark", "what": "stop-node", "node": node, "how": _STOP_METHODS.get(event.off, event.off)}
     elif kind is FaultEnded and event.off:
         for node in event.nodes:
             yield {"ev": "mark", "what": "start-node", "node": node}
@@ -83,7 +83,7 @@ def _fields(recorded: Recorded, name: str) -> Iterator[dict[str, Any]]:
         yield {"ev": "mark", "what": "end"}
 
 
-def _task(event: TaskChanged) -> dict[str, Any]:
+def _task_record(event: TaskChanged) -> dict[str, Any]:
     fields = {
         "_ident": ("task", event.task),
         "ev": "task",
@@ -99,7 +99,7 @@ def _task(event: TaskChanged) -> dict[str, Any]:
     return {**fields, "err": event.error} if event.error else fields
 
 
-def _node(event: NodeChanged) -> dict[str, Any]:
+def _node_record(event: NodeChanged) -> dict[str, Any]:
     fields = {
         "_ident": ("node", event.id),
         "ev": "node",
@@ -114,7 +114,7 @@ def _node(event: NodeChanged) -> dict[str, Any]:
     return {**fields, "msg": event.message} if event.message else fields
 
 
-def _service(event: ServiceChanged) -> dict[str, Any]:
+def _service_record(event: ServiceChanged) -> dict[str, Any]:
     fields = {
         "_ident": ("service", event.service),
         "ev": "service",
@@ -127,8 +127,8 @@ def _service(event: ServiceChanged) -> dict[str, Any]:
     return fields
 
 
-def _step(event: StepSent) -> Iterator[dict[str, Any]]:
-    mark = _MARKS.get(event.verb, event.verb)
+def _step_marks(event: StepSent) -> Iterator[dict[str, Any]]:
+    mark = _MARK_BY_VERB.get(event.verb, event.verb)
     if event.nodes:
         if event.verb == "label" and event.detail.startswith("without "):
             mark = "unlabel"

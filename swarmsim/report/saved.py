@@ -9,12 +9,12 @@ from typing import Any
 from ..checks import verdicts_of
 from ..checks.raft_safety import RaftSafety
 from ..checks.task_transitions import TaskTransitions
-from ..checks.verdict import FAIL, UNKNOWN, Broken, State, Verdict, seconds
+from ..checks.verdict import FAIL, UNKNOWN, Broken, Verdict, VerdictState, format_seconds
 from ..checks.violation import Violation
 from ..trace.recorder import Trace
 from ..trace.saved import SavedTrace, file_lines
 from ..version import __version__
-from .page import Result, facts, remarks
+from .page import ReportableResult, facts, remarks
 
 
 def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
@@ -39,7 +39,7 @@ def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
     """Reverse `verdict_to_json`. Keys that were added later must be optional, so that older traces still open."""
     return Verdict(
         name=str(data["name"]),
-        state=State(data["state"]),
+        state=VerdictState(data["state"]),
         seen=str(data["seen"]),
         line=int(data["line"]),
         details=tuple(map(str, data["details"])),
@@ -56,7 +56,7 @@ def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
     )
 
 
-def trace_lines(result: Result) -> Iterator[str]:
+def trace_lines(result: ReportableResult) -> Iterator[str]:
     """Return the lines of a run's trace file, including their newlines."""
     scenario = result.scenario
     recorded = {
@@ -95,19 +95,19 @@ class SavedResult:
 def saved_result(trace: Trace) -> SavedResult:
     """Return the recorded result. If there is none, the state is UNKNOWN and no verdict is PASS."""
     if not isinstance(trace, SavedTrace):
-        return replace(_unrecorded(trace, "the events alone do not include them"), digest=trace.digest())
+        return replace(_unknown_result(trace, "the events alone do not include them"), digest=trace.digest())
     warnings = []
-    result = _recorded(trace)
+    result = _read_result(trace)
     if trace.is_truncated:
         warnings.append(
-            f"the trace is truncated: it breaks off after event {len(trace)}, at {seconds(trace.events[-1].at)}; "
+            f"the trace is truncated: it breaks off after event {len(trace)}, at {format_seconds(trace.events[-1].at)}; "
             "the rest of the run and its verdicts are missing"
         )
-        result = replace(_unrecorded(trace, "the trace is truncated"), is_truncated=True)
+        result = replace(_unknown_result(trace, "the trace is truncated"), is_truncated=True)
     elif result is None:
         reason = "they cannot be read" if trace.version else "an older version of swarmsim did not record them"
         warnings.append(f"the run's verdicts are unknown, because {reason}; run the scenario again to see them")
-        result = replace(_unrecorded(trace, "the trace has no verdicts"), digest=trace.run_digest)
+        result = replace(_unknown_result(trace, "the trace has no verdicts"), digest=trace.run_digest)
     elif result.digest != trace.digest():
         other = "" if trace.version == __version__ else ", or its version recorded events differently"
         warnings.append(
@@ -124,13 +124,13 @@ def saved_result(trace: Trace) -> SavedResult:
     return replace(result, warnings=tuple(warnings))
 
 
-def _recorded(trace: SavedTrace) -> SavedResult | None:
+def _read_result(trace: SavedTrace) -> SavedResult | None:
     data = trace.result
     if data is None:
         return None
     try:
         result = SavedResult(
-            state=str(State(data["state"])),
+            state=str(VerdictState(data["state"])),
             verdicts=tuple(map(verdict_from_json, data["verdicts"])),
             facts=tuple(map(str, data["facts"])),
             remarks=tuple(map(str, data["remarks"])),
@@ -144,7 +144,7 @@ def _recorded(trace: SavedTrace) -> SavedResult | None:
     return result if all(0 < item.seq <= len(trace) for v in result.verdicts for item in v.broken) else None
 
 
-def _unrecorded(trace: Trace, reason: str) -> SavedResult:
+def _unknown_result(trace: Trace, reason: str) -> SavedResult:
     """Return an UNKNOWN result with any violations that the events show. Finding none does not prove a PASS."""
     by_event = (RaftSafety.name, TaskTransitions.name)
     failed = [verdict for verdict in verdicts_of(trace) if verdict.name in by_event and verdict.state is FAIL]

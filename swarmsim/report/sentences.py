@@ -15,8 +15,8 @@ from functools import cache
 from typing import Any, get_type_hints
 
 from ..api.values import Micros
-from ..checks.verdict import seconds
-from ..history.stages import Action, Change
+from ..checks.verdict import format_seconds
+from ..history.stages import StageAction, StoreChange
 from ..trace import events as ev
 
 SENTENCES: dict[type, str] = {
@@ -108,45 +108,45 @@ SENTENCES: dict[type, str] = {
 }
 
 #: Templates for writes to the store, by the kind of change. The subject is the stage that wrote.
-WRITES: dict[type, dict[Change, str]] = {
+WRITES: dict[type, dict[StoreChange, str]] = {
     ev.TaskChanged: {
-        Change.CREATED: "creates task {name}[ for {node}] ({now}, desired state {desired})",
-        Change.DELETED: "deletes task {name}[ on {node}] ({now})",
-        Change.STATE: "moves {name}[ on {node}] from {was} to {now}[ ({error})]",
-        Change.ASSIGNED: "assigns {name} to {node} and moves it from {was} to {now}",
-        Change.REPORTED: "records the agent's report that {name} on {node} is {now}[ ({error})]",
-        Change.DESIRED_STATE: "sets the desired state of {name}[ on {node}] to {desired}",
-        Change.OTHER: "updates {name}[ on {node}], which stays {now}[: {message}][ ({error})]",
+        StoreChange.CREATED: "creates task {name}[ for {node}] ({now}, desired state {desired})",
+        StoreChange.DELETED: "deletes task {name}[ on {node}] ({now})",
+        StoreChange.STATE: "moves {name}[ on {node}] from {was} to {now}[ ({error})]",
+        StoreChange.ASSIGNED: "assigns {name} to {node} and moves it from {was} to {now}",
+        StoreChange.REPORTED: "records the agent's report that {name} on {node} is {now}[ ({error})]",
+        StoreChange.DESIRED_STATE: "sets the desired state of {name}[ on {node}] to {desired}",
+        StoreChange.OTHER: "updates {name}[ on {node}], which stays {now}[: {message}][ ({error})]",
     },
     ev.ServiceChanged: {
-        Change.CREATED: "creates service {service} ({mode}[, replicas: {replicas}][, image: {image}])",
-        Change.DELETED: "removes service {service}",
-        Change.SPEC: "updates service {service} ({mode}[, replicas: {replicas}][, image: {image}])",
-        Change.STATE: "sets the update status of {service} to {update}",
-        Change.ROLLED_BACK: "restores the previous spec of {service} ({update})",
-        Change.ALLOCATED: "allocates the network resources of service {service}[ ({ports})]",
-        Change.OTHER: "records service {service}[, update status {update}]",
+        StoreChange.CREATED: "creates service {service} ({mode}[, replicas: {replicas}][, image: {image}])",
+        StoreChange.DELETED: "removes service {service}",
+        StoreChange.SPEC: "updates service {service} ({mode}[, replicas: {replicas}][, image: {image}])",
+        StoreChange.STATE: "sets the update status of {service} to {update}",
+        StoreChange.ROLLED_BACK: "restores the previous spec of {service} ({update})",
+        StoreChange.ALLOCATED: "allocates the network resources of service {service}[ ({ports})]",
+        StoreChange.OTHER: "records service {service}[, update status {update}]",
     },
     ev.NodeChanged: {
-        Change.CREATED: "registers the new node {node} as {role}",
-        Change.DELETED: "removes node {node}",
-        Change.SPEC: "updates node {node} (availability {availability}, desired role {desired_role})",
-        Change.STATE: "marks {node} {state}[: {message}]",
-        Change.ROLE: "sets the role of {node} to {role}",
-        Change.CERTIFICATE: "sets the certificate status of {node} to {certificate}",
-        Change.OTHER: "records node {node} as {state}, {availability}, {role}[: {message}]",
+        StoreChange.CREATED: "registers the new node {node} as {role}",
+        StoreChange.DELETED: "removes node {node}",
+        StoreChange.SPEC: "updates node {node} (availability {availability}, desired role {desired_role})",
+        StoreChange.STATE: "marks {node} {state}[: {message}]",
+        StoreChange.ROLE: "sets the role of {node} to {role}",
+        StoreChange.CERTIFICATE: "sets the certificate status of {node} to {certificate}",
+        StoreChange.OTHER: "records node {node} as {state}, {availability}, {role}[: {message}]",
     },
     ev.ObjectChanged: {
-        Change.CREATED: "creates {kind} {name}",
-        Change.DELETED: "removes {kind} {name}",
-        Change.SPEC: "updates {kind} {name}",
-        Change.ALLOCATED: "allocates {kind} {name}",
-        Change.OTHER: "records {kind} {name}",
+        StoreChange.CREATED: "creates {kind} {name}",
+        StoreChange.DELETED: "removes {kind} {name}",
+        StoreChange.SPEC: "updates {kind} {name}",
+        StoreChange.ALLOCATED: "allocates {kind} {name}",
+        StoreChange.OTHER: "records {kind} {name}",
     },
     ev.ClusterChanged: {
-        Change.CREATED: "creates the cluster object",
-        Change.SPEC: "updates the cluster's settings",
-        Change.OTHER: "records the cluster's settings and keys",
+        StoreChange.CREATED: "creates the cluster object",
+        StoreChange.SPEC: "updates the cluster's settings",
+        StoreChange.OTHER: "records the cluster's settings and keys",
     },
 }
 
@@ -155,14 +155,16 @@ _OPTIONAL = re.compile(r"\[([^\[\]]*)\]")
 
 
 @cache
-def predicate(kind: Any, action: Action | None = None) -> str:
+def predicate(kind: Any, action: StageAction | None = None) -> str:
     """Return the template for a class of events, without the stage as its subject."""
     if kind in WRITES:
-        return WRITES[kind].get(action.change if action and action.change else Change.OTHER, WRITES[kind][Change.OTHER])
+        return WRITES[kind].get(
+            action.change if action and action.change else StoreChange.OTHER, WRITES[kind][StoreChange.OTHER]
+        )
     return SENTENCES.get(kind) or " ".join([kind.__name__, *(f"[{name} {{{name}}}]" for name in kind._fields)])
 
 
-def sentence(kind: Any, action: Action | None = None) -> str:
+def sentence(kind: Any, action: StageAction | None = None) -> str:
     """Return the whole template, with the stage as its subject if a stage acted."""
     return f"the {action.stage} {predicate(kind, action)}" if action else predicate(kind)
 
@@ -176,7 +178,7 @@ def fields(kind: Any) -> tuple[tuple[int, bool], ...]:
     return tuple((kind._fields.index(name), hints[name] in (int, Micros, Micros | None)) for name in names)
 
 
-def describe(event: Any, action: Action | None = None) -> str:
+def describe(event: Any, action: StageAction | None = None) -> str:
     """Return the sentence for one event."""
 
     def keep_if_filled(part: re.Match[str]) -> str:
@@ -184,12 +186,12 @@ def describe(event: Any, action: Action | None = None) -> str:
         return part[1] if all(isinstance(value, Enum) or value for value in values) else ""
 
     pattern = _OPTIONAL.sub(keep_if_filled, sentence(type(event), action))
-    return FIELD.sub(lambda field: _value(getattr(event, field[1]), field[2]), pattern)
+    return FIELD.sub(lambda field: _format_value(getattr(event, field[1]), field[2]), pattern)
 
 
-def _value(value: Any, unit: str | None) -> str:
+def _format_value(value: Any, unit: str | None) -> str:
     if unit == "s":
-        return seconds(value)
+        return format_seconds(value)
     if isinstance(value, tuple):
-        return ", ".join(_value(item, None) for item in value)
+        return ", ".join(_format_value(item, None) for item in value)
     return str(getattr(value, "name", "" if value is None else value))

@@ -16,12 +16,12 @@ from ..api.states import TaskState
 from ..api.values import Micros
 from ..errors import NO_DAEMON
 from ..history import History
-from ..history.nodes import Node, Role
-from ..history.services import Service
-from ..history.tasks import Task
+from ..history.nodes import NodeHistory, RaftRole
+from ..history.services import ServiceHistory
+from ..history.tasks import TaskHistory
 from ..trace.events import ConnectionDelayed, NodeChanged, TaskChanged
 from ..trace.recorder import Trace
-from .columns import aligned
+from .columns import align_table
 
 Row = tuple[str, ...]
 
@@ -37,34 +37,34 @@ NO_LEADER = (
 #: Docker truncates errors and IDs to these lengths (docker/cli task/print.go `maxErrLength`; stringid.TruncateID).
 ERROR_LENGTH, ID_LENGTH = 30, 12
 #: Once a link has been blocked this long, the stream is closed and the peer is unreachable (raft/transport/peer.go).
-STALL: Micros = 2_000_000
+STREAM_TIMEOUT: Micros = 2_000_000
 
 
 def node_ls(trace: Trace) -> str:
     """Return the output of `docker node ls` on the first manager that is up."""
     history = History(trace)
-    return refusal(history) or "\n".join(columns(NODE_COLUMNS, node_rows(history)))
+    return daemon_error(history) or "\n".join(format_table(NODE_COLUMNS, node_rows(history)))
 
 
 def service_ls(trace: Trace) -> str:
     """Return the output of `docker service ls`. Like Docker, it also counts the tasks of a dead node."""
     history = History(trace)
-    return refusal(history) or "\n".join(columns(SERVICE_COLUMNS, service_rows(history)))
+    return daemon_error(history) or "\n".join(format_table(SERVICE_COLUMNS, service_rows(history)))
 
 
 def service_ps(trace: Trace, service: str, now: Micros | None = None) -> str:
     """Return the output of `docker service ps SERVICE` at `now` (default: the time of the last event)."""
     history = History(trace)
-    error = refusal(history)
+    error = daemon_error(history)
     if error:
         return error
     known = history.services.by_name.get(service)
     if known is None or known.event is None or known.removed:
         return f"no such service: {service}"
-    return "\n".join(columns(TASK_COLUMNS, task_rows(history, tasks_of(history, service), now)))
+    return "\n".join(format_table(TASK_COLUMNS, task_rows(history, tasks_of(history, service), now)))
 
 
-def refusal(history: History) -> str:
+def daemon_error(history: History) -> str:
     """Return the error that Docker would print instead of a table, or "" if it can answer."""
     if not any(manager.on.now for manager in history.nodes.managers()):
         return NO_DAEMON
@@ -74,7 +74,7 @@ def refusal(history: History) -> str:
 # ---- rows -------------------------------------------------------------------------------------------------
 
 
-def node_rows(history: History, nodes: Iterable[Node] | None = None) -> list[Row]:
+def node_rows(history: History, nodes: Iterable[NodeHistory] | None = None) -> list[Row]:
     """Return the rows for `nodes` (default: all), sorted by hostname as Docker does.
 
     A node has a manager status exactly if it is a Raft member, whatever its role (controlapi/node.go `ListNodes`).
@@ -83,7 +83,7 @@ def node_rows(history: History, nodes: Iterable[Node] | None = None) -> list[Row
     local = next((m.name for m in history.nodes.managers() if m.on.now and m.event and m.event.id in members), "")
     known = [n for n in (history.nodes.by_name.values() if nodes is None else nodes) if n.event is not None]
     rows = []
-    for node in sorted(known, key=lambda n: natural(n.name)):
+    for node in sorted(known, key=lambda n: natural_key(n.name)):
         event = node.event
         assert event is not None, f"{node.name} is not in the store"
         status = manager_status(history, node.name) if event.id in members else ""
@@ -110,42 +110,42 @@ def manager_status(history: History, name: str) -> str:
     if name == leader:
         return "Leader"
     node = history.nodes.by_name[name]
-    listens = node.role.now is not Role.NONE or node.has_empty_log.now
-    if not node.on.now or not listens or cut_off(history, leader, name):
+    listens = node.role.now is not RaftRole.NONE or node.has_empty_log.now
+    if not node.on.now or not listens or is_cut_off(history, leader, name):
         return "Unreachable"
     return "Reachable"
 
 
-def cut_off(history: History, leader: str, member: str) -> bool:
+def is_cut_off(history: History, leader: str, member: str) -> bool:
     """Return whether the leader's connection to the member is backing off, or blocked past the stream timeout."""
     delays = history.trace.of(ConnectionDelayed)
     if any((r.event.node, r.event.peer) == (leader, member) and r.at + r.event.wait > history.end for r in delays):
         return True
-    reachability, since = history.reachability, history.end - STALL
+    reachability, since = history.reachability, history.end - STREAM_TIMEOUT
     times = [since, *(at for at in reachability.blocks.times if at > since)]
     return since >= 0 and all(reachability.is_blocked(leader, member, at) for at in times)
 
 
 def service_rows(history: History) -> list[Row]:
     services = [s for s in history.services.by_name.values() if s.event is not None and not s.removed]
-    return [_service_row(history, s) for s in sorted(services, key=lambda s: natural(s.name))]
+    return [_service_row(history, s) for s in sorted(services, key=lambda s: natural_key(s.name))]
 
 
-def _service_row(history: History, service: Service) -> Row:
+def _service_row(history: History, service: ServiceHistory) -> Row:
     event = service.event
     assert event is not None, f"{service.name} is not in the store"
     mode = event.mode.replace("-", " ")
-    image, ports = image_shown(event.image), ports_shown(event.ports)
-    return (event.id[:ID_LENGTH], event.service, mode, replicas(history, service), image, ports)
+    image, ports = format_image(event.image), format_ports(event.ports)
+    return (event.id[:ID_LENGTH], event.service, mode, format_replicas(history, service), image, ports)
 
 
-def image_shown(image: str) -> str:
+def format_image(image: str) -> str:
     """Drop the digest if the image has a tag (cli/command/service/formatter.go, task/formatter.go)."""
     name, at, _ = image.partition("@")
     return name if at and ":" in name.rpartition("/")[2] else image
 
 
-class Range(NamedTuple):
+class PublishedRange(NamedTuple):
     """A range of consecutive published ports, with their target ports."""
 
     protocol: str
@@ -160,23 +160,23 @@ class Range(NamedTuple):
         return f"*:{published}->{targets}/{self.protocol}"
 
 
-def ports_shown(ports: Sequence[str]) -> str:
+def format_ports(ports: Sequence[str]) -> str:
     """Merge consecutive ports into ranges: `*:8000-8002->80/tcp` (cli/command/service/formatter.go `Ports`)."""
-    ranges: list[Range] = []
-    for protocol, published, target in sorted(_port(text) for text in ports):
-        if ranges and _follows(ranges[-1], protocol, published, target):
+    ranges: list[PublishedRange] = []
+    for protocol, published, target in sorted(_parse_port(text) for text in ports):
+        if ranges and _extends_range(ranges[-1], protocol, published, target):
             ranges[-1] = ranges[-1]._replace(last=published, last_target=target)
         else:
-            ranges.append(Range(protocol, published, published, target, target))
+            ranges.append(PublishedRange(protocol, published, published, target, target))
     return ", ".join(map(str, ranges))
 
 
-def _port(text: str) -> tuple[str, int, int]:
+def _parse_port(text: str) -> tuple[str, int, int]:
     published, target, protocol = re.findall(r"\w+", text)
     return protocol, int(published), int(target)
 
 
-def _follows(previous: Range, protocol: str, published: int, target: int) -> bool:
+def _extends_range(previous: PublishedRange, protocol: str, published: int, target: int) -> bool:
     if protocol != previous.protocol or published > previous.last + 1:
         return False
     if not 0 <= target - previous.last_target <= 1:
@@ -184,12 +184,12 @@ def _follows(previous: Range, protocol: str, published: int, target: int) -> boo
     return previous.target == previous.last_target or target > previous.last_target
 
 
-def replicas(history: History, service: Service) -> str:
+def format_replicas(history: History, service: ServiceHistory) -> str:
     """Return `12/12`, or for a job `2/2 (3/5 completed)` (controlapi/service.go `ListServiceStatuses`)."""
     event = service.event
     assert event is not None, f"{service.name} is not in the store"
     if not service.is_job:
-        desired = event.replicas if event.mode == "replicated" else _count_wanted(history, service)
+        desired = event.replicas if event.mode == "replicated" else _count_desired(history, service)
         limit = f" (max {event.max_per_node} per node)" if event.mode == "replicated" and event.max_per_node else ""
         return f"{service.listed.now}/{desired}{limit}"
     tasks = [task.last for task in tasks_of(history, service.name) if task.last.iteration == event.iteration]
@@ -200,18 +200,18 @@ def replicas(history: History, service: Service) -> str:
     return f"{running}/{desired} ({done}/{total} completed)"
 
 
-def _count_wanted(history: History, service: Service) -> int:
+def _count_desired(history: History, service: ServiceHistory) -> int:
     return sum(task.last.desired is TaskState.RUNNING for task in tasks_of(history, service.name))
 
 
-def tasks_of(history: History, service: str) -> list[Task]:
+def tasks_of(history: History, service: str) -> list[TaskHistory]:
     """Return the service's stored tasks in Docker's order: by name, then newest first (task/print.go)."""
     tasks = [t for t in history.tasks.by_id.values() if t.last.service == service and t.last.action != "REMOVE"]
     tasks.sort(key=lambda t: (t.created_at, t.last.generation), reverse=True)
-    return sorted(tasks, key=lambda t: natural(t.last.name))
+    return sorted(tasks, key=lambda t: natural_key(t.last.name))
 
 
-def task_rows(history: History, tasks: Sequence[Task], now: Micros | None = None) -> list[Row]:
+def task_rows(history: History, tasks: Sequence[TaskHistory], now: Micros | None = None) -> list[Row]:
     r"""Return a row for each task. The older tasks of a slot are indented with `\_` below the newest one."""
     now = history.end if now is None else now
     rows: list[Row] = []
@@ -224,18 +224,18 @@ def task_rows(history: History, tasks: Sequence[Task], now: Micros | None = None
             (
                 event.task[:ID_LENGTH],
                 name,
-                image_shown(event.image),
+                format_image(event.image),
                 event.node,
                 event.desired.name.capitalize(),
-                f"{event.now.name.capitalize()} {human_duration(now - task.since).lower()} ago",
-                error_said(event),
+                f"{event.now.name.capitalize()} {human_duration(now - task.status_since).lower()} ago",
+                format_error(event),
                 "",
             )
         )
     return rows
 
 
-def error_said(event: TaskChanged) -> str:
+def format_error(event: TaskChanged) -> str:
     text = event.error if len(event.error) <= ERROR_LENGTH else event.error[: ERROR_LENGTH - 1] + "…"
     return f'"{text}"' if text else ""
 
@@ -243,7 +243,7 @@ def error_said(event: TaskChanged) -> str:
 # ---- formatting -------------------------------------------------------------------------------------------
 
 
-def columns(headings: Row, rows: Sequence[Row], width: int | None = None) -> list[str]:
+def format_table(headings: Row, rows: Sequence[Row], width: int | None = None) -> list[str]:
     """Lay out a table as Docker does: cells at least 10 wide and three spaces apart (cli/command/formatter).
 
     A table wider than `width` is narrowed step by step: gaps shrink to two spaces, then empty columns, IDs and images
@@ -254,13 +254,13 @@ def columns(headings: Row, rows: Sequence[Row], width: int | None = None) -> lis
         return lines
     keep = list(range(len(headings)))
     lines = _lines(headings, rows, 0, 2)
-    for drop in _dispensable(headings, rows):
+    for drop in _droppable_columns(headings, rows):
         if max(map(len, lines)) <= width:
             break
         keep.remove(drop)
-        lines = _lines(*(_chosen(headings, rows, keep)), 0, 2)
+        lines = _lines(*(_select_columns(headings, rows, keep)), 0, 2)
     if max(map(len, lines)) > width:
-        lines = _lines(*(_chosen(headings, [_without_domain(headings, row) for row in rows], keep)), 0, 2)
+        lines = _lines(*(_select_columns(headings, [_without_domain(headings, row) for row in rows], keep)), 0, 2)
     return [line if len(line) <= width else line[: width - 1] + "…" for line in lines]
 
 
@@ -271,17 +271,17 @@ def _without_domain(headings: Row, row: Row) -> Row:
     )
 
 
-def _dispensable(headings: Row, rows: Sequence[Row]) -> list[int]:
+def _droppable_columns(headings: Row, rows: Sequence[Row]) -> list[int]:
     empty = [i for i in range(len(headings)) if i and not any(row[i].strip() for row in rows)]
     return empty + [i for i, heading in enumerate(headings) if heading in ("ID", "IMAGE", "ENGINE VERSION")]
 
 
-def _chosen(headings: Row, rows: Sequence[Row], keep: list[int]) -> tuple[Row, list[Row]]:
+def _select_columns(headings: Row, rows: Sequence[Row], keep: list[int]) -> tuple[Row, list[Row]]:
     return tuple(headings[i] for i in keep), [tuple(row[i] for i in keep) for row in rows]
 
 
 def _lines(headings: Row, rows: Sequence[Row], min_width: int, gap: int) -> list[str]:
-    return aligned([headings, *rows], gap, least=min_width)
+    return align_table([headings, *rows], gap, min_width=min_width)
 
 
 def human_duration(us: Micros) -> str:
@@ -315,7 +315,7 @@ def _long_duration(hours: int, whole_hours: int) -> str:
     return f"{whole_hours // 24 // 365} years"
 
 
-def natural(name: str) -> tuple[tuple[int, int, str], ...]:
+def natural_key(name: str) -> tuple[tuple[int, int, str], ...]:
     """Return a sort key that puts `web.2` before `web.10`, as Docker does (github.com/fvbommel/sortorder)."""
     parts = re.findall(r"\d+|\D+", name)
     return tuple((0, int(p), "") if p.isdigit() else (1, 0, p) for p in parts)

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 FAULT, X_SIM, SETTING, METHOD, EXPECTATION = "fault", "x-sim", "set", "method", "expectation"
-_WHAT = {
+_MESSAGE_BY_KIND = {
     FAULT: "hit nothing",
     X_SIM: "was not used",
     SETTING: "had no effect",
@@ -31,7 +31,9 @@ class Unused(NamedTuple):
     def text(self) -> str:
         where = f"line {self.line}: " if self.line else ""
         reason = f": {self.reason}" if self.reason else ""
-        return f"{where}{'--set ' if self.kind == SETTING else ''}`{self.subject}` {_WHAT[self.kind]}{reason}"
+        return (
+            f"{where}{'--set ' if self.kind == SETTING else ''}`{self.subject}` {_MESSAGE_BY_KIND[self.kind]}{reason}"
+        )
 
     @property
     def warning(self) -> str:
@@ -41,7 +43,7 @@ class Unused(NamedTuple):
         return {**self._asdict(), "text": self.text}
 
 
-def in_all(runs: Iterable[Sequence[Unused] | None]) -> tuple[Unused, ...]:
+def unused_in_all(runs: Iterable[Sequence[Unused] | None]) -> tuple[Unused, ...]:
     """Return the input that no run used, with the first run's reason. Unfinished runs are None, and are ignored."""
     common: Sequence[Unused] | None = None
     for run in runs:
@@ -51,4 +53,4 @@ def in_all(runs: Iterable[Sequence[Unused] | None]) -> tuple[Unused, ...]:
     return tuple(common or ())
 
 
-__all__ = ["EXPECTATION", "FAULT", "METHOD", "SETTING", "X_SIM", "Unused", "in_all"]
+__all__ = ["EXPECTATION", "FAULT", "METHOD", "SETTING", "X_SIM", "Unused", "unused_in_all"]

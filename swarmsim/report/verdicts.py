@@ -13,40 +13,40 @@ if TYPE_CHECKING:
     from ..checks.verdict import Verdict
 
 STATE_WIDTH = 9
-MAX_NAME = 44  # after a longer name, the observation starts on the next line
+MAX_NAME_WIDTH = 44  # after a longer name, the observation starts on the next line
 
 
 @dataclass
-class Judged:
+class VerdictRow:
     """One row of the table of verdicts."""
 
     state: str
     name: str
-    seen: str
+    observation: str
     details: Sequence[str] = ()
 
 
-def verdicts(results: Sequence[Verdict], file: str) -> list[Line]:
+def verdict_lines(results: Sequence[Verdict], file: str) -> list[Line]:
     """Return the table of verdicts. Standard checks that passed are combined into one row."""
     quiet = [v for v in results if v.is_quiet]
-    rows = [_judged(v, file) for v in results if v not in quiet]
+    rows = [_make_row(v, file) for v in results if v not in quiet]
     if quiet:
-        rows.append(Judged("PASS", ", ".join(v.name for v in quiet), quiet[0].seen))
-    width = max((len(row.name) for row in rows if len(row.name) <= MAX_NAME), default=0) + 4
-    return [line for row in rows for line in _verdict_lines(row, width)]
+        rows.append(VerdictRow("PASS", ", ".join(v.name for v in quiet), quiet[0].seen))
+    width = max((len(row.name) for row in rows if len(row.name) <= MAX_NAME_WIDTH), default=0) + 4
+    return [line for row in rows for line in _format_row(row, width)]
 
 
-def _judged(verdict: Verdict, file: str) -> Judged:
+def _make_row(verdict: Verdict, file: str) -> VerdictRow:
     details = list(map(with_short_digests, verdict.details))
     if not verdict.passed and verdict.line:
         details.append(f"{file}:{verdict.line}")
-    return Judged(str(verdict.state), verdict.name, with_short_digests(verdict.seen), details)
+    return VerdictRow(str(verdict.state), verdict.name, with_short_digests(verdict.seen), details)
 
 
-def _verdict_lines(row: Judged, width: int) -> list[Line]:
+def _format_row(row: VerdictRow, width: int) -> list[Line]:
     column = STATE_WIDTH + width
     heading = f"{row.state:<{STATE_WIDTH}}{row.name}"
-    observation = wrap(row.seen, WIDTH - column) or [""]
+    observation = wrap(row.observation, WIDTH - column) or [""]
     if len(row.name) + 4 > width:
         out = [*wrap(heading, WIDTH, then=" " * STATE_WIDTH), *(" " * column + text for text in observation)]
     else:

@@ -15,17 +15,17 @@ from ..history.missing import shortfall
 from ..scenario.words import count_of
 from ..trace.events import TaskNotPlaced, TaskPlaced
 from ..trace.recorder import Recorded, Trace
-from .causes import causes
+from .causes import explain_causes
 
 #: One rank of equally good nodes: recent failures, tasks of the service, all tasks, and the number of nodes.
-Standing = tuple[int, int, int, int]
+Rank = tuple[int, int, int, int]
 
 
-def why(trace: Trace, task: str, at: int | None = None) -> str:
+def explain_placement(trace: Trace, task: str, at: int | None = None) -> str:
     """Describe the scheduler's decisions up to `at` about a task, given by name, ID or ID prefix."""
     decisions = [r for r in trace.of(TaskPlaced, TaskNotPlaced) if at is None or r.at <= at]
-    texts = [_told(r) for r in decisions if r.event.name == task]
-    texts = texts or [_told(r) for r in decisions if r.event.task.startswith(task)]
+    texts = [_format_decision(r) for r in decisions if r.event.name == task]
+    texts = texts or [_format_decision(r) for r in decisions if r.event.task.startswith(task)]
     return "\n".join(texts) if texts else f"the scheduler has made no decision about {task}"
 
 
@@ -33,11 +33,13 @@ def explain(history: History, verdicts: Iterable[Verdict], stack: str, subject: 
     """Return the output of `why` and `run --why`: the chain of causes, and for a task also its placement."""
     name = full_name(history, stack, subject)
     if not _is_task(history, name):
-        return "\n".join([*causes(history, verdicts, name, at), *_pending_placement(history, name, at)])
+        return "\n".join([*explain_causes(history, verdicts, name, at), *_pending_placement(history, name, at)])
     tasks = [task.last for task in history.tasks.by_id.values()]
     if all(task.name != name for task in tasks):
         name = next(task.task for task in tasks if task.task.startswith(name))
-    return "\n".join([*causes(history, verdicts, name, at), "", "placement:", why(history.trace, name, at)])
+    return "\n".join(
+        [*explain_causes(history, verdicts, name, at), "", "placement:", explain_placement(history.trace, name, at)]
+    )
 
 
 def _pending_placement(history: History, service: str, at: int | None) -> list[str]:
@@ -46,14 +48,18 @@ def _pending_placement(history: History, service: str, at: int | None) -> list[s
         return []
     missing = shortfall(history, service, history.end if at is None else at)
     events = [group.event for group in missing.groups] if missing else []
-    decisions = [_told(recorded) for recorded in events if isinstance(recorded.event, TaskNotPlaced)]
+    decisions = [_format_decision(recorded) for recorded in events if isinstance(recorded.event, TaskNotPlaced)]
     return ["", "placement:", *decisions] if decisions else []
 
 
 def placement_or_causes(history: History, verdicts: Iterable[Verdict], stack: str, subject: str) -> str:
     """Return the answer for `Cluster.why`: the placement of a task, or the chain of causes of anything else."""
     name = full_name(history, stack, subject)
-    return why(history.trace, name) if _is_task(history, name) else "\n".join(causes(history, verdicts, name))
+    return (
+        explain_placement(history.trace, name)
+        if _is_task(history, name)
+        else "\n".join(explain_causes(history, verdicts, name))
+    )
 
 
 def full_name(history: History, stack: str, name: str) -> str:
@@ -73,24 +79,24 @@ def _is_task(history: History, name: str) -> bool:
     return any(name == task.last.name or task.last.task.startswith(name) for task in history.tasks.by_id.values())
 
 
-def _told(recorded: Recorded) -> str:
+def _format_decision(recorded: Recorded) -> str:
     event, at = recorded.event, f"{recorded.at / 1e6:.3f}"
     if isinstance(event, TaskPlaced):
         lines = [f"{at}  {event.name} → {event.node}: {event.why}"]
-        lines += [_standing(rank, i, event.tied) for i, rank in enumerate(event.ranks)]
+        lines += [_format_rank(rank, i, event.tied) for i, rank in enumerate(event.ranks)]
     else:
         lines = [f"{at}  {event.name} cannot be placed: {event.explanation}"]
-    lines += [_refused(*refusal) for refusal in event.refusals]
+    lines += [_format_rejection(*refusal) for refusal in event.refusals]
     return "\n          ".join(lines)
 
 
-def _standing(rank: Standing, position: int, tied: int) -> str:
+def _format_rank(rank: Rank, position: int, tied: int) -> str:
     failures, service_tasks, tasks, nodes = rank
     text = f"{count_of(nodes, 'node')} with {count_of(service_tasks, 'task')} of the service, {tasks} in total"
     text += f", {count_of(failures, 'recent failure')}" if failures else ""
     return text + (f"; {tied} nodes tied" if position == 0 and tied > 1 else "")
 
 
-def _refused(name: str, count: int, nodes: tuple[str, ...]) -> str:
+def _format_rejection(name: str, count: int, nodes: tuple[str, ...]) -> str:
     more = f" and {count - len(nodes)} more" if count > len(nodes) else ""
     return f"the `{name}` filter rejected {', '.join(nodes)}{more}"

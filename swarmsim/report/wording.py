@@ -15,18 +15,18 @@ from typing import Any
 from ..checks.verdict import Broken
 from ..history import History
 from ..history.data import LeftBehind
-from ..history.logs import Committed, Overwritten
+from ..history.logs import CommittedEntry, LogOverwrite
 from ..trace import events as ev
 from . import notes, words_applications, words_cluster, words_run, words_services, words_tasks
-from .lines import Group
+from .lines import NoteGroup
 
 
-def words_of(group: Group[Any], history: History) -> list[str]:
+def format_group(group: NoteGroup[Any], history: History) -> list[str]:
     """Return the text of a line, followed by any further lines that go below it."""
-    return WORDS[group.kind](group, history)
+    return FORMATTERS[group.kind](group, history)
 
 
-def mark(group: Group[Any]) -> str:
+def group_mark(group: NoteGroup[Any]) -> str:
     """Return `>` for an operator's action, `!` for a fault, `✗` for a violation, and otherwise no mark."""
     return MARKS.get(group.kind, "")
 
@@ -40,57 +40,57 @@ MARKS: dict[type, str] = {
     Broken: "✗",
 }
 
-WORDS: dict[type, Callable[[Group[Any], History], list[str]]] = {
-    ev.SwarmReady: words_run.ready,
-    ev.HostsReady: words_run.hosts_ready,
-    ev.SteadyReached: words_run.steady,
-    ev.EndlessLoopFound: words_run.loop,
-    ev.RunEnded: words_run.end,
-    notes.StepNote: words_run.step,
-    ev.ClientStarted: words_run.client,
-    notes.LateAnswer: words_run.late_answer,
-    notes.FaultNote: words_run.fault,
-    ev.FaultEnded: words_run.fault_end,
-    notes.NotFired: words_run.not_fired,
-    Broken: words_run.broken,
-    notes.Below: words_services.below,
-    notes.Above: words_services.above,
-    notes.Settled: words_services.settled,
-    notes.NodeDown: words_cluster.down,
-    notes.NodeUnknown: words_cluster.unknown,
-    notes.NodeReady: words_cluster.ready_again,
-    notes.NodeDisconnected: words_cluster.disconnected,
-    notes.NodeRemoved: words_cluster.removed,
-    notes.NodeRoleChanged: words_cluster.role,
-    notes.Leaderless: words_cluster.leaderless,
-    ev.BecameLeader: words_cluster.elected,
-    ev.BecameCandidate: words_cluster.candidate,
-    ev.SteppedDown: words_cluster.stepped_down,
-    Overwritten: words_cluster.overwritten,
-    Committed: words_cluster.committed,
-    ev.MembershipChanged: words_cluster.members,
-    ev.StoreWedged: words_cluster.wedged,
-    ev.LeaderUnknown: words_cluster.leader_unknown,
-    ev.ProcessPanicked: words_cluster.panicked,
-    ev.NodeStopped: words_cluster.node_stopped,
-    ev.ManagerStopped: words_cluster.manager_stopped,
-    ev.NewClusterForced: words_cluster.forced,
-    ev.ConnectionDelayed: words_cluster.delayed,
-    ev.ConnectionRefused: words_cluster.refused,
-    ev.GossipKeysOutdated: words_cluster.keys_outdated,
-    ev.GossipKeysRenewed: words_cluster.keys_renewed,
-    ev.LogRepaired: words_cluster.log_repaired,
-    ev.SnapshotBroken: words_cluster.snapshot_broken,
-    ev.TicksDiffer: words_cluster.ticks_differ,
-    ev.RestartScheduled: words_tasks.replaced,
-    ev.RestartRefused: words_tasks.refused,
-    ev.TaskPlaced: words_tasks.placed,
-    ev.TaskNotPlaced: words_tasks.not_placed,
-    ev.TaskNotAllocated: words_tasks.not_allocated,
-    ev.ContainerExited: words_services.exits,
-    LeftBehind: words_tasks.left_behind,
-    notes.TaskCompleted: words_services.completed,
-    notes.UpdateChanged: words_services.update,
-    notes.UpdateProgress: words_services.progress,
-    **words_applications.WORDS,
+FORMATTERS: dict[type, Callable[[NoteGroup[Any], History], list[str]]] = {
+    ev.SwarmReady: words_run.format_swarm_ready,
+    ev.HostsReady: words_run.format_hosts_ready,
+    ev.SteadyReached: words_run.format_steady,
+    ev.EndlessLoopFound: words_run.format_loop,
+    ev.RunEnded: words_run.format_end,
+    notes.StepNote: words_run.format_command,
+    ev.ClientStarted: words_run.format_client,
+    notes.LateAnswer: words_run.format_late_answer,
+    notes.FaultNote: words_run.format_fault,
+    ev.FaultEnded: words_run.format_fault_end,
+    notes.NotFired: words_run.format_not_fired,
+    Broken: words_run.format_violation,
+    notes.TooFewTasks: words_services.format_too_few,
+    notes.TooManyTasks: words_services.format_too_many,
+    notes.ServiceRecovered: words_services.format_recovered,
+    notes.NodeDown: words_cluster.format_down,
+    notes.NodeUnknown: words_cluster.format_unknown,
+    notes.NodeReady: words_cluster.format_ready,
+    notes.NodeDisconnected: words_cluster.format_disconnected,
+    notes.NodeRemoved: words_cluster.format_removed,
+    notes.NodeRoleChanged: words_cluster.format_role,
+    notes.Leaderless: words_cluster.format_leaderless,
+    ev.BecameLeader: words_cluster.format_elected,
+    ev.BecameCandidate: words_cluster.format_candidate,
+    ev.SteppedDown: words_cluster.format_stepped_down,
+    LogOverwrite: words_cluster.format_overwritten,
+    CommittedEntry: words_cluster.format_committed,
+    ev.MembershipChanged: words_cluster.format_members,
+    ev.StoreWedged: words_cluster.format_wedged,
+    ev.LeaderUnknown: words_cluster.format_leader_unknown,
+    ev.ProcessPanicked: words_cluster.format_panic,
+    ev.NodeStopped: words_cluster.format_node_stopped,
+    ev.ManagerStopped: words_cluster.format_manager_stopped,
+    ev.NewClusterForced: words_cluster.format_forced_cluster,
+    ev.ConnectionDelayed: words_cluster.format_backoff,
+    ev.ConnectionRefused: words_cluster.format_refused,
+    ev.GossipKeysOutdated: words_cluster.format_keys_outdated,
+    ev.GossipKeysRenewed: words_cluster.format_keys_renewed,
+    ev.LogRepaired: words_cluster.format_log_repaired,
+    ev.SnapshotBroken: words_cluster.format_snapshot_broken,
+    ev.TicksDiffer: words_cluster.format_ticks_differ,
+    ev.RestartScheduled: words_tasks.format_replaced,
+    ev.RestartRefused: words_tasks.format_not_replaced,
+    ev.TaskPlaced: words_tasks.format_placed,
+    ev.TaskNotPlaced: words_tasks.format_not_placed,
+    ev.TaskNotAllocated: words_tasks.format_not_allocated,
+    ev.ContainerExited: words_services.format_exits,
+    LeftBehind: words_tasks.format_left_behind,
+    notes.TaskCompleted: words_services.format_completed,
+    notes.UpdateChanged: words_services.format_update,
+    notes.UpdateProgress: words_services.format_progress,
+    **words_applications.FORMATTERS,
 }

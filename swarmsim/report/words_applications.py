@@ -20,11 +20,11 @@ from ..trace.events import (
     PullDenied,
 )
 from ..trace.recorder import Recorded
-from .lines import Group
-from .phrases import both, exact, names_of, spread
+from .lines import NoteGroup
+from .phrases import format_exact, join_and, last_suffix, task_names
 
 
-def momentary(history: History) -> set[int]:
+def instant_failures(history: History) -> set[int]:
     """Return the `seq` of each failure and recovery that take no time, as when services start together."""
     failures: dict[str, Recorded] = {}
     seqs: set[int] = set()
@@ -52,67 +52,67 @@ def line_key(event: Any) -> str | None:
     return str(event.entry)
 
 
-def _subject(group: Group[Any], singular: str, plural: str) -> str:
+def _subject(group: NoteGroup[Any], singular: str, plural: str) -> str:
     """Return the task names with the matching form of a verb: `api.1 fails`, or `api.1 and api.2 fail`."""
-    return f"{names_of(group)} {plural if len({note.what.name for note in group.notes}) > 1 else singular}"
+    return f"{task_names(group)} {plural if len({note.fact.name for note in group.notes}) > 1 else singular}"
 
 
-def _repeated(group: Group[Any]) -> str:
-    repeats = len(group.notes) > len({note.what.name for note in group.notes})
-    return (f", {len(group.notes)} times" if repeats else "") + spread(group)
+def _repeat_suffix(group: NoteGroup[Any]) -> str:
+    repeats = len(group.notes) > len({note.fact.name for note in group.notes})
+    return (f", {len(group.notes)} times" if repeats else "") + last_suffix(group)
 
 
-def failing(group: Group[ContainerFailing], history: History) -> list[str]:
+def format_failing(group: NoteGroup[ContainerFailing], history: History) -> list[str]:
     event = group.first
     if event.needs:
         affected = "requests and health probes" if event.reaction == "unhealthy" else "requests"
-        return [f"{_subject(group, 'fails', 'fail')} {affected}: {event.needs} is not serving{_repeated(group)}"]
+        return [f"{_subject(group, 'fails', 'fail')} {affected}: {event.needs} is not serving{_repeat_suffix(group)}"]
     effect = "no health check will notice" if event.reaction == "fail" else "requests and health probes fail"
-    return [f"{_subject(group, 'hangs', 'hang')}: {effect}{_repeated(group)}"]
+    return [f"{_subject(group, 'hangs', 'hang')}: {effect}{_repeat_suffix(group)}"]
 
 
-def recovered(group: Group[ContainerRecovered], history: History) -> list[str]:
+def format_recovered(group: NoteGroup[ContainerRecovered], history: History) -> list[str]:
     why = f": {group.first.needs} is serving" if group.first.needs else ""
-    return [f"{_subject(group, 'recovers', 'recover')}{why}{_repeated(group)}"]
+    return [f"{_subject(group, 'recovers', 'recover')}{why}{_repeat_suffix(group)}"]
 
 
-def unhealthy(group: Group[ContainerHealthChanged], history: History) -> list[str]:
-    return [f"{_subject(group, 'is', 'are')} declared unhealthy{_repeated(group)}"]
+def format_unhealthy(group: NoteGroup[ContainerHealthChanged], history: History) -> list[str]:
+    return [f"{_subject(group, 'is', 'are')} declared unhealthy{_repeat_suffix(group)}"]
 
 
-def out_of_memory(group: Group[OutOfMemory], history: History) -> list[str]:
+def format_out_of_memory(group: NoteGroup[OutOfMemory], history: History) -> list[str]:
     event = group.first
     why = f"over the memory limit of {format_size(event.size)}"
     if event.scope == "node":
-        why = f"out of memory on {both([note.what.node for note in group.notes])}"
-    return [f"the kernel kills {names_of(group)}: {why}{_repeated(group)}"]
+        why = f"out of memory on {join_and([note.fact.node for note in group.notes])}"
+    return [f"the kernel kills {task_names(group)}: {why}{_repeat_suffix(group)}"]
 
 
-def pull_denied(group: Group[PullDenied], history: History) -> list[str]:
+def format_pull_denied(group: NoteGroup[PullDenied], history: History) -> list[str]:
     event = group.first
-    nodes = both([note.what.node for note in group.notes])
-    line = f"the registry denies {nodes} the image {event.image.partition('@')[0]}: {event.why}{spread(group)}"
-    return [line] if group.again else [line, "nodes get credentials only from a command with --with-registry-auth"]
+    nodes = join_and([note.fact.node for note in group.notes])
+    line = f"the registry denies {nodes} the image {event.image.partition('@')[0]}: {event.why}{last_suffix(group)}"
+    return [line] if group.is_repeat else [line, "nodes get credentials only from a command with --with-registry-auth"]
 
 
-def proxy(group: Group[ProxyListsTasks], history: History) -> list[str]:
+def format_proxy(group: NoteGroup[ProxyListsTasks], history: History) -> list[str]:
     event = group.first
     return [
-        f"{event.proxy} bypasses the virtual IP: it lists the tasks of {event.service} every {exact(event.refresh)}",
+        f"{event.proxy} bypasses the virtual IP: it lists the tasks of {event.service} every {format_exact(event.refresh)}",
         "with Traefik, the label traefik.swarm.lbswarm=true avoids that",
     ]
 
 
-def idle(group: Group[ConnectionsIdle], history: History) -> list[str]:
-    return [f"the load balancer silently drops connections that are idle for {exact(group.first.limit)}"]
+def format_idle(group: NoteGroup[ConnectionsIdle], history: History) -> list[str]:
+    return [f"the load balancer silently drops connections that are idle for {format_exact(group.first.limit)}"]
 
 
-WORDS: dict[type, Callable[[Group[Any], History], list[str]]] = {
-    ContainerFailing: failing,
-    ContainerRecovered: recovered,
-    ContainerHealthChanged: unhealthy,
-    OutOfMemory: out_of_memory,
-    PullDenied: pull_denied,
-    ProxyListsTasks: proxy,
-    ConnectionsIdle: idle,
+FORMATTERS: dict[type, Callable[[NoteGroup[Any], History], list[str]]] = {
+    ContainerFailing: format_failing,
+    ContainerRecovered: format_recovered,
+    ContainerHealthChanged: format_unhealthy,
+    OutOfMemory: format_out_of_memory,
+    PullDenied: format_pull_denied,
+    ProxyListsTasks: format_proxy,
+    ConnectionsIdle: format_idle,
 }

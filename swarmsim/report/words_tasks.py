@@ -20,28 +20,28 @@ from ..trace.events import (
     TaskNotPlaced,
     TaskPlaced,
 )
-from .lines import Group
-from .phrases import both, comma, exact, names_of, spread, with_short_digests
-from .tables import natural
+from .lines import NoteGroup
+from .phrases import format_exact, join_and, join_commas, last_suffix, task_names, with_short_digests
+from .tables import natural_key
 
 #: Starts the restart reason if a user's orchestrator moved a running task (manager/orchestrator/beside.py).
-MOVED = "moved by "
+MOVED_PREFIX = "moved by "
 
 
-def replaced(group: Group[RestartScheduled], history: History) -> list[str]:
-    restarts = [note.what for note in group.notes]
+def format_replaced(group: NoteGroup[RestartScheduled], history: History) -> list[str]:
+    restarts = [note.fact for note in group.notes]
     delay = restarts[0].delay
     old = "the old one has" if len(restarts) == 1 else "the old ones have"
-    when = f"after a {exact(delay)} restart delay" if delay else f"once {old} stopped"
-    ends = {_ended(r, history, note.at) for r, note in zip(restarts, group.notes, strict=True)}
+    when = f"after a {format_exact(delay)} restart delay" if delay else f"once {old} stopped"
+    ends = {_describe_end(r, history, note.at) for r, note in zip(restarts, group.notes, strict=True)}
     ending = ends.pop() if len(ends) == 1 else ""
     names = dict.fromkeys(r.name for r in restarts)
     times = f" {len(restarts)} times" if len(restarts) > len(names) else ""
-    action = restarts[0].reason if restarts[0].reason.startswith(MOVED) else "replaced"
-    return [f"{names_of(group)} {ending}{action}{times}, to start {when}{spread(group)}"]
+    action = restarts[0].reason if restarts[0].reason.startswith(MOVED_PREFIX) else "replaced"
+    return [f"{task_names(group)} {ending}{action}{times}, to start {when}{last_suffix(group)}"]
 
 
-def _ended(event: RestartScheduled, history: History, at: Micros) -> str:
+def _describe_end(event: RestartScheduled, history: History, at: Micros) -> str:
     """Describe how the old task ended, if it did: `FAILED (task: non-zero exit (1)), `."""
     old = history.tasks.by_id[event.task].at(at) if event.task in history.tasks.by_id else None
     if old is None or old.now <= TaskState.RUNNING:
@@ -50,20 +50,20 @@ def _ended(event: RestartScheduled, history: History, at: Micros) -> str:
     return f"{old.now.name} ({error}), " if error else f"{old.now.name}, "
 
 
-def refused(group: Group[RestartRefused], history: History) -> list[str]:
-    return [f"{names_of(group)} not replaced: {group.first.reason}{spread(group)}"]
+def format_not_replaced(group: NoteGroup[RestartRefused], history: History) -> list[str]:
+    return [f"{task_names(group)} not replaced: {group.first.reason}{last_suffix(group)}"]
 
 
-def placed(group: Group[TaskPlaced], history: History) -> list[str]:
-    placed = sorted((note.what for note in group.notes), key=lambda p: natural(p.name))
+def format_placed(group: NoteGroup[TaskPlaced], history: History) -> list[str]:
+    placed = sorted((note.fact for note in group.notes), key=lambda p: natural_key(p.name))
     if len(placed) <= 4:
         text = ", ".join(f"{p.name} → {p.node}" for p in placed)
     else:
-        text = _counted(placed, history)
-    return [f"{text}: {_reason(placed)}{spread(group)}"]
+        text = _count_by_node(placed, history)
+    return [f"{text}: {_placement_reason(placed)}{last_suffix(group)}"]
 
 
-def _counted(placed: list[TaskPlaced], history: History) -> str:
+def _count_by_node(placed: list[TaskPlaced], history: History) -> str:
     """Summarize placements as `12 tasks → m1 3, w1 4, w2 5`, or as `12 tasks → 3 each on m1, w1 and 2 more`."""
     counts: dict[str, int] = {}
     for placement in placed:
@@ -72,48 +72,52 @@ def _counted(placed: list[TaskPlaced], history: History) -> str:
     services = {service_of(p.name) for p in placed}
     tasks = f"{len(placed)} {services.pop()} tasks" if len(services) == 1 else f"{len(placed)} tasks"
     if len(set(counts.values())) == 1 and len(nodes) > 1:
-        return f"{tasks} → {counts[nodes[0]]} each on {both(nodes, 4)}"
-    return f"{tasks} → " + comma([f"{n} {counts[n]}" for n in nodes], 6)
+        return f"{tasks} → {counts[nodes[0]]} each on {join_and(nodes, 4)}"
+    return f"{tasks} → " + join_commas([f"{n} {counts[n]}" for n in nodes], 6)
 
 
-def _reason(placed: list[TaskPlaced]) -> str:
+def _placement_reason(placed: list[TaskPlaced]) -> str:
     """Return the scheduler's reason with the service's name filled in, and the filter if one decided the choice."""
     services = {service_of(p.name) for p in placed}
     fewest = f"fewest {services.pop()} tasks" if len(services) == 1 else "fewest tasks of its service"
-    reasons = list(dict.fromkeys(_LEAST.sub(fewest, p.why) for p in placed))
+    reasons = list(dict.fromkeys(_SPREAD_REASON.sub(fewest, p.why) for p in placed))
     ties = sorted({p.tied for p in placed if p.tied > 1})
     if ties:
         tied = f"{ties[0]} to {ties[-1]}" if len(ties) > 1 else f"{ties[0]}"
-        return f"{both(reasons)}, {tied} nodes tied"
+        return f"{join_and(reasons)}, {tied} nodes tied"
     rejections = dict.fromkeys(p.refused for p in placed if p.refused)
     filter_decided = len(placed) == 1 or not any(why.endswith(fewest) for why in reasons)
-    return f"{both(reasons)} ({next(iter(rejections))})" if len(rejections) == 1 and filter_decided else both(reasons)
+    return (
+        f"{join_and(reasons)} ({next(iter(rejections))})"
+        if len(rejections) == 1 and filter_decided
+        else join_and(reasons)
+    )
 
 
 #: The reasons that the scheduler gives when it spreads tasks (manager/scheduler/spread.py).
-_LEAST = re.compile("fewest tasks of the service, then fewest tasks|the next node is not better|next in turn")
+_SPREAD_REASON = re.compile("fewest tasks of the service, then fewest tasks|the next node is not better|next in turn")
 
 
-def not_placed(group: Group[TaskNotPlaced], history: History) -> list[str]:
+def format_not_placed(group: NoteGroup[TaskNotPlaced], history: History) -> list[str]:
     event = group.first
     rejections = [f"`{name}` rejected {_refused_nodes(count, nodes)}" for name, count, nodes in event.refusals]
-    text = f"{names_of(group)} cannot be placed: {group.key}{spread(group)}"
-    holds = list(dict.fromkeys(note.what.holder_explanation for note in group.notes if note.what.holder))
+    text = f"{task_names(group)} cannot be placed: {group.key}{last_suffix(group)}"
+    holds = list(dict.fromkeys(note.fact.holder_explanation for note in group.notes if note.fact.holder))
     return [text, *([f"filters: {'; '.join(rejections)}"] if len(rejections) > 1 else []), *holds[:3]]
 
 
-def not_allocated(group: Group[TaskNotAllocated], history: History) -> list[str]:
-    return [f"{names_of(group)} {'stays' if len(group.notes) == 1 else 'stay'} NEW: {group.key}{spread(group)}"]
+def format_not_allocated(group: NoteGroup[TaskNotAllocated], history: History) -> list[str]:
+    return [f"{task_names(group)} {'stays' if len(group.notes) == 1 else 'stay'} NEW: {group.key}{last_suffix(group)}"]
 
 
 def _refused_nodes(count: int, nodes: Sequence[str]) -> str:
     """Name up to three of the nodes that a filter rejected, and count the rest."""
     shown = nodes[:3]
-    return both(shown) if count == len(shown) else f"{', '.join(shown)} and {count - len(shown)} more"
+    return join_and(shown) if count == len(shown) else f"{', '.join(shown)} and {count - len(shown)} more"
 
 
-def left_behind(group: Group[LeftBehind], history: History) -> list[str]:
+def format_left_behind(group: NoteGroup[LeftBehind], history: History) -> list[str]:
     data = group.first
     if len(group.notes) > 1:
-        return [f"{names_of(group)} start without their data, which stayed on {data.old}"]
-    return [f"{data.name} starts on {data.node} without its data: {both(data.sources)} stayed on {data.old}"]
+        return [f"{task_names(group)} start without their data, which stayed on {data.old_node}"]
+    return [f"{data.name} starts on {data.node} without its data: {join_and(data.sources)} stayed on {data.old_node}"]

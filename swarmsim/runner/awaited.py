@@ -14,7 +14,7 @@ from ..trace.events import ConnectionDelayed, ContainerBoots, ContainerStarted, 
 from ..trace.recorder import Recorded
 
 if TYPE_CHECKING:
-    from ..checks import Bound
+    from ..checks import ConvergenceBound
     from ..cluster import Cluster
 
 #: How long the run continues after the last awaited event.
@@ -27,7 +27,7 @@ class Awaited:
     Only containers that start within the convergence bound count, so that a crash loop cannot prolong a run forever.
     """
 
-    def __init__(self, cluster: Cluster, bound: Bound) -> None:
+    def __init__(self, cluster: Cluster, bound: ConvergenceBound) -> None:
         self.listening: Micros = 0  # when the last program starts to accept connections
         self._other: Micros = 0  # the latest time of all other awaited events
         self._cluster = cluster

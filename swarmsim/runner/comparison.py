@@ -15,7 +15,7 @@ from ..trace.events import ContainerStarted
 
 if TYPE_CHECKING:
     from ..history import History
-    from ..invariants.result import Result
+    from ..invariants.result import FinishedRun
 
 WORSE = "worse-than-swarmkit"
 #: A run is worse if it exceeds SwarmKit's figure by this fraction plus one second, or one second's requests.
@@ -46,7 +46,7 @@ class Harm(NamedTuple):
         return self.amount > other.amount * (1 + TOLERANCE) + max(self.per_second, 1)
 
 
-def compared(result: Result, run: Callable[..., Result]) -> list[Violation]:
+def compared(result: FinishedRun, run: Callable[..., FinishedRun]) -> list[Violation]:
     """Compare a run with an equally long run that has all rules and no components. List harm before differences."""
     changed = copy(result.scenario)
     changed.by_invariants, changed.compares, changed.duration = False, False, result.ended_at

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ..checks.limits import SWARMKIT, Limits
+from ..checks.limits import SWARMKIT_LIMITS, TimeLimits
 from ..components.invariant import Invariant
 from ..scenario.loader import Scenario
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
-    from ..invariants import Observer
+    from ..invariants import InvariantObserver
 
 
 def is_observed(scenario: Scenario) -> bool:
@@ -18,17 +18,17 @@ def is_observed(scenario: Scenario) -> bool:
     return scenario.by_invariants or any(issubclass(kind, Invariant) for kind in scenario.components)
 
 
-def observer_of(scenario: Scenario, cluster: Cluster) -> Observer | None:
+def observer_of(scenario: Scenario, cluster: Cluster) -> InvariantObserver | None:
     if not is_observed(scenario):
         return None
-    from ..invariants import Observer
+    from ..invariants import InvariantObserver
 
-    return Observer(scenario, cluster)
+    return InvariantObserver(scenario, cluster)
 
 
-def limits_of(scenario: Scenario) -> Limits:
+def limits_of(scenario: Scenario) -> TimeLimits:
     if not scenario.components:
-        return SWARMKIT
+        return SWARMKIT_LIMITS
     from ..invariants import scope
 
     return scope.limits_of(scenario)

@@ -75,7 +75,7 @@ class Simulation:
         gossip: bool = True,
         overrides: Mapping[str, Any] | None = None,
     ) -> None:
-        from ..checks import Bound, ConvergenceWatch
+        from ..checks import ConvergenceBound, ConvergenceWatch
 
         start_time = time.perf_counter()
         self.scenario = scenario
@@ -94,7 +94,9 @@ class Simulation:
             scenario = copy(scenario)
             scenario.duration, scenario.stops_early = TEN_YEARS, True
         self.timeline = Timeline(scenario, self.cluster, self.seed)
-        self._watch = Watch(scenario, self.cluster, self.timeline, ConvergenceWatch(), Bound(limits_of(scenario)))
+        self._watch = Watch(
+            scenario, self.cluster, self.timeline, ConvergenceWatch(), ConvergenceBound(limits_of(scenario))
+        )
         if any(entry.when is not None for entry in scenario.timeline):
             self.timeline.triggers = Triggers(scenario, self.cluster)
         self.timeline.start()
@@ -117,7 +119,7 @@ class Simulation:
         conditions = [] if until is None else [until]
         observer = observer_of(scenario, self.cluster)
         if observer is not None:
-            conditions.append(observer.hear)
+            conditions.append(observer.on_event)
         ended_at, reason = self._run_until(conditions)
         self.timeline.close(ended_at)
         self.trace.record(RunEnded(reason), ended_at, 0)

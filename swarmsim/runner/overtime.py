@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from ..api.behaviour import all_dependencies
 from ..api.values import Micros
-from ..checks import FAIL, PASS, Binding, Bound, Expectation
+from ..checks import FAIL, PASS, BoundExpectation, ConvergenceBound, ScenarioBinding
 from ..checks.expectations import evaluate
 from ..checks.restored import deadline_of, recoveries
 from ..history import History
@@ -31,7 +31,7 @@ MAX_EXTENSIONS = 20
 class Overtime:
     """The extension of a run. `until` is the earliest time at which the run may end."""
 
-    def __init__(self, trace: Trace, bound: Bound) -> None:
+    def __init__(self, trace: Trace, bound: ConvergenceBound) -> None:
         self.until: Micros = 0
         self._trace = trace
         self._bound = bound
@@ -45,10 +45,10 @@ class Overtime:
         trace.record(RunEnded(""), now, 0)
         history = History(trace)
         times = [self.until]
-        for e in Binding(scenario, history).expectations():
+        for e in ScenarioBinding(scenario, history).expectations():
             if e.restored_within is not None and not e.missing:
                 times += self._for_recovery(e, _services(e, scenario, history), history, converged)
-            elif e.within is not None and e.must_last and isinstance(e.wanted, tuple):
+            elif e.within is not None and e.must_last and isinstance(e.expected, tuple):
                 times += self._for_lasting(e, _services(e, scenario, history), history, converged)
         self.until = max(times)
         self._extensions += 1
@@ -59,7 +59,9 @@ class Overtime:
         is_settled = converged and not any(service.ends_alone for service in self._bound.services.values())
         return any(e.restored_within is not None or (e.within is not None and not is_settled) for e in scenario.expect)
 
-    def _for_recovery(self, e: Expectation, names: list[str], history: History, converged: bool) -> Iterator[Micros]:
+    def _for_recovery(
+        self, e: BoundExpectation, names: list[str], history: History, converged: bool
+    ) -> Iterator[Micros]:
         """Yield the times to wait for: ongoing outages, and the first exit of each version that has a `run` time."""
         overlapping = recoveries(e, history)
         state = evaluate(e, history, history.end).state
@@ -76,7 +78,9 @@ class Overtime:
         if overlapping and not converged and state is PASS:
             yield deadline_of(overlapping[-1], e) + self._bound.total  # its containers may be between two crashes
 
-    def _for_lasting(self, e: Expectation, names: list[str], history: History, converged: bool) -> Iterator[Micros]:
+    def _for_lasting(
+        self, e: BoundExpectation, names: list[str], history: History, converged: bool
+    ) -> Iterator[Micros]:
         """Yield the times to wait for: containers from before the deadline that will exit, or are not serving yet."""
         assert e.within is not None
         anchors = [batch.after for _, batch in e.batches] or [e.after]
@@ -89,7 +93,7 @@ class Overtime:
             yield deadline + self._bound.total
 
 
-def _services(e: Expectation, scenario: Scenario, history: History) -> list[str]:
+def _services(e: BoundExpectation, scenario: Scenario, history: History) -> list[str]:
     """Return the services that can affect the expectation: its own service, and the services that it needs."""
     if e.subject != "service" or not e.names:
         return list(history.services.by_name)

@@ -17,8 +17,8 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from ..api.values import Micros, format_duration
-from ..checks import FAIL, UNKNOWN, Applications, Convergence, Timeline
-from ..checks.verdict import seconds
+from ..checks import FAIL, UNKNOWN, Applications, Convergence, TimelineCheck
+from ..checks.verdict import format_seconds
 from ..errors import ApiError, SwarmsimError
 from ..scenario.entries import is_live
 from ..scenario.loader import Scenario
@@ -111,7 +111,7 @@ def _has_failure_to_keep(result: Result) -> bool:
     if any(errors.get(entry.label) for entry in unknown):  # it may have been refused in the recording too
         return True
     passed = _has_passed(scenario)
-    explained = [Timeline.name, Convergence.name, Applications.name]
+    explained = [TimelineCheck.name, Convergence.name, Applications.name]
     explained += [e.text for e in scenario.expect if passed or (e.until is None and e.within is None)]
     return any(verdict.state is FAIL and verdict.name not in explained for verdict in result.standard_verdicts)
 
@@ -181,7 +181,7 @@ class _Client:
             self.timeline[entry.index] = {"at": format_duration(at), **data, "live": True}
             self.shift = at - entry.at.low
             if at - due >= SECOND // 10:
-                self.notes.append(f"`{entry.label}` waits {seconds(at - due)} for the swarm")
+                self.notes.append(f"`{entry.label}` waits {format_seconds(at - due)} for the swarm")
             may_skip = isinstance(entry.action, ApiRequest) and _TRANSIENT.search(recorded or "")
             if not _is_as_recorded(recorded, error) and entry.index not in self.not_sent and (may_wait or may_skip):
                 return entry
@@ -224,7 +224,7 @@ def _decided(result: Result, run: Callable[[Scenario], Result]) -> Result:
     added: Micros = 0
     while added < limit:
         added = min(2 * added or 5 * SECOND, limit)
-        note = f"the run lasts {seconds(added)} longer, until its checks are decided"
+        note = f"the run lasts {format_seconds(added)} longer, until its checks are decided"
         longer = run(scenario.adjusted(scenario.data.get("timeline") or [], added, [note]))
         if not _is_undecided(longer):
             return longer

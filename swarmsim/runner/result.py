@@ -26,12 +26,12 @@ if TYPE_CHECKING:
 
     import networkx
 
-    from ..checks.limits import Limits
+    from ..checks.limits import TimeLimits
     from ..checks.outcome import Judgement, Outcome
     from ..checks.verdict import Verdict
     from ..checks.violation import Violation
     from ..history import History
-    from ..invariants import Observer
+    from ..invariants import InvariantObserver
     from ..web import Page
     from ..web.recording import Recording
 
@@ -52,7 +52,7 @@ class Result:
     why_ended: str
     cluster: Cluster
     took: float = 0.0  # seconds of real time
-    observer: Observer | None = None  # set with `checks: invariants`, or if the user added invariants
+    observer: InvariantObserver | None = None  # set with `checks: invariants`, or if the user added invariants
     runner: Callable[..., Result] | None = None  # repeats the run, with unmodified SwarmKit or with an observer
     strict: bool = False  # if set, a SwarmKit limitation or a run that was not judged also fails
     unused_in_run: tuple[Unused, ...] = ()  # computed when the run ended, because a live simulation continues
@@ -152,7 +152,7 @@ class Result:
         return () if self.observer is None else tuple(problem.text for problem in self.observer.violations)
 
     @cached_property
-    def limits(self) -> Limits:
+    def limits(self) -> TimeLimits:
         return limits_of(self.scenario)
 
     @cached_property

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 import simpy
 
 from ..api.values import Micros
-from ..checks import Binding, holds_now
+from ..checks import ScenarioBinding, holds_now
 from ..history import History
 from ..scenario.schema import EventCondition, Expectation, TimelineEntry
 from ..sim.clock import trigger
@@ -30,7 +30,7 @@ class Triggers:
     def __init__(self, scenario: Scenario, cluster: Cluster) -> None:
         self.env = cluster.env
         self.history = History(cluster.trace)
-        self.binding = Binding(scenario, self.history)
+        self.binding = ScenarioBinding(scenario, self.history)
         self.waiting: dict[
             str, tuple[TimelineEntry, simpy.Event]
         ] = {}  # entry label -> the entry and the event that wakes it
@@ -41,7 +41,7 @@ class Triggers:
         cluster.trace.listeners.append(self.hear)
 
     def hear(self, recorded: Recorded) -> None:
-        self.history.hear(recorded)
+        self.history.on_event(recorded)
         if self.waiting:
             for label in self._counts:
                 self._count(label, recorded)

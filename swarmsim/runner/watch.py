@@ -25,7 +25,7 @@ from .overtime import Overtime
 from .timeline import LATE, Timeline
 
 if TYPE_CHECKING:
-    from ..checks import Bound, ConvergenceWatch
+    from ..checks import ConvergenceBound, ConvergenceWatch
     from ..cluster import Cluster
     from ..scenario.loader import Scenario
 
@@ -41,7 +41,7 @@ class Watch:
         cluster: Cluster,
         timeline: Timeline,
         convergence: ConvergenceWatch,
-        bound: Bound,
+        bound: ConvergenceBound,
     ) -> None:
         self.scenario = scenario
         self.cluster = cluster
@@ -55,7 +55,7 @@ class Watch:
         self.ended = simpy.Event(self.env)
         self._updating: set[str] = set()  # the services with an update in progress
         self._failing = FailingContainers()
-        self._heeds = {NodeChanged, ServiceChanged, *self._failing.handlers, *bound.handlers, *convergence.heeds}
+        self._heeds = {NodeChanged, ServiceChanged, *self._failing.handlers, *bound.handlers, *convergence.event_types}
         self._awaited = Awaited(cluster, bound)
         self._heeds |= {*self._awaited.handlers}
         self._overtime = Overtime(cluster.trace, bound)
@@ -84,7 +84,7 @@ class Watch:
         elif kind in self._failing.handlers:
             self._container(recorded)
         self._feed(recorded)
-        if not self._asked and self.convergence.touched:
+        if not self._asked and self.convergence.may_have_changed:
             self._ask()
 
     def _node(self, event: NodeChanged) -> None:
@@ -118,7 +118,7 @@ class Watch:
         handler = self._awaited.handlers.get(type(recorded.event))
         if handler is not None:
             handler(recorded)
-        self.convergence.feed(recorded)
+        self.convergence.on_event(recorded)
 
     def _ask(self) -> None:
         """Schedule a check for the end of the current microsecond."""

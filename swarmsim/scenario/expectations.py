@@ -11,7 +11,7 @@ from functools import partial
 from typing import Any
 
 from ..checks import CHECKS
-from ..checks.levels import Level
+from ..checks.levels import LevelProperty
 from ..checks.properties import PROPERTIES
 from ..errors import describe_value, quoted_number_error
 from ..faults.base import format_times
@@ -54,7 +54,7 @@ def parse_condition(
         )
         return None
     expectation = _parse_expectation(0, data, known, problems, False, path)
-    if expectation is not None and not isinstance(expectation.kind, Level):
+    if expectation is not None and not isinstance(expectation.kind, LevelProperty):
         problems.add(path, f"`{expectation.text}` is not a state, so `when` cannot wait for it")
         return None
     return expectation

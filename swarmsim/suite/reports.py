@@ -6,13 +6,13 @@ import json
 from collections.abc import Iterable, Sequence
 from itertools import groupby
 
-from ..checks.outcome import Tally
+from ..checks.outcome import OutcomeTally
 from ..scenario.words import count_of
 from .results import FileReport, SuiteRun
 
 
-def tally(records: Iterable[SuiteRun]) -> Tally:
-    totals = Tally()
+def tally(records: Iterable[SuiteRun]) -> OutcomeTally:
+    totals = OutcomeTally()
     for record in records:
         if record.judgement is not None:
             totals.add(record.judgement, record.seed)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from ..batch.record import RunRecord, format_seeds, seeds_argument, worst_state
-from ..report.unused import EXPECTATION, Unused, in_all
+from ..report.unused import EXPECTATION, Unused, unused_in_all
 from ..scenario.words import count_of
 
 
@@ -48,7 +48,7 @@ class FileReport:
     @property
     def unused(self) -> tuple[Unused, ...]:
         """The parts of the scenario that had no effect with any seed."""
-        return in_all(run.unused for run in self.runs)
+        return unused_in_all(run.unused for run in self.runs)
 
     def fail_untested(self) -> None:
         """Fail a passing file if `--mutate` could not break one of its expectations with any seed."""

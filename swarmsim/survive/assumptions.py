@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from ..api.health import health_check
 from ..api.specs import is_within
 from ..compose.findings import WorkloadRole
-from ..report.phrases import both, comma
+from ..report.phrases import join_and, join_commas
 from .entry_points import Paths
 from .facts import Facts
 from .roles import roles
@@ -34,8 +34,8 @@ def _dependencies(paths: Paths, limit: int) -> Iterator[str]:
     for name, deps in assumed.items():
         needed = ["|".join(map(short, dep.services)) + (f" ({dep.evidence})" if is_short else "") for dep in deps]
         if needed:
-            users.setdefault(both(needed, limit + 1), []).append(short(name))
-    texts = [f"{both(names, limit)} need{'s' * (len(names) == 1)} {needed}" for needed, names in users.items()]
+            users.setdefault(join_and(needed, limit + 1), []).append(short(name))
+    texts = [f"{join_and(names, limit)} need{'s' * (len(names) == 1)} {needed}" for needed, names in users.items()]
     if texts:
         singles = ([short(dep.services[0]) for dep in deps if len(dep.services) == 1] for deps in assumed.values())
         names = next(filter(None, singles), ["SERVICE"])
@@ -53,7 +53,7 @@ def _unnamed_stores(paths: Paths, limit: int) -> Iterator[str]:
     unused = [scenario.stack.short_name(name) for name in scenario.services if role[name].store and name not in known]
     clients = (name for name in scenario.services if not role[name].store and role[name].role is not WorkloadRole.JOB)
     if unused and not all(map(scenario.stack.declares_needs, clients)):
-        yield f"no service names {comma(unused, limit)}; if one needs it, give it x-sim: {{needs: {unused[0]}}}"
+        yield f"no service names {join_commas(unused, limit)}; if one needs it, give it x-sim: {{needs: {unused[0]}}}"
 
 
 def _host_paths(paths: Paths, limit: int) -> Iterator[str]:
@@ -61,7 +61,7 @@ def _host_paths(paths: Paths, limit: int) -> Iterator[str]:
     for name in paths.scenario.services:
         host_paths |= dict.fromkeys(assumed_host_paths(Facts(paths.scenario, name)))
     if host_paths:
-        yield f"assumed to exist on every node: {both(list(host_paths), limit)}; a node without it rejects the task"
+        yield f"assumed to exist on every node: {join_and(list(host_paths), limit)}; a node without it rejects the task"
 
 
 def assumed_host_paths(facts: Facts) -> list[str]:
@@ -82,13 +82,13 @@ def own_host_paths(facts: Facts) -> list[str]:
 def _peers(paths: Paths, limit: int) -> Iterator[str]:
     scenario = paths.scenario
     waiting = [
-        scenario.stack.short(name)
+        scenario.stack.short_name(name)
         for name, spec in scenario.services.items()
         if health_check(spec.task.container) and not scenario.stack.declares_needs(name) and _has_peers(paths, name)
     ]
     if waiting:
         yield (
-            f"assumed: the health check of {both(waiting, limit)} passes without peers. A name resolves only once its "
+            f"assumed: the health check of {join_and(waiting, limit)} passes without peers. A name resolves only once its "
             "task is healthy, so otherwise none starts; try that with x-sim: {needs: {PEER: unhealthy}}"
         )
 

@@ -13,15 +13,15 @@ from ..api.mounts import remote_mounts
 from ..api.specs import FailureAction, PublishMode, RestartCondition, UpdateOrder
 from ..api.states import TaskState, UpdateState
 from ..api.values import Micros
-from ..checks.verdict import seconds
+from ..checks.verdict import format_seconds
 from ..compose.findings import Cause, WorkloadRole
 from ..compose.origin import accepted_findings
 from ..history.starts import FOREVER
 from ..history.traffic import service_of
 from ..history.writers import two_writers
-from ..report.outages import killed_while_starting, lacks_address, main_part
-from ..report.phrases import both
-from ..report.summary import writers_said
+from ..report.outages import killed_while_starting, main_phase, why_no_address
+from ..report.phrases import join_and
+from ..report.summary import describe_writers
 from ..runner.run import Result
 from ..scenario.failure_cases import LATE_CRASH_SECONDS, FailureGroup, kind_of
 from ..scenario.stacks import deadlocked_services
@@ -91,7 +91,7 @@ class _Diagnosis:
                 causes = [self._temporary(facts, impact, too_long)]
             effect = "update paused" if impact.paused and not is_permanent else str(impact)
             if too_long and not is_permanent and self.within is not None and impact.down <= self.within:
-                effect = impact.in_full if impact.down else f"degraded {seconds(impact.degraded)}"
+                effect = impact.in_full if impact.down else f"degraded {format_seconds(impact.degraded)}"
             keeps_serving = self.failure and not impact.recovered and not impact.ends_down and not impact.stuck
             severe = too_long or (is_permanent and not keeps_serving)
             if self.failure and (group := self.roles[name].group):
@@ -130,10 +130,10 @@ class _Diagnosis:
                 and not affects_all
                 and (severe or (self.within is None and self.kind.prefix not in _UNAVOIDABLE))
             ):
-                names = both([self.scenario.stack.short_name(name) for name in group])
+                names = join_and([self.scenario.stack.short_name(name) for name in group])
                 by_update = self.kind.group is FailureGroup.UPDATE
                 detail = f"{'a deploy stops' if by_update else 'it takes down'} most members of {names} at once"
-                effect = f"without quorum {'forever' if impact.ends_down else f'for {seconds(impact.down)}'}"
+                effect = f"without quorum {'forever' if impact.ends_down else f'for {format_seconds(impact.down)}'}"
                 weight = (impact.ends_down, by_update, impact.down)
                 for name in group:
                     yield ServiceProblem(Cause.CLUSTER_DOWN, name, effect, weight, severe, detail, "update" * by_update)
@@ -146,7 +146,7 @@ class _Diagnosis:
     def _failing(self) -> dict[str, list[str]]:
         """The dependencies that made each service's containers fail, with "" for a container that hung."""
         reasons: dict[str, list[str]] = {}
-        first_action_at = self.history.entries.acts[0].at if self.history.entries.acts else 0
+        first_action_at = self.history.entries.actions[0].at if self.history.entries.actions else 0
         for recorded in self.history.trace.of(ContainerFailing):
             if recorded.at >= first_action_at:
                 reasons.setdefault(recorded.event.service, []).append(recorded.event.needs)
@@ -159,7 +159,7 @@ class _Diagnosis:
 
     def _lost_its_only_task(self, facts: Facts) -> bool:
         """Return whether the failure would have taken the service down even if its dependencies had stayed up."""
-        failed_nodes = {node for nodes in self.history.entries.hit.values() for node in nodes}
+        failed_nodes = {node for nodes in self.history.entries.affected_nodes.values() for node in nodes}
         tasks = self.history.services.by_name[facts.name].tasks
         nodes = {times[0].node for task, times in self.history.services.served.items() if task in tasks}
         if self.kind.group is FailureGroup.UPDATE:
@@ -172,7 +172,7 @@ class _Diagnosis:
         tasks = wanted_tasks(history, service)
         if not history.nodes.leader.now:
             return Cause.NO_MANAGER
-        if lacks_address(history, tasks) or any(
+        if why_no_address(history, tasks) or any(
             e.now is TaskState.NEW and e.task in history.tasks.unallocated for e in tasks
         ):
             return Cause.NO_ADDRESS
@@ -198,7 +198,7 @@ class _Diagnosis:
         if not self.failure and rejection(history, service):  # more attempts would not help
             return Cause.NO_START
         refused = any(service_of(r.event.name) == facts.name for r in history.trace.of(RestartRefused))
-        if len(tasks) < service.wanted.now and (refused or facts.replicas is not None):
+        if len(tasks) < service.desired.now and (refused or facts.replicas is not None):
             return Cause.RESTART_POLICY
         if impact.crashing:
             return Cause.CRASH_LOOP
@@ -255,7 +255,7 @@ class _Diagnosis:
             return self.zone_label if self.kind.prefix == "zone" else ""
         if cause is Cause.SLOW_RECOVERY:
             longest = max(self.history.downtime[name].outages, key=lambda outage: outage.length)
-            return "update" if self.kind.group is FailureGroup.UPDATE else main_part(self.history, longest)
+            return "update" if self.kind.group is FailureGroup.UPDATE else main_phase(self.history, longest)
         return ""
 
     def zone_risks(self) -> Iterator[ServiceProblem]:
@@ -271,7 +271,7 @@ class _Diagnosis:
 
     def moved_ports(self) -> Iterator[ServiceProblem]:
         """Yield the services whose host port moved to another node, so that clients of the old address lose them."""
-        acts = self.history.entries.acts
+        acts = self.history.entries.actions
         for name, spec in (
             self.scenario.services.items() if acts and self.kind.group is not FailureGroup.RELEASE else ()
         ):
@@ -298,16 +298,16 @@ class _Diagnosis:
                 STOP_GRACE if container is None or container.stop_grace_period is None else container.stop_grace_period
             )
             if container is not None and container.behaviour.stop[1] > grace:
-                effect = f"killed after {seconds(grace)} of {seconds(container.behaviour.stop[1])}"
+                effect = f"killed after {format_seconds(grace)} of {format_seconds(container.behaviour.stop[1])}"
                 yield ServiceProblem(Cause.KILLED, name, effect, (container.behaviour.stop[1] - grace,))
 
     # -- data --
     def data(self) -> Iterator[ServiceProblem]:
-        for move in self.history.data.left:
+        for move in self.history.data.left_behind:
             if (name := service_of(move.name)) in self.scenario.services and self.roles[
                 name
             ].role is not WorkloadRole.JOB:
-                detail = f"{move.name} moves from {move.old} to {move.node}, without {both(move.sources)}"
+                detail = f"{move.name} moves from {move.old_node} to {move.node}, without {join_and(move.sources)}"
                 yield self._left_behind(Facts(self.scenario, name), move.sources, detail)
         for name in self.scenario.services:
             facts = Facts(self.scenario, name)
@@ -323,26 +323,26 @@ class _Diagnosis:
             starts_first = by_update and Facts(self.scenario, overlap.service).starts_first
             replicas = len(set(overlap.names)) > 1
             cause = Cause.TWO_WRITERS if replicas or starts_first else Cause.STALE_WRITER
-            effect = f"has two writers for {seconds(overlap.length)}"
+            effect = f"has two writers for {format_seconds(overlap.length)}"
             weight = self.kind.group is FailureGroup.UPDATE, overlap.length
             subject = "replicas" if replicas else "nodes" if len(set(overlap.nodes)) > 1 else ""
             if cause is Cause.STALE_WRITER and not subject and self.roles[overlap.service].locks_data:
                 continue
             severe = cause is Cause.TWO_WRITERS and bool(self.roles[overlap.service].store)
-            yield ServiceProblem(cause, overlap.service, effect, weight, severe, writers_said(overlap), subject)
+            yield ServiceProblem(cause, overlap.service, effect, weight, severe, describe_writers(overlap), subject)
 
     def _loses_data(self, name: str) -> bool:
         """Return whether an empty volume means lost data. A single cluster member can recover it from the others."""
         role = self.roles[name]
         if role.group:
-            moved_tasks = {move.name for move in self.history.data.left if service_of(move.name) in role.group}
+            moved_tasks = {move.name for move in self.history.data.left_behind if service_of(move.name) in role.group}
             return len(moved_tasks) > 1 or self.kind.group is FailureGroup.UPDATE
         return role.role is not WorkloadRole.STATELESS
 
     def _left_behind(self, facts: Facts, sources: Sequence[str], detail: str, moved: bool = True) -> ServiceProblem:
         data = [source for source in sources if source in facts.data_sources]
         local = [source for source in data if not facts.may_be_on_the_network(source)]
-        effect = f"{'leaves' if moved else 'can leave'} {'its data' if data else both(sources, 2)} behind"
+        effect = f"{'leaves' if moved else 'can leave'} {'its data' if data else join_and(sources, 2)} behind"
         if data and not set(data) & set(facts.local_volumes):
             effect += f" unless {(local or data)[0]} is shared"
         by_update = self.kind.group is FailureGroup.UPDATE  # the worst case, because it needs no failure at all
@@ -358,20 +358,20 @@ class _Diagnosis:
         sources = [
             source for source in facts.data_sources if sum(not lacks(host.name, source) for host in facts.eligible) > 1
         ]
-        has_moved = any(service_of(move.name) == facts.name for move in self.history.data.left)
+        has_moved = any(service_of(move.name) == facts.name for move in self.history.data.left_behind)
         if sources and not has_moved and self.roles[facts.name].role is not WorkloadRole.JOB:
-            detail = f"it stayed with {both(sources)} in this run, but nothing keeps it on that node"
+            detail = f"it stayed with {join_and(sources)} in this run, but nothing keeps it on that node"
             yield self._left_behind(facts, sources, detail, moved=False)
 
     def _without_a_volume(self, facts: Facts) -> Iterator[ServiceProblem]:
         """Report a restarted service that keeps data but has no named volume. A cache is meant to start empty."""
-        service, acts = self.history.services.by_name.get(facts.name), self.history.entries.acts
+        service, acts = self.history.services.by_name.get(facts.name), self.history.entries.actions
         role = self.roles[facts.name]
         if not (service and acts and any(at > acts[0].at for at in service.started)) or role.role is WorkloadRole.JOB:
             return
         keeps_data = role.store == "database" or (role.declared and role.role is WorkloadRole.STATEFUL)
         if facts.anonymous_volumes:
-            subject, detail = "anonymous", f"a new anonymous volume at {both(facts.anonymous_volumes)}"
+            subject, detail = "anonymous", f"a new anonymous volume at {join_and(facts.anonymous_volumes)}"
         elif (keeps_data or role.embeds_database) and role.role is not WorkloadRole.STATELESS and not facts.has_volume:
             subject, detail = "no-volume", "an empty data folder, because no volume is mounted"
         else:
@@ -397,7 +397,7 @@ class _Diagnosis:
         if service is None or not facts.neighbours or facts.is_confined:
             return
         task_nodes = {e.node for e in wanted_tasks(self.history, service) if e.node}
-        places = self.history.data.places.items()
+        places = self.history.data.locations.items()
         for other in facts.neighbours:
             for source in (source for source in other.data_sources if source in facts.local_storage):
                 data_nodes = {
@@ -407,7 +407,9 @@ class _Diagnosis:
                     effect = f"does not see the data of {self.scenario.stack.short_name(other.name)}"
                     if source not in facts.local_volumes:
                         effect += f" unless {source} is shared"
-                    detail = f"it runs on {min(task_nodes - data_nodes)}, and {source} is on {both(sorted(data_nodes))}"
+                    detail = (
+                        f"it runs on {min(task_nodes - data_nodes)}, and {source} is on {join_and(sorted(data_nodes))}"
+                    )
                     yield ServiceProblem(Cause.EMPTY_VOLUME, facts.name, effect, (), detail=detail)
 
     # -- managers --

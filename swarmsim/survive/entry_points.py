@@ -79,7 +79,9 @@ class Paths:
                 proxies = tuple(proxy.name for proxy in specs if _is_proxy_for(proxy, image, spec))
                 all_proxies.update(proxies)
                 path = (*[Step(proxies)] * bool(proxies), Step((spec.name,)), *self.behind(spec.name))
-                yield EntryPoint(name or self.scenario.stack.short(spec.name), tuple(dict.fromkeys(path)), not proxies)
+                yield EntryPoint(
+                    name or self.scenario.stack.short_name(spec.name), tuple(dict.fromkeys(path)), not proxies
+                )
         for spec in specs:
             if spec.endpoint and spec.endpoint.ports and spec.name not in all_proxies:
                 ports = dict.fromkeys(str(port.published_port or port.target_port) for port in spec.endpoint.ports)

@@ -11,7 +11,7 @@ from functools import cached_property
 
 from ..api.values import Micros
 from ..compose.findings import Category, Cause, WorkloadRole
-from ..history.services import is_wanted
+from ..history.services import should_run
 from ..runner.run import Result
 from ..scenario.failure_cases import FailureCase, Placement, kind_of
 from ..scenario.loader import Scenario
@@ -205,6 +205,6 @@ def _why_not_up(start: Trial, first: Result) -> list[str]:
 def _placement(result: Result) -> Placement:
     placement: dict[str, list[str]] = {}
     for task in result.history.tasks.by_id.values():
-        if is_wanted(task.last) and task.last.node and task.last.service in result.scenario.services:
+        if should_run(task.last) and task.last.node and task.last.service in result.scenario.services:
             placement.setdefault(task.last.service, []).append(task.last.node)
     return placement

@@ -19,7 +19,7 @@ from ..api.values import Micros
 from ..compose import origin
 from ..compose.findings import Category, Cause, WorkloadRole
 from ..compose.source import KeyPath
-from ..report.phrases import both
+from ..report.phrases import join_and
 from ..scenario.failure_cases import LATE_CRASH_SECONDS
 from ..scenario.loader import Scenario
 from .assumptions import assumed_host_paths, own_host_paths
@@ -141,7 +141,7 @@ class _Service:
 
     @property
     def _use_configs(self) -> str:
-        return f"move {both(self.now.local_data, 2)} to configs (or add :ro if every node has a copy)"
+        return f"move {join_and(self.now.local_data, 2)} to configs (or add :ro if every node has a copy)"
 
     # -- steps that several causes share --
     def _second_container(self, fix: Fix) -> Iterator[Fix]:
@@ -152,7 +152,7 @@ class _Service:
         if role.may_run_twice:
             # The second container goes to another node, which rejects it if a path is missing.
             paths = assumed_host_paths(self.now) if self.written.replicas == 1 else []
-            yield _manual(fix, f"every node has {both(paths, 2)}") if paths else fix
+            yield _manual(fix, f"every node has {join_and(paths, 2)}") if paths else fix
         elif role.role in (WorkloadRole.STATELESS, WorkloadRole.UNKNOWN):
             yield _manual(replace(fix, trade_off=""), "two can run at once; x-sim: {role: stateless} says so")
         elif role.role is WorkloadRole.SINGLETON and not role.declared:
@@ -232,7 +232,7 @@ class _Service:
         volumes = [source for member in group for source in member.data_sources if source in member.local_volumes]
         sources = self.now.data_sources or self.now.local_data or sorted(self.now.local_storage)
         if sources and not set(self.now.local_volumes) & set(volumes):
-            where = both(sources, 2)
+            where = join_and(sources, 2)
             confirm = f"{where} is on a local disk; if all nodes mount it, write {self._shared_setting} instead"
         pinned = next((member for member in self.written.data_group if member.is_confined), None)
         if pinned is not None:
@@ -242,14 +242,14 @@ class _Service:
                 if constraint not in self.now.placement.constraints
             ]
             if extra_data := [source for source in self.now.data_sources if source not in pinned.local_storage]:
-                confirm = confirm or f"that node has {both(extra_data)}"
+                confirm = confirm or f"that node has {join_and(extra_data)}"
         else:
             name = next(iter(volumes), group[0].name).removeprefix("volume ")
             node = min(nodes, key=lambda host: (host.role == "manager", len(host.labels))).name
             label = node, "data." + re.sub(r"[^\w.-]+", "-", name, flags=re.ASCII)
             constraints = [f"node.labels.{label[1]} == true"]
             if volumes and not any(set(volumes) <= member.local_storage for member in group):
-                confirm = confirm or f"one node has {both(volumes, 4)}"
+                confirm = confirm or f"one node has {join_and(volumes, 4)}"
         fix = self._set("deploy.placement.constraints", constraints, trade_off, introduces)
         fix = replace(fix, change=f"constraints: [{', '.join(constraints)}]", label=label, owner=self._owner(volumes))
         # On one node, start-first would put two writers on the volume.
@@ -267,7 +267,7 @@ class _Service:
         writers = [name for name in writers if role[name].role is not WorkloadRole.JOB] or writers
         stores = [name for name in writers if role[name].store]
         names = [self.stack.short_name(name) for name in stores or writers]
-        return both(names, 10) + "; if they run on different nodes, merge their copies first" * (len(names) > 1)
+        return join_and(names, 10) + "; if they run on different nodes, merge their copies first" * (len(names) > 1)
 
     @property
     def _shared_setting(self) -> str:
@@ -441,10 +441,10 @@ class _Service:
             )
         if all(text.strip().lower().startswith("node.role") for text in current.placement.constraints):
             yield from self.no_room()
-        change = f"allow a second node instead of only {both(current.placement.constraints)}"
+        change = f"allow a second node instead of only {join_and(current.placement.constraints)}"
         fix = Fix(change, self._at("deploy.placement.constraints"), (), Experiment(unconstrained=(self.name,)))
         paths = own_host_paths(current)
-        yield replace(fix, confirm=f"the other node has {both(paths, 2)}") if paths else fix
+        yield replace(fix, confirm=f"the other node has {join_and(paths, 2)}") if paths else fix
 
     def no_room(self) -> Iterator[Fix]:
         current = self.now
@@ -497,7 +497,7 @@ class _Service:
     def _missing_path(self) -> Iterator[Fix]:
         for path in own_host_paths(self.now):
             if hosts := [host.name for host in self.now.eligible if self.behaviour.lacks_path(host.name, path)]:
-                text = f"copy {path} to {both(hosts, 3)}, move it to configs, or keep the service off those nodes"
+                text = f"copy {path} to {join_and(hosts, 3)}, move it to configs, or keep the service off those nodes"
                 yield self._advice(text, "volumes")
 
     def see_the_run(self) -> Iterator[Fix]:

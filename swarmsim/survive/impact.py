@@ -8,11 +8,11 @@ from functools import cache
 from ..api.states import TaskState, UpdateState
 from ..api.values import Micros, format_duration
 from ..checks import ConvergenceWatch
-from ..checks.convergence import UNDER_WAY
-from ..checks.verdict import seconds
+from ..checks.convergence import UPDATE_IN_PROGRESS
+from ..checks.verdict import format_seconds
 from ..history import History
-from ..history.services import Service, is_wanted
-from ..report.outages import why_still
+from ..history.services import ServiceHistory, should_run
+from ..report.outages import why_under_replicated
 from ..report.phrases import with_short_digests
 from ..runner.run import Result
 from ..trace.events import ContainerExited, ContainerFailing, StepAnswered, TaskChanged
@@ -61,10 +61,10 @@ class Impact:
         if self.stuck:
             return "update stuck"
         if self.down:
-            return f"down {seconds(self.down)}"
+            return f"down {format_seconds(self.down)}"
         if self.paused:
             return "update paused"
-        return f"degraded {seconds(self.degraded)}" if self.degraded else "unaffected"
+        return f"degraded {format_seconds(self.degraded)}" if self.degraded else "unaffected"
 
     @property
     def reason(self) -> str:
@@ -76,8 +76,8 @@ class Impact:
         """A description of all effects, not only the worst."""
         parts = [str(self)]
         if self.recovered and not self.crashing:
-            parts += [f"down {seconds(self.down)}"] if self.down else []
-            parts += [f"degraded {seconds(self.degraded)}"] if self.degraded else []
+            parts += [f"down {format_seconds(self.down)}"] if self.down else []
+            parts += [f"degraded {format_seconds(self.degraded)}"] if self.degraded else []
         if self.paused and self.recovered:  # otherwise `why` mentions it
             parts.append("update paused")
         if parts[0] == "update paused":
@@ -106,12 +106,12 @@ def impacts(history: History) -> dict[str, Impact]:
             degraded=max(downtime.degraded, 0 if downtime.ends_down else delay),
             longest=max(downtime.longest, delay),
             lowest=worst.lowest if worst else 0,
-            desired=worst.wanted if worst else 0,
+            desired=worst.desired if worst else 0,
             recovered=recovered,
             ends_down=downtime.ends_down and not recovered,
             crashing=name in crashing,
             paused=service.update.now in PAUSED,
-            stuck=watch().update_waits(name) if service.update.now in UNDER_WAY else "",
+            stuck=watch().describe_update_wait(name) if service.update.now in UPDATE_IN_PROGRESS else "",
             why="" if recovered else why_not_recovered(history, service),
             down_periods=downtime.down_periods,
         )
@@ -120,10 +120,10 @@ def impacts(history: History) -> dict[str, Impact]:
     return by_service
 
 
-def wanted_tasks(history: History, service: Service) -> list[TaskChanged]:
+def wanted_tasks(history: History, service: ServiceHistory) -> list[TaskChanged]:
     """Return the tasks that should be running at the end, sorted by name."""
     tasks = (history.tasks.by_id[task].last for task in service.tasks)
-    return sorted((e for e in tasks if is_wanted(e)), key=lambda e: (e.slot, e.name, e.task))
+    return sorted((e for e in tasks if should_run(e)), key=lambda e: (e.slot, e.name, e.task))
 
 
 def _crashing(history: History) -> set[str]:
@@ -139,26 +139,26 @@ def _crashing(history: History) -> set[str]:
     return services
 
 
-def _is_hopeless(history: History, service: Service) -> bool:
+def _is_hopeless(history: History, service: ServiceHistory) -> bool:
     """Return whether a crashing service's containers last less than a second, or a slot is no longer restarted."""
     spec = service.event
     if spec is None or spec.run_time < 1_000_000:
         return True
     tasks = wanted_tasks(history, service)
-    return len(tasks) < service.wanted.now or any(e.now < TaskState.ASSIGNED for e in tasks)
+    return len(tasks) < service.desired.now or any(e.now < TaskState.ASSIGNED for e in tasks)
 
 
-def _pending_delay(history: History, service: Service) -> Micros:
+def _pending_delay(history: History, service: ServiceHistory) -> Micros:
     """Return the restart delay if all missing tasks had a node and were only waiting for it at the end, or else 0."""
     spec, tasks = service.event, wanted_tasks(history, service)
     waiting = [e for e in tasks if e.task not in history.tasks.containers]
     if spec is None or spec.restart_delay < LONG_DELAY or not history.nodes.leader.now:
         return 0
     ready = all(e.now is TaskState.READY and e.desired is TaskState.READY for e in waiting)
-    return spec.restart_delay if waiting and ready and len(tasks) >= service.wanted.now else 0
+    return spec.restart_delay if waiting and ready and len(tasks) >= service.desired.now else 0
 
 
-def why_not_recovered(history: History, service: Service) -> str:
+def why_not_recovered(history: History, service: ServiceHistory) -> str:
     """Explain why a service is still under-replicated at the end."""
     event = service.event
     if event is not None and service.update.now in PAUSED:
@@ -168,7 +168,7 @@ def why_not_recovered(history: History, service: Service) -> str:
         return f"{text}; with deploy: {{update_config: {{failure_action: rollback}}}} it goes back by itself"
     if delay := _pending_delay(history, service):
         return f"it starts again after its restart delay of {format_duration(delay)}"
-    why = why_still(history, service) or _why_failing(history, service)
+    why = why_under_replicated(history, service) or _why_failing(history, service)
     if (error := rejection(history, service)) and error not in why:
         why += f"; its tasks are rejected: {error}"
     if (
@@ -180,13 +180,13 @@ def why_not_recovered(history: History, service: Service) -> str:
     return why
 
 
-def _why_failing(history: History, service: Service) -> str:
+def _why_failing(history: History, service: ServiceHistory) -> str:
     failing = (r.event for r in history.trace.of(ContainerFailing) if r.event.service == service.name)
     needs = [e.needs for e in failing if e.needs and e.task in history.tasks.containers]
     return "its containers run but do not serve" + (f", because they need {needs[-1]}" if needs else "")
 
 
-def rejection(history: History, service: Service) -> str:
+def rejection(history: History, service: ServiceHistory) -> str:
     """Return the error with which nodes reject the service's tasks, if none of them has ever started."""
     tasks = () if service.started else (history.tasks.by_id[task].last for task in sorted(service.tasks))
     return next((with_short_digests(e.error) for e in tasks if e.now is TaskState.REJECTED), "")
@@ -200,5 +200,5 @@ def refusal(result: Result) -> str:
 def _replayed(history: History) -> ConvergenceWatch:
     watch = ConvergenceWatch()
     for recorded in history.trace:
-        watch.feed(recorded)
+        watch.on_event(recorded)
     return watch

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ..api.states import UpdateState
 from ..api.values import Micros
-from ..checks.convergence import UNDER_WAY
+from ..checks.convergence import UPDATE_IN_PROGRESS
 from ..scenario.failure_cases import is_starting_state
 from ..scenario.loader import Scenario
 from ..trace.events import FaultEnded, FaultStarted, ServiceChanged, StepAnswered
@@ -47,13 +47,13 @@ class Patience:
         return self._late_events > MAX_LATE_EVENTS or (self._settled is not None and recorded.at > self._settled)
 
     def _when_settled(self, recorded: Recorded) -> Micros | None:
-        if recorded.event.update is None or recorded.event.update in UNDER_WAY:
+        if recorded.event.update is None or recorded.event.update in UPDATE_IN_PROGRESS:
             return None
         states: list[UpdateState | None] = [e.update for e in self._services.values() if e.update is not None]
         states += [
             None for e in self._services.values() if e.update is None and e.mode == "replicated" and not e.replicas
         ]
-        if len(states) != self._updates or any(state in UNDER_WAY for state in states):
+        if len(states) != self._updates or any(state in UPDATE_IN_PROGRESS for state in states):
             return None
         if not any(state in PAUSED for state in states):
             return None

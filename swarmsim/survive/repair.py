@@ -19,7 +19,7 @@ from ..api.behaviour import all_dependencies
 from ..compose import origin
 from ..compose.findings import Category, Cause
 from ..errors import SwarmsimError
-from ..report.phrases import both
+from ..report.phrases import join_and
 from ..scenario.failure_cases import FailureCase, Placement, default_cases, kind_of
 from ..scenario.loader import Scenario
 from .experiment import Experiment
@@ -390,7 +390,7 @@ def _measured(fixes: tuple[Fix, ...], symptom: Hit, survey: Survey) -> Remedy:
             trials and all(t.is_judged for t in trials) and symptom.key not in _problems_in(survey, symptom.kind)
         )
         if is_gone_here and cause in _GONE:  # a time from another kind of failure would look like the fix's effect
-            return Remedy(fixes, before, f"{_GONE[cause]}, except in {both(list(remaining.failures), 3)}")
+            return Remedy(fixes, before, f"{_GONE[cause]}, except in {join_and(list(remaining.failures), 3)}")
         after = remaining.problem.effect
         is_sentence = cause.category is Category.DATA and after != before  # `afterwards it has two writers for 2.8 s`
         return Remedy(fixes, before, f"it {after}" if is_sentence else after, False, cause not in _GONE)

@@ -12,10 +12,10 @@ from functools import cached_property
 
 from ..api.specs import RestartCondition
 from ..batch.record import exit_code
-from ..checks.verdict import seconds
+from ..checks.verdict import format_seconds
 from ..compose import origin
 from ..compose.findings import Cause, WorkloadRole
-from ..report.phrases import both, comma
+from ..report.phrases import join_and, join_commas
 from ..scenario.failure_cases import FailureGroup, kind_of
 from ..scenario.words import count_of
 from .assumptions import assumptions
@@ -103,7 +103,7 @@ class Report:
 
     # -- findings --
     def names(self, finding: SurveyFinding, limit: int = 4) -> str:
-        return both(
+        return join_and(
             [self.short_name(symptom.problem.service) for symptom in finding.hits if symptom.problem.service], limit
         )
 
@@ -116,7 +116,7 @@ class Report:
     def subject(self, symptom: Hit) -> str:
         """Name the symptom's service, or all members of its cluster if the whole cluster is down."""
         cause, service = symptom.key
-        return both([*map(self.short_name, self.role(service).group if cause is Cause.CLUSTER_DOWN else [service])])
+        return join_and([*map(self.short_name, self.role(service).group if cause is Cause.CLUSTER_DOWN else [service])])
 
     def distinct(self, symptoms: Sequence[Hit]) -> list[Hit]:
         """Keep one symptom per cluster instead of one per member."""
@@ -183,7 +183,8 @@ class Report:
             role = self.role(name)
             by_role.setdefault(role.title, {}).setdefault((role.reason, role.group), []).append(self.short_name(name))
         return [
-            f"{title}: " + "; ".join(f"{comma(names, limit)} ({reason})" for (reason, _), names in reasons.items())
+            f"{title}: "
+            + "; ".join(f"{join_commas(names, limit)} ({reason})" for (reason, _), names in reasons.items())
             for title, reasons in by_role.items()
         ]
 
@@ -265,12 +266,14 @@ class Report:
             cases = "; ".join(f"{self.short_name(name)} {times}" for name, times in shown)
             notes.append(f"assumed: a quick stop and start (x-sim: stop, listen); an update leaves {cases}")
         rolled_back = [self.short_name(fix.service) for fix in self.repair.written if KEEPS_NEW_DATA in fix.trade_off]
-        notes += [f"{both(rolled_back, limit)}: {KEEPS_NEW_DATA}"] if rolled_back else []
+        notes += [f"{join_and(rolled_back, limit)}: {KEEPS_NEW_DATA}"] if rolled_back else []
         for row in self.survey.rows:
             impacts = [row.worst_for(name)[0] for name in self.services]
             if row.failure.name == "power" and any(impacts) and all(impact.recovered for impact in impacts):
                 longest = max(impact.longest for trial in row.trials for impact in trial.impacts.values())
-                notes.append(f"with {row.failure.description} (power), all services are back after {seconds(longest)}")
+                notes.append(
+                    f"with {row.failure.description} (power), all services are back after {format_seconds(longest)}"
+                )
         basic = [row.lossy for row in self.survey.rows if row.failure.name != "power"]
         lossy = max(basic, key=lambda trial: trial.lost / max(1, trial.sent), default=None)
         if lossy is not None and lossy.lost:
@@ -278,7 +281,7 @@ class Report:
         if self.jobs and self.survey.rows:
             notes.append("jobs must complete when the stack is deployed; no failure is tried while they run")
         if one_off := self._never_restarted():
-            notes.append(f"never restarted: {both(one_off, 3)}; declare a one-off task with x-sim: {{run: 10s}}")
+            notes.append(f"never restarted: {join_and(one_off, 3)}; declare a one-off task with x-sim: {{run: 10s}}")
         if self.survey.accepted:
             accepted = (f"{finding.cause} ({self.names(finding)})" for finding in self.survey.accepted)
             notes.append(f"accepted in x-sim: {', '.join(accepted)}")
@@ -317,7 +320,7 @@ class Report:
             if fix.trade_off:
                 trade_offs.setdefault(fix.trade_off, []).append(self.short_name(fix.service))
         comments += ["", "Trade-offs:"] if trade_offs else []
-        comments += [f"  {both(names, 10)}: {text}" for text, names in trade_offs.items()]
+        comments += [f"  {join_and(names, 10)}: {text}" for text, names in trade_offs.items()]
         settings = (setting for fix in self.repair.written for setting in fix.settings)
         return as_text([*settings, *self._acceptances()], origin.version(stack), comments)
 
@@ -327,7 +330,7 @@ class Report:
         for fix in self.repair.written:
             if (fix.cause, fix.service) not in self.survey.hits:
                 names.setdefault((fix.change, fix.cause.summary), []).append(self.short_name(fix.service))
-        return [f"{change} for {both(services, 4)} (otherwise: {why})" for (change, why), services in names.items()]
+        return [f"{change} for {join_and(services, 4)} (otherwise: {why})" for (change, why), services in names.items()]
 
     def _acceptances(self) -> Iterator[Setting]:
         """Yield the `x-sim.accept` settings.

@@ -10,7 +10,7 @@ from ..api.values import Micros
 from ..batch.in_order import InOrder
 from ..checks.verdict import FAIL, Verdict
 from ..history.traffic import SERVED
-from ..report.summary import left_behind
+from ..report.summary import describe_left_behind
 from ..runner.run import Result, run
 from ..scenario.failure_cases import FailureCase, kind_of
 from ..scenario.loader import Scenario
@@ -37,7 +37,7 @@ def judge(trial: Trial, result: Result, within: Policy | Micros | None) -> None:
     policy = within if isinstance(within, Policy) else Policy(within)
     history, short_name = result.history, result.scenario.stack.short_name
     trial.digest = result.digest
-    trial.left = left_behind(history)
+    trial.left = describe_left_behind(history)
     trial.sent = sum(client.sent for client in history.clients)
     trial.misdirected = sum(client.misdirected for client in history.clients)
     trial.lost = trial.sent - trial.misdirected - sum(client.counts[SERVED] for client in history.clients)

@@ -58,7 +58,7 @@ def _location(report: Report, symptom: Hit) -> dict[str, Any]:
     stack = report.survey.scenario.stack.part_defining(service)
     fixes = (fix for remedy in report.remedies(symptom) for fix in remedy.fixes)
     where = next((fix.where for fix in fixes if fix.where and fix.service == service), None)
-    where = where or origin.locate(stack, ("services", stack.short(service)))
+    where = where or origin.locate(stack, ("services", stack.short_name(service)))
     path = Path(os.path.abspath(where.file))
     is_inside = path.is_relative_to(Path.cwd())
     uri = quote(os.fsencode(path.relative_to(Path.cwd()).as_posix())) if is_inside else path.as_uri()

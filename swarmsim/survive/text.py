@@ -10,10 +10,10 @@ import statistics
 from collections.abc import Sequence
 
 from ..compose.findings import Cause
-from ..report.columns import WIDTH, aligned, wrap
-from ..report.page import assumptions
-from ..report.phrases import both, comma
-from ..report.summary import MAX_DATA
+from ..report.columns import WIDTH, align_table, wrap
+from ..report.page import _node_assumptions
+from ..report.phrases import join_and, join_commas
+from ..report.summary import MAX_LISTED_NAMES
 from ..scenario.words import count_of
 from .findings import Hit, SurveyFinding
 from .repair import Remedy
@@ -53,7 +53,7 @@ def _head(report: Report, everything: bool) -> list[str]:
     scenario = report.survey.scenario
     warnings = [wrap(f"warning: {text}", WIDTH, then="  ") for text in scenario.warnings]
     if everything or report.survey.ready_after is None:
-        out = [report.title, *assumptions(scenario), *(line for warning in warnings for line in warning)]
+        out = [report.title, *_node_assumptions(scenario), *(line for warning in warnings for line in warning)]
     else:
         out = [
             report.title,
@@ -147,7 +147,7 @@ def _generic(report: Report, finding: SurveyFinding, start: str) -> str:
     """Format a finding about a Docker default as one line with its fix. If only some services fail, name those."""
     names = [report.short_name(symptom.problem.service) for symptom in finding.hits if symptom.fails == finding.fails]
     worst, fix = finding.hits[0], report.common_fix(finding)
-    subjects = [both(names, limit) for limit in (6, 4, 2)] + [count_of(len(names), "service")]
+    subjects = [join_and(names, limit) for limit in (6, 4, 2)] + [count_of(len(names), "service")]
     cases = (f", at worst {worst.problem.effect}", "")
     choices = [f"{start}: {subject}{case}; {fix}" for case in cases for subject in subjects]
     return next((text for text in choices if len(text) <= WIDTH), choices[-1])
@@ -159,7 +159,7 @@ def _headline(report: Report, finding: SurveyFinding, start: str, may_wrap: bool
     others = [
         report.short_name(symptom.problem.service) for symptom in finding.hits if report.subject(symptom) != named
     ]
-    endings = [f"; also {both(others, limit)}" for limit in (9, 6, 4, 3, 2)] if others else [""]
+    endings = [f"; also {join_and(others, limit)}" for limit in (9, 6, 4, 3, 2)] if others else [""]
     long, short = (f"{start}: {report.what(finding.hits[0], count_cases)}" for count_cases in (True, False))
     choices = [text + ending for ending in endings for text in (long, short)]
     fitting = next((text for text in choices if len(text) <= WIDTH), "")
@@ -194,9 +194,9 @@ def _roles(report: Report, everything: bool) -> list[str]:
 
 
 def _services(report: Report, everything: bool, limit: int | None = None) -> list[str]:
-    table = aligned(report.service_table(most=limit))
+    table = align_table(report.service_table(most=limit))
     if any(len(line) > WIDTH for line in table):
-        table = aligned(report.service_table(name_kinds=False, most=limit))
+        table = align_table(report.service_table(name_kinds=False, most=limit))
     scope = f"; the worst {limit} of {len(report.services)} services" if limit and limit < len(report.services) else ""
     head = [f"longest time down or degraded, over all seeds{scope}:"] if table else []
     table += _entry_points(report, everything)
@@ -207,8 +207,8 @@ def _services(report: Report, everything: bool, limit: int | None = None) -> lis
 def _entry_points(report: Report, everything: bool) -> list[str]:
     table = report.entry_table()
     if everything:
-        return aligned(table)
-    lines = [line if len(line) <= WIDTH else f"{line[: WIDTH - 1]}…" for line in aligned(table[: MAX_ENTRIES + 1])]
+        return align_table(table)
+    lines = [line if len(line) <= WIDTH else f"{line[: WIDTH - 1]}…" for line in align_table(table[: MAX_ENTRIES + 1])]
     more = len(table) - len(lines)
     return [*lines, f"and {more} more; --all shows them"] if more else lines
 
@@ -220,7 +220,7 @@ def _failures(report: Report) -> list[str]:
         ["--failure", "longest recovery time:", "median", "worst"],
         *([*row.failure[:2], *_times(row)] for row in rows),
     ]
-    head, *body = aligned(table)
+    head, *body = align_table(table)
     out = ["", head]
     for row, line in zip(rows, body, strict=True):
         by_impact: dict[str, list[str]] = {}
@@ -233,7 +233,7 @@ def _failures(report: Report) -> list[str]:
         others = row.problems
         below += [f"{p.cause.summary}: {p.detail or p.effect}" for p in others if p.cause.category == "quorum"]
         below += [f"two writers: {p.detail}" for p in others if p.cause in (Cause.TWO_WRITERS, Cause.STALE_WRITER)]
-        below += [f"data left behind: {comma(row.left, MAX_DATA)}"] if row.left else []
+        below += [f"data left behind: {join_commas(row.left, MAX_LISTED_NAMES)}"] if row.left else []
         below += [requests(row.lossy)] if row.lossy.lost or row.lossy.misdirected else []
         out += [line, *(part for text in below for part in wrap(text, WIDTH, "    ", "      "))]
     return out
@@ -273,7 +273,7 @@ def _after(report: Report) -> list[str]:
             by_status.setdefault(report.status_after(symptom), []).append(symptom)
         for status, symptoms in by_status.items():
             others = [report.short_name(symptom.problem.service) for symptom in symptoms[1:]]
-            also = f"; also {both(others)}" if others else ""
+            also = f"; also {join_and(others)}" if others else ""
             text = f"{status}: {finding.cause.category}: {finding.cause.summary}: {report.what(symptoms[0])}{also}"
             out += wrap(text, WIDTH, "  ", "    ")
     out += [f"  {trial.headline}" for trial in after.trials if not trial.is_judged]

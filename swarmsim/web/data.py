@@ -19,25 +19,25 @@ from ..api.states import NodeRole
 from ..checks.verdict import Verdict
 from ..errors import NO_DAEMON
 from ..history import History, StepFunction
-from ..history.entries import Act, asked
-from ..history.nodes import Node, Nodes
+from ..history.entries import TimelineAction, format_step
+from ..history.nodes import NodeHistories, NodeHistory
 from ..history.reachability import Block, Reachability
-from ..history.requests import Client
-from ..history.services import Service
-from ..history.short import Outage
-from ..history.stages import Action
-from ..history.tasks import Task
+from ..history.requests import ClientRequests
+from ..history.services import ServiceHistory
+from ..history.short import ServiceOutage
+from ..history.stages import StageAction
+from ..history.tasks import TaskHistory
 from ..history.traffic import SERVED
 from ..report.chain import partition_effects, timeout_text
-from ..report.collect import broken, collect
-from ..report.columns import urgent
-from ..report.lines import gather
+from ..report.collect import collect_notes, violation_notes
+from ..report.columns import nodes_by_relevance
+from ..report.lines import group_notes
 from ..report.partitions import explain_partitions
-from ..report.requests import asked as asked_for
+from ..report.requests import describe_client as asked_for
 from ..report.sentences import fields, predicate
-from ..report.tables import NO_LEADER, STALL
-from ..report.wording import mark, words_of
-from ..report.words_run import whom
+from ..report.tables import NO_LEADER, STREAM_TIMEOUT
+from ..report.wording import format_group, group_mark
+from ..report.words_run import fault_targets
 from ..trace import events as ev
 from ..trace.events import (
     FaultStarted,
@@ -54,10 +54,10 @@ T = TypeVar("T")
 Plain = dict[str, Any]
 
 #: The maximum number of violations of one check that the picture can show.
-MAX_BROKEN = 20
+MAX_VIOLATIONS = 20
 
 #: Fields that the picture needs in addition to those in an event's sentence.
-_PICTURED: Mapping[type, tuple[str, ...]] = {
+_EXTRA_FIELDS: Mapping[type, tuple[str, ...]] = {
     ev.TaskChanged: ("template",),
     ev.ServiceChanged: ("template", "image", "service"),
     ev.TaskPlaced: ("task", "refusals", "tied"),
@@ -72,7 +72,7 @@ _PICTURED: Mapping[type, tuple[str, ...]] = {
 }
 
 
-class Strings(dict[str, int]):
+class StringTable(dict[str, int]):
     """A table of interned strings. `strings[text]` returns the index of a text, and adds the text if it is new."""
 
     def __missing__(self, text: str) -> int:
@@ -81,59 +81,63 @@ class Strings(dict[str, int]):
 
 
 @lru_cache(typed=True)  # enums of different classes compare equal if their numbers do
-def named(value: IntEnum) -> str:
+def enum_name(value: IntEnum) -> str:
     return value.name
 
 
-def said(value: Any) -> str:
+def format_value(value: Any) -> str:
     """Format an event's field as `RUNNING` or `w1, w2`. None becomes "", and a tuple of tuples becomes JSON."""
     if value is None:
         return ""
     if isinstance(value, IntEnum):
-        return named(value)
+        return enum_name(value)
     if isinstance(value, tuple):
-        return json.dumps(value) if value and isinstance(value[0], tuple) else ", ".join(map(said, value))
+        return json.dumps(value) if value and isinstance(value[0], tuple) else ", ".join(map(format_value, value))
     return str(value)
 
 
 def run_data(history: History, verdicts: Sequence[Verdict] = (), scenario: Any = None) -> Plain:
     """Return all data that the page shows, apart from its header."""
-    strings = Strings()
-    raft_only = history.only_raft
-    order = {name: i for i, name in enumerate(urgent(history, scenario))}
+    strings = StringTable()
+    raft_only = history.is_raft_only
+    order = {name: i for i, name in enumerate(nodes_by_relevance(history, scenario))}
     nodes = sorted(history.nodes.by_name.values(), key=lambda node: order[node.name])
     listed = {} if raft_only else store_nodes(history.trace)
     return {
         "end": history.end,
         "raft": raft_only,
-        "leader": steps(history.nodes.leader),
+        "leader": encode_steps(history.nodes.leader),
         "nodes": [node_data(node) | _node_details(history, node) for node in nodes],
         "listed": {
-            name: steps(listed[name]) for name in dict.fromkeys([*history.nodes.by_name, *listed]) if name in listed
+            name: encode_steps(listed[name])
+            for name in dict.fromkeys([*history.nodes.by_name, *listed])
+            if name in listed
         },
         "refusals": {"daemon": NO_DAEMON, "leader": NO_LEADER},
-        "marks": [{"server": m.server, "at": m.at, "index": m.first, "kind": m.kind} for m in history.logs.marks],
+        "marks": [{"server": m.server, "at": m.at, "index": m.first, "kind": m.kind} for m in history.logs.anomalies],
         "services": [
             service_data(service, history.downtime[name].outages, history.unreachable[name])
             for name, service in history.services.by_name.items()
         ],
-        "clients": [_client(client) for client in history.clients],
+        "clients": [_client_data(client) for client in history.clients],
         "tasks": [task_data(task, strings, history.pipeline.steps[id]) for id, task in history.tasks.by_id.items()],
-        "acts": [act_data(act, history) for act in history.entries.acts],
-        "story": sorted([*_story(history, verdicts), *_joins(history.trace)], key=lambda line: line[0]),
-        "verdicts": _verdicts(verdicts),
+        "acts": [act_data(act, history) for act in history.entries.actions],
+        "story": sorted([*_timeline_lines(history, verdicts), *_join_lines(history.trace)], key=lambda line: line[0]),
+        "verdicts": _verdicts_data(verdicts),
         "events": events_data(history.trace.events, history.actions, strings),
         "via": {seq: seq - step for seq, step in history.pipeline.via.items()},
         "timeouts": {seq: strings[timeout_text(timeout)] for seq, timeout in history.election_timeouts.items()},
-        "effects": {act.seq: texts for act in history.entries.acts if (texts := partition_effects(history, act.seq))},
-        "network": _network(history),
+        "effects": {
+            act.seq: texts for act in history.entries.actions if (texts := partition_effects(history, act.seq))
+        },
+        "network": _partition_texts(history),
         **links_data(history.reachability),
-        "stall": STALL,
+        "stall": STREAM_TIMEOUT,
         "strings": list(strings),
     }
 
 
-def steps(function: StepFunction[T], convert: Callable[[T], Any] | None = None, since: int = 0) -> list[Any]:
+def encode_steps(function: StepFunction[T], convert: Callable[[T], Any] | None = None, since: int = 0) -> list[Any]:
     """Encode a value over time as `[times, values]`, starting with the last value before the time `since`."""
     first = max(0, bisect_left(function.times, since) - 1)
     values = function.values[first:]
@@ -148,27 +152,27 @@ def deltas(numbers: Sequence[int]) -> list[int]:
 # ---- nodes ------------------------------------------------------------------------------------------------
 
 
-def node_data(node: Node, since: int = 0) -> Plain:
+def node_data(node: NodeHistory, since: int = 0) -> Plain:
     return {
         "name": node.name,
         "since": node.since,
         "manager": node.is_manager or any(node.member.values),
-        "on": steps(node.on, int, since),
-        "role": steps(node.role, lambda role: role[:1].upper(), since),
-        "term": steps(node.term, None, since),
-        "state": steps(node.state, said, since),
-        "availability": steps(node.availability, said, since),
-        "running": steps(node.running, None, since),
-        "empty_log": steps(node.has_empty_log, int, since),
+        "on": encode_steps(node.on, int, since),
+        "role": encode_steps(node.role, lambda role: role[:1].upper(), since),
+        "term": encode_steps(node.term, None, since),
+        "state": encode_steps(node.state, format_value, since),
+        "availability": encode_steps(node.availability, format_value, since),
+        "running": encode_steps(node.running, None, since),
+        "empty_log": encode_steps(node.has_empty_log, int, since),
     }
 
 
-def _node_details(history: History, node: Node) -> Plain:
+def _node_details(history: History, node: NodeHistory) -> Plain:
     log = history.logs.logs.get(node.name)
     return {
         "log": [
             [span.first, span.last, span.term, span.start, span.until, span.applied, int(span.snapshot)]
-            for span in sorted(log.lives)
+            for span in sorted(log.spans)
         ]
         if log is not None
         else [],
@@ -177,7 +181,7 @@ def _node_details(history: History, node: Node) -> Plain:
 
 def store_nodes(trace: Trace) -> dict[str, StepFunction[Any]]:
     """Map each host to its node objects in the store over time: the current object first, then any former ones."""
-    nodes = Nodes()
+    nodes = NodeHistories()
     by_host: dict[str, StepFunction[Any]] = {}
     for recorded in trace.of(*nodes.handlers):
         e = recorded.event
@@ -186,13 +190,13 @@ def store_nodes(trace: Trace) -> dict[str, StepFunction[Any]]:
         if type(e) in (SwarmReady, MembershipChanged, NewClusterForced):
             hosts = list(by_host)
         for name in hosts:
-            rows = _objects(nodes, name)
+            rows = _node_objects(nodes, name)
             if rows or name in by_host:
                 by_host.setdefault(name, StepFunction([])).put(recorded.at, rows)
     return by_host
 
 
-def _objects(nodes: Nodes, name: str) -> list[list[Any]]:
+def _node_objects(nodes: NodeHistories, name: str) -> list[list[Any]]:
     node = nodes.by_name.get(name)
     if node is None or node.event is None:
         return []
@@ -201,8 +205,8 @@ def _objects(nodes: Nodes, name: str) -> list[list[Any]]:
         [
             e.id,
             e.hostname,
-            said(e.state),
-            said(e.availability),
+            format_value(e.state),
+            format_value(e.availability),
             int(e.role is NodeRole.MANAGER),
             e.engine,
             int(e.id in nodes.group),
@@ -211,12 +215,12 @@ def _objects(nodes: Nodes, name: str) -> list[list[Any]]:
     ]
 
 
-def _network(history: History) -> list[Any]:
+def _partition_texts(history: History) -> list[Any]:
     """Return the sentences that describe the partitions over time."""
     texts = StepFunction[Any]([])
     for at in history.reachability.changes():
         texts.put(at, explain_partitions(history, at))
-    return steps(texts)
+    return encode_steps(texts)
 
 
 def links_data(reachability: Reachability, since: int = 0) -> Plain:
@@ -227,32 +231,43 @@ def links_data(reachability: Reachability, since: int = 0) -> Plain:
         return {"seq": block.seq, **sides, "inward": block.inward, "outward": block.outward, "port": block.port}
 
     return {
-        "blocks": steps(reachability.blocks, lambda blocks: list(map(block_data, blocks)), since),
-        "members": steps(reachability.membership, lambda raft: sorted({*raft.members, *raft.outgoing}), since),
+        "blocks": encode_steps(reachability.blocks, lambda blocks: list(map(block_data, blocks)), since),
+        "members": encode_steps(reachability.membership, lambda raft: sorted({*raft.members, *raft.outgoing}), since),
     }
 
 
 # ---- services and tasks -----------------------------------------------------------------------------------
 
 
-def service_data(service: Service, outages: Iterable[Outage], unreachable: StepFunction[int], since: int = 0) -> Plain:
+def service_data(
+    service: ServiceHistory, outages: Iterable[ServiceOutage], unreachable: StepFunction[int], since: int = 0
+) -> Plain:
     stored = StepFunction[Any](None)
     for recorded in service.events:
         e = recorded.event
-        row = [e.id, e.mode, e.replicas, e.completions, e.iteration, e.image, ", ".join(e.ports), said(e.update)]
+        row = [
+            e.id,
+            e.mode,
+            e.replicas,
+            e.completions,
+            e.iteration,
+            e.image,
+            ", ".join(e.ports),
+            format_value(e.update),
+        ]
         stored.put(recorded.at, None if e.action == "REMOVE" else row)
     return {
         "name": service.name,
-        "held": steps(stored, None, since),
-        "serving": steps(service.serving, None, since),
-        "wanted": steps(service.wanted, None, since),
-        "listed": steps(service.listed, None, since),
-        "unreachable": steps(unreachable, None, since),
+        "held": encode_steps(stored, None, since),
+        "serving": encode_steps(service.serving, None, since),
+        "wanted": encode_steps(service.desired, None, since),
+        "listed": encode_steps(service.listed, None, since),
+        "unreachable": encode_steps(unreachable, None, since),
         "short": [[outage.since, outage.until] for outage in outages],
     }
 
 
-def _client(client: Client) -> Plain:
+def _client_data(client: ClientRequests) -> Plain:
     return {
         "name": client.event.service,
         "asked": asked_for(client.event),
@@ -265,7 +280,7 @@ def _client(client: Client) -> Plain:
     }
 
 
-def task_data(task: Task, strings: Strings, pipeline: Iterable[int] = ()) -> list[Any]:
+def task_data(task: TaskHistory, strings: StringTable, pipeline: Iterable[int] = ()) -> list[Any]:
     """Return a task's constant fields, the `seq` of each event that changed it, and its container over time.
 
     The `seq` of a removal is negated. The last item lists the task's other steps in the pipeline, which are not writes
@@ -276,39 +291,39 @@ def task_data(task: Task, strings: Strings, pipeline: Iterable[int] = ()) -> lis
     fixed = [strings[last.task], strings[last.service], last.generation, last.iteration, strings[last.image]]
     writes = {recorded.seq for recorded in task.events}
     others = [seq for seq in pipeline if seq not in writes]
-    return [*fixed, changes, steps(task.container, strings.__getitem__), deltas(others)]
+    return [*fixed, changes, encode_steps(task.container, strings.__getitem__), deltas(others)]
 
 
 # ---- timeline entries, timeline lines and verdicts ------------------------------------------------------------
 
 
-def act_data(act: Act, history: History) -> Plain:
+def act_data(act: TimelineAction, history: History) -> Plain:
     e = act.event
-    plain = {"at": act.at, "until": act.over_at, "seq": act.seq, "error": act.error}
+    plain = {"at": act.at, "until": act.ended_at, "seq": act.seq, "error": act.error}
     if isinstance(e, StepSent):
-        return plain | {"step": 1, "kind": e.verb, "text": asked(e), "nodes": list(e.nodes)}
+        return plain | {"step": 1, "kind": e.verb, "text": format_step(e), "nodes": list(e.nodes)}
     if isinstance(e, HostCrashed):
         return plain | {"step": 0, "text": f"crash {e.node}", "nodes": [e.node]}
-    text = f"{e.kind} {whom(e, history)}{f': {e.detail}' if e.detail else ''}"
-    return plain | {"step": 0, "text": text, "nodes": list(e.nodes), "once": int(e.at_once)} | _fault(e)
+    text = f"{e.kind} {fault_targets(e, history)}{f': {e.detail}' if e.detail else ''}"
+    return plain | {"step": 0, "text": text, "nodes": list(e.nodes), "once": int(e.at_once)} | _fault_data(e)
 
 
-def _fault(e: FaultStarted) -> Plain:
+def _fault_data(e: FaultStarted) -> Plain:
     """Return a fault's details. Only a lasting link fault has `peers`; `blocks` has the links that are blocked."""
     peers = {"peers": list(e.peers)} if e.disturbs_links and not e.at_once else {}
     return {"entry": e.entry, "kind": e.kind, "off": bool(e.off), **peers}
 
 
-def _story(history: History, verdicts: Sequence[Verdict]) -> list[list[Any]]:
+def _timeline_lines(history: History, verdicts: Sequence[Verdict]) -> list[list[Any]]:
     """Return the time, event number, mark and texts of each line of the printed timeline."""
     if history.ready is None:
         return []
     violations = [violation for verdict in verdicts for violation in verdict.broken]
-    groups = gather([*collect(history), *broken(violations)])
-    return [[group.at, group.notes[0].seq, mark(group), words_of(group, history)] for group in groups]
+    groups = group_notes([*collect_notes(history), *violation_notes(violations)])
+    return [[group.at, group.notes[0].seq, group_mark(group), format_group(group, history)] for group in groups]
 
 
-def _joins(trace: Trace) -> Iterable[list[Any]]:
+def _join_lines(trace: Trace) -> Iterable[list[Any]]:
     """Yield lines about join tokens and certificates, which the printed timeline leaves out."""
     for recorded in trace.of(NodeChanged, ev.RoleTaken):
         e, role = recorded.event, recorded.event.role.name.lower()
@@ -319,10 +334,10 @@ def _joins(trace: Trace) -> Iterable[list[Any]]:
             yield [recorded.at, recorded.seq, "", [f"the CA accepts the {role} join token of {e.node}"]]
 
 
-def _verdicts(verdicts: Sequence[Verdict]) -> list[Plain]:
+def _verdicts_data(verdicts: Sequence[Verdict]) -> list[Plain]:
     """Encode the verdicts. `link` points to the violating event, matched by its text, or else to the verdict's time."""
     links = {
-        violation.said(verdict.name): f"#e={violation.seq}" for verdict in verdicts for violation in verdict.broken
+        violation.describe(verdict.name): f"#e={violation.seq}" for verdict in verdicts for violation in verdict.broken
     }
     return [
         {
@@ -330,7 +345,7 @@ def _verdicts(verdicts: Sequence[Verdict]) -> list[Plain]:
             "name": v.name,
             "seen": v.seen,
             "quiet": v.is_quiet,
-            "broken": [[violation.at, violation.text] for violation in v.broken[:MAX_BROKEN]],
+            "broken": [[violation.at, violation.text] for violation in v.broken[:MAX_VIOLATIONS]],
             "of_violation": bool(v.violates) or any(other.violates == v.name for other in verdicts),
             "link": links.get(v.seen, "" if v.at is None else f"#t={v.at / 1e6:.6f}"),
             "more": [[text, links.get(text, "")] for text in v.details],
@@ -342,29 +357,29 @@ def _verdicts(verdicts: Sequence[Verdict]) -> list[Plain]:
 # ---- events -----------------------------------------------------------------------------------------------
 
 
-class _Numbers(dict[Any, int]):
+class _ValueIndexes(dict[Any, int]):
     """A cache from the values of one field to their indexes in the string table, so that each is formatted once."""
 
-    def __init__(self, strings: Strings) -> None:
+    def __init__(self, strings: StringTable) -> None:
         self._strings = strings
 
     def __missing__(self, value: Any) -> int:
-        number = self[value] = self._strings[said(value)]
+        number = self[value] = self._strings[format_value(value)]
         return number
 
 
 def _fields(kind: Any) -> list[tuple[int, bool]]:
-    more = [(kind._fields.index(name), False) for name in _PICTURED.get(kind, ())]
+    more = [(kind._fields.index(name), False) for name in _EXTRA_FIELDS.get(kind, ())]
     return list(dict.fromkeys([*fields(kind), *more]))
 
 
-def events_data(trace: Sequence[Recorded], actions: Mapping[int, Action], strings: Strings) -> Plain:
+def events_data(trace: Sequence[Recorded], actions: Mapping[int, StageAction], strings: StringTable) -> Plain:
     """Encode the events as columns. `cause` is the distance back to the cause, and `values` has each kind's fields.
 
     A kind is a class of events together with the stage's action, because each action has its own sentence.
     """
     keys = [(type(recorded.event), actions.get(recorded.seq)) for recorded in trace]
-    kinds: dict[tuple[Any, Action | None], list[Any]] = {}
+    kinds: dict[tuple[Any, StageAction | None], list[Any]] = {}
     for key, recorded in zip(keys, trace, strict=True):
         kinds.setdefault(key, []).append(recorded.event)
     number = {kind: i for i, kind in enumerate(kinds)}
@@ -373,7 +388,7 @@ def events_data(trace: Sequence[Recorded], actions: Mapping[int, Action], string
         columns = list(zip(*events, strict=True))
         shown = ((columns[place], is_number) for place, is_number in _fields(kind))
         values.append(
-            [column if is_number else [*map(_Numbers(strings).__getitem__, column)] for column, is_number in shown]
+            [column if is_number else [*map(_ValueIndexes(strings).__getitem__, column)] for column, is_number in shown]
         )
     names = [
         [kind.__name__, predicate(kind, action), *([kind._fields[i], int(is_number)] for i, is_number in _fields(kind))]

@@ -43,7 +43,7 @@ MAX_REPORT_ROWS = 15_000
 MAX_NODES_WATCHED = 48
 
 
-class Server(NamedTuple):
+class RecordedServer(NamedTuple):
     """A server's state, as in Figure 2 of the Raft paper. Only candidates have `votes`, and leaders `progress`."""
 
     role: str
@@ -79,10 +79,10 @@ class Recording:
         self._timers: dict[str, Micros | None] = {}
         self._logs: dict[str, dict[int, tuple[int, int]]] = {}  # node -> index -> term and hash of the data
         cluster.network.observer = self
-        cluster.env.after_each_microsecond(self.look)
-        self.look()
+        cluster.env.after_each_microsecond(self.poll)
+        self.poll()
 
-    def since(self, first: int = 0) -> dict[str, Any]:
+    def rows_since(self, first: int = 0) -> dict[str, Any]:
         """Return the rows from index `first` on, for the browser."""
         return {"rows": self.rows[first:], "until": self.until}
 
@@ -92,7 +92,7 @@ class Recording:
     # -- messages --
     def sent(self, packet: Packet, delay: Micros, arrives: bool) -> None:
         self._dispatcher_acted |= packet.src.machine == "dispatcher"
-        described = _describe(packet) if self.until is None else None
+        described = _describe_packet(packet) if self.until is None else None
         if described is not None:
             protocol, kind, fields = described
             self._add("message", packet.src.node, packet.dst.node, protocol, kind, delay, int(arrives), fields)
@@ -100,22 +100,22 @@ class Recording:
                 heappush(self._gossip_due, (self._cluster.env.now + delay, packet.dst.node))
 
     def discarded(self, packet: Packet, due: Micros) -> None:
-        described = _describe(packet)
+        described = _describe_packet(packet)
         if described is not None:
             self._add("discarded", packet.src.node, packet.dst.node, described[0], due, described[1])
 
     # -- servers --
-    def look(self) -> None:
+    def poll(self) -> None:
         """Add a row for each change in a Raft server, a dispatcher's deadlines, or gossip's suspicions."""
         if self.until is not None:
             return
         cluster = self._cluster
         if self._known_events != len(cluster.trace):
-            self._look_at_events()
+            self._poll_events()
         if self._dispatcher_acted and not cluster.spec.only and len(cluster.hosts) <= MAX_NODES_WATCHED:
-            self._look_at_dispatchers()
+            self._poll_dispatchers()
         while self._gossip_due and self._gossip_due[0][0] <= min(cluster.env.now, cluster.env.peek() - 1):
-            self._look_at_gossip(heappop(self._gossip_due)[1])
+            self._poll_gossip(heappop(self._gossip_due)[1])
         for name in self._managers:
             driver = cluster.hosts[name].drivers.get("raft")
             raft: Any = None if driver is None else driver.machine
@@ -124,7 +124,7 @@ class Recording:
                     self._states[name] = self._timers[name] = None
                     self._add("server", name, None)
                 continue
-            self._look_at(name, raft)
+            self._poll_server(name, raft)
             deadline = raft.election_deadline(driver.deadline("tick"))
             if deadline != self._timers.get(name):
                 self._timers[name] = deadline
@@ -132,28 +132,28 @@ class Recording:
         if len(self.rows) >= self._limit:
             self.until = cluster.env.now
 
-    def _look_at_events(self) -> None:
+    def _poll_events(self) -> None:
         trace = self._cluster.trace
         for recorded in trace.events[self._known_events :]:
             event = recorded.event
             if type(event) is ev.RaftRestarted:
                 self._managers[event.node] = None
             elif type(event) in (ev.PeerSuspected, ev.PeerDeclaredDead, ev.PeerRecovered, ev.HostCrashed, ev.NodeLeft):
-                self._look_at_gossip(event.node)
+                self._poll_gossip(event.node)
             elif type(event) is ev.TaskChanged and event.was is TaskState.NEW:
-                self._look_at_task(event.task)
+                self._poll_task(event.task)
             elif type(event) is ev.EndpointLearned:
-                self._look_at_audience(f"{event.task} {event.network}", event.network)
+                self._poll_audience(f"{event.task} {event.network}", event.network)
         self._known_events = len(trace)
         self._dispatcher_acted = True
 
-    def _look_at_task(self, id: str) -> None:
+    def _poll_task(self, id: str) -> None:
         task = self._cluster.store_recorder.last_recorded(Task, id)
         addresses = [address for attachment in task.networks for address in attachment.addresses] if task else []
         if addresses:
             self._add("addresses", id, [address.partition("/")[0] for address in addresses])
 
-    def _look_at_audience(self, endpoint: str, network: str) -> None:
+    def _poll_audience(self, endpoint: str, network: str) -> None:
         if endpoint in self._endpoints or len(self._cluster.hosts) > MAX_NODES_WATCHED:
             return
         self._endpoints.add(endpoint)
@@ -163,7 +163,7 @@ class Recording:
         members = [name for name, machine in gossips.items() if network in machine.state.db.own]
         self._add("audience", endpoint, members)
 
-    def _look_at_dispatchers(self) -> None:
+    def _poll_dispatchers(self) -> None:
         self._dispatcher_acted = False
         expiries, graces = {}, {}
         for name in self._managers:
@@ -176,7 +176,7 @@ class Recording:
                 self._add("expiry", name, expiries.get(name), graces.get(name, 0))
         self._expiries = expiries
 
-    def _look_at_gossip(self, name: str) -> None:
+    def _poll_gossip(self, name: str) -> None:
         driver = self._cluster.hosts[name].drivers.get("gossip")
         machine = None if driver is None else driver.machine
         suspects = sorted(machine.state.suspicions) if isinstance(machine, Gossip) else []
@@ -184,7 +184,7 @@ class Recording:
             self._suspects[name] = suspects
             self._add("suspects", name, suspects)
 
-    def _look_at(self, name: str, raft: RaftNode) -> None:
+    def _poll_server(self, name: str, raft: RaftNode) -> None:
         raw, log = raft.raw, raft.raw.log
         progress = [(id, peer.match_index, peer.next_index) for id, peer in raw.peers] if raw.role is LEADER else []
         log_extent = log.first_index, log.last_index, log.last_term()
@@ -195,12 +195,12 @@ class Recording:
             return
         self._states[name] = state
         if previous is None or previous[0] != log_extent:
-            self._look_at_log(name, raft)
+            self._poll_log(name, raft)
 
         def host(id: int) -> str:
             return name if id == raft.id else raft.group.host(id)
 
-        server = Server(
+        server = RecordedServer(
             raw.role.name.lower().replace("_", "-"),
             raw.current_term,
             host(raw.voted_for),
@@ -215,7 +215,7 @@ class Recording:
         )
         self._add("server", name, list(server))
 
-    def _look_at_log(self, name: str, raft: RaftNode) -> None:
+    def _poll_log(self, name: str, raft: RaftNode) -> None:
         """Record the end of the log, back to the last entry that is already recorded."""
         log, known = raft.raw.log, self._logs.setdefault(name, {})
         while known and next(reversed(known)) > log.last_index:
@@ -223,21 +223,21 @@ class Recording:
         new: list[Entry] = []
         for index in range(log.last_index, log.first_index - 1, -1):
             (entry,) = log.slice(index, index + 1)
-            if known.get(index) == (entry.term, _identity(entry)):
+            if known.get(index) == (entry.term, _data_hash(entry)):
                 break
             new.append(entry)
         new.reverse()
-        known.update((entry.index, (entry.term, _identity(entry))) for entry in new)
+        known.update((entry.index, (entry.term, _data_hash(entry))) for entry in new)
         if new:
-            self._add("log", name, new[0].index, [[entry.term, _content(entry)] for entry in new])
+            self._add("log", name, new[0].index, [[entry.term, _describe_entry(entry)] for entry in new])
 
 
-def _identity(entry: Entry) -> int:
+def _data_hash(entry: Entry) -> int:
     """Distinguish proposed values, in case a disabled rule lets two leaders write in the same term."""
     return hash(entry.data) if isinstance(entry.data, str) else 0
 
 
-def _content(entry: Entry) -> str:
+def _describe_entry(entry: Entry) -> str:
     """Summarize an entry as `x=1`, `6 tasks` or `members`. The no-op that starts a leader's term gives ""."""
     data = entry.data
     if isinstance(data, Proposal):
@@ -248,7 +248,7 @@ def _content(entry: Entry) -> str:
     return "" if data is None else str(data)
 
 
-def _describe(packet: Packet) -> tuple[str, str, dict[str, Any]] | None:
+def _describe_packet(packet: Packet) -> tuple[str, str, dict[str, Any]] | None:
     """Return a message's protocol, kind and fields, or None if it is not shown. `call` marks calls and answers."""
     body = packet.body
     between_servers = packet.src.machine == packet.dst.machine == "raft"
@@ -264,7 +264,7 @@ def _describe(packet: Packet) -> tuple[str, str, dict[str, Any]] | None:
         return "raft", type(body.message).__name__, _raft_fields(body.message)
     if packet.dst.machine == "gossip" and packet.src.machine == "gossip" and packet.src != packet.dst:
         fields: dict[str, Any] = {"target": body.target} if hasattr(body, "target") else {}
-        statements = [_statement(part) for part in getattr(body, "parts", ())[:MAX_PARTS]]
+        statements = [_describe_statement(part) for part in getattr(body, "parts", ())[:MAX_PARTS]]
         return "gossip", type(body).__name__, fields | ({"news": statements} if statements else {})
     return None
 
@@ -279,11 +279,11 @@ def _raft_fields(rpc: Any) -> dict[str, Any]:
     }
     if type(rpc) is AppendEntries:
         fields["count"] = len(rpc.entries)
-        fields["entries"] = [[entry.term, _content(entry)] for entry in rpc.entries[:MAX_PARTS]]
+        fields["entries"] = [[entry.term, _describe_entry(entry)] for entry in rpc.entries[:MAX_PARTS]]
     return fields
 
 
-def _statement(part: gossip.Statement) -> str:
+def _describe_statement(part: gossip.Statement) -> str:
     if isinstance(part, gossip.TableEvent):
         if part.deleting:
             return f"{part.value.name} is gone"

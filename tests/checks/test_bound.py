@@ -7,16 +7,16 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.checks import Bound, walk
+from swarmsim.checks import ConvergenceBound, dispatch_events
 from swarmsim.trace.events import HostCrashed
 from tests.checks.story import SECOND, Story
 
 ALWAYS = {"restart delay": 5.0, "pull and start": 2.5, "always": 10.0}
 
 
-def heard(story: Story) -> Bound:
-    bound = Bound()
-    walk(story.trace, [bound])
+def heard(story: Story) -> ConvergenceBound:
+    bound = ConvergenceBound()
+    dispatch_events(story.trace, [bound])
     return bound
 
 
@@ -178,7 +178,7 @@ def test_the_quiet_time_is_one_detection_time_after_a_fault_else_a_second(story:
 
 
 def test_the_bound_is_said_part_by_part() -> None:
-    said = heard(web(restart_delay=0).fault("crash", "w1")).said()
+    said = heard(web(restart_delay=0).fault("crash", "w1")).describe()
 
     assert said == "bound 59s = detection 16.5s + registration 30s + pull and start 2.5s + always 10s"
 
@@ -186,7 +186,7 @@ def test_the_bound_is_said_part_by_part() -> None:
 def test_a_raft_only_cluster_has_no_agents_to_detect_or_register() -> None:
     names = []
     for cluster in ({"managers": 3, "only": "raft"}, {"managers": 3, "workers": 0}):
-        bound = Bound()
+        bound = ConvergenceBound()
         scenario = swarmsim.Scenario(cluster=cluster, timeline=[{"at": "1s", "crash": "m1"}], duration="2s")
         for recorded in swarmsim.run(scenario).trace.of(*bound.handlers):
             bound.handlers[type(recorded.event)](recorded)

@@ -19,7 +19,7 @@ from swarmsim.agent.controller import StepResult
 from swarmsim.api.engine import Start
 from swarmsim.api.messages import UpdateService
 from swarmsim.api.states import TaskState
-from swarmsim.checks import FAIL, PASS, RaftSafety, walk
+from swarmsim.checks import FAIL, PASS, RaftSafety, dispatch_events
 from swarmsim.errors import ApiError
 from swarmsim.manager import controlapi
 from swarmsim.manager.dispatcher import Dispatcher
@@ -58,7 +58,7 @@ def raft_violations(words: swarmsim.Scenario, seed: int = 1, wanted: str = "") -
     check = RaftSafety()
 
     def until(recorded: Recorded) -> bool:
-        walk([recorded], [check])
+        dispatch_events([recorded], [check])
         return any(one.property == wanted for one in check.violations)
 
     # An assertion of the core or the store: there, too, a bug was noticed, but later.

@@ -9,7 +9,16 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from swarmsim.api.states import Availability, NodeState, TaskState, UpdateState
-from swarmsim.checks import FAIL, PASS, UNKNOWN, Convergence, ConvergenceWatch, Expectation, Verdict, walk
+from swarmsim.checks import (
+    FAIL,
+    PASS,
+    UNKNOWN,
+    BoundExpectation,
+    Convergence,
+    ConvergenceWatch,
+    Verdict,
+    dispatch_events,
+)
 from swarmsim.trace.events import (
     BecameLeader,
     ContainerExited,
@@ -29,15 +38,15 @@ from tests.checks.story import SECOND, S, Story
 LONG = 300.0  # after every bound
 
 
-def judge(story: Story, end: float = LONG, wanted: Expectation | None = None) -> Verdict:
+def judge(story: Story, end: float = LONG, wanted: BoundExpectation | None = None) -> Verdict:
     check = Convergence(wanted)
-    return check.verdict(walk(story.end(end), [check]))
+    return check.verdict(dispatch_events(story.end(end), [check]))
 
 
 def reasons(story: Story) -> list[str]:
     watch = ConvergenceWatch()
     for recorded in story.trace:
-        watch.feed(recorded)
+        watch.on_event(recorded)
     assert watch.converged == (watch.reasons() == [])
     return watch.reasons()
 
@@ -486,7 +495,7 @@ def test_the_quiet_time_counts_from_the_last_disturbance_where_all_was_well_befo
 # ---- what a scenario may ask instead ------------------------------------------------------------------------------
 def test_another_bound_may_be_asked_for() -> None:
     story = Story().service().at(5).step("pause", "w2").at(23).running()
-    ask = Expectation("convergence", text="convergence 20s", line=9, bound=20 * SECOND)
+    ask = BoundExpectation("convergence", text="convergence 20s", line=9, bound=20 * SECOND)
 
     verdict = judge(story, wanted=ask)
 
@@ -497,14 +506,14 @@ def test_another_bound_may_be_asked_for() -> None:
 def test_a_shorter_bound_fails_and_is_said_to_be_the_scenario_s() -> None:
     story = Story().service().at(5).step("pause", "w2")
 
-    verdict = judge(story, 20, Expectation("convergence", bound=3 * SECOND))
+    verdict = judge(story, 20, BoundExpectation("convergence", bound=3 * SECOND))
 
     assert verdict.state is FAIL
     assert verdict.details[-1] == "bound 3.0 s, set by the scenario"
 
 
 def test_it_may_be_waived_and_the_report_says_so_and_what_was_seen() -> None:
-    verdict = judge(Story().service(), wanted=Expectation("convergence", waived=True))
+    verdict = judge(Story().service(), wanted=BoundExpectation("convergence", waived=True))
 
     assert verdict.state is PASS
     assert verdict.seen.startswith("waived by the scenario; not converged 300.0 s after the start")
@@ -671,7 +680,7 @@ def test_after_each_event_it_says_what_a_look_at_everything_would_say(
     watch, twin = ConvergenceWatch(), Obvious()
 
     for recorded in story.trace:
-        watch.feed(recorded)
+        watch.on_event(recorded)
         if not isinstance(recorded.event, SwarmReady):
             twin.hear(recorded.event)
         if asked >> recorded.seq & 1:

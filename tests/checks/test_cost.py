@@ -12,8 +12,16 @@ import pytest
 
 from swarmsim import checks, history
 from swarmsim.api.states import NodeState
-from swarmsim.checks import Bound, Convergence, ConvergenceWatch, History, RaftSafety, TaskTransitions, Timeline
-from swarmsim.checks.verdict import listen
+from swarmsim.checks import (
+    Convergence,
+    ConvergenceBound,
+    ConvergenceWatch,
+    History,
+    RaftSafety,
+    TaskTransitions,
+    TimelineCheck,
+)
+from swarmsim.checks.verdict import merge_handlers
 from swarmsim.trace.events import (
     EVENTS,
     BecameFollower,
@@ -35,7 +43,7 @@ class Heard:
 
     def __init__(self) -> None:
         self.history = History(Trace())
-        self.handlers = dict.fromkeys(EVENTS, self.history.hear)
+        self.handlers = dict.fromkeys(EVENTS, self.history.on_event)
 
 
 def lines_of(act: Callable[[], Any]) -> int:
@@ -59,7 +67,7 @@ def lines_of(act: Callable[[], Any]) -> int:
 
 
 def feed(listeners: list[Any], trace: Iterable[Recorded]) -> None:
-    hears = listen(listeners)
+    hears = merge_handlers(listeners)
     for recorded in trace:
         for handler in hears.get(type(recorded.event), ()):
             handler(recorded)
@@ -108,8 +116,8 @@ def swarm(size: int, rounds: int) -> Trace:
     [
         (RaftSafety, raft),
         (TaskTransitions, lambda n: swarm(2, n)),
-        (Timeline, lambda n: swarm(2, n)),
-        (Bound, lambda n: swarm(2, n)),
+        (TimelineCheck, lambda n: swarm(2, n)),
+        (ConvergenceBound, lambda n: swarm(2, n)),
         (Heard, lambda n: swarm(2, n)),
         (Convergence, lambda n: swarm(2, n)),
     ],
@@ -124,7 +132,7 @@ def test_four_times_the_trace_costs_four_times_as_much(make: Callable[[], Any], 
     assert many < 4.2 * few
 
 
-@pytest.mark.parametrize("make", [TaskTransitions, Timeline, Bound, Heard, Convergence])
+@pytest.mark.parametrize("make", [TaskTransitions, TimelineCheck, ConvergenceBound, Heard, Convergence])
 def test_an_event_costs_the_same_however_many_tasks_there_are(make: Callable[[], Any]) -> None:
     costs = []
     for size in (5, 80):
@@ -147,11 +155,11 @@ def test_asking_whether_all_is_well_after_each_event_looks_only_at_what_was_touc
     watch, trace = Counting(), list(swarm(100, 20))
     before = next(i for i, r in enumerate(trace) if r.at)
     for recorded in trace[:before]:
-        watch.feed(recorded)
+        watch.on_event(recorded)
     assert watch.converged is False  # the global service has no tasks
     judged.clear()
     for recorded in trace[before:]:
-        watch.feed(recorded)
+        watch.on_event(recorded)
         assert watch.converged is False
 
     assert not judged, "one wrong slot that nothing touched is answer enough"

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from swarmsim.api.states import NodeState, UpdateState
-from swarmsim.checks import FAIL, PASS, Expectation, History, Verdict
+from swarmsim.checks import FAIL, PASS, BoundExpectation, History, Verdict
 from swarmsim.checks.counters import count_between
 from swarmsim.checks.expectations import evaluate, holds_now
 from swarmsim.history import StepFunction
@@ -30,7 +30,7 @@ def judge(story: Story, subject: str, *names: str, end: float = 60.0, **asked: A
         low, high = within if isinstance(within, tuple) else (0, within)
         times["within"] = (us(low), us(high))  # type: ignore[assignment]
     others = {k: v for k, v in asked.items() if k not in ("after", "from_", "until", "within")}
-    words = Expectation(subject, names, text="what is asked", line=7, at_end=not times, **{**others, **times})
+    words = BoundExpectation(subject, names, text="what is asked", line=7, at_end=not times, **{**others, **times})
     return evaluate(words, history_of(story), us(end))
 
 
@@ -410,7 +410,7 @@ def test_the_state_of_a_rolling_update(asked: str) -> None:
 
 def test_what_holds_now_is_what_the_last_event_left() -> None:
     """A trigger asks it as the run goes."""
-    asked = Expectation("service", ("web",), "running", (1, 1))
+    asked = BoundExpectation("service", ("web",), "running", (1, 1))
 
     assert not holds_now(asked, history_of(Story().service()))
     assert holds_now(asked, history_of(Story().service().running()))

@@ -11,7 +11,7 @@ import pytest
 import swarmsim
 from swarmsim import checks
 from swarmsim.api.states import NodeState
-from swarmsim.checks import CHECKS, FAIL, PASS, UNKNOWN, Expectation, Verdict, judge, verdicts_of
+from swarmsim.checks import CHECKS, FAIL, PASS, UNKNOWN, BoundExpectation, Verdict, judge, verdicts_of
 from swarmsim.trace.events import HostCrashed, RunEnded, SteadyReached, VoteGranted
 from swarmsim.trace.recorder import Trace
 from tests.checks.story import Story
@@ -177,7 +177,9 @@ def double_vote() -> Trace:
 
 
 def test_a_check_that_must_fail_counts_as_passed_when_it_does() -> None:
-    verdicts = verdicts_of(double_vote(), [Expectation("violates", wanted="raft safety", text="violates raft safety")])
+    verdicts = verdicts_of(
+        double_vote(), [BoundExpectation("violates", expected="raft safety", text="violates raft safety")]
+    )
 
     assert verdicts[0].state is PASS
     assert verdicts[0].seen.startswith("one vote a term: m3 voted for m1 and for m2 in term 9")
@@ -186,7 +188,7 @@ def test_a_check_that_must_fail_counts_as_passed_when_it_does() -> None:
 
 
 def test_and_as_failed_when_it_passes() -> None:
-    verdicts = verdicts_of(run(crash=False), [Expectation("violates", wanted="raft safety", text="violates")])
+    verdicts = verdicts_of(run(crash=False), [BoundExpectation("violates", expected="raft safety", text="violates")])
 
     assert (verdicts[0].state, verdicts[0].seen) == (FAIL, "it was not violated")
     assert state_of(verdicts, "raft safety") == "PASS always checked"
@@ -195,14 +197,14 @@ def test_and_as_failed_when_it_passes() -> None:
 def test_and_stays_unknown_when_it_is() -> None:
     short = Story().service().end(3)
 
-    verdicts = verdicts_of(short, [Expectation("violates", wanted="convergence", text="violates")])
+    verdicts = verdicts_of(short, [BoundExpectation("violates", expected="convergence", text="violates")])
 
     assert verdicts[0].state is UNKNOWN
     assert state_of(verdicts, "convergence").startswith("UNKNOWN")
 
 
 def test_only_the_named_check_is_excused() -> None:
-    verdicts = verdicts_of(double_vote(), [Expectation("violates", wanted="task transitions", text="violates")])
+    verdicts = verdicts_of(double_vote(), [BoundExpectation("violates", expected="task transitions", text="violates")])
 
     assert [str(v.state) for v in verdicts] == ["FAIL", "PASS", "FAIL", "PASS", "PASS"]
 
@@ -228,4 +230,4 @@ def test_the_end_of_the_run_is_the_time_of_its_last_event() -> None:
     trace = Trace()
     trace.record(RunEnded("duration"), 42, 0)
 
-    assert checks.walk(trace, []) == 42
+    assert checks.dispatch_events(trace, []) == 42

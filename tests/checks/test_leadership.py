@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from swarmsim.checks import walk
-from swarmsim.checks.leadership import Leadership
+from swarmsim.checks import dispatch_events
+from swarmsim.checks.leadership import LeaderTracker
 from swarmsim.trace.events import (
     BecameCandidate,
     BecameFollower,
@@ -26,23 +26,23 @@ FORMED = [READY, *(RaftRestarted(m, 2, "m1", 2, 2) for m in ("m1", "m2", "m3"))]
 
 def leaders(*events: Any) -> list[str]:
     """Who leads after each event, those of 0 s left out."""
-    trace, leadership, found = Trace(), Leadership(), []
+    trace, leadership, found = Trace(), LeaderTracker(), []
     for event in FORMED:
         trace.record(event, 0, 0)
-    walk(trace, [leadership])
+    dispatch_events(trace, [leadership])
     for event in events:
         trace = Trace()
         trace.record(event, 5, 0)
-        walk(trace, [leadership])
+        dispatch_events(trace, [leadership])
         found.append(leadership.leader)
     return found
 
 
 def test_the_first_leader_is_the_one_that_the_swarm_was_handed_over_with() -> None:
-    leadership, trace = Leadership(), Trace()
+    leadership, trace = LeaderTracker(), Trace()
     before = leadership.leader
     trace.record(READY, 0, 0)
-    walk(trace, [leadership])
+    dispatch_events(trace, [leadership])
 
     assert (before, leadership.leader) == ("", "m1")
 
@@ -89,10 +89,10 @@ def test_the_leader_of_a_lower_term_leads_again_if_the_higher_one_is_gone() -> N
 
 def test_the_first_leader_s_term_is_the_one_it_was_formed_in() -> None:
     """So that one of the same term does not outrank it, and one of a later term does."""
-    leadership, trace = Leadership(), Trace()
+    leadership, trace = LeaderTracker(), Trace()
     for event in FORMED:
         trace.record(event, 0, 0)
     trace.record(BecameLeader("m2", 1), 5, 0)
-    walk(trace, [leadership])
+    dispatch_events(trace, [leadership])
 
     assert leadership.leader == "m1"

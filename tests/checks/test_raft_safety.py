@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
-from swarmsim.checks import FAIL, PASS, RaftSafety, raft_safety, walk
-from swarmsim.checks.raft_safety import MAX_VIOLATIONS, Frontier, Item
+from swarmsim.checks import FAIL, PASS, RaftSafety, dispatch_events, raft_safety
+from swarmsim.checks.raft_safety import MAX_VIOLATIONS, CommitFrontier, LinkedEntry
 from swarmsim.trace.events import (
     BecameCandidate,
     BecameFollower,
@@ -535,7 +535,7 @@ def violations(events: Events) -> list[str]:
         at = 0 if len(trace) < 1 + len(events[0].managers) else 1_000_000
         trace.record(event, at, 0)
     check = RaftSafety()
-    walk(trace, [check])
+    dispatch_events(trace, [check])
     return [one.property for one in check.violations]
 
 
@@ -568,7 +568,7 @@ def judged(*events: Any) -> Any:
     for i, event in enumerate(events):
         trace.record(event, 1_500_000 if i > 3 else 0, 0)
     check = RaftSafety()
-    return check.verdict(walk(trace, [check]))
+    return check.verdict(dispatch_events(trace, [check]))
 
 
 def test_a_failure_says_what_was_seen_and_when() -> None:
@@ -684,9 +684,9 @@ def test_what_a_restarted_member_surely_has_is_still_known() -> None:
 def test_the_frontier_is_the_furthest_item_of_all_earlier_terms() -> None:
     """Twin: look through all that was put."""
     puts = [(2, 3), (4, 7), (3, 5), (3, 9), (6, 8), (5, 12), (5, 11), (9, 10)]
-    frontier, told = Frontier(), []
+    frontier, told = CommitFrontier(), []
     for term, index in puts:
-        frontier.put(term, Item(None, index, term))
+        frontier.put(term, LinkedEntry(None, index, term))
         told.append((term, index))
         for asked in range(12):
             found = frontier.before(asked)

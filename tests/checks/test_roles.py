@@ -20,7 +20,7 @@ MANAGER, WORKER = NodeRole.MANAGER, NodeRole.WORKER
 def reasons(story: Story) -> list[str]:
     watch = ConvergenceWatch()
     for recorded in story.trace:
-        watch.feed(recorded)
+        watch.on_event(recorded)
     assert watch.converged == (watch.reasons() == [])
     return watch.reasons()
 

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from swarmsim.api.states import TRANSITIONS, Component, TaskState
-from swarmsim.checks import FAIL, PASS, TaskTransitions, Verdict, walk
+from swarmsim.checks import FAIL, PASS, TaskTransitions, Verdict, dispatch_events
 from swarmsim.checks.task_transitions import MAX_VIOLATIONS
 from tests.checks.story import Story
 
@@ -52,7 +52,7 @@ def wanted(*states: TaskState) -> Story:
 
 def judge(story: Story) -> Verdict:
     check = TaskTransitions()
-    return check.verdict(walk(story.trace, [check]))
+    return check.verdict(dispatch_events(story.trace, [check]))
 
 
 @pytest.mark.parametrize("state", FOUND)

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from swarmsim.history.requests import Client
+from swarmsim.history.requests import ClientRequests
 from swarmsim.trace.events import ContainerStarted
 
 from .world import SECOND, on, page, run, service, times
@@ -23,7 +23,7 @@ def behind(proxy: dict[str, Any], labels: list[str], *timeline: dict[str, Any]) 
     return run(services, client, *timeline, networks={"edge": {}}, duration="80s")
 
 
-def lost(client: Client) -> int:
+def lost(client: ClientRequests) -> int:
     return client.sent - client.counts["served"]
 
 

@@ -9,7 +9,7 @@ import pytest
 
 import swarmsim
 from swarmsim.errors import ScenarioError
-from swarmsim.report.causes import causes
+from swarmsim.report.causes import explain_causes
 from swarmsim.sim.dependencies import Dependencies
 from swarmsim.trace.events import ContainerExited, ContainerFailing, ContainerHealthChanged, ContainerStarted
 
@@ -64,7 +64,7 @@ def test_an_outage_cascades_and_why_follows_the_chain_to_the_fault() -> None:
         "HostCrashed",
         "FaultStarted",
     ]
-    assert "crash w1" in " ".join(causes(result.history, result.verdicts, "api", 12 * SECOND))
+    assert "crash w1" in " ".join(explain_causes(result.history, result.verdicts, "api", 12 * SECOND))
     assert "api.1 fails requests: db is not serving" in page(result)
 
 

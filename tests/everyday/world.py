@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 import swarmsim
-from swarmsim.report.page import lines
+from swarmsim.report.page import full_lines
 from swarmsim.runner.result import Result
 
 SECOND = 1_000_000
@@ -42,4 +42,4 @@ def verdict(result: Result, name: str = "applications") -> Any:
 
 def page(result: Result) -> str:
     """The printed report as one line, so that line breaks do not matter."""
-    return " ".join(word for line in lines(result) for word in line.text.split() if word not in "│┊")
+    return " ".join(word for line in full_lines(result) for word in line.text.split() if word not in "│┊")

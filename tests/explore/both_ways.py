@@ -3,8 +3,8 @@
     python -m tests.explore.both_ways 1..5000 2
 
 runs the scenarios of these numbers (`draw`) in two processes, with `probes: lazy`, the default, and `probes: exact`.
-Each run must end well by itself (`wrong_in`), and both in the same way (`End`). What chance decides may differ: who
-leads, which of several equal nodes a replica is on, which of two commands given at once comes first. Where the ends
+Each run must end well by itself (`violation_texts`), and both in the same way (`End`). What chance decides may differ:
+who leads, which of several equal nodes a replica is on, which of two commands given at once comes first. Where the ends
 differ, the exact way is run under other seeds, too: an end that chance gives there is allowed here.
 """
 
@@ -20,8 +20,8 @@ from swarmsim.bugs import describe_bug
 from swarmsim.explore.begin import Words
 from swarmsim.explore.draw import draw
 from swarmsim.explore.search import observed
-from swarmsim.invariants import wrong_in
-from swarmsim.invariants.ends import moving_tasks
+from swarmsim.invariants import violation_texts
+from swarmsim.invariants.ends import tasks_in_transition
 from swarmsim.runner.run import Result, run
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.writer import as_file
@@ -48,7 +48,7 @@ def end_of(result: Result) -> End:
     names = {node.id: node.hostname for node in nodes}
     raft = cluster.nodes[leader].raft
     assert raft is not None, "a leader without a Raft member"
-    moving = moving_tasks(result)
+    moving = tasks_in_transition(result)
     wanted = [task for task in store.tasks.values() if task.desired_state <= TaskState.RUNNING]
     states = {task.id: TaskState.RUNNING if task.id in moving else task.state for task in wanted}
     return End(
@@ -68,7 +68,7 @@ def judge(number: int) -> list[str]:
         try:
             with limited():
                 result = observed(scenario, number)
-            found += [f"{scenario.cluster.probes}: {text}" for text in wrong_in(result)]
+            found += [f"{scenario.cluster.probes}: {text}" for text in violation_texts(result)]
             ends.append(end_of(result))
         except Exception as error:
             return [*found, f"{scenario.cluster.probes}: a bug in swarmsim: {describe_bug(error)}"]

@@ -26,7 +26,7 @@ from swarmsim.explore.search import GeneratedRun, comparing, look
 from swarmsim.explore.smallest import smallest
 from swarmsim.gossip import network_db, push_pull
 from swarmsim.history import short
-from swarmsim.history.nodes import Nodes
+from swarmsim.history.nodes import NodeHistories
 from swarmsim.manager import validation
 from swarmsim.manager.allocator import network
 from swarmsim.manager.allocator.network import VxlanIds
@@ -50,7 +50,7 @@ from swarmsim.manager.scheduler.spread import Spread
 from swarmsim.manager.scheduler.volumes import VolumeSet
 from swarmsim.node.body import SwarmNode
 from swarmsim.node.supervisor import Supervisor
-from swarmsim.report.page import lines
+from swarmsim.report.page import full_lines
 from swarmsim.runner import targets
 from swarmsim.runner.run import collecting_seldom
 from swarmsim.scenario import entries
@@ -89,7 +89,7 @@ PUT_BACK: dict[str, tuple[Slip, ...]] = {
     "own-address-keeps-its-weight": (Slip(Agent, "_observe_failure", "and not local", "and manager != self.host"),),
     "replaced-session-sleeps-on": (Slip(Dispatcher, "_wake_agent", "if session.dozing:", "if False:"),),
     "member-that-caught-up-is-blamed": (
-        Slip(RaftSafety, "_membership_changed", " and e.index > self._member(e.node).ahead", ""),
+        Slip(RaftSafety, "_on_membership_changed", " and e.index > self._member(e.node).ahead", ""),
     ),
     "vote-for-a-newcomer-is-forgotten": (
         Slip(RaftNode, "_host_of_candidate", ' or self.group.removed.get(id) or "".join(joined[-1:])', ""),
@@ -99,7 +99,9 @@ PUT_BACK: dict[str, tuple[Slip, ...]] = {
             ReadyLoop, "_flush", "except DiskFull as error:", "except DiskFull:\n        pass\n    except () as error:"
         ),
     ),
-    "update-demanded-on-a-paused-node": (Slip(ConvergenceWatch, "_why_not", "self._is_paused(slot.key)", "False"),),
+    "update-demanded-on-a-paused-node": (
+        Slip(ConvergenceWatch, "_task_problem", "self._is_paused(slot.key)", "False"),
+    ),
     "assignments-lost-in-a-short-cut": (Slip(NetworkLink, "stall", "if pushed else", "if False else"),),
     "write-lost-when-the-disk-fills": (Slip(HostDisk, "_settle", "self._keep(", "self.store("),),
     "rollback-before-restart": (
@@ -115,8 +117,10 @@ PUT_BACK: dict[str, tuple[Slip, ...]] = {
         Slip(Cluster, "join", "    node = self.nodes[", "    self.store(remote); node = self.nodes["),
     ),
     "node-id-taken-for-a-host": (Slip(dispatcher, "_host", 'else ""', "else node.id"),),
-    "spare-server-cut-off": (Slip(Nodes, "_fault_started", "self.get(name, recorded.at)", "self.by_name[name]"),),
-    "global-job-demanded-on-a-new-node": (Slip(ConvergenceWatch, "_node", "slot.owed and ", ""),),
+    "spare-server-cut-off": (
+        Slip(NodeHistories, "_on_fault_started", "self.get(name, recorded.at)", "self.by_name[name]"),
+    ),
+    "global-job-demanded-on-a-new-node": (Slip(ConvergenceWatch, "_on_node_changed", "slot.owed and ", ""),),
     "outage-counted-twice": (Slip(short, "outages_of_levels", " if one.until <= since", ""),),
     "update-refuses-deploy": (Slip(entries, "_find_verb", 'if "update" in verbs:', "if False:"),),
     "service-without-its-network": (Slip(steps, "call", "in request.spec.task.networks:", "in ():"),),
@@ -217,7 +221,7 @@ def _fails(words: dict[str, Any]) -> bool:
     """As `swarmsim run` would: by a verdict, a refusal or a crash."""
     try:
         result = swarmsim.run(swarmsim.Scenario.from_data(words, NEUTRAL.file))
-        lines(result)
+        full_lines(result)
     except Exception:
         return True
     return not result.passed

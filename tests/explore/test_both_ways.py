@@ -13,7 +13,7 @@ from swarmsim.explore.draw import draw, verbs
 from swarmsim.explore.objects import Objects
 from swarmsim.faults import FAULTS
 from swarmsim.invariants.ends import absent_nodes, end_problems
-from swarmsim.invariants.snapshot import Snapshot
+from swarmsim.invariants.snapshot import RunSnapshot
 from swarmsim.scenario.loader import Scenario
 from swarmsim.workload import STEPS
 from tests.explore.both_ways import end_of, judge
@@ -62,7 +62,7 @@ def test_a_service_that_fails_and_starts_again_for_ever_ends_alike_whenever_the_
     states, ends = set(), set()
     for halves in range(60, 84):
         result = swarmsim.run(Scenario.from_data({**words, "duration": f"{halves * 500}ms"}, "failing"), seed=1)
-        assert end_problems(Snapshot(result)) == []
+        assert end_problems(RunSnapshot(result)) == []
         assert list(absent_nodes(result.cluster)) == []
         states |= {task.state for task in result.cluster.store().tasks.values()}
         ends.add(end_of(result))

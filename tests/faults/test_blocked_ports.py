@@ -8,7 +8,7 @@ import pytest
 
 import swarmsim
 from swarmsim.api.states import NodeState
-from swarmsim.history.requests import Client
+from swarmsim.history.requests import ClientRequests
 from swarmsim.history.traffic import SERVED
 from swarmsim.trace.events import BecameCandidate, ConnectionRefused, HostCrashed, PeerDeclaredDead
 
@@ -24,7 +24,7 @@ def run(*timeline: dict[str, Any], replicas: int = 2, duration: str = "90s") -> 
     return swarmsim.run(scenario, seed=1)
 
 
-def lost(client: Client) -> set[str]:
+def lost(client: ClientRequests) -> set[str]:
     return {str(fate) for fate, count in client.counts.items() if count and fate != "served"}
 
 
@@ -82,7 +82,7 @@ def test_without_vxlan_all_looks_well_and_requests_to_the_other_node_time_out() 
     assert result.history.outages["web"] == []
 
 
-def unserved(client: Client) -> int:
+def unserved(client: ClientRequests) -> int:
     return client.sent - client.counts[SERVED]
 
 

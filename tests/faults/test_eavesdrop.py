@@ -90,7 +90,7 @@ def test_who_listens_changes_nothing() -> None:
     ]
     assert kept[0] == kept[1]
     assert "nothing in clear" not in [verdict.name for verdict in alone.verdicts]
-    assert not any(any(node.disturbed.values) for node in heard.history.nodes.by_name.values())
+    assert not any(any(node.link_fault_count.values) for node in heard.history.nodes.by_name.values())
 
 
 def test_its_cause_is_who_listens() -> None:

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.report.page import lines
+from swarmsim.report.page import full_lines
 
 Left = tuple[str, str, str, tuple[str, ...]]  # name, old node, new node, what stayed there
 
@@ -20,8 +20,8 @@ def left(timeline: list[dict[str, Any]], volumes: list[Any], **more: Any) -> lis
         timeline=timeline,
     )
     result = swarmsim.run(scenario, seed=1)
-    found = [(one.name, one.old, one.node, one.sources) for one in result.history.data.left]
-    text = "\n".join(line.text for line in lines(result))
+    found = [(one.name, one.old_node, one.node, one.sources) for one in result.history.data.left_behind]
+    text = "\n".join(line.text for line in full_lines(result))
     assert ("data left behind: " in text) is bool(found)
     return found
 

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 import swarmsim
 from swarmsim.history import Downtime, History
 from swarmsim.history.writers import two_writers
-from swarmsim.report.page import lines
+from swarmsim.report.page import full_lines
 from swarmsim.trace.events import RunEnded
 from tests.history.levels import service_with
 
@@ -73,7 +73,7 @@ def test_a_global_service_is_down_when_its_last_node_is_gone() -> None:
     result = run({"deploy": {"mode": "global", **ONLY_W1}}, {"at": "10s", "crash": "w1"})
 
     assert result.history.downtime["app"].ends_down
-    assert "no node that it may run on is available" in "\n".join(line.text for line in lines(result))
+    assert "no node that it may run on is available" in "\n".join(line.text for line in full_lines(result))
 
 
 def test_a_task_on_a_partitioned_node_is_not_available() -> None:
@@ -124,7 +124,10 @@ def test_start_first_puts_two_writers_on_a_local_volume(order: str, overlaps: in
     result = run(service, {"at": "10s", "update": "app", "image": "app:2"})
 
     assert len(two_writers(result.history, result.scenario.services)) == overlaps
-    assert sum("two writers on one volume: the old and the new app.1" in one.text for one in lines(result)) == overlaps
+    assert (
+        sum("two writers on one volume: the old and the new app.1" in one.text for one in full_lines(result))
+        == overlaps
+    )
 
 
 @pytest.mark.parametrize(("volume", "overlaps"), [("nfs:/data", 1), ("data:/data", 0), ("nfs:/data:ro", 0)])
@@ -171,7 +174,7 @@ def test_a_crash_during_the_first_start_counts_from_the_crash() -> None:
     (outage,) = result.history.downtime["app"].outages
     assert (outage.since, outage.until) == (10 * S, result.history.services.by_name["app"].started[-1])
     assert result.history.downtime["app"].down / S == pytest.approx(12, abs=0.5)  # the pull takes 2 s
-    assert "unaffected" not in "\n".join(line.text for line in lines(result))
+    assert "unaffected" not in "\n".join(line.text for line in full_lines(result))
 
 
 @pytest.mark.parametrize("crash_at", ["65s", "79s"])

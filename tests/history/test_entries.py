@@ -13,4 +13,4 @@ def test_entries_began_ended_and_hit() -> None:
 
     assert entries.began == {"crash": us(5), "drain": us(9), "scale": us(20)}
     assert entries.ended == {"drain": us(10), "crash": us(20)}
-    assert entries.hit == {"crash": ("w1", "w2"), "drain": ("w1", "m1"), "scale": ()}
+    assert entries.affected_nodes == {"crash": ("w1", "w2"), "drain": ("w1", "m1"), "scale": ()}

@@ -15,7 +15,7 @@ from hypothesis import strategies as st
 import swarmsim
 from swarmsim.errors import SwarmsimError
 from swarmsim.machine import DATAGRAM, REPLY, STREAM, Address, Transport
-from swarmsim.report.causes import causes
+from swarmsim.report.causes import explain_causes
 from swarmsim.report.partitions import explain_partitions
 from swarmsim.report.tables import manager_status
 from swarmsim.runner.run import Result
@@ -155,7 +155,7 @@ def test_the_timeline_and_why_explain_a_partition() -> None:
     result = run({"partition": ["m1", "w2"]}, duration="30s")
     sentence = "m1 and w2 are cut off; m2 and m3 keep the quorum"
 
-    why = causes(result.history, result.verdicts, "leader")
+    why = explain_causes(result.history, result.verdicts, "leader")
 
     assert sentence in swarmsim.story(result)
     assert f"    1.000  because {sentence}" in why

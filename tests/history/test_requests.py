@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from swarmsim.gossip.messages import EndpointRecord
 from swarmsim.history import History
-from swarmsim.history.requests import Client
+from swarmsim.history.requests import ClientRequests
 from swarmsim.trace.events import (
     ClientStarted,
     ContainerBoots,
@@ -252,8 +252,8 @@ def test_requests_fare_as_if_each_went_through_the_tables(
     assert _by_ear(found) == heard
 
 
-def _by_ear(client: Client) -> Counter[int]:
+def _by_ear(client: ClientRequests) -> Counter[int]:
     found: Counter[int] = Counter()
-    for one in client.overheard:
+    for one in client.intercepted:
         found[one.tap] += one.count
     return found

@@ -23,7 +23,7 @@ def test_a_global_service_wants_a_task_for_each_node_that_shall_have_one() -> No
         story.task(1, f"agent.{name}", now=TaskState.ASSIGNED, node=name)
     story.task(20, "agent.w1", desired=TaskState.SHUTDOWN)
 
-    wanted = History(story.end(60)).services.get("agent").wanted
+    wanted = History(story.end(60)).services.get("agent").desired
 
     assert [wanted.at(us(t)) for t in (0, 1, 20)] == [0, 3, 2]
 
@@ -33,7 +33,7 @@ def test_a_removed_service_wants_nothing() -> None:
     story.service(0, "web", 4)
     story.service(20, "web", 4, action="REMOVE")
 
-    assert History(story.end(60)).services.get("web").wanted.now == 0
+    assert History(story.end(60)).services.get("web").desired.now == 0
 
 
 def web(*events: object) -> list[tuple[float, int]]:

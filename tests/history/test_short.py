@@ -7,7 +7,7 @@ from itertools import pairwise
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from swarmsim.history import History, Outage, outages
+from swarmsim.history import History, ServiceOutage, outages
 from tests.history.levels import Levels, service_with
 from tests.report.story import Story, us
 
@@ -15,7 +15,7 @@ from tests.report.story import Story, us
 def short(*levels: Levels, end: float = 60) -> list[tuple[float, float, int, int]]:
     """(from, until, lowest, wanted) of each outage of a service with these levels; 0 until: to the end."""
     found = outages(History(service_with(levels)).services.get("web"), us(end))
-    return [(o.since / 1e6, o.until / 1e6 if o.is_over else 0, o.lowest, o.wanted) for o in found]
+    return [(o.since / 1e6, o.until / 1e6 if o.is_over else 0, o.lowest, o.desired) for o in found]
 
 
 def test_a_service_is_short_while_fewer_of_its_containers_run_than_before() -> None:
@@ -40,7 +40,7 @@ def test_an_outage_within_a_longer_one_is_not_counted_twice() -> None:
     """It never had the fourth container, and lost one of the three for a while."""
     found = outages(History(service_with(((0, 0, 4), (1, 3, 4), (10, 2, 4), (11, 3, 4)))).services.get("web"), us(20))
 
-    assert found == [Outage(0, us(20), 0, 2, 4)]
+    assert found == [ServiceOutage(0, us(20), 0, 2, 4)]
 
 
 def test_a_service_that_is_scaled_down_or_removed_is_not_short() -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from swarmsim.history.step_function import StepFunction, together
+from swarmsim.history.step_function import StepFunction, joint_spans
 
 
 @settings(max_examples=200, deadline=None)
@@ -41,7 +41,7 @@ def test_together_gives_each_stretch_in_which_no_value_changes(changes: list[lis
             function.put(at, value)
         functions.append(function)
 
-    found = list(together(0, end, *functions))
+    found = list(joint_spans(0, end, *functions))
 
     assert [values for a, b, values in found for _ in range(a, b)] == [
         tuple(f.at(t) for f in functions) for t in range(end)

@@ -6,7 +6,7 @@ import pytest
 
 from swarmsim.api.states import TaskState
 from swarmsim.history import History
-from swarmsim.history.tasks_by_node import NOWHERE, Doing, place
+from swarmsim.history.tasks_by_node import NO_NODE, TaskActivity, classify_task
 from swarmsim.trace.recorder import Trace
 from tests.plots.story import Story, us, worker_crash
 
@@ -23,41 +23,42 @@ def kinds(trace: Trace, node: str, end: float = 60) -> list[tuple[float, str]]:
     """(seconds, what the node's tasks are doing), at each change."""
     spans = History(trace).tasks_by_node[node].counts.spans(0, us(end))
     return [
-        (a / 1e6, " ".join(f"{n} {Doing(k).name.lower()}" for k, n in enumerate(counts) if n)) for a, _, counts in spans
+        (a / 1e6, " ".join(f"{n} {TaskActivity(k).name.lower()}" for k, n in enumerate(counts) if n))
+        for a, _, counts in spans
     ]
 
 
 @pytest.mark.parametrize(
     ("now", "desired", "container", "expected"),
     [
-        (S.PENDING, S.RUNNING, None, (NOWHERE, Doing.WAITING)),
-        (S.ASSIGNED, S.RUNNING, None, ("w1", Doing.STARTING)),
-        (S.READY, S.READY, None, ("w1", Doing.STARTING)),
-        (S.STARTING, S.RUNNING, "w1", ("w1", Doing.RUNNING)),
-        (S.RUNNING, S.RUNNING, "w1", ("w1", Doing.RUNNING)),
-        (S.RUNNING, S.COMPLETE, "w1", ("w1", Doing.RUNNING)),
-        (S.RUNNING, S.RUNNING, None, ("w1", Doing.STALE)),
-        (S.RUNNING, S.SHUTDOWN, None, ("w1", Doing.STALE)),
-        (S.RUNNING, S.SHUTDOWN, "w1", ("w1", Doing.STOPPING)),
-        (S.ORPHANED, S.SHUTDOWN, "w1", ("w1", Doing.STOPPING)),
+        (S.PENDING, S.RUNNING, None, (NO_NODE, TaskActivity.WAITING)),
+        (S.ASSIGNED, S.RUNNING, None, ("w1", TaskActivity.STARTING)),
+        (S.READY, S.READY, None, ("w1", TaskActivity.STARTING)),
+        (S.STARTING, S.RUNNING, "w1", ("w1", TaskActivity.RUNNING)),
+        (S.RUNNING, S.RUNNING, "w1", ("w1", TaskActivity.RUNNING)),
+        (S.RUNNING, S.COMPLETE, "w1", ("w1", TaskActivity.RUNNING)),
+        (S.RUNNING, S.RUNNING, None, ("w1", TaskActivity.STALE)),
+        (S.RUNNING, S.SHUTDOWN, None, ("w1", TaskActivity.STALE)),
+        (S.RUNNING, S.SHUTDOWN, "w1", ("w1", TaskActivity.STOPPING)),
+        (S.ORPHANED, S.SHUTDOWN, "w1", ("w1", TaskActivity.STOPPING)),
         (S.FAILED, S.SHUTDOWN, None, None),
         (S.SHUTDOWN, S.SHUTDOWN, None, None),
         (S.PENDING, S.REMOVE, None, None),
     ],
 )
 def test_a_task_counts_as_what_the_store_and_the_world_say_of_it(
-    now: TaskState, desired: TaskState, container: str | None, expected: tuple[str, Doing] | None
+    now: TaskState, desired: TaskState, container: str | None, expected: tuple[str, TaskActivity] | None
 ) -> None:
-    assert place(task(now, desired), container) == expected
+    assert classify_task(task(now, desired), container) == expected
 
 
 def test_a_container_starts_until_its_health_check_succeeds() -> None:
-    assert place(task(S.STARTING), "w1", unproven=True) == ("w1", Doing.STARTING)
+    assert classify_task(task(S.STARTING), "w1", awaiting_health=True) == ("w1", TaskActivity.STARTING)
 
 
 def test_a_container_of_a_task_that_the_store_has_forgotten_still_stops_somewhere() -> None:
-    assert place(task(S.RUNNING, action="REMOVE"), "w1") == ("w1", Doing.STOPPING)
-    assert place(task(S.RUNNING, action="REMOVE"), None) is None
+    assert classify_task(task(S.RUNNING, action="REMOVE"), "w1") == ("w1", TaskActivity.STOPPING)
+    assert classify_task(task(S.RUNNING, action="REMOVE"), None) is None
 
 
 def test_a_dead_nodes_tasks_are_stale_until_it_comes_back() -> None:

@@ -13,7 +13,7 @@ from swarmsim.checks.outcome import Outcome
 from swarmsim.components import Dispatcher, Node, Orchestrator, Placement, RestartSupervisor, TaskState, Updater
 from swarmsim.errors import ComponentError
 from swarmsim.explore.search import look
-from swarmsim.report.page import lines
+from swarmsim.report.page import full_lines
 from swarmsim.trace.events import ContainerStarted, HeartbeatExpired
 
 SECOND = 1_000_000
@@ -209,7 +209,7 @@ def test_a_long_grace_that_ends_after_a_fault_is_not_taken_for_a_healthy_node_go
 
     assert [r.event.node for r in result.trace.of(HeartbeatExpired)] == ["m2"]
     assert not result.violations
-    assert "(limit 240.0 s)" in str(lines(result))
+    assert "(limit 240.0 s)" in str(full_lines(result))
 
 
 @pytest.mark.parametrize("checks", ["invariants", "standard"])

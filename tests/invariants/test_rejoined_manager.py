@@ -66,7 +66,7 @@ def test_what_the_leader_left_undone_before_the_rejoin_is_a_violation(monkeypatc
         yield from ()
 
     monkeypatch.setattr(ReplicatedOrchestrator, "_reconcile", forgetful)
-    monkeypatch.setattr(snapshot, "UNDISTURBED", 70_000_000)  # only the period that the rejoin ends is that long
+    monkeypatch.setattr(snapshot, "RECOVERY_TIME", 70_000_000)  # only the period that the rejoin ends is that long
     timeline = [*SCENARIO.data["timeline"], {"at": "130s", "create": "web"}]
 
     result = swarmsim.run(SCENARIO.but(services={"web": {"image": "web:1"}}, timeline=timeline))

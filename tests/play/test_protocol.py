@@ -180,7 +180,7 @@ def test_a_saved_stack_scenario_runs_in_another_folder(tmp_path: Path, monkeypat
     tab.advance(5 * S)
     tab.do("act", action={"scale": "shop_web", "replicas": 2})
 
-    assert tab.saved_run(tmp_path / "downloads").history.services.by_name["shop_web"].wanted.now == 2
+    assert tab.saved_run(tmp_path / "downloads").history.services.by_name["shop_web"].desired.now == 2
 
 
 def test_forms_take_lists_and_create_and_update_services(swarm: Tab, tmp_path: Path) -> None:
@@ -193,7 +193,7 @@ def test_forms_take_lists_and_create_and_update_services(swarm: Tab, tmp_path: P
     history = swarm.saved_run(tmp_path).history
 
     assert [name for name, node in history.nodes.by_name.items() if not node.on.now] == ["w2", "w3"]
-    assert history.services.by_name["db"].wanted.now == 2
+    assert history.services.by_name["db"].desired.now == 2
     assert history.services.by_name["db"].events[-1].event.ports == ("*:22->22/tcp",)
     assert history.services.by_name["web"].events[-1].event.image == "nginx:1.28"
 

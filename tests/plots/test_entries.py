@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 from matplotlib.patches import Rectangle
 
 from swarmsim.history import History
-from swarmsim.plots.entries import MAX_ROWS, Window, entries, place, windows
+from swarmsim.plots.entries import MAX_ROWS, EntryWindow, entries, entry_windows, place_labels
 from swarmsim.plots.lanes import lanes
 from swarmsim.trace.events import EntryNotFired, SteadyReached
 from swarmsim.trace.recorder import Trace
@@ -16,7 +16,7 @@ from .story import Story, us
 
 
 def labels(trace: Trace) -> list[str]:
-    return [w.label for w in windows(History(trace), us(60))]
+    return [w.label for w in entry_windows(History(trace), us(60))]
 
 
 def test_a_fault_is_named_by_what_it_does_and_to_whom() -> None:
@@ -71,7 +71,7 @@ def test_a_fault_lasts_until_it_ends_or_to_the_end_and_a_kill_is_over_at_once() 
     story.fault(3, "kill", "web.1", entry="c")
     story.fault_ends(30, "crash", "w1", entry="a")
 
-    assert [w.until for w in windows(History(story.end(60)), us(60))] == [us(30), us(60), None]
+    assert [w.until for w in entry_windows(History(story.end(60)), us(60))] == [us(30), us(60), None]
 
 
 def test_a_host_that_was_switched_off_by_hand_is_a_fault_too() -> None:
@@ -81,7 +81,7 @@ def test_a_host_that_was_switched_off_by_hand_is_a_fault_too() -> None:
     story.comes_back(30, "w1")
     story.crash(40, "w2")
 
-    found = [(w.label, w.start, w.until) for w in windows(History(story.end(60)), us(60))]
+    found = [(w.label, w.start, w.until) for w in entry_windows(History(story.end(60)), us(60))]
 
     assert found == [("crash w1: power off", us(10), us(30)), ("crash w2: power off", us(40), us(60))]
 
@@ -131,11 +131,11 @@ def test_no_name_stands_over_another_entry(found: list[tuple[int, int | None, st
     """The slow twin of the packing: all pairs in a row are compared."""
     width, end = 8.0, us(60)
     given_windows = [
-        Window(us(a), None if b is None else us(max(a, b)), "step" if b is None else "fault", text)
+        EntryWindow(us(a), None if b is None else us(max(a, b)), "step" if b is None else "fault", text)
         for a, b, text in found
     ]
 
-    placed, left_out = place(given_windows, end, width)
+    placed, left_out = place_labels(given_windows, end, width)
 
     assert len(placed) + left_out == len(given_windows)
     spans = [(p.row, *_covered(p.window, p.x, p.text, end, width)) for p in placed]
@@ -144,10 +144,10 @@ def test_no_name_stands_over_another_entry(found: list[tuple[int, int | None, st
         assert not any(r == row and start < u and s < until for r, s, u in spans[:i])
 
 
-def _covered(window: Window, x: float, text: str, end: int, width: float) -> tuple[float, float]:
+def _covered(window: EntryWindow, x: float, text: str, end: int, width: float) -> tuple[float, float]:
     """From where to where a bar and its name reach, in inches."""
-    from swarmsim.plots.entries import LABEL
+    from swarmsim.plots.entries import LABEL_SIZE
     from swarmsim.plots.style import text_width
 
     start, until = window.start * width / end, (window.until or window.start) * width / end
-    return min(start, x), max(until, x + text_width(text, LABEL))
+    return min(start, x), max(until, x + text_width(text, LABEL_SIZE))

@@ -8,7 +8,7 @@ from typing import Any
 
 from swarmsim.history import History
 from swarmsim.plots import save_run_figure
-from swarmsim.plots.run_figure import heading
+from swarmsim.plots.run_figure import make_heading
 
 from .story import us, worker_crash
 
@@ -33,7 +33,7 @@ def result(*states: str, question: str = "are the replicas restored?") -> Any:
 def test_the_title_is_the_question_and_below_it_name_seed_verdict_and_digest() -> None:
     run = result("PASS", "PASS")
 
-    found = heading(run)
+    found = make_heading(run)
 
     assert found.question == "Are the replicas restored?"
     assert found.facts == ("worker-crash", "seed 7", "PASS", "2 of 2 checks passed", f"digest {run.digest[:12]}")
@@ -41,11 +41,11 @@ def test_the_title_is_the_question_and_below_it_name_seed_verdict_and_digest() -
 
 
 def test_without_a_question_the_name_is_the_title() -> None:
-    assert heading(result("PASS", question="")).question == "worker-crash"
+    assert make_heading(result("PASS", question="")).question == "worker-crash"
 
 
 def test_what_did_not_pass_is_told_with_what_was_seen() -> None:
-    found = heading(result("PASS", "FAIL", "UNKNOWN"))
+    found = make_heading(result("PASS", "FAIL", "UNKNOWN"))
 
     assert found.state == "FAIL"
     assert found.reasons == ("FAIL check 1: so", "UNKNOWN check 2: so")
@@ -65,4 +65,4 @@ def test_the_figure_is_saved_where_a_path_is_given(tmp_path: Path) -> None:
     figure = save_run_figure(result("PASS"), path)
 
     assert path.stat().st_size > 1000
-    assert "60.0 s" in figure.said
+    assert "60.0 s" in figure.alt_text

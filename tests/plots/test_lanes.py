@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from swarmsim.history import History
-from swarmsim.history.nodes import Role
-from swarmsim.plots.lanes import SHAPES, Stretch, lanes, shown, stretches
+from swarmsim.history.nodes import RaftRole
+from swarmsim.plots.lanes import SHAPES, RolePeriod, lanes, raft_members, role_periods
 from swarmsim.trace.events import (
     BecameCandidate,
     BecameFollower,
@@ -23,15 +23,15 @@ def said(axes_of: Trace) -> list[str]:
     return [t.get_text() for t in lanes(axes_of).texts]
 
 
-def lane(trace: Trace, name: str, end: float = 60) -> list[Stretch]:
-    return stretches(History(trace).nodes.by_name[name], us(end))
+def lane(trace: Trace, name: str, end: float = 60) -> list[RolePeriod]:
+    return role_periods(History(trace).nodes.by_name[name], us(end))
 
 
 def test_at_zero_seconds_the_members_come_in_their_roles_and_their_term() -> None:
     trace = Story(3, 0).end(60)
 
-    assert lane(trace, "m1") == [Stretch(0, us(60), Role.LEADER, 2, 2)]
-    assert lane(trace, "m2") == [Stretch(0, us(60), Role.FOLLOWER, 2, 2)]
+    assert lane(trace, "m1") == [RolePeriod(0, us(60), RaftRole.LEADER, 2, 2)]
+    assert lane(trace, "m2") == [RolePeriod(0, us(60), RaftRole.FOLLOWER, 2, 2)]
 
 
 def test_a_host_that_is_off_has_a_gap_and_comes_back_as_a_follower() -> None:
@@ -40,9 +40,9 @@ def test_a_host_that_is_off_has_a_gap_and_comes_back_as_a_follower() -> None:
     story.comes_back(30, "m1", term=2)
 
     assert lane(story.end(60), "m1") == [
-        Stretch(0, us(10), Role.LEADER, 2, 2),
-        Stretch(us(10), us(30), None, 2, 2),
-        Stretch(us(30), us(60), Role.FOLLOWER, 2, 2),
+        RolePeriod(0, us(10), RaftRole.LEADER, 2, 2),
+        RolePeriod(us(10), us(30), None, 2, 2),
+        RolePeriod(us(30), us(60), RaftRole.FOLLOWER, 2, 2),
     ]
 
 
@@ -51,7 +51,7 @@ def test_a_candidate_that_tries_again_is_one_bar_with_its_first_and_last_term() 
     for n in range(4):
         story.add(20 + 10 * n, BecameCandidate("m2", 3 + n))
 
-    assert lane(story.end(60), "m2")[1:] == [Stretch(us(20), us(60), Role.CANDIDATE, 3, 6)]
+    assert lane(story.end(60), "m2")[1:] == [RolePeriod(us(20), us(60), RaftRole.CANDIDATE, 3, 6)]
     assert "candidate, terms 3 to 6" in said(story.trace)
 
 
@@ -63,8 +63,8 @@ def test_a_deposed_leader_and_its_successor_overlap() -> None:
 
     trace = story.end(60)
 
-    assert lane(trace, "m1")[0] == Stretch(0, us(25), Role.LEADER, 2, 2)
-    assert lane(trace, "m2")[1] == Stretch(us(20), us(60), Role.LEADER, 3, 3)
+    assert lane(trace, "m1")[0] == RolePeriod(0, us(25), RaftRole.LEADER, 2, 2)
+    assert lane(trace, "m2")[1] == RolePeriod(us(20), us(60), RaftRole.LEADER, 3, 3)
 
 
 def test_a_followers_new_term_begins_a_new_stretch_and_is_written() -> None:
@@ -73,8 +73,8 @@ def test_a_followers_new_term_begins_a_new_stretch_and_is_written() -> None:
     story.add(31, BecameFollower("m3", 7, "m1"))
 
     assert lane(story.end(60), "m3") == [
-        Stretch(0, us(30), Role.FOLLOWER, 2, 2),
-        Stretch(us(30), us(60), Role.FOLLOWER, 7, 7),
+        RolePeriod(0, us(30), RaftRole.FOLLOWER, 2, 2),
+        RolePeriod(us(30), us(60), RaftRole.FOLLOWER, 7, 7),
     ]
     assert "7" in said(story.trace)
 
@@ -88,7 +88,7 @@ def test_a_worker_has_no_lane_and_a_promoted_one_gets_one() -> None:
     story.add(5, HostCrashed("w1", "power"))
     story.add(10, BecameFollower("w2", 2, "m1"))
 
-    assert [node.name for node in shown(History(story.end(60)))] == ["m1", "w2"]
+    assert [node.name for node in raft_members(History(story.end(60)))] == ["m1", "w2"]
 
 
 def test_a_candidate_too_short_to_be_seen_gets_a_sign() -> None:
@@ -112,7 +112,7 @@ def test_a_manager_whose_links_are_disturbed_is_underlined() -> None:
 
 
 def test_a_height_for_each_role_tells_them_apart_without_colour() -> None:
-    heights = [SHAPES[role].height for role in (Role.LEADER, Role.CANDIDATE, Role.FOLLOWER)]
+    heights = [SHAPES[role].height for role in (RaftRole.LEADER, RaftRole.CANDIDATE, RaftRole.FOLLOWER)]
 
     assert heights == sorted(heights, reverse=True)
     assert len(set(heights)) == 3
@@ -128,7 +128,7 @@ def test_a_server_that_is_no_member_has_no_bar() -> None:
     trace = story.end(60)
 
     assert [lane(trace, name) for name in ("m2", "m3", "s4")] == [
-        [Stretch(0, us(10), Role.FOLLOWER, 2, 2)],
-        [Stretch(0, us(20), Role.FOLLOWER, 2, 2)],
-        [Stretch(us(30), us(60), Role.FOLLOWER, 2, 2)],
+        [RolePeriod(0, us(10), RaftRole.FOLLOWER, 2, 2)],
+        [RolePeriod(0, us(20), RaftRole.FOLLOWER, 2, 2)],
+        [RolePeriod(us(30), us(60), RaftRole.FOLLOWER, 2, 2)],
     ]

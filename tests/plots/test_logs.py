@@ -12,9 +12,20 @@ from hypothesis import strategies as st
 from matplotlib.collections import PolyCollection
 
 from swarmsim.history import History
-from swarmsim.history.logs import CLASH, LOST, Life, Logs, Mark
+from swarmsim.history.logs import CLASH, LOST, EntrySpan, LogAnomaly, LogHistories
 from swarmsim.plots import style
-from swarmsim.plots.logs import KEYS, NOT_YET, SIGNS, TERMS, colour_of, joined, levels, logs, logs_height, shown
+from swarmsim.plots.logs import (
+    KEYS,
+    MARKERS,
+    TERM_COLORS,
+    UNAPPLIED_HATCH,
+    lay_out_logs,
+    level_ends,
+    logs,
+    logs_height,
+    merge_spans,
+    term_color,
+)
 from swarmsim.trace.events import DiskWiped, EntriesAppended, EntriesApplied, RaftRestarted, SnapshotInstalled
 from swarmsim.trace.recorder import Trace
 
@@ -25,18 +36,18 @@ from .test_style import DEFICIENCIES, contrast, distance, linear
 END = 60.0
 
 
-def lives(trace: Trace, name: str, end: float = END) -> list[Life]:
+def lives(trace: Trace, name: str, end: float = END) -> list[EntrySpan]:
     """Those of entries that the run wrote; a log begins with the five that a story's members are handed over with."""
-    found = joined(Logs(trace, us(end)).logs[name].lives, 1)
+    found = merge_spans(LogHistories(trace, us(end)).logs[name].spans, 1)
     return sorted(life for life in found if life.last > 5)
 
 
-def life(first: int, last: int, term: int, start: float, until: float, applied: float | None = None) -> Life:
-    return Life(first, last, term, us(start), us(until), None if applied is None else us(applied))
+def life(first: int, last: int, term: int, start: float, until: float, applied: float | None = None) -> EntrySpan:
+    return EntrySpan(first, last, term, us(start), us(until), None if applied is None else us(applied))
 
 
-def marks(trace: Trace) -> list[Mark]:
-    return Logs(trace, us(END)).marks
+def marks(trace: Trace) -> list[LogAnomaly]:
+    return LogHistories(trace, us(END)).anomalies
 
 
 def said(trace: Trace) -> list[str]:
@@ -116,7 +127,7 @@ def test_a_snapshot_takes_the_place_of_the_whole_log() -> None:
     story.writes(30, "m3", 41, 3)
 
     assert lives(story.end(END), "m3") == [
-        Life(1, 40, 3, us(20), us(60), us(20), snapshot=True),
+        EntrySpan(1, 40, 3, us(20), us(60), us(20), snapshot=True),
         life(6, 6, 2, 10, 20),
         life(41, 41, 3, 30, 60),
     ]
@@ -136,9 +147,9 @@ def test_the_logs_at_zero_seconds_are_beginnings_of_one_so_that_each_tells_terms
     for name, last in (("m1", 8), ("m2", 6), ("m3", 3)):
         trace.record(RaftRestarted(name, 2, "m1", 6, last, 1 if last == 3 else 2), 0, 0)
 
-    found = Logs(trace, us(1)).logs["m1"].lives
+    found = LogHistories(trace, us(1)).logs["m1"].spans
 
-    told = [(entry.first, entry.last, entry.term, entry.applied) for entry in joined(found, 1)]
+    told = [(entry.first, entry.last, entry.term, entry.applied) for entry in merge_spans(found, 1)]
     assert told == [(1, 2, 0, 0), (3, 3, 1, 0), (4, 5, 0, 0), (6, 6, 2, 0), (7, 8, 2, None)]
 
 
@@ -163,7 +174,7 @@ def test_lives_say_at_each_second_what_a_list_of_terms_says(ops: list[tuple[str,
         trace.record(event, us(second), 0)
         kept.append(log)
 
-    found = joined(Logs(trace, us(len(kept))).logs["m1"].lives, 1) if ops else []
+    found = merge_spans(LogHistories(trace, us(len(kept))).logs["m1"].spans, 1) if ops else []
 
     for second, log in enumerate(kept):
         there = [(i, x.term) for x in found if x.start <= us(second) < x.until for i in range(x.first, x.last + 1)]
@@ -229,7 +240,7 @@ def test_a_log_may_lose_what_others_have_applied_in_many_ways(event: object) -> 
     story.add(20, event)
 
     first = 6 if isinstance(event, DiskWiped) else 7
-    assert marks(story.end(END)) == [Mark("m2", us(20), first, LOST)]
+    assert marks(story.end(END)) == [LogAnomaly("m2", us(20), first, LOST)]
 
 
 def test_an_older_snapshot_loses_what_the_newer_one_held() -> None:
@@ -237,7 +248,7 @@ def test_an_older_snapshot_loses_what_the_newer_one_held() -> None:
     story.add(20, SnapshotInstalled("m3", 40, 2))
     story.add(30, SnapshotInstalled("m3", 11, 2))
 
-    assert marks(story.end(END)) == [Mark("m3", us(30), 12, LOST)]
+    assert marks(story.end(END)) == [LogAnomaly("m3", us(30), 12, LOST)]
 
 
 # ---- bars -------------------------------------------------------------------------------------------------
@@ -249,7 +260,7 @@ def test_neighbours_of_one_term_and_one_life_share_a_bar() -> None:
     story.applies(11, "m1", 6, *[2] * 10, 3)
 
     assert lives(story.end(END), "m1") == [life(6, 15, 2, 10, 60, applied=11), life(16, 16, 3, 10, 60, applied=11)]
-    assert [(bar.low, bar.high) for bar in shown(History(story.trace), us(END)).bars["m1"]] == [(0, 0), (1, 1)]
+    assert [(bar.low, bar.high) for bar in lay_out_logs(History(story.trace), us(END)).bars["m1"]] == [(0, 0), (1, 1)]
 
 
 def test_what_was_handed_over_is_left_out_as_far_as_the_run_does_not_write_to_its_indices() -> None:
@@ -257,8 +268,10 @@ def test_what_was_handed_over_is_left_out_as_far_as_the_run_does_not_write_to_it
     above.writes(10, "m1", 6, 2)
     below.writes(10, "m1", 5, 3)
 
-    assert [bar.life for bar in shown(History(above.end(END)), us(END)).bars["m2"]] == []
-    assert [bar.life for bar in shown(History(below.end(END)), us(END)).bars["m2"]] == [life(5, 5, 0, 0, 60, applied=0)]
+    assert [bar.span for bar in lay_out_logs(History(above.end(END)), us(END)).bars["m2"]] == []
+    assert [bar.span for bar in lay_out_logs(History(below.end(END)), us(END)).bars["m2"]] == [
+        life(5, 5, 0, 0, 60, applied=0)
+    ]
 
 
 def test_an_index_stands_at_one_height_in_all_rows() -> None:
@@ -267,7 +280,7 @@ def test_an_index_stands_at_one_height_in_all_rows() -> None:
     story.writes(10, "m1", 6, 2, 2, 2)
     story.writes(11, "m2", 6, 2, 2)
 
-    found = shown(History(story.end(END)), us(END))
+    found = lay_out_logs(History(story.end(END)), us(END))
 
     assert found.ends == [7, 8]
     assert [(name, bar.low, bar.high) for name, mine in found.bars.items() for bar in mine] == [
@@ -285,7 +298,7 @@ def test_there_are_no_more_levels_than_a_row_has_room_for(spans: list[list[tuple
     servers = [sorted(life(first, first + n, term, 0, 1) for first, n, term in server) for server in spans]
     last = max((entry.last for server in servers for entry in server), default=0)
 
-    ends = levels(servers, 1, most)
+    ends = level_ends(servers, 1, most)
 
     assert len(ends) <= most
     assert ends == sorted(set(ends))
@@ -297,7 +310,7 @@ def test_of_too_many_levels_those_at_which_a_term_ends_are_kept() -> None:
     one = [life(i, i, 2, i, 200) for i in range(1, 101)]
     other = [*(life(i, i, 2, i, 200) for i in range(1, 57)), life(57, 57, 3, 90, 200)]
 
-    ends = levels([one, other], 1, 10)
+    ends = level_ends([one, other], 1, 10)
 
     assert {56, 57, 100} <= set(ends)
 
@@ -310,7 +323,7 @@ def test_a_thousand_entries_are_a_few_bars_and_one_label() -> None:
 
     trace = story.end(END)
 
-    assert len(shown(History(trace), us(END)).bars["m1"]) <= 50
+    assert len(lay_out_logs(History(trace), us(END)).bars["m1"]) <= 50
     assert said(trace).count("index 6 to 1005, term 2") == 3
 
 
@@ -319,7 +332,7 @@ def test_a_log_with_more_terms_than_bars_have_room_for_says_which_they_are() -> 
 
 
 def test_height_and_ink_are_bounded_however_much_is_written() -> None:
-    found = shown(History(hundreds_of_terms_and_thousands_of_entries()), us(610))
+    found = lay_out_logs(History(hundreds_of_terms_and_thousands_of_entries()), us(610))
 
     assert logs_height(found) < 4.5
     assert sum(map(len, found.bars.values())) < 700
@@ -338,7 +351,7 @@ def test_figure_8_can_be_read_off() -> None:
 
     assert texts.count("index 6, term 2") == 5  # m1 and m2 before and after it is applied, m3 once
     assert texts.count("index 6, term 3") >= 4
-    assert {SIGNS[CLASH].label, SIGNS[LOST].label} <= set(texts)
+    assert {MARKERS[CLASH].label, MARKERS[LOST].label} <= set(texts)
 
 
 def test_what_is_not_applied_is_hatched_and_paler() -> None:
@@ -349,9 +362,9 @@ def test_what_is_not_applied_is_hatched_and_paler() -> None:
     found = [c for c in logs(story.end(END)).collections if isinstance(c, PolyCollection) and c.get_zorder() == 2]
 
     spans = {c.get_hatch(): [p.get_extents().intervalx.tolist() for p in c.get_paths()] for c in found}
-    assert spans == {NOT_YET: [[10, 30]], None: [[30, 60]]}
-    assert contrast(linear(colour_of(2, False)), linear("white")) < contrast(
-        linear(colour_of(2, True)), linear("white")
+    assert spans == {UNAPPLIED_HATCH: [[10, 30]], None: [[30, 60]]}
+    assert contrast(linear(term_color(2, False)), linear("white")) < contrast(
+        linear(term_color(2, True)), linear("white")
     )
 
 
@@ -377,7 +390,7 @@ def test_the_legend_has_what_occurs() -> None:
     snapshot = Story(3, 0)
     snapshot.add(10, SnapshotInstalled("m2", 6, 2))
 
-    labels = [key.label for key in (*KEYS.values(), *SIGNS.values())]
+    labels = [key.label for key in (*KEYS.values(), *MARKERS.values())]
 
     assert [text for text in plain if text in labels] == ["not applied"]
     assert KEYS["snapshot"].label in said(snapshot.end(END))
@@ -393,14 +406,14 @@ def test_each_level_has_its_indices_at_the_left_edge() -> None:
 
 def test_texts_on_bars_can_be_read() -> None:
     """WCAG 2: 4.5 to 1."""
-    for term in range(len(TERMS) + 1):
+    for term in range(len(TERM_COLORS) + 1):
         for solid in (False, True):
-            assert contrast(linear(style.INK), linear(colour_of(term, solid))) >= 4.5
+            assert contrast(linear(style.INK), linear(term_color(term, solid))) >= 4.5
 
 
 @pytest.mark.parametrize("deficiency", DEFICIENCIES)
 def test_the_colour_blind_tell_terms_apart(deficiency: str) -> None:
-    colours = [linear(colour_of(term, True)) for term in range(1, len(TERMS) + 1)]
+    colours = [linear(term_color(term, True)) for term in range(1, len(TERM_COLORS) + 1)]
     seen = [[sum(w * c for w, c in zip(row, rgb, strict=True)) for row in DEFICIENCIES[deficiency]] for rgb in colours]
 
     for a, b in combinations(seen, 2):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from swarmsim.api.states import TaskState
 from swarmsim.history import History, StepFunction
 from swarmsim.history.downtime import read_downtime
-from swarmsim.plots.replicas import Numbers, chosen, levels, replicas, rest
+from swarmsim.plots.replicas import TaskCounts, choose_services, count_spans, describe_others, replicas
 from swarmsim.trace.recorder import Trace
 from tests.history.levels import Levels, service_with
 
@@ -21,18 +21,18 @@ def strips(most: int, **services: tuple[Levels, ...]) -> tuple[list[str], str]:
     histories = {name: History(service_with(one, name)) for name, one in services.items()}
     found = [history.services.get(name) for name, history in histories.items()]
     outages = {name: read_downtime(history, us(60))[name].outages for name, history in histories.items()}
-    shown = chosen(found, outages, most)
-    return [one.name for one in shown], rest(found, shown, outages)
+    shown = choose_services(found, outages, most)
+    return [one.name for one in shown], describe_others(found, shown, outages)
 
 
 def test_the_store_counts_the_dead_until_the_node_comes_back() -> None:
     """`docker service ls` says 6, then 8 of 6, while 4 and then 6 run."""
-    found = levels(History(worker_crash()).services.get("web"), StepFunction(0), us(60))
+    found = count_spans(History(worker_crash()).services.get("web"), StepFunction(0), us(60))
     at = {round(start / 1e6, 1): level for start, _, level in found}
 
-    assert at[8.0] == Numbers(4, 6, 6)
-    assert at[24.3] == Numbers(6, 6, 8)
-    assert at[38.4] == Numbers(6, 6, 6)
+    assert at[8.0] == TaskCounts(4, 6, 6)
+    assert at[24.3] == TaskCounts(6, 6, 8)
+    assert at[38.4] == TaskCounts(6, 6, 6)
 
 
 def test_an_outage_is_told_where_it_is() -> None:

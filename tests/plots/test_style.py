@@ -13,10 +13,10 @@ from matplotlib.textpath import text_to_path
 from swarmsim.history import History, StepFunction
 from swarmsim.plots import style
 from swarmsim.plots.lanes import SHAPES
-from swarmsim.plots.names import listed, short_names
-from swarmsim.plots.steps import DOTS, Slab, coarse, staircases, thinned
+from swarmsim.plots.names import list_nodes, short_names
+from swarmsim.plots.steps import RESOLUTION, Slab, downsample, thin_out, to_polygons
 from swarmsim.plots.tasks_by_node import KEYS
-from swarmsim.plots.time_axis import TICKS, clock, end_of, said, step_of, unit
+from swarmsim.plots.time_axis import MAX_TICKS, axis_unit, format_time, plot_end, tick_interval, tick_label
 from swarmsim.trace.events import SwarmReady
 from swarmsim.trace.recorder import Trace
 
@@ -27,7 +27,7 @@ from .story import Story, us
 @given(st.text(max_size=60), st.floats(0.2, 3))
 @pytest.mark.slow
 def test_a_fitted_text_fits(text: str, room: float) -> None:
-    assert style.text_width(style.fitted(text, room)) <= max(room, style.text_width("…"))
+    assert style.text_width(style.truncate(text, room)) <= max(room, style.text_width("…"))
 
 
 @pytest.mark.parametrize("weight", ["normal", "bold"])
@@ -45,7 +45,7 @@ def test_a_text_is_as_wide_as_matplotlib_sets_it(text: str, weight: str) -> None
 @settings(deadline=None)
 @given(st.text("abc-_. ", max_size=60), st.floats(0.3, 3), st.integers(1, 4))
 def test_a_broken_name_keeps_its_end_and_has_no_more_lines_than_allowed(name: str, room: float, most: int) -> None:
-    lines = style.broken(name, room, most).split("\n")
+    lines = style.wrap_name(name, room, most).split("\n")
 
     assert len(lines) <= most
     assert all(style.text_width(line) <= room for line in lines)
@@ -53,7 +53,7 @@ def test_a_broken_name_keeps_its_end_and_has_no_more_lines_than_allowed(name: st
 
 
 def test_a_long_question_is_wrapped_and_cut() -> None:
-    lines = style.wrapped("word " * 60, 3.0, 2)
+    lines = style.wrap_text("word " * 60, 3.0, 2)
 
     assert len(lines) == 2
     assert lines[1].endswith("…")
@@ -63,10 +63,10 @@ def test_a_long_question_is_wrapped_and_cut() -> None:
 @given(st.integers(1, 10**15))
 def test_a_time_axis_has_no_more_ticks_than_fit(end: int) -> None:
     seconds = end / 1e6
-    step = step_of(seconds)
+    step = tick_interval(seconds)
     count = int(seconds / step + 1e-9)
-    assert count <= TICKS
-    labels = [clock(i * step, step, seconds) for i in range(count + 1)]
+    assert count <= MAX_TICKS
+    labels = [tick_label(i * step, step, seconds) for i in range(count + 1)]
     assert len(set(labels)) == len(labels)
 
 
@@ -84,10 +84,10 @@ def test_a_time_axis_has_no_more_ticks_than_fit(end: int) -> None:
     ],
 )
 def test_the_unit_of_the_time_axis_suits_the_run(seconds: float, unit_said: str, second_label: str) -> None:
-    step = step_of(seconds)
+    step = tick_interval(seconds)
 
-    assert unit(seconds) == unit_said
-    assert clock(step, step, seconds) == second_label
+    assert axis_unit(seconds) == unit_said
+    assert tick_label(step, step, seconds) == second_label
 
 
 @pytest.mark.parametrize(
@@ -102,16 +102,16 @@ def test_the_unit_of_the_time_axis_suits_the_run(seconds: float, unit_said: str,
     ],
 )
 def test_a_duration_is_said_as_people_say_it(seconds: float, words: str) -> None:
-    assert said(us(seconds)) == words
+    assert format_time(us(seconds)) == words
 
 
 def test_a_picture_ends_with_the_run_or_the_last_event_and_never_at_zero() -> None:
     story = Story()
     story.crash(12, "w1")
-    assert end_of(History(story.trace)) == us(12)
-    assert end_of(History(story.end(60))) == us(60)
-    assert end_of(History(story.trace), 30) == us(30)
-    assert end_of(History(Trace())) == us(1)
+    assert plot_end(History(story.trace)) == us(12)
+    assert plot_end(History(story.end(60))) == us(60)
+    assert plot_end(History(story.trace), 30) == us(30)
+    assert plot_end(History(Trace())) == us(1)
 
 
 @settings(deadline=None)
@@ -123,20 +123,20 @@ def test_coarse_steps_end_as_the_fine_ones_and_have_a_change_for_each_dot(change
         steps.put(at, value)
     fine = list(steps.spans(0, end + 1))
 
-    rough = coarse(fine, end)
+    rough = downsample(fine, end)
 
     assert rough[-1][1:] == fine[-1][1:]
     assert all(a[1] == b[0] for a, b in pairwise(rough))
-    dots = [start // (end // DOTS) for start, _, _ in rough[1:]]
+    dots = [start // (end // RESOLUTION) for start, _, _ in rough[1:]]
     assert len(set(dots)) == len(dots)
 
 
 def test_marks_are_thinned_to_one_a_place() -> None:
-    assert thinned([0, 1, 2, 500, 501, 999], 1000, 10) == [0, 500, 999]
+    assert thin_out([0, 1, 2, 500, 501, 999], 1000, 10) == [0, 500, 999]
 
 
 def test_slabs_that_touch_join_and_gaps_part_them() -> None:
-    shapes = staircases(
+    shapes = to_polygons(
         [Slab(0, us(1), 0, 1), Slab(us(1), us(2), 0, 2), Slab(us(2), us(3), 0, 0), Slab(us(3), us(4), 0, 1)]
     )
 
@@ -153,7 +153,7 @@ def test_names_lose_the_domain_only_if_they_can_be_told_apart_without() -> None:
     assert list(short_names(History(apart)).values()) == ["alpha", "beta"]
     assert list(short_names(History(alike)).values()) == ["node.east.example.org", "node.west.example.org"]
     assert list(short_names(History(short)).values()) == ["m.1", "m.2"]
-    assert listed(["alpha.example.org"], short_names(History(apart))) == "alpha"
+    assert list_nodes(["alpha.example.org"], short_names(History(apart))) == "alpha"
 
 
 # ---- colours ----------------------------------------------------------------------------------------------
@@ -191,16 +191,16 @@ def test_the_colour_blind_tell_the_colours_of_one_panel_apart(deficiency: str) -
         rgb = linear(colour)
         return tuple(sum(w * c for w, c in zip(row, rgb, strict=True)) for row in rows)
 
-    for colours in ([shape.colour for shape in SHAPES.values()], [key.colour for key in KEYS.values()]):
+    for colours in ([shape.color for shape in SHAPES.values()], [key.color for key in KEYS.values()]):
         for a, b in combinations(sorted(set(colours)), 2):
             assert distance(seen(a), seen(b)) > 0.09, f"{a} and {b}"
 
 
 def test_texts_can_be_read_on_their_ground() -> None:
     """WCAG 2: 4.5 to 1."""
-    from swarmsim.plots.run_figure import STATE_COLOURS
+    from swarmsim.plots.run_figure import STATE_COLORS
 
     white = linear("white")
-    for colour in (style.INK, style.SOFT, *STATE_COLOURS.values()):
+    for colour in (style.INK, style.SOFT, *STATE_COLORS.values()):
         assert contrast(linear(colour), white) >= 4.5, colour
-    assert contrast(white, linear(SHAPES["leader"].colour)) >= 4.5
+    assert contrast(white, linear(SHAPES["leader"].color)) >= 4.5

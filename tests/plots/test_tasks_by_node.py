@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.history import History
-from swarmsim.history.tasks_by_node import NOWHERE, Doing
-from swarmsim.plots.tasks_by_node import KEYS, Row, arranged, chosen, tasks_by_node, together
+from swarmsim.history.tasks_by_node import NO_NODE, TaskActivity
+from swarmsim.plots.tasks_by_node import KEYS, NodeRow, build_rows, choose_rows, merge_rows, tasks_by_node
 
 from .story import Story, us, worker_crash
 
@@ -44,8 +44,8 @@ def test_tasks_without_a_node_have_a_row_only_if_they_wait_long_enough_to_be_see
         story.task(0, "web.1", now=S.PENDING)
         story.task(placed, "web.1", now=S.ASSIGNED, node="w1")
 
-    assert NOWHERE not in [row.name for row in arranged(History(quick.end(60)))]
-    assert next(row.name for row in arranged(History(slow.end(60)))) == NOWHERE
+    assert NO_NODE not in [row.name for row in build_rows(History(quick.end(60)))]
+    assert next(row.name for row in build_rows(History(slow.end(60)))) == NO_NODE
 
 
 def test_tasks_without_a_node_may_be_more_than_a_full_row_and_then_say_how_many() -> None:
@@ -66,26 +66,26 @@ def test_a_kill_names_tasks_and_makes_no_row() -> None:
     story = Story()
     story.fault(5, "kill", "web.1")
 
-    assert "web.1" not in [row.name for row in arranged(History(story.end(60)))]
+    assert "web.1" not in [row.name for row in build_rows(History(story.end(60)))]
 
 
 def test_of_too_many_nodes_those_that_were_hit_are_kept() -> None:
-    rows = [Row(f"w{i}") for i in range(100)]
-    rows[77].hit = True
+    rows = [NodeRow(f"w{i}") for i in range(100)]
+    rows[77].has_fault = True
 
-    shown, others = chosen(rows, most=5)
+    shown, others = choose_rows(rows, limit=5)
 
     assert [row.name for row in shown] == ["w0", "w1", "w2", "w77"]
     assert len(others) == 96
 
 
 def test_nodes_put_together_show_their_mean_rounded_up() -> None:
-    rows = [Row(f"w{i}") for i in range(4)]
+    rows = [NodeRow(f"w{i}") for i in range(4)]
     for i, row in enumerate(rows):
-        row.tasks.add(us(i), Doing.RUNNING, 2)
-    rows[0].tasks.add(us(9), Doing.STALE, 1)
+        row.tasks.add(us(i), TaskActivity.RUNNING, 2)
+    rows[0].tasks.add(us(9), TaskActivity.STALE, 1)
 
-    row = together(rows)
+    row = merge_rows(rows)
 
     running = [(a / 1e6, counts[:2]) for a, _, counts in row.tasks.counts.spans(0, us(60))]
     assert running == [(0.0, (1, 0)), (2.0, (2, 0)), (9.0, (2, 1))]

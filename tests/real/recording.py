@@ -9,7 +9,7 @@ from dataclasses import asdict, dataclass, field
 from itertools import pairwise
 from typing import Any
 
-from swarmsim.history.step_function import StepFunction, together
+from swarmsim.history.step_function import StepFunction, joint_spans
 from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
 from swarmsim.trace.events import ContainerExited, EndpointDropped, EndpointLearned, NodeChanged
@@ -149,9 +149,9 @@ def simulated(result: Result) -> Recording:
     _nodes(result, recording)
     for name in (name for name in scenario.services if name != CLIENT):
         service = history.services.get(name)
-        functions = (service.stored, service.wanted, service.listed, service.update, service.running)
+        functions = (service.stored, service.desired, service.listed, service.update, service.running)
         cut_off = history.unreachable.get(name) or StepFunction(0)
-        spans = together(0, end, *functions, _found_by_client(result, name), cut_off)
+        spans = joint_spans(0, end, *functions, _found_by_client(result, name), cut_off)
         for at, _, (stored, wanted, listed, update, running, found, lost) in spans:
             replicas = ABSENT if not stored else "global" if service.mode == "global" else wanted
             recording.put(f"{name}: replicas", at / 1e6, replicas)
@@ -193,12 +193,12 @@ def _entries(result: Result, recording: Recording) -> None:
     entries = result.history.entries
     if entries.steady_at is not None:
         recording.note("steady", entries.steady_at / 1e6, "reached")
-    errors = {getattr(act.event, "entry", ""): act.error for act in entries.acts}
+    errors = {getattr(act.event, "entry", ""): act.error for act in entries.actions}
     for label in (entry.label for entry in result.scenario.timeline):
         if label not in entries.began:
             recording.note(label, recording.duration, "did not fire")
             continue
-        recording.note(label, entries.began[label] / 1e6, begun(entries.hit[label]))
+        recording.note(label, entries.began[label] / 1e6, begun(entries.affected_nodes[label]))
         if label in entries.ended:
             recording.note(label, entries.ended[label] / 1e6, f"fails: {errors[label]}" if errors[label] else "ends")
 

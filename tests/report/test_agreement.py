@@ -18,21 +18,21 @@ from matplotlib.colors import to_hex
 
 import swarmsim
 from swarmsim.batch.record import RunRecord
-from swarmsim.checks.leadership import Leadership
+from swarmsim.checks.leadership import LeaderTracker
 from swarmsim.explore.grid import run_grid
-from swarmsim.history.step_function import together
+from swarmsim.history.step_function import joint_spans
 from swarmsim.plots import lanes, replicas
-from swarmsim.plots.replicas import CUT_FILL, chosen
-from swarmsim.plots.steps import DOTS
+from swarmsim.plots.replicas import UNREACHABLE_FILL, choose_services
+from swarmsim.plots.steps import RESOLUTION
 from swarmsim.plots.style import BLUE, ORANGE, SKY
-from swarmsim.plots.time_axis import said as duration
-from swarmsim.report.columns import Grid, Line
-from swarmsim.report.page import lines
-from swarmsim.report.summary import MAX_SHORT
+from swarmsim.plots.time_axis import format_time as duration
+from swarmsim.report.columns import Line, NodeGrid
+from swarmsim.report.page import full_lines
+from swarmsim.report.summary import MAX_SERVICES
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.trace.events import ContainerExited, ContainerStarted
 from swarmsim.web.data import run_data
-from swarmsim.web.updates import Updates
+from swarmsim.web.updates import LiveUpdates
 
 FILES = sorted((Path(__file__).parents[2] / "scenarios").rglob("*.yaml"))
 LETTERS = {BLUE.lower(): "L", ORANGE.lower(): "C", SKY.lower(): "F"}
@@ -51,20 +51,20 @@ class Page:
 
     def __init__(self, result: Any, monkeypatch: pytest.MonkeyPatch) -> None:
         self.rows: list[tuple[int, str]] = []
-        printed = Grid.row
+        printed = NodeGrid.row
 
-        def row(grid: Grid, *given: Any) -> list[Line]:
+        def row(grid: NodeGrid, *given: Any) -> list[Line]:
             found = printed(grid, *given)
             self.grid = grid
             self.rows.append((grid._at, found[0].text))
             return found
 
-        monkeypatch.setattr(Grid, "row", row)
-        self.text = "\n".join(line.text for line in lines(result))
+        monkeypatch.setattr(NodeGrid, "row", row)
+        self.text = "\n".join(line.text for line in full_lines(result))
 
     def moments(self) -> Iterator[Moment]:
         """A cell stands for its node until it changes; a line or a gap changes nothing."""
-        starts = [self.grid.clock + 2 + sum(self.grid.widths[:i]) for i in range(len(self.grid.widths) + 1)]
+        starts = [self.grid.time_width + 2 + sum(self.grid.widths[:i]) for i in range(len(self.grid.widths) + 1)]
         known: dict[str, tuple[str, int]] = {}
         for at, text in self.rows:
             for name, start, stop in zip(self.grid.shown, starts, starts[1:], strict=False):
@@ -73,7 +73,7 @@ class Page:
                     found = CELL.fullmatch(said)
                     assert found, f"what does {said!r} mean?"
                     known[name] = found[1], int(found[2] or 0)
-                elif not said and self.grid.history.only_raft:
+                elif not said and self.grid.history.is_raft_only:
                     known[name] = "", 0  # off, or no member any more
             yield Moment(at, dict(known))
 
@@ -134,7 +134,7 @@ def test_page_figure_and_checks_agree(path: Path, seed: int, monkeypatch: pytest
     page = Page(result, monkeypatch)
     managers = [node.name for node in history.nodes.by_name.values() if any(node.role.values)]
     roles = drawn_roles(lanes(result.trace, end=end / 1e6), managers)
-    leadership, running = Leadership(), Running()
+    leadership, running = LeaderTracker(), Running()
     events = iter([*result.trace, None])
     event = next(events)
     for at, cells in page.moments():
@@ -149,7 +149,7 @@ def test_page_figure_and_checks_agree(path: Path, seed: int, monkeypatch: pytest
             assert letters == {n: role for n in cells if n in roles and (role := letter_at(roles[n], at))}, at
         leaders = [name for name, letter in letters.items() if letter == "L"]
         assert leadership.leader in leaders if leaders else not leadership.leader, at
-        if not history.only_raft:
+        if not history.is_raft_only:
             assert {n: number for n, (_, number) in cells.items()} == {n: running.by_node.get(n, 0) for n in cells}, at
 
 
@@ -162,22 +162,24 @@ def test_terminal_figure_viewer_and_sweep_show_the_same_outages(path: Path, monk
     outages = {name: [[one.since, one.until] for one in downtime.outages] for name, downtime in times.items()}
 
     printed = Page(result, monkeypatch).short()
-    assert len(printed) == min(MAX_SHORT, sum(map(bool, outages.values())))
+    assert len(printed) == min(MAX_SERVICES, sum(map(bool, outages.values())))
     for name, row in printed.items():
         assert row == pytest.approx((times[name].down / 1e6, times[name].degraded / 1e6), abs=0.1), name
 
-    strips = chosen(list(history.services.by_name.values()), {name: one.outages for name, one in times.items()})
+    strips = choose_services(
+        list(history.services.by_name.values()), {name: one.outages for name, one in times.items()}
+    )
     axes = replicas(result.trace)
     texts = [text.get_text() for text in axes.texts]
     for service, seconds in zip(strips, hatched(axes, len(strips)), strict=True):
-        counts = service.serving, history.unreachable[service.name], service.wanted
-        spans = [span for a, b in outages[service.name] for span in together(a, b, *counts)]
+        counts = service.serving, history.unreachable[service.name], service.desired
+        spans = [span for a, b in outages[service.name] for span in joint_spans(a, b, *counts)]
         missing = sum(b - a for a, b, (serving, cut, wanted) in spans if serving - cut < wanted) / 1e6
-        assert seconds == pytest.approx(missing, abs=0.06 + 4 * end / DOTS / 1e6), service.name
+        assert seconds == pytest.approx(missing, abs=0.06 + 4 * end / RESOLUTION / 1e6), service.name
         assert not spans or any(duration(times[service.name].longest) in text for text in texts), service.name
 
     assert {one["name"]: one["short"] for one in run_data(history)["services"]} == outages
-    live = Updates(result.trace).after(0)["services"]
+    live = LiveUpdates(result.trace).changes_after(0)["services"]
     assert {one["name"]: [[a, min(b, end)] for a, b in one["short"] if a < end] for one in live} == outages
 
     (swept,) = run_grid(path, {}, seeds=[1], measures=["down", "degraded", "recovery"], jobs=1).runs()
@@ -207,6 +209,6 @@ def test_a_partitioned_task_is_shown_as_unreachable() -> None:
     (cron,) = (one for one in run_data(result.history)["services"] if one["name"] == "cron")
 
     assert f"0 of 1 for {outage.length / 1e6:.1f} s" in [text.get_text() for text in axes.texts]
-    assert any(to_hex(colour) == CUT_FILL.lower() for one in axes.collections for colour in one.get_facecolor())
+    assert any(to_hex(colour) == UNREACHABLE_FILL.lower() for one in axes.collections for colour in one.get_facecolor())
     assert cron["short"] == [[outage.since, outage.until]]
     assert result.history.unreachable["cron"].at(outage.since) == 1

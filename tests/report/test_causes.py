@@ -10,8 +10,8 @@ import pytest
 import swarmsim
 from swarmsim import cli
 from swarmsim.errors import SwarmsimError
-from swarmsim.report.causes import causes
-from swarmsim.report.page import lines
+from swarmsim.report.causes import explain_causes
+from swarmsim.report.page import full_lines
 from swarmsim.runner.run import Result
 from swarmsim.trace.events import FaultStarted, StepSent
 
@@ -33,7 +33,7 @@ def crash() -> Result:
     ],
 )
 def test_the_chain_goes_back_to_the_fault(crash: Result, subject: str, at: int, chain: list[str]) -> None:
-    said = "\n".join(causes(crash.history, crash.verdicts, subject, at * 1_000_000))
+    said = "\n".join(explain_causes(crash.history, crash.verdicts, subject, at * 1_000_000))
 
     places = [said.find(words) for words in chain]
     assert -1 not in places, said
@@ -62,7 +62,7 @@ def test_the_chain_goes_back_to_the_fault(crash: Result, subject: str, at: int, 
 def test_the_chain_is_what_the_comment_of_a_scenario_expects(name: str, subject: str, chain: list[str]) -> None:
     result = swarmsim.run(SCENARIOS / f"{name}.yaml")
 
-    said = causes(result.history, result.verdicts, subject)
+    said = explain_causes(result.history, result.verdicts, subject)
 
     assert re.search(".*".join(chain), " ".join(said)), said
     assert said[-1].split()[0] in {f"{r.at / 1e6:.3f}" for r in result.trace.of(FaultStarted, StepSent)}
@@ -71,7 +71,7 @@ def test_the_chain_is_what_the_comment_of_a_scenario_expects(name: str, subject:
 def test_a_violated_invariant_is_told_by_the_event_that_violated_it() -> None:
     result = swarmsim.run(swarmsim.load(SCENARIOS / "ablation" / "restart-delay.yaml").but(checks="invariants"))
 
-    first, *before = causes(result.history, result.verdicts, "invariants")
+    first, *before = explain_causes(result.history, result.verdicts, "invariants")
 
     assert "to RUNNING" in first
     assert "create broken" in before[-1]
@@ -81,7 +81,7 @@ def test_a_slot_is_told_by_its_newest_task(crash: Result) -> None:
     """The old one on the node that died is written again when that node is back."""
     lost = next(t.last.name for t in crash.history.tasks.by_id.values() if t.last.node == "w1" and t.last.error)
 
-    first, *_ = causes(crash.history, crash.verdicts, lost)
+    first, *_ = explain_causes(crash.history, crash.verdicts, lost)
 
     assert "RUNNING" in first
 
@@ -89,7 +89,7 @@ def test_a_slot_is_told_by_its_newest_task(crash: Result) -> None:
 def test_a_broken_check_is_told_by_the_event_that_broke_it() -> None:
     result = swarmsim.run(SCENARIOS / "ablation" / "persist-vote.yaml", seed=1)
 
-    said = "\n".join(causes(result.history, result.verdicts, "raft safety"))
+    said = "\n".join(explain_causes(result.history, result.verdicts, "raft safety"))
 
     assert "votes for" in said
     assert "the operator runs campaign" in said
@@ -97,11 +97,11 @@ def test_a_broken_check_is_told_by_the_event_that_broke_it() -> None:
 
 def test_what_is_not_in_the_run_gets_a_hint(crash: Result) -> None:
     with pytest.raises(SwarmsimError, match="did you mean `web`"):
-        causes(crash.history, crash.verdicts, "webb")
+        explain_causes(crash.history, crash.verdicts, "webb")
     with pytest.raises(SwarmsimError, match="no event violated this check"):
-        causes(crash.history, crash.verdicts, "convergence")
+        explain_causes(crash.history, crash.verdicts, "convergence")
     with pytest.raises(SwarmsimError, match=r"nothing has happened to `web\.2` by 0\.0 s"):
-        causes(crash.history, crash.verdicts, "web.2", 0)
+        explain_causes(crash.history, crash.verdicts, "web.2", 0)
 
 
 def test_the_command_prints_the_chain(capsys: pytest.CaptureFixture[str]) -> None:
@@ -120,8 +120,9 @@ def test_a_node_that_is_on_and_takes_no_part_says_why() -> None:
 
     result = swarmsim.run(scenario)
 
-    told = [line.text for line in lines(result) if "is not active in the swarm" in line.text]
+    told = [line.text for line in full_lines(result) if "is not active in the swarm" in line.text]
     assert len(told) == 1
     assert (
-        "not active in the swarm: Swarm certificates have expired" in causes(result.history, result.verdicts, "w1")[0]
+        "not active in the swarm: Swarm certificates have expired"
+        in explain_causes(result.history, result.verdicts, "w1")[0]
     )

@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Any
 
 import swarmsim
-from swarmsim.report.lines import Group
+from swarmsim.report.lines import NoteGroup
 from swarmsim.report.notes import Note
-from swarmsim.report.words_cluster import leader_unknown
+from swarmsim.report.words_cluster import format_leader_unknown
 from swarmsim.trace.events import LeaderUnknown, RaftRestarted
 
 
@@ -18,7 +18,7 @@ def run(managers: int, *timeline: dict[str, Any], duration: str) -> swarmsim.Res
 
 def explanation(result: swarmsim.Result) -> list[str]:
     first = next(iter(result.trace.of(LeaderUnknown)))
-    return leader_unknown(Group([Note(first.at, first.seq, first.event)]), result.history)
+    return format_leader_unknown(NoteGroup([Note(first.at, first.seq, first.event)]), result.history)
 
 
 def test_a_manager_that_restarted_with_an_empty_log_is_not_said_to_have_missed_a_join() -> None:

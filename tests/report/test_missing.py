@@ -122,7 +122,7 @@ def test_every_missing_replica_with_a_task_is_named(case: str) -> None:
 
 def test_replicas_without_a_task_are_explained_by_the_change_of_the_service() -> None:
     result = run({}, {"scale": "web", "replicas": 5})
-    scaled = result.history.services.by_name["web"].wanted.times[-1]
+    scaled = result.history.services.by_name["web"].desired.times[-1]
 
     answer = explain(result.history, result.verdicts, "", "web", scaled)
 

@@ -15,7 +15,7 @@ from swarmsim.checks.verdict import FAIL, PASS, UNKNOWN, Broken, Verdict
 from swarmsim.report import page as report
 from swarmsim.report import tables
 from swarmsim.report.columns import WIDTH, short_names
-from swarmsim.report.summary import rounded
+from swarmsim.report.summary import round_phases
 from swarmsim.runner.run import Result
 from swarmsim.trace import events as ev
 from tests.entries import fault_ended, fault_started, step_sent
@@ -33,7 +33,7 @@ def page(result: Result, **options: Any) -> str:
 def rows(result: Result) -> list[str]:
     """The words of the timeline, without its columns, wrapped lines put together."""
     found: list[str] = []
-    for line in report.lines(result):
+    for line in report.full_lines(result):
         words = line.text[line.cells :]
         if line.cells and words.startswith("    ") and found:
             found[-1] += " " + words.strip()
@@ -231,7 +231,7 @@ def test_a_verdict_with_a_long_name_has_what_was_seen_on_a_line_of_its_own() -> 
     ],
 )
 def test_parts_in_tenths_add_up_to_the_total(parts: list[tuple[str, int]], total: int, said: str) -> None:
-    assert " ".join(tenths for _, tenths in rounded(parts, total)) == said
+    assert " ".join(tenths for _, tenths in round_phases(parts, total)) == said
 
 
 # ---- what is worth a line ---------------------------------------------------------------------------------
@@ -403,7 +403,7 @@ def test_the_head_says_what_each_rule_that_is_off_is_for_and_what_the_author_exp
     s.scenario.without = ("persist-vote", "unlevelled-batches")
     s.scenario.expectation = "m3 votes twice."
 
-    assert [line.text for line in report.header(s.end(1))][2:] == [
+    assert [line.text for line in report.header_lines(s.end(1))][2:] == [
         "without persist-vote: a server that restarts must not vote a second time in the same term (Figure 2,",
         "  Persistent state)",
         "without unlevelled-batches: quirk: a batch of tasks moves to the next node only if that node is",
@@ -420,7 +420,7 @@ def test_a_property_that_breaks_has_a_line_where_it_happens() -> None:
     s.elected(17, "m3", 3, ["m3", "m1"], crash)
     wrong = [Broken(us(16.9), voted, "one vote a term", "m3 voted for m2 and for m3 in term 3")]
     wrong += [Broken(us(at), voted + 1, "state machine safety", f"index {at} differs") for at in (18, 19, 20)]
-    s.verdicts = [Verdict("raft safety", FAIL, wrong[0].said("raft safety"), always=True, broken=tuple(wrong))]
+    s.verdicts = [Verdict("raft safety", FAIL, wrong[0].describe("raft safety"), always=True, broken=tuple(wrong))]
 
     assert rows(s.end(30))[-4:-1] == [
         "✗ one vote a term: m3 voted for m2 and for m3 in term 3",
@@ -612,7 +612,7 @@ def test_a_removed_service_is_not_on_dockers_list() -> None:
 
 
 def heads(result: Result) -> list[str]:
-    return next(line.text for line in report.lines(result) if "seconds" in line.text).split()[1:]
+    return next(line.text for line in report.full_lines(result) if "seconds" in line.text).split()[1:]
 
 
 def test_where_nodes_do_not_fit_managers_and_nodes_that_were_hit_come_first() -> None:
@@ -640,7 +640,7 @@ def test_a_cell_is_filled_when_something_changes_there_and_a_gap_is_an_outage() 
     s.exits(5, "web.1", "w1", crash)
     s.down(19, "w1", 14, crash)
     s.node(25.1, "w1", "READY", s.back(25, "w1", crash))
-    lines = [line.text[:25].rstrip() for line in report.lines(s.end(30)) if line.cells]
+    lines = [line.text[:25].rstrip() for line in report.full_lines(s.end(30)) if line.cells]
 
     assert lines == [
         "   0.000  L0    0    0",

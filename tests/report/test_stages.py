@@ -13,7 +13,7 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.history.stages import Stage
 from swarmsim.manager.dispatcher.dispatcher import Dispatcher
 from swarmsim.manager.raft_node.ticks import TickingLayer
-from swarmsim.report.causes import causes
+from swarmsim.report.causes import explain_causes
 from swarmsim.report.pipeline import pipeline
 from swarmsim.runner.run import Result
 from swarmsim.store.chronicle import StoreRecorder
@@ -79,7 +79,7 @@ def test_the_pipeline_of_a_task_that_fits_no_node_ends_at_the_scheduler() -> Non
 def test_the_chain_of_a_new_task_names_the_stages_in_order() -> None:
     result = run("situations/start-first")
 
-    chain = [line.split() for line in causes(result.history, result.verdicts, "web.1") if "because the" in line]
+    chain = [line.split() for line in explain_causes(result.history, result.verdicts, "web.1") if "because the" in line]
 
     assert list(dict.fromkeys(words[3] for words in reversed(chain))) == ["operator", *FIVE_AND_AGENT]
 
@@ -157,7 +157,7 @@ def test_a_chain_has_an_election_timeout_exactly_where_a_timer_expired(
 def test_followers_learn_of_a_crashed_leader_only_by_its_silence() -> None:
     result = run("leader-crash")
 
-    text = " ".join(" ".join(causes(result.history, result.verdicts, "leader")).split())
+    text = " ".join(" ".join(explain_causes(result.history, result.verdicts, "leader")).split())
 
     assert (
         "because m3 asks for votes in term 3 "
@@ -182,7 +182,7 @@ def test_why_explains_the_role_of_a_server_in_a_raft_only_cluster() -> None:
     timeline = [{"at": "1s", "campaign": "m2"}]
     result = run_raft(timeline)
 
-    first, *_, root = causes(result.history, result.verdicts, "m3")
+    first, *_, root = explain_causes(result.history, result.verdicts, "m3")
 
     assert "m3 becomes a follower of m2 in term 3" in first
     assert "the operator runs campaign m2" in root

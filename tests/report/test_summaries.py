@@ -9,8 +9,8 @@ import pytest
 
 import swarmsim
 from swarmsim.explore.grid import run_grid
-from swarmsim.report.outages import parts
-from swarmsim.report.summary import services
+from swarmsim.report.outages import outage_phases
+from swarmsim.report.summary import service_lines
 
 WORKERS = {"managers": 1, "workers": 2, "nodes": {"m1": {"availability": "drain"}, "w2": {"labels": {"disk": "ssd"}}}}
 
@@ -22,7 +22,7 @@ def scenario(service: dict[str, Any], *timeline: dict[str, Any]) -> swarmsim.Sce
 
 
 def summary(source: Any) -> str:
-    return " ".join(" ".join(line.text for line in services(swarmsim.run(source).history)).split())
+    return " ".join(" ".join(line.text for line in service_lines(swarmsim.run(source).history)).split())
 
 
 @pytest.mark.parametrize(
@@ -93,6 +93,6 @@ def test_waiting_for_a_leader_is_not_called_registration() -> None:
     timeline = [{"at": "10s", "crash": ["m1", "m2"], "for": "30s"}]
     result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 2}, services={"web": web}, timeline=timeline))
 
-    waited = dict(parts(result.history, result.history.downtime["web"].outages[0]))
+    waited = dict(outage_phases(result.history, result.history.downtime["web"].outages[0]))
 
     assert waited["election"] >= 9_000_000 > waited.get("registration", 0)

@@ -8,7 +8,7 @@ from swarmsim.api.states import Availability
 from swarmsim.errors import NO_DAEMON
 from swarmsim.history import History
 from swarmsim.report import tables
-from swarmsim.report.outages import parts, why_still
+from swarmsim.report.outages import outage_phases, why_under_replicated
 from swarmsim.trace import events as ev
 from tests.entries import fault_started
 from tests.report.story import Story, us
@@ -120,7 +120,7 @@ def test_service_ls_counts_a_dead_nodes_tasks_too() -> None:
     ],
 )
 def test_service_ls_joins_ports_that_follow_each_other(published: list[str], shown: str) -> None:
-    assert tables.ports_shown([f"*:{port}" for port in published]) == shown
+    assert tables.format_ports([f"*:{port}" for port in published]) == shown
 
 
 @pytest.mark.parametrize(
@@ -133,7 +133,7 @@ def test_service_ls_joins_ports_that_follow_each_other(published: list[str], sho
     ],
 )
 def test_a_digest_is_shown_only_where_there_is_no_tag(image: str, shown: str) -> None:
-    assert tables.image_shown(image) == shown
+    assert tables.format_image(image) == shown
 
 
 def test_service_ls_says_how_many_may_run_on_one_node() -> None:
@@ -252,7 +252,7 @@ def test_a_table_that_is_too_wide_loses_what_says_least() -> None:
     rows = [("a" * 12, "web.1", "ip-10-0-0-1.example.org", '"task: non-zero exit (1)"', "")]
 
     def heads_at(width: int | None) -> str:
-        return " ".join(tables.columns(heads, rows, width)[0].split())
+        return " ".join(tables.format_table(heads, rows, width)[0].split())
 
     assert [heads_at(w) for w in (None, 90, 70, 55)] == [
         "ID NAME NODE ERROR PORTS",
@@ -260,8 +260,8 @@ def test_a_table_that_is_too_wide_loses_what_says_least() -> None:
         "NAME NODE ERROR",
         "NAME NODE ERROR",
     ]
-    assert tables.columns(heads, rows, 55)[1] == 'web.1  ip-10-0-0-1  "task: non-zero exit (1)"'
-    assert tables.columns(heads, rows, 30)[1] == 'web.1  ip-10-0-0-1  "task: no…'
+    assert tables.format_table(heads, rows, 55)[1] == 'web.1  ip-10-0-0-1  "task: non-zero exit (1)"'
+    assert tables.format_table(heads, rows, 30)[1] == 'web.1  ip-10-0-0-1  "task: no…'
 
 
 # ---- of what an outage consists ---------------------------------------------------------------------------
@@ -275,7 +275,9 @@ def test_what_runs_by_the_store_alone_is_why_a_service_is_still_short() -> None:
     s.exits(10, "web.1", "w1", s.crash(10, "w1"))
     history = s.end(30).history
 
-    assert why_still(history, history.services.get("web")) == "1 RUNNING in the store, but without a container"
+    assert (
+        why_under_replicated(history, history.services.get("web")) == "1 RUNNING in the store, but without a container"
+    )
 
 
 def test_a_task_that_no_node_suits_is_why_a_service_is_still_short() -> None:
@@ -285,7 +287,7 @@ def test_a_task_that_no_node_suits_is_why_a_service_is_still_short() -> None:
     s.task(3, "web.2", "PENDING", error="no suitable node")
     history = s.end(12).history
 
-    assert why_still(history, history.services.get("web")) == "1 PENDING: no suitable node"
+    assert why_under_replicated(history, history.services.get("web")) == "1 PENDING: no suitable node"
 
 
 def test_the_parts_are_read_from_the_chain_of_causes_and_add_up() -> None:
@@ -305,7 +307,7 @@ def test_the_parts_are_read_from_the_chain_of_causes_and_add_up() -> None:
 
     history = s.end(40).history
     (outage,) = history.outages["web"]
-    found = parts(history, outage)
+    found = outage_phases(history, outage)
 
     assert [(name, us / SECOND) for name, us in found] == [
         ("detection", 11.0),

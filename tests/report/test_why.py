@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import swarmsim
-from swarmsim.report.why import why
+from swarmsim.report.why import explain_placement
 from swarmsim.trace.events import TaskNotPlaced, TaskPlaced
 from swarmsim.trace.recorder import Trace
 
@@ -15,7 +15,7 @@ def test_a_placement_tells_how_the_nodes_stood_and_what_refused_the_others() -> 
     trace.record(TaskPlaced("t1", "web.3", "w4", 2, 1, "", "fewest tasks", ranks, refusals), 19_600_000, 0)
     trace.record(TaskPlaced("t2", "web.4", "w5", 1, 1, "", "fewest tasks"), 20_000_000, 0)
 
-    assert why(trace, "web.3").splitlines() == [
+    assert explain_placement(trace, "web.3").splitlines() == [
         "19.600  web.3 → w4: fewest tasks",
         "          2 nodes with 1 task of the service, 4 in total; 2 nodes tied",
         "          1 node with 2 tasks of the service, 5 in total",
@@ -30,13 +30,13 @@ def test_every_decision_about_a_slot_is_told() -> None:
     trace.record(TaskNotPlaced("t1", "web.3", "no suitable node", (("ready", 1, ("w1",)),)), 1_000_000, 0)
     trace.record(TaskPlaced("t1", "web.3", "w1", 1, 0, "", "fewest tasks"), 2_000_000, 0)
 
-    assert why(trace, "web.3").splitlines() == [
+    assert explain_placement(trace, "web.3").splitlines() == [
         "1.000  web.3 cannot be placed: no suitable node",
         "          the `ready` filter rejected w1",
         "2.000  web.3 → w1: fewest tasks",
     ]
-    assert why(trace, "t") == why(trace, "web.3")
-    assert why(trace, "db.1") == "the scheduler has made no decision about db.1"
+    assert explain_placement(trace, "t") == explain_placement(trace, "web.3")
+    assert explain_placement(trace, "db.1") == "the scheduler has made no decision about db.1"
 
 
 def test_a_user_asks_it_of_a_swarm() -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import swarmsim
-from swarmsim.report.page import closing
+from swarmsim.report.page import footer_lines
 
 
 def last_lines(**deploy: object) -> str:
@@ -14,7 +14,7 @@ def last_lines(**deploy: object) -> str:
     )
     result = swarmsim.run(scenario, seed=1)
     assert result.passed
-    return "\n".join(line.text for line in closing(result, None))
+    return "\n".join(line.text for line in footer_lines(result, None))
 
 
 def test_a_restart_delay_of_a_day_is_said_to_be_the_reason_of_the_outage() -> None:

@@ -10,7 +10,7 @@ import pytest
 import swarmsim
 from swarmsim.api.states import TaskState
 from swarmsim.errors import ScenarioError, SwarmsimError
-from swarmsim.report.page import lines
+from swarmsim.report.page import full_lines
 from swarmsim.trace.events import ClientSaid, ContainerStarted, ImagePulled, TagFollowed, TaskChanged
 
 ARM = {"platform": "linux/aarch64"}
@@ -126,7 +126,7 @@ def test_a_deploy_that_reads_no_digest_replaces_all_tasks_and_nodes_may_run_diff
     assert set(versions(result)) == {"web:1"}
     followed = {r.event.name: r.event.image for r in result.trace.of(TagFollowed)}
     assert followed["web_web.2"] == followed["web_web.3"] != followed["web_web.1"]
-    page = " ".join(line.text for line in lines(result))
+    page = " ".join(line.text for line in full_lines(result))
     assert "different versions of one image: web_web.2 and web_web.3 sha256:" in page
 
 

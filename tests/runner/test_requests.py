@@ -8,7 +8,7 @@ import pytest
 
 import swarmsim
 from swarmsim.errors import ScenarioError
-from swarmsim.history.requests import Client
+from swarmsim.history.requests import ClientRequests
 
 CHECKED = {"healthcheck": {"test": ["CMD", "true"], "interval": "5s"}}
 UPDATE = {"update": "web", "image": "web:2"}
@@ -16,7 +16,7 @@ UPDATE = {"update": "web", "image": "web:2"}
 
 def asked(
     event: dict[str, Any], replicas: int = 3, order: str = "stop-first", to: Any = "m1", **service: Any
-) -> Client:
+) -> ClientRequests:
     """100 requests a second from 30 s on; each container accepts connections 4 s after its start."""
     deploy = {"replicas": replicas, "update_config": {"order": order}}
     web = {"image": "web:1", "ports": ["8080:80"], "deploy": deploy, "x-sim": {"listen": "4s"}, **service}
@@ -33,7 +33,7 @@ def asked(
     return client
 
 
-def lost(client: Client) -> dict[str, int]:
+def lost(client: ClientRequests) -> dict[str, int]:
     return {str(fate): n for fate, n in client.counts.items() if n and fate != "served"}
 
 

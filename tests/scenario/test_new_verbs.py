@@ -65,15 +65,19 @@ def result(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
 
 
 def test_a_new_verb_is_run_and_may_be_a_target(result: Any) -> None:
-    (unplugged,) = result.history.entries.hit["cable"]
+    (unplugged,) = result.history.entries.affected_nodes["cable"]
 
     assert result.state == "PASS"
     assert unplugged in ("w1", "w2")
-    assert result.history.entries.hit["inspect"] == result.history.entries.hit["crash"] == (unplugged,)
+    assert (
+        result.history.entries.affected_nodes["inspect"]
+        == result.history.entries.affected_nodes["crash"]
+        == (unplugged,)
+    )
 
 
 def test_a_new_verb_is_told_in_the_report(result: Any) -> None:
-    (unplugged,) = result.history.entries.hit["cable"]
+    (unplugged,) = result.history.entries.affected_nodes["cable"]
     page = swarmsim.story(result)
 
     assert f"! unplug {unplugged}: the red cable" in page

@@ -15,7 +15,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from swarmsim.report.summary import services
+from swarmsim.report.summary import service_lines
 from swarmsim.runner.run import run as run_scenario
 from swarmsim.scenario.failure_cases import FailureGroup, cases_by_name, default_cases
 from swarmsim.scenario.run_spec import RunSpec
@@ -66,7 +66,7 @@ def test_each_figure_of_the_summary_is_what_run_prints(a: dict[str, Any], b: dic
         assert cells
         for name, impact, trial in cells:
             result = run_scenario(RunSpec("site.yml").adding(failure=trial.failure).load(), seed)
-            rows = [line.text for line in services(result.history)]
+            rows = [line.text for line in service_lines(result.history)]
             row = next((re.split(" {2,}", text) for text in rows if text.startswith(f"{name}  ")), ["-"] * 6)
             state, _, figure = str(impact).partition(" ")
             if figure == "forever":

@@ -15,8 +15,8 @@ import pytest
 import swarmsim
 from swarmsim import cli
 from swarmsim.errors import SwarmsimError
-from swarmsim.history import Outage
-from swarmsim.history.downtime import joined
+from swarmsim.history import ServiceOutage
+from swarmsim.history.downtime import merge_close_outages
 from swarmsim.scenario.failure_cases import KINDS, MAX_SAMPLED_NODES, cases_by_name, default_cases
 from swarmsim.scenario.loader import Scenario, load_stack_file
 from swarmsim.scenario.run_spec import RunSpec
@@ -114,10 +114,17 @@ def test_what_nothing_happened_to_survives(file: str) -> None:
 
 def test_a_service_that_is_back_for_a_moment_was_not_back() -> None:
     s = 1_000_000
-    found = [Outage(10 * s, 12 * s, 5, 1, 2), Outage(12 * s + 200, 15 * s, 7, 0, 2), Outage(30 * s, 31 * s, 9, 1, 2)]
+    found = [
+        ServiceOutage(10 * s, 12 * s, 5, 1, 2),
+        ServiceOutage(12 * s + 200, 15 * s, 7, 0, 2),
+        ServiceOutage(30 * s, 31 * s, 9, 1, 2),
+    ]
 
-    assert joined(found, 60 * s) == [Outage(10 * s, 15 * s, 7, 0, 2), Outage(30 * s, 31 * s, 9, 1, 2)]
-    assert not joined(found, 31 * s + 10)[-1].is_over
+    assert merge_close_outages(found, 60 * s) == [
+        ServiceOutage(10 * s, 15 * s, 7, 0, 2),
+        ServiceOutage(30 * s, 31 * s, 9, 1, 2),
+    ]
+    assert not merge_close_outages(found, 31 * s + 10)[-1].is_over
 
 
 @pytest.mark.slow

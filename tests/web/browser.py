@@ -52,7 +52,7 @@ def driven(page: str, code: str, folder: Path) -> str:
     assert before
     used = f"const said = [];\nconst say = (text) => said.push(text);\n{code}\ndocument.title = said.join('|');"
     after = f"{before[1]}{{\n{used}\n}}"
-    changed = page.replace(before[1], after).replace(html.hashed(before[1]), html.hashed(after), 1)
+    changed = page.replace(before[1], after).replace(html.csp_hash(before[1]), html.csp_hash(after), 1)
     file = folder / "driven.html"
     file.write_text(changed, encoding="utf-8")
     found = re.search(r"<title>(.*?)</title>", opened(file, folder), re.DOTALL)
@@ -62,11 +62,11 @@ def driven(page: str, code: str, folder: Path) -> str:
 
 def evaluated(code: str, modules: tuple[str, ...], folder: Path, data: object = None) -> str:
     """What `code` writes with `say(text)`, beside these modules of the page and with `data`."""
-    joined = html.script(modules).removesuffix("}\n")
+    joined = html.bundle_script(modules).removesuffix("}\n")
     page = folder / "code.html"
     page.write_text(
         f'<!DOCTYPE html><meta charset="utf-8"><pre id="said"></pre>'
-        f'<script type="application/json" id="data">{html.embedded(data)}</script>'
+        f'<script type="application/json" id="data">{html.embed_json(data)}</script>'
         f"<script>{joined}\nconst data = JSON.parse(document.getElementById('data').textContent);\n"
         f"const say = (text) => {{ document.getElementById('said').textContent += text; }};\n"
         f"try {{ {code} }} catch (error) {{ say(error.stack); }}\n}}</script>",

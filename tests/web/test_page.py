@@ -119,7 +119,7 @@ def test_the_page_allows_its_own_code_alone_and_loads_nothing() -> None:
     code = re.search(r"<script>(.*?)</script>", page, re.DOTALL)[1]  # type: ignore[index]
 
     assert policy.startswith("default-src 'none'; ")
-    assert html.hashed(code) in policy
+    assert html.csp_hash(code) in policy
     assert "unsafe" not in policy
     assert not [tag for tag, attributes in Elements(page).found if "src" in attributes or tag == "link"]
 

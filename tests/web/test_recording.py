@@ -10,7 +10,7 @@ import swarmsim
 from swarmsim.play.session import EXAMPLE, RAFT
 from swarmsim.runner.live import Simulation
 from swarmsim.trace.events import BecameCandidate, BecameLeader, PeerSuspected
-from swarmsim.web.recording import Recording, Server
+from swarmsim.web.recording import RecordedServer, Recording
 
 CRASH = [{"at": "1s", "crash": "m1"}]
 
@@ -43,11 +43,11 @@ def test_a_leader_has_counted_a_majority_of_recorded_votes() -> None:
 
     votes = [row for row in recording.rows if row[0] == "message" and row[5] == "RequestVoteResponse"]
     arrived = [row[2] for row in votes if row[3] == leader and row[8]["vote_granted"] and row[1] + row[6] <= elected.at]
-    before = Server(*rows(recording, "server", leader, elected.at)[-1][3])
+    before = RecordedServer(*rows(recording, "server", leader, elected.at)[-1][3])
 
     assert len(arrived) == 2  # and its own
     assert before.votes == {leader: True, arrived[0]: True} or before.votes == {leader: True, arrived[1]: True}
-    assert Server(*rows(recording, "server", leader)[-1][3]).progress["m1"][0] == 0
+    assert RecordedServer(*rows(recording, "server", leader)[-1][3]).progress["m1"][0] == 0
 
 
 def test_an_overwritten_entry_is_recorded_with_its_new_value() -> None:

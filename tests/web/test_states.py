@@ -10,10 +10,10 @@ import pytest
 
 import swarmsim
 from swarmsim.history import History
-from swarmsim.history.logs import Logs
+from swarmsim.history.logs import LogHistories
 from swarmsim.report import tables
 from swarmsim.trace.recorder import Trace
-from swarmsim.web.data import run_data, said
+from swarmsim.web.data import format_value, run_data
 
 from .browser import evaluated
 
@@ -95,28 +95,28 @@ def state(trace: Trace, time: int, hosts: set[str]) -> dict[str, Any]:
                 int(node.on.now),
                 node.role.now[:1].upper(),
                 node.term.now,
-                said(node.state.now),
-                said(node.availability.now),
+                format_value(node.state.now),
+                format_value(node.availability.now),
                 node.running.now,
             ]
             for node in history.nodes.by_name.values()
             if node.name in hosts
         },
         "logs": logs(before, time),
-        "services": {s.name: [s.serving.now, s.wanted.now, s.listed.now] for s in known},
+        "services": {s.name: [s.serving.now, s.desired.now, s.listed.now] for s in known},
         "docker": docker,
     }
 
 
 def table(history: History, heads: tables.Row, rows: list[tables.Row]) -> str:
-    return tables.refusal(history) or "\n".join(tables.columns(heads, rows))
+    return tables.daemon_error(history) or "\n".join(tables.format_table(heads, rows))
 
 
 def logs(trace: Trace, time: int) -> dict[str, Any]:
     """The entries that each server has and has not lost."""
     found = {
-        name: sorted([e.first, e.last, e.term, e.applied is not None] for e in log.lives if e.until == time + 1)
-        for name, log in Logs(trace, time + 1).logs.items()
+        name: sorted([e.first, e.last, e.term, e.applied is not None] for e in log.spans if e.until == time + 1)
+        for name, log in LogHistories(trace, time + 1).logs.items()
     }
     return {name: entries for name, entries in found.items() if entries}
 

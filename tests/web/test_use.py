@@ -16,7 +16,7 @@ from swarmsim.trace.events import BecameLeader, ContainerStarted, FaultStarted
 from swarmsim.trace.reader import read_trace
 from swarmsim.web import page_of_trace
 from swarmsim.web.data import run_data
-from swarmsim.web.html import SHARED
+from swarmsim.web.html import SHARED_MODULES
 
 from .browser import driven, evaluated, opened
 
@@ -60,7 +60,7 @@ def drawn(code: str, folder: Path) -> Any:
     """What `code` says of the lanes of a run in which a node joins late."""
     file = folder / "late.yaml"
     file.write_text(LATE, encoding="utf-8")
-    return json.loads(evaluated(LANES + code, SHARED, folder, run_data(swarmsim.run(file).history)))
+    return json.loads(evaluated(LANES + code, SHARED_MODULES, folder, run_data(swarmsim.run(file).history)))
 
 
 def test_a_link_to_an_event_opens_its_moment_with_the_causes_back_to_the_fault(tmp_path: Path) -> None:
@@ -181,7 +181,7 @@ document.querySelector(".ring .leader").dispatchEvent(new MouseEvent("click", { 
     found, now, why = page.split("|")
 
     assert found == f"1 of {len(result.trace)} events"
-    assert now == f"{result.history.entries.acts[-1].at / 1e6:.3f} s"
+    assert now == f"{result.history.entries.actions[-1].at / 1e6:.3f} s"
     assert (
         why == f"{result.history.nodes.leader.now} becomes leader in term {result.history.nodes.by_name['m2'].term.now}"
     )
@@ -246,7 +246,7 @@ lanes.draw();
 say(JSON.stringify(texts.filter(({ y }) => y < lanes.groups[0].y)));
 """
 
-    texts = json.loads(evaluated(LANES + code, SHARED, tmp_path, run_data(swarmsim.run(scenario).history)))
+    texts = json.loads(evaluated(LANES + code, SHARED_MODULES, tmp_path, run_data(swarmsim.run(scenario).history)))
 
     assert len(texts) == 6
     assert all(one["until"] <= later["from"] for one, later in combinations(texts, 2) if one["y"] == later["y"])

@@ -10,7 +10,7 @@ import pytest
 import swarmsim
 from swarmsim.api.objects import Network
 from swarmsim.errors import ScenarioError
-from swarmsim.report.page import lines
+from swarmsim.report.page import full_lines
 from swarmsim.trace.events import SecretsHeld
 
 CREATE = {"create_volume": "data", "driver": "ebs"}
@@ -98,4 +98,4 @@ def test_a_secret_of_a_driver_comes_and_goes_with_its_tasks() -> None:
 def test_the_wait_for_the_volume_of_a_dead_node_counts_as_pending() -> None:
     result = swarmsim.run(str(Path(__file__).parents[2] / "scenarios" / "situations" / "cluster-volume.yaml"))
 
-    assert any("mostly pending" in str(line) for line in lines(result))
+    assert any("mostly pending" in str(line) for line in full_lines(result))

@@ -17,7 +17,7 @@ from textwrap import wrap
 from typing import Any, NamedTuple
 
 from ...errors import SwarmsimError
-from ...report.columns import aligned
+from ...report.columns import align_table
 from ...scenario import shipped
 from ...scenario.loader import Scenario, load
 from ..sweep import Factory, Progress, spread, sweep, workers_pool
@@ -56,7 +56,7 @@ class Table:
 
     def __str__(self) -> str:
         rule = ["-" * max(map(len, column)) for column in zip(self.head, *self.rows, strict=True)]
-        lines = [self.title, "", *aligned([self.head, rule, *self.rows], right=True)]
+        lines = [self.title, "", *align_table([self.head, rule, *self.rows], right=True)]
         lines += ["", *(f"{'PASS' if d.held else 'FAIL'}  {d.text}" for d in self.demands)]
         for note in self.notes:
             lines += wrap(note, WIDTH, initial_indent="note: ", subsequent_indent="      ")

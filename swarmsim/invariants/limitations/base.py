@@ -6,9 +6,9 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from ...checks.violation import Violation
-from ..snapshot import Snapshot
+from ..snapshot import RunSnapshot
 
-Condition = Callable[[Violation, Snapshot], bool]
+Condition = Callable[[Violation, RunSnapshot], bool]
 
 
 @dataclass(frozen=True)
@@ -36,6 +36,6 @@ class Limitation:
         return f"scenarios/limitations/{self.name}.yaml"
 
 
-def derived(source: str) -> str:
+def derived_from(source: str) -> str:
     """Return the evidence text for a limitation that follows from a rule in SwarmKit's source code."""
     return f"Derived from SwarmKit's rules: {source}."

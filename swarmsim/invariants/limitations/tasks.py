@@ -25,19 +25,19 @@ from ...trace.events import (
     TaskNotAllocated,
     TaskNotPlaced,
 )
-from ..snapshot import Snapshot
+from ..snapshot import RunSnapshot
 from ..volumes import state_on
-from .base import Limitation, derived
+from .base import Limitation, derived_from
 
 
-def _waiting(problem: Violation, now: Snapshot, state: TaskState) -> Task | None:
+def _stuck_task(problem: Violation, now: RunSnapshot, state: TaskState) -> Task | None:
     """Return the problem's task if it is stuck in `state`, or else None."""
     task = now.task(problem)
     return task if problem.kind == slots.NOT_RUNNING and task is not None and task.state is state else None
 
 
-def _is_not_retried(problem: Violation, now: Snapshot) -> bool:
-    task = _waiting(problem, now, TaskState.PENDING)
+def _is_not_retried(problem: Violation, now: RunSnapshot) -> bool:
+    task = _stuck_task(problem, now, TaskState.PENDING)
     if task is None or task.node_id:
         return False
     newer = (r.seq for r in now.service_changes(problem) if r.event.spec_version > (task.spec_version or 0))
@@ -45,34 +45,34 @@ def _is_not_retried(problem: Violation, now: Snapshot) -> bool:
     return any(newer) and (has_failed_once or not task.status.err)
 
 
-def _job_waits(problem: Violation, now: Snapshot) -> bool:
+def _job_waits(problem: Violation, now: RunSnapshot) -> bool:
     task = now.task(problem)
     if problem.kind != slots.NOT_RUNNING or task is None or task.job_iteration is None:
         return False
-    is_unplaced = task.state is TaskState.PENDING and not now.takes_tasks(task.node_id)
+    is_unplaced = task.state is TaskState.PENDING and not now.accepts_tasks(task.node_id)
     return bool(task.node_id) and (is_unplaced or not now.is_ready(task.node_id))
 
 
-def _global_task_waits(problem: Violation, now: Snapshot) -> bool:
-    task = _waiting(problem, now, TaskState.PENDING)
-    if task is None or not isinstance(problem.slot, str) or now.takes_tasks(task.node_id):
+def _global_task_waits(problem: Violation, now: RunSnapshot) -> bool:
+    task = _stuck_task(problem, now, TaskState.PENDING)
+    if task is None or not isinstance(problem.slot, str) or now.accepts_tasks(task.node_id):
         return False
     return any(r.event.update is not None and r.at <= task.created_at for r in now.service_changes(problem))
 
 
-def _attempts_are_used(problem: Violation, now: Snapshot) -> bool:
+def _attempts_are_used(problem: Violation, now: RunSnapshot) -> bool:
     """Return whether every missing task corresponds to an empty slot that has used up its restart attempts."""
     if problem.kind != slots.NO_TASK and problem.signature != f"{slots.REPLICA_COUNT}/too-few":
         return False
     limits = [r.event.max_attempts for r in now.service_changes(problem) if r.event.max_attempts]
-    used = {slot for slot, count in _restarts(problem, now).items() if limits and count >= min(limits)}
+    used = {slot for slot, count in _restarts_by_slot(problem, now).items() if limits and count >= min(limits)}
     if problem.kind == slots.NO_TASK:
         return problem.slot in used
-    empty = {key for key, slot in now.watch.services[problem.service].slots.items() if slot.state == slots.NOTHING}
+    empty = {key for key, slot in now.watch.services[problem.service].slots.items() if slot.state == slots.UNUSED}
     return bool(problem.facts["count"] + problem.facts["left_empty"] + len(used & empty) >= problem.facts["desired"])
 
 
-def _restarts(problem: Violation, now: Snapshot) -> Counter[SlotKey]:
+def _restarts_by_slot(problem: Violation, now: RunSnapshot) -> Counter[SlotKey]:
     """Count the restarts. A new leader counts all but the first task of a spec as restarts (init.go `CheckTasks`)."""
     restarts: Counter[SlotKey] = Counter()
     created: Counter[tuple[SlotKey, int | None]] = Counter()
@@ -88,7 +88,7 @@ def _restarts(problem: Violation, now: Snapshot) -> Counter[SlotKey]:
     return restarts
 
 
-def _was_reaped(problem: Violation, now: Snapshot) -> bool:
+def _was_reaped(problem: Violation, now: RunSnapshot) -> bool:
     changes = [r.event for r in now.task_changes(problem)]
     if problem.kind != slots.NO_TASK or not changes:
         return False
@@ -98,9 +98,9 @@ def _was_reaped(problem: Violation, now: Snapshot) -> bool:
     )
 
 
-def _waits_for_allocation(problem: Violation, now: Snapshot) -> bool:
+def _waits_for_allocation(problem: Violation, now: RunSnapshot) -> bool:
     """Return whether the task awaits the allocator's retry, which needs a commit five minutes after the last one."""
-    task, service = _waiting(problem, now, TaskState.NEW), now.service(problem)
+    task, service = _stuck_task(problem, now, TaskState.NEW), now.service(problem)
     if task is None or service is None or service.previous_spec is None or service.endpoint is None:
         return False
     refused = [r.at for r in now.events(TaskNotAllocated) if r.event.task == task.id]
@@ -108,8 +108,8 @@ def _waits_for_allocation(problem: Violation, now: Snapshot) -> bool:
     return bool(refused) and last_commit <= refused[0] + RETRY_INTERVAL and not _lacks_network(problem, now)
 
 
-def _lacks_network(problem: Violation, now: Snapshot) -> bool:
-    task = _waiting(problem, now, TaskState.NEW)
+def _lacks_network(problem: Violation, now: RunSnapshot) -> bool:
+    task = _stuck_task(problem, now, TaskState.NEW)
     if task is None or now.service(problem) is None:
         return False
     written = min(r.seq for r in now.service_changes(problem) if r.event.spec_version >= (task.spec_version or 0))
@@ -118,8 +118,8 @@ def _lacks_network(problem: Violation, now: Snapshot) -> bool:
     return any(last.get(attachment.target) == "REMOVE" for attachment in task.spec.networks)
 
 
-def _lacks_volume(problem: Violation, now: Snapshot) -> bool:
-    task = _waiting(problem, now, TaskState.PREPARING)
+def _lacks_volume(problem: Violation, now: RunSnapshot) -> bool:
+    task = _stuck_task(problem, now, TaskState.PREPARING)
     return task is not None and not all(_can_mount(task, attachment.id, now.store) for attachment in task.volumes)
 
 
@@ -131,7 +131,7 @@ def _can_mount(task: Task, volume_id: str, store: MemoryStore) -> bool:
     return has_plugin and state_on(volume, node.id) is not None
 
 
-def _job_runs_twice(problem: Violation, now: Snapshot) -> bool:
+def _job_runs_twice(problem: Violation, now: RunSnapshot) -> bool:
     """Return whether a task of the slot was created by a manager in its second leadership since it started."""
     spec = now.spec(problem)
     if spec is None or not spec.mode.endswith("job") or "jobs-outlive-leadership" in now.result.scenario.without:
@@ -158,7 +158,7 @@ LIMITATIONS = (
         "a pending task is never scheduled again once its service has changed",
         "The task is PENDING without a node, and its service was updated after the task was created.",
         "Run `docker service update --force`. A change of leader also makes the scheduler try again.",
-        derived("`noSuitableNode` in manager/scheduler/scheduler.go does not queue a task of an older spec again"),
+        derived_from("`noSuitableNode` in manager/scheduler/scheduler.go does not queue a task of an older spec again"),
         _is_not_retried,
         observed_on=("28.2.2", "20.10.24"),
     ),
@@ -167,7 +167,7 @@ LIMITATIONS = (
         "a job's task is not moved when its node becomes unavailable",
         "The task belongs to a job. Either its node is not READY, or it is PENDING and its node takes no new tasks.",
         "Bring the node back, or start the job again with `docker service update --force`.",
-        derived("`handleEvent` in manager/orchestrator/jobs/orchestrator.go ignores node events"),
+        derived_from("`handleEvent` in manager/orchestrator/jobs/orchestrator.go ignores node events"),
         _job_waits,
         observed_on=("28.2.2", "20.10.24"),
     ),
@@ -176,7 +176,7 @@ LIMITATIONS = (
         "an update of a global service creates a task for a node that was drained or removed meanwhile",
         "The task is PENDING, was created after an update began, and its node takes no new tasks.",
         "Make the node available again, or run `docker service update --force`.",
-        derived("manager/orchestrator/update/updater.go keeps the slots that the update began with"),
+        derived_from("manager/orchestrator/update/updater.go keeps the slots that the update began with"),
         _global_task_waits,
         observed_on=("28.2.2",),
     ),
@@ -185,7 +185,7 @@ LIMITATIONS = (
         "a slot that has used its restart attempts stays empty, even if its last task did not fail",
         "The slot is empty and has been restarted `max_attempts` times.",
         "Run `docker service update --force`. Set a `window`, or leave `max_attempts` out.",
-        derived("`UpdatableTasksInSlot` in manager/orchestrator/restart/restart.go"),
+        derived_from("`UpdatableTasksInSlot` in manager/orchestrator/restart/restart.go"),
         _attempts_are_used,
         observed_on=("28.2.2", "20.10.24"),
     ),
@@ -194,7 +194,7 @@ LIMITATIONS = (
         "a global service's rejected task is deleted before it is restarted",
         "The newest task of the slot ended and was deleted while it was still desired to run.",
         "Run `docker service update --force`, and keep `--task-history-limit` above 1.",
-        derived("manager/orchestrator/global/global.go does not notice that the task reaper deleted the task"),
+        derived_from("manager/orchestrator/global/global.go does not notice that the task reaper deleted the task"),
         _was_reaped,
         observed_on=("28.2.2", "20.10.24"),
     ),
@@ -203,7 +203,7 @@ LIMITATIONS = (
         "a task created during an update of its service's ports or networks stays NEW",
         "The allocator skipped the task, and nothing was committed after its retry interval of five minutes ended.",
         "Wait five minutes and change anything in the swarm; the allocator only retries on a commit.",
-        derived("`retryInterval` in manager/allocator/network.go"),
+        derived_from("`retryInterval` in manager/allocator/network.go"),
         _waits_for_allocation,
         observed_on=("28.2.2",),
     ),
@@ -212,7 +212,7 @@ LIMITATIONS = (
         "a service is accepted although its network was removed at the same time",
         "The task is NEW, and one of its networks was removed before its service was written.",
         "Create the network again and update the service, or remove the network from the service.",
-        derived("the engine looks networks up before manager/controlapi/service.go stores the service"),
+        derived_from("the engine looks networks up before manager/controlapi/service.go stores the service"),
         _lacks_network,
         observed_on=("28.2.2",),
     ),
@@ -221,7 +221,7 @@ LIMITATIONS = (
         "a task waits forever for a cluster volume that will not reach its node",
         "The task is PREPARING, and its node lacks the volume's plugin or is not on the volume's publish list.",
         "Install the CSI plugin on every node, or constrain the service; then run `docker service update --force`.",
-        derived("manager/scheduler/volumes.go does not check that the node has the plugin"),
+        derived_from("manager/scheduler/volumes.go does not check that the node has the plugin"),
         _lacks_volume,
     ),
     Limitation(
