@@ -79,9 +79,9 @@ from functools import partial
 
 from swarmsim.explore import Span, sweep
 from swarmsim.explore.distributions import quantile
-from swarmsim.explore.experiments.figure_16 import hears_leader
+from swarmsim.explore.experiments.figure_16 import has_leader
 
-measure = partial(Span, HostCrashed, BecameFollower, hears_leader)
+measure = partial(Span, HostCrashed, BecameFollower, has_leader)
 times = sorted(sweep(scenario, range(1, RUNS + 1), measure))
 
 for p in (0.1, 0.5, 0.9, 0.99):
@@ -335,7 +335,7 @@ FATES = {
     partial.RECOVERS: SKY,
     partial.LIVELOCK: ORANGE,
     partial.DEADLOCK: VERMILLION,
-    partial.NOBODY: PALE,
+    partial.NO_LEADER: PALE,
 }
 HEADS = {"with lease": "CheckQuorum\nwith lease", "both": "PreVote and\nCheckQuorum"}
 

@@ -26,12 +26,12 @@ from .commands.examples import examples
 from .commands.experiment import experiment
 from .commands.explore import explore
 from .commands.import_ import import_
-from .commands.inject import ANY_OPTIONS, Evaluated, env, inject
+from .commands.inject import ANY_OPTIONS, EvalSafeCommand, env, inject
 from .commands.lab import lab
 from .commands.learn import learn
 from .commands.list import list_
-from .commands.output import Force, say, write_new
-from .commands.parsing import Command, Commands
+from .commands.output import Force, echo, write_new
+from .commands.parsing import CliCommand, CliGroup
 from .commands.play import play
 from .commands.replay import replay
 from .commands.run import run
@@ -46,11 +46,11 @@ from .commands.why import why
 from .errors import SwarmsimError, shell_quote
 from .files import is_standard_output, tracking_inputs
 
-MISTAKE, BUG, INTERRUPTED, UNREAD = 2, 3, 130, 141
+EXIT_USER_ERROR, EXIT_BUG, EXIT_INTERRUPTED, EXIT_BROKEN_PIPE = 2, 3, 130, 141
 
 app = typer.Typer(
     name="swarmsim",
-    cls=Commands,
+    cls=CliGroup,
     help="A deterministic simulator of Docker Swarm's control plane.",
     no_args_is_help=True,
     add_completion=False,
@@ -60,7 +60,7 @@ app = typer.Typer(
 )
 
 
-def _version(requested: bool) -> None:
+def _print_version(requested: bool) -> None:
     if requested:
         from . import __version__
 
@@ -69,9 +69,9 @@ def _version(requested: bool) -> None:
 
 
 @app.callback()
-def every(
+def global_options(
     version: Annotated[
-        bool, typer.Option("--version", callback=_version, is_eager=True, help="Show the version.")
+        bool, typer.Option("--version", callback=_print_version, is_eager=True, help="Show the version.")
     ] = False,
 ) -> None:
     """A deterministic simulator of Docker Swarm's control plane."""
@@ -80,12 +80,12 @@ def every(
 def new(file: Annotated[str, typer.Argument(metavar="FILE", help="The file to create.")], force: Force = False) -> int:
     """Create a commented scenario."""
     if is_standard_output(file):
-        print(STARTER, end="")
+        print(STARTER_SCENARIO, end="")
         return 0
     path = Path(file)
     if path.suffix not in (".yaml", ".yml"):
         raise SwarmsimError(f"{file}: a scenario file needs the extension .yaml; write {file}.yaml")
-    write_new(file, STARTER, force)
+    write_new(file, STARTER_SCENARIO, force)
     print(f"{file} created; run it: swarmsim run {shlex.quote(file)}")
     return 0
 
@@ -138,12 +138,12 @@ COMMANDS: dict[str, dict[Callable[..., Any], str]] = {
         schema: "Print the JSON Schema of scenario files, for editors.",
     },
 }
-_CLASSES: dict[object, type[Command]] = {env: Evaluated}
+_COMMAND_CLASSES: dict[object, type[CliCommand]] = {env: EvalSafeCommand}
 for _heading, _summaries in COMMANDS.items():
     for _function, _summary in _summaries.items():
         app.command(
             _function.__name__.rstrip("_"),
-            cls=_CLASSES.get(_function, Command),
+            cls=_COMMAND_CLASSES.get(_function, CliCommand),
             short_help=_summary,
             rich_help_panel=_heading,
             context_settings=ANY_OPTIONS if _function is inject else None,
@@ -151,7 +151,7 @@ for _heading, _summaries in COMMANDS.items():
 app.add_typer(lab, name="lab", rich_help_panel="Learn and teach")
 
 
-STARTER = (
+STARTER_SCENARIO = (
     "# Question: what do you want to know?\n# Expect:   what should happen, and when.\n# Source:   why you "
     "expect it: a paper, SwarmKit's code, an incident.\n#\n# Syntax: `swarmsim docs scenarios`. Check this "
     "file with `swarmsim validate`; run it with `swarmsim run`.\nduration: 60s\ncluster:\n  managers: "
@@ -184,29 +184,29 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except SwarmsimError as error:
         if isinstance(error.__cause__, Exception):  # an exception raised by a user's class
             _show_traceback(error.__cause__)
-        say(error, file=sys.stderr)
-        return MISTAKE
+        echo(error, file=sys.stderr)
+        return EXIT_USER_ERROR
     except KeyboardInterrupt:
         print(("\r\033[K" if sys.stderr.isatty() else "") + "interrupted", file=sys.stderr)
-        return INTERRUPTED
+        return EXIT_INTERRUPTED
     except BrokenPipeError:  # `swarmsim run … | head`: the reader has stopped
-        _write_no_more()
-        return UNREAD
+        _discard_stdout()
+        return EXIT_BROKEN_PIPE
     except OSError as error:
-        if error.filename is not None or error.errno not in _FULL:
-            return _bug(error, arguments)
-        _write_no_more()
+        if error.filename is not None or error.errno not in _DISK_FULL_ERRORS:
+            return _report_bug(error, arguments)
+        _discard_stdout()
         print(f"the output cannot be written: {error.strerror}", file=sys.stderr)
-        return MISTAKE
+        return EXIT_USER_ERROR
     except Exception as error:
-        return _bug(error, arguments)
+        return _report_bug(error, arguments)
 
 
 #: Errors from a redirected stdout. Errors from output files differ in that they carry the name of the file.
-_FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
+_DISK_FULL_ERRORS = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
 
 
-def _write_no_more() -> None:
+def _discard_stdout() -> None:
     """Discard the rest of the stdout buffer, because flushing it would fail again when Python exits."""
     os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
 
@@ -227,7 +227,7 @@ def _app_for(arguments: list[str]) -> typer.Typer:
 def _dispatch(arguments: list[str]) -> int:
     try:
         code = int(_app_for(arguments)(arguments, prog_name="swarmsim", standalone_mode=False) or 0)
-        if code == INTERRUPTED:  # typer caught Ctrl-C
+        if code == EXIT_INTERRUPTED:  # typer caught Ctrl-C
             raise KeyboardInterrupt
         return code
     except typer.Exit as error:
@@ -244,7 +244,7 @@ def _dispatch(arguments: list[str]) -> int:
             print(text)
         else:
             print(f"{command}: {text.rstrip('.')}; see {command} --help", file=sys.stderr)
-        return MISTAKE
+        return EXIT_USER_ERROR
 
 
 def _show_traceback(error: Exception) -> None:
@@ -255,15 +255,15 @@ def _show_traceback(error: Exception) -> None:
         traceback.print_exception(error)
 
 
-def _bug(error: Exception, arguments: list[str]) -> int:
+def _report_bug(error: Exception, arguments: list[str]) -> int:
     """Report an unexpected exception as a bug, with the command that repeats it."""
     from .bugs import describe_bug
 
     _show_traceback(error)
-    say(f"a bug in swarmsim: {describe_bug(error)}", file=sys.stderr)
+    echo(f"a bug in swarmsim: {describe_bug(error)}", file=sys.stderr)
     print("please report it together with the file; SWARMSIM_TRACEBACK=1 shows the traceback", file=sys.stderr)
-    say(f"again: swarmsim {' '.join(map(shell_quote, arguments))}", file=sys.stderr)
-    return BUG
+    echo(f"again: swarmsim {' '.join(map(shell_quote, arguments))}", file=sys.stderr)
+    return EXIT_BUG
 
 
 if __name__ == "__main__":

@@ -30,7 +30,7 @@ from .files import replace_file
 from .report import raft_state, tables
 from .report.why import placement_or_causes
 from .runner.live import Simulation
-from .runner.replay import up_to_date
+from .runner.replay import adjust_session
 from .runner.run import Result, Scenario, load
 from .scenario.selectors import flatten, parse_nodes
 from .scenario.words import VERBS, did_you_mean, format_names
@@ -41,16 +41,16 @@ from .workload.base import DirectStep
 
 if TYPE_CHECKING:
     from .raft.raft import RawNode
-    from .runner.timeline import Fate
+    from .runner.timeline import EntryState
     from .web import Page
 
 #: How often `run_until` evaluates its condition.
-STEP: Micros = 10_000
+POLL_INTERVAL: Micros = 10_000
 
-Steps = Generator[Any, Any, Any]
+ProcessGenerator = Generator[Any, Any, Any]
 
 #: Settings that are top-level keys of a scenario. All other settings are keys of its `cluster:`.
-_TOP = ("without", "components", "checks", "env")
+_TOP_LEVEL_KEYS = ("without", "components", "checks", "env")
 
 
 class Cluster:
@@ -76,7 +76,7 @@ class Cluster:
         if _looks_like_a_scenario(managers):
             raise SwarmsimError("`managers` is a number or a list of names; for a scenario, write scenario=...")
         self._overrides = {key: settings.pop(key) for key in list(settings) if _is_internal(key, settings[key])}
-        data = _scenario_words({"managers": managers, "workers": workers, **settings}, seed)
+        data = _to_scenario_data({"managers": managers, "workers": workers, **settings}, seed)
         if scenario is None:
             defaults = {"managers": 3, "workers": 0 if settings.get("only") else 3}
             cluster = {**defaults, **({} if settings.get("only") else {"digests": True}), **data.pop("cluster", {})}
@@ -84,12 +84,12 @@ class Cluster:
         elif not _looks_like_a_scenario(scenario):
             raise SwarmsimError(f"`scenario` must be a Scenario, a path or a name, not {describe_value(scenario)}")
         else:
-            initial = scenario if isinstance(scenario, Scenario) else load(scenario, set=_variables(data.get("env")))
+            initial = scenario if isinstance(scenario, Scenario) else load(scenario, set=_env_settings(data.get("env")))
             if data.keys() - {"seed"} or not isinstance(seed, int | None):  # `but` reports an invalid seed
                 initial = initial.but(**data)
         if initial.by_invariants:  # invariants are checked on a second run, of the exported scenario
             self._check_exportable()
-        self.simulation = Simulation(up_to_date(initial, seed), seed, gossip=gossip, overrides=self._overrides)
+        self.simulation = Simulation(adjust_session(initial, seed), seed, gossip=gossip, overrides=self._overrides)
 
     def __getattr__(self, name: str) -> Any:
         if name in VERBS:
@@ -130,12 +130,12 @@ class Cluster:
         while not condition():
             if simulation.now >= limit:
                 raise SwarmsimError(f"the condition did not hold within {within}")
-            simulation.advance(STEP)
+            simulation.advance(POLL_INTERVAL)
             simulation.check_running()
         return (simulation.now - started) / 1e6
 
     # -- your own SimPy processes --
-    def process(self, generator: Steps) -> Any:
+    def process(self, generator: ProcessGenerator) -> Any:
         """Add a SimPy process and return it. Inside it, `yield swarm.sleep("10s")` and `yield swarm.crash("w1")`."""
         if not isinstance(generator, Generator):
             raise SwarmsimError("a process is a generator; write swarm.process(autoscaler(swarm)), with `yield` in it")
@@ -147,7 +147,7 @@ class Cluster:
             raise SwarmsimError(f"`sleep` is for processes; outside of one, write swarm.run_for({duration!r})")
         return self.simulation.env.timeout(_duration(duration))
 
-    def _perform(self, steps: Steps) -> Any:
+    def _perform(self, steps: ProcessGenerator) -> Any:
         """Carry out an action and return its value. Inside a process, return a process to yield instead."""
         env = self.simulation.env
         if env.active_process is not None:
@@ -172,7 +172,7 @@ class Cluster:
             target = self._from_scenario_folder(target)
         return self._perform(self._act({verb: target, **settings}))
 
-    def _act(self, entry_data: Mapping[str, Any]) -> Steps:
+    def _act(self, entry_data: Mapping[str, Any]) -> ProcessGenerator:
         simulation = self.simulation
         yield simulation.next_turn()
         state = simulation.act(entry_data)
@@ -182,7 +182,7 @@ class Cluster:
                 raise SwarmsimError(state.error + self._via_hint(state))
         return simulation.timeline.targets.get(state.entry.label, ())
 
-    def _via_hint(self, state: Fate) -> str:
+    def _via_hint(self, state: EntryState) -> str:
         """Suggest `via=` if the command went to a manager that is cut off from the leader, or else return ""."""
         trace, leader = self.simulation.trace, self.simulation.cluster.leader()
         via = [recorded.event.via for recorded in trace.of(StepSent) if recorded.event.entry == state.entry.label][-1:]
@@ -243,24 +243,24 @@ class Cluster:
         """End the faults that have no duration: all of them, or those that affect one host."""
         return self._perform(self._heal(host))
 
-    def _heal(self, host: str | None) -> Steps:
+    def _heal(self, host: str | None) -> ProcessGenerator:
         yield self.simulation.heal(host)
 
     def start(self, node: Any) -> Any:
         """Start hosts that are off, given as a name, list, range or group. The other hosts of a fault stay off."""
-        parts = flatten(_checked(lambda: parse_nodes(node, self.simulation.known)))
+        parts = flatten(_as_user_error(lambda: parse_nodes(node, self.simulation.known)))
         if not all(hasattr(part, "names") for part in parts):
             raise SwarmsimError(f"`start` needs names of nodes, a range or a group, not {describe_value(node)}")
         return self._perform(self._start([name for part in parts for name in part.names]))
 
-    def _start(self, names: Sequence[str]) -> Steps:
+    def _start(self, names: Sequence[str]) -> ProcessGenerator:
         simulation = self.simulation
         yield simulation.next_turn()
         targets = simulation.timeline.targets
         faults = [
             state
-            for state in simulation.timeline.lives.values()
-            if isinstance(state.entry.action, HostFault) and state.begun_at is not None and state.ended_at is None
+            for state in simulation.timeline.states.values()
+            if isinstance(state.entry.action, HostFault) and state.fired_at is not None and state.ended_at is None
             if any(name in names for name in targets[state.entry.label])
         ]
         for state in faults:
@@ -284,7 +284,7 @@ class Cluster:
         return self.simulation.cluster.containers(None if service is None else self._service(service))
 
     def _service(self, name: str) -> str:
-        return str(_checked(lambda: self.simulation.service_name(name)))
+        return str(_as_user_error(lambda: self.simulation.service_name(name)))
 
     def store(self, manager: str | None = None) -> Any:
         """Return a manager's copy of the replicated store. The default is the leader's copy."""
@@ -438,23 +438,23 @@ def _are_platforms(value: object) -> bool:
     return isinstance(value, tuple) and all(isinstance(item, Platform) for item in value)
 
 
-def _scenario_words(settings: dict[str, Any], seed: int | None) -> dict[str, Any]:
+def _to_scenario_data(settings: dict[str, Any], seed: int | None) -> dict[str, Any]:
     """Arrange the settings of a `Cluster` under the keys that they have in a scenario."""
     cluster = {key: value for key, value in settings.items() if value is not None and (key, value) != ("only", "")}
-    top_level = {key: cluster.pop(key) for key in _TOP if key in cluster}
+    top_level = {key: cluster.pop(key) for key in _TOP_LEVEL_KEYS if key in cluster}
     if cluster.pop("bare", False):
         swarm = cluster.get("swarm", {})
         cluster["swarm"] = {**swarm, "ready": False} if isinstance(swarm, Mapping) else swarm
     return {**({"cluster": cluster} if cluster else {}), **top_level, **({} if seed is None else {"seed": seed})}
 
 
-def _variables(env: object) -> list[str]:
+def _env_settings(env: object) -> list[str]:
     """Convert `env` to `--set` values, because loading a file may need its variables. `but` validates `env` later."""
     items = env.items() if isinstance(env, Mapping) else ()
     return [f"env.{name}={as_flow(value)}" for name, value in items if str(name).isidentifier() and value is not None]
 
 
-def _with_plain_errors(steps: Steps) -> Steps:
+def _with_plain_errors(steps: ProcessGenerator) -> ProcessGenerator:
     """Re-raise errors as plain `SwarmsimError`, because SimPy rebuilds an exception from its arguments."""
     try:
         return (yield from steps)
@@ -463,7 +463,7 @@ def _with_plain_errors(steps: Steps) -> Steps:
         raise SwarmsimError(str(error)) from None
 
 
-def _checked(read: Callable[[], Any]) -> Any:
+def _as_user_error(read: Callable[[], Any]) -> Any:
     try:
         return read()
     except ValueError as error:
@@ -471,4 +471,4 @@ def _checked(read: Callable[[], Any]) -> Any:
 
 
 def _duration(text: str) -> Micros:
-    return int(_checked(lambda: parse_duration(text)))
+    return int(_as_user_error(lambda: parse_duration(text)))

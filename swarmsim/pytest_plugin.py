@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from .engine_api.testing import ServedSwarm
 
 #: The YAML files that were not collected, each with its kind.
-_LEFT_OUT = pytest.StashKey[dict[str, str]]()
+_UNCOLLECTED = pytest.StashKey[dict[str, str]]()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -41,19 +41,19 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "swarmsim(**settings): the settings of the `docker_swarm` fixture")
-    _parsed(_seeds(config))  # report invalid seeds before any test runs
+    _parse_seeds(_seeds_option(config))  # report invalid seeds before any test runs
 
 
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> ScenarioFile | None:
     config = parent.config
     is_explicit = parent.session.isinitpath(file_path)
-    if not is_yaml(file_path.name) or not (is_explicit or _seeds(config)):
+    if not is_yaml(file_path.name) or not (is_explicit or _seeds_option(config)):
         return None
     from .scenario.kinds import kind_of
 
     kind = kind_of(str(file_path))
     if kind == "other" or (kind == "stack" and not is_explicit):
-        config.stash.setdefault(_LEFT_OUT, {})[_shown(file_path, config)] = kind
+        config.stash.setdefault(_UNCOLLECTED, {})[_display_path(file_path, config)] = kind
         return None
     collector: ScenarioFile = ScenarioFile.from_parent(parent, path=file_path)
     return collector
@@ -61,20 +61,22 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> ScenarioFi
 
 def pytest_collection_finish(session: pytest.Session) -> None:
     """Send the list of uncollected files to the controller, because with xdist only the workers collect."""
-    getattr(session.config, "workeroutput", {})["swarmsim_left_out"] = session.config.stash.get(_LEFT_OUT, {})
+    getattr(session.config, "workeroutput", {})["swarmsim_left_out"] = session.config.stash.get(_UNCOLLECTED, {})
 
 
 @pytest.hookimpl(optionalhook=True)
 def pytest_testnodedown(node: Any) -> None:
-    node.config.stash.setdefault(_LEFT_OUT, {}).update(getattr(node, "workeroutput", {}).get("swarmsim_left_out", {}))
+    node.config.stash.setdefault(_UNCOLLECTED, {}).update(
+        getattr(node, "workeroutput", {}).get("swarmsim_left_out", {})
+    )
 
 
-def _left_out_lines(config: pytest.Config) -> Iterator[str]:
+def _uncollected_lines(config: pytest.Config) -> Iterator[str]:
     for kind, noun, hint in (
         ("stack", "stack file", "name one on the command line to test it"),
         ("other", "other YAML file", "a scenario has a `cluster` key"),
     ):
-        if files := [file for file, file_kind in config.stash.get(_LEFT_OUT, {}).items() if file_kind == kind]:
+        if files := [file for file, file_kind in config.stash.get(_UNCOLLECTED, {}).items() if file_kind == kind]:
             from .scenario.words import count_of
 
             file_list = f": {', '.join(files)}" if config.getoption("verbose") > 1 else "; -vv lists the files"
@@ -83,7 +85,7 @@ def _left_out_lines(config: pytest.Config) -> Iterator[str]:
 
 def pytest_terminal_summary(terminalreporter: Any) -> None:
     """Report the uncollected files, and count the outcomes, because a run can pass without having recovered."""
-    for line in _left_out_lines(terminalreporter.config):
+    for line in _uncollected_lines(terminalreporter.config):
         terminalreporter.write_line(line)
     reports = [r for state in ("passed", "failed") for r in terminalreporter.stats.get(state, ())]
     runs = [r for r in reports if is_yaml(r.nodeid.partition("::")[0])]
@@ -113,11 +115,11 @@ def _warnings(runs: list[pytest.TestReport]) -> Iterator[str]:
     return (printable(f"{file}: {item.warning}") for file in sorted(files) for item in unused_in_all(files[file]))
 
 
-def _seeds(config: pytest.Config) -> str:
+def _seeds_option(config: pytest.Config) -> str:
     return str(config.getoption("--swarmsim-seeds") or config.getini("swarmsim_seeds") or "")
 
 
-def _parsed(text: str) -> list[int] | list[None]:
+def _parse_seeds(text: str) -> list[int] | list[None]:
     if not text:
         return [None]
     from .commands.seeds import parse_seeds
@@ -132,12 +134,12 @@ def _parsed(text: str) -> list[int] | list[None]:
 class ScenarioFile(pytest.File):
     """A collector of one test per seed, or of a single test with the file's own seed if no seeds are given."""
 
-    def collect(self) -> Iterator[Run]:
-        for seed in _parsed(_seeds(self.config)):
-            yield Run.from_parent(self, name="run" if seed is None else f"seed {seed}", seed=seed)
+    def collect(self) -> Iterator[ScenarioItem]:
+        for seed in _parse_seeds(_seeds_option(self.config)):
+            yield ScenarioItem.from_parent(self, name="run" if seed is None else f"seed {seed}", seed=seed)
 
 
-class Run(pytest.Item):
+class ScenarioItem(pytest.Item):
     """One run of a scenario with one seed."""
 
     def __init__(self, *, seed: int | None, **kwargs: Any) -> None:
@@ -148,7 +150,7 @@ class Run(pytest.Item):
         from .scenario.run_spec import RunSpec
         from .suite.runs import run_one
 
-        spec = RunSpec(_shown(self.path, self.config)).adding(
+        spec = RunSpec(_display_path(self.path, self.config)).adding(
             with_component=self.config.getoption("--swarmsim-component")
         )
         record = run_one(spec, self.seed, self.config.getoption("--swarmsim-strict"))
@@ -167,10 +169,10 @@ class Run(pytest.Item):
             return super().repr_failure(excinfo, style)
         record = excinfo.value.record
         first, *more = record.lines  # pytest's summary also shows the first line
-        return "\n".join([f"{record.state} {first}", *more, *record.again()])
+        return "\n".join([f"{record.state} {first}", *more, *record.again_lines()])
 
     def reportinfo(self) -> tuple[Path, int, str]:
-        return self.path, 0, f"{_shown(self.path, self.config)}, {self.name}"
+        return self.path, 0, f"{_display_path(self.path, self.config)}, {self.name}"
 
 
 class NotPassed(Exception):
@@ -181,7 +183,7 @@ class NotPassed(Exception):
         self.record = record
 
 
-def _shown(path: Path, config: pytest.Config) -> str:
+def _display_path(path: Path, config: pytest.Config) -> str:
     """Return the path as the user would type it, so that the command that repeats a run can be copied."""
     here = config.invocation_params.dir
     return str(path.relative_to(here)) if path.is_relative_to(here) else str(path)

@@ -465,7 +465,7 @@ def test_a_run_that_cannot_be_repeated_is_exit_4(
 ) -> None:
     from swarmsim.suite import twice
 
-    monkeypatch.setattr(twice, "digest_elsewhere", another_digest)
+    monkeypatch.setattr(twice, "digest_in_subprocess", another_digest)
 
     assert cli.main(["test", "small.yaml", "--twice"]) == 4
     assert "  again: swarmsim test small.yaml --seeds 1 --twice" in lines_of(capsys)

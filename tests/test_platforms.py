@@ -14,7 +14,7 @@ import pytest
 
 import swarmsim
 from swarmsim.errors import relative_path
-from swarmsim.survive.branch import Deployment
+from swarmsim.survive.branch import CachedDeployment
 
 POSIX_ONLY = {
     "signal": "SIGVTALRM SIGALRM SIGPROF SIGKILL SIGPIPE SIGHUP SIGUSR1 ITIMER_VIRTUAL setitimer alarm pthread_kill",
@@ -61,7 +61,7 @@ def test_survive_does_not_branch_without_fork(monkeypatch: pytest.MonkeyPatch) -
     monkeypatch.setattr(threading, "active_count", lambda: 1)
     stack = swarmsim.Scenario(cluster={"managers": 1, "workers": 1})
 
-    assert Deployment(stack).branch(stack, 1, lambda result: result.seed) is None
+    assert CachedDeployment(stack).run_forked(stack, 1, lambda result: result.seed) is None
 
 
 @pytest.mark.slow

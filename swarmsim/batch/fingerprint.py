@@ -29,11 +29,11 @@ if TYPE_CHECKING:
     from ..scenario.loader import Scenario
 
 #: A function that loads a scenario. It may be called in another process.
-Load = Callable[[], "Scenario"]
+ScenarioLoader = Callable[[], "Scenario"]
 
 #: The placeholder hash of a module that has no source file, such as a notebook.
 NO_SOURCE = "no source"
-_INSTALLED = tuple({sysconfig.get_path(name) for name in ("purelib", "platlib")})
+_SITE_PACKAGES = tuple({sysconfig.get_path(name) for name in ("purelib", "platlib")})
 
 
 class Fingerprint(NamedTuple):
@@ -50,15 +50,15 @@ class Fingerprint(NamedTuple):
 
 
 @cache
-def program() -> str:
+def source_version() -> str:
     """Return swarmsim's version plus a hash of its source, because many commits have the same version number."""
     version = sys.modules["swarmsim"].__version__
     package = Path(__file__).parents[1]
     files = sorted((file.relative_to(package).as_posix(), file) for file in package.rglob("*.py"))
-    return f"{version}+{_hash(b''.join(name.encode() + _source(file) for name, file in files))}"
+    return f"{version}+{_hash(b''.join(name.encode() + _read_source(file) for name, file in files))}"
 
 
-def fingerprint(loaders: Iterable[Load], code: Iterable[Any] = ()) -> Fingerprint:
+def fingerprint(loaders: Iterable[ScenarioLoader], code: Iterable[Any] = ()) -> Fingerprint:
     """Hash the scenarios that `loaders` load, and `code`: other user classes or functions that the runs call."""
     hashes = Fingerprint({}, {}, {})
     with tracking_inputs() as paths:
@@ -77,14 +77,14 @@ def _hash(content: bytes) -> str:
     return hashlib.sha256(content).hexdigest()[:16]
 
 
-def _source(file: Path) -> bytes:
+def _read_source(file: Path) -> bytes:
     """Read a source file with normalized line endings, so that a Windows checkout has the same hash."""
     return file.read_bytes().replace(b"\r\n", b"\n")
 
 
 # ---- the user's modules ----------------------------------------------------------------------------------
 
-_first_seen: WeakKeyDictionary[ModuleType, str] = WeakKeyDictionary()
+_first_hashes: WeakKeyDictionary[ModuleType, str] = WeakKeyDictionary()
 
 
 def _add_code(hashes: Fingerprint, code: Iterable[Any]) -> None:
@@ -97,31 +97,31 @@ def _add_code(hashes: Fingerprint, code: Iterable[Any]) -> None:
         if name in seen or top == "swarmsim" or top in sys.stdlib_module_names:
             continue
         seen.add(name)
-        module, spec = sys.modules.get(name), _spec(name)
+        module, spec = sys.modules.get(name), _find_spec(name)
         file = getattr(module, "__file__", None) or (spec.origin if spec and spec.has_location else None)
         if file is None or not Path(file).is_file():
             if module is not None and not hasattr(module, "__path__"):
                 hashes.modules[name] = NO_SOURCE
             continue
         pending.append(name.rpartition(".")[0] or name)
-        source = _source(Path(file))
-        if top not in user_packages and file.startswith(_INSTALLED):
+        source = _read_source(Path(file))
+        if top not in user_packages and file.startswith(_SITE_PACKAGES):
             hashes.libraries[name] = _hash(source + _version(top).encode())
             continue
         hashes.modules[name] = _hash(source)
-        if module is not None and _first_seen.setdefault(module, _hash(source)) != _hash(source):
+        if module is not None and _first_hashes.setdefault(module, _hash(source)) != _hash(source):
             raise SwarmsimError(f"{display_path(file)} has changed since Python imported it; restart Python")
         package = name if Path(file).stem == "__init__" else name.rpartition(".")[0]
-        pending += [*_imported_by(source, package), *_used_by(module)]
+        pending += [*_imported_modules(source, package), *_referenced_modules(module)]
 
 
-def _spec(name: str) -> ModuleSpec | None:
+def _find_spec(name: str) -> ModuleSpec | None:
     """Locate a module without importing it or its parent packages."""
     if name in sys.modules:
         return getattr(sys.modules[name], "__spec__", None)
     path = None
     if "." in name:
-        parent = _spec(name.rpartition(".")[0])
+        parent = _find_spec(name.rpartition(".")[0])
         path = parent.submodule_search_locations if parent else None
         if path is None:
             return None
@@ -137,7 +137,7 @@ def _version(package: str) -> str:
     return " ".join(sorted({metadata.version(name) for name in metadata.packages_distributions().get(package, ())}))
 
 
-def _imported_by(source: bytes, package: str) -> Iterator[str]:
+def _imported_modules(source: bytes, package: str) -> Iterator[str]:
     """Yield the possible module names in all import statements, including those inside functions."""
     try:
         nodes = ast.walk(ast.parse(source))
@@ -151,7 +151,7 @@ def _imported_by(source: bytes, package: str) -> Iterator[str]:
             yield from (base, *(f"{base}.{alias.name}" for alias in node.names))
 
 
-def _used_by(module: ModuleType | None) -> Iterator[str]:
+def _referenced_modules(module: ModuleType | None) -> Iterator[str]:
     """Yield the modules that a module's globals come from. This catches `importlib.import_module` calls."""
     for value in vars(module).values() if module is not None else ():
         if isinstance(value, ModuleType):
@@ -162,4 +162,4 @@ def _used_by(module: ModuleType | None) -> Iterator[str]:
             yield name
 
 
-__all__ = ["NO_SOURCE", "Fingerprint", "Load", "fingerprint", "program"]
+__all__ = ["NO_SOURCE", "Fingerprint", "ScenarioLoader", "fingerprint", "source_version"]

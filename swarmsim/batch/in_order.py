@@ -14,19 +14,19 @@ from concurrent.futures.process import BrokenProcessPool
 from contextlib import AbstractContextManager, nullcontext, suppress
 from typing import Any, Generic, TypeVar
 
-from .fingerprint import Load
-from .processes import pool_of, processors
+from .fingerprint import ScenarioLoader
+from .processes import available_processors, worker_pool
 
 T = TypeVar("T")
 R = TypeVar("R")
 
 #: An item that kills its process this many times when run alone gets its result from `on_crash`.
-DEATHS = 2
+MAX_CRASHES = 2
 #: How many results per process may wait for an earlier, slower item. This bounds memory use.
-AHEAD = 500
+MAX_BUFFERED_PER_JOB = 500
 
 
-class InOrder(Generic[T, R]):
+class ParallelMap(Generic[T, R]):
     """A single-use iterable of `work(item)` for each item.
 
     `on_crash` returns the result for an item that keeps killing its process. `cached` returns an earlier result, or
@@ -46,68 +46,70 @@ class InOrder(Generic[T, R]):
         prepare: Callable[[], object] | None = None,
         limit: float | None = None,
         *,
-        loads: Sequence[Load] = (),
+        loaders: Sequence[ScenarioLoader] = (),
         code: Sequence[Any] = (),
         pool: Executor | None = None,
     ) -> None:
         self.work = work
-        self.given = iter(items)
-        self.died = on_crash
-        self.jobs = jobs or processors()
+        self.items = iter(items)
+        self.on_crash = on_crash
+        self.jobs = jobs or available_processors()
         if isinstance(items, Sized):
             self.jobs = max(1, min(self.jobs, len(items)))
-        self.loads, self.code, self.pool = loads, code, pool
-        self.known = cached
+        self.loaders, self.code, self.pool = loaders, code, pool
+        self.cached = cached
         self.prepare = prepare
-        self.until = None if limit is None else time.monotonic() + limit
-        self._begun: deque[tuple[T, list[R]]] = deque()  # each item, with a list that receives its result
+        self.deadline = None if limit is None else time.monotonic() + limit
+        self._started: deque[tuple[T, list[R]]] = deque()  # each item, with a list that receives its result
 
     def __iter__(self) -> Iterator[R]:
         while True:
-            with self._processes(self.jobs) if self.pool is None else nullcontext(self.pool) as pool:
+            with self._new_pool(self.jobs) if self.pool is None else nullcontext(self.pool) as pool:
                 try:
-                    yield from self._in_pool(pool)
+                    yield from self._run_in_pool(pool)
                     return
                 except BrokenProcessPool:
                     self.pool = None
-            for item, result in self._begun:
+            for item, result in self._started:
                 if not result:
-                    result.append(self._alone(item))
+                    result.append(self._run_alone(item))
 
-    def _processes(self, number: int) -> AbstractContextManager[Executor]:
-        return pool_of(number, self.prepare, self.loads, self.code)
+    def _new_pool(self, number: int) -> AbstractContextManager[Executor]:
+        return worker_pool(number, self.prepare, self.loaders, self.code)
 
-    def _in_pool(self, pool: Executor) -> Iterator[R]:
+    def _run_in_pool(self, pool: Executor) -> Iterator[R]:
         running: dict[Future[R], list[R]] = {}
         has_more = True
         while True:
-            while has_more and len(running) < 2 * self.jobs and len(self._begun) < AHEAD * self.jobs:
-                has_more = (self.until is None or time.monotonic() <= self.until) and self._begin(pool, running)
-            while self._begun and self._begun[0][1]:
-                yield self._begun.popleft()[1][0]
+            while has_more and len(running) < 2 * self.jobs and len(self._started) < MAX_BUFFERED_PER_JOB * self.jobs:
+                has_more = (self.deadline is None or time.monotonic() <= self.deadline) and self._start_next(
+                    pool, running
+                )
+            while self._started and self._started[0][1]:
+                yield self._started.popleft()[1][0]
             if not running and not has_more:
                 return
             for future in wait(running, return_when="FIRST_COMPLETED").done:
                 running[future].append(future.result())
                 del running[future]
 
-    def _begin(self, pool: Executor, running: dict[Future[R], list[R]]) -> bool:
+    def _start_next(self, pool: Executor, running: dict[Future[R], list[R]]) -> bool:
         """Start the next item, or look up its cached result. Return False if there are no more items."""
-        for item in self.given:
-            cached = self.known(item) if self.known else None
+        for item in self.items:
+            cached = self.cached(item) if self.cached else None
             result = [] if cached is None else [cached]
-            self._begun.append((item, result))
+            self._started.append((item, result))
             if cached is None:
                 running[pool.submit(self.work, item)] = result
             return True
         return False
 
-    def _alone(self, item: T) -> R:
+    def _run_alone(self, item: T) -> R:
         """Retry an item in its own process, to find out whether it was the one that broke the pool."""
-        for _ in range(DEATHS):
-            with self._processes(1) as pool, suppress(BrokenProcessPool):
+        for _ in range(MAX_CRASHES):
+            with self._new_pool(1) as pool, suppress(BrokenProcessPool):
                 return pool.submit(self.work, item).result()
-        return self.died(item)
+        return self.on_crash(item)
 
 
-__all__ = ["InOrder"]
+__all__ = ["ParallelMap"]

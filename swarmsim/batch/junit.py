@@ -38,7 +38,7 @@ def junit(records: Sequence[RunRecord]) -> str:
             element = ElementTree.SubElement(
                 case, kind, message=printable(record.lines[0] if record.lines else record.state), type=record.state
             )
-            element.text = printable("\n".join([*record.lines, *record.again()]))
+            element.text = printable("\n".join([*record.lines, *record.again_lines()]))
     ElementTree.indent(suite)
     return ElementTree.tostring(suite, encoding="unicode", xml_declaration=True) + "\n"
 

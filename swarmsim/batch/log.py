@@ -15,16 +15,16 @@ from pathlib import Path
 from typing import Any, Generic, TypeVar
 
 from ..errors import SwarmsimError
-from .fingerprint import NO_SOURCE, Fingerprint, program
+from .fingerprint import NO_SOURCE, Fingerprint, source_version
 from .record import RunRecord
 
 R = TypeVar("R", bound=RunRecord)
 Json = dict[str, Any]
 
-_INSTEAD = "name another file, or delete this one"
+_ADVICE = "name another file, or delete this one"
 
 
-class Log(Generic[R]):
+class RunLog(Generic[R]):
     """The log file of one command.
 
     `subject` describes what is run, as JSON data. `key` identifies the run that a record belongs to. `encode` and
@@ -46,34 +46,34 @@ class Log(Generic[R]):
         self.reused = 0  # how many results were taken from the file instead of being run
         self.outdated: list[Json] = []  # raw records from other versions of swarmsim
         self._key, self._encode = key, encode
-        self._known: dict[Hashable, R] = {}
+        self._records: dict[Hashable, R] = {}
         for name, digest in inputs.modules.items():
             if digest == NO_SOURCE:
                 raise SwarmsimError(f"{path}: a log cannot detect changes in `{name}`; move your code to a .py file")
-        header = {"log": command, "swarmsim": program(), "subject": subject, "inputs": inputs._asdict()}
+        header = {"log": command, "swarmsim": source_version(), "subject": subject, "inputs": inputs._asdict()}
         self._header: Json = json.loads(json.dumps(header, default=str))
         current = False
-        for number, line in self._lines():
+        for number, line in self._read_lines():
             try:
                 if number == 1 or "log" in line:
                     current = self._is_current(line)
                 elif current:
                     record = decode(line)
-                    self._known[key(record)] = record
+                    self._records[key(record)] = record
                 else:
                     self.outdated.append(line)
             except (LookupError, TypeError, ValueError):
-                raise self._damaged(number) from None
+                raise self._damage_error(number) from None
         self._append("" if current else json.dumps(self._header) + "\n")
 
     def get(self, key: Hashable) -> R | None:
         """Return the record that the file had for this run, if any."""
-        return self._known.get(key)
+        return self._records.get(key)
 
-    def keep(self, results: Iterable[R]) -> Iterator[R]:
+    def save_new(self, results: Iterable[R]) -> Iterator[R]:
         """Yield the results, saving the new ones. A run whose process died is not saved, so it is retried later."""
         for record in results:
-            if self._key(record) in self._known:
+            if self._key(record) in self._records:
                 self.reused += 1
             elif not record.worker_died:
                 self._append(json.dumps(self._encode(record)) + "\n")
@@ -87,29 +87,29 @@ class Log(Generic[R]):
         else:  # compared as text, because the order of services matters
             command, same = header["log"], json.dumps(header["subject"]) == json.dumps(expected["subject"])
         if command != expected["log"]:
-            raise SwarmsimError(f"{self.path}: is a log of `swarmsim {command}`; {_INSTEAD}")
+            raise SwarmsimError(f"{self.path}: is a log of `swarmsim {command}`; {_ADVICE}")
         if not same:
-            raise SwarmsimError(f"{self.path}: was written for another scenario or other options; {_INSTEAD}")
+            raise SwarmsimError(f"{self.path}: was written for another scenario or other options; {_ADVICE}")
         if "log" not in header:
             return False
         changed = Fingerprint(**header["inputs"]).differences(Fingerprint(**expected["inputs"]))
         if changed:
-            raise SwarmsimError(f"{self.path}: was written before a change to {', '.join(changed)}; {_INSTEAD}")
+            raise SwarmsimError(f"{self.path}: was written before a change to {', '.join(changed)}; {_ADVICE}")
         return bool(header["swarmsim"] == expected["swarmsim"])
 
-    def _lines(self) -> Iterator[tuple[int, Json]]:
+    def _read_lines(self) -> Iterator[tuple[int, Json]]:
         """Yield each line's number and JSON object. Truncate a last record that was only partly written."""
         try:
             with Path(self.path).open("rb") as file:
                 text, size = b"\n", 0
                 for number, text in enumerate(file, 1):
-                    line = _parsed(text)
+                    line = _parse_line(text)
                     if line is not None:
                         yield number, line
                     elif number > 1 and not text.endswith(b"\n"):
                         break
                     elif number == 1 or text.strip():
-                        raise self._damaged(number)
+                        raise self._damage_error(number)
                     size += len(text)
             if not text.endswith(b"\n"):
                 with Path(self.path).open("r+b") as writable:
@@ -120,10 +120,10 @@ class Log(Generic[R]):
         except OSError as error:
             raise SwarmsimError(f"{self.path}: cannot be used as a log: {error.strerror}") from None
 
-    def _damaged(self, number: int) -> SwarmsimError:
+    def _damage_error(self, number: int) -> SwarmsimError:
         if number == 1:
             return SwarmsimError(f"{self.path}: is not a swarmsim log; name another file")
-        return SwarmsimError(f"{self.path}:{number}: this line of the log is damaged; {_INSTEAD}")
+        return SwarmsimError(f"{self.path}:{number}: this line of the log is damaged; {_ADVICE}")
 
     def _append(self, text: str) -> None:
         try:
@@ -140,7 +140,7 @@ def _without_cluster(subject: Any) -> Any:
     return subject
 
 
-def _parsed(text: bytes) -> Json | None:
+def _parse_line(text: bytes) -> Json | None:
     try:
         line = json.loads(text)
     except (ValueError, RecursionError):
@@ -148,4 +148,4 @@ def _parsed(text: bytes) -> Json | None:
     return line if isinstance(line, dict) else None
 
 
-__all__ = ["Log"]
+__all__ = ["RunLog"]

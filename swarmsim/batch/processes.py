@@ -22,12 +22,12 @@ from multiprocessing.connection import wait
 from typing import Any
 
 from ..compose.reader import _PIPED, set_standard_input
-from .fingerprint import Load
+from .fingerprint import ScenarioLoader
 
 #: Python allows no more processes in one pool on Windows.
-MAX_ON_WINDOWS = 61
+MAX_PROCESSES_ON_WINDOWS = 61
 
-_clusters: list[Any] = []  # the last one is in use
+_dask_clients: list[Any] = []  # the last one is in use
 
 
 @contextmanager
@@ -36,28 +36,31 @@ def on_dask(address: str | None) -> Iterator[None]:
     if address is None:
         yield
         return
-    from .dask_pool import connected
+    from .dask_pool import connect_to_dask
 
-    with connected(address) as client:
-        _clusters.append(client)
+    with connect_to_dask(address) as client:
+        _dask_clients.append(client)
         try:
             yield
         finally:
-            _clusters.remove(client)
+            _dask_clients.remove(client)
 
 
-def processors() -> int:
+def available_processors() -> int:
     """Return how many runs can execute in parallel: the number of usable processors, or of Dask workers."""
-    if _clusters:
-        return max(1, len(_clusters[-1].nthreads()))
+    if _dask_clients:
+        return max(1, len(_dask_clients[-1].nthreads()))
     if hasattr(os, "sched_getaffinity"):
         return len(os.sched_getaffinity(0))
     return os.cpu_count() or 1
 
 
 @contextmanager
-def pool_of(
-    processes: int, prepare: Callable[[], object] | None = None, loaders: Sequence[Load] = (), code: Sequence[Any] = ()
+def worker_pool(
+    processes: int,
+    prepare: Callable[[], object] | None = None,
+    loaders: Sequence[ScenarioLoader] = (),
+    code: Sequence[Any] = (),
 ) -> Iterator[Executor]:
     """Yield a pool of worker processes. It is shut down when the block ends, or killed if the block raises.
 
@@ -65,24 +68,24 @@ def pool_of(
     same files and source code for `loaders` and `code` (see `fingerprint`).
     """
     pool: Executor
-    if _clusters:
+    if _dask_clients:
         from .dask_pool import DaskPool
 
-        pool = DaskPool(_clusters[-1], prepare, loaders, code, piped_input())
+        pool = DaskPool(_dask_clients[-1], prepare, loaders, code, piped_input())
     elif sys.platform == "emscripten":
-        pool = _InThisProcess(prepare)
+        pool = _InlineExecutor(prepare)
     else:
-        processes = min(processes, MAX_ON_WINDOWS) if sys.platform == "win32" else processes
-        pool = ProcessPoolExecutor(processes, initializer=_begin, initargs=(prepare, piped_input()))
+        processes = min(processes, MAX_PROCESSES_ON_WINDOWS) if sys.platform == "win32" else processes
+        pool = ProcessPoolExecutor(processes, initializer=_init_worker, initargs=(prepare, piped_input()))
     try:
         yield pool
     except BaseException:
-        _end(pool)
+        _kill_pool(pool)
         raise
     pool.shutdown()
 
 
-class _InThisProcess(Executor):
+class _InlineExecutor(Executor):
     """An executor for the browser, where Python cannot start processes or threads."""
 
     def __init__(self, prepare: Callable[[], object] | None) -> None:
@@ -100,7 +103,7 @@ def piped_input() -> bytes | None:
     return _PIPED[0] if _PIPED else None
 
 
-def _end(pool: Executor) -> None:
+def _kill_pool(pool: Executor) -> None:
     """Kill the running work and drop the queued work. `shutdown` alone would wait for running work to finish."""
     if isinstance(pool, ProcessPoolExecutor):
         for process in list((pool._processes or {}).values()):
@@ -111,22 +114,22 @@ def _end(pool: Executor) -> None:
 # ---- in a worker -----------------------------------------------------------------------------------------
 
 
-def _begin(prepare: Callable[[], object] | None, piped: bytes | None) -> None:
+def _init_worker(prepare: Callable[[], object] | None, piped: bytes | None) -> None:
     """Set up a worker. Without `fork`, as on macOS and Windows, it inherits nothing but these arguments."""
-    from ..runner.collector import COLLECT_AFTER
+    from ..runner.collector import GC_THRESHOLDS
 
     gc.freeze()  # imported modules are never freed, so the collector can skip them
-    gc.set_threshold(*COLLECT_AFTER)  # also applies between runs
+    gc.set_threshold(*GC_THRESHOLDS)  # also applies between runs
     signal.signal(signal.SIGINT, signal.SIG_IGN)  # a terminal sends Ctrl-C to all processes
     parent = multiprocessing.parent_process()
     if parent is not None:
-        threading.Thread(target=_watch, args=(parent.sentinel,), daemon=True).start()
+        threading.Thread(target=_exit_with_parent, args=(parent.sentinel,), daemon=True).start()
     if piped is not None:
         set_standard_input(piped)
     if prepare is not None:
         prepare()
 
 
-def _watch(parent: int) -> None:
+def _exit_with_parent(parent: int) -> None:
     wait([parent])
     os._exit(1)

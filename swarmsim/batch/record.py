@@ -17,10 +17,18 @@ if TYPE_CHECKING:
     from ..runner.result import Result
     from ..scenario.run_spec import RunSpec
 
-FAILED, MISTAKE = 1, 2
+EXIT_FAILED, EXIT_USER_ERROR = 1, 2
 #: The states of a run, worst first, with their exit codes (docs/running.md#exit-codes). ERROR is a user's mistake.
-EXIT_CODES = {"BUG": 3, "DIFFERED": 4, "ERROR": MISTAKE, "FAIL": FAILED, "UNKNOWN": FAILED, "SKIPPED": 0, "PASS": 0}
-_DIED = "a bug in swarmsim: its process died"
+EXIT_CODES = {
+    "BUG": 3,
+    "DIFFERED": 4,
+    "ERROR": EXIT_USER_ERROR,
+    "FAIL": EXIT_FAILED,
+    "UNKNOWN": EXIT_FAILED,
+    "SKIPPED": 0,
+    "PASS": 0,
+}
+_WORKER_DIED = "a bug in swarmsim: its process died"
 
 
 @dataclass
@@ -61,11 +69,11 @@ class RunRecord:
     @classmethod
     def of_dead_worker(cls, spec: RunSpec, seed: int, **extra: Any) -> Self:
         """Create the record of a run that keeps killing its process. Commands report BUG, continue and exit with 3."""
-        return cls(spec, seed, "BUG", [_DIED], **extra)
+        return cls(spec, seed, "BUG", [_WORKER_DIED], **extra)
 
     @property
     def worker_died(self) -> bool:
-        return self.state == "BUG" and self.lines == [_DIED]
+        return self.state == "BUG" and self.lines == [_WORKER_DIED]
 
     @property
     def error(self) -> str:
@@ -88,7 +96,7 @@ class RunRecord:
             return ""
         return self.spec.command(None if self.seed < 0 else self.seed, *["--strict"] * self.strict)
 
-    def again(self) -> list[str]:
+    def again_lines(self) -> list[str]:
         """Return the `again:` line that ends the report of a run that did not pass, or no lines."""
         return [f"again: {self.command}"] if self.state != "PASS" and self.command else []
 
@@ -172,4 +180,4 @@ def _error_lines(error: SwarmsimError, file: str) -> list[str]:
     return lines
 
 
-__all__ = ["FAILED", "MISTAKE", "RunRecord", "exit_code", "format_seeds", "seeds_argument", "worst_state"]
+__all__ = ["EXIT_FAILED", "EXIT_USER_ERROR", "RunRecord", "exit_code", "format_seeds", "seeds_argument", "worst_state"]

@@ -13,13 +13,13 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 #: The default limit in seconds of CPU time. Most runs take less than one second.
-LIMIT = 60
+CPU_TIME_LIMIT = 60
 
 
 @contextmanager
-def limited(seconds: float | None = None) -> Iterator[None]:
+def limit_cpu_time(seconds: float | None = None) -> Iterator[None]:
     """Raise `TimeoutError` inside the block once it has used `seconds` of CPU time."""
-    limit = seconds or LIMIT
+    limit = seconds or CPU_TIME_LIMIT
     thread, finished = threading.get_ident(), threading.Event()
     deadline = time.process_time() + limit  # a process does one run at a time
 
@@ -40,4 +40,4 @@ def limited(seconds: float | None = None) -> Iterator[None]:
         watcher.join()
 
 
-__all__ = ["limited"]
+__all__ = ["limit_cpu_time"]

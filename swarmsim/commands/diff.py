@@ -9,7 +9,7 @@ import typer
 from ..errors import SwarmsimError
 from ..scenario.overrides import Overrides
 from .option_groups import with_overrides
-from .output import say
+from .output import echo
 from .seeds import MAX_SEED
 from .traces import open_trace
 
@@ -53,19 +53,19 @@ def diff(
         settings_a, overrides_a = [], overrides_b.dropping("without", "with_", "with_component")
         if not settings_b and overrides_a == overrides_b:
             raise SwarmsimError("nothing to compare; name a second file, or an option such as --set cluster.managers=5")
-    runs = [_side(a, overrides_a, settings_a, seeds[0]), _side(b or a, overrides_b, settings_b, seeds[-1])]
+    runs = [_load_run(a, overrides_a, settings_a, seeds[0]), _load_run(b or a, overrides_b, settings_b, seeds[-1])]
     for letter, (_, name) in zip("AB", runs, strict=True):
-        say(f"{letter}: {name}")
+        echo(f"{letter}: {name}")
     (run_a, _), (run_b, _) = runs
     verdicts = [side.verdicts for side in (run_a, run_b) if side.verdicts is not None]
     if run_a.history.trace.digest() == run_b.history.trace.digest() and verdicts[:1] == verdicts[-1:]:
-        say("The runs are identical.")
+        echo("The runs are identical.")
         return 0
-    say("\n".join(["", *diff_lines(run_a, run_b)]))
+    echo("\n".join(["", *diff_lines(run_a, run_b)]))
     return 1
 
 
-def _side(file: str, overrides: Overrides, settings: list[Setting], seed: int | None) -> tuple[ComparedRun, str]:
+def _load_run(file: str, overrides: Overrides, settings: list[Setting], seed: int | None) -> tuple[ComparedRun, str]:
     """Run a scenario or open a trace. Also return the command or file name that identifies the run."""
     from ..history import History
     from ..report.diff import ComparedRun

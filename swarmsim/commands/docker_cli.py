@@ -10,9 +10,9 @@ from collections.abc import Iterator, Sequence
 from ..errors import SwarmsimError
 
 #: IDs per command, to stay below the length limit of a command line on Windows.
-_BATCH = 250
+_BATCH_SIZE = 250
 _TIMEOUT = 300
-_GONE = re.compile(r"no such (object|node|service|task|network)|not found", re.IGNORECASE)
+_NOT_FOUND = re.compile(r"no such (object|node|service|task|network)|not found", re.IGNORECASE)
 
 
 def inspect_swarm() -> Iterator[tuple[str, str]]:
@@ -31,8 +31,8 @@ def inspect_swarm() -> Iterator[tuple[str, str]]:
 def _for_each(command: Sequence[str], ids: Sequence[str]) -> Iterator[tuple[str, str]]:
     if not all(id.isalnum() for id in ids):
         raise SwarmsimError(f"docker printed something other than IDs, so `docker {' '.join(command)}` was not run")
-    for start in range(0, len(ids), _BATCH):
-        yield f"docker {' '.join(command)}", _docker(*command, ids=ids[start : start + _BATCH])
+    for start in range(0, len(ids), _BATCH_SIZE):
+        yield f"docker {' '.join(command)}", _docker(*command, ids=ids[start : start + _BATCH_SIZE])
 
 
 def _docker(*command: str, ids: Sequence[str] = ()) -> str:
@@ -49,6 +49,6 @@ def _docker(*command: str, ids: Sequence[str] = ()) -> str:
     except OSError as error:
         raise SwarmsimError(f"{name} cannot be run: {error.strerror}") from None
     errors = [line for line in process.stderr.decode(errors="replace").splitlines() if line.strip()]
-    if process.returncode and not (ids and errors and all(map(_GONE.search, errors))):
+    if process.returncode and not (ids and errors and all(map(_NOT_FOUND.search, errors))):
         raise SwarmsimError(f"{name} failed: {' '.join(errors)[:500] or f'exit code {process.returncode}'}")
     return process.stdout.decode(errors="replace")

@@ -17,7 +17,7 @@ from ..scenario.shipped import FOLDER
 _LINK = re.compile(r"\[([^\]]+)\]\(([^)#]+\.md)(?:#[^)]*)?\)")
 
 
-class Page(NamedTuple):
+class ManualPage(NamedTuple):
     kind: str  # Tutorial, How-to or Reference
     title: str
     path: Path
@@ -27,14 +27,14 @@ class Page(NamedTuple):
         return self.path.stem.lower()
 
 
-def index() -> dict[str, list[Page]]:
+def index() -> dict[str, list[ManualPage]]:
     """Return the pages for each audience. In README.md, an audience is a heading with a list item per kind of page."""
     section = (FOLDER / "README.md").read_text(encoding="utf-8").partition("\n## Documentation\n")[2]
     audiences = {}
     for part in section.split("\n### ")[1:]:
         audience, *items = part.split("\n- ")
         audiences[audience.strip()] = [
-            Page(item.partition(":")[0], " ".join(title.split()), FOLDER / target)
+            ManualPage(item.partition(":")[0], " ".join(title.split()), FOLDER / target)
             for item in items
             for title, target in _LINK.findall(item)
         ]

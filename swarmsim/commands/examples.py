@@ -10,7 +10,7 @@ from typing import Annotated
 import typer
 
 from ..errors import SwarmsimError
-from .output import folder_name, room_in, say, write_new
+from .output import checked_folder, echo, ensure_writable, write_new
 
 
 def examples(
@@ -22,27 +22,29 @@ def examples(
 
     if not folder:
         raise SwarmsimError("the name of the folder is empty; write . for the current one")
-    sources = {os.path.join(folder_name(folder), path.relative_to(FOLDER)): path for path in example_files()}
+    sources = {os.path.join(checked_folder(folder), path.relative_to(FOLDER)): path for path in example_files()}
     new = [target for target in sources if not os.path.lexists(target)]
-    changed = [target for target in sources if target not in new and not _same(Path(target), sources[target])]
+    changed = [
+        target for target in sources if target not in new and not _has_same_content(Path(target), sources[target])
+    ]
     for parent in dict.fromkeys(map(os.path.dirname, new)):
-        room_in(parent)
+        ensure_writable(parent)
     for target in new:
         write_new(target, sources[target].read_text(encoding="utf-8"))
 
     unchanged = len(sources) - len(new) - len(changed)
-    say(f"copied {count_of(len(new), 'file')} to {folder}" + (f"; {unchanged} already there" if unchanged else ""))
+    echo(f"copied {count_of(len(new), 'file')} to {folder}" + (f"; {unchanged} already there" if unchanged else ""))
     if changed:
-        say(f"kept your version of {format_names(changed, 5)}")
+        echo(f"kept your version of {format_names(changed, 5)}")
 
     def path(name: str) -> str:
         return shlex.quote(os.path.normpath(os.path.join(folder, name)))
 
-    say(f"  swarmsim run {path('scenarios/worker-crash.yaml')}")
-    say(f"  python {path('examples/autoscaler.py')}")
-    say(f"  jupyter lab {path('notebooks')}    # needs pip install '/path/to/swarmsim[notebooks]'")
+    echo(f"  swarmsim run {path('scenarios/worker-crash.yaml')}")
+    echo(f"  python {path('examples/autoscaler.py')}")
+    echo(f"  jupyter lab {path('notebooks')}    # needs pip install '/path/to/swarmsim[notebooks]'")
     return 0
 
 
-def _same(target: Path, source: Path) -> bool:
+def _has_same_content(target: Path, source: Path) -> bool:
     return target.is_file() and os.access(target, os.R_OK) and target.read_bytes() == source.read_bytes()

@@ -9,12 +9,12 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from ..batch.record import FAILED, exit_code, format_seeds
+from ..batch.record import EXIT_FAILED, exit_code, format_seeds
 from ..errors import SwarmsimError, shell_path
 from ..scenario.overrides import Overrides
 from .option_groups import FILE_OPTIONS, with_overrides
 from .outcomes import Json, LogFile, Strict
-from .output import Force, Outputs, room_in, say, write_numbered
+from .output import Force, Outputs, echo, ensure_writable, write_numbered
 from .progress import progress_bar
 from .script import XSim, script_of, with_images
 from .seeds import parse_seeds
@@ -22,7 +22,7 @@ from .times import parse_time
 from .where import Dask, Jobs, runs_on
 
 if TYPE_CHECKING:
-    from ..batch.log import Log
+    from ..batch.log import RunLog
     from ..explore.matrix import MatrixRun
     from ..explore.scripts import Script
     from ..explore.search import GeneratedRun
@@ -69,8 +69,8 @@ def explore(
     With `-- COMMAND`, it runs a deploy script under random faults, and reports when its exit code is misleading.
     """
     from ..checks.outcome import OutcomeTally
-    from ..explore.search import comparing, open_log, search
-    from ..explore.situations import Situations, unrelated_to
+    from ..explore.search import open_log, search, with_comparison
+    from ..explore.situations import SituationCounts, unrelated_to
     from ..report.outcomes import tally_lines
     from ..report.unused import Unused, unused_in_all
     from ..scenario.run_spec import script_suffix
@@ -85,9 +85,9 @@ def explore(
         flags = {"--matrix": matrix, "--log": log, "--dask": dask, "--compare": compare, "--strict": strict}
         if any(flags.values()):
             raise SwarmsimError(f"{next(name for name in flags if flags[name])} cannot be used with a command")
-    base = _base_for(command, file, overrides) if command else _base(file, overrides)
+    base = _load_script_base(command, file, overrides) if command else _load_base(file, overrides)
     outputs = Outputs({"log": log, "explore json": json_}, force)
-    room_in(out)
+    ensure_writable(out)
     script = None
     if command and base is not None:
         base, script = _try_without_faults(base, seed_list[0], command)
@@ -99,14 +99,14 @@ def explore(
         raise SwarmsimError(f"{next(name for name in options if options[name])} cannot be used with --matrix")
     if matrix:
         with runs_on(dask, jobs):
-            return _matrix(base or _example(overrides), seed_list, jobs, out, started)
-    base = base if script else comparing(base, compare)
+            return _run_matrix(base or _default_scenario(overrides), seed_list, jobs, out, started)
+    base = base if script else with_comparison(base, compare)
     run_log = None if log is None else open_log(log, base)
     if run_log is not None and run_log.outdated:
         _report_outdated(run_log)
     causes: dict[str, list[GeneratedRun]] = {}
     uncalled: tuple[Unused, ...] | None = None
-    done, tally, situations = 0, OutcomeTally(), Situations()
+    done, tally, situations = 0, OutcomeTally(), SituationCounts()
     with runs_on(dask, jobs), progress_bar() as progress:
         for record in search(base, seed_list, jobs, run_log, None if limit is None else limit / 1e6, script):
             done += 1
@@ -122,15 +122,15 @@ def explore(
     if not done:
         raise SwarmsimError(f"--for: nothing ran within {for_}; allow more time")
     for unused in uncalled or ():
-        say(unused.warning)
+        echo(unused.warning)
     if base is not None and base.compares and causes:
         searched = f"{count_of(done, 'scenario')} compared with unmodified SwarmKit"
-        say(f"{searched}; minimizing what failed takes many more runs, which are not counted below")
+        echo(f"{searched}; minimizing what failed takes many more runs, which are not counted below")
     for records in sorted(causes.values(), key=len, reverse=True):
         if records[0].worker_died:  # minimizing this failure would kill the main process too
             for failure in records:
                 again = f"{_command(file, overrides)} --seeds {failure.seed}{script_suffix(command or ())}"
-                say("\n".join(failure.report(again)))
+                echo("\n".join(failure.report(again)))
         elif script is not None and base is not None:
             _report_script(records, base, script, out)
         else:
@@ -139,20 +139,20 @@ def explore(
     # Coverage is not reported for a search that stopped early.
     coverage = [] if first and causes else situations.lines(components, unrelated_to(base))
     for line in () if script else (*coverage, *tally_lines(tally, _command(file, overrides))):
-        say(line)
+        echo(line)
     failures = [failure for records in causes.values() for failure in records]
     if json_ is not None:
         methods = [item.to_json() for item in uncalled or ()]
         listed = [failure.to_json() for failure in failures]
         summary = {**tally.to_json(), "situations": situations.to_json(), "unused": methods, "failures": listed}
         outputs.write("explore json", [json.dumps(summary, indent=2), "\n"])
-    code = exit_code(failures) or (FAILED if failures else 0)  # with --strict, a run that passed can be a failure
+    code = exit_code(failures) or (EXIT_FAILED if failures else 0)  # with --strict, a run that passed can be a failure
     scenarios = count_of(done, "generated scenario")
     verdict = f"FAIL: {len(failures)} of {scenarios} failed" if failures else f"PASS: no violation in {scenarios}"
     if run_log is not None and run_log.reused:
         verdict += f" · {run_log.reused} taken from {log}"
         done -= run_log.reused
-    return _end(verdict, code, done, started)
+    return _finish(verdict, code, done, started)
 
 
 def _report_ignored(file: str, base: Scenario) -> None:
@@ -160,9 +160,9 @@ def _report_ignored(file: str, base: Scenario) -> None:
     ignored = [key for key in ("timeline", "expect", "duration", "stop_at", "seed") if base.data.get(key)]
     if ignored:
         keys = ", ".join(f"`{key}`" for key in ignored)
-        say(f"{file}: ignoring {keys}, because `explore` generates its own timelines")
+        echo(f"{file}: ignoring {keys}, because `explore` generates its own timelines")
     if "expect" in ignored:
-        say("  to check a rule of your own in every run, write an Invariant: swarmsim docs components")
+        echo("  to check a rule of your own in every run, write an Invariant: swarmsim docs components")
 
 
 def _command(file: str | None, overrides: Overrides) -> str:
@@ -170,17 +170,17 @@ def _command(file: str | None, overrides: Overrides) -> str:
     return " ".join(["swarmsim explore", *([shell_path(file)] if file else []), *overrides.arguments()])
 
 
-def _report_outdated(log: Log[GeneratedRun]) -> None:
+def _report_outdated(log: RunLog[GeneratedRun]) -> None:
     """Mention the results that another version of swarmsim wrote to the log. They are not counted."""
     from ..scenario.words import count_of
 
     failed = list(dict.fromkeys(line["seed"] for line in log.outdated if line.get("wrong") and "seed" in line))
     results = f"{count_of(len(log.outdated), 'result')} from another version of swarmsim"
     failures = f"failed: {format_seeds(failed)}" if failed else "none failed"
-    say(f"{log.path}: {results} ({failures}); they stay in the file but are not used")
+    echo(f"{log.path}: {results} ({failures}); they stay in the file but are not used")
 
 
-def _matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, started: float) -> int:
+def _run_matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, started: float) -> int:
     """Run and print the crash matrix, with a row for each step, and then the cases that did not recover."""
     from ..explore.matrix import matrix as cells
     from ..scenario.words import count_of
@@ -190,31 +190,31 @@ def _matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, starte
     for cell in cells(base, seeds, jobs):
         rows.setdefault(cell.step, {})[cell.role] = cell
     roles = list(dict.fromkeys(role for row in rows.values() for role in row))
-    say((f"{'crash after':<20}" + "".join(f"{role:<12}" for role in roles)).rstrip())
+    echo((f"{'crash after':<20}" + "".join(f"{role:<12}" for role in roles)).rstrip())
     failed = []
     for step, row in rows.items():
         shown = ["" if role not in row else _outcome(row[role]) for role in roles]
-        say((f"{step:<20}" + "".join(f"{text:<12}" for text in shown)).rstrip())
+        echo((f"{step:<20}" + "".join(f"{text:<12}" for text in shown)).rstrip())
         failed += [cell for cell in row.values() if cell.state != "PASS"]
     failed.sort(key=lambda cell: cell.rank, reverse=True)
-    for cell in failed[:SHOWN]:
+    for cell in failed[:MAX_MATRIX_FAILURES]:
         path = str(Path(out) / f"explore-{cell.step.replace(' ', '-')}-{cell.role.replace(' ', '-')}.yaml")
         question = f"Question: does the swarm recover when {cell.role} crashes right after: {cell.step}?"
         keys = {**(cell.spec.keys or {}), "seed": cell.seed}
         path = write_numbered(path, as_file(relocate_paths(keys, base.file, path), [question]))
         command = f"swarmsim run {shell_path(path)}"
         for line in cell.report(command) if cell.worker_died else [f"{_outcome(cell)}: {command}"]:
-            say(line)
+            echo(line)
     crashes = sum(map(len, rows.values()))
     verdict = f"FAIL: {len(failed)} of {count_of(crashes, 'case')} did not recover" if failed else "PASS: all recovered"
-    return _end(verdict, exit_code(failed), crashes * len(seeds), started)
+    return _finish(verdict, exit_code(failed), crashes * len(seeds), started)
 
 
-def _end(verdict: str, code: int, runs: int, started: float) -> int:
+def _finish(verdict: str, code: int, runs: int, started: float) -> int:
     """Print the final line, and return the exit code."""
     from ..scenario.words import count_of
 
-    say(f"{verdict} · {count_of(runs, 'run')} in {time.perf_counter() - started:.1f} s · exit {code}")
+    echo(f"{verdict} · {count_of(runs, 'run')} in {time.perf_counter() - started:.1f} s · exit {code}")
     return code
 
 
@@ -224,7 +224,7 @@ def _outcome(cell: MatrixRun) -> str:
     return "-" if cell.recovery is None else cell.recovery.name.lower()
 
 
-def _base(file: str | None, overrides: Overrides) -> Scenario | None:
+def _load_base(file: str | None, overrides: Overrides) -> Scenario | None:
     """Return the scenario that the search starts from, or None if the cluster and services are generated too."""
     from ..scenario.run_spec import RunSpec
 
@@ -233,20 +233,20 @@ def _base(file: str | None, overrides: Overrides) -> Scenario | None:
     if overrides.deploy:
         raise SwarmsimError("--deploy cannot be used here, because `explore` generates its own timeline")
     if file is None:
-        return _example(overrides) if overrides.given() else None
+        return _default_scenario(overrides) if overrides.given() else None
     return RunSpec(file, overrides).load()
 
 
-def _example(overrides: Overrides) -> Scenario:
+def _default_scenario(overrides: Overrides) -> Scenario:
     from ..scenario.run_spec import RunSpec
 
-    return RunSpec("drawn", overrides, {"cluster": {"managers": 3, "workers": 3}, "services": SERVICES}).load()
+    return RunSpec("drawn", overrides, {"cluster": {"managers": 3, "workers": 3}, "services": DEFAULT_SERVICES}).load()
 
 
 #: The maximum number of failed matrix cases that are saved, each with the command that repeats it.
-SHOWN = 3
+MAX_MATRIX_FAILURES = 3
 #: The services to use if no file is named, with the matrix, with disabled rules or with components.
-SERVICES = {
+DEFAULT_SERVICES = {
     "web": {"image": "nginx:1.27", "deploy": {"replicas": 4}},
     "db": {"image": "postgres:16", "deploy": {"replicas": 1}},
 }
@@ -254,23 +254,23 @@ SERVICES = {
 
 def _report_cause(failures: list[GeneratedRun], base: Scenario | None, out: str) -> None:
     """Report the failures with one cause: their number, their description, and the smallest scenario for them."""
-    from ..explore.smallest import smallest
+    from ..explore.smallest import smallest_failure
     from ..scenario.words import count_of
     from ..scenario.writer import as_file, relocate_paths
 
-    failure, data = smallest(base, failures)
+    failure, data = smallest_failure(base, failures)
     text = failure.judgement.findings[0].text
-    say(f"{count_of(len(failures), 'time')}: {text}")
+    echo(f"{count_of(len(failures), 'time')}: {text}")
     path = str(Path(out) / f"explore-{failure.seed}.yaml")
     comments = [
-        f"Question: {COMPARED if base is not None and base.compares else QUESTION}",
+        f"Question: {COMPARISON_QUESTION if base is not None and base.compares else RECOVERY_QUESTION}",
         f"Found:    {text}",
     ]
     path = write_numbered(path, as_file(data if base is None else relocate_paths(data, base.file, path), comments))
-    say(f"  swarmsim run {shell_path(path)}" + ("" if failure.lines else " --strict"))
+    echo(f"  swarmsim run {shell_path(path)}" + ("" if failure.lines else " --strict"))
 
 
-def _base_for(command: tuple[str, ...], file: str | None, overrides: Overrides) -> Scenario:
+def _load_script_base(command: tuple[str, ...], file: str | None, overrides: Overrides) -> Scenario:
     from ..engine_api.start import starting_scenario
 
     return starting_scenario(file, overrides, command)
@@ -281,47 +281,49 @@ def _try_without_faults(base: Scenario, seed: int, command: tuple[str, ...]) -> 
 
     base, script, run = first_run(base, seed, command)
     if script.requests:
-        say(f"without generated faults, the command {run.verdict.seen}")
+        echo(f"without generated faults, the command {run.verdict.seen}")
     else:
-        say("the command fails without any generated fault, so no others are tried")
+        echo("the command fails without any generated fault, so no others are tried")
     for note in run.notes:
-        say(note)
+        echo(note)
     return base, script
 
 
 def _report_script(failures: list[GeneratedRun], base: Scenario, script: Script, out: str) -> None:
     """Report one way in which the script fails: the fewest faults that show it, its output, and how to repeat it."""
-    from ..explore.scripts import confirmed, violations_of
+    from ..explore.scripts import confirm_failure, violations_of
     from ..scenario.run_spec import RunSpec
     from ..scenario.words import count_of
     from ..scenario.writer import as_file, as_flow, relocate_paths, with_recorded_command
 
-    generated = [script.drawn(failure.seed, base) for failure in failures]
-    minimal = confirmed(script, min(generated, key=lambda data: len(data["timeline"])), base.file, failures[0].cause)
-    run, seed = next(iter(minimal.failed), None), minimal.words["seed"]
+    generated = [script.generate(failure.seed, base) for failure in failures]
+    minimal = confirm_failure(
+        script, min(generated, key=lambda data: len(data["timeline"])), base.file, failures[0].cause
+    )
+    run, seed = next(iter(minimal.failed), None), minimal.data["seed"]
     if run is not None:
         text = next(violations_of(run)).text
     else:
         text = next(failure for failure in failures if failure.seed == seed).lines[0]
-    say(f"{count_of(len(failures), 'time')}: {text}")
+    echo(f"{count_of(len(failures), 'time')}: {text}")
     for line in (
         *(() if run is None else (f"also: {violation.text}" for violation in list(violations_of(run))[1:])),
-        *(f"with {as_flow(entry)}" for entry in minimal.words["timeline"]),
+        *(f"with {as_flow(entry)}" for entry in minimal.data["timeline"]),
         *(() if run is None else run.last_lines),
     ):
-        say(f"  {line}")
+        echo(f"  {line}")
     if not minimal.is_deterministic or run is None:
         rate = f"{len(minimal.failed)} of {len(minimal.runs)} repetitions failed in this way"
-        say(f"  the command is not deterministic: its requests differ from run to run; {rate}")
+        echo(f"  the command is not deterministic: its requests differ from run to run; {rate}")
     path = str(Path(out) / f"explore-{seed}.yaml")
     comments = ["Question: does the command's exit code tell the truth?", f"Found:    {text}"]
     path = write_numbered(
-        path, as_file(relocate_paths(with_recorded_command(minimal.words, script.command), base.file, path), comments)
+        path, as_file(relocate_paths(with_recorded_command(minimal.data, script.command), base.file, path), comments)
     )
-    say(f"  {RunSpec(path, script=script.command).command()}")
+    echo(f"  {RunSpec(path, script=script.command).command()}")
 
 
-QUESTION = "does the swarm recover from this?"
-COMPARED = "does the swarm recover, and end as it does with unmodified SwarmKit?"
+RECOVERY_QUESTION = "does the swarm recover from this?"
+COMPARISON_QUESTION = "does the swarm recover, and end as it does with unmodified SwarmKit?"
 
 __all__ = ["explore"]

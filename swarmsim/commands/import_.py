@@ -11,7 +11,7 @@ import typer
 
 from ..errors import SwarmsimError, shell_path
 from ..files import note_input
-from .output import Force, Outputs, is_file_name, output_option, say
+from .output import Force, Outputs, echo, is_file_name, output_option
 
 
 def import_(
@@ -44,7 +44,7 @@ def import_(
         note_input(file)
     outputs = Outputs({"scenario": output}, force)
     inspected = InspectedObjects()
-    for source, text in inspect_swarm() if from_docker else _read(files or []):
+    for source, text in inspect_swarm() if from_docker else _read_files(files or []):
         inspected.add(text, source)
     imported = import_swarm(inspected, keep_text)
     if output is None:
@@ -55,11 +55,11 @@ def import_(
     lines += [line for note in imported.notes for line in wrap(note, WIDTH, "  - ", "    ")]
     if output and is_file_name(output) and inspected.objects["service"]:
         lines.append(f"Next: swarmsim survive {shell_path(output)}")
-    say("\n".join(lines), file=sys.stderr)
+    echo("\n".join(lines), file=sys.stderr)
     return 0
 
 
-def _read(paths: list[str]) -> Iterator[tuple[str, str]]:
+def _read_files(paths: list[str]) -> Iterator[tuple[str, str]]:
     from ..compose.reader import read_text
     from ..scenario.inspect_output import MAX_JSON_BYTES
 

@@ -11,8 +11,8 @@ from typing import Annotated, Any, get_args
 import typer
 
 from ..errors import SwarmsimError, shell_path
-from .output import Force, Outputs, divert_text, is_file_name, say
-from .parsing import Command
+from .output import Force, Outputs, divert_text, echo, is_file_name
+from .parsing import CliCommand
 
 SocketDir = Annotated[
     str | None, typer.Option(metavar="DIR", help="The server's socket folder; only needed if several are running.")
@@ -32,7 +32,7 @@ CONTROLS = {
 }
 
 
-class Evaluated(Command):
+class EvalSafeCommand(CliCommand):
     """A command whose output the shell evaluates. After an error, it points DOCKER_HOST at an invalid socket.
 
     `eval` ignores the exit code, so otherwise the next `docker` command would reach the user's real daemon.
@@ -61,11 +61,11 @@ def env(
     socket_dir: SocketDir = None,
 ) -> int:
     """Print shell commands that point Docker's clients at a served host: eval "$(swarmsim env m1)"."""
-    from ..engine_api.discovery import CONFLICTING, call, find_server
+    from ..engine_api.discovery import CONFLICTING_VARIABLES, call_server, find_server
 
-    url = call(find_server(socket_dir), "endpoint", host=host)
+    url = call_server(find_server(socket_dir), "endpoint", host=host)
     print(f"export DOCKER_HOST={shlex.quote(url)}")
-    print(f"unset {' '.join(CONFLICTING)}")
+    print(f"unset {' '.join(CONFLICTING_VARIABLES)}")
     return 0
 
 
@@ -95,13 +95,13 @@ def inject(
       report          Print the report so far; fail unless all checks pass.
       save FILE       Save what happened as a scenario.
     """
-    from ..engine_api.discovery import call, find_server
+    from ..engine_api.discovery import call_server, find_server
 
     if force and action != "save":
         raise SwarmsimError("--force applies only to `swarmsim inject save`")
     if action not in CONTROLS:
-        entry = _fault(action, ctx.args)
-        say(call(find_server(socket_dir), "inject", words=entry))
+        entry = _parse_fault(action, ctx.args)
+        echo(call_server(find_server(socket_dir), "inject", words=entry))
         return 0
     argument = CONTROLS[action]
     if len(ctx.args) > bool(argument) or (not ctx.args and argument.isalpha()):
@@ -109,26 +109,26 @@ def inject(
     server, value = find_server(socket_dir), next(iter(ctx.args), None)
     if action == "save" and value is not None:
         outputs = Outputs({"scenario": divert_text(ctx, value)}, force)
-        exported = call(server, "export", file=os.path.abspath(value if is_file_name(value) else "-"))
+        exported = call_server(server, "export", file=os.path.abspath(value if is_file_name(value) else "-"))
         outputs.write("scenario", [exported["text"]])
-        say(f"saved {value} (digest {exported['digest'][:12]}); replay it with: swarmsim run {shell_path(value)}")
+        echo(f"saved {value} (digest {exported['digest'][:12]}); replay it with: swarmsim run {shell_path(value)}")
     elif action == "report":
-        report = call(server, "report")
-        say(report["text"].rstrip("\n"))
+        report = call_server(server, "report")
+        echo(report["text"].rstrip("\n"))
         return int(report["exit_code"])
     elif action == "speed":
         try:
             speed = float(value or "")
         except ValueError:
             raise SwarmsimError(f"speed: `{value}` is not a number; write for instance 10") from None
-        say(call(server, action, speed=speed))
+        echo(call_server(server, action, speed=speed))
     else:
         arguments = {"heal": {"host": value}, "step": {"duration": value}}
-        say(call(server, action, **arguments.get(action, {})))
+        echo(call_server(server, action, **arguments.get(action, {})))
     return 0
 
 
-def _fault(verb: str, arguments: list[str]) -> dict[str, Any]:
+def _parse_fault(verb: str, arguments: list[str]) -> dict[str, Any]:
     """Parse `crash w1 --for 30s --torn` into the timeline entry `{crash: w1, for: 30s, torn: true}`."""
     from ..faults import BY_VERB
     from ..scenario.words import did_you_mean
@@ -158,10 +158,10 @@ def _fault(verb: str, arguments: list[str]) -> dict[str, Any]:
     for key in (field.alias or name for name, field in fields.items()):
         if parts.get(key) == [] and key not in switches:
             raise SwarmsimError(f"--{key.replace('_', '-')} needs a value" + (", such as 30s" if key == "for" else ""))
-    return {key: _value(" ".join(values)) if values else True for key, values in parts.items()}
+    return {key: _parse_option_value(" ".join(values)) if values else True for key, values in parts.items()}
 
 
-def _value(text: str) -> Any:
+def _parse_option_value(text: str) -> Any:
     is_list = "," in text and not text.startswith(("[", "{"))
     return read_value(f"[{text}]" if is_list else text)
 

@@ -12,8 +12,8 @@ import typer
 
 from ..errors import SwarmsimError, describe_value, shell_quote
 from ..files import note_input
-from .output import Force, Outputs, file_name, folder_name, output_option, say, write_new
-from .parsing import Command
+from .output import Force, Outputs, checked_folder, echo, output_option, safe_file_name, write_new
+from .parsing import CliCommand
 from .seeds import parse_seeds
 from .where import Jobs
 
@@ -22,32 +22,32 @@ lab = typer.Typer(
 )
 
 
-class Name(StrEnum):
+class LabChoice(StrEnum):
     RAFT = "raft"
     RECONCILER = "reconciler"
 
 
-LabName = Annotated[Name, typer.Argument(metavar="LAB", help=" or ".join(Name) + ".")]
+LabName = Annotated[LabChoice, typer.Argument(metavar="LAB", help=" or ".join(LabChoice) + ".")]
 Stage = Annotated[str | None, typer.Option(metavar="NAME", help="Only this stage, by its name or number.")]
 Seeds = Annotated[str | None, typer.Option(metavar="A..B", help="The seeds of each stage's runs.")]
 
 
-@lab.command(cls=Command)
+@lab.command(cls=CliCommand)
 def start(name: LabName, folder: Annotated[str, typer.Argument(metavar="[DIR]", help="Where to write.")] = ".") -> int:
     """Write a lab's skeleton and handout. Existing files are kept."""
     handouts = Path(__file__).parent.parent / "lab" / "handouts"
-    code, handout = (os.path.normpath(os.path.join(folder_name(folder), f"{name}{end}")) for end in (".py", ".md"))
+    code, handout = (os.path.normpath(os.path.join(checked_folder(folder), f"{name}{end}")) for end in (".py", ".md"))
     for path, source in ((code, f"{name}.py.txt"), (handout, f"{name}.md")):
         if os.path.lexists(path):
-            say(f"kept your {path}")
+            echo(f"kept your {path}")
         else:
             write_new(path, (handouts / source).read_text(encoding="utf-8"))
-            say(f"wrote {path}")
-    say(f"read {handout}, edit {code}, and run: swarmsim lab check {shell_quote(code)}")
+            echo(f"wrote {path}")
+    echo(f"read {handout}, edit {code}, and run: swarmsim lab check {shell_quote(code)}")
     return 0
 
 
-@lab.command(cls=Command)
+@lab.command(cls=CliCommand)
 def check(
     file: Annotated[
         str | None, typer.Argument(metavar="[FILE]", help="Default: the lab's file in this folder.")
@@ -61,33 +61,33 @@ def check(
     """Score each stage of your solution, and explain what fails. This executes the file."""
     from ..lab.check import check as check_file
 
-    file = file or _only_solution()
+    file = file or _find_solution()
     name = _lab_of(file)
-    stages = _stages(name, stage)
+    stages = _select_stages(name, stage)
     passed = 0
     explained: dict[str, str] = {}  # the first stage that violated each rule
     for result in check_file(name, file, stages, parse_seeds(seeds) if seeds else None, jobs, explain=True):
-        say(f"{result.state:<5} {result.stage:<14} {result.passed} of {result.runs} runs pass")
+        echo(f"{result.state:<5} {result.stage:<14} {result.passed} of {result.runs} runs pass")
         passed += result.state == "PASS"
         if result.lines and explained.setdefault(result.lines[0], result.stage) != result.stage:
-            say(f"      as in {explained[result.lines[0]]}: {result.lines[0]}")
+            echo(f"      as in {explained[result.lines[0]]}: {result.lines[0]}")
         else:
             for line in result.lines:
-                say(f"      {line}")
+                echo(f"      {line}")
             if result.page:
-                path = os.path.join(folder_name(out), file_name(f"{Path(file).stem}-{result.stage}"))
+                path = os.path.join(checked_folder(out), safe_file_name(f"{Path(file).stem}-{result.stage}"))
                 Outputs({"html": f"{path}.html"}, force).write("html", [result.page])
-                say(f"      animation: {path}.html")
+                echo(f"      animation: {path}.html")
             if result.log:
                 Outputs({"lab log": f"{path}.txt"}, force).write("lab log", [result.log])
-                say(f"      every call, and what you printed: {path}.txt")
-        for line in result.again():
-            say(f"      {line}")
-    say(f"score: {passed} of {len(stages)} stages")
+                echo(f"      every call, and what you printed: {path}.txt")
+        for line in result.again_lines():
+            echo(f"      {line}")
+    echo(f"score: {passed} of {len(stages)} stages")
     return int(passed < len(stages))
 
 
-@lab.command(cls=Command)
+@lab.command(cls=CliCommand)
 def grade(
     name: LabName,
     folder: Annotated[str, typer.Argument(metavar="DIR", help="Has a NAME.py or NAME/LAB.py for each student.")],
@@ -103,17 +103,17 @@ def grade(
     from ..lab.check import check as check_file
     from ..lab.grades import as_csv, submissions, summary
 
-    files, stages = submissions(folder, name), _stages(name, stage)
+    files, stages = submissions(folder, name), _select_stages(name, stage)
     numbers = parse_seeds(seeds) if seeds else None
     for file in files.values():
         note_input(file)
     outputs = Outputs({"grades": csv, "junit": junit}, force)
-    say("Grading executes the students' code with your permissions. It is not a sandbox.")
+    echo("Grading executes the students' code with your permissions. It is not a sandbox.")
     grades = {}
     for student, file in files.items():
         grades[student] = list(check_file(name, file, stages, numbers, jobs, explain=False))
         for line in summary(student, grades[student]):
-            say(line)
+            echo(line)
     records = [record for results in grades.values() for record in results]
     if "grades" in outputs:
         outputs.write("grades", [as_csv(grades)])
@@ -122,8 +122,8 @@ def grade(
     return int(any(record.state != "PASS" for record in records))
 
 
-def _only_solution() -> str:
-    files = [f"{name}.py" for name in Name if os.path.exists(f"{name}.py")]
+def _find_solution() -> str:
+    files = [f"{name}.py" for name in LabChoice if os.path.exists(f"{name}.py")]
     if not files:
         raise SwarmsimError("this folder has no solution; name its file, or begin with `swarmsim lab start raft`")
     if len(files) > 1:
@@ -138,13 +138,13 @@ def _lab_of(file: str) -> str:
         source = Path(file).read_text(encoding="utf-8", errors="replace")
     except OSError as error:
         raise SwarmsimError(f"{file}: cannot be read: {error.strerror}") from None
-    match = re.search(rf"swarmsim\.lab(?:\.| import )({'|'.join(Name)})\b", source)
+    match = re.search(rf"swarmsim\.lab(?:\.| import )({'|'.join(LabChoice)})\b", source)
     if match is None:
         raise SwarmsimError(f"{file}: imports no lab from swarmsim.lab; `swarmsim lab start` writes a skeleton")
     return match[1]
 
 
-def _stages(name: str, requested: str | None) -> list[str]:
+def _select_stages(name: str, requested: str | None) -> list[str]:
     from ..lab.check import lab_named
 
     stages = list(lab_named(name).stages)

@@ -9,7 +9,7 @@ from urllib.parse import quote
 import typer
 
 from ..errors import SwarmsimError, describe_value, missing_extra_message
-from .output import say
+from .output import echo
 
 
 def learn(
@@ -30,14 +30,14 @@ def learn(
 
     is_own = lesson is not None and os.path.lexists(lesson)
     files = lesson_files([lesson] if lesson and is_own else [])
-    first = None if lesson is None or is_own else _shipped(lesson, list(files))
+    first = None if lesson is None or is_own else _resolve_lesson(lesson, list(files))
     if check:
         return _check({first: files[first]} if first else files)
     lessons = [load_lesson(file) for file in files.values()]
     if list_:
         width = max(map(len, files))
         for item in lessons:
-            say(f"{item.name:<{width}}  {item.keys.summary}")
+            echo(f"{item.name:<{width}}  {item.keys.summary}")
         return 0
     try:
         from ..play.server import serve
@@ -56,7 +56,7 @@ def learn(
     return 0
 
 
-def _shipped(requested: str, names: list[str]) -> str:
+def _resolve_lesson(requested: str, names: list[str]) -> str:
     """Return the full name of a shipped lesson: `3` and `partitions` both give `03-partitions`."""
     for name in names:
         number, _, title = name.partition("-")
@@ -74,7 +74,7 @@ def _check(files: dict[str, str]) -> int:
     for name, file in files.items():
         problems = verify(name, file)
         failed += bool(problems)
-        say(f"{'FAIL' if problems else 'PASS'}  {name}")
+        echo(f"{'FAIL' if problems else 'PASS'}  {name}")
         for problem in problems:
-            say(f"  {problem}")
+            echo(f"  {problem}")
     return 1 if failed else 0

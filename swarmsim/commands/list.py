@@ -9,10 +9,10 @@ from typing import Annotated, Any
 import typer
 
 from ..errors import SwarmsimError
-from .output import say
+from .output import echo
 
 
-class What(StrEnum):
+class ListTopic(StrEnum):
     """A topic that `swarmsim list` can show."""
 
     faults = "faults"
@@ -27,16 +27,16 @@ class What(StrEnum):
 
 
 def list_(
-    topic: Annotated[What, typer.Argument(metavar="WHAT", help=", ".join(w.value for w in What))],
+    topic: Annotated[ListTopic, typer.Argument(metavar="WHAT", help=", ".join(w.value for w in ListTopic))],
     name: Annotated[str, typer.Argument(metavar="[NAME]", help="Describe this limitation in full.")] = "",
 ) -> int:
     """List all faults, steps, checks, limitations, rules, figures, scenarios, events or experiments."""
-    if name and topic is not What.limitations:
+    if name and topic is not ListTopic.limitations:
         raise SwarmsimError(f"only `swarmsim list limitations` takes a name; run `swarmsim list {topic}`")
     rows = _limitation(name) if name else _LISTS[topic]()
     width = max((len(name) for name, _ in rows), default=0)
     for label, text in rows:
-        say(f"{label:<{width}}  {text}".rstrip())
+        echo(f"{label:<{width}}  {text}".rstrip())
     return 0
 
 
@@ -120,15 +120,15 @@ def _events() -> list[tuple[str, str]]:
 
 
 _LISTS = {
-    What.faults: _faults,
-    What.steps: _steps,
-    What.checks: _checks,
-    What.limitations: _limitations,
-    What.rules: _rules,
-    What.figures: _figures,
-    What.scenarios: _scenarios,
-    What.events: _events,
-    What.experiments: _experiments,
+    ListTopic.faults: _faults,
+    ListTopic.steps: _steps,
+    ListTopic.checks: _checks,
+    ListTopic.limitations: _limitations,
+    ListTopic.rules: _rules,
+    ListTopic.figures: _figures,
+    ListTopic.scenarios: _scenarios,
+    ListTopic.events: _events,
+    ListTopic.experiments: _experiments,
 }
 
 

@@ -12,13 +12,13 @@ import typer
 from ..scenario.overrides import OPTIONS, STACK_OPTIONS, Overrides, flags
 from .parsing import STACK_HEADING
 
-Command = Callable[..., Any]
+CommandFunction = Callable[..., Any]
 
 #: The options of every command that reads a file.
 FILE_OPTIONS = (*STACK_OPTIONS, "set")
 
 
-def with_overrides(*names: str) -> Callable[[Command], Command]:
+def with_overrides(*names: str) -> Callable[[CommandFunction], CommandFunction]:
     """Add these fields of `Overrides` as options, or all of them, and pass the command their values as `overrides`.
 
     @with_overrides(*FILE_OPTIONS, "without")
@@ -27,7 +27,7 @@ def with_overrides(*names: str) -> Callable[[Command], Command]:
     """
     accepted = [name for name in OPTIONS if name in (names or OPTIONS)]
 
-    def decorate(command: Command) -> Command:
+    def decorate(command: CommandFunction) -> CommandFunction:
         own = inspect.signature(command, eval_str=True).parameters.values()
         parameters = [*(parameter for parameter in own if parameter.name != "overrides"), *map(_parameter, accepted)]
 

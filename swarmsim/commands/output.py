@@ -31,15 +31,15 @@ Force = Annotated[
 ]
 
 #: Holds the descriptor of the real standard output while a command's text is diverted to the standard error.
-_diverted: list[int] = []
+_saved_stdout: list[int] = []
 
 
-def say(text: object, file: TextIO | None = None) -> None:
+def echo(text: object, file: TextIO | None = None) -> None:
     """Print text that may come from a user, without the control characters that a terminal would act on."""
     print(printable(str(text)), file=file)
 
 
-def file_name(name: str) -> str:
+def safe_file_name(name: str) -> str:
     """Convert any name to a file name that is safe to use inside a folder."""
     return re.sub(r"[^\w.-]+", "-", name).strip(".-")[:100] or "run"
 
@@ -50,7 +50,7 @@ def output_option(*flags: str, help: str) -> Any:
 
 
 def divert_text(ctx: typer.Context, path: str | None) -> str | None:
-    if is_standard_output(path) and not _diverted:
+    if is_standard_output(path) and not _saved_stdout:
         ctx.find_root().with_resource(_text_to_standard_error())
     return path
 
@@ -59,17 +59,17 @@ def divert_text(ctx: typer.Context, path: str | None) -> str | None:
 def _text_to_standard_error() -> Iterator[None]:
     """Redirect stdout to stderr, including its descriptor, because users' components print in other processes."""
     sys.stdout.flush()
-    _diverted.append(os.dup(1))
+    _saved_stdout.append(os.dup(1))
     os.dup2(2, 1)
     try:
         with redirect_stdout(sys.stderr):
             yield
     finally:
-        os.dup2(_diverted[0], 1)
-        os.close(_diverted.pop())
+        os.dup2(_saved_stdout[0], 1)
+        os.close(_saved_stdout.pop())
 
 
-class Refused(SwarmsimError):
+class OverwriteRefused(SwarmsimError):
     """An error for an output path whose existing file must not be replaced."""
 
 
@@ -87,7 +87,7 @@ class Outputs:
         seen: dict[object, str] = {}
         for kind, path in self.paths.items():
             if is_standard_output(path):
-                if kind in _UPDATED:
+                if kind in _READ_AND_WRITTEN:
                     raise SwarmsimError(f"--{kind} is read as well as written, so it needs a file, not {path}")
                 identity: object = 1
             elif is_stream(path):
@@ -100,7 +100,7 @@ class Outputs:
                 raise SwarmsimError(f"{path}: two outputs would be written to this file{also}; give each its own name")
             seen[identity] = path
         for path in filter(is_file_name, seen.values()):
-            with _writing(path):
+            with _reporting_write_errors(path):
                 _prepare_folder(os.path.dirname(os.path.realpath(path)))
 
     def __contains__(self, kind: str) -> bool:
@@ -114,10 +114,10 @@ class Outputs:
         path = self.paths[kind]
         if is_file_name(path):
             self._check(kind)
-        with _writing(path):
+        with _reporting_write_errors(path):
             if is_standard_output(path):
                 sys.stdout.flush()
-                with open(_diverted[0] if _diverted else 1, "wb", closefd=False) as out:
+                with open(_saved_stdout[0] if _saved_stdout else 1, "wb", closefd=False) as out:
                     write_chunks(out, chunks)
             else:
                 replace_file(path, chunks)
@@ -126,7 +126,7 @@ class Outputs:
         path = self.paths[kind]
         if not path:
             raise SwarmsimError("the name of an output file is empty")
-        with _writing(path):
+        with _reporting_write_errors(path):
             if os.path.isdir(path) or path.endswith(("/", os.sep)):
                 raise IsADirectoryError(errno.EISDIR, "it is a folder")
             try:
@@ -138,16 +138,18 @@ class Outputs:
                 description = (
                     "an input of this command" if is_same else f"the same file as the input {display_path(source)}"
                 )
-                raise Refused(f"{path}: is {description} and is not overwritten; choose another name for the output")
-            reason = None if self.force and kind not in _UPDATED else reason_to_keep(path, kind, self.measures)
+                raise OverwriteRefused(
+                    f"{path}: is {description} and is not overwritten; choose another name for the output"
+                )
+            reason = None if self.force and kind not in _READ_AND_WRITTEN else reason_to_keep(path, kind, self.measures)
             if reason is not None:
-                advice = "; choose another name" + ("" if kind in _UPDATED else ", or replace it with --force")
-                raise Refused(f"{path}: {reason}{'' if reason.endswith('?') else advice}")
+                advice = "; choose another name" + ("" if kind in _READ_AND_WRITTEN else ", or replace it with --force")
+                raise OverwriteRefused(f"{path}: {reason}{'' if reason.endswith('?') else advice}")
             if not os.access(path, os.W_OK):
                 raise PermissionError(errno.EACCES, "Permission denied")
 
 
-_UPDATED = ("log", "baseline")
+_READ_AND_WRITTEN = ("log", "baseline")
 
 
 def is_file_name(path: str) -> bool:
@@ -163,12 +165,12 @@ def figure_path(figure: str | None, out: str | None, name: str, force: bool) -> 
         raise SwarmsimError(f"--figure: {figure} must end in .svg, .png or .pdf")
     if figure is not None or out == "":
         return figure or None
-    path = os.path.join(folder_name("out" if out is None else out), name)
+    path = os.path.join(checked_folder("out" if out is None else out), name)
     try:
         if out is None:
             Outputs({"figure": path}, force)
-    except Refused as error:
-        say(f"warning: no figure was written: {error}", file=sys.stderr)
+    except OverwriteRefused as error:
+        echo(f"warning: no figure was written: {error}", file=sys.stderr)
         return None
     return path
 
@@ -179,16 +181,16 @@ def write_figure(outputs: Outputs, figure: Figure) -> None:
     outputs.write("figure", [picture.getvalue()])
 
 
-def folder_name(folder: str) -> str:
+def checked_folder(folder: str) -> str:
     if is_standard_output(folder):
         raise SwarmsimError(f"a folder cannot be written to the standard output; name one instead of {folder}")
     return folder
 
 
-def room_in(folder: str) -> None:
+def ensure_writable(folder: str) -> None:
     """Create the folder, or fail before the run if no file can be created in it."""
-    with _writing(folder):
-        _prepare_folder(folder_name(folder) or os.curdir)
+    with _reporting_write_errors(folder):
+        _prepare_folder(checked_folder(folder) or os.curdir)
 
 
 def write_new(path: str, text: str, force: bool = False) -> None:
@@ -200,18 +202,18 @@ def write_numbered(path: str, text: str) -> str:
     """Write `NAME.yaml`, or `NAME-2.yaml` and so on if that exists with other content. Return the path used."""
     stem, suffix = os.path.splitext(path)
     names = itertools.chain([path], (f"{stem}-{number}{suffix}" for number in itertools.count(2)))
-    name = next(name for name in names if not os.path.lexists(name) or _contains(name, text))
+    name = next(name for name in names if not os.path.lexists(name) or _has_content(name, text))
     if not os.path.lexists(name):
         write_new(name, text)
     return name
 
 
-def _contains(path: str, text: str) -> bool:
+def _has_content(path: str, text: str) -> bool:
     return os.path.isfile(path) and os.access(path, os.R_OK) and Path(path).read_bytes() == text.encode()
 
 
 @contextmanager
-def _writing(path: str) -> Iterator[None]:
+def _reporting_write_errors(path: str) -> Iterator[None]:
     try:
         yield
     except BrokenPipeError:  # a closed pipe has its own exit code

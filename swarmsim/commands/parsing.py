@@ -11,7 +11,7 @@ from typer.core import TyperCommand, TyperGroup
 
 from ..errors import shell_quote
 from ..files import is_yaml
-from .output import say
+from .output import echo
 
 
 def _write_sections(formatter: Any, rows: list[tuple[str, tuple[str, str]]], last: str = "") -> None:
@@ -23,10 +23,10 @@ def _write_sections(formatter: Any, rows: list[tuple[str, tuple[str, str]]], las
 #: The heading of the options that only a stack file takes.
 STACK_HEADING = "Options for stack files"
 #: The commands that accept a user's command after `--`. It is stored in `ctx.meta`; see `script.py`.
-TAKE_A_COMMAND = ("serve", "run", "test", "explore", "shrink")
+SCRIPT_COMMANDS = ("serve", "run", "test", "explore", "shrink")
 
 
-class Command(TyperCommand):
+class CliCommand(TyperCommand):
     """A command that groups its options by `rich_help_panel`, which typer does only in help drawn by Rich."""
 
     def format_options(self, ctx: Any, formatter: Any) -> None:
@@ -38,7 +38,7 @@ class Command(TyperCommand):
 
     def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
         """Parse the arguments. Reject `--fix --all`, where the parser would take `--all` as the name of a file."""
-        if self.name in TAKE_A_COMMAND and "--" in args and self._ends_in_command(ctx, args):
+        if self.name in SCRIPT_COMMANDS and "--" in args and self._ends_in_command(ctx, args):
             args, ctx.meta["command"] = args[: args.index("--")], args[args.index("--") + 1 :]
         options = [param for param in self.get_params(ctx) if param.param_type_name == "option"]
         takes_value = {flag: not getattr(param, "is_flag", False) for param in options for flag in param.opts}
@@ -46,12 +46,14 @@ class Command(TyperCommand):
         for flag, value in pairwise(own_args):
             if takes_value.get(flag) and (value.startswith("--") or value.rstrip("0123456789") in takes_value):
                 ctx.fail(f"{flag} needs a value, but is followed by the option {value}")
-        for option, values in self._repeated(ctx, args, [param for param in options if takes_value[param.opts[0]]]):
+        for option, values in self._repeated_options(
+            ctx, args, [param for param in options if takes_value[param.opts[0]]]
+        ):
             if "--seeds" in option.opts and any(arg.partition("=")[0] == "--seed" for arg in own_args):
                 args = [*own_args, f"--seeds={','.join(values)}", *args[len(own_args) :]]
             else:
                 flag, last = max(option.opts, key=len), shell_quote(values[-1])
-                say(f"warning: {flag} is given more than once; only the last value, {last}, is used", file=sys.stderr)
+                echo(f"warning: {flag} is given more than once; only the last value, {last}, is used", file=sys.stderr)
         return super().parse_args(ctx, args)
 
     def _ends_in_command(self, ctx: Any, args: list[str]) -> bool:
@@ -63,9 +65,9 @@ class Command(TyperCommand):
         return self.name == "serve" or (has_file and not any(map(is_yaml, args[separator + 1 : separator + 2])))
 
     def collect_usage_pieces(self, ctx: Any) -> list[str]:
-        return [*super().collect_usage_pieces(ctx), *(["[-- COMMAND...]"] if self.name in TAKE_A_COMMAND else [])]
+        return [*super().collect_usage_pieces(ctx), *(["[-- COMMAND...]"] if self.name in SCRIPT_COMMANDS else [])]
 
-    def _repeated(self, ctx: Any, args: list[str], options: list[Any]) -> list[tuple[Any, list[str]]]:
+    def _repeated_options(self, ctx: Any, args: list[str], options: list[Any]) -> list[tuple[Any, list[str]]]:
         """Return each single-value option that was given several different values, together with those values."""
         parser = self.make_parser(ctx)
         single = [copy(option) for option in options if not option.multiple]
@@ -76,7 +78,7 @@ class Command(TyperCommand):
         return [(option, values[option.name]) for option in single if len(set(values.get(option.name, ()))) > 1]
 
 
-class Commands(TyperGroup):
+class CliGroup(TyperGroup):
     """The top-level command, whose help lists the subcommands under headings by purpose."""
 
     def format_commands(self, ctx: Any, formatter: Any) -> None:

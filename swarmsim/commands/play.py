@@ -31,7 +31,7 @@ def play(
         from ..play.server import serve
     except ModuleNotFoundError as error:
         raise SwarmsimError(missing_extra_message("`swarmsim play`", error, "play")) from None
-    from ..play.session import EXAMPLE, RAFT, SAVED_AS, Session, with_heartbeats
+    from ..play.session import DOWNLOAD_NAME, EXAMPLE, RAFT, Session, with_heartbeats
     from ..scenario.run_spec import RunSpec
     from ..scenario.words import number_word
 
@@ -45,7 +45,7 @@ def play(
     if file is not None:
         scenario = RunSpec(file, overrides).load()
     else:
-        scenario = RunSpec(SAVED_AS, overrides, RAFT if raft else EXAMPLE).load()
+        scenario = RunSpec(DOWNLOAD_NAME, overrides, RAFT if raft else EXAMPLE).load()
         servers = number_word(len(scenario.managers))
         scenario.question = (
             f"how do {servers} Raft servers agree?" if raft else "how does a swarm keep a service running?"

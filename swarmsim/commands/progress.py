@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from ..trace.recorder import Recorded
 
 #: Seconds between updates of a run's progress. A shorter run shows none.
-AFTER = 1.0
+UPDATE_INTERVAL = 1.0
 
 
 @contextmanager
@@ -66,7 +66,7 @@ def run_progress(duration: int | None) -> Iterator[Callable[[Recorded], None] | 
 
     def tick(show: Callable[[str], None]) -> None:
         total = "" if duration is None else f" of {duration / 1e6:.0f} s"
-        while not finished.wait(AFTER):
+        while not finished.wait(UPDATE_INTERVAL):
             show(f"{at / 1e6:.1f} s{total} simulated in {time.perf_counter() - started:.0f} s")
 
     with progress_line() as show:

@@ -29,7 +29,7 @@ NAMES = {
 }
 #: Patterns for the start of each kind of report, in all releases. `output_kind` recognizes traces, recordings, logs and
 #: baselines.
-_BEGINNINGS = {
+_SIGNATURES = {
     "html": r'<!DOCTYPE html>.{0,20000}?<title>[^<]*· swarmsim</title>.*?<script type="application/json" id="data">',
     "survive html": r"<!doctype html>.{0,20000}?<title>[^<]*swarmsim survive</title>",
     "junit": r"(<\?xml[^>]*>\s*)?<testsuites?\b",
@@ -77,10 +77,10 @@ def reason_to_keep(path: str, kind: str, measures: Collection[str] = ()) -> str 
     with open(path, "rb") as stream:
         data = stream.read(_MAX_BYTES)
     text, is_complete = data.decode(encoding_of(data), "replace").lstrip(), len(data) < _MAX_BYTES
-    existing = _kind_of(text, is_complete)
+    existing = _detect_kind(text, is_complete)
     if existing == kind == "log" and encoding_of(data) == "utf-16":
         return "is UTF-16 and cannot be appended to; save it as UTF-8"
-    if existing == kind and (added := _addition(path, kind, encoding_of(data), measures)):
+    if existing == kind and (added := _find_user_addition(path, kind, encoding_of(data), measures)):
         return f"has {added}, which this command does not write, and is not overwritten"
     if existing == kind or (is_complete and re.fullmatch(_EMPTY, text)):
         return None
@@ -95,7 +95,7 @@ def reason_to_keep(path: str, kind: str, measures: Collection[str] = ()) -> str 
     return f"is not {NAMES[kind]} and is not overwritten"
 
 
-def _addition(path: str, kind: str, encoding: str, measures: Collection[str]) -> str | None:
+def _find_user_addition(path: str, kind: str, encoding: str, measures: Collection[str]) -> str | None:
     """Describe the first column or top-level key that a user added to a report, or return None."""
     with open(path, encoding=encoding, errors="replace", newline="") as stream:
         if kind == "csv":
@@ -124,11 +124,11 @@ def _added_columns(header: list[str], measures: Collection[str]) -> list[str]:
     return paths + [name for name in header[state_index + 2 :] if name not in (*METRICS, *measures)]
 
 
-def _kind_of(text: str, is_complete: bool) -> str | None:
+def _detect_kind(text: str, is_complete: bool) -> str | None:
     if (kind := output_kind(text)) in NAMES:
         return kind
     if not text.startswith("{"):
-        return next((kind for kind, pattern in _BEGINNINGS.items() if re.match(pattern, text, re.DOTALL)), None)
+        return next((kind for kind, pattern in _SIGNATURES.items() if re.match(pattern, text, re.DOTALL)), None)
     keys = set() if is_complete else set(re.findall(r'"(\w+)" ?:', text))
     with suppress(ValueError, RecursionError):
         keys = set(json.loads(text))

@@ -7,7 +7,7 @@ from typing import Annotated
 
 import typer
 
-from .output import Force, Outputs, is_file_name, output_option, say
+from .output import Force, Outputs, echo, is_file_name, output_option
 from .traces import open_trace
 
 
@@ -26,5 +26,5 @@ def replay(
     out = html or f"{file.removesuffix('.gz').removesuffix('.jsonl')}.html"
     Outputs({"html": out}, force).write("html", [page_of_trace(trace, Path(file).name)])
     if is_file_name(out):
-        say(f"{out} written: open it in a browser")
+        echo(f"{out} written: open it in a browser")
     return 0

@@ -12,7 +12,7 @@ from ..errors import SwarmsimError
 from ..scenario.overrides import Overrides
 from .option_groups import with_overrides
 from .outcomes import FigureFile, FigureFolder, Json, Strict
-from .output import Force, Outputs, figure_path, file_name, output_option, say, write_figure
+from .output import Force, Outputs, echo, figure_path, output_option, safe_file_name, write_figure
 from .progress import run_progress
 from .script import XSim, script_of, with_images
 from .seeds import Seed
@@ -67,7 +67,7 @@ def run(
     scenario = spec.load()
     seed = scenario.seed if seed is None else seed
     if not quiet or out is not None or figure is not None:
-        figure = figure_path(figure, out, f"{file_name(scenario.name)}-{seed}.svg", force)
+        figure = figure_path(figure, out, f"{safe_file_name(scenario.name)}-{seed}.svg", force)
     outputs = Outputs({"trace": trace, "recording": record, "html": html, "run json": json_, "figure": figure}, force)
     from ..runner.run import run as run_scenario
 
@@ -77,10 +77,10 @@ def run(
         script_run = run_command(scenario, seed, script, capture=quiet)
         result = script_run.result
         for note in script_run.notes:
-            say(note, sys.stderr)
+            echo(note, sys.stderr)
     else:
         with run_progress(scenario.duration) as on_event:
-            result = run_scenario(scenario, seed, hear=on_event)
+            result = run_scenario(scenario, seed, on_event=on_event)
     result.strict = strict
     if overrides.failure:
         from ..survive.runs import verdicts_of_survive
@@ -100,18 +100,18 @@ def run(
         from ..batch.record import RunRecord
 
         outputs.write("run json", [json.dumps(RunRecord.of(spec, result).to_json(), indent=2), "\n"])
-    _say_why(result, why or [])
+    _print_explanations(result, why or [])
     _print_pipelines(result, pipeline or [])
     _report(result, outputs, quiet)
     return result.exit_code
 
 
-def _say_why(result: Result, subjects: list[str]) -> None:
+def _print_explanations(result: Result, subjects: list[str]) -> None:
     from ..report.why import explain
 
     for subject in subjects:
         try:
-            say(explain(result.history, result.verdicts, result.scenario.stack.name, subject) + "\n")
+            echo(explain(result.history, result.verdicts, result.scenario.stack.name, subject) + "\n")
         except SwarmsimError as error:
             raise SwarmsimError(f"--why: {error}") from None
 
@@ -121,7 +121,7 @@ def _print_pipelines(result: Result, subjects: list[str]) -> None:
     from ..report.why import full_name
 
     for subject in subjects:
-        say("\n".join((*pipeline(result.history, full_name(result.history, result.scenario.stack.name, subject)), "")))
+        echo("\n".join((*pipeline(result.history, full_name(result.history, result.scenario.stack.name, subject)), "")))
 
 
 def _report(result: Result, outputs: Outputs, quiet: bool) -> None:

@@ -36,10 +36,10 @@ def with_images(overrides: Overrides, x_sim: list[str] | None, script: tuple[str
     """Add `--x-sim` to the overrides as a setting, so that saved scenarios and printed commands include it."""
     if x_sim and script is None:
         raise SwarmsimError("--x-sim applies to the images that a command deploys; add -- COMMAND")
-    return overrides.adding(set={"command.images": images_of(x_sim)}) if x_sim else overrides
+    return overrides.adding(set={"command.images": parse_x_sim(x_sim)}) if x_sim else overrides
 
 
-def images_of(options: list[str]) -> dict[str, Any]:
+def parse_x_sim(options: list[str]) -> dict[str, Any]:
     from ..engine_api.start import check_images
     from .inject import read_value
 

@@ -14,16 +14,16 @@ from ..errors import SwarmsimError, missing_extra_message, shell_path
 from ..scenario.overrides import Overrides
 from .option_groups import with_overrides
 from .outcomes import Strict
-from .output import Force, Outputs, output_option, say, write_numbered
-from .script import XSim, images_of, script_of
+from .output import Force, Outputs, echo, output_option, write_numbered
+from .script import XSim, parse_x_sim, script_of
 from .seeds import Seed
 
 if TYPE_CHECKING:
-    from ..engine_api.command_verdict import Ended
+    from ..engine_api.command_verdict import FinishedCommand
     from ..engine_api.server import Server
 
 #: The file in which a failed run is saved.
-FAILED = os.path.join("out", "served.yaml")
+FAILED_RUN_PATH = os.path.join("out", "served.yaml")
 
 
 @with_overrides()
@@ -67,34 +67,34 @@ def serve(
     import asyncio
 
     try:
-        from ..engine_api.command import drive
+        from ..engine_api.command import use_command_clock
         from ..engine_api.server import Server
     except ModuleNotFoundError as error:
         raise SwarmsimError(missing_extra_message("`swarmsim serve`", error, "serve")) from None
 
-    from ..engine_api.start import servable, starting_scenario
+    from ..engine_api.start import prepare_for_serving, starting_scenario
     from ..runner.unused import unused_images
 
     command = script_of(ctx)
     if strict and command is None:
         raise SwarmsimError("--strict applies to the report after a command; add -- COMMAND")
-    scenario = servable(starting_scenario(file, overrides, command or (), hosts))
+    scenario = prepare_for_serving(starting_scenario(file, overrides, command or (), hosts))
     outputs = Outputs({"scenario": save}, force)
     server = Server(
         scenario,
         seed,
-        warn=lambda text: say(f"swarmsim: {text}", sys.stderr),
+        warn=lambda text: echo(f"swarmsim: {text}", sys.stderr),
         speed=1 if speed is None else speed,
         paused=paused,
         socket_dir=socket_dir,
         port=port,
         listed=command is None,
         view=view,
-        images=images_of(x_sim or []),
+        images=parse_x_sim(x_sim or []),
     )
     try:
         if command:
-            drive(server)
+            use_command_clock(server)
         work = partial(_run_command, server, command, speed is not None) if command else partial(_until_stopped, server)
         ended = asyncio.run(server.run(work))
     except KeyboardInterrupt:
@@ -106,13 +106,13 @@ def serve(
     if ended is not None:
         return _report(ended, strict)
     for unused in unused_images(server.images, server.simulation.cluster):
-        say(unused.warning, sys.stderr)
+        echo(unused.warning, sys.stderr)
     return 0
 
 
 def _show_viewer(server: Server) -> None:
     if server.view_url:
-        say(f"Watch the swarm at {server.view_url}")
+        echo(f"Watch the swarm at {server.view_url}")
 
 
 def _on_termination(stop: Any) -> None:
@@ -124,7 +124,7 @@ def _on_termination(stop: Any) -> None:
             asyncio.get_running_loop().add_signal_handler(number, stop)
 
 
-async def _until_stopped(server: Server) -> Ended | None:
+async def _until_stopped(server: Server) -> FinishedCommand | None:
     import asyncio
 
     stopped = asyncio.Event()
@@ -132,25 +132,25 @@ async def _until_stopped(server: Server) -> Ended | None:
     names = list(server.listeners)
     width = max(map(len, names[:10]))
     for name in names[:10]:
-        say(f"{name:<{width}}  {server.listeners[name].url}")
+        echo(f"{name:<{width}}  {server.listeners[name].url}")
     if len(names) > 10:
-        say(f"and {len(names) - 10} more hosts")
+        echo(f"and {len(names) - 10} more hosts")
     _show_viewer(server)
-    say(f'Ready. In another terminal, run: eval "$(swarmsim env {names[0]})"    Ctrl-C stops the swarm.')
+    echo(f'Ready. In another terminal, run: eval "$(swarmsim env {names[0]})"    Ctrl-C stops the swarm.')
     sys.stdout.flush()
     await stopped.wait()
     return None
 
 
-async def _run_command(server: Server, command: tuple[str, ...], paced: bool) -> Ended | None:
-    from ..engine_api.command import session_of
+async def _run_command(server: Server, command: tuple[str, ...], paced: bool) -> FinishedCommand | None:
+    from ..engine_api.command import open_session
 
     _show_viewer(server)
     sys.stdout.flush()
-    async with session_of(server, paced) as session:
+    async with open_session(server, paced) as session:
         await session.await_services()
         _on_termination(session.terminate)
-        return await session.run(command, attended=True)
+        return await session.run(command, interactive=True)
 
 
 def _save(server: Server, outputs: Outputs) -> None:
@@ -159,28 +159,28 @@ def _save(server: Server, outputs: Outputs) -> None:
     path = outputs.paths["scenario"]
     result = server.simulation.result(path)
     outputs.write("scenario", [scenario_text(result)])
-    say(f"saved {path} (digest {result.digest[:12]}); replay it with: swarmsim run {shell_path(path)}", sys.stderr)
+    echo(f"saved {path} (digest {result.digest[:12]}); replay it with: swarmsim run {shell_path(path)}", sys.stderr)
 
 
-def _report(ended: Ended, strict: bool) -> int:
+def _report(ended: FinishedCommand, strict: bool) -> int:
     from ..engine_api.control import report_lines, scenario_text
     from ..report.page import make_encodable, print_run
     from ..scenario.writer import with_recorded_command
 
-    script_run = ended.judged(FAILED, as_test=True)
+    script_run = ended.judge(FAILED_RUN_PATH, as_test=True)
     result = script_run.result
     result.strict = strict
     for note in script_run.notes:
-        say(note, sys.stderr)
+        echo(note, sys.stderr)
     if result.passed:
-        say(make_encodable("\n".join(report_lines(result)), sys.stdout))
+        echo(make_encodable("\n".join(report_lines(result)), sys.stdout))
         return 0
     images = {"images": ended.server.images} if ended.server.images else {}
     data = with_recorded_command(result.scenario.data, script_run.command, exit=script_run.returncode, **images)
-    result.scenario = result.scenario.saved_as(write_numbered(FAILED, scenario_text(result, data)))
-    if not ended.judged().verdict.violations and (script_run.returncode or ended.is_dissolved):
+    result.scenario = result.scenario.saved_as(write_numbered(FAILED_RUN_PATH, scenario_text(result, data)))
+    if not ended.judge().verdict.violations and (script_run.returncode or ended.is_swarm_dissolved):
         result.repeated_by = "serve"  # `run` accepts a failure that the command reports itself
     print_run(result)
     if script_run.returncode:
-        say(f"FAIL     `{shlex.join(script_run.command)}` exited with code {script_run.returncode}")
+        echo(f"FAIL     `{shlex.join(script_run.command)}` exited with code {script_run.returncode}")
     return 1

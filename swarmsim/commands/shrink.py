@@ -12,13 +12,13 @@ from ..errors import SwarmsimError
 from ..scenario.overrides import Overrides
 from .option_groups import with_overrides
 from .outcomes import Strict
-from .output import Force, Outputs, divert_text, is_file_name, output_option, say
+from .output import Force, Outputs, divert_text, echo, is_file_name, output_option
 from .progress import progress_line
 from .script import XSim, script_of, with_images
 from .seeds import MAX_SEED
 
 #: The folder for scenarios that are kept as regression tests.
-REGRESSIONS = "scenarios/regressions"
+REGRESSIONS_FOLDER = "scenarios/regressions"
 
 
 @with_overrides()
@@ -41,7 +41,8 @@ def shrink(
         ),
     ] = None,
     save: Annotated[
-        bool, typer.Option("--regression", "--save", help=f"Save the result in {REGRESSIONS} as a regression test.")
+        bool,
+        typer.Option("--regression", "--save", help=f"Save the result in {REGRESSIONS_FOLDER} as a regression test."),
     ] = False,
     force: Force = False,
     strict: Strict = False,
@@ -51,7 +52,7 @@ def shrink(
 
     With `-- COMMAND`, it minimizes the timeline under which a deploy script fails.
     """
-    from ..explore.shrink import left
+    from ..explore.shrink import describe_reduction
     from ..explore.shrink import shrink as smaller
     from ..scenario.run_spec import RunSpec, script_suffix
     from ..scenario.writer import as_file, relocate_paths, with_recorded_command
@@ -66,7 +67,7 @@ def shrink(
     default_path = Path(file).with_suffix(".small.yaml")
     if out and (os.path.isdir(out) or out.endswith(("/", os.sep))):
         out = os.path.join(out, default_path.name)
-    path = str(Path(REGRESSIONS) / name) if save else output or out or str(default_path)
+    path = str(Path(REGRESSIONS_FOLDER) / name) if save else output or out or str(default_path)
     outputs = Outputs({"scenario": path}, force)
     # Paths in a scenario written to a stream are relative to the current folder.
     path = path if is_file_name(path) else "-"
@@ -79,18 +80,18 @@ def shrink(
         )
     if minimal is None:
         raise SwarmsimError(f"{file}: does not fail with seed {seed}; use --seed to give a seed that fails")
-    summary = left(scenario.data, minimal.words)
+    summary = describe_reduction(scenario.data, minimal.data)
     question = [f"Question: {scenario.question}"] if scenario.question else []
     failure = next((str(verdict) for verdict in minimal.result.verdicts if not verdict.passed), "")
     source = " ".join([file, *overrides.arguments()])
     comments = [*question, f"Source:   {source} with seed {seed}, {summary}", f"Failed:   {' '.join(failure.split())}"]
     outputs.write(
         "scenario",
-        [as_file(relocate_paths(with_recorded_command(minimal.words, script), scenario.file, path), comments)],
+        [as_file(relocate_paths(with_recorded_command(minimal.data, script), scenario.file, path), comments)],
     )
     for verdict in minimal.result.verdicts:
         if not verdict.passed:
-            say(verdict)
+            echo(verdict)
     print(f"{path} written after {minimal.runs} runs: {summary}")
     print(f"again: {RunSpec(path).command(seed)}{' --strict' if strict else ''}{script_suffix(script or ())}")
     return 0

@@ -9,7 +9,7 @@ from typing import Annotated
 import typer
 
 from ..errors import SwarmsimError
-from .output import folder_name, say
+from .output import checked_folder, echo
 
 
 def site(
@@ -25,7 +25,7 @@ def site(
 
     if not folder:
         raise SwarmsimError("the name of the folder is empty; write for instance `swarmsim site public`")
-    size = build(Path(folder_name(folder)), lesson_files(lessons or []), say)
-    say(f"wrote the site to {folder} ({size / 1e6:.0f} MB); copy it to any static host, or try it here:")
-    say(f"  python -m http.server --bind 127.0.0.1 --directory {shlex.quote(folder)}")
+    size = build(Path(checked_folder(folder)), lesson_files(lessons or []), echo)
+    echo(f"wrote the site to {folder} ({size / 1e6:.0f} MB); copy it to any static host, or try it here:")
+    echo(f"  python -m http.server --bind 127.0.0.1 --directory {shlex.quote(folder)}")
     return 0

@@ -18,7 +18,7 @@ from ..files import note_input
 from ..scenario.overrides import Overrides
 from .option_groups import FILE_OPTIONS, with_overrides
 from .outcomes import Json, Junit
-from .output import Force, Outputs, file_name, is_file_name, output_option, room_in, say
+from .output import Force, Outputs, echo, ensure_writable, is_file_name, output_option, safe_file_name
 from .progress import progress_bar
 from .seeds import parse_seeds
 from .times import parse_time
@@ -117,7 +117,7 @@ def survive(
         )
     typed, spec = RunSpec(file, overrides), RunSpec(resolve_file(file, stack=True), overrides)
     seed_list = parse_seeds("1..3" if seeds is None else seeds)
-    policy = Policy(parse_time("--within", within), _categories(fail_on), all_kinds_decide=bool(failure))
+    policy = Policy(parse_time("--within", within), _parse_categories(fail_on), all_kinds_decide=bool(failure))
     if fix is not None and not is_stack(spec.file):
         raise SwarmsimError(f"--fix writes an override for a stack file, and {file} is a scenario; leave it out")
     scenario = spec.load()
@@ -145,20 +145,22 @@ def survive(
 
     with progress_bar() as progress:
         all_seeds = seeds is not None or bool(failure) or bool(policy.fail_on)
-        surveyor = Surveyor(seed_list, policy, functools.partial(_failures, failure or []), progress, jobs, all_seeds)
+        surveyor = Surveyor(
+            seed_list, policy, functools.partial(_select_failures, failure or []), progress, jobs, all_seeds
+        )
         with runs_on(dask, jobs):
             survey = surveyor.survey(spec.load, spec_of, scenario)
         # The override is in a temporary file, so the fixes are tested on this machine.
-        repaired = repair(survey, surveyor, functools.partial(_fixed, spec), fix is not None)
+        repaired = repair(survey, surveyor, functools.partial(_load_fixed, spec), fix is not None)
     report = Report(survey, seed_list, policy, repaired, fix or "", alternatives(survey))
     if write_baseline:
         outputs.write("survive baseline", [_as_text(report_as_json(report))])
-        say(f"{baseline} written; from now on, only findings that are new or worse fail")
+        echo(f"{baseline} written; from now on, only findings that are new or worse fail")
     elif old_baseline is not None:
         compare(report, old_baseline)
     if fix is not None and repaired.after is not None:
         outputs.write("override", [report.override_text([file, *overrides.over], fix, overrides.stack)])
-    say("\n".join(text.lines(report, time.perf_counter() - started, everything=all_, table=bool(failure))))
+    echo("\n".join(text.lines(report, time.perf_counter() - started, everything=all_, table=bool(failure))))
     if junit is not None:
         outputs.write("junit", [as_junit(survey.trials)])
     if json_ is not None:
@@ -192,7 +194,7 @@ def _role_settings(texts: list[str], scenario: Scenario) -> Iterator[str]:
             raise SwarmsimError(f"--role: {error}") from None
 
 
-def _categories(texts: list[str] | None) -> frozenset[Category] | None:
+def _parse_categories(texts: list[str] | None) -> frozenset[Category] | None:
     from ..compose.findings import Category
 
     if not texts:
@@ -205,13 +207,13 @@ def _categories(texts: list[str] | None) -> frozenset[Category] | None:
     return frozenset(category for name in names for category in choices[name])
 
 
-def _failures(names: list[str], scenario: Scenario, placement: Placement) -> list[FailureCase]:
+def _select_failures(names: list[str], scenario: Scenario, placement: Placement) -> list[FailureCase]:
     from ..scenario.failure_cases import cases_by_name, default_cases
 
     return cases_by_name(scenario, names) if names else default_cases(scenario, placement)
 
 
-def _fixed(spec: RunSpec, path: str, labels: tuple[str, ...]) -> Scenario:
+def _load_fixed(spec: RunSpec, path: str, labels: tuple[str, ...]) -> Scenario:
     """Load the stack with an override. An assumed cluster gets the labels that the override needs automatically."""
     from ..scenario.loader import is_stack
 
@@ -241,8 +243,10 @@ def _check_runs_folder(folder: Path, failures: list[str], seeds: list[int], forc
     """Check every file that the page of a run could replace, because it is not known yet which runs get a page."""
     from ..scenario.failure_cases import KINDS
 
-    room_in(str(folder))
-    names = "|".join(re.escape(file_name(name)) for name in ["start", *(failures or (kind.prefix for kind in KINDS))])
+    ensure_writable(str(folder))
+    names = "|".join(
+        re.escape(safe_file_name(name)) for name in ["start", *(failures or (kind.prefix for kind in KINDS))]
+    )
     for page in sorted(folder.iterdir()):
         if (match := re.fullmatch(rf"(?:{names})(?:-.*)?-(\d+)\.html", page.name)) and int(match[1]) in seeds:
             Outputs({"html": str(page)}, force)
@@ -251,12 +255,12 @@ def _check_runs_folder(folder: Path, failures: list[str], seeds: list[int], forc
 def _write_html(report: Report, outputs: Outputs, spec_of: Callable[[str], RunSpec]) -> None:
     """Write the HTML report, and the viewer pages of the worst runs in a folder next to it."""
     from ..survive.html import html, worst_runs
-    from ..survive.runs import run_patiently
+    from ..survive.runs import run_until_settled
 
     path, pages = outputs.paths["survive html"], {}
     for trial in worst_runs(report) if is_file_name(path) else []:
-        result = run_patiently(spec_of(trial.failure).load(), trial.seed)
-        page = _runs_folder(path) / f"{file_name(trial.failure or 'start')}-{trial.seed}.html"
+        result = run_until_settled(spec_of(trial.failure).load(), trial.seed)
+        page = _runs_folder(path) / f"{safe_file_name(trial.failure or 'start')}-{trial.seed}.html"
         Outputs({"html": str(page)}, outputs.force).write("html", [result.html()])
         pages[trial.failure, trial.seed] = f"{page.parent.name}/{page.name}"
     outputs.write("survive html", [html(report, pages)])

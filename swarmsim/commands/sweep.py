@@ -16,13 +16,13 @@ from ..errors import SwarmsimError
 from ..scenario.overrides import Overrides
 from .option_groups import with_overrides
 from .outcomes import FigureFile, FigureFolder, Json, LogFile
-from .output import Force, Outputs, figure_path, file_name, output_option, say, write_figure
+from .output import Force, Outputs, echo, figure_path, output_option, safe_file_name, write_figure
 from .progress import progress_bar
 from .seeds import parse_seeds
 from .where import Dask, Jobs, runs_on
 
 if TYPE_CHECKING:
-    from ..explore.grid_results import Grid
+    from ..explore.grid_results import SweepGrid
     from ..explore.intervals import Estimate
     from ..runner.result import Result
 
@@ -59,30 +59,30 @@ def sweep(
     """
     from ..batch.record import exit_code
     from ..explore.axes import Axis
-    from ..explore.grid import Plan
+    from ..explore.grid import SweepPlan
     from ..scenario.run_spec import RunSpec
     from ..scenario.words import count_of
 
     started = time.perf_counter()
     names = [name.strip() for text in measure or () for name in text.split(",")]
-    measures = [_Function(name, file) if ":" in name else name for name in dict.fromkeys(names)]
+    measures = [_UserMeasure(name, file) if ":" in name else name for name in dict.fromkeys(names)]
     axes = [Axis.parse(text) for text in overrides.set]
-    plan = Plan(RunSpec(file, overrides.dropping("set")), axes, parse_seeds(seeds), measures, service)
-    figure = figure_path(figure, out, f"{file_name(plan.name)}-sweep.svg", force)
+    plan = SweepPlan(RunSpec(file, overrides.dropping("set")), axes, parse_seeds(seeds), measures, service)
+    figure = figure_path(figure, out, f"{safe_file_name(plan.name)}-sweep.svg", force)
     outputs = Outputs({"log": log, "figure": figure, "csv": csv, "sweep json": json_}, force, plan.measures)
     run_log = None if log is None else plan.open_log(log)
     if run_log is not None and run_log.outdated:
-        say(f"{log}: {count_of(len(run_log.outdated), 'result')} from another version of swarmsim, kept but not used")
+        echo(f"{log}: {count_of(len(run_log.outdated), 'result')} from another version of swarmsim, kept but not used")
     with runs_on(dask, jobs), progress_bar() as progress:
         grid = plan.run(jobs, run_log, progress)
     if csv is not None:
         outputs.write("csv", grid.csv_lines())
     if json_ is not None:
-        outputs.write("sweep json", _json(grid))
+        outputs.write("sweep json", _json_chunks(grid))
     if figure:
         write_figure(outputs, grid.plot())
     for line in chain(_report(grid, plan.has_clients), _warnings(grid), *(record.report() for record in grid.died)):
-        say(line)
+        echo(line)
     reused = run_log.reused if run_log is not None else 0
     runs = count_of(len(grid.variants) * len(grid.seeds) - reused, "run")
     parts = [
@@ -91,11 +91,11 @@ def sweep(
         f"{runs} in {time.perf_counter() - started:.1f} s",
         figure and f"figure: {figure}",
     ]
-    say(" · ".join(filter(None, parts)))
+    echo(" · ".join(filter(None, parts)))
     return exit_code(grid.died)
 
 
-class _Function:
+class _UserMeasure:
     """A `--measure MODULE:FUNCTION`. It is pickled by name, and each process imports it as it would a component."""
 
     def __init__(self, name: str, file: str) -> None:
@@ -118,23 +118,23 @@ class _Function:
         return self.function(result)
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return _Function, (self.name, self.file)
+        return _UserMeasure, (self.name, self.file)
 
 
-def _json(grid: Grid) -> Iterator[str]:
+def _json_chunks(grid: SweepGrid) -> Iterator[str]:
     """Yield the JSON report one run at a time, so that the runs are never all in memory as objects."""
-    from ..explore.grid_results import plain
+    from ..explore.grid_results import to_json_data
 
     yield json.dumps(grid.summary(), indent=2).removesuffix("\n}") + ',\n  "runs": ['
     for n, record in enumerate(grid.runs()):
-        yield f"{',' if n else ''}\n    {json.dumps(plain(record))}"
+        yield f"{',' if n else ''}\n    {json.dumps(to_json_data(record))}"
     yield "\n  ]\n}\n"
 
 
 # ---- the tables ------------------------------------------------------------------------------------------
 
 
-def _report(grid: Grid, has_clients: bool) -> Iterator[str]:
+def _report(grid: SweepGrid, has_clients: bool) -> Iterator[str]:
     from ..explore.grid_results import title
 
     zero = [measure for measure in grid.measures if grid.is_zero(measure)]
@@ -144,12 +144,12 @@ def _report(grid: Grid, has_clients: bool) -> Iterator[str]:
             headings += ["difference", "higher/lower"]
             cells = [
                 [
-                    _shown(row.median),
-                    _shown(row.p95),
-                    _number(row.worst),
+                    _format_estimate(row.median),
+                    _format_estimate(row.p95),
+                    _format_number(row.worst),
                     str(row.never or ""),
                     str(row.not_measured or ""),
-                    _shown(row.difference, "+"),
+                    _format_estimate(row.difference, "+"),
                     f"{row.higher}/{row.lower}" if row.difference else "",
                 ]
                 for row in rows
@@ -157,11 +157,16 @@ def _report(grid: Grid, has_clients: bool) -> Iterator[str]:
             yield from _table(grid, title(measure), headings, cells, [row.again for row in rows])
     rates = grid.pass_rates
     if all(rate.rate.value == 1 and not rate.not_recovered for rate in rates):
-        yield f"Every run passed and recovered. Pass rate (%) of each variant: {_shown(rates[0].rate, scale=100)}."
+        yield f"Every run passed and recovered. Pass rate (%) of each variant: {_format_estimate(rates[0].rate, scale=100)}."
     else:
         headings = ["passed", "not recovered", "difference"]
         cells = [
-            [_shown(rate.rate, scale=100), str(rate.not_recovered), _shown(rate.difference, "+", 100)] for rate in rates
+            [
+                _format_estimate(rate.rate, scale=100),
+                str(rate.not_recovered),
+                _format_estimate(rate.difference, "+", 100),
+            ]
+            for rate in rates
         ]
         yield from _table(grid, "pass rate (%)", headings, cells, [rate.again for rate in rates])
     if "lost" in zero and not has_clients:
@@ -176,7 +181,7 @@ def _report(grid: Grid, has_clients: bool) -> Iterator[str]:
         yield "Differences are relative to the first row, paired by seed; * marks an interval that excludes zero."
 
 
-def _warnings(grid: Grid) -> Iterator[str]:
+def _warnings(grid: SweepGrid) -> Iterator[str]:
     """Warn about input that no run used, and then about input that only some variants did not use.
 
     A setting without effect in some variants is normal, because one value of a `--set` is often the file's own.
@@ -195,7 +200,9 @@ def _warnings(grid: Grid) -> Iterator[str]:
         yield f"{warning} (only with {', '.join(labels[:3])}{more})"
 
 
-def _table(grid: Grid, title: str, headings: list[str], cells: list[list[str]], commands: list[str]) -> Iterator[str]:
+def _table(
+    grid: SweepGrid, title: str, headings: list[str], cells: list[list[str]], commands: list[str]
+) -> Iterator[str]:
     """Yield a table with a row for each variant, followed by the commands. Empty columns are left out."""
     from ..report.columns import align_table
 
@@ -210,14 +217,14 @@ def _table(grid: Grid, title: str, headings: list[str], cells: list[list[str]], 
     yield ""
 
 
-def _shown(estimate: Estimate | None, sign: str = "", scale: int = 1) -> str:
+def _format_estimate(estimate: Estimate | None, sign: str = "", scale: int = 1) -> str:
     if estimate is None or isnan(estimate.value):
         return ""
-    value, low, high = ("?" if number is None else _number(number * scale, sign) for number in estimate)
+    value, low, high = ("?" if number is None else _format_number(number * scale, sign) for number in estimate)
     return f"{value} [{low}, {high}]" + (" *" if sign and estimate.excludes_zero else "")
 
 
-def _number(value: float, sign: str = "") -> str:
+def _format_number(value: float, sign: str = "") -> str:
     if isnan(value):
         return ""
     if isinf(value):

@@ -14,7 +14,7 @@ from ..files import note_input
 from ..scenario.overrides import Overrides
 from .option_groups import with_overrides
 from .outcomes import Json, Junit, Strict
-from .output import Force, Outputs, is_file_name, output_option, say
+from .output import Force, Outputs, echo, is_file_name, output_option
 from .progress import progress_bar
 from .script import XSim, script_of, with_images
 from .seeds import parse_seeds
@@ -86,7 +86,7 @@ def test(
     if script and any(flags.values()):
         raise SwarmsimError(f"{next(name for name in flags if flags[name])} cannot be used with a command")
     seed_list = parse_seeds(seeds) if seeds is not None else None
-    check = _Kept.of(baseline, seed_list, tolerance, update_baseline)
+    check = _BaselineCheck.from_options(baseline, seed_list, tolerance, update_baseline)
     updated = baseline if check.writes else None
     if baseline is not None and not check.writes:
         note_input(baseline)
@@ -105,15 +105,15 @@ def test(
         runs = run_all(chosen.files, seed_list, twice, progress, overrides, jobs, chosen.parts, strict, mutate, script)
         for report in runs:
             check.judge(report)
-            _tell(report, width)
+            _print_report(report, width)
             reports.append(report)
     for file in chosen.deployed:
-        say(f"skipped because a scenario deploys it: {file}")
-    check.end(reports, outputs)
+        echo(f"skipped because a scenario deploys it: {file}")
+    check.finish(reports, outputs)
     records = [record for report in reports for record in report.runs]
     code = exit_code(records)
     for line in tally_lines(tally(records)):
-        say(line)
+        echo(line)
     print(summary(reports, time.perf_counter() - started, code))
     if junit is not None:
         outputs.write("junit", [as_junit(records)])
@@ -122,18 +122,18 @@ def test(
     return code
 
 
-class _Kept:
+class _BaselineCheck:
     """The work of `--baseline`: compare the outage times with those in the file, or write them to it."""
 
     def __init__(self, baseline: Baseline | None, tolerance: float, writes: bool) -> None:
         self.baseline = baseline
-        self.tolerated = tolerance
+        self.tolerance = tolerance
         self.writes = writes
-        self.unknown: list[str] = []
+        self.missing_files: list[str] = []
         self.undecided: list[tuple[str, str]] = []  # (file, service) for which the baseline is too old to compare
 
     @classmethod
-    def of(cls, path: str | None, seeds: list[int] | None, tolerance: str, update: bool) -> _Kept:
+    def from_options(cls, path: str | None, seeds: list[int] | None, tolerance: str, update: bool) -> _BaselineCheck:
         from ..batch.record import seeds_argument
         from ..faults.loss import parse_percentage
         from ..suite.baseline import Baseline, read_baseline
@@ -158,22 +158,22 @@ class _Kept:
     def judge(self, report: FileReport) -> None:
         if self.baseline is None or self.writes:
             return
-        if not self.baseline.judge(report, self.tolerated):
-            self.unknown.append(report.file)
+        if not self.baseline.judge(report, self.tolerance):
+            self.missing_files.append(report.file)
         self.undecided += [(report.file, service) for service in self.baseline.undecided(report)]
 
-    def end(self, reports: list[FileReport], outputs: Outputs) -> None:
+    def finish(self, reports: list[FileReport], outputs: Outputs) -> None:
         if self.baseline is None:
             return
         if self.writes:
             self.baseline.record(reports)
             outputs.write("baseline", [self.baseline.text()])
-            say(f"{self.baseline.path} written")
-        for file in self.unknown:
-            say(f"not in {self.baseline.path}: {file}; --update-baseline adds it")
+            echo(f"{self.baseline.path} written")
+        for file in self.missing_files:
+            echo(f"not in {self.baseline.path}: {file}; --update-baseline adds it")
         for file, service in self.undecided:
             old = f"{self.baseline.path} is too old to say whether it did before"
-            say(f"warning: {file}: {service} never recovered, and {old}; if that is expected, use --update-baseline")
+            echo(f"warning: {file}: {service} never recovered, and {old}; if that is expected, use --update-baseline")
 
 
 def _note_inputs(files: list[str], overrides: Overrides) -> None:
@@ -187,11 +187,11 @@ def _note_inputs(files: list[str], overrides: Overrides) -> None:
             RunSpec.for_one_of_many_files(file, overrides).load()
 
 
-def _tell(report: FileReport, width: int) -> None:
-    say(f"{report.file:<{width}}{report.state:<9}{report.head()}".rstrip())
+def _print_report(report: FileReport, width: int) -> None:
+    echo(f"{report.file:<{width}}{report.state:<9}{report.head()}".rstrip())
     details = report.details()
     for line in [*details, *(unused.warning for unused in report.unused if unused.text not in details)]:
-        say(f"  {line}")
+        echo(f"  {line}")
 
 
 __all__ = ["test"]

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from typing import TYPE_CHECKING
 
-from .output import say
+from .output import echo
 
 if TYPE_CHECKING:
     from ..report.saved import SavedResult
@@ -20,5 +20,5 @@ def open_trace(file: str) -> tuple[SavedTrace, SavedResult]:
     trace = read_trace_file(file)
     result = saved_result(trace)
     for warning in result.warnings:
-        say(f"{file}: warning: {warning}", file=sys.stderr)
+        echo(f"{file}: warning: {warning}", file=sys.stderr)
     return trace, result

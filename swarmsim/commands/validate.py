@@ -14,7 +14,7 @@ import typer
 from ..errors import ApiError, ScenarioError, SwarmsimError
 from ..scenario.overrides import Overrides
 from .option_groups import with_overrides
-from .output import say
+from .output import echo
 
 if TYPE_CHECKING:
     from ..scenario.loader import Scenario
@@ -28,7 +28,7 @@ def validate(
     overrides: Overrides,
 ) -> int:
     """Check files without running them, and report all errors."""
-    from ..batch.record import MISTAKE
+    from ..batch.record import EXIT_USER_ERROR
     from ..scenario.finding import collect_files
     from ..scenario.run_spec import RunSpec
     from ..scenario.shipped import resolve_file
@@ -42,13 +42,13 @@ def validate(
             scenario = RunSpec.for_one_of_many_files(file, overrides).load()
             _check_deployment(scenario)
         except SwarmsimError as error:
-            say(error, file=sys.stderr)
+            echo(error, file=sys.stderr)
             invalid += 1
             continue
         for warning in scenario.warnings:
-            say(f"{file}: warning: {warning}")
-        say(f"{file}: OK, {_said(scenario)}" + (" (a stack file)" if file in stacks else ""))
-    return MISTAKE if invalid else 0
+            echo(f"{file}: warning: {warning}")
+        echo(f"{file}: OK, {_summarize(scenario)}" + (" (a stack file)" if file in stacks else ""))
+    return EXIT_USER_ERROR if invalid else 0
 
 
 def _check_deployment(scenario: Scenario) -> None:
@@ -78,7 +78,7 @@ def _check_deployment(scenario: Scenario) -> None:
         raise ScenarioError(problems)
 
 
-def _said(scenario: Scenario) -> str:
+def _summarize(scenario: Scenario) -> str:
     from ..scenario.words import count_of
 
     nodes = f"{count_of(len(scenario.managers), 'manager')}, {count_of(len(scenario.workers), 'worker')}"

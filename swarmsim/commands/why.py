@@ -10,13 +10,13 @@ import typer
 from ..errors import SwarmsimError
 from ..scenario.overrides import Overrides
 from .option_groups import with_overrides
-from .output import say
+from .output import echo
 from .seeds import Seed
 from .times import parse_time
 from .traces import open_trace
 
 #: Reports round the end of a run to a tenth of a second, so `--at` may be this many microseconds past it.
-ROUNDING = 50_000
+END_TOLERANCE = 50_000
 
 
 @with_overrides()
@@ -51,10 +51,10 @@ def why(
     else:
         result = simulate(RunSpec(file, overrides).load(), seed)
         history, verdicts, stack = result.history, result.verdicts, result.scenario.stack.name
-    if time is not None and time > history.end + ROUNDING:
-        say(
+    if time is not None and time > history.end + END_TOLERANCE:
+        echo(
             f"warning: {ending} at {format_seconds(history.end)}, before --at {at}; this is the state then",
             file=sys.stderr,
         )
         time = None
-    say(explain(history, verdicts, stack, subject, time))
+    echo(explain(history, verdicts, stack, subject, time))

@@ -21,11 +21,11 @@ from ..manager.orchestrator.task import is_task_dirty
 from ..workload.daemon import Daemon, LeaderView
 from .pacer import Pacer
 
-POLL: Micros = 200_000
+POLL_INTERVAL: Micros = 200_000
 DEFAULT_MONITOR: Micros = 5_000_000
 #: Each poll takes 200 ms of real time. After this many, the CLI is no longer shown tasks that keep restarting.
 MAX_POLLS = 8
-_STOPPED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
+_PAUSED_STATES = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 
 
 class CliWait:
@@ -33,60 +33,68 @@ class CliWait:
 
     def __init__(self, pacer: Pacer, daemon: Daemon, service: str) -> None:
         self.pacer, self.daemon, self.service = pacer, daemon, service
-        self._version: object = None
-        self._update: UpdateState | None = None
-        self._tasks: Hashable = None  # the converged tasks; None while the CLI cannot see the service as converged
-        self._since = pacer.simulation.now
+        self._view_version: object = None
+        self._update_state: UpdateState | None = None
+        self._task_ids: Hashable = None  # the converged tasks; None while the CLI cannot see the service as converged
+        self._tasks_changed_at = pacer.simulation.now
         self._monitor = DEFAULT_MONITOR
-        self._polls = 0
-        self._look()
+        self._poll_count = 0
+        self._refresh()
 
-    async def next_poll(self) -> None:
+    async def await_next_poll(self) -> None:
         """Wait for the next multiple of `POLL_INTERVAL` at which the CLI could see a change that matters."""
-        simulation, update, tasks = self.pacer.simulation, self._update, self._tasks
-        started_at, self._polls = simulation.now, self._polls + 1
-        await self.pacer.until(bool, POLL)
-        while self._look() and not self._is_stable and self._update == update and update not in _STOPPED:
+        simulation, update, tasks = self.pacer.simulation, self._update_state, self._task_ids
+        started_at, self._poll_count = simulation.now, self._poll_count + 1
+        await self.pacer.wait_until(bool, POLL_INTERVAL)
+        while self._refresh() and not self._is_stable and self._update_state == update and update not in _PAUSED_STATES:
             is_complete = update is UpdateState.COMPLETED
-            if (is_complete and tasks is None) or (tasks != self._tasks and (is_complete or self._polls < MAX_POLLS)):
+            if (is_complete and tasks is None) or (
+                tasks != self._task_ids and (is_complete or self._poll_count < MAX_POLLS)
+            ):
                 break
-            await self._next_change()
-        if remainder := (started_at - simulation.now) % POLL:
-            await self.pacer.until(bool, remainder)
-        self._look()
+            await self._await_change()
+        if remainder := (started_at - simulation.now) % POLL_INTERVAL:
+            await self.pacer.wait_until(bool, remainder)
+        self._refresh()
 
-    async def _next_change(self) -> None:
-        previous = self._update, self._tasks
-        remaining = float("inf") if self._tasks is None else self._since + self._monitor - self.pacer.simulation.now
-        await self.pacer.until(lambda: not self._look() or (self._update, self._tasks) != previous, remaining)
+    async def _await_change(self) -> None:
+        previous = self._update_state, self._task_ids
+        remaining = (
+            float("inf")
+            if self._task_ids is None
+            else self._tasks_changed_at + self._monitor - self.pacer.simulation.now
+        )
+        await self.pacer.wait_until(
+            lambda: not self._refresh() or (self._update_state, self._task_ids) != previous, remaining
+        )
 
     @property
     def _is_stable(self) -> bool:
-        return self._tasks is not None and self.pacer.simulation.now >= self._since + self._monitor
+        return self._task_ids is not None and self.pacer.simulation.now >= self._tasks_changed_at + self._monitor
 
-    def answer(self, body: bytes) -> bytes:
+    def rewrite_monitor(self, body: bytes) -> bytes:
         service = json.loads(body)
         settings = service["Spec"].get("UpdateConfig") or {}
         service["Spec"]["UpdateConfig"] = {**settings, "Monitor": 1 if self._is_stable else 10**18}
         return json.dumps(service).encode()
 
-    def _look(self) -> bool:
+    def _refresh(self) -> bool:
         """Read the service's state again. Return False if the CLI's next request would fail or block."""
         try:
             view = None if self.daemon.frozen else self.daemon.view()
-            if view is not None and view.version != self._version:
+            if view is not None and view.version != self._view_version:
                 service: Service = view.read(GetService(self.service))
-                status, settings, tasks = service.update_status, service.spec.update, _converged(view, service)
-                self._version, self._monitor = view.version, (settings and settings.monitor) or DEFAULT_MONITOR
-                self._update = status.state if status else UpdateState.UPDATING
-                if tasks != self._tasks:
-                    self._tasks, self._since = tasks, self.pacer.simulation.now
+                status, settings, tasks = service.update_status, service.spec.update, _converged_tasks(view, service)
+                self._view_version, self._monitor = view.version, (settings and settings.monitor) or DEFAULT_MONITOR
+                self._update_state = status.state if status else UpdateState.UPDATING
+                if tasks != self._task_ids:
+                    self._task_ids, self._tasks_changed_at = tasks, self.pacer.simulation.now
         except ApiError:
             return False
         return view is not None
 
 
-def _converged(view: LeaderView, service: Service) -> Hashable:
+def _converged_tasks(view: LeaderView, service: Service) -> Hashable:
     """Return the IDs of the running tasks if there are enough of them (for a job, the completed tasks), or None."""
     nodes = {node.id: node for node in view.all("node") if node.status.state is not NodeState.DOWN}
     tasks = [

@@ -23,34 +23,44 @@ from ..workload.local_images import image_of
 
 Json = dict[str, Any]
 
-ROOT = "/var/lib/docker"
-NEVER = "0001-01-01T00:00:00Z"
+DOCKER_ROOT = "/var/lib/docker"
+ZERO_TIME = "0001-01-01T00:00:00Z"
 
 
-def unset(value: Any, keys: str) -> Json:
+def default_fields(value: Any, keys: str) -> Json:
     """Return a dict that maps each of the space-separated `keys` to `value`."""
     return dict.fromkeys(keys.split(), value)
 
 
 _HOST_CONFIG = {
-    **unset(None, "Binds VolumesFrom Links SecurityOpt Devices DeviceCgroupRules DeviceRequests MemorySwappiness"),
-    **unset(None, "BlkioWeightDevice BlkioDeviceReadBps BlkioDeviceWriteBps BlkioDeviceReadIOps BlkioDeviceWriteIOps"),
-    **unset(None, "OomKillDisable"),
-    **unset("", "ContainerIDFile VolumeDriver Cgroup PidMode UTSMode UsernsMode CgroupParent CpusetCpus CpusetMems"),
-    **unset(0, "CpuShares BlkioWeight CpuPeriod CpuQuota CpuRealtimePeriod CpuRealtimeRuntime MemoryReservation"),
-    **unset(0, "CpuCount CpuPercent IOMaximumIOps IOMaximumBandwidth"),
-    **unset(False, "AutoRemove Privileged PublishAllPorts"),
-    **unset("private", "CgroupnsMode IpcMode"),
-    **unset([], "MaskedPaths ReadonlyPaths"),
+    **default_fields(
+        None, "Binds VolumesFrom Links SecurityOpt Devices DeviceCgroupRules DeviceRequests MemorySwappiness"
+    ),
+    **default_fields(
+        None, "BlkioWeightDevice BlkioDeviceReadBps BlkioDeviceWriteBps BlkioDeviceReadIOps BlkioDeviceWriteIOps"
+    ),
+    **default_fields(None, "OomKillDisable"),
+    **default_fields(
+        "", "ContainerIDFile VolumeDriver Cgroup PidMode UTSMode UsernsMode CgroupParent CpusetCpus CpusetMems"
+    ),
+    **default_fields(
+        0, "CpuShares BlkioWeight CpuPeriod CpuQuota CpuRealtimePeriod CpuRealtimeRuntime MemoryReservation"
+    ),
+    **default_fields(0, "CpuCount CpuPercent IOMaximumIOps IOMaximumBandwidth"),
+    **default_fields(False, "AutoRemove Privileged PublishAllPorts"),
+    **default_fields("private", "CgroupnsMode IpcMode"),
+    **default_fields([], "MaskedPaths ReadonlyPaths"),
     "RestartPolicy": {"Name": "no", "MaximumRetryCount": 0},
     "ConsoleSize": [0, 0],
     "ShmSize": 64 << 20,
     "Runtime": "runc",
 }
 _NETWORK_SETTINGS = {
-    **unset("", "Bridge LinkLocalIPv6Address EndpointID Gateway GlobalIPv6Address IPAddress IPv6Gateway MacAddress"),
-    **unset(0, "LinkLocalIPv6PrefixLen GlobalIPv6PrefixLen IPPrefixLen"),
-    **unset(None, "SecondaryIPAddresses SecondaryIPv6Addresses"),
+    **default_fields(
+        "", "Bridge LinkLocalIPv6Address EndpointID Gateway GlobalIPv6Address IPAddress IPv6Gateway MacAddress"
+    ),
+    **default_fields(0, "LinkLocalIPv6PrefixLen GlobalIPv6PrefixLen IPPrefixLen"),
+    **default_fields(None, "SecondaryIPAddresses SecondaryIPv6Addresses"),
     "HairpinMode": False,
 }
 
@@ -95,7 +105,7 @@ def labels_of(container: Container) -> dict[str, str]:
     return {**task.spec.container.labels, **{f"com.docker.swarm.{key}": value for key, value in swarm_labels.items()}}
 
 
-def _expanded(container: Container, text: str) -> str:
+def _expand_templates(container: Container, text: str) -> str:
     """Fill in a service's simple template placeholders, such as `{{.Task.Slot}}`."""
     if "{{" not in text or not container.service:
         return text
@@ -109,7 +119,7 @@ def _expanded(container: Container, text: str) -> str:
 def volumes_of(container: Container) -> list[tuple[str, Mount]]:
     """Return the name and the mount of each volume that the container uses."""
     return [
-        (_expanded(container, mount.source) or dj.hex_id(f"volume {container.task} {mount.target}"), mount)
+        (_expand_templates(container, mount.source) or dj.hex_id(f"volume {container.task} {mount.target}"), mount)
         for mount in container.spec.spec.container.mounts
         if mount.type == "volume"
     ]
@@ -118,11 +128,11 @@ def volumes_of(container: Container) -> list[tuple[str, Mount]]:
 def _mounts(container: Container) -> list[Json]:
     mounts, names = [], {mount.target: name for name, mount in volumes_of(container)}
     for mount in container.spec.spec.container.mounts:
-        data = {"Type": mount.type, "Source": _expanded(container, mount.source), "Destination": mount.target}
+        data = {"Type": mount.type, "Source": _expand_templates(container, mount.source), "Destination": mount.target}
         propagation = mount.options.get("propagation", "rprivate" if mount.type == "bind" else "")
         extra = {"Mode": "", "RW": not mount.read_only, "Propagation": propagation}
         if name := names.get(mount.target):
-            extra |= {"Name": name, "Source": f"{ROOT}/volumes/{name}/_data", "Mode": "z"}
+            extra |= {"Name": name, "Source": f"{DOCKER_ROOT}/volumes/{name}/_data", "Mode": "z"}
             extra["Driver"] = mount.volume_driver or "local"
         mounts.append(data | extra)
     return mounts
@@ -148,9 +158,9 @@ def _endpoints(cluster: Cluster, container: Container) -> Json:
         ip, _, prefix_length = (address if container.running else "").partition("/")
         endpoints[name] = {
             "IPAMConfig": {"IPv4Address": address.partition("/")[0]} if address else None,
-            **unset(None, "Links Aliases DriverOpts"),
-            **unset("", "Gateway IPv6Gateway GlobalIPv6Address"),
-            **unset(0, "GwPriority GlobalIPv6PrefixLen"),
+            **default_fields(None, "Links Aliases DriverOpts"),
+            **default_fields("", "Gateway IPv6Gateway GlobalIPv6Address"),
+            **default_fields(0, "GwPriority GlobalIPv6PrefixLen"),
             "MacAddress": mac_address(ip),
             "NetworkID": id,
             "EndpointID": dj.hex_id(container.task + id) if container.running else "",
@@ -176,7 +186,7 @@ def _network_mode(endpoints: Json) -> str:
     return "host" if "host" in endpoints else "bridge"
 
 
-def summary(cluster: Cluster, clock: dj.Clock, now: int, container: Container) -> Json:
+def container_summary(cluster: Cluster, clock: dj.Clock, now: int, container: Container) -> Json:
     """Return the container's entry for `docker ps`. `now` is a timestamp in nanoseconds."""
     status, endpoints = "Created", _endpoints(cluster, container)
     if container.running:
@@ -218,13 +228,13 @@ def _state(container: Container, clock: dj.Clock, now: Micros) -> Json:
     state = {
         "Status": state_of(container),
         "Running": container.running,
-        **unset(False, "Paused Restarting Dead"),
+        **default_fields(False, "Paused Restarting Dead"),
         "OOMKilled": container.out_of_memory,
         "Pid": dj.process_id(container.task) if container.running else 0,
         "ExitCode": container.exit_code or 0,
         "Error": "",
-        "StartedAt": NEVER if container.started_at is None else dj.format_time(clock(container.started_at)),
-        "FinishedAt": NEVER if container.exit_code is None else dj.format_time(clock(container.ended_at)),
+        "StartedAt": ZERO_TIME if container.started_at is None else dj.format_time(clock(container.started_at)),
+        "FinishedAt": ZERO_TIME if container.exit_code is None else dj.format_time(clock(container.ended_at)),
     }
     check = health_check(container.spec.spec.container)
     if check is not None and container.started_at is not None:
@@ -257,11 +267,11 @@ def _host_config(template: Json) -> Json:
     }
 
 
-def details(cluster: Cluster, clock: dj.Clock, container: Container) -> Json:
+def container_details(cluster: Cluster, clock: dj.Clock, container: Container) -> Json:
     id, spec = dj.container_id(container.task), container.spec.spec.container
     template, endpoints = template_to_json(container.spec.spec), _endpoints(cluster, container)
     path, *arguments = (*spec.command, *spec.args) or ("",)
-    folder = f"{ROOT}/containers/{id}"
+    folder = f"{DOCKER_ROOT}/containers/{id}"
     sandbox = dj.hex_id(f"sandbox {id}") if container.running else ""
     ports: Json = {}
     for host_port in _ports(container):
@@ -282,23 +292,23 @@ def details(cluster: Cluster, clock: dj.Clock, container: Container) -> Json:
         "RestartCount": 0,
         "Driver": "overlay2",
         "Platform": cluster.nodes[container.node].description.platform.os,
-        **unset("", "MountLabel ProcessLabel AppArmorProfile"),
+        **default_fields("", "MountLabel ProcessLabel AppArmorProfile"),
         "ExecIDs": None,
         "HostConfig": {**_host_config(template), "NetworkMode": _network_mode(endpoints), "PortBindings": ports},
         "GraphDriver": {"Name": "overlay2", "Data": {"ID": id}},
         "Mounts": _mounts(container),
         "Config": {
-            "Hostname": _expanded(container, spec.hostname) or id[:12],
+            "Hostname": _expand_templates(container, spec.hostname) or id[:12],
             "Domainname": "",
             "User": spec.user,
-            **unset(False, "AttachStdin AttachStdout AttachStderr StdinOnce"),
+            **default_fields(False, "AttachStdin AttachStdout AttachStderr StdinOnce"),
             "Tty": bool(spec.options.get("tty")),
             "OpenStdin": bool(spec.options.get("stdin_open")),
-            "Env": [_expanded(container, variable) for variable in spec.env],
+            "Env": [_expand_templates(container, variable) for variable in spec.env],
             "Cmd": spec.args or None,
             "Entrypoint": spec.command or None,
             "Image": spec.image,
-            **unset(None, "Volumes OnBuild"),
+            **default_fields(None, "Volumes OnBuild"),
             "WorkingDir": spec.dir,
             "Labels": labels_of(container),
             **{key: value for key, value in template["ContainerSpec"].items() if key in ("Healthcheck", "StopSignal")},

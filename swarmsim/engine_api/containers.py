@@ -21,13 +21,13 @@ from ..sim.container import Container
 from ..workload.api_filters import Filters, flag, invalid
 from ..workload.api_local import SIGINT, SIGKILL, SIGQUIT, SIGTERM
 from ..workload.local_images import find_image, image_of
-from .container_json import Json, details, health_of, labels_of, name_of, summary
-from .protocol import Call, Routes, not_simulated
-from .writes import created_before, perform
+from .container_json import Json, container_details, container_summary, health_of, labels_of, name_of
+from .protocol import DaemonRequest, Routes, not_simulated
+from .writes import created_before, perform_write
 
 _FILTERS = ("id", "name", "label", "status", "ancestor", "exited", "is-task", "health", "before", "since", "isolation")
 _MORE_FILTERS = ("volume", "network", "publish", "expose")
-_VALUES = {
+_FILTER_PATTERNS = {
     "status": "created|running|paused|restarting|removing|exited|dead",
     "health": "starting|healthy|unhealthy|none",
     "exited": "-?[0-9]{1,18}",
@@ -35,11 +35,11 @@ _VALUES = {
 }
 
 
-def no_statistics() -> EngineError:
+def no_statistics_error() -> EngineError:
     return not_simulated("`docker stats`", "to set what it shows, start the server with --x-sim 'IMAGE=cpu: 0.5'")
 
 
-def x_sim(call: Call, image: str, *labels: Mapping[str, str]) -> Json:
+def image_settings(call: DaemonRequest, image: str, *labels: Mapping[str, str]) -> Json:
     """Return the `x-sim` settings (simulated behavior) of an image with these labels, including canned results."""
     try:
         settings = settings_for_image(image, call.server.images, for_serve=True)
@@ -50,15 +50,15 @@ def x_sim(call: Call, image: str, *labels: Mapping[str, str]) -> Json:
     return settings
 
 
-def settings_of(call: Call, container: Container) -> Json:
+def container_settings(call: DaemonRequest, container: Container) -> Json:
     """Return a container's `x-sim` settings. They use the service's current labels, so a test can change them."""
     service = call.daemon.cluster.store_recorder.last_recorded(Service, container.spec.service_id)
     spec = container.spec.spec.container
-    return x_sim(call, spec.image, service.spec.labels if service else {}, spec.labels)
+    return image_settings(call, spec.image, service.spec.labels if service else {}, spec.labels)
 
 
-def summary_of(call: Call, container: Container) -> Json:
-    return summary(call.daemon.cluster, call.clock, call.clock(call.server.simulation.now), container)
+def summary_of(call: DaemonRequest, container: Container) -> Json:
+    return container_summary(call.daemon.cluster, call.clock, call.clock(call.server.simulation.now), container)
 
 
 def _has_port(filters: Filters, key: str, field: str, ports: list[Json]) -> bool:
@@ -94,7 +94,7 @@ def _matches(filters: Filters, container: Container, data: Json) -> bool:
     )
 
 
-def _descends(call: Call, container: Container, ancestor: str) -> bool:
+def _has_ancestor(call: DaemonRequest, container: Container, ancestor: str) -> bool:
     """Match by the image that the host stores under the name `ancestor`, or else by the name in the spec."""
     with suppress(EngineError):
         return find_image(call.local.engine, ancestor).digest == image_of(container).digest
@@ -102,16 +102,16 @@ def _descends(call: Call, container: Container, ancestor: str) -> bool:
     return ancestor in (image.partition("@")[0], image.partition("@")[0].rpartition(":")[0])
 
 
-async def containers(call: Call) -> Any:
+async def list_containers(call: DaemonRequest) -> Any:
     newest_first = call.local.containers()[::-1]
     # Detect `docker stats`; `connection.py` explains why.
-    if call.from_cli and not call.connection.pinged and call.local.events.may_be_stats:
-        call.local.events.stats = call.local.events.may_be_stats[-1]
-        if not any("cpu" in settings_of(call, container) for container in newest_first if container.running):
-            raise no_statistics()
+    if call.from_cli and not call.connection.pinged and call.local.events.stats_candidates:
+        call.local.events.stats_subscriber = call.local.events.stats_candidates[-1]
+        if not any("cpu" in container_settings(call, container) for container in newest_first if container.running):
+            raise no_statistics_error()
     filters = Filters(call.query, (*_FILTERS, *_MORE_FILTERS))
     filters.boolean("is-task")
-    for key, pattern in _VALUES.items():
+    for key, pattern in _FILTER_PATTERNS.items():
         for value in filters[key]:
             if not re.fullmatch(pattern, value):
                 raise invalid(f"invalid filter '{key}={value}'")
@@ -128,12 +128,12 @@ async def containers(call: Call) -> Any:
             data = summary_of(call, container)
             if not _matches(filters, container, data):
                 continue
-            if not ancestors or any(_descends(call, container, name) for name in ancestors):
+            if not ancestors or any(_has_ancestor(call, container, name) for name in ancestors):
                 matches.append(data)
     return matches[: limit or None]
 
 
-def find_container(call: Call, reference: str = "") -> Container:
+def find_container(call: DaemonRequest, reference: str = "") -> Container:
     """Find a container by name, or else by ID prefix. `reference` defaults to the ID in the request's path."""
     candidates, reference = call.local.containers(), reference or call.id
     matches = [container for container in candidates if name_of(container) == reference.removeprefix("/")]
@@ -146,11 +146,11 @@ def find_container(call: Call, reference: str = "") -> Container:
     return matches[0]
 
 
-async def container(call: Call) -> Any:
-    return details(call.daemon.cluster, call.clock, find_container(call))
+async def inspect_container(call: DaemonRequest) -> Any:
+    return container_details(call.daemon.cluster, call.clock, find_container(call))
 
 
-async def kill(call: Call) -> Response:
+async def kill_container(call: DaemonRequest) -> Response:
     text = call.query.get("signal") or "KILL"
     signal = signal_number(text)
     if not 0 < signal <= 64:
@@ -160,43 +160,43 @@ async def kill(call: Call) -> Response:
     if not container.running:
         raise EngineError(f"cannot kill container: {call.id}: container {id} is not running", "AlreadyExists")
     if container.service:
-        await perform(call, "POST /containers/{id}/kill", id, {"signal": str(signal)})
+        await perform_write(call, "POST /containers/{id}/kill", id, {"signal": str(signal)})
     else:
-        _signal(call, container, signal)
+        _send_signal(call, container, signal)
     return Response(status_code=204)
 
 
-def _signal(call: Call, container: Container, signal: int) -> None:
+def _send_signal(call: DaemonRequest, container: Container, signal: int) -> None:
     """Send a signal to a container that was created by `docker run`."""
-    call.local.notice(f"kill {signal}", container)
+    call.local.on_container_event(f"kill {signal}", container)
     if signal in (SIGINT, SIGQUIT, SIGKILL, SIGTERM):
         call.local.end(call.local.runs[container.task], 128 + signal)
         call.pacer.wake()
 
 
-async def stop(call: Call) -> Response:
+async def stop_container(call: DaemonRequest) -> Response:
     container = find_container(call)
     if not container.running:
         return Response(status_code=304)
     if container.service:
-        await perform(call, "POST /containers/{id}/stop", dj.container_id(container.task))
+        await perform_write(call, "POST /containers/{id}/stop", dj.container_id(container.task))
     else:
         container.stopping = True
-        _signal(call, container, SIGTERM)
+        _send_signal(call, container, SIGTERM)
     return Response(status_code=204)
 
 
-async def _remove(call: Call, container: Container) -> None:
+async def _remove(call: DaemonRequest, container: Container) -> None:
     if container.service:
-        await perform(call, "DELETE /containers/{id}", dj.container_id(container.task))
+        await perform_write(call, "DELETE /containers/{id}", dj.container_id(container.task))
         return
     if container.running:
-        _signal(call, container, SIGKILL)
+        _send_signal(call, container, SIGKILL)
     call.local.remove(container)
     call.pacer.wake()
 
 
-async def remove(call: Call) -> Response:
+async def remove_container(call: DaemonRequest) -> Response:
     container = find_container(call)
     if container.running and not flag(call.query, "force"):
         reason = "container is running: stop the container before removing or force remove"
@@ -205,7 +205,7 @@ async def remove(call: Call) -> Response:
     return Response(status_code=204)
 
 
-async def prune(call: Call) -> Any:
+async def prune_containers(call: DaemonRequest) -> Any:
     """Remove the containers that are not running. As in Docker, that includes a task's container before it starts."""
     filters = Filters(call.query, ("label", "label!", "until"))
     cutoff, removed = created_before(call, filters), []
@@ -219,10 +219,10 @@ async def prune(call: Call) -> Any:
 
 
 ROUTES: Routes = {
-    "GET /containers/json": containers,
-    "GET /containers/{id}/json": container,
-    "POST /containers/{id}/kill": kill,
-    "POST /containers/{id}/stop": stop,
-    "DELETE /containers/{id}": remove,
-    "POST /containers/prune": prune,
+    "GET /containers/json": list_containers,
+    "GET /containers/{id}/json": inspect_container,
+    "POST /containers/{id}/kill": kill_container,
+    "POST /containers/{id}/stop": stop_container,
+    "DELETE /containers/{id}": remove_container,
+    "POST /containers/prune": prune_containers,
 }

@@ -12,7 +12,7 @@ from starlette.types import Receive, Scope, Send
 from ..api.values import Micros, format_duration, parse_duration
 from ..errors import ApiError, SwarmsimError
 from ..runner.result import Result
-from ..runner.timeline import Fate
+from ..runner.timeline import EntryState
 from ..scenario.schema import TEN_YEARS
 from ..scenario.words import did_you_mean, format_names
 from ..scenario.writer import as_file
@@ -21,7 +21,7 @@ from .state import ServerState
 
 COMMANDS = ("endpoint", "inject", "heal", "pause", "resume", "step", "speed", "status", "export", "report")
 #: `settle` gives up after this much simulated time.
-MAX_SETTLE: Micros = 3_600_000_000
+SETTLE_TIMEOUT: Micros = 3_600_000_000
 
 
 class Control:
@@ -70,10 +70,10 @@ class Control:
             state = self.simulation.act(words)
         except SwarmsimError as error:
             raise SwarmsimError(str(error).replace("<action>: ", "")) from None
-        message = f"{self._now()}: {self._describe(state)}"
+        message = f"{self._format_now()}: {self._describe(state)}"
         await self.pacer.step(1)  # lets any hosts that the entry takes down close their sockets
         if not state.entry.is_fault:
-            await self.pacer.until(lambda: state.ended_at is not None)
+            await self.pacer.wait_until(lambda: state.ended_at is not None)
             if state.error:
                 raise SwarmsimError(state.error)
         return message
@@ -84,22 +84,22 @@ class Control:
         self.pacer.sync()
         faults = self.simulation.active(host)
         ended = self.simulation.heal(host)
-        await self.pacer.until(lambda: ended.callbacks is None)
+        await self.pacer.wait_until(lambda: ended.callbacks is None)
         await self.pacer.step(1)
-        lines = [f"{self._now()}: ended {self._describe(state)}" for state in faults] or ["no fault to end"]
-        timed = [state for state in self._in_force() if state.entry.duration_range is not None]
+        lines = [f"{self._format_now()}: ended {self._describe(state)}" for state in faults] or ["no fault to end"]
+        timed = [state for state in self._active_faults() if state.entry.duration_range is not None]
         return "\n".join([*lines, *(f"ends by itself: {self._describe(state)}" for state in timed)])
 
-    def _in_force(self) -> list[Fate]:
-        states = self.simulation.timeline.lives.values()
+    def _active_faults(self) -> list[EntryState]:
+        states = self.simulation.timeline.states.values()
         return [
-            state for state in states if state.entry.is_fault and state.begun_at is not None and state.ended_at is None
+            state for state in states if state.entry.is_fault and state.fired_at is not None and state.ended_at is None
         ]
 
-    def _targets(self, state: Fate) -> tuple[str, ...]:
+    def _targets(self, state: EntryState) -> tuple[str, ...]:
         return self.simulation.timeline.targets.get(state.entry.label, ())
 
-    def _describe(self, state: Fate) -> str:
+    def _describe(self, state: EntryState) -> str:
         duration_range = state.entry.duration_range if state.entry.is_fault and state.ended_at is None else None
         duration_text = (
             f" for {'..'.join(dict.fromkeys(map(format_duration, duration_range)))}" if duration_range else ""
@@ -111,7 +111,7 @@ class Control:
         return f"{verb} {getattr(action, verb)}{f' on {hosts}' if hosts else ''}{duration_text}"
 
     # -- time --
-    def _now(self) -> str:
+    def _format_now(self) -> str:
         return f"{self.simulation.now / 1e6:.1f} s"
 
     async def pause(self) -> str:
@@ -143,11 +143,11 @@ class Control:
         state = f"paused (speed {pacer.speed:g})" if pacer.paused else f"running at speed {pacer.speed:g}"
         if self.simulation.stopped:
             state = f"stopped because of {self.simulation.stopped}"
-        elif pacer.reached is not None and not pacer.paused:
-            state += f", but it cannot keep up and reaches {pacer.reached:.3g}"
+        elif pacer.actual_speed is not None and not pacer.paused:
+            state += f", but it cannot keep up and reaches {pacer.actual_speed:.3g}"
         leader = self.simulation.cluster.leader()
-        headline = f"{self._now()}: {state}; {f'{leader} is the leader' if leader else 'there is no leader'}"
-        return "\n".join([headline, *(f"in force: {self._describe(state)}" for state in self._in_force())])
+        headline = f"{self._format_now()}: {state}; {f'{leader} is the leader' if leader else 'there is no leader'}"
+        return "\n".join([headline, *(f"in force: {self._describe(state)}" for state in self._active_faults())])
 
     # -- results --
     async def result(self, file: str = "Scenario") -> Result:
@@ -158,7 +158,7 @@ class Control:
     async def settle(self) -> Result:
         """Let time pass until every check is decided, and return the result."""
         step, waited = 5_000_000, 0
-        while (result := await self.result()).state == "UNKNOWN" and waited < MAX_SETTLE:
+        while (result := await self.result()).state == "UNKNOWN" and waited < SETTLE_TIMEOUT:
             await self.pacer.step(step, lambda: bool(self.simulation.stopped))
             step, waited = step * 2, waited + step
         return result

@@ -24,17 +24,17 @@ from ..trace.recorder import Recorded
 from ..workload.api_request import ApiRequest
 
 #: If faults delay a deployment, a command may report failure after waiting this long.
-PATIENCE: Micros = 60_000_000
-_ROLLBACK = (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_PAUSED, UpdateState.ROLLBACK_COMPLETED)
-_PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
+MIN_WAIT_BEFORE_GIVING_UP: Micros = 60_000_000
+_ROLLBACK_STATES = (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_PAUSED, UpdateState.ROLLBACK_COMPLETED)
+_PAUSED_STATES = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
 
 
 @dataclass
-class Deployment:
+class ServiceDeployment:
     """The latest version of a service that the command requested."""
 
     event: ServiceChanged
-    replaces: str  # the task template of the version that this one replaces
+    previous_template: str  # the task template of the version that this one replaces
     has_run: bool = False  # the managers have seen all of its replicas running
     looked_done: bool = False  # it has run, or the managers have reported its update as complete
     rolled_back: bool = False
@@ -45,34 +45,36 @@ def _is_scaled_to_zero(service: ServiceChanged) -> bool:
     return service.mode == "replicated" and not service.replicas
 
 
-class Deployments:
+class DeploymentTracker:
     """A record of the deployments that one command makes, and of their outcomes."""
 
     def __init__(self, simulation: Simulation, expected: CommandConfig) -> None:
         self.simulation, self.cluster, self.expected = simulation, simulation.cluster, expected
         # By service name.
-        self.current: dict[str, Deployment] = {}
+        self.current: dict[str, ServiceDeployment] = {}
         # How often the command changed each service.
         self.changes: Counter[str] = Counter()
         self.written_at: Micros = simulation.now
-        self._latest = {recorded.event.service: recorded.event for recorded in simulation.trace.of(ServiceChanged)}
-        self._verbs: dict[str, str] = {}  # the verb of the latest request for each target
-        self._refused: dict[str, str] = {}  # the error, if any, of the latest request for each target
+        self._latest_events = {
+            recorded.event.service: recorded.event for recorded in simulation.trace.of(ServiceChanged)
+        }
+        self._last_verbs: dict[str, str] = {}  # the verb of the latest request for each target
+        self._last_errors: dict[str, str] = {}  # the error, if any, of the latest request for each target
         self._templates: dict[str, str] = {}  # by task
         self._changed_nodes = self._reverted = False
-        self._serving = {container.service for container in self.cluster.containers()}
-        self._drained = self._unavailable()
-        self._version: object = None
+        self._initially_running = {container.service for container in self.cluster.containers()}
+        self._initially_unavailable = self._unavailable_nodes()
+        self._store_version: object = None
         self._unfinished: dict[str, str] = {}  # the progress of each deployment that was unfinished at the exit
         self._may_give_up = self.had_faults = False
         self.waited: Micros = 0  # the time from the command's last write to its exit
-        simulation.trace.listeners.append(self._hear)
+        simulation.trace.listeners.append(self._on_event)
 
     # -- while the command runs --
-    def _hear(self, recorded: Recorded) -> None:
+    def _on_event(self, recorded: Recorded) -> None:
         event = recorded.event
         if type(event) is ServiceChanged:
-            self._service_changed(event)
+            self._on_service_changed(event)
         elif type(event) is TaskChanged and event.service in self.current:
             self._templates[event.task] = event.template
         elif type(event) is ContainerExited and event.why == "exited" and event.code and event.service in self.current:
@@ -80,19 +82,19 @@ class Deployments:
             exit_is_crash = version.ends_alone and not version.mode.endswith("job")
             if exit_is_crash and self._templates.get(event.task) == version.template:
                 self.current[event.service].crashes += 1
-        elif type(event) is StepSent and self._is_request(event.entry):
-            self._verbs[event.target], self.written_at = event.verb, recorded.at
+        elif type(event) is StepSent and self._is_api_request(event.entry):
+            self._last_verbs[event.target], self.written_at = event.verb, recorded.at
             self._changed_nodes |= bool(event.nodes)
-        elif type(event) is StepAnswered and self._is_request(event.entry):
-            self._refused[event.target] = event.error
+        elif type(event) is StepAnswered and self._is_api_request(event.entry):
+            self._last_errors[event.target] = event.error
 
-    def _is_request(self, label: str) -> bool:
-        state = self.simulation.timeline.lives.get(label)
+    def _is_api_request(self, label: str) -> bool:
+        state = self.simulation.timeline.states.get(label)
         return state is not None and isinstance(state.entry.action, ApiRequest)
 
-    def _service_changed(self, event: ServiceChanged) -> None:
-        before, self._latest[event.service] = self._latest.get(event.service), event
-        deployment, verb = self.current.get(event.service), self._verbs.get(event.service)
+    def _on_service_changed(self, event: ServiceChanged) -> None:
+        before, self._latest_events[event.service] = self._latest_events.get(event.service), event
+        deployment, verb = self.current.get(event.service), self._last_verbs.get(event.service)
         if verb is None:
             return
         if event.action == "REMOVE":
@@ -105,36 +107,42 @@ class Deployments:
         if (
             deployment is not None
             and has_new_template
-            and (event.update in _ROLLBACK or event.template == deployment.replaces)
+            and (event.update in _ROLLBACK_STATES or event.template == deployment.previous_template)
         ):
             self._reverted = True
-            if not deployment.has_run or deployment.crashes or (event.update in _ROLLBACK and verb != "rollback"):
+            if (
+                not deployment.has_run
+                or deployment.crashes
+                or (event.update in _ROLLBACK_STATES and verb != "rollback")
+            ):
                 deployment.rolled_back = True
                 return
         self.changes[event.service] += 1
         if deployment is None or has_new_template:
-            self.current[event.service] = Deployment(event, before.template if before and has_new_template else "")
+            self.current[event.service] = ServiceDeployment(
+                event, before.template if before and has_new_template else ""
+            )
         else:
             deployment.event, deployment.has_run, deployment.looked_done = event, False, False
 
-    def look(self) -> None:
+    def observe(self) -> None:
         """Update each deployment's progress. Call this before each request, and while the swarm settles."""
         store = self.cluster.store()
-        if self._version == (store, store.index):
+        if self._store_version == (store, store.index):
             return
-        self._version = store, store.index
+        self._store_version = store, store.index
         for name, deployment in self.current.items():
             service = store.by_name(Service, name)
             if service is None or deployment.has_run or deployment.rolled_back:
                 continue
             if service.spec_version < deployment.event.spec_version:
                 continue
-            running, desired, outdated = self._count(service)
+            running, desired, outdated = self._count_tasks(service)
             is_complete = service.update_status is not None and service.update_status.state is UpdateState.COMPLETED
             deployment.has_run = running >= desired and not outdated
             deployment.looked_done |= deployment.has_run or (is_complete and not outdated)
 
-    def _count(self, service: Service) -> tuple[int, int, int]:
+    def _count_tasks(self, service: Service) -> tuple[int, int, int]:
         """Count the up-to-date tasks that are running or complete, the desired tasks, and the outdated tasks."""
         store, mode = self.cluster.store(), service.spec.mode
         done, live, outdated = set[int | str](), set[int | str](), 0
@@ -157,32 +165,32 @@ class Deployments:
             return len(done), mode.replicas if isinstance(mode, Replicated) else mode.total_completions, outdated
         return len(done), max(len(live), 1), outdated
 
-    def _progress(self, name: str) -> str:
+    def _format_progress(self, name: str) -> str:
         service = self.cluster.store().by_name(Service, name)
-        running, desired, outdated = (0, 0, 0) if service is None else self._count(service)
+        running, desired, outdated = (0, 0, 0) if service is None else self._count_tasks(service)
         return f"{running} of {desired} tasks" + (f", and {outdated} of the old version" if outdated else "")
 
-    def _unavailable(self) -> set[str]:
+    def _unavailable_nodes(self) -> set[str]:
         nodes = self.cluster.store().nodes.items()
         return {name for name, node in nodes if node.spec.availability is not Availability.ACTIVE}
 
     @property
     def drains(self) -> list[str]:
         """The nodes that the command has left drained or paused."""
-        return sorted(self._unavailable() - self._drained) if self._changed_nodes else []
+        return sorted(self._unavailable_nodes() - self._initially_unavailable) if self._changed_nodes else []
 
-    def command_ended(self) -> None:
-        self.look()
+    def on_command_exit(self) -> None:
+        self.observe()
         self._unfinished = {
-            name: self._progress(name) for name, deployment in self.current.items() if not deployment.looked_done
+            name: self._format_progress(name) for name, deployment in self.current.items() if not deployment.looked_done
         }
         self.waited = self.simulation.now - self.written_at
-        states = self.simulation.timeline.lives.values()
-        faults = [state for state in states if state.entry.is_fault and state.begun_at is not None]
+        states = self.simulation.timeline.states.values()
+        faults = [state for state in states if state.entry.is_fault and state.fired_at is not None]
         self.had_faults = bool(faults)
         all_have_run = all(deployment.has_run for deployment in self.current.values())
         is_delayed = not all_have_run or any(state.ended_at is None for state in faults)
-        self._may_give_up = self.had_faults and is_delayed and self.waited >= PATIENCE
+        self._may_give_up = self.had_faults and is_delayed and self.waited >= MIN_WAIT_BEFORE_GIVING_UP
 
     # -- after the swarm has settled --
     def failures(self) -> Iterator[tuple[str, str, str]]:
@@ -194,19 +202,23 @@ class Deployments:
             elif deployment.crashes:
                 yield name, "crashes", f"the containers of {version} crash"
             elif not deployment.has_run:
-                reason = "its update is paused" if self._latest[name].update in _PAUSED else "it never ran completely"
-                yield name, "incomplete", f"{version} has {self._progress(name)}: {reason}"
-        for name, verb in self._verbs.items():
-            if verb in ("update", "scale") and self._refused.get(name) and name not in self.changes:
-                yield name, "not-deployed", f"the {verb} of {name} failed: {self._refused[name]}"
+                reason = (
+                    "its update is paused"
+                    if self._latest_events[name].update in _PAUSED_STATES
+                    else "it never ran completely"
+                )
+                yield name, "incomplete", f"{version} has {self._format_progress(name)}: {reason}"
+        for name, verb in self._last_verbs.items():
+            if verb in ("update", "scale") and self._last_errors.get(name) and name not in self.changes:
+                yield name, "not-deployed", f"the {verb} of {name} failed: {self._last_errors[name]}"
         for name in self.expected.changes or ():
             if name not in self.changes:
                 yield name, "not-deployed", f"{name} was not changed, although the command changes it without faults"
 
-    def _undelivered(self) -> Iterator[tuple[str, str]]:
+    def _unmet_declarations(self) -> Iterator[tuple[str, str]]:
         """Yield the name and a description of each service that does not match the scenario's `command.deploys`."""
         for name, image in self.expected.deploys.items():
-            latest = self._latest.get(name)
+            latest = self._latest_events.get(name)
             if latest is None or latest.action == "REMOVE":
                 yield name, f"there is no service {name}"
             elif image not in (normalize_reference(latest.image), normalize_reference(latest.image.partition("@")[0])):
@@ -215,7 +227,7 @@ class Deployments:
                 yield name, f"{name} has 0 replicas"
 
     @property
-    def is_idle(self) -> bool:
+    def did_nothing(self) -> bool:
         """True if the command has deployed nothing that runs and has changed no node."""
         all_at_zero = all(_is_scaled_to_zero(deployment.event) for deployment in self.current.values())
         return all_at_zero and not self._changed_nodes
@@ -224,9 +236,9 @@ class Deployments:
     def summary(self) -> str:
         """A description of the services that the command deployed, scaled to 0, removed or did not change."""
         groups: dict[str, list[str]] = {"deployed": [], "scaled to 0": [], "removed": [], "not changed": []}
-        for name, latest in self._latest.items():
+        for name, latest in self._latest_events.items():
             if latest.action == "REMOVE":
-                if name in self._verbs:
+                if name in self._last_verbs:
                     groups["removed"].append(name)
             elif name not in self.current:
                 groups["not changed"].append(name)
@@ -239,14 +251,14 @@ class Deployments:
         first = f"the new version of {deployed} runs" if deployed else "it deployed nothing"
         return "; ".join([first, *(f"{label}: {', '.join(sorted(names))}" for label, names in groups.items() if names)])
 
-    def false_claims(self, code: int, must_wait: bool) -> Iterator[Violation]:
+    def exit_code_violations(self, code: int, must_wait: bool) -> Iterator[Violation]:
         """Yield a violation wherever the exit code contradicts the outcome of the deployments.
 
         With `must_wait`, exit code 0 also requires that each deployment had finished when the command exited.
         """
         failures = list(self.failures())
         failed = {failure[0] for failure in failures}
-        failures += [(name, "not-as-declared", text) for name, text in self._undelivered() if name not in failed]
+        failures += [(name, "not-as-declared", text) for name, text in self._unmet_declarations() if name not in failed]
         if not code:
             for name, kind, text in failures:
                 yield violation(
@@ -264,28 +276,32 @@ class Deployments:
             )
 
     @property
-    def had_trouble(self) -> bool:
+    def had_reason_to_fail(self) -> bool:
         """True if there was a fault, a paused update, a rejected request or a failed deployment."""
-        is_paused = any(self._latest[name].update in _PAUSED for name in self.current)
-        return self.had_faults or is_paused or any(self._refused.values()) or any(self.failures())
+        is_paused = any(self._latest_events[name].update in _PAUSED_STATES for name in self.current)
+        return self.had_faults or is_paused or any(self._last_errors.values()) or any(self.failures())
 
     def _stopped_halfway(self) -> bool:
-        if any(self._latest[name].update in _PAUSED for name in self.current):
+        if any(self._latest_events[name].update in _PAUSED_STATES for name in self.current):
             return True
         if self.expected.changes is None:
-            return any(self._refused.values())
+            return any(self._last_errors.values())
         return any(self.changes[name] < count for name, count in self.expected.changes.items())
 
-    def damage(self, code: int) -> Iterator[Violation]:
+    def damage_violations(self, code: int) -> Iterator[Violation]:
         """Yield a violation for each service or node that the command left broken."""
         store = self.cluster.store()
-        for name in sorted(self._serving - {container.service for container in self.cluster.containers()}):
-            service, latest = store.by_name(Service, name), self._latest[name]
+        for name in sorted(self._initially_running - {container.service for container in self.cluster.containers()}):
+            service, latest = store.by_name(Service, name), self._latest_events[name]
             if (latest.ends_alone and name not in self.current) or latest.mode.endswith("job"):
                 continue
             is_intended = service is None or _is_scaled_to_zero(latest)
-            is_blamed = name in self._verbs or self._changed_nodes
-            if is_blamed and (code or not is_intended) and not (name in self.current and self._is_healthy(name, code)):
+            is_blamed = name in self._last_verbs or self._changed_nodes
+            if (
+                is_blamed
+                and (code or not is_intended)
+                and not (name in self.current and self._deployed_successfully(name, code))
+            ):
                 text = "left {service} without a running container"
                 yield violation("left-broken", text, service=name, variant="service")
         for node in self.drains if self.expected.changes is not None else ():
@@ -293,7 +309,7 @@ class Deployments:
                 text = "left {node} drained or paused, which it does not do without faults"
                 yield violation("left-broken", text, node=node, variant="node")
 
-    def _is_healthy(self, name: str, code: int) -> bool:
+    def _deployed_successfully(self, name: str, code: int) -> bool:
         """Return whether the deployment worked, so that the containers must have completed or hit a later fault."""
         deployment = self.current[name]
         succeeded = deployment.has_run and not deployment.crashes and not deployment.rolled_back

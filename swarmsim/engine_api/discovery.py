@@ -18,10 +18,10 @@ from typing import Any
 from ..errors import SwarmsimError
 
 #: The leading dot avoids a clash with the socket of a host, because no host name starts with a dot.
-CONTROL = ".control"
-SOCKET_DIR = "SWARMSIM_SOCKET_DIR"
+CONTROL_SOCKET = ".control"
+SOCKET_DIR_VARIABLE = "SWARMSIM_SOCKET_DIR"
 #: Environment variables that would send a Docker client elsewhere, or make it expect TLS.
-CONFLICTING = ("DOCKER_CONTEXT", "DOCKER_TLS", "DOCKER_TLS_VERIFY", "DOCKER_CERT_PATH")
+CONFLICTING_VARIABLES = ("DOCKER_CONTEXT", "DOCKER_TLS", "DOCKER_TLS_VERIFY", "DOCKER_CERT_PATH")
 
 
 def runtime_folder() -> Path:
@@ -37,7 +37,7 @@ def runtime_folder() -> Path:
     return folder
 
 
-def answers(path: Path) -> bool:
+def is_listening(path: Path) -> bool:
     with socket.socket(socket.AF_UNIX) as probe:
         probe.settimeout(1)
         try:
@@ -51,13 +51,13 @@ def answers(path: Path) -> bool:
 
 def find_server(socket_dir: str | None) -> Path:
     """Return a server's socket folder: the one specified, the one in DOCKER_HOST, or that of the only server."""
-    runtime, specified = runtime_folder(), socket_dir or os.environ.get(SOCKET_DIR)
+    runtime, specified = runtime_folder(), socket_dir or os.environ.get(SOCKET_DIR_VARIABLE)
     if specified:
-        if not answers(Path(specified) / CONTROL):
+        if not is_listening(Path(specified) / CONTROL_SOCKET):
             raise SwarmsimError(f"no server is running in {specified}; start one with `swarmsim serve`")
         return Path(specified)
     folders = dict.fromkeys(link.resolve() for link in sorted(runtime.glob("*.server")))
-    running = [folder for folder in folders if answers(folder / CONTROL)]
+    running = [folder for folder in folders if is_listening(folder / CONTROL_SOCKET)]
     current = Path(os.environ.get("DOCKER_HOST", "").removeprefix("unix://")).parent.resolve()
     if current in running:
         return current
@@ -70,11 +70,11 @@ def find_server(socket_dir: str | None) -> Path:
     return running[0]
 
 
-def call(folder: Path, command: str, **arguments: Any) -> Any:
+def call_server(folder: Path, command: str, **arguments: Any) -> Any:
     """Call a method of the server's `Control`."""
     with socket.socket(socket.AF_UNIX) as unix_socket, closing(http.client.HTTPConnection("swarmsim")) as connection:
         try:
-            unix_socket.connect(str(folder / CONTROL))
+            unix_socket.connect(str(folder / CONTROL_SOCKET))
             connection.sock = unix_socket
             connection.request("POST", f"/{command}", json.dumps(arguments, default=str))
             response = connection.getresponse()

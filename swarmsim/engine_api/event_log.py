@@ -17,11 +17,11 @@ from ..api.specs import Replicated
 from ..node import SwarmNode
 from ..store.actions import Change
 
-Event = dict[str, Any]
+DaemonEvent = dict[str, Any]
 
 #: The number of past events that a daemon keeps.
-HISTORY = 256
-TYPES = {Node: "node", Service: "service", Network: "network", Secret: "secret", Config: "config"}
+MAX_PAST_EVENTS = 256
+OBJECT_TYPES = {Node: "node", Service: "service", Network: "network", Secret: "secret", Config: "config"}
 
 
 class EventLog:
@@ -30,34 +30,42 @@ class EventLog:
     def __init__(self, node: SwarmNode, now: Callable[[], int]) -> None:
         self.node = node
         self.now = now
-        self.past: deque[Event] = deque(maxlen=HISTORY)
-        self.followers: list[asyncio.Queue[Event]] = []
-        self.may_be_stats: list[asyncio.Queue[Event]] = []  # subscribers with the same filter as `docker stats`
-        self.stats: asyncio.Queue[Event] | None = None  # the latest candidate confirmed as `docker stats`
-        node.on_commit = self._committed
+        self.past: deque[DaemonEvent] = deque(maxlen=MAX_PAST_EVENTS)
+        self.subscribers: list[asyncio.Queue[DaemonEvent]] = []
+        self.stats_candidates: list[
+            asyncio.Queue[DaemonEvent]
+        ] = []  # subscribers with the same filter as `docker stats`
+        self.stats_subscriber: asyncio.Queue[DaemonEvent] | None = (
+            None  # the latest candidate confirmed as `docker stats`
+        )
+        node.on_commit = self._on_commit
         if node.store is not None:
-            node.store.observer = self._committed
+            node.store.observer = self._on_commit
 
-    def _committed(self, changes: list[Change]) -> None:
+    def _on_commit(self, changes: list[Change]) -> None:
         for change in changes:
-            new, kind = change.new, TYPES.get(type(change.new))
+            new, kind = change.new, OBJECT_TYPES.get(type(change.new))
             if kind is None or not self.node.registered:  # a starting manager is only replaying its log
                 continue
             name = (new.description.hostname if new.description else "") if kind == "node" else new.name
             attributes = {"name": name}
             if change.kind.name == "UPDATE" and change.old is not None:
-                before, after = _watched(change.old), _watched(new)
+                before, after = _reported_fields(change.old), _reported_fields(new)
                 for key, value in after.items():
                     if value and value != before[key]:
                         attributes |= omit_empty(**{f"{key}.old": before[key], f"{key}.new": value})
             id = dj.docker_id(new.id) if kind == "node" else new.id
             self.publish(kind, change.kind.name.lower(), id, attributes, "swarm")
 
-    def end_stats(self) -> None:
+    def end_stats_stream(self) -> None:
         """End the event stream of `docker stats`. An empty event wakes up its handler."""
-        if self.stats is not None and self.stats in self.followers and not self.stats.full():
-            self.followers.remove(self.stats)
-            self.stats.put_nowait({})
+        if (
+            self.stats_subscriber is not None
+            and self.stats_subscriber in self.subscribers
+            and not self.stats_subscriber.full()
+        ):
+            self.subscribers.remove(self.stats_subscriber)
+            self.stats_subscriber.put_nowait({})
 
     def publish(self, kind: str, action: str, id: str, attributes: dict[str, str], scope: str = "local") -> None:
         timestamp, actor = self.now(), {"ID": id, "Attributes": dict(sorted(attributes.items()))}
@@ -72,14 +80,14 @@ class EventLog:
         if kind in ("container", "image"):  # legacy fields from API 1.21
             event |= omit_empty(status=action, id=id, **{"from": attributes.get("image")})
         self.past.append(event)
-        for queue in list(self.followers):
+        for queue in list(self.subscribers):
             if queue.full():
-                self.followers.remove(queue)
+                self.subscribers.remove(queue)
             else:
                 queue.put_nowait(event)
 
 
-def _watched(obj: Any) -> dict[str, str]:
+def _reported_fields(obj: Any) -> dict[str, str]:
     """Return the fields whose old and new values appear in an update event."""
     if isinstance(obj, Node):
         values = {"availability": obj.spec.availability, "desiredrole": obj.spec.desired_role, "role": obj.role}

@@ -8,15 +8,15 @@ from contextlib import suppress
 
 from ..sim.registry import repository
 from ..workload.api_filters import Filters, invalid
-from .event_log import TYPES, Event
-from .protocol import Call, Routes, Stream, encode, unix_time
+from .event_log import OBJECT_TYPES, DaemonEvent
+from .protocol import DaemonRequest, Routes, StreamResponse, encode_json, parse_unix_time
 
 #: A client that falls this many events behind is disconnected.
 MAX_BACKLOG = 10_000
-_ACTOR_FILTERS = (*TYPES.values(), "daemon", "container", "volume", "plugin")
+_ACTOR_FILTERS = (*OBJECT_TYPES.values(), "daemon", "container", "volume", "plugin")
 
 
-def _matches(filters: Filters, event: Event) -> bool:
+def _matches(filters: Filters, event: DaemonEvent) -> bool:
     actor = event["Actor"]
     image = actor["Attributes"].get("name" if event["Type"] == "image" else "image", "")
     # These actions are followed by a colon and details, so they are matched by prefix.
@@ -31,45 +31,49 @@ def _matches(filters: Filters, event: Event) -> bool:
     )
 
 
-async def events(call: Call) -> Stream:
-    since, until, filters = unix_time(call.query, "since"), unix_time(call.query, "until"), Filters(call.query, None)
+async def stream_events(call: DaemonRequest) -> StreamResponse:
+    since, until, filters = (
+        parse_unix_time(call.query, "since"),
+        parse_unix_time(call.query, "until"),
+        Filters(call.query, None),
+    )
     if since is not None and until is not None and until < since:
         raise invalid(f"`since` time ({call.query['since']}) cannot be after `until` time ({call.query['until']})")
     # `connection.py` explains why `docker stats` has to be recognized.
     may_be_stats = call.from_cli and call.query == {"filters": '{"type":{"container":true}}'}
     log = call.local.events
 
-    def is_selected(event: Event) -> bool:
+    def is_selected(event: DaemonEvent) -> bool:
         in_range = (since is None or since <= event["timeNano"]) and (until is None or event["timeNano"] <= until)
         return in_range and _matches(filters, event)
 
-    async def end_at_until(queue: asyncio.Queue[Event]) -> None:
+    async def end_at_until(queue: asyncio.Queue[DaemonEvent]) -> None:
         if until is not None:
-            await call.pacer.reach(until)
+            await call.pacer.wait_for_timestamp(until)
             await queue.put({})
 
     async def lines() -> AsyncGenerator[bytes, None]:
-        queue: asyncio.Queue[Event] = asyncio.Queue(MAX_BACKLOG)
+        queue: asyncio.Queue[DaemonEvent] = asyncio.Queue(MAX_BACKLOG)
         past = [] if since is None and until is None else list(log.past)
-        log.followers.append(queue)
+        log.subscribers.append(queue)
         if may_be_stats:
-            log.may_be_stats.append(queue)
+            log.stats_candidates.append(queue)
         end_task = asyncio.ensure_future(end_at_until(queue))
         try:
             yield b""
             for event in filter(is_selected, past):
-                yield encode(event)
-            while (queue in log.followers or not queue.empty()) and (event := await queue.get()):
+                yield encode_json(event)
+            while (queue in log.subscribers or not queue.empty()) and (event := await queue.get()):
                 if event and is_selected(event):
-                    yield encode(event)
+                    yield encode_json(event)
         finally:
             end_task.cancel()
             if may_be_stats:
-                log.may_be_stats.remove(queue)
+                log.stats_candidates.remove(queue)
             with suppress(ValueError):
-                log.followers.remove(queue)
+                log.subscribers.remove(queue)
 
-    return Stream(lines(), "application/json")
+    return StreamResponse(lines(), "application/json")
 
 
-ROUTES: Routes = {"GET /events": events}
+ROUTES: Routes = {"GET /events": stream_events}

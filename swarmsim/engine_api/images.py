@@ -18,16 +18,16 @@ from ..workload.api_filters import Filters
 from ..workload.api_local import DENIED, PullImage, PushImage, TagImage, unreachable
 from ..workload.api_writes import WriteRequest
 from ..workload.local_images import Image, find_image, image_name, image_of, images_of
-from .container_json import Json, unset
-from .protocol import Call, Routes, encode, not_simulated, read_body
+from .container_json import Json, default_fields
+from .protocol import DaemonRequest, Routes, encode_json, not_simulated, read_body
 from .system import go_arch
-from .writes import created_before, perform
+from .writes import created_before, perform_write
 
 
-def image_summary(call: Call, image: Image) -> Json:
+def image_summary(call: DaemonRequest, image: Image) -> Json:
     """Return an entry for `docker images`. Every image was created at time zero, and has no size or labels."""
     return {
-        **_names(image),
+        **_identity_fields(image),
         "ParentId": "",
         "Labels": None,
         "Created": call.clock(0) // 10**9,
@@ -36,17 +36,17 @@ def image_summary(call: Call, image: Image) -> Json:
     }
 
 
-def _names(image: Image) -> Json:
+def _identity_fields(image: Image) -> Json:
     return {"Id": image.id, "RepoTags": image.tags, "RepoDigests": [name for name in image.names if "@" in name]}
 
 
-def _is_like(name: str, pattern: str) -> bool:
+def _matches_reference(name: str, pattern: str) -> bool:
     """Match like Go's `path.Match`, in which `*` does not match a slash."""
     same_depth = name.count("/") == pattern.count("/")
     return same_depth and (fnmatchcase(name, pattern) or fnmatchcase(repository(name), pattern))
 
 
-async def images(call: Call) -> Any:
+async def list_images(call: DaemonRequest) -> Any:
     filters = Filters(call.query, ("dangling", "label", "before", "since", "reference", "until"))
     dangling, patterns = filters.boolean("dangling"), filters["reference"]
     if call.version < (1, 41) and call.query.get("filter"):
@@ -56,14 +56,18 @@ async def images(call: Call) -> Any:
         return []
     summaries = []
     for entry in images_of(call.local.engine):
-        names = [name for name in entry.names if not patterns or any(_is_like(name, pattern) for pattern in patterns)]
+        names = [
+            name
+            for name in entry.names
+            if not patterns or any(_matches_reference(name, pattern) for pattern in patterns)
+        ]
         match = entry._replace(names=tuple(names))
         if names and not (dangling and match.tags):
             summaries.append(image_summary(call, match))
     return summaries
 
 
-async def image(call: Call) -> Any:
+async def inspect_image(call: DaemonRequest) -> Any:
     """Inspect an image. Since images cannot be built, any tag in the registry is assumed present until removed."""
     engine, platform = call.local.engine, call.daemon.node.description.platform
     try:
@@ -76,15 +80,18 @@ async def image(call: Call) -> Any:
             ":" not in call.id
             or name.startswith("sha256:")
             or not digest
-            or not call.local.assumed.setdefault(name, True)
+            or not call.local.assumed_images.setdefault(name, True)
         ):
             raise
         local_image = Image(digest, tuple(dict.fromkeys((name, f"{repository(name)}@{digest}"))))
     return {
-        **_names(local_image),
-        **unset("", "Parent Comment DockerVersion Author"),
+        **_identity_fields(local_image),
+        **default_fields("", "Parent Comment DockerVersion Author"),
         "Created": dj.format_time(call.clock(0)),
-        "Config": {**unset(None, "Env Cmd Entrypoint Labels Volumes OnBuild"), **unset("", "User WorkingDir")},
+        "Config": {
+            **default_fields(None, "Env Cmd Entrypoint Labels Volumes OnBuild"),
+            **default_fields("", "User WorkingDir"),
+        },
         "Architecture": go_arch(platform.architecture),
         "Os": platform.os,
         "Size": 0,
@@ -94,52 +101,52 @@ async def image(call: Call) -> Any:
     }
 
 
-async def _make_present(call: Call, name: str) -> None:
+async def _pull_if_assumed(call: DaemonRequest, name: str) -> None:
     """Pull an image that `inspect_image` has reported as present, if the host does not really have it."""
-    if call.local.assumed.get(name) and name not in call.local.engine.images:
-        await perform(call, "POST /images/create", query={"fromImage": name})
+    if call.local.assumed_images.get(name) and name not in call.local.engine.images:
+        await perform_write(call, "POST /images/create", query={"fromImage": name})
 
 
-def _progress(*lines: Json) -> Response:
-    return Response(b"".join(map(encode, lines)), media_type="application/json")
+def _progress_response(*lines: Json) -> Response:
+    return Response(b"".join(map(encode_json, lines)), media_type="application/json")
 
 
-async def pull(call: Call) -> Response:
+async def pull_image(call: DaemonRequest) -> Response:
     if not call.query.get("fromImage"):
         raise not_simulated("`docker import`")
     name = PullImage(WriteRequest("", call.query, None)).image
-    digest, was_present = await perform(call, "POST /images/create")
+    digest, was_present = await perform_write(call, "POST /images/create")
     call.local.events.publish("image", "pull", name, {"name": repository(name)})
-    return _progress(
+    return _progress_response(
         {"status": f"Pulling from {repository(name)}", "id": re.sub("^.*?[@:]", "", name.rpartition("/")[2])},
         {"status": f"Digest: {digest}"},
         {"status": f"Status: {'Image is up to date' if was_present else 'Downloaded newer image'} for {name}"},
     )
 
 
-async def push(call: Call) -> Response:
+async def push_image(call: DaemonRequest) -> Response:
     name = PushImage(WriteRequest(call.id, call.query, None)).image
-    await _make_present(call, name)
-    digest, tag = await perform(call, "POST /images/{id}/push"), name.rpartition(":")[2]
+    await _pull_if_assumed(call, name)
+    digest, tag = await perform_write(call, "POST /images/{id}/push"), name.rpartition(":")[2]
     call.local.events.publish("image", "push", name, {"name": repository(name)})
-    return _progress(
+    return _progress_response(
         {"status": f"The push refers to repository [{repository(name)}]"},
         {"status": f"{tag}: digest: {digest} size: 1024"},
         {"progressDetail": {}, "aux": {"Tag": tag, "Digest": digest, "Size": 1024}},
     )
 
 
-async def tag(call: Call) -> Response:
+async def tag_image(call: DaemonRequest) -> Response:
     name = TagImage(WriteRequest(call.id, call.query, None)).image
-    await _make_present(call, stored_name(image_name(call.id)))
-    tagged = await perform(call, "POST /images/{id}/tag")
+    await _pull_if_assumed(call, stored_name(image_name(call.id)))
+    tagged = await perform_write(call, "POST /images/{id}/tag")
     call.local.events.publish("image", "tag", tagged.id, {"name": name})
     return Response(status_code=201)
 
 
-async def _remove(call: Call, reference: str, query: dict[str, str] | None = None) -> list[Json]:
-    removed, names = await perform(call, "DELETE /images/{id}", reference, query)
-    call.local.assumed |= dict.fromkeys(names, False)
+async def _remove(call: DaemonRequest, reference: str, query: dict[str, str] | None = None) -> list[Json]:
+    removed, names = await perform_write(call, "DELETE /images/{id}", reference, query)
+    call.local.assumed_images |= dict.fromkeys(names, False)
     call.local.events.publish("image", "untag", removed.id, {"name": removed.id})
     is_used = any(image_of(container).digest == removed.digest for container in call.local.containers())
     if len(names) < len(removed.names) or is_used:
@@ -148,12 +155,12 @@ async def _remove(call: Call, reference: str, query: dict[str, str] | None = Non
     return [*({"Untagged": name} for name in names), {"Deleted": removed.id}]
 
 
-async def remove(call: Call) -> Any:
-    await _make_present(call, stored_name(image_name(call.id)))
+async def remove_image(call: DaemonRequest) -> Any:
+    await _pull_if_assumed(call, stored_name(image_name(call.id)))
     return await _remove(call, call.id)
 
 
-async def prune(call: Call) -> Any:
+async def prune_images(call: DaemonRequest) -> Any:
     filters = Filters(call.query, ("dangling", "label", "label!", "until"))
     include_tagged, removed = filters.boolean("dangling") is False, []
     used_digests = {image_of(container).digest for container in call.local.containers()}
@@ -165,13 +172,13 @@ async def prune(call: Call) -> Any:
     return {"ImagesDeleted": removed or None, "SpaceReclaimed": 0}
 
 
-async def _reach_registry(call: Call, image: str) -> None:
+async def _reach_registry(call: DaemonRequest, image: str) -> None:
     if not call.daemon.cluster.image_registry.is_reachable_from(call.daemon.name):
-        await call.pacer.until(bool, REGISTRY_TIMEOUT)
+        await call.pacer.wait_until(bool, REGISTRY_TIMEOUT)
         raise unreachable(image)
 
 
-async def login(call: Call) -> Any:
+async def login(call: DaemonRequest) -> Any:
     """Accept any user name and password. They are not stored or sent anywhere."""
     shape = dict.fromkeys(("username", "password", "identitytoken", "serveraddress"), str)
     credentials = read(dj.parse_body(await read_body(call.request)), shape, "AuthConfig")
@@ -181,7 +188,7 @@ async def login(call: Call) -> Any:
     return {"IdentityToken": "", "Status": "Login Succeeded"}
 
 
-async def distribution(call: Call) -> Any:
+async def inspect_distribution(call: DaemonRequest) -> Any:
     cluster, host, image = call.daemon.cluster, call.daemon.name, image_name(call.id)
     registry = cluster.image_registry
     await _reach_registry(call, image)
@@ -201,13 +208,13 @@ async def distribution(call: Call) -> Any:
 
 
 ROUTES: Routes = {
-    "GET /images/json": images,
-    "GET /images/{id:path}/json": image,
-    "POST /images/create": pull,
-    "POST /images/prune": prune,
-    "POST /images/{id:path}/push": push,
-    "POST /images/{id:path}/tag": tag,
-    "DELETE /images/{id:path}": remove,
+    "GET /images/json": list_images,
+    "GET /images/{id:path}/json": inspect_image,
+    "POST /images/create": pull_image,
+    "POST /images/prune": prune_images,
+    "POST /images/{id:path}/push": push_image,
+    "POST /images/{id:path}/tag": tag_image,
+    "DELETE /images/{id:path}": remove_image,
     "POST /auth": login,
-    "GET /distribution/{id:path}/json": distribution,
+    "GET /distribution/{id:path}/json": inspect_distribution,
 }

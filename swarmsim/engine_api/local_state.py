@@ -10,13 +10,13 @@ from ..api.values import Micros
 from ..cluster import Cluster
 from ..sim.container import Container
 from ..sim.engine import EXIT_FOUND_DEAD
-from .container_json import ROOT, labels_of, name_of, networks_of, volumes_of
+from .container_json import DOCKER_ROOT, labels_of, name_of, networks_of, volumes_of
 from .event_log import EventLog
 
-ANONYMOUS = "com.docker.volume.anonymous"
+ANONYMOUS_LABEL = "com.docker.volume.anonymous"
 
 
-class Command(NamedTuple):
+class ContainerCommand(NamedTuple):
     """A command started by `docker run` or `docker exec`."""
 
     text: str
@@ -36,13 +36,13 @@ class LocalState:
         self.engine = cluster.engines[name]
         self.events = events
         self.volumes: dict[str, dict[str, Any]] = {}
-        self.runs: dict[str, Command] = {}  # by `Container.task`
-        self.execs: dict[str, Command] = {}  # by ID
+        self.runs: dict[str, ContainerCommand] = {}  # by `Container.task`
+        self.execs: dict[str, ContainerCommand] = {}  # by ID
         #: Images that the host never pulled: True if `docker image inspect` reported it as present, False if removed.
-        self.assumed: dict[str, bool] = {}
-        self._count = 0
-        self.engine.observer = self.notice
-        self.engine.host.on_crash.append(self._crashed)
+        self.assumed_images: dict[str, bool] = {}
+        self._id_count = 0
+        self.engine.observer = self.on_container_event
+        self.engine.host.on_crash.append(self._on_crash)
 
     @property
     def now(self) -> Micros:
@@ -54,8 +54,8 @@ class LocalState:
         return sorted(unsorted, key=lambda container: container.created_at)
 
     def new_id(self) -> str:
-        self._count += 1
-        return dj.hex_id(f"{self.engine.host.name} {self._count}")
+        self._id_count += 1
+        return dj.hex_id(f"{self.engine.host.name} {self._id_count}")
 
     # -- volumes --
     def add_volume(self, name: str, driver: str, labels: Any, options: Any) -> dict[str, Any]:
@@ -65,7 +65,7 @@ class LocalState:
                 "CreatedAt": dj.format_time(self.events.now() // 10**9 * 10**9),
                 "Driver": driver or "local",
                 "Labels": labels or None,
-                "Mountpoint": f"{ROOT}/volumes/{name}/_data",
+                "Mountpoint": f"{DOCKER_ROOT}/volumes/{name}/_data",
                 "Name": name,
                 "Options": options or None,
                 "Scope": "local",
@@ -78,11 +78,11 @@ class LocalState:
             self.events.publish("volume", "destroy", name, {"driver": volume["Driver"]})
 
     # -- commands --
-    def start(self, command: Command) -> None:
+    def start(self, command: ContainerCommand) -> None:
         process, duration = command.process, command.result.takes
         process.started_at, process.exit_code = self.now, None
         if process is command.container:
-            self.notice("start", process)
+            self.on_container_event("start", process)
         else:
             self.publish(f"exec_start: {command.text}", command.container, execID=process.task)
         if duration:
@@ -90,7 +90,7 @@ class LocalState:
         else:
             self.end(command, command.result.exit)
 
-    def end(self, command: Command, code: int) -> None:
+    def end(self, command: ContainerCommand, code: int) -> None:
         process = command.process
         if not process.running:
             return
@@ -98,16 +98,16 @@ class LocalState:
         if process is not command.container:
             self.publish("exec_die", command.container, execID=process.task, exitCode=str(code))
             return
-        self.notice("die", process)
+        self.on_container_event("die", process)
         if command.auto_remove:
             self.remove(process)
 
     def remove(self, container: Container) -> None:
         if self.runs.pop(container.task, None):
             container.deleted = True
-            self.notice("destroy", container)
+            self.on_container_event("destroy", container)
 
-    def _crashed(self, kind: str, cause: int) -> None:
+    def _on_crash(self, kind: str, cause: int) -> None:
         for command in list(self.runs.values()):
             self.end(command, EXIT_FOUND_DEAD)
 
@@ -118,12 +118,12 @@ class LocalState:
             "container", action, dj.container_id(container.task), labels_of(container) | identity | attributes
         )
 
-    def notice(self, action: str, container: Container) -> None:
+    def on_container_event(self, action: str, container: Container) -> None:
         """Publish a container's event and apply its side effects. The simulated engine calls this as its observer."""
         attributes: dict[str, str] = {}
         if action == "create":
             for name, mount in volumes_of(container):
-                labels = dict(mount.options.get("labels") or {}) | ({} if mount.source else {ANONYMOUS: ""})
+                labels = dict(mount.options.get("labels") or {}) | ({} if mount.source else {ANONYMOUS_LABEL: ""})
                 self.add_volume(name, mount.volume_driver, labels, dict(mount.options.get("driver_opts") or {}))
         elif action == "destroy":
             for name in (name for name, mount in volumes_of(container) if not mount.source):

@@ -8,7 +8,7 @@ from ..runner.live import Simulation
 
 MAX_EVENTS = 1_000_000
 #: Each task in the store raises the limit by this many events, to allow for large swarms.
-PER_TASK = 50
+EVENTS_PER_TASK = 50
 
 
 class MemoryLimit:
@@ -23,7 +23,7 @@ class MemoryLimit:
         simulation, events = self.simulation, len(self.simulation.trace)
         if events < (MAX_EVENTS if self._warned else MAX_EVENTS // 10) or simulation.stopped:
             return
-        limit = MAX_EVENTS + PER_TASK * len(simulation.cluster.store().tasks)
+        limit = MAX_EVENTS + EVENTS_PER_TASK * len(simulation.cluster.store().tasks)
         if events >= limit:
             simulation.stopped = f"the memory limit of {limit:,} recorded events"
         elif not self._warned:

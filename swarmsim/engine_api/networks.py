@@ -12,7 +12,7 @@ from ..workload import local_networks as local
 from ..workload.api_filters import Filters, boolean, invalid
 from ..workload.daemon import STATS_TIMEOUT, LeaderView
 from .container_json import mac_address, name_of, networks_of, task_name
-from .protocol import Call, Routes
+from .protocol import DaemonRequest, Routes
 
 _BRIDGE_OPTIONS = {
     "bridge": {
@@ -27,7 +27,7 @@ _BRIDGE_OPTIONS = {
 }
 
 
-async def _view_if_possible(call: Call) -> LeaderView | None:
+async def _view_if_possible(call: DaemonRequest) -> LeaderView | None:
     """Return the swarm's state, or None if it is unavailable. Local networks are listed even then."""
     try:
         return await call.view(STATS_TIMEOUT)
@@ -35,7 +35,7 @@ async def _view_if_possible(call: Call) -> LeaderView | None:
         return None
 
 
-async def networks(call: Call) -> Any:
+async def list_networks(call: DaemonRequest) -> Any:
     filters = Filters(call.query, ("dangling", "driver", "id", "label", "name", "scope", "type"))
     for value in filters["type"]:
         if value not in ("builtin", "custom"):
@@ -69,9 +69,9 @@ async def networks(call: Call) -> Any:
     return matches
 
 
-async def network(call: Call) -> Any:
+async def inspect_network(call: DaemonRequest) -> Any:
     if not call.id:
-        return await networks(call)
+        return await list_networks(call)
     verbose, scope = boolean(call.query, "verbose"), call.query.get("scope", "")
     candidates = local.local_networks(call.daemon) if scope in ("", "local") else []
     view = None
@@ -80,13 +80,13 @@ async def network(call: Call) -> Any:
         # With `scope=swarm`, `bridge` and `host` mean the swarm's network objects, which services refer to.
         candidates += view.all("network") if view and scope else local.swarm_networks(call.daemon, view)
     match = local.find_network(candidates, call.id)
-    data = _network_to_json(call, match) | _attached(call, match)
+    data = _network_to_json(call, match) | _attachment_fields(call, match)
     if verbose and view is not None:
         data["Services"] = _services_on(view, match)
     return data
 
 
-def _network_to_json(call: Call, network: Network) -> dict[str, Any]:
+def _network_to_json(call: DaemonRequest, network: Network) -> dict[str, Any]:
     data = dj.network_to_json(network, call.clock)
     if local.is_local(network):
         bridge_options = {
@@ -101,7 +101,7 @@ def _network_to_json(call: Call, network: Network) -> dict[str, Any]:
     return data
 
 
-def _attached(call: Call, network: Network) -> dict[str, Any]:
+def _attachment_fields(call: DaemonRequest, network: Network) -> dict[str, Any]:
     """Return an overlay network's endpoints on this host and its peers, or {} if this host is not attached."""
     cluster, addresses = call.daemon.cluster, {}
     for name, host in cluster.nodes.items():
@@ -158,4 +158,4 @@ def _services_on(view: LeaderView, network: Network) -> dict[str, Any]:
     return services
 
 
-ROUTES: Routes = {"GET /networks": networks, "GET /networks/{id:path}": network}
+ROUTES: Routes = {"GET /networks": list_networks, "GET /networks/{id:path}": inspect_network}

@@ -11,15 +11,15 @@ AVAILABLE = os.path.exists(f"/proc/self/task/{os.getpid()}/children")
 _STATUS = re.compile(r"Name:\t(.*)\n(?s:.*?)State:\t(.)")
 
 
-class Process(NamedTuple):
+class ProcessSnapshot(NamedTuple):
     """A snapshot of a process. If two snapshots are equal, the process has not run between them."""
 
     pid: int
     name: str
     states: str  # one letter per thread: R for running, S for sleeping, Z for zombie
-    switches: tuple[str, ...]  # the counters of each thread
+    context_switches: tuple[str, ...]  # the counters of each thread
     children: tuple[int, ...]
-    on_pipe: bool
+    waits_on_pipe: bool
 
     @property
     def has_ended(self) -> bool:
@@ -38,7 +38,7 @@ def _read(path: str) -> str:
         return ""
 
 
-def look_at(pid: int, ignored: Collection[int] = ()) -> Process | None:
+def read_process(pid: int, ignored: Collection[int] = ()) -> ProcessSnapshot | None:
     """Return a snapshot of a process, or None if it is gone. `ignored` lists threads and children to leave out."""
     try:
         threads = [thread for thread in os.listdir(f"/proc/{pid}/task") if int(thread) not in ignored]
@@ -54,16 +54,16 @@ def look_at(pid: int, ignored: Collection[int] = ()) -> Process | None:
         names.append(match[1] if match else "")
         states += match[2] if match else "R"  # the thread has just exited
         switches.append(status[status.find("voluntary_ctxt") :])
-    return Process(pid, names[0], states, tuple(switches), tuple(children), on_pipe) if threads else None
+    return ProcessSnapshot(pid, names[0], states, tuple(switches), tuple(children), on_pipe) if threads else None
 
 
-def tree(roots: Iterable[int], ignored: Collection[int] = ()) -> dict[int, Process]:
+def read_tree(roots: Iterable[int], ignored: Collection[int] = ()) -> dict[int, ProcessSnapshot]:
     """Return snapshots of these processes and all their descendants, by process ID."""
-    snapshots: dict[int, Process] = {}
+    snapshots: dict[int, ProcessSnapshot] = {}
     pending = list(roots)
     while pending:
         pid = pending.pop()
-        if pid not in snapshots and (process := look_at(pid, ignored)):
+        if pid not in snapshots and (process := read_process(pid, ignored)):
             snapshots[pid] = process
             pending += process.children
     return snapshots

@@ -29,7 +29,7 @@ API_VERSION, MIN_API_VERSION = "1.50", "1.24"
 #: The largest valid body is a config of 1,000 KiB in base64.
 MAX_BODY = 4 << 20
 
-STATUS = {
+HTTP_STATUS_BY_CODE = {
     "InvalidArgument": 400,
     "FailedPrecondition": 400,
     "OutOfRange": 400,
@@ -41,7 +41,7 @@ STATUS = {
     "Unimplemented": 501,
     "Unavailable": 503,
 }
-HEADERS = [
+RESPONSE_HEADERS = [
     (b"api-version", API_VERSION.encode()),
     (b"docker-experimental", b"false"),
     (b"ostype", b"linux"),
@@ -49,10 +49,10 @@ HEADERS = [
 ]
 #: The CLI prints the timestamps in these lists as ages on its own clock, such as `Running 5 minutes ago`.
 _LISTS_WITH_AGES = ("/tasks", "/containers/json", "/secrets", "/configs")
-_VERSION = re.compile(r"/v([0-9.]{1,20})(/.*)", re.DOTALL)
+_VERSIONED_PATH = re.compile(r"/v([0-9.]{1,20})(/.*)", re.DOTALL)
 
 
-class Call:
+class DaemonRequest:
     """A request to the Docker daemon of one host, with everything that a route's handler needs."""
 
     def __init__(self, server: ServerState, request: Request) -> None:
@@ -66,7 +66,7 @@ class Call:
         self.connection: Connection = request.state.connection
         shows_ages = self.from_cli and request.scope["path"] in _LISTS_WITH_AGES
         # `clock` converts a simulated time to a timestamp for the response.
-        self.clock = server.pacer.by_age if shows_ages else server.pacer.timestamp
+        self.clock = server.pacer.timestamp_by_age if shows_ages else server.pacer.timestamp
 
     @property
     def local(self) -> LocalState:
@@ -87,17 +87,17 @@ class Call:
         while (view := self.daemon.view()) is None:
             if self.server.simulation.now >= limit:
                 raise deadline_exceeded()
-            await self.pacer.until(self._is_decided, limit - self.server.simulation.now)
+            await self.pacer.wait_until(self._has_view_or_error, limit - self.server.simulation.now)
         return view
 
-    def _is_decided(self) -> bool:
+    def _has_view_or_error(self) -> bool:
         try:
             return self.daemon.view() is not None
         except ApiError:
             return True
 
 
-Handler = Callable[[Call], Awaitable[Any]]
+Handler = Callable[[DaemonRequest], Awaitable[Any]]
 #: Handlers by method and path, such as `GET /nodes/{id}`. Each returns a `Response`, or data to send as JSON.
 Routes = Mapping[str, Handler]
 
@@ -117,24 +117,24 @@ class EngineApi:
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         async def with_headers(message: Message) -> None:
             if message["type"] == "http.response.start":
-                message = {**message, "headers": [*message["headers"], *HEADERS]}
+                message = {**message, "headers": [*message["headers"], *RESPONSE_HEADERS]}
             await send(message)
 
-        versioned = _VERSION.fullmatch(scope["path"])
+        versioned = _VERSIONED_PATH.fullmatch(scope["path"])
         version, scope["path"] = versioned.groups() if versioned else (API_VERSION, scope["path"])
-        scope["state"]["version"] = _numbers(version)
-        await (_refusal(scope, version) or self.router)(scope, receive, with_headers)
+        scope["state"]["version"] = _parse_version(version)
+        await (_rejection(scope, version) or self.router)(scope, receive, with_headers)
 
     def _endpoint(self, handler: Handler) -> Callable[[Request], Awaitable[Response]]:
         async def endpoint(request: Request) -> Response:
             try:
                 self.server.pacer.sync()
-                call = Call(self.server, request)
-                await call.pacer.until(lambda: not call.daemon.frozen, drives=False)
+                call = DaemonRequest(self.server, request)
+                await call.pacer.wait_until(lambda: not call.daemon.frozen, drives=False)
                 result = await handler(call)
                 return result if isinstance(result, Response) else json_response(result)
             except ApiError as error:
-                return error_response(STATUS.get(error.code, 500), str(error))
+                return error_response(HTTP_STATUS_BY_CODE.get(error.code, 500), str(error))
             except SwarmsimError as error:
                 return error_response(500, f"swarmsim: {error}")
             except ClientDisconnect:
@@ -146,32 +146,32 @@ class EngineApi:
         return endpoint
 
 
-def _numbers(version: str) -> tuple[int, ...]:
+def _parse_version(version: str) -> tuple[int, ...]:
     return tuple(int(part or 0) for part in version.split("."))
 
 
-def _refusal(scope: Scope, version: str) -> Response | None:
+def _rejection(scope: Scope, version: str) -> Response | None:
     """Return an error response for a request from a web page or with an unsupported API version, or None."""
     headers, port = Request(scope).headers, scope["state"].get("port")
     from_page = "origin" in headers or headers.get("sec-fetch-site", "none") != "none"
     if from_page or (port is not None and not is_same_origin(headers, port)):
         return error_response(403, "swarmsim refuses requests from web pages, and requests for another host name")
-    if _numbers(version) > _numbers(API_VERSION):
+    if _parse_version(version) > _parse_version(API_VERSION):
         text = f"client version {version} is too new. Maximum supported API version is {API_VERSION}"
         return error_response(400, text)
-    if _numbers(version) < _numbers(MIN_API_VERSION):
+    if _parse_version(version) < _parse_version(MIN_API_VERSION):
         text = f"client version {version} is too old. Minimum supported API version is {MIN_API_VERSION}"
         return Response(f"{text}, please upgrade your client to a newer version\n", 400, media_type="text/plain")
     return None
 
 
-def encode(data: Any) -> bytes:
+def encode_json(data: Any) -> bytes:
     return json.dumps(data, ensure_ascii=False, separators=(",", ":")).encode(errors="replace") + b"\n"
 
 
 def json_response(data: Any, status: int = 200) -> Response:
     """Return a JSON response. Its content type has no charset, because the CLI compares it as a string."""
-    return Response(encode(data), status, media_type="application/json")
+    return Response(encode_json(data), status, media_type="application/json")
 
 
 def error_response(status: int, message: str) -> Response:
@@ -203,7 +203,7 @@ def check_content_type(request: Request, body: bytes) -> None:
         raise invalid(f"unsupported Content-Type header ({content_type}): must be 'application/json'")
 
 
-def unix_time(query: Mapping[str, str], key: str) -> int | None:
+def parse_unix_time(query: Mapping[str, str], key: str) -> int | None:
     """Parse the query parameter `since` or `until` as nanoseconds since 1970. Return None if it is absent."""
     text = query.get(key, "")
     match = re.fullmatch(r"(-?[0-9]{1,19})(?:\.([0-9]+))?", text)
@@ -212,7 +212,7 @@ def unix_time(query: Mapping[str, str], key: str) -> int | None:
     return int(match[1]) * 10**9 + int((match[2] or "").ljust(9, "0")[:9]) if match else None
 
 
-class Stream(Response):
+class StreamResponse(Response):
     """A chunked response that sends its headers immediately and ends as soon as the client disconnects."""
 
     def __init__(self, chunks: AsyncGenerator[bytes, None], media_type: str) -> None:

@@ -18,13 +18,13 @@ from ..manager.orchestrator.task import is_task_dirty
 from ..workload.api_filters import Filters, boolean
 from ..workload.daemon import LeaderView
 from .container_json import task_name
-from .protocol import Call, Routes, encode, json_response
+from .protocol import DaemonRequest, Routes, encode_json, json_response
 
-MAX_CACHED = 16
+MAX_CACHED_SERVICE_LISTS = 16
 _MODES = {Replicated: "replicated", Global: "global", ReplicatedJob: "replicated-job", GlobalJob: "global-job"}
 
 
-def _members(filters: Filters, key: str, kind: type[IntEnum]) -> tuple[Any, ...]:
+def _parse_enum_filter(filters: Filters, key: str, kind: type[IntEnum]) -> tuple[Any, ...]:
     values = [value for value in filters[key] if value]
     for value in values:
         if value.upper() not in kind.__members__:
@@ -32,21 +32,24 @@ def _members(filters: Filters, key: str, kind: type[IntEnum]) -> tuple[Any, ...]
     return tuple(kind[value.upper()] for value in values)
 
 
-async def swarm(call: Call) -> Any:
+async def inspect_swarm(call: DaemonRequest) -> Any:
     return dj.swarm_to_json((await call.view()).swarm, call.clock)
 
 
-async def unlock_key(call: Call) -> Any:
+async def get_unlock_key(call: DaemonRequest) -> Any:
     return {"UnlockKey": dj.unlock_key_to_json((await call.view()).unlock_key)}
 
 
 # ---- nodes -----------------------------------------------------------------------------------------------
 
 
-async def nodes(call: Call) -> Any:
+async def list_nodes(call: DaemonRequest) -> Any:
     call.daemon.check_manager()
     filters = Filters(call.query, ("id", "name", "label", "node.label", "role", "membership"))
-    roles, memberships = _members(filters, "role", NodeRole), _members(filters, "membership", Membership)
+    roles, memberships = (
+        _parse_enum_filter(filters, "role", NodeRole),
+        _parse_enum_filter(filters, "membership", Membership),
+    )
     view = await call.view()
     matches = view.all(
         "node",
@@ -60,7 +63,7 @@ async def nodes(call: Call) -> Any:
     return sorted((node for node in node_list if filters.prefix("id", node["ID"])), key=lambda node: node["ID"])
 
 
-async def node(call: Call) -> Any:
+async def inspect_node(call: DaemonRequest) -> Any:
     view = await call.view()
     match = view.node(call.id)
     return dj.node_to_json(match, call.clock, view.managers.get(match.id))
@@ -69,21 +72,21 @@ async def node(call: Call) -> Any:
 # ---- services and tasks ----------------------------------------------------------------------------------
 
 
-async def services(call: Call) -> Any:
+async def list_services(call: DaemonRequest) -> Any:
     call.daemon.check_manager()
     filters = Filters(call.query, ("id", "name", "label", "mode", "runtime"))
     with_status = call.version >= (1, 41) and boolean(call.query, "status")
     view = await call.view()
     # Dashboards and controllers poll this route, and nearly always get the same response.
-    key, cache = (view.version, call.query.get("filters"), with_status), call.server.service_lists
+    key, cache = (view.version, call.query.get("filters"), with_status), call.server.service_list_cache
     if key not in cache:
-        if len(cache) >= MAX_CACHED:
+        if len(cache) >= MAX_CACHED_SERVICE_LISTS:
             del cache[next(iter(cache))]
-        cache[key] = encode(_list_services(call, view, filters, with_status))
+        cache[key] = encode_json(_services_json(call, view, filters, with_status))
     return Response(cache[key], media_type="application/json")
 
 
-def _list_services(call: Call, view: LeaderView, filters: Filters, with_status: bool) -> Any:
+def _services_json(call: DaemonRequest, view: LeaderView, filters: Filters, with_status: bool) -> Any:
     matches = view.all("service", name_prefixes=filters["name"], id_prefixes=filters["id"], labels=filters.labels())
     matches = tuple(match for match in matches if filters.exact("mode", _MODES[type(match.spec.mode)]))
     matches = tuple(match for match in matches if _has_runtime(filters, match.spec.task))
@@ -100,17 +103,17 @@ def _has_runtime(filters: Filters, spec: Any) -> bool:
     return runtime in (filters["runtime"] or ("container",))
 
 
-async def service(call: Call) -> Any:
+async def inspect_service(call: DaemonRequest) -> Any:
     insert_defaults = boolean(call.query, "insertDefaults")
     view = await call.view()
     return dj.service_to_json(view.read(m.GetService(call.id)), call.clock, view.directory, insert_defaults)
 
 
-async def tasks(call: Call) -> Any:
+async def list_tasks(call: DaemonRequest) -> Any:
     call.daemon.check_manager()
     supported = ("id", "name", "label", "service", "node", "desired-state", "runtime", "_up-to-date")
     filters = Filters(call.query, supported)
-    desired = _members(filters, "desired-state", TaskState)
+    desired = _parse_enum_filter(filters, "desired-state", TaskState)
     if repeated := call.connection.task_lists.get(call.query.get("filters", "")):
         return repeated.pop()
     view = await call.view()
@@ -147,7 +150,7 @@ def _up_to_date(view: LeaderView, candidates: tuple[Task, ...]) -> tuple[Task, .
     )
 
 
-async def task(call: Call) -> Any:
+async def inspect_task(call: DaemonRequest) -> Any:
     view = await call.view()
     return dj.task_to_json(find_task(view, call.id), call.clock, view.directory)
 
@@ -162,10 +165,10 @@ def find_task(view: LeaderView, reference: str) -> Task:
 
 # ---- secrets and configs ---------------------------------------------------------------------------------
 
-_FILES = {"secret": (m.GetSecret, dj.secret_to_json), "config": (m.GetConfig, dj.config_to_json)}
+_GETTERS_AND_ENCODERS = {"secret": (m.GetSecret, dj.secret_to_json), "config": (m.GetConfig, dj.config_to_json)}
 
 
-async def files(kind: str, call: Call) -> Any:
+async def list_secrets_or_configs(kind: str, call: DaemonRequest) -> Any:
     """List secrets or configs. Unlike other filters, an object needs to match only one of the ID and name filters."""
     call.daemon.check_manager()
     filters = Filters(call.query, ("id", "name", "label", *(("names",) if kind == "secret" else ())))
@@ -175,26 +178,26 @@ async def files(kind: str, call: Call) -> Any:
         matches = tuple(
             obj for obj in matches if obj.id.startswith(ids) or obj.name.startswith(prefixes) or obj.name in names
         )
-    to_json: Any = _FILES[kind][1]
+    to_json: Any = _GETTERS_AND_ENCODERS[kind][1]
     return [to_json(candidate, call.clock) for candidate in matches]
 
 
-async def file(kind: str, call: Call) -> Any:
-    get, to_json = _FILES[kind]
+async def inspect_secret_or_config(kind: str, call: DaemonRequest) -> Any:
+    get, to_json = _GETTERS_AND_ENCODERS[kind]
     return to_json((await call.view()).read(get(call.id)), call.clock)  # type: ignore[operator]
 
 
 ROUTES: Routes = {
-    "GET /swarm": swarm,
-    "GET /swarm/unlockkey": unlock_key,
-    "GET /nodes": nodes,
-    "GET /nodes/{id}": node,
-    "GET /services": services,
-    "GET /services/{id}": service,
-    "GET /tasks": tasks,
-    "GET /tasks/{id}": task,
-    "GET /secrets": partial(files, "secret"),
-    "GET /secrets/{id}": partial(file, "secret"),
-    "GET /configs": partial(files, "config"),
-    "GET /configs/{id}": partial(file, "config"),
+    "GET /swarm": inspect_swarm,
+    "GET /swarm/unlockkey": get_unlock_key,
+    "GET /nodes": list_nodes,
+    "GET /nodes/{id}": inspect_node,
+    "GET /services": list_services,
+    "GET /services/{id}": inspect_service,
+    "GET /tasks": list_tasks,
+    "GET /tasks/{id}": inspect_task,
+    "GET /secrets": partial(list_secrets_or_configs, "secret"),
+    "GET /secrets/{id}": partial(inspect_secret_or_config, "secret"),
+    "GET /configs": partial(list_secrets_or_configs, "config"),
+    "GET /configs/{id}": partial(inspect_secret_or_config, "config"),
 }

@@ -16,21 +16,21 @@ from starlette.routing import Router
 from ..errors import SwarmsimError
 from ..loopback import HOST
 from ..runner.live import Simulation
-from ..runner.replay import up_to_date
+from ..runner.replay import adjust_session
 from ..scenario.loader import Scenario
 from ..trace.events import HostCrashed
 from ..trace.recorder import Recorded
 from . import canned, containers, events, images, logs, networks, reads, storage, system, writes
 from .control import Control
-from .discovery import CONTROL, answers, runtime_folder
+from .discovery import CONTROL_SOCKET, is_listening, runtime_folder
 from .event_log import EventLog
 from .local_state import LocalState
 from .memory_limit import MemoryLimit
 from .pacer import Pacer
 from .protocol import EngineApi
-from .sockets import Listener, allow_open_files, configure
+from .sockets import SocketListener, raise_open_file_limit, uvicorn_config
 from .state import ServerState
-from .timing import Timing
+from .timing import TimeMiddleware
 
 if TYPE_CHECKING:
     from ..play.viewer import Viewer
@@ -48,7 +48,7 @@ ROUTES = {
     **canned.ROUTES,
     **images.ROUTES,
     **storage.ROUTES,
-    **system.REFUSED,
+    **system.UNSUPPORTED_ROUTES,
 }
 
 
@@ -75,8 +75,8 @@ class Server(ServerState):
         images: Mapping[str, Mapping[str, Any]] | None = None,
         gossip: bool = True,
     ) -> None:
-        simulation = Simulation(up_to_date(scenario, seed), seed, gossip=gossip)
-        self._viewer = _viewer_of(simulation) if view else None
+        simulation = Simulation(adjust_session(scenario, seed), seed, gossip=gossip)
+        self._viewer = _create_viewer(simulation) if view else None
         images = {**(scenario.command.images if scenario.command else {}), **(images or {})}
         by_image = {image: dict(settings) for image, settings in images.items()}
         super().__init__(simulation, Pacer(simulation, speed, warn), warn, by_image)
@@ -86,17 +86,17 @@ class Server(ServerState):
         self.folder = Path(os.path.abspath(socket_dir)) if socket_dir else None
         self._port = port
         self._listed = listed
-        self.timing = Timing(EngineApi(self, ROUTES), self)
-        self._config = configure(self.timing)
+        self.middleware = TimeMiddleware(EngineApi(self, ROUTES), self)
+        self._config = uvicorn_config(self.middleware)
         self._cleanup = ExitStack()
-        self._down: dict[str, bool] = {}  # for each, whether its socket has been closed yet
+        self._crashed_hosts: dict[str, bool] = {}  # for each, whether its socket has been closed yet
 
     async def run(self, main: Callable[[], Awaitable[T]]) -> T:
         """Serve until `main` returns, and return its result. The sockets are removed even if it fails."""
         with self._cleanup:
             self._open()
             pacing = asyncio.ensure_future(self.pacer.run())
-            work = asyncio.ensure_future(self._started(main))
+            work = asyncio.ensure_future(self._run_when_ready(main))
             try:
                 await asyncio.wait([pacing, work], return_when=asyncio.FIRST_COMPLETED)
                 if pacing.done():
@@ -107,7 +107,7 @@ class Server(ServerState):
                     task.cancel()
                 await asyncio.wait([pacing, work])
 
-    async def _started(self, main: Callable[[], Awaitable[T]]) -> T:
+    async def _run_when_ready(self, main: Callable[[], Awaitable[T]]) -> T:
         """Wait until the scenario's own services exist, so that no client sees the swarm without them.
 
         Then run `main`.
@@ -122,7 +122,7 @@ class Server(ServerState):
         runtime = runtime_folder()
         if self._port and self._port + len(names) > 65_536:
             raise SwarmsimError(f"--port: {len(names)} hosts need the ports up to {self._port + len(names) - 1}")
-        allow_open_files(len(names))
+        raise_open_file_limit(len(names))
         if self.folder is None:
             self.folder = Path(tempfile.mkdtemp(prefix="", dir=runtime))
             cleanup.callback(_remove_if_empty, self.folder)
@@ -132,18 +132,18 @@ class Server(ServerState):
             except OSError as error:
                 raise SwarmsimError(f"--socket-dir: {self.folder} cannot be created: {error.strerror}") from None
             cleanup.callback(_remove_if_empty, self.folder)
-        if answers(self.folder / CONTROL):
+        if is_listening(self.folder / CONTROL_SOCKET):
             raise SwarmsimError(f"a server is already running in {self.folder}; choose another --socket-dir")
-        self._listen(Listener(self.folder / CONTROL, configure(self.control)))
-        self._follow_hosts()
+        self._listen(SocketListener(self.folder / CONTROL_SOCKET, uvicorn_config(self.control)))
+        self._sync_hosts()
         if self._viewer is not None:
             self._open_viewer(self._viewer)
         if self._listed:
             link = runtime / f"{secrets.token_hex(6)}.server"
             link.symlink_to(self.folder)
             cleanup.callback(link.unlink, missing_ok=True)
-        self.simulation.trace.listeners.append(self._hear)
-        self.pacer.after_advance += [self._follow_hosts, MemoryLimit(self.simulation, self.warn)]
+        self.simulation.trace.listeners.append(self._on_event)
+        self.pacer.after_advance += [self._sync_hosts, MemoryLimit(self.simulation, self.warn)]
         cleanup.callback(self.pacer.after_advance.clear)
 
     def _open_viewer(self, viewer: Viewer) -> None:
@@ -157,21 +157,21 @@ class Server(ServerState):
                 self.pacer.wake()
 
         router, secret = Router(), secrets.token_urlsafe(16)
-        port = self._listen(Listener(0, configure(router))).state["port"]
+        port = self._listen(SocketListener(0, uvicorn_config(router))).state["port"]
         router.routes += routes(viewer, f"/{secret}", port, call)
         self.view_url = f"http://{HOST}:{port}/{secret}/"
 
-    def _listen(self, listener: Listener) -> Listener:
+    def _listen(self, listener: SocketListener) -> SocketListener:
         self._cleanup.callback(listener.close)
         listener.open()
         return listener
 
     # -- a host accepts connections only while its daemon is running --
-    def _hear(self, recorded: Recorded) -> None:
+    def _on_event(self, recorded: Recorded) -> None:
         if type(recorded.event) is HostCrashed:
-            self._down[recorded.event.node] = False
+            self._crashed_hosts[recorded.event.node] = False
 
-    def _follow_hosts(self) -> None:
+    def _sync_hosts(self) -> None:
         """Open sockets for new and restarted hosts, and close those of crashed hosts."""
         assert self.folder is not None, "the server is not open"
         cluster = self.simulation.cluster
@@ -179,22 +179,22 @@ class Server(ServerState):
             address: Path | int = self.folder / f"{name}.sock"
             if self._port is not None:
                 address = self._port and self._port + len(self.listeners)
-            self.listeners[name] = self._listen(Listener(address, self._config, host=name))
+            self.listeners[name] = self._listen(SocketListener(address, self._config, host=name))
             log = EventLog(cluster.nodes[name], lambda: self.pacer.timestamp(self.simulation.now))
             self.hosts[name] = LocalState(cluster, name, log)
             if not cluster.hosts[name].up:
-                self._down[name] = False
-        for name, closed in list(self._down.items()):
+                self._crashed_hosts[name] = False
+        for name, closed in list(self._crashed_hosts.items()):
             if not closed:
-                self.listeners[name].refuse()
+                self.listeners[name].refuse_connections()
                 self.hosts[name].events.past.clear()
-                self._down[name] = True
+                self._crashed_hosts[name] = True
             if cluster.hosts[name].up:
                 self.listeners[name].open()
-                del self._down[name]
+                del self._crashed_hosts[name]
 
 
-def _viewer_of(simulation: Simulation) -> Viewer:
+def _create_viewer(simulation: Simulation) -> Viewer:
     from ..play.viewer import Viewer
 
     return Viewer(simulation)

@@ -23,7 +23,7 @@ from uvicorn.server import ServerState
 from ..errors import SwarmsimError
 from ..loopback import HOST, bind
 from .connection import Connection
-from .discovery import answers
+from .discovery import is_listening
 
 BACKLOG = 512
 #: File descriptors to reserve in addition to the listening sockets, mostly for connections.
@@ -32,24 +32,24 @@ SPARE_FILES = 256
 MAX_PATH = 103
 
 
-class Http(H11Protocol):
+class HijackableHttp(H11Protocol):
     """An HTTP connection that `docker attach` or `exec` can hijack. The client may then close its sending side only."""
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
         super().connection_made(transport)
-        self.shared: Connection = self.app_state["connection"]
-        self.shared.transport = transport
+        self.connection_state: Connection = self.app_state["connection"]
+        self.connection_state.transport = transport
 
     def data_received(self, data: bytes) -> None:
-        if not self.shared.hijacked:
+        if not self.connection_state.hijacked:
             super().data_received(data)
 
     def eof_received(self) -> bool:  # type: ignore[override]
-        self.shared.input_ended.set()
-        return self.shared.hijacked
+        self.connection_state.input_ended.set()
+        return self.connection_state.hijacked
 
     def connection_lost(self, exc: Exception | None) -> None:
-        self.shared.input_ended.set()
+        self.connection_state.input_ended.set()
         super().connection_lost(exc)
 
     def send_400_response(self, msg: str) -> None:
@@ -60,11 +60,11 @@ class Http(H11Protocol):
         self.transport.close()
 
 
-def configure(app: ASGIApp) -> Config:
+def uvicorn_config(app: ASGIApp) -> Config:
     config = Config(
         app,
         interface="asgi3",
-        http=Http,
+        http=HijackableHttp,
         ws="none",
         lifespan="off",
         proxy_headers=False,
@@ -78,22 +78,22 @@ def configure(app: ASGIApp) -> Config:
     return config
 
 
-class Listener:
+class SocketListener:
     """A listener on a Unix socket path or a loopback TCP port (0 for any). `state` is added to each request's scope."""
 
     def __init__(self, address: Path | int, config: Config, **state: Any) -> None:
-        self.where = address
+        self.address = address
         self.config = config
         self.state = state
         self._socket: socket.socket | None = None
         self._listening = False
-        self._created = False
-        self._http = ServerState()
+        self._created_file = False
+        self._uvicorn_state = ServerState()
         self._starting: set[asyncio.Task[Any]] = set()
 
     @property
     def url(self) -> str:
-        return f"unix://{self.where}" if isinstance(self.where, Path) else f"tcp://{HOST}:{self.where}"
+        return f"unix://{self.address}" if isinstance(self.address, Path) else f"tcp://{HOST}:{self.address}"
 
     def open(self) -> None:
         if self._listening:
@@ -106,33 +106,33 @@ class Listener:
             raise SwarmsimError(f"cannot listen on {self.url}: {error.strerror or error}{advice}") from None
         self._socket.setblocking(False)
         self._listening = True
-        self._watch()
+        self._start_accepting()
 
     def _bind(self) -> socket.socket:
-        if isinstance(self.where, int):
-            bound_socket = bind(self.where)
-            self.where = self.state["port"] = bound_socket.getsockname()[1]
+        if isinstance(self.address, int):
+            bound_socket = bind(self.address)
+            self.address = self.state["port"] = bound_socket.getsockname()[1]
             return bound_socket
-        path = self.where
+        path = self.address
         if len(os.fsencode(path)) > MAX_PATH:
             raise SwarmsimError(
                 f"{path}: the path of a socket may have {MAX_PATH} bytes; choose a shorter --socket-dir"
             )
         if os.path.lexists(path):
-            if not stat.S_ISSOCK(path.lstat().st_mode) or answers(path):
+            if not stat.S_ISSOCK(path.lstat().st_mode) or is_listening(path):
                 raise SwarmsimError(f"{path}: exists and is not replaced; choose another --socket-dir")
             path.unlink()  # left behind by a server that was killed
         bound_socket = socket.socket(socket.AF_UNIX)
         try:
             bound_socket.bind(str(path))
-            self._created = True
+            self._created_file = True
             path.chmod(0o600)  # no race: clients cannot connect before `listen`
         except OSError:
             bound_socket.close()
             raise
         return bound_socket
 
-    def _watch(self) -> None:
+    def _start_accepting(self) -> None:
         if self._listening and self._socket is not None:
             asyncio.get_running_loop().add_reader(self._socket, self._accept, self._socket)
 
@@ -144,37 +144,39 @@ class Listener:
             # Out of file descriptors: retry after other clients have disconnected.
             if error.errno in (errno.EMFILE, errno.ENFILE):
                 loop.remove_reader(listening_socket)
-                loop.call_later(0.1, self._watch)
+                loop.call_later(0.1, self._start_accepting)
             return
-        create_protocol = partial(Http, self.config, self._http, {**self.state, "connection": Connection()})
+        create_protocol = partial(
+            HijackableHttp, self.config, self._uvicorn_state, {**self.state, "connection": Connection()}
+        )
         task = loop.create_task(loop.connect_accepted_socket(create_protocol, connection))
         self._starting.add(task)
         task.add_done_callback(self._starting.discard)
 
-    def refuse(self) -> None:
+    def refuse_connections(self) -> None:
         """Drop all connections and refuse new ones, as when the daemon is not running. The address stays reserved."""
-        self._hang_up()
-        if isinstance(self.where, int):
+        self._close_sockets()
+        if isinstance(self.address, int):
             with suppress(OSError):
                 self._socket = self._bind()
 
     def close(self) -> None:
-        self._hang_up()
-        if self._created and isinstance(self.where, Path):
-            self.where.unlink(missing_ok=True)
+        self._close_sockets()
+        if self._created_file and isinstance(self.address, Path):
+            self.address.unlink(missing_ok=True)
 
-    def _hang_up(self) -> None:
+    def _close_sockets(self) -> None:
         if self._socket is not None:
             asyncio.get_running_loop().remove_reader(self._socket)
             self._socket.close()
         self._socket, self._listening = None, False
-        for connection in list(self._http.connections):
+        for connection in list(self._uvicorn_state.connections):
             connection.transport.abort()
-        for task in (*self._starting, *self._http.tasks):
+        for task in (*self._starting, *self._uvicorn_state.tasks):
             task.cancel()
 
 
-def allow_open_files(sockets: int) -> None:
+def raise_open_file_limit(sockets: int) -> None:
     """Raise this process's limit on open files, up to the hard limit, to make room for `sockets` listeners."""
     import resource
 

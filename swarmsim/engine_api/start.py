@@ -49,7 +49,7 @@ def starting_scenario(
     return RunSpec(empty.file, overrides, empty.data, script).load()
 
 
-def servable(scenario: Scenario) -> Scenario:
+def prepare_for_serving(scenario: Scenario) -> Scenario:
     """Return the scenario with image digests enabled, because Docker clients look them up in the registry."""
     if scenario.cluster.only:
         raise SwarmsimError("a Raft-only cluster has no Docker daemons, so it cannot be served")

@@ -12,22 +12,22 @@ from ..bugs import describe_bug
 from ..runner.live import Simulation
 from .local_state import LocalState
 from .pacer import Pacer
-from .sockets import Listener
+from .sockets import SocketListener
 
 
-class StandIns:
+class SecretPlaceholders:
     """Placeholders that keep secrets' contents out of the simulation, which needs only their size and equality."""
 
     def __init__(self) -> None:
         self._numbers: dict[bytes, int] = {}
-        self._count: Counter[int] = Counter()
+        self._count_by_size: Counter[int] = Counter()
 
-    def of(self, data: bytes) -> dict[str, int]:
+    def placeholder_for(self, data: bytes) -> dict[str, int]:
         """Return the size of `data`, and a number that tells it apart from other contents of that size."""
         key = hashlib.sha256(data).digest()
         if key not in self._numbers:
-            self._numbers[key] = self._count[len(data)]
-            self._count[len(data)] += 1
+            self._numbers[key] = self._count_by_size[len(data)]
+            self._count_by_size[len(data)] += 1
         return {"secret_size": len(data), "secret_number": self._numbers[key]} if data else {}
 
 
@@ -39,10 +39,10 @@ class ServerState:
     pacer: Pacer
     warn: Callable[[str], None]
     images: dict[str, dict[str, Any]]  # `x-sim` settings by image
-    stand_ins: StandIns = field(default_factory=StandIns)
-    service_lists: dict[object, bytes] = field(default_factory=dict)  # recent responses to `GET /services`
+    secret_placeholders: SecretPlaceholders = field(default_factory=SecretPlaceholders)
+    service_list_cache: dict[object, bytes] = field(default_factory=dict)  # recent responses to `GET /services`
     bugs: list[Exception] = field(default_factory=list)  # unexpected exceptions that routes raised
-    listeners: dict[str, Listener] = field(default_factory=dict)
+    listeners: dict[str, SocketListener] = field(default_factory=dict)
     hosts: dict[str, LocalState] = field(default_factory=dict)
 
     def report_bug(self, error: Exception, route: str) -> str:

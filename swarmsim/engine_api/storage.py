@@ -15,14 +15,14 @@ from ..workload.local_images import image_of, images_of
 from .container_json import Json, volumes_of
 from .containers import summary_of
 from .images import image_summary
-from .local_state import ANONYMOUS
-from .protocol import Call, Routes, json_response, not_simulated, read_body
+from .local_state import ANONYMOUS_LABEL
+from .protocol import DaemonRequest, Routes, json_response, not_simulated, read_body
 
-_CREATE = {"Name": str, "Driver": str, "DriverOpts": STRINGS, "Labels": STRINGS, "ClusterVolumeSpec": {}}
-_NAME = "[a-zA-Z0-9][a-zA-Z0-9_.-]"
+_CREATE_SHAPE = {"Name": str, "Driver": str, "DriverOpts": STRINGS, "Labels": STRINGS, "ClusterVolumeSpec": {}}
+_NAME_PATTERN = "[a-zA-Z0-9][a-zA-Z0-9_.-]"
 
 
-def _users(call: Call) -> dict[str, list[str]]:
+def _containers_by_volume(call: DaemonRequest) -> dict[str, list[str]]:
     """Return the IDs of the containers that mount each volume."""
     users: dict[str, list[str]] = {}
     for container in call.local.containers():
@@ -31,8 +31,8 @@ def _users(call: Call) -> dict[str, list[str]]:
     return users
 
 
-async def volumes(call: Call) -> Any:
-    filters, users = Filters(call.query, ("dangling", "name", "driver", "label")), _users(call)
+async def list_volumes(call: DaemonRequest) -> Any:
+    filters, users = Filters(call.query, ("dangling", "name", "driver", "label")), _containers_by_volume(call)
     dangling = filters.boolean("dangling")
     matches = [
         data
@@ -45,43 +45,43 @@ async def volumes(call: Call) -> Any:
     return {"Volumes": matches, "Warnings": None}
 
 
-async def volume(call: Call) -> Json:
+async def inspect_volume(call: DaemonRequest) -> Json:
     if call.id not in call.local.volumes:
         raise EngineError(f"get {call.id}: no such volume", "NotFound")
     return call.local.volumes[call.id]
 
 
-async def create(call: Call) -> Response:
-    body = read(dj.parse_body(await read_body(call.request)), _CREATE, "CreateOptions")
+async def create_volume(call: DaemonRequest) -> Response:
+    body = read(dj.parse_body(await read_body(call.request)), _CREATE_SHAPE, "CreateOptions")
     if "ClusterVolumeSpec" in body:
         raise not_simulated("creating a cluster volume through the API")
     name, driver = body.get("Name") or call.local.new_id(), body.get("Driver", "local")
     options = body.get("DriverOpts", {})
-    labels = body.get("Labels", {}) | ({} if "Name" in body else {ANONYMOUS: ""})
+    labels = body.get("Labels", {}) | ({} if "Name" in body else {ANONYMOUS_LABEL: ""})
     plugins = call.daemon.node.description.plugins
     if ("Volume", driver) not in plugins and ("Volume", f"{driver}:latest") not in plugins:
         text = f'create {name}: error looking up volume plugin {driver}: plugin "{driver}" not found'
         raise EngineError(text, "NotFound")
     if driver == "local":
-        if len(name) > 1 and not re.fullmatch(f"{_NAME}+", name):
-            reason = f'"{name}" includes invalid characters for a local volume name, only "{_NAME}" are allowed'
+        if len(name) > 1 and not re.fullmatch(f"{_NAME_PATTERN}+", name):
+            reason = f'"{name}" includes invalid characters for a local volume name, only "{_NAME_PATTERN}" are allowed'
             raise invalid(f"create {name}: {reason}. If you intended to pass a host directory, use absolute path")
         for key in sorted(options.keys() - {"type", "o", "device", "size"}):
             raise invalid(f'create {name}: invalid option: "{key}"')
     return json_response(call.local.add_volume(name, driver, labels, options), 201)
 
 
-async def remove(call: Call) -> Response:
+async def remove_volume(call: DaemonRequest) -> Response:
     if not flag(call.query, "force"):
-        await volume(call)
-    if users := _users(call).get(call.id):
+        await inspect_volume(call)
+    if users := _containers_by_volume(call).get(call.id):
         raise EngineError(f"remove {call.id}: volume is in use - [{', '.join(users)}]", "AlreadyExists")
     call.local.remove_volume(call.id)
     return Response(status_code=204)
 
 
-async def prune(call: Call) -> Any:
-    filters, users = Filters(call.query, ("label", "label!", "all")), _users(call)
+async def prune_volumes(call: DaemonRequest) -> Any:
+    filters, users = Filters(call.query, ("label", "label!", "all")), _containers_by_volume(call)
     include_named = call.version < (1, 42) or filters.boolean("all")
     unused = {
         name: data["Labels"] or {}
@@ -91,7 +91,7 @@ async def prune(call: Call) -> Any:
     names = [
         name
         for name, labels in unused.items()
-        if (include_named or ANONYMOUS in labels) and filters.allows_prune(labels)
+        if (include_named or ANONYMOUS_LABEL in labels) and filters.allows_prune(labels)
     ]
     for name in names:
         call.local.remove_volume(name)
@@ -99,12 +99,12 @@ async def prune(call: Call) -> Any:
     return {"VolumesDeleted": names, "SpaceReclaimed": 0}
 
 
-async def prune_build_cache(call: Call) -> Any:
+async def prune_build_cache(call: DaemonRequest) -> Any:
     return {"CachesDeleted": None, "SpaceReclaimed": 0}
 
 
-async def disk_usage(call: Call) -> Any:
-    containers, users = call.local.containers(), _users(call)
+async def disk_usage(call: DaemonRequest) -> Any:
+    containers, users = call.local.containers(), _containers_by_volume(call)
     used_digests = [image_of(container).digest for container in containers]
     return {
         "LayersSize": 0,
@@ -122,11 +122,11 @@ async def disk_usage(call: Call) -> Any:
 
 
 ROUTES: Routes = {
-    "GET /volumes": volumes,
-    "GET /volumes/{id}": volume,
-    "POST /volumes/create": create,
-    "POST /volumes/prune": prune,
-    "DELETE /volumes/{id}": remove,
+    "GET /volumes": list_volumes,
+    "GET /volumes/{id}": inspect_volume,
+    "POST /volumes/create": create_volume,
+    "POST /volumes/prune": prune_volumes,
+    "DELETE /volumes/{id}": remove_volume,
     "POST /build/prune": prune_build_cache,
     "GET /system/df": disk_usage,
 }

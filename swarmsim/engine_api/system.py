@@ -14,17 +14,17 @@ from ..errors import ApiError, EngineError
 from ..version import __version__
 from ..workload.daemon import STATS_TIMEOUT, Daemon
 from ..workload.local_images import images_of
-from .protocol import API_VERSION, MIN_API_VERSION, Call, Routes, not_simulated
+from .protocol import API_VERSION, MIN_API_VERSION, DaemonRequest, Routes, not_simulated
 
-TWO_MANAGERS = (
+TWO_MANAGERS_WARNING = (
     "WARNING: Running Swarm in a two-manager configuration. This configuration provides\n"
     "         no fault tolerance, and poses a high risk to lose control over the cluster.\n"
     "         Refer to https://docs.docker.com/engine/swarm/admin_guide/ to configure the\n"
     "         Swarm for fault-tolerance."
 )
-_HUB = {"Mirrors": [], "Name": "docker.io", "Official": True, "Secure": True}
+_DOCKER_HUB = {"Mirrors": [], "Name": "docker.io", "Official": True, "Secure": True}
 _LOOPBACK = ["::1/128", "127.0.0.0/8"]
-KERNEL = "6.8.0-simulated"
+KERNEL_VERSION = "6.8.0-simulated"
 #: Go's names for the architectures that nodes report.
 _GO_ARCH = {"x86_64": "amd64", "aarch64": "arm64", "armv7l": "arm"}
 
@@ -33,7 +33,7 @@ def go_arch(architecture: str) -> str:
     return _GO_ARCH.get(architecture, architecture)
 
 
-async def ping(call: Call) -> Response:
+async def ping(call: DaemonRequest) -> Response:
     call.connection.pinged = True
     state = call.daemon.state
     if state == "active":
@@ -47,7 +47,7 @@ async def ping(call: Call) -> Response:
     return Response("" if call.request.method == "HEAD" else "OK", headers=headers, media_type="text/plain")
 
 
-async def version(call: Call) -> Any:
+async def version(call: DaemonRequest) -> Any:
     platform = call.daemon.node.description.platform
     details = {
         "ApiVersion": API_VERSION,
@@ -56,7 +56,7 @@ async def version(call: Call) -> Any:
         "GoVersion": "go1.24.3",
         "Os": platform.os,
         "Arch": go_arch(platform.architecture),
-        "KernelVersion": KERNEL,
+        "KernelVersion": KERNEL_VERSION,
         "BuildTime": "2025-05-30T00:00:00.000000000+00:00",
     }
     return {
@@ -67,7 +67,7 @@ async def version(call: Call) -> Any:
     }
 
 
-async def info(call: Call) -> Any:
+async def info(call: DaemonRequest) -> Any:
     swarm = await _swarm_info(call)
     description, engine = call.daemon.node.description, call.daemon.node.engine
     containers = call.local.containers()
@@ -93,17 +93,21 @@ async def info(call: Call) -> Any:
         **dict.fromkeys(("HttpProxy", "HttpsProxy", "NoProxy", "Isolation", "OSVersion"), ""),
         "NFd": 0,
         "NGoroutines": 0,
-        "NEventsListener": len(call.local.events.followers),
-        "SystemTime": dj.format_time(call.pacer.wall()),
+        "NEventsListener": len(call.local.events.subscribers),
+        "SystemTime": dj.format_time(call.pacer.current_timestamp()),
         "LoggingDriver": "json-file",
         "CgroupDriver": "systemd",
         "CgroupVersion": "2",
-        "KernelVersion": KERNEL,
+        "KernelVersion": KERNEL_VERSION,
         "OperatingSystem": "swarmsim (simulated)",
         "OSType": description.platform.os,
         "Architecture": description.platform.architecture,
         "IndexServerAddress": "https://index.docker.io/v1/",
-        "RegistryConfig": {"IndexConfigs": {"docker.io": _HUB}, "InsecureRegistryCIDRs": _LOOPBACK, "Mirrors": None},
+        "RegistryConfig": {
+            "IndexConfigs": {"docker.io": _DOCKER_HUB},
+            "InsecureRegistryCIDRs": _LOOPBACK,
+            "Mirrors": None,
+        },
         "NCPU": max(description.resources.nano_cpus // 10**9, 1),
         "MemTotal": description.resources.memory_bytes,
         "GenericResources": None,
@@ -123,7 +127,7 @@ async def info(call: Call) -> Any:
     }
 
 
-async def _swarm_info(call: Call) -> dict[str, Any]:
+async def _swarm_info(call: DaemonRequest) -> dict[str, Any]:
     daemon, node = call.daemon, call.daemon.node
     manager_fields: dict[str, Any] = {}
     if daemon.is_manager:
@@ -134,7 +138,7 @@ async def _swarm_info(call: Call) -> dict[str, Any]:
             manager_fields = {"Nodes": len(nodes), "Managers": managers}
             manager_fields["Cluster"] = dj.swarm_to_json(view.swarm, call.clock, tokens=False)
             if managers == 2:
-                manager_fields["Warnings"] = [TWO_MANAGERS]
+                manager_fields["Warnings"] = [TWO_MANAGERS_WARNING]
         except ApiError as error:
             manager_fields = {"Error": str(error)}
     identity = node.identity if node.error is None else None
@@ -157,20 +161,20 @@ async def _swarm_info(call: Call) -> dict[str, Any]:
     }
 
 
-async def refuse(operation: str, call: Call) -> Any:
+async def reject_unsupported(operation: str, call: DaemonRequest) -> Any:
     raise not_simulated(operation)
 
 
-async def no_plugins(call: Call) -> Any:
+async def list_plugins(call: DaemonRequest) -> Any:
     return []
 
 
-async def no_such_plugin(call: Call) -> Any:
+async def inspect_plugin(call: DaemonRequest) -> Any:
     """Report "not found": `docker inspect NAME` tries plugins before secrets and configs, and stops on other errors."""
     raise EngineError(f'plugin "{call.id}" not found', "NotFound")
 
 
-async def options(call: Call) -> Response:
+async def options(call: DaemonRequest) -> Response:
     return Response()
 
 
@@ -179,20 +183,20 @@ ROUTES: Routes = {
     "GET /version": version,
     "GET /info": info,
     "OPTIONS /{rest:path}": options,
-    "GET /plugins": no_plugins,
-    "GET /plugins/{id:path}/json": no_such_plugin,
+    "GET /plugins": list_plugins,
+    "GET /plugins/{id:path}/json": inspect_plugin,
 }
 
 #: Catch-all routes, which must be registered after all others.
-REFUSED: Routes = {
-    "POST /build{rest:path}": partial(refuse, "`docker build`"),
-    "POST /session": partial(refuse, "`docker build`"),
-    "POST /grpc": partial(refuse, "`docker build`"),
-    "POST /commit": partial(refuse, "`docker commit`"),
-    "GET,POST,DELETE /images/{rest:path}": partial(refuse, "this operation on images"),
-    "GET,POST,PUT,DELETE /containers/{rest:path}": partial(refuse, "this operation on containers"),
-    "POST /networks/{id}/connect": partial(refuse, "`docker network connect`"),
-    "POST /networks/{id}/disconnect": partial(refuse, "`docker network disconnect`"),
-    "POST,PUT /volumes/{rest:path}": partial(refuse, "this operation on volumes"),
-    "GET,POST,DELETE /plugins/{rest:path}": partial(refuse, "this operation on plugins"),
+UNSUPPORTED_ROUTES: Routes = {
+    "POST /build{rest:path}": partial(reject_unsupported, "`docker build`"),
+    "POST /session": partial(reject_unsupported, "`docker build`"),
+    "POST /grpc": partial(reject_unsupported, "`docker build`"),
+    "POST /commit": partial(reject_unsupported, "`docker commit`"),
+    "GET,POST,DELETE /images/{rest:path}": partial(reject_unsupported, "this operation on images"),
+    "GET,POST,PUT,DELETE /containers/{rest:path}": partial(reject_unsupported, "this operation on containers"),
+    "POST /networks/{id}/connect": partial(reject_unsupported, "`docker network connect`"),
+    "POST /networks/{id}/disconnect": partial(reject_unsupported, "`docker network disconnect`"),
+    "POST,PUT /volumes/{rest:path}": partial(reject_unsupported, "this operation on volumes"),
+    "GET,POST,DELETE /plugins/{rest:path}": partial(reject_unsupported, "this operation on plugins"),
 }

@@ -17,11 +17,11 @@ from ..runner.result import Result
 from ..scenario.loader import Scenario, is_stack
 from ..scenario.run_spec import RunSpec
 from . import processes
-from .command import drive, session_of
+from .command import open_session, use_command_clock
 from .command_verdict import CommandRun
 from .control import scenario_text
 from .server import Server
-from .start import Hosts, check_images, empty_swarm, servable
+from .start import Hosts, check_images, empty_swarm, prepare_for_serving
 
 T = TypeVar("T")
 
@@ -53,7 +53,7 @@ class ServedSwarm:
         else:
             start = _load(scenario, managers, workers, hosts).but(cluster=dict(cluster or {}))
         self._server = Server(
-            servable(start),
+            prepare_for_serving(start),
             seed,
             warn=warnings.warn,
             speed=1 if speed is None else speed,
@@ -62,7 +62,7 @@ class ServedSwarm:
             listed=False,
             images=images,
         )
-        drive(self._server, epoch=None)
+        use_command_clock(self._server, epoch=None)
         self._paced = speed is not None
         self._control = self._server.control
         self._stop = asyncio.Event()
@@ -74,10 +74,10 @@ class ServedSwarm:
 
     def _serve(self, ready: Future[asyncio.AbstractEventLoop]) -> None:
         async def until_closed() -> None:
-            async with session_of(self._server, self._paced) as self._session:
-                this_process = processes.look_at(os.getpid())
+            async with open_session(self._server, self._paced) as self._session:
+                this_process = processes.read_process(os.getpid())
                 ignored = {threading.get_native_id(), *(this_process.children if this_process else ())}
-                self._session.clock.follow(os.getpid(), ignored, 0, None)
+                self._session.clock.track(os.getpid(), ignored, 0, None)
                 ready.set_result(asyncio.get_running_loop())
                 await self._stop.wait()
 
@@ -133,7 +133,7 @@ class ServedSwarm:
             await self._session.await_services()
             with tempfile.TemporaryFile() as output:
                 finished = await self._session.run([os.fspath(argument) for argument in command], output)
-                return finished.judged().with_output(output)
+                return finished.judge().with_output(output)
 
         return self._call(run())
 

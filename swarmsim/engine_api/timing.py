@@ -22,10 +22,10 @@ from .cli_wait import CliWait
 from .command_clock import CommandClock
 from .state import ServerState
 
-_VERSION = re.compile(r"^/v[0-9.]+(?=/)")
+_VERSION_PREFIX = re.compile(r"^/v[0-9.]+(?=/)")
 
 
-class Timing:
+class TimeMiddleware:
     """A wrapper around the Engine API. `before_request` is called just before each request of a command is handled."""
 
     def __init__(self, app: ASGIApp, server: ServerState) -> None:
@@ -35,11 +35,14 @@ class Timing:
         self.before_request: Callable[[], None] = lambda: None
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        clock, path = self.clock, _VERSION.sub("", scope["path"])
+        clock, path = self.clock, _VERSION_PREFIX.sub("", scope["path"])
         query = dict(parse_qsl(scope["query_string"].decode("latin-1")))
         from_cli = Headers(scope=scope).get("user-agent", "").startswith("Docker-Client/")
         if from_cli and path == "/events" and self.pacer.epoch:
-            query = {key: self._from_age(text) if key in ("since", "until") else text for key, text in query.items()}
+            query = {
+                key: self._convert_cli_timestamp(text) if key in ("since", "until") else text
+                for key, text in query.items()
+            }
             scope["query_string"] = urlencode(query).encode()
         if clock is None:
             return await self.app(scope, receive, send)
@@ -51,13 +54,13 @@ class Timing:
         clock.open_requests += 1
         try:
             with suppress(SwarmsimError):  # raised if the simulation has stopped, which the route will report
-                delay = clock.delay_of_request(writes=scope["method"] not in ("GET", "HEAD"))
+                delay = clock.next_request_delay(writes=scope["method"] not in ("GET", "HEAD"))
                 if wait is not None:
-                    await _hold(wait, receive)
-                    clock.note_sleep()
-                    send = _with_monitor(wait, send)
+                    await _await_poll(wait, receive)
+                    clock.record_sleep()
+                    send = _rewriting_monitor(wait, send)
                 elif delay and not (any(waits.values()) and path in ("/tasks", "/nodes")):
-                    await self.pacer.until(bool, delay)
+                    await self.pacer.wait_until(bool, delay)
             self.before_request()
             if from_cli and path == "/tasks" and "_up-to-date" in query.get("filters", "") and waits:
                 daemon, last_path = (
@@ -75,21 +78,21 @@ class Timing:
             weakref.finalize(connection, self._waits.pop, id(connection))
         return self._waits.setdefault(id(connection), {})
 
-    def _from_age(self, text: str) -> str:
-        if (at := self.pacer.of_age(text)) is None:
+    def _convert_cli_timestamp(self, text: str) -> str:
+        if (at := self.pacer.parse_cli_timestamp(text)) is None:
             return text
         seconds, nanos = divmod(max(self.pacer.timestamp(at), 0), 10**9)
         return f"{seconds}.{nanos:09d}"
 
 
-async def _hold(wait: CliWait, receive: Receive) -> None:
+async def _await_poll(wait: CliWait, receive: Receive) -> None:
     """Wait for the CLI's next poll, or until the CLI disconnects."""
 
     async def await_disconnect() -> None:
         while (await receive())["type"] != "http.disconnect":
             pass
 
-    tasks = [asyncio.ensure_future(wait.next_poll()), asyncio.ensure_future(await_disconnect())]
+    tasks = [asyncio.ensure_future(wait.await_next_poll()), asyncio.ensure_future(await_disconnect())]
     try:
         for task in (await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED))[0]:
             task.result()
@@ -98,7 +101,7 @@ async def _hold(wait: CliWait, receive: Receive) -> None:
             task.cancel()
 
 
-def _with_monitor(wait: CliWait, send: Send) -> Send:
+def _rewriting_monitor(wait: CliWait, send: Send) -> Send:
     """Wrap `send` so that it replaces the `monitor` period in the service's JSON."""
     pending_headers: list[Message] = []
 
@@ -106,7 +109,7 @@ def _with_monitor(wait: CliWait, send: Send) -> Send:
         if message["type"] == "http.response.start" and message["status"] == 200:
             return pending_headers.append(message)
         for start in pending_headers:
-            message = {**message, "body": wait.answer(message["body"])}
+            message = {**message, "body": wait.rewrite_monitor(message["body"])}
             MutableHeaders(scope=start)["content-length"] = str(len(message["body"]))
             await send(start)
         await send(message)

@@ -26,19 +26,19 @@ from ..workload.api_filters import Filters, Query, invalid
 from ..workload.api_local import LOCAL_WRITES, PullImage, PushImage
 from ..workload.api_references import names_in
 from ..workload.local_networks import is_local
-from .protocol import Call, Routes, check_content_type, json_response, read_body
-from .versions import adjust
+from .protocol import DaemonRequest, Routes, check_content_type, json_response, read_body
+from .versions import adjust_for_version
 
 #: The delay before the response to a write. The allocator changes the object's version within milliseconds of a write,
 #: sooner than a real client could read it. Without the delay, a client's next update would be out of sequence.
-SETTLE: Micros = 30_000
+RESPONSE_DELAY: Micros = 30_000
 
 _WRITES = writes.WRITES | LOCAL_WRITES
 _ADJECTIVES = ("brave", "calm", "eager", "gentle", "happy", "keen", "lucid", "modest", "quirky", "serene", "witty")
 _SURNAMES = ("babbage", "curie", "dijkstra", "euler", "hopper", "knuth", "lamport", "liskov", "noether", "turing")
 
 
-async def write(route: str, call: Call) -> Response:
+async def handle_write(route: str, call: DaemonRequest) -> Response:
     kind, query = writes.WRITES[route], call.query
     raw = await read_body(call.request)
     body = None
@@ -47,19 +47,21 @@ async def write(route: str, call: Call) -> Response:
         body = dj.parse_body(raw)
     if kind is writes.PruneNetworksWrite and (filters := Filters(query, None))["until"]:
         query = {**query, "before": str(created_before(call, filters))}
-    warnings = await adjust(call, kind, body)
-    step, result = await _perform(call, route, call.id, query, body)
+    warnings = await adjust_for_version(call, kind, body)
+    step, result = await _perform_write(call, route, call.id, query, body)
     call.connection.removed_a_service |= kind is writes.RemoveServiceWrite
-    await call.pacer.until(bool, SETTLE)
+    await call.pacer.wait_until(bool, RESPONSE_DELAY)
     return _response(call, step, result, warnings or None)
 
 
-async def perform(call: Call, route: str, id: str = "", query: Query | None = None) -> Any:
+async def perform_write(call: DaemonRequest, route: str, id: str = "", query: Query | None = None) -> Any:
     """Add an `api` step to the simulation and return its result. The ID and the query default to the request's."""
-    return (await _perform(call, route, id or call.id, call.query if query is None else query, None))[1]
+    return (await _perform_write(call, route, id or call.id, call.query if query is None else query, None))[1]
 
 
-async def _perform(call: Call, route: str, id: str, full_query: Query, body: Any) -> tuple[writes.Write, Any]:
+async def _perform_write(
+    call: DaemonRequest, route: str, id: str, full_query: Query, body: Any
+) -> tuple[writes.Write, Any]:
     kind, server = _WRITES[route], call.server
     query = {key: full_query[key] for key in kind.parameters if full_query.get(key)}
     step = kind(
@@ -67,18 +69,18 @@ async def _perform(call: Call, route: str, id: str, full_query: Query, body: Any
     )  # raises an error if the request is malformed
     call.pacer.sync()
     line = route.replace("{id}", quote(id, safe="")) + (f"?{urlencode(query)}" if query else "")
-    entry = {"api": line, "via": call.daemon.name, **_settings(call, step)}
+    entry = {"api": line, "via": call.daemon.name, **_step_settings(call, step)}
     if names := names_in(call.daemon, line, body):
         entry["names"] = names
     state = server.simulation.act(entry)
-    await call.pacer.until(lambda: state.ended_at is not None)
+    await call.pacer.wait_until(lambda: state.ended_at is not None)
     result, state.answer = state.answer, None  # an error's traceback would keep this request's body alive
     if isinstance(result, ApiError):
         raise result
     return step, result
 
 
-def created_before(call: Call, filters: Filters) -> Micros:
+def created_before(call: DaemonRequest, filters: Filters) -> Micros:
     """Return the earliest simulated time that the `until` filter excludes: a duration, a date or a Unix time."""
     now = call.server.simulation.now
     if len(filters["until"]) > 1:
@@ -97,7 +99,7 @@ def created_before(call: Call, filters: Filters) -> Micros:
     return now + 1
 
 
-def _settings(call: Call, step: writes.Write) -> dict[str, Any]:
+def _step_settings(call: DaemonRequest, step: writes.Write) -> dict[str, Any]:
     """Return the step's body and other settings, without secret contents, private keys or registry passwords."""
     body, settings = step.request.body, dict[str, Any]()
     if isinstance(step, writes.FileWrite) and step.kind == "secret":
@@ -105,12 +107,14 @@ def _settings(call: Call, step: writes.Write) -> dict[str, Any]:
         # Secrets from the initial scenario have their real contents, which an update must leave unchanged.
         stored = call.daemon.cluster.store().by_name(Secret, step.spec.name)
         if not (isinstance(step, writes.UpdateSecretWrite) and stored and stored.spec.data == step.spec.data):
-            settings = call.server.stand_ins.of(step.spec.data)
+            settings = call.server.secret_placeholders.placeholder_for(step.spec.data)
     elif isinstance(step, writes.InitSwarmWrite | writes.UpdateSwarmWrite):
         body = _without_signing_key(body)
     elif isinstance(step, writes.ServiceWrite | PullImage | PushImage):
         if isinstance(step, writes.CreateServiceWrite) and not step.spec.name:
-            body = {key: value for key, value in body.items() if key.lower() != "name"} | {"Name": _new_name(call)}
+            body = {key: value for key, value in body.items() if key.lower() != "name"} | {
+                "Name": _generate_service_name(call)
+            }
         if call.has_credentials:
             settings["with_registry_auth"] = True
         if call.server.images:
@@ -138,14 +142,14 @@ def _survives_yaml(data: Any, depth: int = 12) -> bool:
     return not isinstance(data, float) or repr(data).lstrip("-").replace(".", "").isdigit()
 
 
-def _new_name(call: Call) -> str:
+def _generate_service_name(call: DaemonRequest) -> str:
     simulation = call.server.simulation
-    random_source = rng.stream(simulation.seed, "service name", str(len(simulation.timeline.lives)))
+    random_source = rng.stream(simulation.seed, "service name", str(len(simulation.timeline.states)))
     name = f"{random_source.choice(_ADJECTIVES)}_{random_source.choice(_SURNAMES)}"
-    return f"{name}{len(simulation.timeline.lives)}" if name in simulation.known.services else name
+    return f"{name}{len(simulation.timeline.states)}" if name in simulation.known.services else name
 
 
-def _response(call: Call, step: writes.Write, result: Any, warnings: list[str] | None) -> Response:
+def _response(call: DaemonRequest, step: writes.Write, result: Any, warnings: list[str] | None) -> Response:
     match step:
         case writes.InitSwarmWrite():
             return json_response(dj.docker_id(result.id))
@@ -158,23 +162,23 @@ def _response(call: Call, step: writes.Write, result: Any, warnings: list[str] |
         case writes.RemoveSecretWrite() | writes.RemoveConfigWrite():
             return Response(status_code=204)
         case writes.CreateNetworkWrite():
-            _announce(call, "create", [result])
+            _publish_network_events(call, "create", [result])
             return json_response({"Id": result.id, "Warning": ""}, 201)
         case writes.RemoveNetworkWrite():
-            _announce(call, "destroy", [result])
+            _publish_network_events(call, "destroy", [result])
             return Response(status_code=204)
         case writes.PruneNetworksWrite():
-            _announce(call, "destroy", result)
+            _publish_network_events(call, "destroy", result)
             return json_response({"NetworksDeleted": [network.name for network in result] or None})
     return Response()
 
 
-def _announce(call: Call, action: str, networks: list[Any]) -> None:
+def _publish_network_events(call: DaemonRequest, action: str, networks: list[Any]) -> None:
     for network in filter(is_local, networks):
         attributes = {"name": network.name, "type": network.spec.driver}
         call.local.events.publish("network", action, network.id, attributes)
 
 
 ROUTES: Routes = {
-    route.replace("/networks/{id}", "/networks/{id:path}"): partial(write, route) for route in writes.WRITES
+    route.replace("/networks/{id}", "/networks/{id:path}"): partial(handle_write, route) for route in writes.WRITES
 }

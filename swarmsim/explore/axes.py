@@ -40,7 +40,7 @@ class Axis(NamedTuple):
         if len(parts) > 1 and not all(parts):
             raise SwarmsimError(f"{setting}: a value is empty; write a list such as 3,5,7")
         try:
-            return cls(setting.path, [_range(part) or part for part in parts])
+            return cls(setting.path, [_parse_range(part) or part for part in parts])
         except ValueError as error:
             raise SwarmsimError(f"{setting}: {error}") from None
 
@@ -70,12 +70,12 @@ def _split(text: str) -> Iterator[str]:
     yield part.strip()
 
 
-def _range(text: str) -> _Range | None:
+def _parse_range(text: str) -> _Range | None:
     """Parse a range, or return None for a single value. `1s..3s` without a step is a single value: a random time."""
     match = _RANGE.fullmatch(text)
     if match is None or (match[3] is None and not (match[1] + match[2]).replace("-", "").isdecimal()):
         return None
-    numbers, units = zip(*map(number_in, (match[1], match[2], "1" if match[3] is None else match[3])), strict=True)
+    numbers, units = zip(*map(parse_number, (match[1], match[2], "1" if match[3] is None else match[3])), strict=True)
     first, last, step = numbers
     units = units[1:] if first == 0 else units  # zero needs no unit
     if first is None or last is None or step is None or len(set(units)) > 1:
@@ -85,7 +85,7 @@ def _range(text: str) -> _Range | None:
     return _Range(first, step, int((last - first) / step) + 1, units[0])
 
 
-def number_in(text: str) -> tuple[Decimal | None, str | None]:
+def parse_number(text: str) -> tuple[Decimal | None, str | None]:
     """Return the number and its unit, or `(None, "")`. A duration is in microseconds and has the unit None."""
     match = _NUMBER.fullmatch(text)
     if match is None or match[2]:
@@ -96,4 +96,4 @@ def number_in(text: str) -> tuple[Decimal | None, str | None]:
     return (Decimal(match[1]), match[2]) if match else (None, "")
 
 
-__all__ = ["Axis", "number_in"]
+__all__ = ["Axis", "parse_number"]

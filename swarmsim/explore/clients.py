@@ -9,14 +9,14 @@ from ..api.specs import Global, Replicated, ResolutionMode, ServiceSpec
 from ..errors import ScenarioError
 from ..invariants import PROBE
 from ..scenario.loader import Scenario
-from .begin import Words
+from .begin import YamlDict
 
 RATE = "10/s"
 #: Services that publish no port get one, starting at this number.
 FIRST_PORT = 18_080
 
 
-def with_clients(data: Words, file: str) -> Words:
+def with_clients(data: YamlDict, file: str) -> YamlDict:
     """Return the scenario with a client for each long-running service that has, or can get, a published port."""
     if "only" in data["cluster"]:
         return data
@@ -25,7 +25,7 @@ def with_clients(data: Words, file: str) -> Words:
         name = scenario.stack.short_name(full_name)
         if name == PROBE or not isinstance(spec.mode, Replicated | Global):
             continue
-        candidate = data if spec.endpoint and spec.endpoint.ports else _published(data, name, spec, FIRST_PORT + i)
+        candidate = data if spec.endpoint and spec.endpoint.ports else _with_port(data, name, spec, FIRST_PORT + i)
         created = next((entry.get("at") for entry in data["timeline"] if entry.get("create") == name), None)
         *entries, probe = data["timeline"]
         client = {"at": created or "1s", "request": name, "rate": RATE}
@@ -36,7 +36,7 @@ def with_clients(data: Words, file: str) -> Words:
     return data
 
 
-def _published(data: Words, name: str, spec: ServiceSpec, port: int) -> Words:
+def _with_port(data: YamlDict, name: str, spec: ServiceSpec, port: int) -> YamlDict:
     is_dnsrr = spec.endpoint is not None and spec.endpoint.mode is ResolutionMode.DNSRR
     if is_dnsrr or any(network.target == "host" for network in spec.task.networks):
         return data  # the routing mesh cannot serve it

@@ -8,42 +8,46 @@ from __future__ import annotations
 
 from ..scenario.selectors import NODE_OF_EVENT
 from .budget import ONE_OF_MANAGERS, ONE_OF_WORKERS
-from .outage import AFTERWARDS, ELECTED, Outage
-from .sequence import Look
+from .outage import ELECTION_TIME, FINAL_WAIT, OutageGenerator
+from .sequence import Preview
 
 #: The probabilities that the node is down while its role changes, that it is a manager, and that the fault targets it.
-OFF, MANAGER, ITSELF = 0.5, 0.7, 0.6
+DOWN_PROBABILITY, MANAGER_PROBABILITY, SAME_NODE_PROBABILITY = 0.5, 0.7, 0.6
 
 
-class Comeback(Outage):
-    def fill(self, preview: Look | None, file: str) -> None:
-        now = self.end = self.begins()
-        managers = self.start.managers
-        node = self.dice.choice(managers if self.dice.random() < MANAGER else self.start.workers or managers)
-        return_at = now + ELECTED + self.time(1_000, ELECTED)
-        if self.dice.random() < OFF:
-            self._try(now, {"crash": node, "for": f"{return_at - now}ms"}, file)
-            self._try(now + ELECTED, {"demote" if node in managers else "promote": node}, file)
+class ReturningNodeGenerator(OutageGenerator):
+    def fill(self, preview: Preview | None, file: str) -> None:
+        now = self.end = self.start_time()
+        managers = self.setup.managers
+        node = self.rng.choice(managers if self.rng.random() < MANAGER_PROBABILITY else self.setup.workers or managers)
+        return_at = now + ELECTION_TIME + self.random_time(1_000, ELECTION_TIME)
+        if self.rng.random() < DOWN_PROBABILITY:
+            self._try_add(now, {"crash": node, "for": f"{return_at - now}ms"}, file)
+            self._try_add(now + ELECTION_TIME, {"demote" if node in managers else "promote": node}, file)
         else:
-            self._joins(node, now, return_at, file)
-        trigger = self._moment(preview(self.words), return_at - 1) if preview and self.words["timeline"] else None
+            self._rejoin(node, now, return_at, file)
+        trigger = self._pick_trigger(preview(self.data), return_at - 1) if preview and self.data["timeline"] else None
         at, when = trigger or (return_at, {})
-        if self.dice.random() < ITSELF:
+        if self.rng.random() < SAME_NODE_PROBABILITY:
             fault = {"partition": node}
         else:
-            fault = {"crash": self.dice.choice(("leader", "leader", NODE_OF_EVENT if when else node))}
-        self._try(at, {**when, **fault, "for": f"{int(min(self.time(*AFTERWARDS), self.budget.longest))}ms"}, file)
+            fault = {"crash": self.rng.choice(("leader", "leader", NODE_OF_EVENT if when else node))}
+        self._try_add(
+            at, {**when, **fault, "for": f"{int(min(self.random_time(*FINAL_WAIT), self.budget.max_duration))}ms"}, file
+        )
         self.add_probe()
 
-    def _joins(self, node: str, now: int, return_at: int, file: str) -> None:
+    def _rejoin(self, node: str, now: int, return_at: int, file: str) -> None:
         """Make a worker leave and rejoin, or demote a manager and add a new host. The join goes via any manager."""
-        is_manager = node in self.start.managers
-        self._try(now, {"demote" if is_manager else "leave": node}, file)
+        is_manager = node in self.setup.managers
+        self._try_add(now, {"demote" if is_manager else "leave": node}, file)
         if is_manager:
-            selector = self.dice.choice((*ONE_OF_MANAGERS, *ONE_OF_WORKERS))
-            self._add_one(self._allowed(["crash", "partition"]), self.time(now, return_at), file, selector)
-        role, via = self.dice.choice(("worker", "manager")), self.dice.choice(self.start.managers)
-        self._try(return_at, {"join": "n1" if is_manager else node, "as": role, "via": via}, file)
+            selector = self.rng.choice((*ONE_OF_MANAGERS, *ONE_OF_WORKERS))
+            self._add_random(
+                self._allowed_verbs(["crash", "partition"]), self.random_time(now, return_at), file, selector
+            )
+        role, via = self.rng.choice(("worker", "manager")), self.rng.choice(self.setup.managers)
+        self._try_add(return_at, {"join": "n1" if is_manager else node, "as": role, "via": via}, file)
 
 
-__all__ = ["Comeback"]
+__all__ = ["ReturningNodeGenerator"]

@@ -19,16 +19,16 @@ def mean(values: Sequence[float]) -> float:
     return sum(values) / len(values)
 
 
-def share_below(values: Sequence[float], x: float) -> float:
+def fraction_below(values: Sequence[float], x: float) -> float:
     """Return the fraction of the sorted values that are less than `x`."""
     return bisect_left(values, x) / len(values)
 
 
-def share_up_to(values: Sequence[float], x: float) -> float:
+def fraction_up_to(values: Sequence[float], x: float) -> float:
     return bisect_right(values, x) / len(values)
 
 
-def distance_at(values: Sequence[float], published: Mapping[float, float], n: int) -> float:
+def distance_to_quantiles(values: Sequence[float], published: Mapping[float, float], n: int) -> float:
     """Return the distance between sorted `values` and a sample of size `n` of which only quantiles were published.
 
     The result is the largest difference between the two distribution functions that those quantiles prove. It is a
@@ -39,16 +39,16 @@ def distance_at(values: Sequence[float], published: Mapping[float, float], n: in
     for p, x in published.items():
         k = min(int(p * n), n - 1)
         # At most k of the published values are less than x, and at least k + 1 are less than or equal to x.
-        furthest = max(furthest, share_below(values, x) - k / n, (k + 1) / n - share_up_to(values, x))
+        furthest = max(furthest, fraction_below(values, x) - k / n, (k + 1) / n - fraction_up_to(values, x))
     return furthest
 
 
 def kolmogorov_smirnov(a: Sequence[float], b: Sequence[float]) -> float:
     """Return the two-sample Kolmogorov-Smirnov statistic of two sorted samples."""
-    return max(abs(share_up_to(a, x) - share_up_to(b, x)) for x in (*a, *b))
+    return max(abs(fraction_up_to(a, x) - fraction_up_to(b, x)) for x in (*a, *b))
 
 
-def chance_of(distance: float, n: int, m: int) -> float:
+def ks_p_value(distance: float, n: int, m: int) -> float:
     """Return the p-value of a Kolmogorov-Smirnov distance for sample sizes n and m (Stephens' approximation)."""
     root = sqrt(n * m / (n + m))
     x = (root + 0.12 + 0.11 / root) * distance

@@ -19,26 +19,26 @@ from ..scenario.loader import Scenario
 from ..scenario.physics import timer_ticks
 from ..scenario.schema import BudgetConfig
 from ..sim import rng
-from .begin import GROUP_VERBS, Words, begin, verbs
+from .begin import RAFT_VERBS, YamlDict, generate_setup, verbs
 from .budget import Budget
 from .clients import with_clients
-from .objects import Objects
-from .phases import Phases
-from .sequence import InSequence, Look
+from .objects import ObjectGenerator
+from .phases import PhaseGenerator
+from .sequence import Preview, SequenceGenerator
 
 #: Between the election timeouts of the generated Raft-only clusters, which are 1 s and 10 s.
 _TYPICAL_TIMEOUT = 4 * SECOND
 
 
-def draw(
+def generate_scenario(
     seed: int,
     base: Scenario | None = None,
-    preview: Look | None = None,
-    group: bool = False,
-    timeline: type[InSequence] = InSequence,
-    phases: type[Phases] = Phases,
+    preview: Preview | None = None,
+    raft_only: bool = False,
+    timeline: type[SequenceGenerator] = SequenceGenerator,
+    phases: type[PhaseGenerator] = PhaseGenerator,
     quiet: int = 0,
-) -> Words:
+) -> YamlDict:
     """Return the scenario for a seed as plain data. It is the same on every machine.
 
     `base` supplies the cluster, services, cluster volumes and rules, instead of random ones.
@@ -49,28 +49,28 @@ def draw(
     """
     random_source = rng.stream(seed, "draw")
     config = BudgetConfig() if base is None else base.budget
-    setup = begin(random_source, base, group and (not config.only or bool(config.allowed(GROUP_VERBS))))
-    setup.healed += quiet
-    allowed = config.allowed(setup.verbs if setup.alone else (*setup.verbs, *timeline.more_verbs))
-    if not (setup.alone or config.allowed(setup.verbs)):
-        timeline, allowed = Objects, config.allowed(Objects.more_verbs)
+    setup = generate_setup(random_source, base, raft_only and (not config.only or bool(config.allowed(RAFT_VERBS))))
+    setup.recovery_time += quiet
+    allowed = config.allowed(setup.swarm_verbs if setup.raft_only else (*setup.swarm_verbs, *timeline.more_verbs))
+    if not (setup.raft_only or config.allowed(setup.swarm_verbs)):
+        timeline, allowed = ObjectGenerator, config.allowed(ObjectGenerator.more_verbs)
     if not allowed:
         text = "`budget`: none of the verbs in `only` can be generated for this cluster; write only: [crash, partition]"
-        raise SwarmsimError(f"{file_of(base)}: {text}")
-    data: Words = {**setup.words, "timeline": [*setup.volumes.values()], "seed": seed}
+        raise SwarmsimError(f"{base_file(base)}: {text}")
+    data: YamlDict = {**setup.data, "timeline": [*setup.volumes.values()], "seed": seed}
     if base is not None and base.compares:
         data["checks"] = "compare"
     arguments = random_source, setup, allowed, Budget(config, setup.managers, setup.workers), data
-    if setup.alone:
+    if setup.raft_only:
         phases(*arguments).fill()
         if base is not None and base.cluster.only:
-            data["timeline"] = _at_pace_of(base, data["timeline"])
+            data["timeline"] = _scale_to_timeout(base, data["timeline"])
     else:
-        timeline(*arguments).fill(preview, file_of(base))
-    return with_clients(data, file_of(base)) if base is not None and base.compares else data
+        timeline(*arguments).fill(preview, base_file(base))
+    return with_clients(data, base_file(base)) if base is not None and base.compares else data
 
 
-def _at_pace_of(base: Scenario, timeline: list[Words]) -> list[Words]:
+def _scale_to_timeout(base: Scenario, timeline: list[YamlDict]) -> list[YamlDict]:
     """Scale all times down for a fast cluster. They were generated for election timeouts of a second or more."""
     raft, swarm = base.cluster.raft, base.cluster.swarm
     timeout = timer_ticks(raft, swarm.heartbeat_tick, swarm.election_tick)[1] * raft.unit
@@ -84,9 +84,9 @@ def _at_pace_of(base: Scenario, timeline: list[Words]) -> list[Words]:
     return [{key: scaled(value) for key, value in entry.items()} for entry in timeline]
 
 
-def file_of(base: Scenario | None) -> str:
+def base_file(base: Scenario | None) -> str:
     """Return the file that the paths in a generated scenario are relative to."""
     return "drawn" if base is None else base.file
 
 
-__all__ = ["PROBE", "draw", "file_of", "verbs"]
+__all__ = ["PROBE", "generate_scenario", "base_file", "verbs"]

@@ -13,17 +13,17 @@ from random import Random
 from typing import Any, ClassVar
 
 from ..invariants import PROBE
-from .begin import Beginning, Verb, Words
-from .budget import Budget, lasts
+from .begin import GeneratorSetup, Verb, YamlDict
+from .budget import Budget, duration_ms
 
 #: The number of attempts to generate an entry that is valid after the previous ones.
-TRIES = 20
+MAX_TRIES = 20
 #: The probability that an entry targets one task, by slot or node, instead of a whole service.
-ONE_TASK = 0.7
+SINGLE_TASK_PROBABILITY = 0.7
 #: Values of settings that are never generated.
-NOT_GENERATED = ("unauthorized",)
+EXCLUDED_VALUES = ("unauthorized",)
 #: The Compose changes that an `update` may make, apart from `force`.
-PATCHES: tuple[Words, ...] = (
+PATCHES: tuple[YamlDict, ...] = (
     {"image": "other:2"},
     {"image": "bad:3", "x-sim": {"fail": "pull"}},
     {"environment": {"A": "1"}},
@@ -34,15 +34,15 @@ PATCHES: tuple[Words, ...] = (
 
 
 @dataclass
-class Entries:
+class TimelineGenerator:
     """The base class of the generators, which append entries to the scenario in `data`. Times are in milliseconds."""
 
-    dice: Random
-    start: Beginning
+    rng: Random
+    setup: GeneratorSetup
     #: Each verb is repeated according to its weight.
     verbs: Sequence[Verb]
     budget: Budget
-    words: Words
+    data: YamlDict
     #: The hosts that generated entries have added.
     joined: list[str] = field(default_factory=list)
     end: int = 0  # the time at which all entries so far have ended
@@ -51,87 +51,89 @@ class Entries:
 
     #: Settings that are never generated. So a generated swarm uses its own CA, its clocks only jump, its images are
     #: public, and its clients open a connection for each request.
-    not_drawn: ClassVar[tuple[str, ...]] = ("external_ca", "per", "with_registry_auth", "reuse", "keepalive")
-    extras: ClassVar[float] = 0.3  # the probability of including an optional setting
+    excluded_settings: ClassVar[tuple[str, ...]] = ("external_ca", "per", "with_registry_auth", "reuse", "keepalive")
+    optional_probability: ClassVar[float] = 0.3  # the probability of including an optional setting
 
-    def begins(self) -> int:
+    def start_time(self) -> int:
         """Pick the time of the first entry. Sometimes the cluster has only just started."""
-        return self.time(1, 10_000) if self.dice.random() < 0.3 else self.time(10_000, 60_000)
+        return self.random_time(1, 10_000) if self.rng.random() < 0.3 else self.random_time(10_000, 60_000)
 
-    def add(self, entry: Words, now: int) -> None:
-        self.words["timeline"].append(entry)
+    def add(self, entry: YamlDict, now: int) -> None:
+        self.data["timeline"].append(entry)
         self.joined += [entry["join"]] if "join" in entry else []
         self.budget.spend(entry, now)
-        self.end = max(self.end, now + lasts(entry))
-        self.longest = max(self.longest, lasts(entry))
+        self.end = max(self.end, now + duration_ms(entry))
+        self.longest = max(self.longest, duration_ms(entry))
 
-    def healed_at(self) -> int:
+    def recovered_at(self) -> int:
         """Return a time long after all entries have ended."""
-        return self.end + self.start.healed + 2 * self.longest
+        return self.end + self.setup.recovery_time + 2 * self.longest
 
     def add_probe(self) -> None:
-        self.words["timeline"].append({"at": f"{self.healed_at()}ms", **self.start.probe})
+        self.data["timeline"].append({"at": f"{self.recovered_at()}ms", **self.setup.probe})
 
-    def entry(self, verb: Verb) -> Words:
+    def random_entry(self, verb: Verb) -> YamlDict:
         choices = _settings(verb)[verb.verb].get("enum")
-        entry: Words = {verb.verb: self.dice.choice(choices) if choices else self._aim(verb.selector_fields[verb.verb])}
+        entry: YamlDict = {
+            verb.verb: self.rng.choice(choices) if choices else self._random_target(verb.selector_fields[verb.verb])
+        }
         for name, setting in _settings(verb).items():
-            if name in self.not_drawn:
+            if name in self.excluded_settings:
                 continue
-            if name != verb.verb and (self.needs(verb, name) or self.dice.random() < self.extras):
-                value = self._value(setting)
+            if name != verb.verb and (self.is_required(verb, name) or self.rng.random() < self.optional_probability):
+                value = self._random_value(setting)
                 entry |= {} if value is None else {name: value}
         if verb.model_config.get("extra") == "allow":
-            entry |= self.dice.choice(PATCHES)
+            entry |= self.rng.choice(PATCHES)
         return entry
 
-    def needs(self, verb: Verb, setting: str) -> bool:
+    def is_required(self, verb: Verb, setting: str) -> bool:
         return setting in _schema(verb).get("required", ()) or setting == "for"
 
     # -- values --
-    def node(self) -> Any:
-        nodes = [*self.start.managers, *self.start.workers, *self.joined]
-        return self.dice.choice((*nodes, *nodes, "leader"))
+    def random_node(self) -> Any:
+        nodes = [*self.setup.managers, *self.setup.workers, *self.joined]
+        return self.rng.choice((*nodes, *nodes, "leader"))
 
-    def lasting(self) -> int:
-        return self.time(1, self.start.longest)
+    def random_duration(self) -> int:
+        return self.random_time(1, self.setup.max_duration)
 
-    def _aim(self, kind: str) -> Any:
-        nodes = [*self.start.managers, *self.start.workers, *self.joined]
+    def _random_target(self, kind: str) -> Any:
+        nodes = [*self.setup.managers, *self.setup.workers, *self.joined]
         if kind == "nodes":
-            return self.node()
+            return self.random_node()
         if kind == "host":
-            return self.dice.choice((f"n{len(self.joined) + 1}", f"n{len(self.joined) + 1}", *nodes))
-        if kind == "tasks" and self.start.services and self.dice.random() < ONE_TASK:
-            return f"{self.dice.choice(self.start.services)}.{self.dice.choice(('1', '2', *nodes))}"
-        return "default" if kind == "cluster" else self.dice.choice(self.start.services or [PROBE])
+            return self.rng.choice((f"n{len(self.joined) + 1}", f"n{len(self.joined) + 1}", *nodes))
+        if kind == "tasks" and self.setup.services and self.rng.random() < SINGLE_TASK_PROBABILITY:
+            return f"{self.rng.choice(self.setup.services)}.{self.rng.choice(('1', '2', *nodes))}"
+        return "default" if kind == "cluster" else self.rng.choice(self.setup.services or [PROBE])
 
-    def _value(self, setting: Mapping[str, Any]) -> Any:
+    def _random_value(self, setting: Mapping[str, Any]) -> Any:
         """Return a value that fits the setting's JSON schema, or None if the schema is not specific enough."""
         if "anyOf" in setting and "selector" not in setting.get("description", ""):
             setting = next(kind for kind in setting["anyOf"] if kind.get("type") != "null")
         description = setting.get("description", "")
         if "enum" in setting:
-            return self.dice.choice([value for value in setting["enum"] if value not in NOT_GENERATED])
+            return self.rng.choice([value for value in setting["enum"] if value not in EXCLUDED_VALUES])
         if description.startswith("TIMES"):
-            return f"{self.lasting()}ms"
+            return f"{self.random_duration()}ms"
         if "selector" in description:
-            return self._aim("nodes")
+            return self._random_target("nodes")
         if description == "a manager's name":
-            return self.dice.choice(self.start.managers)
+            return self.rng.choice(self.setup.managers)
         if "%" in setting.get("pattern", ""):
-            return f"{self.dice.randint(1, 100)}%"
+            return f"{self.rng.randint(1, 100)}%"
         if setting.get("type") == "boolean":
-            return self.dice.random() < 0.5
+            return self.rng.random() < 0.5
         if setting.get("type") == "integer":
-            return self.dice.randint(max(setting.get("minimum", 1), 0), 8)
+            return self.rng.randint(max(setting.get("minimum", 1), 0), 8)
         if "additionalProperties" in setting:
-            return {"zone": self.dice.choice(("a", "b"))}
-        return self.dice.choice(setting["examples"]) if "examples" in setting else None
+            return {"zone": self.rng.choice(("a", "b"))}
+        return self.rng.choice(setting["examples"]) if "examples" in setting else None
 
-    def time(self, low: int, high: int) -> int:
+    def random_time(self, low: int, high: int) -> int:
         """Return a log-uniform time, so that every order of magnitude is equally likely."""
-        return int(low * (high / low) ** self.dice.random())
+        return int(low * (high / low) ** self.rng.random())
 
 
 @cache
@@ -144,4 +146,4 @@ def _settings(verb: Verb) -> Mapping[str, Mapping[str, Any]]:
     return properties
 
 
-__all__ = ["TRIES", "Entries"]
+__all__ = ["MAX_TRIES", "TimelineGenerator"]

@@ -13,30 +13,41 @@ from dataclasses import replace
 from ..invariants import PROBE
 from ..manager.allocator.network import VXLAN_IDS_OPTION
 from ..workload.update import merged
-from .begin import Words
-from .objects import DRIVER, GROUP, MISTAKES, MOUNT, Objects
-from .rollouts import BAD_VERSION, EXTRA, NEEDS, NETWORK, PACE, PORTS, SECRET, VXLAN_IDS, Choices, under
-from .sequence import Look
+from .begin import YamlDict
+from .objects import DRIVER, GROUP, INVALID_UPDATES, MOUNT, ObjectGenerator
+from .rollouts import (
+    BAD_VERSION,
+    EXTRA,
+    NETWORK,
+    PORTS,
+    REQUIREMENTS,
+    SECRET,
+    UPDATE_SETTINGS,
+    VXLAN_IDS,
+    Choices,
+    nested,
+)
+from .sequence import Preview
 
 #: Timeline entries without their times.
-Steps = Iterator[Words]
+Steps = Iterator[YamlDict]
 
-AT_ONCE = 6
+EXERCISE_COUNT = 6
 #: Milliseconds between two entries of an exercise: usually enough for the first to take effect, but sometimes not.
-SETTLED, HURRIED, HURRY = (6_000, 20_000), (100, 4_000), 0.2
+NORMAL_GAP, SHORT_GAP, SHORT_GAP_PROBABILITY = (6_000, 20_000), (100, 4_000), 0.2
 #: The probability that a service has a setting unrelated to its exercise, and that a scenario ends with a probe.
-UNRELATED, PROBED = 0.3, 0.5
+EXTRA_SETTING_PROBABILITY, PROBE_PROBABILITY = 0.3, 0.5
 #: The probability that the leader fails, and that a random node fails, within `FAULT_DELAY` after some entry.
-LEADER_LOST, NODE_LOST, SOON = 0.4, 0.25, (200, 8_000)
+LEADER_FAULT_PROBABILITY, NODE_FAULT_PROBABILITY, FAULT_DELAY = 0.4, 0.25, (200, 8_000)
 
-PACED: Choices = (
-    (1, under("deploy", {"replicas": 2}, {"replicas": 3}, {"replicas": 4}, {"mode": "global"})),
-    (0.5, under("x-sim", {"stop": "3s"}, {"start": "1s..4s"})),
-    *PACE,
-    (0.3, under("deploy.update_config.delay", "2s", "6s")),
-    (0.3, under("deploy.rollback_config.delay", "1s", "8s")),
+UPDATE_CHOICES: Choices = (
+    (1, nested("deploy", {"replicas": 2}, {"replicas": 3}, {"replicas": 4}, {"mode": "global"})),
+    (0.5, nested("x-sim", {"stop": "3s"}, {"start": "1s..4s"})),
+    *UPDATE_SETTINGS,
+    (0.3, nested("deploy.update_config.delay", "2s", "6s")),
+    (0.3, nested("deploy.rollback_config.delay", "1s", "8s")),
 )
-POLICIES: tuple[Words, ...] = (
+POLICIES: tuple[YamlDict, ...] = (
     {"condition": "none"},
     {"condition": "on-failure"},
     {"max_attempts": 1},
@@ -45,248 +56,250 @@ POLICIES: tuple[Words, ...] = (
 VOLUME = MOUNT["source"]
 
 
-class Exercises(Objects):
+class ExerciseGenerator(ObjectGenerator):
     """Each exercise is a method that defines a service with the given name, and yields the entries that act on it."""
 
-    def fill(self, preview: Look | None, file: str) -> None:
-        if "stack" in self.words:  # a deploy stops at its first error, so leave stack files unchanged
-            self.dice.choice((Objects.fill, super(Objects, Exercises).fill))(self, preview, file)
+    def fill(self, preview: Preview | None, file: str) -> None:
+        if "stack" in self.data:  # a deploy stops at its first error, so leave stack files unchanged
+            self.rng.choice((ObjectGenerator.fill, super(ObjectGenerator, ExerciseGenerator).fill))(self, preview, file)
             return
         self._install_plugin()
-        secret = self.dice.choice(({"external": True}, {"driver": f"{EXTRA}-vault"}))
+        secret = self.rng.choice(({"external": True}, {"driver": f"{EXTRA}-vault"}))
         self._extend(networks={NETWORK: {}}, secrets={SECRET: secret})
-        planned: list[tuple[int, Words]] = []
-        for exercise, name in zip(self._chosen(), self._new_names(AT_ONCE), strict=True):
+        planned: list[tuple[int, YamlDict]] = []
+        for exercise, name in zip(self._pick_exercises(), self._new_names(EXERCISE_COUNT), strict=True):
             now = 0
             for step in exercise(self, name):
-                now += self.time(*(HURRIED if self.dice.random() < HURRY else SETTLED))
+                now += self.random_time(*(SHORT_GAP if self.rng.random() < SHORT_GAP_PROBABILITY else NORMAL_GAP))
                 planned.append((now, step))
         planned += self._faults([at for at, _ in planned])
         self._add_all(sorted(planned, key=lambda item: item[0]), file)
-        if self.dice.random() < PROBED:
+        if self.rng.random() < PROBE_PROBABILITY:
             self.add_probe()
         else:  # a probe's tasks make the scheduler rescan everything, which can hide a missed task
-            del self.words["services"][PROBE]
-            self.words["duration"] = f"{self.healed_at() // 60_000 + 2}m"
+            del self.data["services"][PROBE]
+            self.data["duration"] = f"{self.recovered_at() // 60_000 + 2}m"
 
-    def _chosen(self) -> list[Exercise]:
+    def _pick_exercises(self) -> list[Exercise]:
         chosen: list[Exercise] = []
-        for _ in range(AT_ONCE):
+        for _ in range(EXERCISE_COUNT):
             remaining = {exercise: weight for exercise, weight in WEIGHTS.items() if exercise not in chosen}
-            chosen += self.dice.choices(list(remaining), list(remaining.values()))
+            chosen += self.rng.choices(list(remaining), list(remaining.values()))
         return chosen
 
-    def _faults(self, times: list[int]) -> Iterator[tuple[int, Words]]:
-        for probability, node in ((LEADER_LOST, "leader"), (NODE_LOST, self._host())):
-            if self.dice.random() < probability:
-                fault = {self.dice.choice(("crash", "crash", "partition")): node, "for": f"{self.lasting()}ms"}
-                yield self.dice.choice(times) + self.time(*SOON), fault
+    def _faults(self, times: list[int]) -> Iterator[tuple[int, YamlDict]]:
+        for probability, node in ((LEADER_FAULT_PROBABILITY, "leader"), (NODE_FAULT_PROBABILITY, self._random_host())):
+            if self.rng.random() < probability:
+                fault = {self.rng.choice(("crash", "crash", "partition")): node, "for": f"{self.random_duration()}ms"}
+                yield self.rng.choice(times) + self.random_time(*FAULT_DELAY), fault
 
-    def _add_all(self, planned: list[tuple[int, Words]], file: str) -> None:
+    def _add_all(self, planned: list[tuple[int, YamlDict]], file: str) -> None:
         """Add the entries. Image updates are not validated first: any Compose key may change, so a refusal is a bug."""
         for now, step in planned:
-            services = self.words["services"]
-            if "update" in step and self._allowed(["update"]) and step["update"] in services and "image" in step:
+            services = self.data["services"]
+            if "update" in step and self._allowed_verbs(["update"]) and step["update"] in services and "image" in step:
                 self.add({"at": f"{now}ms", **step}, now)
             else:
-                self._try(now, step, file)
+                self._try_add(now, step, file)
 
     # -- building blocks --
-    def _define(self, name: str, *settings: Words) -> None:
-        service: Words = {"image": f"{name}:1"}
-        if self.dice.random() < UNRELATED:
-            service |= self.dice.choice(self.dice.choice(NEEDS)[1])
+    def _define(self, name: str, *settings: YamlDict) -> None:
+        service: YamlDict = {"image": f"{name}:1"}
+        if self.rng.random() < EXTRA_SETTING_PROBABILITY:
+            service |= self.rng.choice(self.rng.choice(REQUIREMENTS)[1])
         for setting in settings:
             service = merged(service, setting)
         self._extend(services={name: service})
-        self.start = replace(self.start, services=[*self.start.services, name])
+        self.setup = replace(self.setup, services=[*self.setup.services, name])
 
-    def _replicas(self, *counts: int) -> Words:
-        return {"deploy": {"replicas": self.dice.choice(counts)}}
+    def _replicas(self, *counts: int) -> YamlDict:
+        return {"deploy": {"replicas": self.rng.choice(counts)}}
 
-    def _host(self) -> str:
-        return self.dice.choice([*self.start.managers, *self.start.workers])
+    def _random_host(self) -> str:
+        return self.rng.choice([*self.setup.managers, *self.setup.workers])
 
-    def _on_one_node(self) -> Words:
-        return {"deploy": {"placement": {"constraints": [f"node.hostname == {self._host()}"]}}}
+    def _on_one_node(self) -> YamlDict:
+        return {"deploy": {"placement": {"constraints": [f"node.hostname == {self._random_host()}"]}}}
 
-    def _any(self, count: int, *steps: Words) -> Steps:
-        yield from self.dice.sample(steps, count)
+    def _pick(self, count: int, *steps: YamlDict) -> Steps:
+        yield from self.rng.sample(steps, count)
 
-    def _image(self, name: str) -> Words:
-        return {"update": name, "image": f"{EXTRA}:{self.dice.randint(2, 99)}"}
+    def _image_update(self, name: str) -> YamlDict:
+        return {"update": name, "image": f"{EXTRA}:{self.rng.randint(2, 99)}"}
 
     # -- the exercises --
     def _reservations(self, name: str) -> Steps:
-        return self._scarcity(name, under("deploy.resources.reservations", {"cpus": "3"}, {"memory": "5G"}))
+        return self._scarcity(name, nested("deploy.resources.reservations", {"cpus": "3"}, {"memory": "5G"}))
 
     def _one_per_node(self, name: str) -> Steps:
         port = {"target": 80, "published": 18080, "mode": "host"}
-        return self._scarcity(name, [*under("deploy.placement.max_replicas_per_node", 1), {"ports": [port]}])
+        return self._scarcity(name, [*nested("deploy.placement.max_replicas_per_node", 1), {"ports": [port]}])
 
-    def _scarcity(self, name: str, limits: list[Words]) -> Steps:
+    def _scarcity(self, name: str, limits: list[YamlDict]) -> Steps:
         """Ask for more tasks than fit, then free some room. Each of the limits allows one task per node."""
-        room, settings = min(len(self.start.managers) + len(self.start.workers), 8), [self.dice.choice(limits)]
-        if self.dice.random() < 0.75:
+        room, settings = min(len(self.setup.managers) + len(self.setup.workers), 8), [self.rng.choice(limits)]
+        if self.rng.random() < 0.75:
             room, settings = 1, [*settings, self._on_one_node()]
         self._define(name, self._replicas(room + 1), *settings)
-        yield from self._any(1, {"kill": name}, {"kill": name}, {"scale": name, "replicas": room}, self._image(name))
-        if self.dice.random() < 0.5:
-            yield {"scale": name, "replicas": self.dice.choice((room, room + 2))}
+        yield from self._pick(
+            1, {"kill": name}, {"kill": name}, {"scale": name, "replicas": room}, self._image_update(name)
+        )
+        if self.rng.random() < 0.5:
+            yield {"scale": name, "replicas": self.rng.choice((room, room + 2))}
 
     def _good_update(self, name: str) -> Steps:
-        self._define(name, self._some(PACED))
-        yield self._image(name)
-        if self.dice.random() < 0.7:
-            yield from self._any(1, {"rollback": name}, {"rollback": name}, self._image(name), {"kill": name})
+        self._define(name, self._random_settings(UPDATE_CHOICES))
+        yield self._image_update(name)
+        if self.rng.random() < 0.7:
+            yield from self._pick(1, {"rollback": name}, {"rollback": name}, self._image_update(name), {"kill": name})
 
     def _bad_update(self, name: str) -> Steps:
-        action = under("deploy.update_config.failure_action", "rollback", "rollback", "pause")
-        self._define(name, self._some([*PACED, (0.7, action)]))
-        yield self._image(name) | self._some(BAD_VERSION)
-        if self.dice.random() < 0.3:
+        action = nested("deploy.update_config.failure_action", "rollback", "rollback", "pause")
+        self._define(name, self._random_settings([*UPDATE_CHOICES, (0.7, action)]))
+        yield self._image_update(name) | self._random_settings(BAD_VERSION)
+        if self.rng.random() < 0.3:
             yield {"rollback": name}
 
     def _restarts(self, name: str) -> Steps:
         """Kill tasks more often than the restart policy allows, with one spec or two."""
-        policy = self.dice.choice(POLICIES)
+        policy = self.rng.choice(POLICIES)
         self._define(name, self._replicas(1, 2), {"deploy": {"restart_policy": policy}})
         for _ in range(policy.get("max_attempts", 1) + 1):
             yield {"kill": f"{name}.1"}
-        if "max_attempts" in policy and self.dice.random() < 0.5:
-            yield self._image(name)
+        if "max_attempts" in policy and self.rng.random() < 0.5:
+            yield self._image_update(name)
             yield {"kill": f"{name}.1"}
 
     def _job(self, name: str) -> Steps:
-        run = {"x-sim": {"run": self.dice.choice(("1s..4s", "1s..10s"))}}
-        if self.dice.random() < 0.5:
+        run = {"x-sim": {"run": self.rng.choice(("1s..4s", "1s..10s"))}}
+        if self.rng.random() < 0.5:
             self._define(name, run, {"deploy": {"mode": "replicated-job", "replicas": 3}})
-            yield {"create": name, "max_concurrent": self.dice.randint(1, 2)}
-            yield from self._any(1, {"kill": name}, self._image(name), {"remove": name})
+            yield {"create": name, "max_concurrent": self.rng.randint(1, 2)}
+            yield from self._pick(1, {"kill": name}, self._image_update(name), {"remove": name})
         else:
             self._define(name, run, {"deploy": {"mode": "global-job"}})
             yield {"create": name}
-            yield from self._any(2, {"join": "n1"}, {"join": "n2"}, self._image(name), {"remove": name})
+            yield from self._pick(2, {"join": "n1"}, {"join": "n2"}, self._image_update(name), {"remove": name})
 
     def _labels(self, name: str) -> Steps:
         """Make a node violate its tasks' constraints, by changing either the node or the service."""
-        mode = self.dice.choice(under("deploy", {"replicas": 4}, {"mode": "global"}))
-        self._define(name, mode, *under("deploy.placement.constraints", ["node.labels.disk != slow"]))
-        if self.dice.random() < 0.3:
-            yield {"update": name, **under("deploy.placement.constraints", ["node.labels.disk != old"])[0]}
-        for disk in self.dice.sample(("slow", "slow", "old"), 2):
-            yield {"label": self._host(), "labels": {"disk": disk}}
+        mode = self.rng.choice(nested("deploy", {"replicas": 4}, {"mode": "global"}))
+        self._define(name, mode, *nested("deploy.placement.constraints", ["node.labels.disk != slow"]))
+        if self.rng.random() < 0.3:
+            yield {"update": name, **nested("deploy.placement.constraints", ["node.labels.disk != old"])[0]}
+        for disk in self.rng.sample(("slow", "slow", "old"), 2):
+            yield {"label": self._random_host(), "labels": {"disk": disk}}
 
     def _maintenance(self, name: str) -> Steps:
         """Create tasks while a node accepts none, which leaves the nodes unevenly filled."""
-        is_global, node = self.dice.random() < 0.4, self._host()
+        is_global, node = self.rng.random() < 0.4, self._random_host()
         self._define(name, {"deploy": {"mode": "global"}} if is_global else self._replicas(2, 3))
-        yield {self.dice.choice(("pause", "pause", "drain")): node}
-        yield self._image(name) if is_global else {"scale": name, "replicas": self.dice.randint(5, 6)}
-        if self.dice.random() < 0.6:
+        yield {self.rng.choice(("pause", "pause", "drain")): node}
+        yield self._image_update(name) if is_global else {"scale": name, "replicas": self.rng.randint(5, 6)}
+        if self.rng.random() < 0.6:
             yield {"activate": node}
-            yield {"remove": name} if is_global else {"scale": name, "replicas": self.dice.choice((2, 4, 9))}
+            yield {"remove": name} if is_global else {"scale": name, "replicas": self.rng.choice((2, 4, 9))}
 
     def _ports(self, name: str) -> Steps:
         """Make the allocator release ports and addresses."""
-        first, second = self.dice.sample(under("ports", ["80"], ["18001:80"], ["18001:80", "81"], ["18002:81"]), 2)
-        self._define(name, self._replicas(1, 2), first, self._some([(0.5, under("networks", [NETWORK]))]))
-        if self.dice.random() < 0.5:
+        first, second = self.rng.sample(nested("ports", ["80"], ["18001:80"], ["18001:80", "81"], ["18002:81"]), 2)
+        self._define(name, self._replicas(1, 2), first, self._random_settings([(0.5, nested("networks", [NETWORK]))]))
+        if self.rng.random() < 0.5:
             yield {"update": name, **second}
         yield {"remove": name}
-        if self.dice.random() < 0.3:
+        if self.rng.random() < 0.3:
             yield {"create": name}
 
     def _secrets(self, name: str) -> Steps:
         """Let tasks on one node share a secret, then remove some or all of them."""
         self._define(name, self._replicas(2, 3), {"secrets": [SECRET]}, self._on_one_node())
-        yield from self._any(1, {"scale": name, "replicas": 1}, {"kill": f"{name}.1"})
-        if self.dice.random() < 0.5:
-            yield from self._any(1, {"scale": name, "replicas": 0}, {"remove": name})
+        yield from self._pick(1, {"scale": name, "replicas": 1}, {"kill": f"{name}.1"})
+        if self.rng.random() < 0.5:
+            yield from self._pick(1, {"scale": name, "replicas": 0}, {"remove": name})
 
     def _networks(self, name: str) -> Steps:
         """Create and remove networks, some with a chosen VXLAN ID, and then a service whose network may be gone."""
         used, other = f"{name}-net", f"{name}-net2"
-        for network in (f"{name}-vxlan1", f"{name}-vxlan2") if self.dice.random() < 0.6 else ():
-            self._extend(networks={network: {"driver_opts": {VXLAN_IDS_OPTION: self.dice.choice(VXLAN_IDS)}}})
+        for network in (f"{name}-vxlan1", f"{name}-vxlan2") if self.rng.random() < 0.6 else ():
+            self._extend(networks={network: {"driver_opts": {VXLAN_IDS_OPTION: self.rng.choice(VXLAN_IDS)}}})
         self._extend(networks={used: {}})
         self._define(name, self._replicas(1), {"networks": [used]})
         yield {"create_network": other}
         yield {"remove_network": other}
-        yield from self._any(2, {"remove_network": used}, {"create_network": f"{other}b"})
+        yield from self._pick(2, {"remove_network": used}, {"create_network": f"{other}b"})
         yield {"create": name}
 
     def _volumes(self, name: str) -> Steps:
         """Let tasks compete for a cluster volume, then pause or drain it, or stop using it."""
-        mode = self.dice.choice(under("deploy", {"replicas": 2}, {"replicas": 3}, {"mode": "global"}))
-        mounts = under("volumes", [MOUNT], [{**MOUNT, "read_only": True}], [{**MOUNT, "source": f"group:{GROUP}"}])
+        mode = self.rng.choice(nested("deploy", {"replicas": 2}, {"replicas": 3}, {"mode": "global"}))
+        mounts = nested("volumes", [MOUNT], [{**MOUNT, "read_only": True}], [{**MOUNT, "source": f"group:{GROUP}"}])
         self._extend(volumes={VOLUME: {"external": True}})
-        self._define(name, mode, self.dice.choice(mounts))
-        scope, sharing = self.dice.choice(("single", "multi")), self.dice.choice(("none", "onewriter", "all"))
-        topology = self._some([(0.4, under("topology", {"zone": "a"}, {"zone": "c"}))])
+        self._define(name, mode, self.rng.choice(mounts))
+        scope, sharing = self.rng.choice(("single", "multi")), self.rng.choice(("none", "onewriter", "all"))
+        topology = self._random_settings([(0.4, nested("topology", {"zone": "a"}, {"zone": "c"}))])
         yield {"create_volume": VOLUME, "driver": DRIVER, "group": GROUP, "scope": scope, "sharing": sharing} | topology
-        if self.dice.random() < 0.6:
-            yield {"update_volume": VOLUME, "availability": self.dice.choice(("pause", "drain"))}
+        if self.rng.random() < 0.6:
+            yield {"update_volume": VOLUME, "availability": self.rng.choice(("pause", "drain"))}
             yield {"kill": name}
-        if self.dice.random() < 0.6:
-            yield from self._any(1, {"remove": name}, {"scale": name, "replicas": 0})
+        if self.rng.random() < 0.6:
+            yield from self._pick(1, {"remove": name}, {"scale": name, "replicas": 0})
 
     def _mistakes(self, name: str) -> Steps:
         """Send commands that the managers must refuse."""
         self._define(name, self._replicas(1), {"networks": [NETWORK]})
-        invalid = [{"update": name, **mistake} for mistake in MISTAKES]
-        yield from self._any(
-            3, *invalid, {"rollback": name}, {"remove_network": NETWORK}, {"remove_node": self._host()}
+        invalid = [{"update": name, **mistake} for mistake in INVALID_UPDATES]
+        yield from self._pick(
+            3, *invalid, {"rollback": name}, {"remove_network": NETWORK}, {"remove_node": self._random_host()}
         )
 
     def _firewall(self, name: str) -> Steps:
         """Change endpoints while one of Docker's ports is blocked on a node."""
-        node = self._host()
+        node = self._random_host()
         self._define(name, self._replicas(3), {"networks": [NETWORK]})
-        duration = self.budget.at_most(self.time(20_000, 60_000))
-        yield {"partition": node, "port": self.dice.choice(PORTS), "for": f"{duration}ms"}
-        yield from self._any(1, {"drain": node}, {"drain": node}, {"scale": name, "replicas": 1})
+        duration = self.budget.cap_duration(self.random_time(20_000, 60_000))
+        yield {"partition": node, "port": self.rng.choice(PORTS), "for": f"{duration}ms"}
+        yield from self._pick(1, {"drain": node}, {"drain": node}, {"scale": name, "replicas": 1})
 
     def _tolerance(self, name: str) -> Steps:
         """Make some tasks of an update or rollback fail, early or late, under a `max_failure_ratio`."""
-        config: Words = {"max_failure_ratio": self.dice.choice((0.3, 0.5))}
-        config |= {"monitor": self.dice.choice(("1s", "20s", "20s"))}
-        config |= {"delay": self.dice.choice(("0s", "8s")), "failure_action": self.dice.choice(("pause", "rollback"))}
+        config: YamlDict = {"max_failure_ratio": self.rng.choice((0.3, 0.5))}
+        config |= {"monitor": self.rng.choice(("1s", "20s", "20s"))}
+        config |= {"delay": self.rng.choice(("0s", "8s")), "failure_action": self.rng.choice(("pause", "rollback"))}
         policy = {"max_attempts": 3, "window": "10s"}
         self._define(name, {"deploy": {"replicas": 4, "update_config": config, "restart_policy": policy}})
-        is_bad = self.dice.random() < 0.3
-        yield self._image(name) | (self._some(BAD_VERSION) if is_bad else {})
-        yield {"kill": self.dice.choice((name, f"{name}.1"))}
-        if self.dice.random() < 0.4:
+        is_bad = self.rng.random() < 0.3
+        yield self._image_update(name) | (self._random_settings(BAD_VERSION) if is_bad else {})
+        yield {"kill": self.rng.choice((name, f"{name}.1"))}
+        if self.rng.random() < 0.4:
             yield {"rollback": name}
             yield {"kill": name}
 
 
-class Tolerances(Exercises):
+class ToleranceGenerator(ExerciseGenerator):
     """Uses a fixed set of exercises, for situations that the weighted selection rarely or never reaches."""
 
-    def _chosen(self) -> list[Exercise]:
-        others = [Exercises._ports, Exercises._labels, Exercises._job]
-        return [*[Exercises._tolerance] * (AT_ONCE - len(others)), *others]
+    def _pick_exercises(self) -> list[Exercise]:
+        others = [ExerciseGenerator._ports, ExerciseGenerator._labels, ExerciseGenerator._job]
+        return [*[ExerciseGenerator._tolerance] * (EXERCISE_COUNT - len(others)), *others]
 
 
-Exercise = Callable[[Exercises, str], Steps]
+Exercise = Callable[[ExerciseGenerator, str], Steps]
 #: Exercises whose situations are rarer get more weight. `explore --json` counts the situations.
 WEIGHTS: dict[Exercise, float] = {
-    Exercises._reservations: 3,
-    Exercises._one_per_node: 3,
-    Exercises._good_update: 3,
-    Exercises._bad_update: 4,
-    Exercises._volumes: 3,
-    Exercises._restarts: 3,
-    Exercises._maintenance: 2,
-    Exercises._job: 2,
-    Exercises._networks: 2,
-    Exercises._secrets: 3,
-    Exercises._labels: 1,
-    Exercises._ports: 1,
-    Exercises._mistakes: 1,
-    Exercises._firewall: 1,
+    ExerciseGenerator._reservations: 3,
+    ExerciseGenerator._one_per_node: 3,
+    ExerciseGenerator._good_update: 3,
+    ExerciseGenerator._bad_update: 4,
+    ExerciseGenerator._volumes: 3,
+    ExerciseGenerator._restarts: 3,
+    ExerciseGenerator._maintenance: 2,
+    ExerciseGenerator._job: 2,
+    ExerciseGenerator._networks: 2,
+    ExerciseGenerator._secrets: 3,
+    ExerciseGenerator._labels: 1,
+    ExerciseGenerator._ports: 1,
+    ExerciseGenerator._mistakes: 1,
+    ExerciseGenerator._firewall: 1,
 }
 
-__all__ = ["Exercises", "Tolerances"]
+__all__ = ["ExerciseGenerator", "ToleranceGenerator"]

@@ -23,9 +23,9 @@ from typing import Any, NamedTuple, SupportsFloat
 from uuid import uuid4
 
 from ..batch.fingerprint import fingerprint
-from ..batch.in_order import InOrder
-from ..batch.log import Log
-from ..batch.processes import processors
+from ..batch.in_order import ParallelMap
+from ..batch.log import RunLog
+from ..batch.processes import available_processors
 from ..errors import ScenarioError, SwarmsimError
 from ..history.metrics import METRICS, Reading, has_recovered
 from ..report.unused import Unused
@@ -35,13 +35,13 @@ from ..scenario.run_spec import RunSpec
 from ..scenario.settings import Setting
 from ..scenario.words import did_you_mean, format_names
 from .axes import Axis
-from .grid_results import Grid, SweepRun, Variant
+from .grid_results import SweepGrid, SweepRun, Variant
 
 #: The name of one of `METRICS`, or a user's function that returns a number for a run.
-MeasureOf = str | Callable[[Result], float]
+MeasureSpec = str | Callable[[Result], float]
 
 MAX_VARIANTS, MAX_RUNS = 1_000, 200_000
-_LOGGED = ("variant", "seed", "state", "recovered", "values", "open_ended", "unused")
+_LOGGED_FIELDS = ("variant", "seed", "state", "recovered", "values", "open_ended", "unused")
 
 
 def run_grid(
@@ -49,11 +49,11 @@ def run_grid(
     axes: Mapping[str, Iterable[Any]],
     seeds: Iterable[int] = range(1, 101),
     *,
-    measures: Sequence[MeasureOf] = (),
+    measures: Sequence[MeasureSpec] = (),
     service: str | None = None,
     jobs: int | None = None,
     log: str | None = None,
-) -> Grid:
+) -> SweepGrid:
     """Run a scenario or stack file with every combination of `axes`, which maps each path to its values.
 
     `measures` are names of built-in measures, or functions of a `Result`. The default is all built-in ones. With
@@ -62,7 +62,7 @@ def run_grid(
     spec = _spec_of(scenario) if isinstance(scenario, Scenario) else RunSpec(os.fspath(scenario))
     texts = {path: [values] if isinstance(values, str) else values for path, values in axes.items()}
     parsed_axes = [Axis(path, [Setting.of(path, value).text for value in values]) for path, values in texts.items()]
-    plan = Plan(spec, parsed_axes, list(dict.fromkeys(seeds)), measures, service)
+    plan = SweepPlan(spec, parsed_axes, list(dict.fromkeys(seeds)), measures, service)
     with ThreadPoolExecutor(1) if jobs == 1 else nullcontext() as pool:
         return plan.run(jobs, None if log is None else plan.open_log(log), pool=pool, raises=True)
 
@@ -76,14 +76,14 @@ def _spec_of(scenario: Scenario) -> RunSpec:
     )
 
 
-def _again(spec: RunSpec, settings: Sequence[Setting], seed: int) -> str:
+def _repeat_command(spec: RunSpec, settings: Sequence[Setting], seed: int) -> str:
     """Return the command that repeats one run, or the Python call if the scenario exists only in memory."""
     if spec.keys is None:
         return spec.adding(set=settings).command(seed)
     return f"run_grid(scenario, { {setting.path: [setting.value] for setting in settings} }, [{seed}])"
 
 
-class Plan:
+class SweepPlan:
     """A validated sweep. All variants are loaded up front, so that an error is reported before anything runs."""
 
     def __init__(
@@ -91,38 +91,38 @@ class Plan:
         spec: RunSpec,
         axes: Sequence[Axis],
         seeds: Sequence[int],
-        measures: Sequence[MeasureOf] = (),
+        measures: Sequence[MeasureSpec] = (),
         service: str | None = None,
     ) -> None:
-        self.seeds, self.measures, self.service = seeds, _named(measures or list(METRICS)), service
+        self.seeds, self.measures, self.service = seeds, _measures_by_name(measures or list(METRICS)), service
         self.spec = spec
-        _check(spec, axes, seeds)
+        _check_grid(spec, axes, seeds)
         self.variants = []
         self.has_clients = False
         for settings in product(*(axis.settings() for axis in axes)):
-            scenario = _checked(spec, settings)
-            _services(scenario, service, ())
+            scenario = _load_variant(spec, settings)
+            _measured_services(scenario, service, ())
             self.has_clients |= any(entry.verb == "request" for entry in scenario.timeline)
-            self.variants.append(Variant(settings, partial(_again, spec, settings)))
+            self.variants.append(Variant(settings, partial(_repeat_command, spec, settings)))
         self.name = scenario.name
         self._specs = [spec.adding(set=variant.settings) for variant in self.variants]
-        self._loads = [variant_spec.load for variant_spec in self._specs]
+        self._loaders = [variant_spec.load for variant_spec in self._specs]
         self._code = [getattr(measure, "func", measure) for measure in self.measures.values() if callable(measure)]
 
-    def open_log(self, path: str) -> Log[SweepRun]:
+    def open_log(self, path: str) -> RunLog[SweepRun]:
         """Open the sweep's log. The seeds are not part of its header, so a sweep can be extended with more seeds."""
         measures = {
             name: repr(getattr(measure, "args", "")) + repr(getattr(measure, "keywords", ""))
             for name, measure in self.measures.items()
         }
-        subject = {"variants": [load().data for load in self._loads], "measures": measures, "service": self.service}
-        return Log(
+        subject = {"variants": [load().data for load in self._loaders], "measures": measures, "service": self.service}
+        return RunLog(
             path,
             "sweep",
             subject,
-            fingerprint(self._loads, self._code),
+            fingerprint(self._loaders, self._code),
             key=lambda record: (record.variant, record.seed),
-            encode=lambda record: {key: getattr(record, key) for key in _LOGGED},
+            encode=lambda record: {key: getattr(record, key) for key in _LOGGED_FIELDS},
             decode=self._from_log,
         )
 
@@ -134,20 +134,22 @@ class Plan:
     def run(
         self,
         jobs: int | None = None,
-        log: Log[SweepRun] | None = None,
+        log: RunLog[SweepRun] | None = None,
         progress: Callable[[int, int], None] | None = None,
         pool: Executor | None = None,
         raises: bool = False,
-    ) -> Grid:
+    ) -> SweepGrid:
         """Run the sweep. With `raises`, a dead worker raises an exception, for callers that have no exit code."""
-        grid = Grid(self.name, self.seeds, self.variants, list(self.measures))
+        grid = SweepGrid(self.name, self.seeds, self.variants, list(self.measures))
         total = len(self.variants) * len(self.seeds)
-        work = _Work(uuid4().hex, self.spec, self.measures, self.service)
+        work = _SweepWorker(uuid4().hex, self.spec, self.measures, self.service)
         runs = (_Job(n, seed, variant.settings) for n, variant in enumerate(self.variants) for seed in self.seeds)
         cached = (lambda job: log.get((job.variant, job.seed))) if log else None
-        jobs = min(jobs or processors(), total)
-        results = InOrder(work, runs, self._died, jobs, cached, loads=self._loads, code=self._code, pool=pool)
-        for done, record in enumerate(log.keep(results) if log else results, 1):
+        jobs = min(jobs or available_processors(), total)
+        results = ParallelMap(
+            work, runs, self._dead_worker_run, jobs, cached, loaders=self._loaders, code=self._code, pool=pool
+        )
+        for done, record in enumerate(log.save_new(results) if log else results, 1):
             if record.worker_died:
                 if raises:
                     raise RuntimeError("\n".join(record.report(self.variants[record.variant].again(record.seed))))
@@ -157,27 +159,27 @@ class Plan:
                 progress(done, total)
         return grid
 
-    def _died(self, job: _Job) -> SweepRun:
+    def _dead_worker_run(self, job: _Job) -> SweepRun:
         values, open_ended = [nan] * len(self.measures), [False] * len(self.measures)
         spec = self._specs[job.variant]
         return SweepRun.of_dead_worker(spec, job.seed, variant=job.variant, values=values, open_ended=open_ended)
 
 
-def _named(measures: Sequence[MeasureOf]) -> dict[str, MeasureOf]:
-    named: dict[str, MeasureOf] = {}
+def _measures_by_name(measures: Sequence[MeasureSpec]) -> dict[str, MeasureSpec]:
+    named: dict[str, MeasureSpec] = {}
     for measure in dict.fromkeys(measures):
         if isinstance(measure, str) and measure not in METRICS:
             close = did_you_mean(measure, METRICS)
             advice = f"did you mean `{close}`?" if close else f"write one of {', '.join(METRICS)}, or MODULE:FUNCTION"
             raise SwarmsimError(f"--measure: there is no measure `{measure}`; {advice}")
         name = measure if isinstance(measure, str) else getattr(measure, "func", measure).__name__
-        if name in named or (callable(measure) and name in (*METRICS, *Grid.COLUMNS, "pass")):
+        if name in named or (callable(measure) and name in (*METRICS, *SweepGrid.COLUMNS, "pass")):
             raise SwarmsimError(f"--measure: the name `{name}` is already in use; rename your function")
         named[name] = measure
     return named
 
 
-def _check(spec: RunSpec, axes: Sequence[Axis], seeds: Sequence[int]) -> None:
+def _check_grid(spec: RunSpec, axes: Sequence[Axis], seeds: Sequence[int]) -> None:
     paths = [axis.path for axis in axes]
     for path in paths:
         if path == "seed":
@@ -197,7 +199,7 @@ def _check(spec: RunSpec, axes: Sequence[Axis], seeds: Sequence[int]) -> None:
         raise SwarmsimError(f"{size}, about {cost} of CPU time; {limit}. Use fewer values or seeds")
 
 
-def _checked(spec: RunSpec, settings: Sequence[Setting]) -> Scenario:
+def _load_variant(spec: RunSpec, settings: Sequence[Setting]) -> Scenario:
     try:
         return spec.adding(set=settings).load()
     except ScenarioError as error:
@@ -207,7 +209,7 @@ def _checked(spec: RunSpec, settings: Sequence[Setting]) -> Scenario:
         raise
 
 
-def _services(scenario: Scenario, service: str | None, present: Iterable[str]) -> list[str]:
+def _measured_services(scenario: Scenario, service: str | None, present: Iterable[str]) -> list[str]:
     """Return the services in `present` that are measured. Raise if the scenario does not have `service`."""
     if service is None:
         return list(present)
@@ -232,12 +234,12 @@ class _Job(NamedTuple):
 
 
 @dataclass(frozen=True)
-class _Work:
+class _SweepWorker:
     """Runs one variant on one seed."""
 
     sweep: str
     spec: RunSpec
-    measures: dict[str, MeasureOf]
+    measures: dict[str, MeasureSpec]
     service: str | None
 
     def __call__(self, job: _Job) -> SweepRun:
@@ -250,10 +252,10 @@ class _Work:
         scenario = _loaded[self.sweep, variant]
         try:
             result = run(scenario, seed, gossip=any(map(callable, self.measures.values())))
-            services = _services(scenario, self.service, result.history.services.by_name)
-            readings = [_reading(name, measure, result, services) for name, measure in self.measures.items()]
+            services = _measured_services(scenario, self.service, result.history.services.by_name)
+            readings = [_read_measure(name, measure, result, services) for name, measure in self.measures.items()]
         except SwarmsimError as error:
-            raise SwarmsimError(f"{error}\nagain: {_again(self.spec, settings, seed)}") from None
+            raise SwarmsimError(f"{error}\nagain: {_repeat_command(self.spec, settings, seed)}") from None
         return SweepRun(
             spec,
             seed,
@@ -266,7 +268,7 @@ class _Work:
         )
 
 
-def _reading(name: str, measure: MeasureOf, result: Result, services: Sequence[str]) -> Reading:
+def _read_measure(name: str, measure: MeasureSpec, result: Result, services: Sequence[str]) -> Reading:
     if isinstance(measure, str):
         return METRICS[measure].read(result.history, services)
     try:
@@ -278,4 +280,4 @@ def _reading(name: str, measure: MeasureOf, result: Result, services: Sequence[s
     return Reading(float(value), value == inf)
 
 
-__all__ = ["MAX_RUNS", "MAX_VARIANTS", "Plan", "run_grid"]
+__all__ = ["MAX_RUNS", "MAX_VARIANTS", "SweepPlan", "run_grid"]

@@ -18,7 +18,7 @@ from ..history.metrics import METRICS
 from ..report.unused import Unused, unused_in_all
 from ..scenario.settings import Setting
 from ..scenario.words import count_of
-from .axes import number_in
+from .axes import parse_number
 from .intervals import Estimate, differences, quantile_of, rate_difference, rate_of
 
 if TYPE_CHECKING:
@@ -57,7 +57,7 @@ class Variant:
         self.open_ended.extend(run.open_ended)
 
 
-class Row(NamedTuple):
+class MeasureStats(NamedTuple):
     """The statistics of one measure in one variant."""
 
     median: Estimate
@@ -79,7 +79,7 @@ class PassRate(NamedTuple):
 
 
 @dataclass
-class Grid:
+class SweepGrid:
     """The result of `run_grid`. `rows[measure]` and `pass_rates` have one item per variant."""
 
     COLUMNS: ClassVar[tuple[str, ...]] = ("seed", "state", "recovered")
@@ -107,10 +107,10 @@ class Grid:
         return [inf if is_open else value for value, is_open in pairs]
 
     @cached_property
-    def rows(self) -> dict[str, list[Row]]:
+    def rows(self) -> dict[str, list[MeasureStats]]:
         return {measure: [self._row(variant, measure) for variant in self.variants] for measure in self.measures}
 
-    def _row(self, variant: Variant, measure: str) -> Row:
+    def _row(self, variant: Variant, measure: str) -> MeasureStats:
         values = self.sample(variant, measure)
         changes = _measured(differences(values, self.sample(self.variants[0], measure)))
         difference = None if variant is self.variants[0] or not changes else quantile_of(changes, 0.5)
@@ -119,7 +119,9 @@ class Grid:
         worst = max(known, default=nan)
         again = variant.again(self.seeds[values.index(worst) if known else 0])
         median, p95 = (quantile_of(known, p) if known else Estimate(nan, None, None) for p in (0.5, 0.95))
-        return Row(median, p95, difference, higher, lower, values.count(inf), worst, again, len(values) - len(known))
+        return MeasureStats(
+            median, p95, difference, higher, lower, values.count(inf), worst, again, len(values) - len(known)
+        )
 
     @cached_property
     def pass_rates(self) -> list[PassRate]:
@@ -172,7 +174,7 @@ class Grid:
             }
             for n, variant in enumerate(self.variants)
         ]
-        return {"name": self.name, "runs_per_variant": len(self.seeds), "variants": plain(variants)}
+        return {"name": self.name, "runs_per_variant": len(self.seeds), "variants": to_json_data(variants)}
 
     def plot(self, path: str | None = None) -> Picture:
         """Draw the figure, and save it to `path` if given. Measures that are always zero are omitted.
@@ -181,7 +183,9 @@ class Grid:
         """
         from ..plots.sweep import Dimension, SweepPanel, sweep_figure
 
-        dimensions = [Dimension(name, _short(name, texts), _positions(texts)) for name, texts in self.axes.items()]
+        dimensions = [
+            Dimension(name, _short_labels(name, texts), _positions(texts)) for name, texts in self.axes.items()
+        ]
         rates = [pass_rate.rate for pass_rate in self.pass_rates]
         has_rates = len(set(rates)) > 1 and self.measures == list(METRICS)
         shown = [name for name in self.measures if not self.is_zero(name)] or ([] if has_rates else self.measures[:1])
@@ -215,14 +219,14 @@ def _number(value: float) -> float | None:
     return None if isnan(value) else int(value) if value.is_integer() else value
 
 
-def plain(value: Any) -> Any:
+def to_json_data(value: Any) -> Any:
     """Convert named tuples, NaN and infinity to values that JSON supports."""
     if hasattr(value, "_asdict"):
         value = value._asdict()
     if isinstance(value, dict):
-        return {key: plain(item) for key, item in value.items()}
+        return {key: to_json_data(item) for key, item in value.items()}
     if isinstance(value, list):
-        return [plain(item) for item in value]
+        return [to_json_data(item) for item in value]
     if isinstance(value, float) and isnan(value):
         return None
     return str(value) if isinstance(value, float) and isinf(value) else value
@@ -234,7 +238,7 @@ def _cell(setting: Setting) -> Any:
     return value if type(value) in (int, float, str) else setting.text
 
 
-def _short(path: str, texts: list[str]) -> list[str]:
+def _short_labels(path: str, texts: list[str]) -> list[str]:
     """Shorten components to their class names, if those are unique."""
     names = [re.sub(r"[\w.]+:", "", text) for text in texts]
     return names if path == "components" and len(set(names)) == len(names) else texts
@@ -242,8 +246,8 @@ def _short(path: str, texts: list[str]) -> list[str]:
 
 def _positions(texts: Sequence[str]) -> list[float] | None:
     """Return the values' positions on a numeric axis, or None unless all are numbers with the same unit."""
-    numbers, units = zip(*(number_in(text) for text in texts), strict=True)
+    numbers, units = zip(*(parse_number(text) for text in texts), strict=True)
     return None if None in numbers or len(set(units)) > 1 else [float(number) for number in numbers]
 
 
-__all__ = ["Grid", "PassRate", "Row", "SweepRun", "Variant", "plain", "title"]
+__all__ = ["SweepGrid", "PassRate", "MeasureStats", "SweepRun", "Variant", "to_json_data", "title"]

@@ -10,24 +10,24 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from math import inf
 
-from .begin import Words
-from .exercises import AT_ONCE, Exercise, Exercises, Steps
-from .rollouts import BAD_VERSION, EXTRA, NETWORK, under
+from .begin import YamlDict
+from .exercises import EXERCISE_COUNT, Exercise, ExerciseGenerator, Steps
+from .rollouts import BAD_VERSION, EXTRA, NETWORK, nested
 
 #: The probability of a final day-long outage, if the budget allows it, and of a task history limit of 1.
-LONG_OUTAGE, SHORT_HISTORY = 0.25, 0.2
+LONG_OUTAGE_PROBABILITY, SHORT_HISTORY_PROBABILITY = 0.25, 0.2
 #: Milliseconds for the last entry to take effect, and for a swarm with a new leader to settle.
-SETTLED, ELECTED = 20_000, 35_000
+SETTLE_TIME, ELECTION_TIME = 20_000, 35_000
 #: Milliseconds after which the tasks of a node that is down are ORPHANED.
-A_DAY = 24 * 3_600_000 + 600_000
+ORPHAN_TIME = 24 * 3_600_000 + 600_000
 #: The probability of adding the usual faults. Little can be judged during an election, and one exercise has its own.
-DISTURBED = 0.3
+FAULT_PROBABILITY = 0.3
 #: A step that only lets time pass.
-WAIT: Words = {}
+WAIT: YamlDict = {}
 
 GPU = [{"discrete_resource_spec": {"kind": f"{EXTRA}-gpu", "value": 1}}]
-RESERVATIONS = under("deploy.resources.reservations", {"cpus": "3"}, {"memory": "5G"}, {"generic_resources": GPU})
-ENDPOINTS: tuple[Words, ...] = (
+RESERVATIONS = nested("deploy.resources.reservations", {"cpus": "3"}, {"memory": "5G"}, {"generic_resources": GPU})
+ENDPOINTS: tuple[YamlDict, ...] = (
     {"ports": [], "networks": []},
     {"ports": [], "networks": [NETWORK]},
     {"ports": ["80"]},
@@ -37,7 +37,7 @@ ENDPOINTS: tuple[Words, ...] = (
     {"ports": [{"target": 80, "published": 18004, "mode": "host"}]},
     {"ports": [], "networks": [NETWORK], "deploy": {"endpoint_mode": "dnsrr"}},
 )
-POLICIES: tuple[Words, ...] = (
+POLICIES: tuple[YamlDict, ...] = (
     {"max_attempts": 1},
     {"max_attempts": 1, "delay": "15s"},
     {"max_attempts": 2, "delay": "1s"},
@@ -46,132 +46,132 @@ POLICIES: tuple[Words, ...] = (
 )
 
 
-class Lifecycles(Exercises):
+class LifecycleGenerator(ExerciseGenerator):
     """An `ExerciseGenerator` with a different set of exercises."""
 
-    def _chosen(self) -> list[Exercise]:
-        return self.dice.sample(EXERCISES, AT_ONCE)
+    def _pick_exercises(self) -> list[Exercise]:
+        return self.rng.sample(EXERCISES, EXERCISE_COUNT)
 
     def _install_plugin(self) -> None:
         super()._install_plugin()
-        cluster = self.words["cluster"]
+        cluster = self.data["cluster"]
         cluster["defaults"] = {"generic_resources": [f"{EXTRA}-gpu=1"], **cluster["defaults"]}
-        if "swarm" not in cluster and self.dice.random() < SHORT_HISTORY:
+        if "swarm" not in cluster and self.rng.random() < SHORT_HISTORY_PROBABILITY:
             cluster["swarm"] = {"task_history_limit": 1}
 
-    def _faults(self, times: list[int]) -> Iterator[tuple[int, Words]]:
-        if self.dice.random() < DISTURBED:
+    def _faults(self, times: list[int]) -> Iterator[tuple[int, YamlDict]]:
+        if self.rng.random() < FAULT_PROBABILITY:
             yield from super()._faults(times)
-        workers = self.start.workers
-        if workers and A_DAY <= self.budget.longest < inf and self.dice.random() < LONG_OUTAGE:
-            outage = {"crash": self.dice.choice(workers), "for": f"{A_DAY}ms"}
-            yield max(times) + SETTLED + ELECTED, outage
+        workers = self.setup.workers
+        if workers and ORPHAN_TIME <= self.budget.max_duration < inf and self.rng.random() < LONG_OUTAGE_PROBABILITY:
+            outage = {"crash": self.rng.choice(workers), "for": f"{ORPHAN_TIME}ms"}
+            yield max(times) + SETTLE_TIME + ELECTION_TIME, outage
 
-    def healed_at(self) -> int:
-        self.longest = min(self.longest, 5 * self.start.longest)
-        return super().healed_at()
+    def recovered_at(self) -> int:
+        self.longest = min(self.longest, 5 * self.setup.max_duration)
+        return super().recovered_at()
 
-    def _mode_of_any_kind(self) -> Words:
-        return self.dice.choice(under("deploy", {"replicas": 3}, {"replicas": 5}, {"mode": "global"}))
+    def _random_mode(self) -> YamlDict:
+        return self.rng.choice(nested("deploy", {"replicas": 3}, {"replicas": 5}, {"mode": "global"}))
 
     # -- the exercises --
     def _resizing(self, name: str) -> Steps:
         """Scale a service down while some of its tasks are not running, or its nodes are unevenly filled."""
         self._define(name, self._replicas(6, 7, 8), {"deploy": {"restart_policy": {"delay": "40s"}}})
-        node = self._host()
-        if self.dice.random() < 0.3:
+        node = self._random_host()
+        if self.rng.random() < 0.3:
             yield {"drain": node}
             yield {"activate": node}
-        yield {"kill": f"{name}.{self.dice.randint(1, 2)}"}
-        yield {"scale": name, "replicas": self.dice.randint(2, 4)}
-        yield from self._any(1, {"scale": name, "replicas": 1}, {"scale": name, "replicas": 7}, {"remove": name})
+        yield {"kill": f"{name}.{self.rng.randint(1, 2)}"}
+        yield {"scale": name, "replicas": self.rng.randint(2, 4)}
+        yield from self._pick(1, {"scale": name, "replicas": 1}, {"scale": name, "replicas": 7}, {"remove": name})
 
     def _handover(self, name: str) -> Steps:
         """Make one service wait for resources or addresses until another service releases them."""
         placement, holder, count = self._on_one_node(), f"{name}-holder", 1
-        if self.dice.random() < 0.5:
-            subnet = f"192.168.{self.dice.randrange(256)}.0/29"  # five addresses: a node, two services and two tasks
+        if self.rng.random() < 0.5:
+            subnet = f"192.168.{self.rng.randrange(256)}.0/29"  # five addresses: a node, two services and two tasks
             self._extend(networks={f"{name}-net": {"ipam": {"config": [{"subnet": subnet}]}}})
             scarce, count = {"networks": [f"{name}-net"]}, 2
         else:
-            scarce = self.dice.choice(RESERVATIONS)
+            scarce = self.rng.choice(RESERVATIONS)
         for service in (holder, name):
             self._define(service, self._replicas(count), placement, scarce)
         yield {"create": name}
-        yield from self._any(1, {"remove": holder}, {"scale": holder, "replicas": 0})
+        yield from self._pick(1, {"remove": holder}, {"scale": holder, "replicas": 0})
 
     def _new_constraints(self, name: str) -> Steps:
         """Replace constraints with others that the nodes also satisfy. Then make nodes violate the old or new ones."""
-        self._define(name, self._mode_of_any_kind(), {"deploy": {"update_config": {"parallelism": 0}}})
-        old, new = under("deploy.placement.constraints", *([f"node.labels.{name} != {value}"] for value in "ab"))
-        yield self._image(name) | old
+        self._define(name, self._random_mode(), {"deploy": {"update_config": {"parallelism": 0}}})
+        old, new = nested("deploy.placement.constraints", *([f"node.labels.{name} != {value}"] for value in "ab"))
+        yield self._image_update(name) | old
         yield {"update": name, **new}
         for value in "aab":
-            yield {"label": self._host(), "labels": {name: value}}
+            yield {"label": self._random_host(), "labels": {name: value}}
 
     def _new_endpoints(self, name: str) -> Steps:
         self._define(name, self._replicas(1))
-        for endpoint in self.dice.sample(ENDPOINTS, 5):
+        for endpoint in self.rng.sample(ENDPOINTS, 5):
             yield {"update": name, **endpoint}
 
     def _inheritance(self, name: str) -> Steps:
         """Make a new leader inherit addresses, a port, and slots that are restarted, waiting or given up."""
-        policy, allocated = self.dice.choice(POLICIES), {"ports": ["80"], "networks": [NETWORK]}
-        self._define(name, self._mode_of_any_kind(), {"deploy": {"restart_policy": policy}}, allocated)
+        policy, allocated = self.rng.choice(POLICIES), {"ports": ["80"], "networks": [NETWORK]}
+        self._define(name, self._random_mode(), {"deploy": {"restart_policy": policy}}, allocated)
         for _ in range(policy.get("max_attempts", 1)):
             yield {"kill": name}
-        yield from (WAIT, WAIT) if self.dice.random() < 0.8 else ()
-        yield {"crash": "leader", "for": f"{self.budget.at_most(self.time(1_000, ELECTED))}ms"}
+        yield from (WAIT, WAIT) if self.rng.random() < 0.8 else ()
+        yield {"crash": "leader", "for": f"{self.budget.cap_duration(self.random_time(1_000, ELECTION_TIME))}ms"}
         yield WAIT
         yield {"kill": name}
-        yield from self._any(2, {"kill": name}, self._image(name), {"scale": name, "replicas": 6})
+        yield from self._pick(2, {"kill": name}, self._image_update(name), {"scale": name, "replicas": 6})
 
     def _paced_rollback(self, name: str) -> Steps:
         """Give an update and its rollback different parallelism and delays."""
-        fast, slow = {"parallelism": self.dice.randint(2, 3), "delay": "1s"}, {"parallelism": 1, "delay": "7s"}
-        update, rollback = (fast, slow) if self.dice.random() < 0.7 else (slow, fast)
-        update = {**update, "failure_action": "rollback", "order": self.dice.choice(("stop-first", "start-first"))}
+        fast, slow = {"parallelism": self.rng.randint(2, 3), "delay": "1s"}, {"parallelism": 1, "delay": "7s"}
+        update, rollback = (fast, slow) if self.rng.random() < 0.7 else (slow, fast)
+        update = {**update, "failure_action": "rollback", "order": self.rng.choice(("stop-first", "start-first"))}
         self._define(name, self._replicas(3, 4), {"deploy": {"update_config": update, "rollback_config": rollback}})
-        if self.dice.random() < 0.3:
-            yield self._image(name) | self._some(BAD_VERSION)
+        if self.rng.random() < 0.3:
+            yield self._image_update(name) | self._random_settings(BAD_VERSION)
         else:
-            yield self._image(name)
+            yield self._image_update(name)
             yield {"rollback": name}
 
     def _retirement(self, name: str) -> Steps:
         """Remove a worker from the swarm, with or without preparation."""
         self._define(name, {"deploy": {"mode": "global"}})
-        node = self.dice.choice(self.start.workers or self.start.managers)
-        yield from self._any(1, {"drain": node}, {"leave": node}, {"kill": name})
+        node = self.rng.choice(self.setup.workers or self.setup.managers)
+        yield from self._pick(1, {"drain": node}, {"leave": node}, {"kill": name})
         yield {"remove_node": node, "force": True}
 
     def _no_room(self, name: str) -> Steps:
         """Update or remove tasks that fit on no node."""
-        self._define(name, self._replicas(1, 2), *under("deploy.resources.reservations.cpus", "1000"))
-        fits = {"update": name, **under("deploy.resources.reservations.cpus", "0.1")[0]}
-        yield from self._any(2, fits, self._image(name), {"scale": name, "replicas": 0}, {"remove": name})
+        self._define(name, self._replicas(1, 2), *nested("deploy.resources.reservations.cpus", "1000"))
+        fits = {"update": name, **nested("deploy.resources.reservations.cpus", "0.1")[0]}
+        yield from self._pick(2, fits, self._image_update(name), {"scale": name, "replicas": 0}, {"remove": name})
 
     def _finished_jobs(self, name: str) -> Steps:
         """Change nodes that have both running and finished tasks with large reservations."""
-        reservation = self.dice.choice(RESERVATIONS)
+        reservation = self.rng.choice(RESERVATIONS)
         self._define(f"{name}-job", reservation, {"deploy": {"mode": "global-job"}, "x-sim": {"run": "1s"}})
         self._define(name, reservation, self._replicas(3, 5))
         yield {"create": name}
         for value in "ab":
-            yield {"label": self._host(), "labels": {name: value}}
+            yield {"label": self._random_host(), "labels": {name: value}}
         yield {"remove": name}
 
 
 EXERCISES: list[Callable[..., Steps]] = [
-    Lifecycles._resizing,
-    Lifecycles._handover,
-    Lifecycles._new_constraints,
-    Lifecycles._new_endpoints,
-    Lifecycles._inheritance,
-    Lifecycles._paced_rollback,
-    Lifecycles._retirement,
-    Lifecycles._no_room,
-    Lifecycles._finished_jobs,
+    LifecycleGenerator._resizing,
+    LifecycleGenerator._handover,
+    LifecycleGenerator._new_constraints,
+    LifecycleGenerator._new_endpoints,
+    LifecycleGenerator._inheritance,
+    LifecycleGenerator._paced_rollback,
+    LifecycleGenerator._retirement,
+    LifecycleGenerator._no_room,
+    LifecycleGenerator._finished_jobs,
 ]
 
-__all__ = ["Lifecycles"]
+__all__ = ["LifecycleGenerator"]

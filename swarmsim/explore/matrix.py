@@ -12,14 +12,14 @@ from enum import IntEnum
 from itertools import groupby
 from typing import Any
 
-from ..batch.in_order import InOrder
+from ..batch.in_order import ParallelMap
 from ..batch.record import RunRecord
 from ..checks.slots import LEFT_EMPTY
 from ..runner.run import Result, run
 from ..scenario.loader import Scenario
 from ..scenario.run_spec import RunSpec
 from ..scenario.selectors import NODE_OF_EVENT
-from .begin import NOT_OF_BASE
+from .begin import KEYS_NOT_INHERITED
 
 Keys = dict[str, Any]
 
@@ -36,10 +36,10 @@ STEPS: dict[str, Keys] = {
     "reported running": {"event": "TaskChanged", "now": "RUNNING"},
 }
 ROLES = {"leader": "leader", "follower": "one of followers", "its node": NODE_OF_EVENT, "worker": "one of workers"}
-OUTAGE = "30s"
+CRASH_DURATION = "30s"
 
 
-class Recovery(IntEnum):
+class CrashOutcome(IntEnum):
     """The outcome of a crash, from best to worst."""
 
     RECOVERED = 0
@@ -55,7 +55,7 @@ class MatrixRun(RunRecord):
 
     step: str
     role: str
-    recovery: Recovery | None = None  # None if the crash did not happen, or the run has no result
+    recovery: CrashOutcome | None = None  # None if the crash did not happen, or the run has no result
 
     @property
     def name(self) -> str:
@@ -67,32 +67,32 @@ class MatrixRun(RunRecord):
         return self.worker_died, -1 if self.recovery is None else self.recovery
 
 
-def scenario(base: Scenario, step: str, role: str) -> Keys:
-    kept = {key: value for key, value in base.data.items() if key not in NOT_OF_BASE}
-    return {**kept, "timeline": [{"when": STEPS[step], "crash": ROLES[role], "for": OUTAGE}]}
+def cell_scenario(base: Scenario, step: str, role: str) -> Keys:
+    kept = {key: value for key, value in base.data.items() if key not in KEYS_NOT_INHERITED}
+    return {**kept, "timeline": [{"when": STEPS[step], "crash": ROLES[role], "for": CRASH_DURATION}]}
 
 
-def recovery_of(result: Result) -> Recovery | None:
+def recovery_of(result: Result) -> CrashOutcome | None:
     if not result.history.entries.actions or any(v.state == "UNKNOWN" for v in result.verdicts if v.name == "timeline"):
         return None
     if any(v.state == "FAIL" for v in result.standard_verdicts if v.name not in ("timeline", "convergence")):
-        return Recovery.VIOLATED
+        return CrashOutcome.VIOLATED
     passed = all(v.passed for v in result.verdicts if v.name != "timeline")  # a client may be refused
     if passed and not any(finding.problem.kind == LEFT_EMPTY for finding in result.judgement.findings):
-        return Recovery.RECOVERED
+        return CrashOutcome.RECOVERED
     services = [service for service in result.history.services.by_name.values() if not service.is_job]
     if result.cluster.leader() is None or any(s.serving.now < s.desired.now for s in services):
-        return Recovery.LOST
-    return Recovery.DUPLICATED if any(s.running.now > s.desired.now for s in services) else Recovery.LATE
+        return CrashOutcome.LOST
+    return CrashOutcome.DUPLICATED if any(s.running.now > s.desired.now for s in services) else CrashOutcome.LATE
 
 
 def matrix(base: Scenario, seeds: Sequence[int], jobs: int | None = None) -> Iterator[MatrixRun]:
     """Yield the worst run of each cell, row by row."""
     roles = [role for role in ROLES if (role != "worker" or base.workers) and (role != "follower" or base.managers[1:])]
     cells = [(step, role) for step in STEPS for role in roles if _has_node(step) or role != "its node"]
-    specs = {cell: RunSpec(base.file, keys=scenario(base, *cell)) for cell in cells}
+    specs = {cell: RunSpec(base.file, keys=cell_scenario(base, *cell)) for cell in cells}
     items = ((specs[cell], seed, *cell) for cell in cells for seed in seeds)
-    records = InOrder(_run_cell, items, _died, jobs, loads=[RunSpec(base.file, keys=base.data).load])
+    records = ParallelMap(_run_cell, items, _dead_worker_run, jobs, loaders=[RunSpec(base.file, keys=base.data).load])
     for _, cell_records in groupby(records, lambda record: (record.step, record.role)):
         yield max(cell_records, key=lambda record: record.rank)
 
@@ -103,7 +103,7 @@ def _run_cell(job: tuple[RunSpec, int, str, str]) -> MatrixRun:
     return MatrixRun(spec, seed, "FAIL" if recovery else "PASS", step=step, role=role, recovery=recovery)
 
 
-def _died(job: tuple[RunSpec, int, str, str]) -> MatrixRun:
+def _dead_worker_run(job: tuple[RunSpec, int, str, str]) -> MatrixRun:
     spec, seed, step, role = job
     return MatrixRun.of_dead_worker(spec, seed, step=step, role=role)
 
@@ -112,4 +112,4 @@ def _has_node(step: str) -> bool:
     return step not in ("spec stored", "tasks created", "addresses given")
 
 
-__all__ = ["MatrixRun", "Recovery", "matrix", "recovery_of"]
+__all__ = ["MatrixRun", "CrashOutcome", "matrix", "recovery_of"]

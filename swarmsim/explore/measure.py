@@ -19,7 +19,7 @@ T_co = TypeVar("T_co", covariant=True)
 class Measure(Protocol[T_co]):
     """The interface of a measure. `on_event` returns True to end the run, and `value` is read after the run."""
 
-    def hear(self, recorded: Recorded) -> bool: ...
+    def on_event(self, recorded: Recorded) -> bool: ...
 
     def value(self) -> T_co: ...
 
@@ -35,16 +35,16 @@ class Span:
         self.end = end
         self.fits = fits
         self.since: Micros | None = None
-        self.took: Micros | None = None
+        self.elapsed: Micros | None = None
 
-    def hear(self, recorded: Recorded) -> bool:
+    def on_event(self, recorded: Recorded) -> bool:
         kind = type(recorded.event)
-        if self.took is None and kind is self.start:
+        if self.elapsed is None and kind is self.start:
             self.since = recorded.at
-        elif self.took is None and kind is self.end and self.since is not None:
+        elif self.elapsed is None and kind is self.end and self.since is not None:
             if self.fits is None or self.fits(recorded.event):
-                self.took = recorded.at - self.since
-        return self.took is not None
+                self.elapsed = recorded.at - self.since
+        return self.elapsed is not None
 
     def value(self) -> Micros | None:
-        return self.took
+        return self.elapsed

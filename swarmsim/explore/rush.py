@@ -2,32 +2,32 @@
 
 from __future__ import annotations
 
-from .begin import Verb, Words
-from .outage import EVENTS, Outage
-from .sequence import Look
+from .begin import Verb, YamlDict
+from .outage import MAX_COMMANDS, OutageGenerator
+from .sequence import Preview
 
 #: The verb sets: replace managers, change roles during faults, or change tasks while a node is partitioned.
 TOPICS = (("promote", "demote"), ("promote", "demote", "crash", "partition"), ("partition", "scale"))
 #: Milliseconds between two entries, and the duration of a fault, which is too short for a node to be marked DOWN.
-GAP, SHORT = (100, 1_500), (1_000, 10_000)
+GAP, FAULT_DURATION = (100, 1_500), (1_000, 10_000)
 
 
-class Rush(Outage):
-    def fill(self, preview: Look | None, file: str) -> None:
-        now = self.end = self.begins()
-        verbs = self._allowed(self.dice.choice(TOPICS)) or self.verbs
-        for _ in range(self.dice.randint(2, EVENTS)):
-            self._add_one(verbs, now, file)
-            now += self.time(*GAP)
+class RushGenerator(OutageGenerator):
+    def fill(self, preview: Preview | None, file: str) -> None:
+        now = self.end = self.start_time()
+        verbs = self._allowed_verbs(self.rng.choice(TOPICS)) or self.verbs
+        for _ in range(self.rng.randint(2, MAX_COMMANDS)):
+            self._add_random(verbs, now, file)
+            now += self.random_time(*GAP)
         self.add_probe()
 
-    def entry(self, verb: Verb) -> Words:
+    def random_entry(self, verb: Verb) -> YamlDict:
         """Promote only workers and demote only managers, because most other choices would change nothing."""
-        candidates = {"promote": self.start.workers, "demote": self.start.managers}.get(verb.verb)
-        return {verb.verb: self.dice.choice(candidates)} if candidates else super().entry(verb)
+        candidates = {"promote": self.setup.workers, "demote": self.setup.managers}.get(verb.verb)
+        return {verb.verb: self.rng.choice(candidates)} if candidates else super().random_entry(verb)
 
-    def lasting(self) -> int:
-        return int(min(self.time(*SHORT), self.budget.longest))
+    def random_duration(self) -> int:
+        return int(min(self.random_time(*FAULT_DURATION), self.budget.max_duration))
 
 
-__all__ = ["Rush"]
+__all__ = ["RushGenerator"]

@@ -12,19 +12,19 @@ from random import Random
 from typing import Any
 
 from ..checks.violation import Violation
-from ..engine_api.command import run_command, with_intent
-from ..engine_api.command_verdict import HANGS, CommandRun
+from ..engine_api.command import run_command, with_expected_changes
+from ..engine_api.command_verdict import HANG_VIOLATION, CommandRun
 from ..errors import SwarmsimError
 from ..scenario.loader import Scenario
 from ..sim import rng
 from .budget import Budget
-from .shrink import minimal, timeline_cuts
+from .shrink import minimize, smaller_timelines
 
-Words = dict[str, Any]
+YamlDict = dict[str, Any]
 
 #: Each fault's weight, verb, target and settings. `own` is the manager that the command talks to. All these faults end,
 #: and none loses data.
-FAULTS: tuple[tuple[int, str, str, Words], ...] = (
+FAULTS: tuple[tuple[int, str, str, YamlDict], ...] = (
     (3, "crash", "leader", {}),
     (2, "crash", "own", {"how": "process"}),
     (3, "partition", "leader", {}),
@@ -37,7 +37,7 @@ FAULTS: tuple[tuple[int, str, str, Words], ...] = (
     (2, "registry", "all", {"is": "slow", "by": "20s"}),
 )
 #: The range of a fault's duration in milliseconds. A command that retries for a minute outlasts any single fault.
-SHORTEST, LONGEST = 3_000, 40_000
+MIN_DURATION, MAX_DURATION = 3_000, 40_000
 #: A failure is run this many times before it is reported.
 REPEATS = 3
 
@@ -50,22 +50,27 @@ class Script:
     anchor: str = ""
     requests: tuple[int, ...] = ()  # in milliseconds after `anchor`; empty if the command fails without faults
     #: The tasks that `kill` may target, such as `web.1`.
-    services: tuple[str, ...] = ()
+    tasks: tuple[str, ...] = ()
 
-    def drawn(self, seed: int, base: Scenario) -> Words:
+    def generate(self, seed: int, base: Scenario) -> YamlDict:
         """Return the base scenario with one to three more faults."""
         random_source, budget = rng.stream(seed, "script"), Budget(base.budget, base.managers, base.workers)
         allowed = [fault for fault in FAULTS if fault[1] in (base.budget.only or [fault[1]])]
-        allowed = [fault for fault in allowed if fault[2] != "task" or self.services]
+        allowed = [fault for fault in allowed if fault[2] != "task" or self.tasks]
         if not allowed:
             verbs = ", ".join(dict.fromkeys(fault[1] for fault in FAULTS))
             raise SwarmsimError(f"{base.file}: `budget`: with a command, `only` must have one of {verbs}")
-        fault_count, entries = random_source.choice((1, 1, 2, 3)), list[tuple[int, Words]]()
+        fault_count, entries = random_source.choice((1, 1, 2, 3)), list[tuple[int, YamlDict]]()
         for _ in range(20 if self.requests else 0):
             _, verb, target_kind, settings = random_source.choices(allowed, [fault[0] for fault in allowed])[0]
-            at, entry = self._moment(random_source), {verb: self._target(target_kind, random_source, base), **settings}
+            at, entry = (
+                self._random_time(random_source),
+                {verb: self._target(target_kind, random_source, base), **settings},
+            )
             if verb != "kill":
-                entry["for"] = f"{budget.at_most(int(SHORTEST * (LONGEST / SHORTEST) ** random_source.random()))}ms"
+                entry["for"] = (
+                    f"{budget.cap_duration(int(MIN_DURATION * (MAX_DURATION / MIN_DURATION) ** random_source.random()))}ms"
+                )
             if len(entries) < fault_count and budget.allows(entry, at):
                 budget.spend(entry, at)
                 entries.append((at, entry))
@@ -78,7 +83,7 @@ class Script:
         ]
         return {**base.data, "timeline": [*base_entries, *faults], "seed": seed}
 
-    def _moment(self, random_source: Random) -> int:
+    def _random_time(self, random_source: Random) -> int:
         """Pick a time close to an early request, close to any request, or anywhere between the first and the last."""
         kind = random_source.random()
         if kind < 0.5:
@@ -89,13 +94,13 @@ class Script:
 
     def _target(self, target_kind: str, random_source: Random, base: Scenario) -> Any:
         if target_kind == "task":
-            return random_source.choice(self.services)
+            return random_source.choice(self.tasks)
         named = {"own": base.nodes[0], "leader": "leader", "all": base.nodes}
         return named.get(target_kind) or random_source.choice(
             base.workers if target_kind == "worker" and base.workers else base.managers
         )
 
-    def run(self, data: Words, file: str) -> CommandRun:
+    def run(self, data: YamlDict, file: str) -> CommandRun:
         return run_command(Scenario.from_data(data, file), data["seed"], self.command)
 
 
@@ -114,15 +119,15 @@ def first_run(base: Scenario, seed: int, command: Sequence[str]) -> tuple[Scenar
     changed = [task for task in tasks if task.rpartition(".")[0] in command_run.intent["changes"]]
     script = Script(tuple(command), "steady + " if origin else "", requests, tuple(changed or tasks))
     if not any(entry.is_fault for entry in base.timeline):
-        base = with_intent(base, command_run)
+        base = with_expected_changes(base, command_run)
     return base, script, command_run
 
 
 @dataclass
-class Confirmed:
+class ConfirmedFailure:
     """The minimized scenario of a failure, and the runs that repeated it."""
 
-    words: Words
+    data: YamlDict
     runs: list[CommandRun]
     cause: str
 
@@ -146,20 +151,20 @@ def violations_of(command_run: CommandRun) -> Iterator[Violation]:
             yield from verdict.violations
 
 
-def confirmed(script: Script, data: Words, file: str, cause: str) -> Confirmed:
+def confirm_failure(script: Script, data: YamlDict, file: str, cause: str) -> ConfirmedFailure:
     """Minimize the faults and repeat the result. If it does not always fail, also try the original scenario."""
 
-    def fails(smaller: Words) -> bool:
+    def fails(smaller: YamlDict) -> bool:
         try:
             return cause_of(script.run(smaller, file)) == cause
         except SwarmsimError:  # the scenario refers to something that was removed
             return False
 
     # A run that hangs is slow, so do not spend runs on rounding its times.
-    small, _ = minimal(data, fails, candidates=partial(timeline_cuts, rounds=cause != HANGS))
+    small, _ = minimize(data, fails, candidates=partial(smaller_timelines, rounds=cause != HANG_VIOLATION))
     results = []
     for candidate in [small] if small == data else [small, data]:
-        results.append(Confirmed(candidate, [script.run(candidate, file) for _ in range(REPEATS)], cause))
+        results.append(ConfirmedFailure(candidate, [script.run(candidate, file) for _ in range(REPEATS)], cause))
         if len(results[-1].failed) == REPEATS:
             break
     return max(results, key=lambda result: len(result.failed))

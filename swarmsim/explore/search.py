@@ -16,11 +16,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from ..ablation import RULES
-from ..batch.fingerprint import Load, fingerprint
-from ..batch.in_order import InOrder
-from ..batch.log import Log
+from ..batch.fingerprint import ScenarioLoader, fingerprint
+from ..batch.in_order import ParallelMap
+from ..batch.log import RunLog
 from ..batch.record import RunRecord
-from ..batch.time_limit import limited
+from ..batch.time_limit import limit_cpu_time
 from ..bugs import describe_bug
 from ..checks.outcome import Finding, Judgement, Outcome
 from ..checks.violation import violation
@@ -33,39 +33,39 @@ from ..report.unused import METHOD, Unused
 from ..runner.run import Result, run
 from ..scenario.loader import Scenario
 from ..scenario.run_spec import RunSpec
-from .after_election import AfterElection
-from .churn import Churn, StaleLeader
-from .comeback import Comeback
-from .draw import draw, file_of
-from .exercises import Exercises, Tolerances
-from .lifecycles import Lifecycles
-from .objects import Objects
-from .outage import Outage
-from .phases import Phases
-from .rollouts import Rollouts
-from .rush import Rush
-from .sequence import InSequence
-from .takeovers import Takeovers
+from .after_election import AfterElectionGenerator
+from .churn import ChurnGenerator, StaleLeaderGenerator
+from .comeback import ReturningNodeGenerator
+from .draw import base_file, generate_scenario
+from .exercises import ExerciseGenerator, ToleranceGenerator
+from .lifecycles import LifecycleGenerator
+from .objects import ObjectGenerator
+from .outage import OutageGenerator
+from .phases import PhaseGenerator
+from .rollouts import RolloutGenerator
+from .rush import RushGenerator
+from .sequence import SequenceGenerator
+from .takeovers import TakeoverGenerator
 
 if TYPE_CHECKING:
     from .scripts import Script
 
-Words = dict[str, Any]
+YamlDict = dict[str, Any]
 
 #: The generator for each seed, in rotation. `RAFT_ONLY` stands for a Raft-only cluster.
-GROUP = None
-TIMELINES = (
-    GROUP, Exercises, GROUP, Outage, Comeback, Rush, GROUP, Outage,
-    Exercises, Objects, GROUP, AfterElection, GROUP, Exercises, GROUP, Outage,
-    Rollouts, Exercises, GROUP, Lifecycles, Exercises, Rush, GROUP, Outage,
-    Tolerances, Lifecycles, GROUP, AfterElection, GROUP, InSequence, GROUP, Lifecycles,
+RAFT_ONLY = None
+GENERATORS = (
+    RAFT_ONLY, ExerciseGenerator, RAFT_ONLY, OutageGenerator, ReturningNodeGenerator, RushGenerator, RAFT_ONLY, OutageGenerator,
+    ExerciseGenerator, ObjectGenerator, RAFT_ONLY, AfterElectionGenerator, RAFT_ONLY, ExerciseGenerator, RAFT_ONLY, OutageGenerator,
+    RolloutGenerator, ExerciseGenerator, RAFT_ONLY, LifecycleGenerator, ExerciseGenerator, RushGenerator, RAFT_ONLY, OutageGenerator,
+    ToleranceGenerator, LifecycleGenerator, RAFT_ONLY, AfterElectionGenerator, RAFT_ONLY, SequenceGenerator, RAFT_ONLY, LifecycleGenerator,
 )  # fmt: skip
 #: The positions in `GENERATORS` at which a Raft-only cluster uses `TakeoverGenerator` instead of `PhaseGenerator`.
-TAKEOVERS = (0, 6, 10, 18, 22, 28, 30)
+TAKEOVER_POSITIONS = (0, 6, 10, 18, 22, 28, 30)
 #: Milliseconds without any disturbance that a third of the scenarios get if an orchestrator is loaded.
 LONG_QUIET = 1_200_000
 #: The text report is also built for every fifth run, to find unusual runs that crash it.
-REPORTED = 5
+REPORT_EVERY = 5
 # Kinds of violation for a run that could not be finished.
 REFUSED, CRASH, COMPONENT_ERROR = "scenario-refused", "crash", "component-error"
 #: Timeouts are not minimized, because each repetition would take a minute.
@@ -110,56 +110,56 @@ class GeneratedRun(RunRecord):
         return {**summary, **self.judgement.to_json(), "situations": dict(self.situations)}
 
 
-def comparing(base: Scenario | None, wanted: bool | None = None) -> Scenario | None:
+def with_comparison(base: Scenario | None, enabled: bool | None = None) -> Scenario | None:
     """Turn `checks: compare` on or off. It defaults to on if a quirk is disabled, which no other check would notice."""
     if base is None or not (base.without or base.components):
-        if wanted:
+        if enabled:
             raise SwarmsimError("--compare: nothing differs from SwarmKit; add --without RULE or --with-component NAME")
         return base
-    if wanted is None:
-        wanted = base.compares or any(RULES[rule].quirk for rule in base.without)
-    return base if wanted == base.compares else base.but(checks="compare" if wanted else None)
+    if enabled is None:
+        enabled = base.compares or any(RULES[rule].quirk for rule in base.without)
+    return base if enabled == base.compares else base.but(checks="compare" if enabled else None)
 
 
-def look(data: Words | None, file: str, seed: int) -> GeneratedRun:
+def explore_seed(data: YamlDict | None, file: str, seed: int) -> GeneratedRun:
     """Generate and run the scenario for a seed. `data` is the base scenario as plain data, if there is one."""
     base = None if data is None else Scenario.from_data(data, file)
     try:
-        with limited():
-            scenario = drawn(seed, base)
+        with limit_cpu_time():
+            scenario = scenario_for_seed(seed, base)
     except Exception as error:
-        return _crashed(file, seed, error)
-    return judged(scenario, file)
+        return _record_of_error(file, seed, error)
+    return judge_scenario(scenario, file)
 
 
-def look_with(script: Script, data: Words, file: str, seed: int) -> GeneratedRun:
+def explore_seed_with_script(script: Script, data: YamlDict, file: str, seed: int) -> GeneratedRun:
     """Generate faults for a seed, and run the user's command under them. The command has its own time limits."""
     from .scripts import violations_of
 
     try:
-        command_run = script.run(script.drawn(seed, Scenario.from_data(data, file)), file)
+        command_run = script.run(script.generate(seed, Scenario.from_data(data, file)), file)
     except Exception as error:
-        return _crashed(file, seed, error)
+        return _record_of_error(file, seed, error)
     return GeneratedRun.of_judgement(file, seed, Judgement.of(map(Finding.violation, violations_of(command_run))))
 
 
-def judged(data: Words, file: str) -> GeneratedRun:
+def judge_scenario(data: YamlDict, file: str) -> GeneratedRun:
     """Run a generated scenario and return its record. The scenario is valid, so rejecting it is a failure too."""
     seed = data["seed"]
     try:
-        with limited():
+        with limit_cpu_time():
             # Give it a file name, so that the report does not search for options that derive it from the base.
-            result = observed(Scenario.from_data(data, file).saved_as(f"explore-{seed}.yaml"), seed)
-            if seed % REPORTED == 0:
+            result = run_with_invariants(Scenario.from_data(data, file).saved_as(f"explore-{seed}.yaml"), seed)
+            if seed % REPORT_EVERY == 0:
                 full_lines(result)
             uncalled = tuple(item for item in result.unused_in_run if item.kind == METHOD)
             situations = tuple(result.observer.situations().items()) if result.observer else ()
             return GeneratedRun.of_judgement(file, seed, result.judgement, situations=situations, unused=uncalled)
     except Exception as error:
-        return _crashed(file, seed, error)
+        return _record_of_error(file, seed, error)
 
 
-def _crashed(file: str, seed: int, error: Exception) -> GeneratedRun:
+def _record_of_error(file: str, seed: int, error: Exception) -> GeneratedRun:
     """Record an exception. Exceptions of the same class from the same line count as the same failure."""
     origin = error.__cause__ or error
     frame = traceback.extract_tb(origin.__traceback__)[-1]
@@ -179,49 +179,53 @@ def _failure(file: str, seed: int, kind: str, text: str, variant: str = "") -> G
     return GeneratedRun.of_judgement(file, seed, Judgement.of([finding]))
 
 
-def observed(scenario: Scenario, seed: int) -> Result:
+def run_with_invariants(scenario: Scenario, seed: int) -> Result:
     """Run a scenario with `checks: invariants`, whatever its file specifies."""
     checked = copy(scenario)
     checked.by_invariants = True
     return run(checked, seed)
 
 
-def drawn(seed: int, base: Scenario | None) -> Words:
+def scenario_for_seed(seed: int, base: Scenario | None) -> YamlDict:
     """Generate the scenario for a seed. If a preview run crashes, return the partial scenario that crashed it."""
-    crashed: list[Words] = []
+    crashed: list[YamlDict] = []
 
-    def preview(data: Words) -> list[tuple[float, str, str]]:
+    def preview(data: YamlDict) -> list[tuple[float, str, str]]:
         try:
-            trace = observed(Scenario.from_data(data, file_of(base)), seed).trace
+            trace = run_with_invariants(Scenario.from_data(data, base_file(base)), seed).trace
         except Exception:
             crashed.append(data)
             raise
         return [(r.at / 1e6, type(r.event).__name__, getattr(r.event, "node", "")) for r in trace]
 
-    timeline, phases = _timeline_of(seed, base)
+    timeline, phases = _generators_for(seed, base)
     try:
-        return draw(seed, base, preview, timeline is GROUP, timeline or InSequence, phases, _quiet_time(seed, base))
+        return generate_scenario(
+            seed, base, preview, timeline is RAFT_ONLY, timeline or SequenceGenerator, phases, _quiet_time(seed, base)
+        )
     except Exception:
         if not crashed:
             raise
         return crashed[0]  # this is enough to reproduce the crash
 
 
-def _timeline_of(seed: int, base: Scenario | None) -> tuple[type[InSequence] | None, type[Phases]]:
+def _generators_for(seed: int, base: Scenario | None) -> tuple[type[SequenceGenerator] | None, type[PhaseGenerator]]:
     """Pick the swarm and Raft generators for a seed. Replace those that would not exercise the user's components."""
-    timeline = TIMELINES[seed % len(TIMELINES)]
+    timeline = GENERATORS[seed % len(GENERATORS)]
     components = [] if base is None else swarm_components(base)
     raft_components = [kind for kind in components if issubclass(kind, RawNode)]
-    if components and not raft_components and timeline is GROUP:
-        return Churn, Phases
+    if components and not raft_components and timeline is RAFT_ONLY:
+        return ChurnGenerator, PhaseGenerator
     if (
         components
         and raft_components == components
-        and timeline in (Rollouts, Objects, Exercises, Lifecycles, Tolerances)
+        and timeline in (RolloutGenerator, ObjectGenerator, ExerciseGenerator, LifecycleGenerator, ToleranceGenerator)
     ):
-        return GROUP, StaleLeader
+        return RAFT_ONLY, StaleLeaderGenerator
     is_generated = base is None or not base.cluster.only
-    return timeline, Takeovers if is_generated and seed % len(TIMELINES) in TAKEOVERS else Phases
+    return timeline, TakeoverGenerator if is_generated and seed % len(
+        GENERATORS
+    ) in TAKEOVER_POSITIONS else PhaseGenerator
 
 
 def _quiet_time(seed: int, base: Scenario | None) -> int:
@@ -234,7 +238,7 @@ def search(
     base: Scenario | None,
     seeds: Iterable[int],
     jobs: int | None = None,
-    log: str | Log[GeneratedRun] | None = None,
+    log: str | RunLog[GeneratedRun] | None = None,
     limit: float | None = None,
     script: Script | None = None,
 ) -> Iterator[GeneratedRun]:
@@ -243,39 +247,41 @@ def search(
     `log` saves the results, so that the search can be resumed. No new seed starts after `limit` seconds. `script` is a
     user's command that acts on the swarm in each run.
     """
-    data, file = None if base is None else base.data, file_of(base)
-    work = partial(look, data, file)
+    data, file = None if base is None else base.data, base_file(base)
+    work = partial(explore_seed, data, file)
     if script is None or base is None:
-        draw(0, base)  # fail early if no scenario can be generated from this base
+        generate_scenario(0, base)  # fail early if no scenario can be generated from this base
     else:
-        script.drawn(0, base)
-        work = partial(look_with, script, base.data, file)
+        script.generate(0, base)
+        work = partial(explore_seed_with_script, script, base.data, file)
     run_log = open_log(log, base) if isinstance(log, str) else log
     cached = run_log.get if run_log else None
-    records = InOrder(work, seeds, partial(_died, file), jobs, cached, limit=limit, loads=_loads(base))
-    yield from run_log.keep(records) if run_log else records
+    records = ParallelMap(
+        work, seeds, partial(_dead_worker_run, file), jobs, cached, limit=limit, loaders=_loaders(base)
+    )
+    yield from run_log.save_new(records) if run_log else records
 
 
-def _died(file: str, seed: int) -> GeneratedRun:
+def _dead_worker_run(file: str, seed: int) -> GeneratedRun:
     problem = violation("process-died", "{text}", text="the run has no result")
     judgement = Judgement.of([Finding(problem, Outcome.NOT_JUDGED, problem.kind, "its process died")])
     return GeneratedRun.of_dead_worker(RunSpec(file), seed, judgement=judgement)
 
 
-def _loads(base: Scenario | None) -> list[Load]:
+def _loaders(base: Scenario | None) -> list[ScenarioLoader]:
     return [] if base is None else [partial(Scenario.from_data, base.data, base.file)]
 
 
-def open_log(path: str, base: Scenario | None) -> Log[GeneratedRun]:
+def open_log(path: str, base: Scenario | None) -> RunLog[GeneratedRun]:
     """Open the log of a search. Only records of this version are decoded, so their keys may change between versions."""
-    return Log(
+    return RunLog(
         path,
         "explore",
         None if base is None else base.data,
-        fingerprint(_loads(base)),
+        fingerprint(_loaders(base)),
         key=lambda record: record.seed,
         encode=lambda record: {**record.to_json(), "uncalled": record.unused},
-        decode=partial(_from_log, file_of(base)),
+        decode=partial(_from_log, base_file(base)),
     )
 
 
@@ -285,4 +291,13 @@ def _from_log(file: str, line: dict[str, Any]) -> GeneratedRun:
     return GeneratedRun.of_judgement(file, line["seed"], Judgement.from_json(line), **extra)
 
 
-__all__ = ["GeneratedRun", "comparing", "drawn", "judged", "look", "observed", "open_log", "search"]
+__all__ = [
+    "GeneratedRun",
+    "with_comparison",
+    "scenario_for_seed",
+    "judge_scenario",
+    "explore_seed",
+    "run_with_invariants",
+    "open_log",
+    "search",
+]

@@ -27,8 +27,8 @@ if TYPE_CHECKING:
     from ..runner.run import Result
     from ..scenario.loader import Scenario
 
-Words = dict[str, Any]
-Failure = tuple[str, str, str]  # state, verdict, and the signature of its first violation
+YamlDict = dict[str, Any]
+FailureSignature = tuple[str, str, str]  # state, verdict, and the signature of its first violation
 
 #: A duration, optionally after an anchor: `steady + 1.234s`.
 _TIME = re.compile(r"(.*\+ )?([\d.]+[\d.a-z]*)")
@@ -38,12 +38,12 @@ MAX_RUNS = 1_000
 
 
 class Shrunk(NamedTuple):
-    words: Words
+    data: YamlDict
     result: Result  # of the smaller scenario
     runs: int
 
 
-def failure(result: Result) -> Failure | None:
+def failure_signature(result: Result) -> FailureSignature | None:
     """Identify the first verdict that is FAIL, or else the first that is UNKNOWN. Return None if all passed."""
     for state in ("FAIL", "UNKNOWN"):
         for verdict in result.verdicts:
@@ -55,7 +55,7 @@ def failure(result: Result) -> Failure | None:
 def shrink(
     scenario: Scenario,
     seed: int,
-    told: Callable[[int, int], None] | None = None,
+    progress: Callable[[int, int], None] | None = None,
     strict: bool = False,
     script: Sequence[str] = (),
 ) -> Shrunk | None:
@@ -75,78 +75,80 @@ def shrink(
         return run_command(scenario, seed, script).result
 
     result = replace(run(scenario, seed), strict=strict)
-    expected, outcome = failure(result), result.outcome
+    expected, outcome = failure_signature(result), result.outcome
     if expected is None:
         return None
 
-    def fails(data: Words) -> bool:
+    def fails(data: YamlDict) -> bool:
         nonlocal result
         try:
             rerun = replace(run(Scenario.from_data(data, scenario.file), seed), strict=strict)
         except SwarmsimError:  # the scenario refers to something that was removed
             return False
-        if failure(rerun) == expected and rerun.outcome is outcome:
+        if failure_signature(rerun) == expected and rerun.outcome is outcome:
             result = rerun
         return result is rerun
 
     start = scenario if script else result.scenario  # a replay may have adjusted it
-    data, runs = minimal({**start.data, "seed": seed}, fails, told, timeline_cuts if script else None)
+    data, runs = minimize({**start.data, "seed": seed}, fails, progress, smaller_timelines if script else None)
     return Shrunk(data, result, runs)
 
 
-def minimal(
-    data: Words,
-    fails: Callable[[Words], bool],
+def minimize(
+    data: YamlDict,
+    fails: Callable[[YamlDict], bool],
     progress: Callable[[int, int], None] | None = None,
-    candidates: Callable[[Words], Iterator[Words]] | None = None,
-) -> tuple[Words, int]:
+    candidates: Callable[[YamlDict], Iterator[YamlDict]] | None = None,
+) -> tuple[YamlDict, int]:
     """Return a failing scenario from which nothing more can be removed, and the number of runs that it took."""
     runs, before = 1, None
     while before is not data:
         before, skip = data, 0  # candidates that passed are skipped until the next round
-        while (smaller := next(islice((candidates or cuts)(data), skip, None), None)) is not None and runs < MAX_RUNS:
+        while (
+            smaller := next(islice((candidates or smaller_scenarios)(data), skip, None), None)
+        ) is not None and runs < MAX_RUNS:
             runs += 1
             if fails(smaller):
-                skip = 0 if _entries(smaller) < _entries(data) else skip
+                skip = 0 if _entry_count(smaller) < _entry_count(data) else skip
                 data = smaller
             else:
                 skip += 1
             if progress is not None:
-                progress(runs, _entries(data))
+                progress(runs, _entry_count(data))
     return data, runs
 
 
-def _entries(data: Words) -> int:
+def _entry_count(data: YamlDict) -> int:
     return len(data.get("timeline") or [])
 
 
 # ---- candidates ------------------------------------------------------------------------------------------
 
 
-def cuts(data: Words) -> Iterator[Words]:
+def smaller_scenarios(data: YamlDict) -> Iterator[YamlDict]:
     """Yield smaller versions of a scenario, starting with the largest reductions."""
     for key in ("timeline", "expect"):
-        for shorter in _fewer(data.get(key) or []):
+        for shorter in _without_chunks(data.get(key) or []):
             yield {**data, key: shorter}
     for key in ("services", "networks", "volumes", "secrets", "configs"):
-        for smaller in _less(data.get(key) or {}):
+        for smaller in _without_each_key(data.get(key) or {}):
             yield {**data, key: smaller}
     for cluster in _smaller_clusters(data["cluster"]):
         yield {**data, "cluster": cluster}
-    yield from _plainer(data)
+    yield from _simplified(data)
 
 
-def timeline_cuts(data: Words, rounds: bool = True) -> Iterator[Words]:
+def smaller_timelines(data: YamlDict, rounds: bool = True) -> Iterator[YamlDict]:
     """Yield versions with fewer entries or rounded times. A user's command needs the rest to stay unchanged."""
     timeline = data.get("timeline") or []
-    for shorter in _fewer(timeline):
+    for shorter in _without_chunks(timeline):
         yield {**data, "timeline": shorter}
     for i, entry in enumerate(timeline if rounds else ()):
-        for rounded in _rounder(entry):
+        for rounded in _with_rounded_time(entry):
             yield {**data, "timeline": [*timeline[:i], rounded, *timeline[i + 1 :]]}
 
 
-def _fewer(items: list[Any]) -> Iterator[list[Any]]:
+def _without_chunks(items: list[Any]) -> Iterator[list[Any]]:
     """Yield the list without each half, then without each quarter, and so on down to single items."""
     size = (len(items) + 1) // 2
     while size:
@@ -155,29 +157,29 @@ def _fewer(items: list[Any]) -> Iterator[list[Any]]:
         size //= 2
 
 
-def _less(items: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
+def _without_each_key(items: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
     for name in items:
         yield {key: value for key, value in items.items() if key != name}
 
 
 def _smaller_clusters(cluster: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
     for key, minimum in (("workers", 0), ("managers", 1)):
-        for count in _lower(cluster.get(key), minimum):
+        for count in _lower_counts(cluster.get(key), minimum):
             yield {**cluster, key: count}
-    for nodes in _less(cluster.get("nodes") or {}):
+    for nodes in _without_each_key(cluster.get("nodes") or {}):
         yield {**cluster, "nodes": nodes}
     for key in ("network", "swarm", "defaults"):
         if key in cluster:
             yield {k: v for k, v in cluster.items() if k != key}
 
 
-def _lower(count: Any, minimum: int) -> list[int]:
+def _lower_counts(count: Any, minimum: int) -> list[int]:
     if not isinstance(count, int) or count <= minimum:
         return []
     return list(dict.fromkeys([minimum, (count + minimum) // 2, count - 1]))
 
 
-def _plainer(data: Words) -> Iterator[Words]:
+def _simplified(data: YamlDict) -> Iterator[YamlDict]:
     """Yield versions with fewer settings in services and entries, or with rounded times."""
     for name, service in (data.get("services") or {}).items():
         for smaller in _without_settings(service, ("image",)):
@@ -185,7 +187,7 @@ def _plainer(data: Words) -> Iterator[Words]:
     timeline = data.get("timeline") or []
     for i, entry in enumerate(timeline):
         verb = next(key for key in entry if key != "at")
-        for simpler in (*_without_settings(entry, ("at", verb, "for", "name")), *_rounder(entry)):
+        for simpler in (*_without_settings(entry, ("at", verb, "for", "name")), *_with_rounded_time(entry)):
             yield {**data, "timeline": [*timeline[:i], simpler, *timeline[i + 1 :]]}
 
 
@@ -201,7 +203,7 @@ def _without_settings(data: Any, needed: tuple[str, ...]) -> Iterator[dict[str, 
                     yield {**data, key: smaller}
 
 
-def _rounder(entry: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
+def _with_rounded_time(entry: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
     """Yield copies of an entry with one time rounded to one or two significant digits."""
     for key in ("at", "for"):
         match = _TIME.fullmatch(str(entry.get(key, "")))
@@ -214,17 +216,17 @@ def _rounder(entry: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
                 yield {**entry, key: (match[1] or "") + format_duration(round(time, digits - places))}
 
 
-def left(data: Words, smaller: Words) -> str:
+def describe_reduction(data: YamlDict, smaller: YamlDict) -> str:
     """Return a text such as `2 of 6 entries, 1 of 3 expectations, 1 of 3 services, 2 of 11 nodes are left`."""
     counts = {"entries": "timeline", "expectations": "expect", "services": "services"}
     pairs = [(label, len(data.get(key) or ()), len(smaller.get(key) or ())) for label, key in counts.items()]
-    pairs.append(("nodes", _nodes(data["cluster"]), _nodes(smaller["cluster"])))
+    pairs.append(("nodes", _node_count(data["cluster"]), _node_count(smaller["cluster"])))
     return ", ".join(f"{after} of {before} {label}" for label, before, after in pairs if before) + " are left"
 
 
-def _nodes(cluster: Mapping[str, Any]) -> int:
+def _node_count(cluster: Mapping[str, Any]) -> int:
     counts = [cluster.get("managers", 0), cluster.get("workers", 0)]
     return sum(count if isinstance(count, int) else len(count) for count in counts)
 
 
-__all__ = ["Shrunk", "as_file", "cuts", "failure", "left", "minimal", "shrink"]
+__all__ = ["Shrunk", "as_file", "smaller_scenarios", "failure_signature", "describe_reduction", "minimize", "shrink"]

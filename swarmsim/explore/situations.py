@@ -19,10 +19,10 @@ if TYPE_CHECKING:
     from ..scenario.loader import Scenario
 
 #: The summary lists at most this many situations that were not reached.
-LISTED = 5
+MAX_LISTED = 5
 
 
-class Situations:
+class SituationCounts:
     """The totals over many runs. A situation is included once an invariant of any run has reported a count for it."""
 
     def __init__(self) -> None:
@@ -42,7 +42,7 @@ class Situations:
         prefixes = tuple(f"{name}: " for name in user_invariants)
         unreached = sorted(name for name in names if not self.runs[name])
         shown = [name for name in unreached if name.startswith(prefixes)]
-        shown += [name for name in unreached if name not in shown][:LISTED]
+        shown += [name for name in unreached if name not in shown][:MAX_LISTED]
         head = f"situations: {len(names) - len(unreached)} of {len(names)} reached"
         more = [f"  and {len(unreached) - len(shown)} more, which --json lists"] if len(unreached) > len(shown) else []
         return [head + ("; not reached:" if unreached else ""), *(f"  {name}" for name in shown), *more]
@@ -61,4 +61,4 @@ def unrelated_to(base: Scenario | None) -> tuple[str, ...]:
     return (*ElectionMonitor.situations, *RoleMonitor.situations)
 
 
-__all__ = ["Situations", "unrelated_to"]
+__all__ = ["SituationCounts", "unrelated_to"]

@@ -11,64 +11,76 @@ from contextlib import suppress
 from itertools import islice
 
 from ..api.values import format_duration
-from ..batch.time_limit import limited
+from ..batch.time_limit import limit_cpu_time
 from ..invariants import PROBE
 from ..runner.comparison import WORSE, provisionally
 from ..runner.run import run
 from ..scenario.loader import Scenario
 from ..trace.events import FaultStarted, StepSent
-from .begin import Words
-from .draw import file_of
-from .search import REFUSED, REPORTED, TIMED_OUT, GeneratedRun, drawn, judged, observed
-from .shrink import minimal
+from .begin import YamlDict
+from .draw import base_file
+from .search import (
+    REFUSED,
+    REPORT_EVERY,
+    TIMED_OUT,
+    GeneratedRun,
+    judge_scenario,
+    run_with_invariants,
+    scenario_for_seed,
+)
+from .shrink import minimize
 
 #: Up to `MAX_ATTEMPTS` failures with the same cause are shrunk, until one has at most `TARGET_ENTRIES` entries.
-SHRUNK, FEW = 10, 3
+MAX_ATTEMPTS, TARGET_ENTRIES = 10, 3
 #: The number of seeds with which the removal of each entry is tried.
-SEEDS = 12
+SEEDS_PER_REMOVAL = 12
 
 
-def smaller(base: Scenario | None, failure: GeneratedRun) -> tuple[GeneratedRun, Words]:
+def shrink_failure(base: Scenario | None, failure: GeneratedRun) -> tuple[GeneratedRun, YamlDict]:
     """Minimize the scenario of a failure. Return its record and the minimized scenario."""
-    file = file_of(base)
-    with limited():
-        data = drawn(failure.seed, base)
+    file = base_file(base)
+    with limit_cpu_time():
+        data = scenario_for_seed(failure.seed, base)
     if failure.cause == TIMED_OUT:
-        return failure, _judged_alike(data)
+        return failure, _with_checks(data)
 
     is_refused = failure.judgement.name == REFUSED
 
-    def fails(candidate: Words) -> bool:
+    def fails(candidate: YamlDict) -> bool:
         if is_refused and {**candidate, "timeline": data["timeline"]} != data:
             return False  # the rejection would hide any error caused by removing other parts
-        return judged(candidate, file).cause == failure.cause
+        return judge_scenario(candidate, file).cause == failure.cause
 
-    candidate: Words | None = data
+    candidate: YamlDict | None = data
     if failure.judgement.name == WORSE:  # confirming every step would take twenty runs each
         with provisionally():
-            small, _ = minimal(data, fails)
+            small, _ = minimize(data, fails)
         candidate = small if fails(small) else data
     while candidate is not None:
-        small, _ = minimal(candidate, fails)
+        small, _ = minimize(candidate, fails)
         record, final = _without_probe(small, file, failure)
-        candidate = next(filter(fails, _shorter(small, file)), None) if len(final["timeline"]) > FEW else None
+        candidate = (
+            next(filter(fails, _without_one_entry(small, file)), None)
+            if len(final["timeline"]) > TARGET_ENTRIES
+            else None
+        )
     return record, final
 
 
-def _shorter(data: Words, file: str) -> Iterator[Words]:
+def _without_one_entry(data: YamlDict, file: str) -> Iterator[YamlDict]:
     """Yield the scenario without each entry, with several seeds. The seeds agree on whether a report is built."""
     timelines = [data["timeline"]]
-    with suppress(Exception), limited():  # the failure may be a crash
-        timelines.insert(0, _as_it_happened(data, file))
-    for turn in range(SEEDS):
+    with suppress(Exception), limit_cpu_time():  # the failure may be a crash
+        timelines.insert(0, _resolved_timeline(data, file))
+    for turn in range(SEEDS_PER_REMOVAL):
         for timeline in timelines:
             for i in range(len(timeline)):
-                yield {**data, "timeline": timeline[:i] + timeline[i + 1 :], "seed": data["seed"] + turn * REPORTED}
+                yield {**data, "timeline": timeline[:i] + timeline[i + 1 :], "seed": data["seed"] + turn * REPORT_EVERY}
 
 
-def _as_it_happened(data: Words, file: str) -> list[Words]:
+def _resolved_timeline(data: YamlDict, file: str) -> list[YamlDict]:
     """Return the timeline with the actual start time and target of each entry, so that none depends on another."""
-    result = observed(Scenario.from_data(data, file), data["seed"])
+    result = run_with_invariants(Scenario.from_data(data, file), data["seed"])
     started = {r.event.entry: r for r in result.trace.of(FaultStarted, StepSent)}
     timeline = []
     for original, entry in zip(data["timeline"], result.scenario.timeline, strict=True):
@@ -82,36 +94,39 @@ def _as_it_happened(data: Words, file: str) -> list[Words]:
     return timeline
 
 
-def smallest(base: Scenario | None, failures: Iterable[GeneratedRun]) -> tuple[GeneratedRun, Words]:
+def smallest_failure(base: Scenario | None, failures: Iterable[GeneratedRun]) -> tuple[GeneratedRun, YamlDict]:
     """Shrink failures with the same cause. Return the first that ends up with few entries, or else the shortest."""
     shrunk = []
-    for failure in islice(failures, SHRUNK):
-        shrunk.append(smaller(base, failure))
-        if len(shrunk[-1][1]["timeline"]) <= FEW:
+    for failure in islice(failures, MAX_ATTEMPTS):
+        shrunk.append(shrink_failure(base, failure))
+        if len(shrunk[-1][1]["timeline"]) <= TARGET_ENTRIES:
             break
     return min(shrunk, key=lambda item: len(item[1]["timeline"]))
 
 
-def _without_probe(data: Words, file: str, failure: GeneratedRun) -> tuple[GeneratedRun, Words]:
+def _without_probe(data: YamlDict, file: str, failure: GeneratedRun) -> tuple[GeneratedRun, YamlDict]:
     """Remove the final `probe` service if possible. Most failures show without it, if the run lasts as long."""
     services = {name: service for name, service in (data.get("services") or {}).items() if name != PROBE}
     timeline = [entry for entry in data["timeline"] if PROBE not in (entry.get("create"), entry.get("name"))]
     shorter = {**data, "services": services, "timeline": timeline}
     if timeline != data["timeline"]:
-        with suppress(Exception), limited():  # another entry may refer to the probe, or the failure may be a crash
-            ended_at = observed(Scenario.from_data(data, file), data["seed"]).ended_at
+        with (
+            suppress(Exception),
+            limit_cpu_time(),
+        ):  # another entry may refer to the probe, or the failure may be a crash
+            ended_at = run_with_invariants(Scenario.from_data(data, file), data["seed"]).ended_at
             for variant in (shorter, {**shorter, "duration": f"{ended_at // 10_000_000 + 1}0s"}):
-                for candidate in (_judged_alike(variant), variant):  # the standard checks may decide sooner
+                for candidate in (_with_checks(variant), variant):  # the standard checks may decide sooner
                     judgement = run(Scenario.from_data(candidate, file), data["seed"]).judgement
                     if judgement.signature == failure.cause:
                         return GeneratedRun.of_judgement(file, failure.seed, judgement), candidate
-    record = judged(data, file)
-    return record if record.cause else failure, _judged_alike(data)
+    record = judge_scenario(data, file)
+    return record if record.cause else failure, _with_checks(data)
 
 
-def _judged_alike(data: Words) -> Words:
+def _with_checks(data: YamlDict) -> YamlDict:
     """Add `checks` to the scenario, so that `run` and `test` judge it as `explore` did."""
     return {**data, "checks": data.get("checks", "invariants")}
 
 
-__all__ = ["smallest"]
+__all__ = ["smallest_failure"]

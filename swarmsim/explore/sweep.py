@@ -16,7 +16,7 @@ from .measure import Measure
 if TYPE_CHECKING:
     from concurrent.futures import Executor
 
-    from ..batch.fingerprint import Load
+    from ..batch.fingerprint import ScenarioLoader
     from ..scenario.loader import Scenario
 
 T = TypeVar("T")
@@ -24,7 +24,7 @@ Factory = Callable[[], Measure[T]]
 Progress = Callable[[int, int], None]  # called with the number of finished runs and the total
 
 #: Seeds per job: enough to make the overhead of a job negligible, and few enough to show progress.
-CHUNK = 25
+CHUNK_SIZE = 25
 
 
 def sweep(
@@ -41,68 +41,72 @@ def sweep(
     `pool` is an executor to reuse, such as one from `workers_pool`. Otherwise `workers` processes are started, by
     default one per processor. With `workers=1`, everything runs in this process.
     """
-    work = partial(_measured, scenario.data, scenario.file, measure)
+    work = partial(_measure_seeds, scenario.data, scenario.file, measure)
     load = partial(type(scenario).from_data, scenario.data, scenario.file)
-    return spread(work, seeds, pool=pool, workers=workers, progress=progress, loads=[load])
+    return map_seeds(work, seeds, pool=pool, workers=workers, progress=progress, loaders=[load])
 
 
-def spread(
+def map_seeds(
     work: Callable[[Sequence[int]], list[T]],
     seeds: Sequence[int],
     *,
     pool: Executor | None = None,
     workers: int | None = None,
     progress: Progress | None = None,
-    loads: Sequence[Load] = (),
+    loaders: Sequence[ScenarioLoader] = (),
 ) -> list[T]:
     """Call `work` on chunks of the seeds in parallel, and return one value per seed, in order."""
-    from ..batch.in_order import InOrder
-    from ..batch.processes import processors
+    from ..batch.in_order import ParallelMap
+    from ..batch.processes import available_processors
 
-    chunks = [seeds[i : i + CHUNK] for i in range(0, len(seeds), CHUNK)]
-    in_process = pool is None and min(workers or processors(), len(chunks)) <= 1
+    chunks = [seeds[i : i + CHUNK_SIZE] for i in range(0, len(seeds), CHUNK_SIZE)]
+    in_process = pool is None and min(workers or available_processors(), len(chunks)) <= 1
     jobs = workers if pool is None else getattr(pool, "_max_workers", None)
     results: list[T] = []
-    for values in map(work, chunks) if in_process else InOrder(work, chunks, _died, jobs, loads=loads, pool=pool):
+    for values in (
+        map(work, chunks)
+        if in_process
+        else ParallelMap(work, chunks, _raise_worker_died, jobs, loaders=loaders, pool=pool)
+    ):
         results += values
         if progress is not None:
             progress(len(results), len(seeds))
     return results
 
 
-def _died(seeds: Sequence[int]) -> list[Any]:
+def _raise_worker_died(seeds: Sequence[int]) -> list[Any]:
     hint = 'On macOS and Windows, a script must start its runs under `if __name__ == "__main__":`'
     raise RuntimeError(f"the process that ran seeds {seeds[0]} to {seeds[-1]} died repeatedly. {hint}")
 
 
 def workers_pool(workers: int | None = None) -> AbstractContextManager[Executor]:
     """Return a pool of processes that several sweeps can use in turn."""
-    from ..batch.processes import pool_of, processors
+    from ..batch.processes import available_processors, worker_pool
 
-    return pool_of(workers or processors())
+    return worker_pool(workers or available_processors())
 
 
 # ---- in a worker -----------------------------------------------------------------------------------------
 
-_built: dict[str, Any] = {}  # the scenario that this process built last, and its source data
+_scenario_cache: dict[str, Any] = {}  # the scenario that this process built last, and its source data
 
 
-def _measured(data: dict[str, Any], file: str, measure: Factory[T], seeds: Sequence[int]) -> list[T]:
+def _measure_seeds(data: dict[str, Any], file: str, measure: Factory[T], seeds: Sequence[int]) -> list[T]:
     from ..runner.run import run
 
-    scenario = _scenario(data, file)
+    scenario = _cached_scenario(data, file)
     results = []
     for seed in seeds:
         instance = measure()
-        run(scenario, seed, until=instance.hear)
+        run(scenario, seed, until=instance.on_event)
         results.append(instance.value())
     return results
 
 
-def _scenario(data: dict[str, Any], file: str) -> Scenario:
+def _cached_scenario(data: dict[str, Any], file: str) -> Scenario:
     from ..scenario.loader import Scenario
 
-    if _built.get("words") != data or _built.get("file") != file:
-        _built.update(words=data, file=file, scenario=Scenario.from_data(data, file))
-    scenario: Scenario = _built["scenario"]
+    if _scenario_cache.get("words") != data or _scenario_cache.get("file") != file:
+        _scenario_cache.update(words=data, file=file, scenario=Scenario.from_data(data, file))
+    scenario: Scenario = _scenario_cache["scenario"]
     return scenario

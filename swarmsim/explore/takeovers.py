@@ -6,9 +6,9 @@ round has a leader change, and both the old and the new leader get requests in t
 
 from __future__ import annotations
 
-from .begin import Words
-from .budget import KINDS
-from .phases import Phases
+from .begin import YamlDict
+from .budget import VERB_CLASSES
+from .phases import PhaseGenerator
 
 #: The one-way latency of a message, in milliseconds.
 HOP = 50
@@ -24,57 +24,57 @@ REQUESTS = (
 )
 
 
-class Takeovers(Phases):
+class TakeoverGenerator(PhaseGenerator):
     """Changes the cluster's settings, so it needs a generated cluster. It only guesses who leads, which is harmless."""
 
     requests: tuple[str, ...] = ()
     members: tuple[str, ...] = ()
 
     def fill(self) -> None:
-        self.requests = self.dice.choice(REQUESTS)
+        self.requests = self.rng.choice(REQUESTS)
         self._tune_cluster()
-        now, leader = self.time(500, 2_000), self.start.managers[0]
-        if self.dice.random() < 0.4:
-            self._weather(now)
-        for _ in range(self.dice.randint(*ROUNDS)):
+        now, leader = self.random_time(500, 2_000), self.setup.managers[0]
+        if self.rng.random() < 0.4:
+            self._degrade_network(now)
+        for _ in range(self.rng.randint(*ROUNDS)):
             leader, now = self._takeover(leader, now)
         self.add_probe()
 
     def _tune_cluster(self) -> None:
         """Set the latency, and usually disable CheckQuorum, which makes followers with a leader ignore a rival."""
-        cluster, names = self.words["cluster"], self.start.managers
+        cluster, names = self.data["cluster"], self.setup.managers
         raft = {key: value for key, value in cluster.get("raft", {}).items() if key not in ("spare", "fsync")}
         spare = names[3:] if "change_members" in self.requests else []
-        raft |= {"check_quorum": self.dice.random() < 0.15, **({"spare": spare} if spare else {})}
-        self.words["cluster"] = {**cluster, "raft": raft, "network": {"latency": f"{HOP}ms"}}
+        raft |= {"check_quorum": self.rng.random() < 0.15, **({"spare": spare} if spare else {})}
+        self.data["cluster"] = {**cluster, "raft": raft, "network": {"latency": f"{HOP}ms"}}
         self.members = tuple(name for name in names if name not in spare)
 
     def _takeover(self, old: str, now: int) -> tuple[str, int]:
         """Add one takeover. Return the new leader, and the time at which the next round may start."""
         others = [name for name in self.members if name != old]
-        rival, voter = self.dice.sample(others, 2)
-        self._ask(old, now)
+        rival, voter = self.rng.sample(others, 2)
+        self._send_requests(old, now)
         cut = now + self._hops(0, 3)
         campaign = cut + self._hops(1, 4)
         healed = campaign + self._hops(6, 30)
-        self._put(cut, self._cut(old, rival) | {"for": f"{healed - cut}ms"})
-        self._ask(old, cut + self._hops(0, 2))
-        self._put(campaign, {"campaign": rival})
-        if self.dice.random() < 0.3:  # a voter restarts, and gets another vote request in the same term
-            self._put(campaign + self._hops(1.2, 2), {"crash": voter, "how": "process", "for": f"{HOP}ms"})
-            self._put(campaign + self._hops(2, 8), {"campaign": self.dice.choice([old, *others])})
-        self._ask(rival, campaign + self._hops(2, 4))
-        self._ask(self.dice.choice((old, rival)), campaign + self._hops(4, 12))
+        self._try_add(cut, self._isolating_fault(old, rival) | {"for": f"{healed - cut}ms"})
+        self._send_requests(old, cut + self._hops(0, 2))
+        self._try_add(campaign, {"campaign": rival})
+        if self.rng.random() < 0.3:  # a voter restarts, and gets another vote request in the same term
+            self._try_add(campaign + self._hops(1.2, 2), {"crash": voter, "how": "process", "for": f"{HOP}ms"})
+            self._try_add(campaign + self._hops(2, 8), {"campaign": self.rng.choice([old, *others])})
+        self._send_requests(rival, campaign + self._hops(2, 4))
+        self._send_requests(self.rng.choice((old, rival)), campaign + self._hops(4, 12))
         if "read" in self.requests:  # either one may have an outdated commit index
-            self._put(campaign + self._hops(2, 3), {"read": rival})
-            self._put(healed - self._hops(0, 2), {"read": old})
-        return rival, healed + self.time(HOP, 60 * HOP)
+            self._try_add(campaign + self._hops(2, 3), {"read": rival})
+            self._try_add(healed - self._hops(0, 2), {"read": old})
+        return rival, healed + self.random_time(HOP, 60 * HOP)
 
-    def _cut(self, old: str, rival: str) -> Words:
+    def _isolating_fault(self, old: str, rival: str) -> YamlDict:
         """Return a crash or a partition of the leader: alone, with others, in one direction, or only from its rival."""
-        others = [name for name in self.start.managers if name not in (old, rival)]
+        others = [name for name in self.setup.managers if name not in (old, rival)]
         spare = [name for name in others if name not in self.members]
-        faults: list[Words] = [
+        faults: list[YamlDict] = [
             {"partition": old},
             {"partition": old},
             {"partition": old, "direction": "out"},
@@ -82,31 +82,31 @@ class Takeovers(Phases):
             {"partition": old, "peers": rival},
             {"crash": old, "how": "process"},
         ]
-        return self.dice.choice(faults)
+        return self.rng.choice(faults)
 
-    def _ask(self, node: str, now: int) -> None:
+    def _send_requests(self, node: str, now: int) -> None:
         """Send up to two requests at almost the same time."""
-        for _ in range(self.dice.choice((0, 1, 1, 2))):
-            verb = self.dice.choice(self.requests)
-            settings = {"propose": {"entries": self.dice.randint(1, 3)}, "change_members": self._change()}
-            self._put(now + self._hops(0, 0.5), {verb: node, **settings.get(verb, {})})
+        for _ in range(self.rng.choice((0, 1, 1, 2))):
+            verb = self.rng.choice(self.requests)
+            settings = {"propose": {"entries": self.rng.randint(1, 3)}, "change_members": self._membership_change()}
+            self._try_add(now + self._hops(0, 0.5), {verb: node, **settings.get(verb, {})})
 
-    def _change(self) -> Words:
+    def _membership_change(self) -> YamlDict:
         """Return the settings that add or drop one member, or several."""
-        names = self.dice.sample(self.start.managers, len(self.start.managers))
+        names = self.rng.sample(self.setup.managers, len(self.setup.managers))
         spare = [name for name in names if name not in self.members]
         add = spare or names[:1]
         drop = [name for name in names if name not in add]
-        changes: list[Words] = [{"add": add[0]}, {"add": add[0]}, {"drop": names[0]}, {"add": add, "drop": drop[:2]}]
-        return self.dice.choice(changes)
+        changes: list[YamlDict] = [{"add": add[0]}, {"add": add[0]}, {"drop": names[0]}, {"add": add, "drop": drop[:2]}]
+        return self.rng.choice(changes)
 
     def _hops(self, low: float, high: float) -> int:
-        return int(HOP * self.dice.uniform(low, high))
+        return int(HOP * self.rng.uniform(low, high))
 
-    def _put(self, now: int, action: Words) -> None:
+    def _try_add(self, now: int, action: YamlDict) -> None:
         entry = {"at": f"{now}ms", **action}
-        if KINDS[next(iter(action))] in self.verbs and self.budget.allows(entry, now):
+        if VERB_CLASSES[next(iter(action))] in self.verbs and self.budget.allows(entry, now):
             self.add(entry, now)
 
 
-__all__ = ["Takeovers"]
+__all__ = ["TakeoverGenerator"]

@@ -12,21 +12,21 @@ from dataclasses import dataclass
 from importlib import import_module
 from typing import NamedTuple
 
-from ..batch.in_order import InOrder
+from ..batch.in_order import ParallelMap
 from ..batch.record import RunRecord
-from ..batch.time_limit import limited
+from ..batch.time_limit import limit_cpu_time
 from ..errors import shell_quote
-from ..explore.shrink import minimal
-from ..runner.collector import collecting_seldom
+from ..explore.shrink import minimize
+from ..runner.collector import infrequent_gc
 from ..scenario.run_spec import RunSpec
-from .submission import ENDLESS, Failure, Lab, Outcome, Submission, Words
+from .submission import ENDLESS, Lab, LabFailure, LabOutcome, LabScenario, Submission
 
 #: The CPU seconds after which a run counts as an endless loop: normally, and while shrinking such a run.
 RUN_LIMIT, SHRINK_LIMIT = 3.0, 0.3
 #: The wall-clock seconds after which the process of a run that cannot be interrupted exits.
 HARD_LIMIT = 60
 #: Shrinking tries other failed seeds until one has at most this many actions, up to this many seeds in all.
-FEW, ATTEMPTS = 4, 5
+SMALL_TIMELINE, MAX_SHRINK_ATTEMPTS = 4, 5
 #: The maximum length of a log in characters. An endless loop that prints would exceed it.
 MAX_LOG = 10_000_000
 
@@ -36,7 +36,7 @@ def lab_named(name: str) -> Lab:
     return lab
 
 
-class Job(NamedTuple):
+class StageJob(NamedTuple):
     lab: str
     file: str
     stage: str
@@ -68,20 +68,20 @@ def check(
 ) -> Iterator[StageResult]:
     """Yield the result of each stage. Fresh worker processes keep one submission from affecting another."""
     runs = lab_named(lab).stages
-    stage_jobs = [Job(lab, file, stage, seeds or range(1, runs[stage] + 1), explain) for stage in stages]
-    return iter(InOrder(check_stage, stage_jobs, _died, jobs))
+    stage_jobs = [StageJob(lab, file, stage, seeds or range(1, runs[stage] + 1), explain) for stage in stages]
+    return iter(ParallelMap(check_stage, stage_jobs, _worker_died, jobs))
 
 
-def _result(job: Job, state: str, lines: list[str], seed: int | None = None, passed: int = 0) -> StageResult:
+def _result(job: StageJob, state: str, lines: list[str], seed: int | None = None, passed: int = 0) -> StageResult:
     seed = job.seeds[0] if seed is None else seed
     return StageResult(RunSpec(job.file), seed, state, lines, stage=job.stage, runs=len(job.seeds), passed=passed)
 
 
-def _died(job: Job) -> StageResult:
+def _worker_died(job: StageJob) -> StageResult:
     return _result(job, "ERROR", [f"Your code ended its process, or blocked it for {HARD_LIMIT} s"])
 
 
-def check_stage(job: Job) -> StageResult:
+def check_stage(job: StageJob) -> StageResult:
     started_at = time.monotonic()
     try:
         submission = Submission(job.file)
@@ -90,7 +90,7 @@ def check_stage(job: Job) -> StageResult:
     except (OSError, ValueError, RecursionError, MemoryError) as error:
         return _result(job, "ERROR", [f"{job.file} cannot be read: {getattr(error, 'strerror', error)}"])
     stage = _Stage(job, submission)
-    failures: dict[int, Failure] = {}
+    failures: dict[int, LabFailure] = {}
     passed = 0
     for seed in job.seeds:
         failure = stage.run(stage.lab.scenario(job.stage, seed), seed).failure
@@ -106,47 +106,51 @@ def check_stage(job: Job) -> StageResult:
 
 
 class _Stage:
-    def __init__(self, job: Job, submission: Submission) -> None:
+    def __init__(self, job: StageJob, submission: Submission) -> None:
         self.job, self.submission, self.lab = job, submission, lab_named(job.lab)
 
-    def run(self, scenario: Words, seed: int, limit: float | None = None, record: bool = False) -> Outcome:
+    def run(self, scenario: LabScenario, seed: int, limit: float | None = None, record: bool = False) -> LabOutcome:
         random.seed(seed)  # for students who use the module instead of `self.random`
         with open(os.devnull, "w", encoding="utf-8") as null, redirect_stdout(null), redirect_stderr(null):
             faulthandler.dump_traceback_later(HARD_LIMIT, exit=True, file=null)
             try:
-                with limited(limit or RUN_LIMIT), collecting_seldom():
+                with limit_cpu_time(limit or RUN_LIMIT), infrequent_gc():
                     return self.lab.run(self.submission, self.job.stage, scenario, seed, record)
             except Exception as error:  # the time limit, or a value that the checker cannot handle
-                return Outcome(self.submission.failure(error, "the run", 0), [])
+                return LabOutcome(self.submission.failure(error, "the run", 0), [])
             finally:
                 faulthandler.cancel_dump_traceback_later()
 
-    def shrink(self, seed: int, rule: str) -> Words:
-        def fails(scenario: Words) -> bool:
+    def shrink(self, seed: int, rule: str) -> LabScenario:
+        def fails(scenario: LabScenario) -> bool:
             failure = self.run(scenario, seed, SHRINK_LIMIT if rule == ENDLESS else RUN_LIMIT).failure
             return failure is not None and failure.rule == rule
 
-        return minimal(self.lab.scenario(self.job.stage, seed), fails)[0]
+        return minimize(self.lab.scenario(self.job.stage, seed), fails)[0]
 
-    def report(self, failures: dict[int, Failure], passed: int) -> StageResult:
+    def report(self, failures: dict[int, LabFailure], passed: int) -> StageResult:
         seeds = sorted(failures, key=lambda seed: (failures[seed].rule != ENDLESS, failures[seed].at))
         if not self.job.explain:
-            return _result(self.job, "FAIL", _said(failures[seeds[0]]), seeds[0], passed)
-        shrunk: dict[int, Words] = {}
-        for seed in seeds[:ATTEMPTS]:
+            return _result(self.job, "FAIL", _format_failure(failures[seeds[0]]), seeds[0], passed)
+        shrunk: dict[int, LabScenario] = {}
+        for seed in seeds[:MAX_SHRINK_ATTEMPTS]:
             shrunk[seed] = self.shrink(seed, failures[seed].rule)
-            if len(shrunk[seed]["timeline"]) <= FEW:
+            if len(shrunk[seed]["timeline"]) <= SMALL_TIMELINE:
                 break
         seed = min(shrunk, key=lambda seed: len(shrunk[seed]["timeline"]))
         outcome = self.run(shrunk[seed], seed, 2 * RUN_LIMIT, record=True)
         if outcome.failure is None:
-            lines = [*_said(failures[seed]), "It did not fail again. Does your code read a clock or a file?"]
+            lines = [*_format_failure(failures[seed]), "It did not fail again. Does your code read a clock or a file?"]
         else:
-            lines = [*_said(outcome.failure), "smallest scenario:", *(f"  {action}" for action in outcome.actions)]
+            lines = [
+                *_format_failure(outcome.failure),
+                "smallest scenario:",
+                *(f"  {action}" for action in outcome.actions),
+            ]
         result = _result(self.job, "FAIL", lines, seed, passed)
         result.page, result.log = outcome.page, outcome.log[:MAX_LOG]
         return result
 
 
-def _said(failure: Failure) -> list[str]:
-    return [failure.rule, f"at {failure.at / 1e6:.3f} s: {failure.seen}"]
+def _format_failure(failure: LabFailure) -> list[str]:
+    return [failure.rule, f"at {failure.at / 1e6:.3f} s: {failure.details}"]

@@ -13,8 +13,8 @@ from ..trace.recorder import Recorded
 from ..web.failure_page import page_of_failure
 from ..web.recording import MAX_PARTS, RecordedServer
 from .raft import AppendEntries, AppendEntriesReply, Entry, Message, RequestVote, RequestVoteReply
-from .raft_rules import State, common
-from .submission import Failure
+from .raft_rules import ServerState, common_prefix_length
+from .submission import LabFailure
 
 #: Simulated seconds per second at which the page starts to play.
 SPEED = 0.05
@@ -31,18 +31,18 @@ class Animation:
         self.env, self.trace, self.names = network.env, network.trace, names
         self.log = StringIO()
         self._rows: list[list[Any]] = []
-        self._states: dict[str, State] = {}
+        self._states: dict[str, ServerState] = {}
         self._shown: dict[tuple[str, str], Any] = {}
         self._votes: dict[tuple[str, int], dict[str, bool]] = {}  # by candidate and term
         self._leaders: dict[tuple[str, int], str] = {}  # by follower and term
-        self._cause = self._handled = 0  # the last event and the time of the latest handler call
+        self._cause = self._handled_at = 0  # the last event and the time of the latest handler call
         network.observer = self
-        self.trace.listeners.append(self._heard)
+        self.trace.listeners.append(self._on_event)
 
     def note(self, text: str) -> None:
         print(f"{self.env.now / 1e6:.3f}  {text}", file=self.log)
 
-    def calls(self, name: str, handler: str, arguments: tuple[Any, ...]) -> None:
+    def log_call(self, name: str, handler: str, arguments: tuple[Any, ...]) -> None:
         self.note(f"{name}.{handler}({', '.join(map(repr, arguments))})")
 
     def _show(self, kind: str, name: str, *values: Any) -> None:
@@ -50,7 +50,7 @@ class Animation:
             self._shown[kind, name] = values
             self._rows.append([kind, self.env.now, name, *values])
 
-    def _heard(self, recorded: Recorded) -> None:
+    def _on_event(self, recorded: Recorded) -> None:
         if type(recorded.event) is ev.HostCrashed:
             self._states.pop(recorded.event.node, None)
             self._show("server", recorded.event.node, None)
@@ -71,8 +71,13 @@ class Animation:
     def discarded(self, packet: Packet, due: Micros) -> None:
         """Do nothing, because the lab's faults never drop a packet that is in flight."""
 
-    def handled(
-        self, machine: Any, new: State, arguments: tuple[Any, ...], sent: list[tuple[str, Message]], applied: list[int]
+    def on_handled(
+        self,
+        machine: Any,
+        new: ServerState,
+        arguments: tuple[Any, ...],
+        sent: list[tuple[str, Message]],
+        applied: list[int],
     ) -> None:
         name, term = machine.name, new.current_term
         sender, received = arguments if len(arguments) == 2 else ("", None)
@@ -84,7 +89,7 @@ class Animation:
         leader = name if new.role == "leader" else self._leaders.get((name, term), "")
         for event in self._events(name, self._states.get(name), new, leader, sent, applied):
             machine.out.emit(event)
-        self._states[name], self._cause, self._handled = new, machine.out.cause, self.env.now
+        self._states[name], self._cause, self._handled_at = new, machine.out.cause, self.env.now
         self._show("log", name, 1, _cells(new.log))
         progress = {peer: indexes for peer in machine.peers if (indexes := machine.progress(peer))}
         log = 1, len(new.log), new.commit_index
@@ -98,7 +103,13 @@ class Animation:
         self._show("timer", name, *max(timers, default=(None, 0)))
 
     def _events(
-        self, name: str, old: State | None, new: State, leader: str, sent: list[tuple[str, Message]], applied: list[int]
+        self,
+        name: str,
+        old: ServerState | None,
+        new: ServerState,
+        leader: str,
+        sent: list[tuple[str, Message]],
+        applied: list[int],
     ) -> list[Any]:
         term, terms = new.current_term, tuple(entry.term for entry in new.log)
         events: list[Any] = []
@@ -107,7 +118,7 @@ class Animation:
         elif (old.role, old.current_term) != (new.role, term):
             event_class = {"leader": ev.BecameLeader, "candidate": ev.BecameCandidate}.get(new.role)
             events.append(event_class(name, term) if event_class else ev.BecameFollower(name, term, leader))
-        if old is not None and (kept := common(old.log, new.log)) < len(terms):
+        if old is not None and (kept := common_prefix_length(old.log, new.log)) < len(terms):
             events.append(ev.EntriesAppended(name, term, kept + 1, terms[kept:]))
         if any(type(message) is RequestVote for _, message in sent):
             events.append(ev.VoteGranted(name, term, name))
@@ -116,12 +127,12 @@ class Animation:
             events.append(ev.EntriesApplied(name, term, applied[0], terms[applied[0] - 1 : applied[-1]]))
         return events
 
-    def page(self, failure: Failure, culprit: str, actions: list[str]) -> str:
-        self.note(f"{failure.rule}: {failure.seen}")
+    def page(self, failure: LabFailure, culprit: str, actions: list[str]) -> str:
+        self.note(f"{failure.rule}: {failure.details}")
         last = self.trace.events[-1]
         last_seq = last.seq if last.at == failure.at else 0
-        cause = self._cause if self._handled == failure.at else last_seq
+        cause = self._cause if self._handled_at == failure.at else last_seq
         self.trace.record(ev.RunEnded("a rule is broken"), failure.at, cause)
         picture = {"recording": {"rows": self._rows, "until": None}, "pace": {"speed": SPEED}, "heartbeats": True}
         picture |= {"view": "raft", "highlight": [{"node": culprit}] if culprit else []}
-        return page_of_failure(self.trace, failure.rule, failure.seen, actions, picture)
+        return page_of_failure(self.trace, failure.rule, failure.details, actions, picture)

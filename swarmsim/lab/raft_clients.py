@@ -14,7 +14,7 @@ from typing import Any
 from ..machine import DATAGRAM, MILLISECOND, Address, Machine, Outbox
 from .raft import Command
 
-RETRY = 100 * MILLISECOND
+RETRY_INTERVAL = 100 * MILLISECOND
 LINEARIZABLE = "Linearizability: an operation appears to execute once, between its call and its response (section 8)"
 
 
@@ -25,10 +25,10 @@ class Results:
         self._longest: dict[str, str] = {}  # by key
         self._known: dict[Command, str] = {}  # the longest result of its key when the command began
 
-    def began(self, command: Command) -> None:
+    def on_request(self, command: Command) -> None:
         self._known[command] = self._longest.get(command.key, "")
 
-    def problem(self, command: Command, result: str) -> str:
+    def check_result(self, command: Command, result: str) -> str:
         """Record a result. Return the reason why it is not linearizable, or ""."""
         longest, known = self._longest.get(command.key, ""), self._known[command]
         self._longest[command.key] = max(longest, result, key=len)
@@ -47,7 +47,7 @@ class Results:
         return ""
 
 
-class Client(Machine):
+class KeyValueClient(Machine):
     """A client that sends one command at a time to all servers, and retries until one answers."""
 
     def __init__(
@@ -55,7 +55,7 @@ class Client(Machine):
     ) -> None:
         self.servers = servers
         self.results = results
-        self.answered = on_answer
+        self.on_answer = on_answer
         self.waiting: deque[Command] = deque()
         self.attempts = 0  # of the first waiting command
 
@@ -66,7 +66,7 @@ class Client(Machine):
 
     def _begin(self, out: Outbox) -> None:
         if self.waiting:
-            self.results.began(self.waiting[0])
+            self.results.on_request(self.waiting[0])
             self.attempts = 0
             self.on_timer("retry", out)
 
@@ -75,10 +75,10 @@ class Client(Machine):
             self.attempts += 1
             for server in self.servers:
                 out.send(Address(server, "raft"), self.waiting[0], DATAGRAM)
-            out.set_timer("retry", RETRY)
+            out.set_timer("retry", RETRY_INTERVAL)
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> None:
         command, result = message
         if self.waiting and self.waiting[0] == command:
-            self.answered(src.node, self.waiting.popleft(), result)
+            self.on_answer(src.node, self.waiting.popleft(), result)
             self._begin(out)

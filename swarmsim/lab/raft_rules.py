@@ -39,7 +39,7 @@ IN_ORDER = "If commitIndex > lastApplied: increment lastApplied, apply log[lastA
 PERSISTENT = "currentTerm, votedFor and log are updated on stable storage before responding (Figure 2, State)"
 
 
-class State(NamedTuple):
+class ServerState(NamedTuple):
     """A copy of a server's state."""
 
     role: str = "follower"
@@ -49,25 +49,25 @@ class State(NamedTuple):
     commit_index: int = 0
 
 
-def said(entry: Entry) -> str:
+def format_entry(entry: Entry) -> str:
     return f"{entry.command or 'no-op'} (term {entry.term})"
 
 
-def common(log: Sequence[Entry], other: Sequence[Entry]) -> int:
+def common_prefix_length(log: Sequence[Entry], other: Sequence[Entry]) -> int:
     """Return the length of the longest common prefix of two logs."""
     return next((i for i, (a, b) in enumerate(zip(log, other, strict=False)) if a != b), min(len(log), len(other)))
 
 
-def _end(log: Sequence[Entry]) -> tuple[int, int]:
+def _last_term_and_index(log: Sequence[Entry]) -> tuple[int, int]:
     return (log[-1].term if log else 0), len(log)
 
 
-class Rules:
+class RaftChecker:
     """The checker for one run. It calls `fail(rule, details)` for each violation."""
 
     def __init__(self, names: Sequence[str], fail: Callable[[str, str], None]) -> None:
         self.fail = fail
-        self.states = dict.fromkeys(names, State())
+        self.states = dict.fromkeys(names, ServerState())
         self.last_applied = dict.fromkeys(names, 0)
         self.committed: list[tuple[Entry, int]] = []  # (entry, the term in which it was committed)
         self._leaders: dict[int, tuple[str, tuple[Entry, ...]]] = {}  # term -> leader and its latest log
@@ -78,16 +78,17 @@ class Rules:
         self._entries: dict[tuple[int, int], tuple[Any, str]] = {}
         self._timer_from: dict[str, Micros] = {}  # the latest time at which each election timer may have started
         # The states that each server may restart with: the last one that others could observe, and all later ones.
-        self._durable = {name: [State()] for name in names}
+        self._durable = {name: [ServerState()] for name in names}
 
-    def started(self, name: str, state: State, now: Micros) -> None:
+    def on_start(self, name: str, state: ServerState, now: Micros) -> None:
         allowed = self._durable[name]
         for field in ("current_term", "voted_for", "log"):
             expected, actual = getattr(allowed[-1], field), getattr(state, field)
             allowed = [candidate for candidate in allowed if getattr(candidate, field) == actual]
             if not allowed:
                 expected, actual = (
-                    f"[{', '.join(map(said, value))}]" if field == "log" else value for value in (expected, actual)
+                    f"[{', '.join(map(format_entry, value))}]" if field == "log" else value
+                    for value in (expected, actual)
                 )
                 details = f"{name} started with {field} = {actual}, but before it had {expected}"
                 return self.fail(PERSISTENT, f"{details}; attributes and global variables do not survive, only save()")
@@ -103,8 +104,8 @@ class Rules:
             details = f"{name} has not heard a leader, voted or started an election for {waited // 1000} ms"
             self.fail(TIMEOUT, f"{details}; its election timer is not running, or something else restarted it")
 
-    def handled(
-        self, name: str, new: State, sender: str, received: Any, sent: list[tuple[str, Message]], now: Micros
+    def on_handled(
+        self, name: str, new: ServerState, sender: str, received: Any, sent: list[tuple[str, Message]], now: Micros
     ) -> None:
         """Check a handler call that has returned. `received` is the message from `sender` that caused it, if any."""
         old, self.states[name] = self.states[name], new
@@ -117,10 +118,10 @@ class Rules:
         for to, message in sent:
             if type(message) is RequestVote:
                 if (name, message.term) not in self._candidates:
-                    self._candidates[name, message.term] = _end(new.log)
-                    self._voted(name, name, message.term, now)
+                    self._candidates[name, message.term] = _last_term_and_index(new.log)
+                    self._record_vote(name, name, message.term, now)
             elif type(message) is RequestVoteReply and message.vote_granted:
-                self._voted(name, to, message.term, now)
+                self._record_vote(name, to, message.term, now)
         if sent or new.commit_index > old.commit_index:
             self._durable[name] = [new]
         elif new != old:
@@ -136,7 +137,7 @@ class Rules:
                 self._check_follower_commit(name, new, sender, received)
             self._check_commit(name, old, new)
 
-    def applied(self, name: str, index: int) -> None:
+    def on_applied(self, name: str, index: int) -> None:
         last, state = self.last_applied[name], self.states[name]
         if index != last + 1:
             self.fail(IN_ORDER, f"{name} applied index {index}, but the next one to apply is {last + 1}")
@@ -145,7 +146,13 @@ class Rules:
         self.last_applied[name] = index
 
     def _check_terms(
-        self, name: str, old: State, new: State, sender: str, received: Message, sent: list[tuple[str, Message]]
+        self,
+        name: str,
+        old: ServerState,
+        new: ServerState,
+        sender: str,
+        received: Message,
+        sent: list[tuple[str, Message]],
     ) -> None:
         if received.term == old.current_term:
             return
@@ -160,18 +167,18 @@ class Rules:
         ):
             self.fail(OLDER_TERM, f"{details}, and accepted it")
 
-    def _voted(self, name: str, candidate: str, term: int, now: Micros) -> None:
+    def _record_vote(self, name: str, candidate: str, term: int, now: Micros) -> None:
         self._timer_from[name] = now
         first = self._votes.setdefault((name, term), candidate)
         if first != candidate:
             self.fail(ONE_VOTE, f"{name} voted for {first} and for {candidate} in term {term}")
-        own = _end(self.states[name].log)
+        own = _last_term_and_index(self.states[name].log)
         other = self._candidates.get((candidate, term), own)
         if other < own:
             ends = [f"whose log ends at index {index} in term {last}" for last, index in (own, other)]
             self.fail(UP_TO_DATE, f"{name}, {ends[0]}, voted for {candidate}, {ends[1]}")
 
-    def _check_leader(self, name: str, old: State, new: State) -> None:
+    def _check_leader(self, name: str, old: ServerState, new: ServerState) -> None:
         term = new.current_term
         first, _ = self._leaders.get(term, (name, ()))
         self._leaders[term] = name, new.log
@@ -179,7 +186,9 @@ class Rules:
             self.fail(ELECTION_SAFETY, f"{first} and {name} both became leader in term {term}")
         if (old.role, old.current_term) == ("leader", term):
             if new.log[: len(old.log)] != old.log:
-                self.fail(APPEND_ONLY, f"the leader {name} removed its entry {common(old.log, new.log) + 1}")
+                self.fail(
+                    APPEND_ONLY, f"the leader {name} removed its entry {common_prefix_length(old.log, new.log) + 1}"
+                )
             return
         voters = sorted({name, *self._received.get((name, term), ())})
         if 2 * len(voters) <= len(self.states):
@@ -187,10 +196,12 @@ class Rules:
             self.fail(MAJORITY, f"{name} became leader in term {term} with {votes}")
         for index, (entry, since) in enumerate(self.committed, 1):
             if since < term and new.log[index - 1 : index] != (entry,):
-                self.fail(COMPLETENESS, f"{name} leads term {term} without the committed entry {index}, {said(entry)}")
+                self.fail(
+                    COMPLETENESS, f"{name} leads term {term} without the committed entry {index}, {format_entry(entry)}"
+                )
 
-    def _check_log(self, name: str, old: State, new: State, received: Any) -> None:
-        kept = common(old.log, new.log)
+    def _check_log(self, name: str, old: ServerState, new: ServerState, received: Any) -> None:
+        kept = common_prefix_length(old.log, new.log)
         for index, entry in enumerate(new.log[kept:], kept + 1):
             content = entry.command, new.log[index - 2].term if index > 1 else 0
             first, holder = self._entries.setdefault((index, entry.term), (content, name))
@@ -204,17 +215,17 @@ class Rules:
             lost = old.log[kept]
             leader, log = self._leaders.get(new.current_term, ("", ()))
             if log[kept : kept + 1] == (lost,):
-                details = f"{name} deleted entry {kept + 1}, {said(lost)}, which its leader {leader} has too"
+                details = f"{name} deleted entry {kept + 1}, {format_entry(lost)}, which its leader {leader} has too"
                 if type(received) is AppendEntries and received.prev_log_index + len(received.entries) <= kept:
                     details += "; the AppendEntries ends before it, as a late one can"
                 self.fail(CONFLICT, details)
             elif kept < len(self.committed) and self.committed[kept][0] == lost:
-                self.fail(CONFLICT, f"{name} deleted the committed entry {kept + 1}, {said(lost)}")
+                self.fail(CONFLICT, f"{name} deleted the committed entry {kept + 1}, {format_entry(lost)}")
 
-    def _check_follower_commit(self, name: str, new: State, sender: str, received: AppendEntries) -> None:
+    def _check_follower_commit(self, name: str, new: ServerState, sender: str, received: AppendEntries) -> None:
         prev, last = received.prev_log_index, received.prev_log_index + len(received.entries)
         details = f"{name} raised its commit index to {new.commit_index} for an AppendEntries from {sender}"
-        if prev > len(new.log) or _end(new.log[:prev])[0] != received.prev_log_term:
+        if prev > len(new.log) or _last_term_and_index(new.log[:prev])[0] != received.prev_log_term:
             self.fail(
                 FOLLOWER_COMMIT, f"{details} whose previous entry, {prev} of term {received.prev_log_term}, it lacks"
             )
@@ -222,19 +233,19 @@ class Rules:
             limits = f"leader_commit = {received.leader_commit} and prev_log_index + len(entries) = {last}"
             self.fail(FOLLOWER_COMMIT, f"{details} with {limits}")
 
-    def _check_commit(self, name: str, old: State, new: State) -> None:
+    def _check_commit(self, name: str, old: ServerState, new: ServerState) -> None:
         index, known = new.commit_index, len(self.committed)
         if index > len(new.log):
             return self.fail(COMMIT, f"{name} set its commit index to {index}, but its log ends at {len(new.log)}")
         for i in range(old.commit_index, min(index, known)):
             if new.log[i] != self.committed[i][0]:
-                details = f"{name} committed {said(new.log[i])} at index {i + 1}"
-                self.fail(MACHINE_SAFETY, f"{details}, where {said(self.committed[i][0])} was committed before")
+                details = f"{name} committed {format_entry(new.log[i])} at index {i + 1}"
+                self.fail(MACHINE_SAFETY, f"{details}, where {format_entry(self.committed[i][0])} was committed before")
         if index <= known:
             return None
         entry = new.log[index - 1]
         holders = [server for server, state in self.states.items() if state.log[index - 1 : index] == (entry,)]
-        details = f"{name}, {new.role} in term {new.current_term}, committed entry {index}, {said(entry)}"
+        details = f"{name}, {new.role} in term {new.current_term}, committed entry {index}, {format_entry(entry)}"
         if 2 * len(holders) <= len(self.states):
             self.fail(COMMIT, f"{details}, which is only on {', '.join(holders)}")
         elif new.role != "leader":

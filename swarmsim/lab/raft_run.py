@@ -23,21 +23,21 @@ from ..sim.network import Network
 from ..trace.events import FaultEnded, FaultStarted, SteadyReached, StepAnswered, StepSent, SwarmReady
 from ..trace.recorder import Trace
 from .raft import AppendEntries, AppendEntriesReply, Command, Entry, Message, RaftServer
-from .raft_clients import LINEARIZABLE, Client, Results
-from .raft_rules import STALE_REPLY, Rules, State
-from .submission import INTERFACE, LOG_HEADING, Failure, Lab, Outcome, Submission, Words
+from .raft_clients import LINEARIZABLE, KeyValueClient, Results
+from .raft_rules import STALE_REPLY, RaftChecker, ServerState
+from .submission import INTERFACE, LOG_HEADING, Lab, LabFailure, LabOutcome, LabScenario, Submission
 
 if TYPE_CHECKING:
     from .raft_animation import Animation
 
 SIZES = (3, 5)
 LATENCY = (10 * MILLISECOND, 15 * MILLISECOND)
-POLL = 50 * MILLISECOND
+POLL_INTERVAL = 50 * MILLISECOND
 #: The maximum extra delay of a delayed message, and of the second copy of a duplicated one.
-MAX_LATE = {"delay": 300 * MILLISECOND, "duplicate": 1500 * MILLISECOND}
+MAX_DELAY = {"delay": 300 * MILLISECOND, "duplicate": 1500 * MILLISECOND}
 #: A leader is established when all servers have been in its term for longer than any election timeout.
-ESTABLISHED = 400 * MILLISECOND
-ELECTION_LIMIT, APPLY_LIMIT, IDLE = 5 * SECOND, 10 * SECOND, 500 * MILLISECOND
+ESTABLISHED_AFTER = 400 * MILLISECOND
+ELECTION_LIMIT, APPLY_LIMIT, IDLE_TIME = 5 * SECOND, 10 * SECOND, 500 * MILLISECOND
 #: The maximum number of messages: per follower while the cluster is idle, and for all servers in a whole run.
 IDLE_BUDGET, RUN_BUDGET = 40, 20_000
 CLIENTS = ("c1", "c2", "c3")
@@ -57,7 +57,7 @@ _VERBS = {
 }
 
 
-def scenario(stage: str, seed: int) -> Words:
+def scenario(stage: str, seed: int) -> LabScenario:
     random_source = rng.stream(seed, "lab", stage)
     size = random_source.choice(SIZES)
     names = [f"m{i + 1}" for i in range(size)]
@@ -107,7 +107,7 @@ class _LinkFault:
     port, protocol, effect_count = 0, "", 0
 
     def __init__(self, fault: FaultStarted, cause: int, random_source: random.Random) -> None:
-        self.fault, self.entry, self.cause, self.dice = fault, fault.entry, cause, random_source
+        self.fault, self.entry, self.cause, self.random_source = fault, fault.entry, cause, random_source
 
     def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, Any] | None:
         kind = self.fault.kind
@@ -115,7 +115,7 @@ class _LinkFault:
             return ("drop", self.entry) if self.blocks(src, dst) else None
         if kind == "loss":
             return "lose", 0.3
-        return (kind, self.dice.randrange(MAX_LATE[kind])) if self.dice.random() < 0.5 else None
+        return (kind, self.random_source.randrange(MAX_DELAY[kind])) if self.random_source.random() < 0.5 else None
 
     def blocks(self, src: str, dst: str) -> bool:
         _, kind, nodes, peers, *_ = self.fault
@@ -130,7 +130,7 @@ def _copy(value: Any) -> Any:
     return list(value) if type(value) is list and set(map(type, value)) <= {Entry} else deepcopy(value)
 
 
-def _is_odd(entry: Any) -> bool:
+def _is_invalid(entry: Any) -> bool:
     return type(entry.term) is not int or entry.term < 1 or not isinstance(entry.command, Command | None)
 
 
@@ -140,7 +140,7 @@ class ServerMachine(Machine):
     server: Any
     out: Outbox
 
-    def __init__(self, run: Run, name: str) -> None:
+    def __init__(self, run: RaftLabRun, name: str) -> None:
         self.run, self.name = run, name
         self.peers = {peer: Address(peer, "raft") for peer in run.names if peer != name}
         self._sent: list[tuple[str, Message]] = []
@@ -152,7 +152,7 @@ class ServerMachine(Machine):
         try:
             self.server = self.run.submission.create("Server", RaftServer, **attributes)
         except BaseException as error:
-            self.run.raised(error, self.name)
+            self.run.record_exception(error, self.name)
             return
         self._call(out, "on_start", {key: _copy(value) for key, (value,) in saved.items()})
 
@@ -175,7 +175,7 @@ class ServerMachine(Machine):
     def _handle(self, out: Outbox, handler: str, arguments: tuple[Any, ...]) -> None:
         run, name, rules = self.run, self.name, self.run.rules
         if run.animation:
-            run.animation.calls(name, handler, arguments)
+            run.animation.log_call(name, handler, arguments)
         self._sent, self._applied = [], []
         sender, received = arguments if handler == "on_message" else ("", None)
         try:
@@ -184,23 +184,23 @@ class ServerMachine(Machine):
             getattr(self.server, handler)(*arguments)
             state = self._state()
         except BaseException as error:
-            run.raised(error, name)
+            run.record_exception(error, name)
             return
         if state is None:
             return
         if run.animation:
-            run.animation.handled(self, state, arguments, self._sent, self._applied)
+            run.animation.on_handled(self, state, arguments, self._sent, self._applied)
         if handler == "on_start":
-            rules.started(name, state, out.now)
+            rules.on_start(name, state, out.now)
         if before and (after := self.progress(sender)) and after[0] > before[0]:
             details = f"{name}, in term {state.current_term}, raised match_index[{sender!r}] to {after[0]}"
             run.fail(STALE_REPLY, f"{details} for a reply of term {received.term}")
         old_log = rules.states[name].log
         if run.restarting and state.log[: len(old_log)] != old_log:
             run.env.process(run.act({"at": "1ms", "crash": name, "for": "50ms"}))
-        rules.handled(name, state, sender, received, self._sent, out.now)
+        rules.on_handled(name, state, sender, received, self._sent, out.now)
         for index in self._applied:
-            rules.applied(name, index)
+            rules.on_applied(name, index)
 
     def progress(self, peer: str) -> list[int] | None:
         """Return a leader's match index and next index for a peer, if it stores them as the handout suggests."""
@@ -210,8 +210,8 @@ class ServerMachine(Machine):
         except (AttributeError, LookupError, TypeError, ValueError):
             return None
 
-    def _state(self) -> State | None:
-        role, term, vote, log, commit = (getattr(self.server, field, ...) for field in State._fields)
+    def _state(self) -> ServerState | None:
+        role, term, vote, log, commit = (getattr(self.server, field, ...) for field in ServerState._fields)
         if role not in ("follower", "candidate", "leader"):
             problem = 'self.role must be "follower", "candidate" or "leader"'
         elif type(term) is not int or type(commit) is not int or commit < 0:
@@ -220,10 +220,10 @@ class ServerMachine(Machine):
             problem = "self.voted_for must be the name of a server, or None"
         elif type(log) is not list or set(map(type, log)) - {Entry}:
             problem = "self.log must be a list of Entry"
-        elif tuple(log) != self.run.rules.states[self.name].log and (invalid := next(filter(_is_odd, log), None)):
+        elif tuple(log) != self.run.rules.states[self.name].log and (invalid := next(filter(_is_invalid, log), None)):
             problem = f"self.log has {invalid!r}; it starts empty, and an entry has a term from 1 and a Command or None"
         else:
-            return State(role, term, vote, tuple(log), commit)
+            return ServerState(role, term, vote, tuple(log), commit)
         self.run.fail(INTERFACE, f"on {self.name}, {problem}")
         return None
 
@@ -264,23 +264,23 @@ class ServerMachine(Machine):
 Process = Generator[Any, Any, None]
 
 
-class Run:
-    def __init__(self, submission: Submission, stage: str, data: Words, seed: int) -> None:
+class RaftLabRun:
+    def __init__(self, submission: Submission, stage: str, data: LabScenario, seed: int) -> None:
         self.submission, self.stage, self.seed = submission, stage, seed
         self.timeline: list[dict[str, Any]] = data["timeline"]
         self.names = [f"m{i + 1}" for i in range(data["cluster"]["managers"])]
         self.env, self.trace = SimClock(), Trace()
         self.network = Network(self.env, self.trace, seed, LATENCY)
-        self.rules = Rules(self.names, self.fail)
+        self.rules = RaftChecker(self.names, self.fail)
         self.results = Results()
         self.clients = {
-            name: Client(self.names, self.results, self._answered) for name in CLIENTS if stage == "key-value"
+            name: KeyValueClient(self.names, self.results, self._on_answer) for name in CLIENTS if stage == "key-value"
         }
         self.hosts = {
             name: Host(self.env, self.trace, self.network, name, seed, (0, 0)) for name in (*self.names, *self.clients)
         }
         self.animation: Animation | None = None
-        self.failure: Failure | None = None
+        self.failure: LabFailure | None = None
         self.culprit = ""  # the server that failed, if one did
         self.actions: list[str] = []
         self.messages = 0
@@ -289,17 +289,17 @@ class Run:
         self._commands: dict[Command, int] = {}  # command -> the seq of its StepSent event
 
     def fail(self, rule: str, details: str) -> None:
-        self.failure = self.failure or Failure(rule, details, self.env.now)
+        self.failure = self.failure or LabFailure(rule, details, self.env.now)
 
     def blame(self, name: str) -> None:
         """Mark the server that was just checked as the culprit if that check produced the first failure."""
         if self.failure and not self.culprit:
             self.culprit = name
 
-    def raised(self, error: BaseException, name: str) -> None:
+    def record_exception(self, error: BaseException, name: str) -> None:
         self.failure = self.failure or self.submission.failure(error, name, self.env.now)
 
-    def go(self) -> None:
+    def execute(self) -> None:
         self.trace.record(SwarmReady("nobody", tuple(self.names), ()), 0, 0)
         self.trace.record(SteadyReached(), 0, 0)
         for name in self.names:
@@ -315,13 +315,13 @@ class Run:
     def _boot(self, name: str, cause: int) -> None:
         self.hosts[name].spawn("raft", ServerMachine(self, name), None, cause)
 
-    def _up(self) -> dict[str, State]:
+    def _running_servers(self) -> dict[str, ServerState]:
         return {name: state for name, state in self.rules.states.items() if self.hosts[name].up}
 
     def _watch_timers(self) -> Process:
         while True:
-            yield self.env.timeout(POLL // 2)
-            for name in self._up():
+            yield self.env.timeout(POLL_INTERVAL // 2)
+            for name in self._running_servers():
                 self.rules.check_timer(name, self.env.now)
                 self.blame(name)
 
@@ -333,7 +333,7 @@ class Run:
 
     def _targets(self, target: str) -> list[str]:
         """Resolve a target to running servers. Without a leader, `leader` is the server with the highest term."""
-        up = self._up()
+        up = self._running_servers()
         ranked = sorted(up, key=lambda name: (up[name].role != "leader", -up[name].current_term))
         groups = {"all": list(up), "leader": ranked[:1], "follower": ranked[-1:]}
         return groups.get(target, [target] if target in up else [])
@@ -380,7 +380,7 @@ class Run:
             for name in nodes:
                 self.hosts[name].crash(crash_kind, seq)
         elif kind == "trim":
-            self.trimming = rule.dice
+            self.trimming = rule.random_source
         elif kind == "restart":
             self.restarting = True
         else:
@@ -396,17 +396,17 @@ class Run:
             self.trimming = None
         elif kind == "restart":
             self.restarting = False
-            yield self.env.timeout(2 * POLL)  # until the last of these servers is back
+            yield self.env.timeout(2 * POLL_INTERVAL)  # until the last of these servers is back
         else:
             self.network.remove(rule, seq)
-            yield self.env.timeout(MAX_LATE.get(kind, 0))  # the fault is over when its last message has arrived
+            yield self.env.timeout(MAX_DELAY.get(kind, 0))  # the fault is over when its last message has arrived
 
     def _request(self, op: str, key: str, client: str) -> Command:
         """Submit a command. Without a client, all servers get it immediately and once, and no answer is expected."""
         number = 1 + sum(other.client == (client or "c0") for other in self._commands)
         letter = ascii_letters[len(self._commands)]
         command = Command(client or "c0", number, op, key, letter if op == "append" else "")
-        leaders = [name for name, state in self._up().items() if state.role == "leader"]
+        leaders = [name for name, state in self._running_servers().items() if state.role == "leader"]
         proposal = f"propose {command} to all servers (leader: {', '.join(leaders) or 'none'})"
         self._note(f"{client} requests {command}" if client else proposal)
         step = StepSent(f"{client} #{number}" if client else "submit", "submit", str(command), "", "the cluster")
@@ -414,12 +414,12 @@ class Run:
         if client:
             self.hosts[client].drivers["client"].deliver(self.clients[client].submit, (command,), seq)
         else:
-            for name in self._up():
+            for name in self._running_servers():
                 self.hosts[name].wake("raft", command, seq)
             self.trace.record(StepAnswered(*step[:3], ""), self.env.now, seq)
         return command
 
-    def _answered(self, server: str, command: Command, result: str) -> None:
+    def _on_answer(self, server: str, command: Command, result: str) -> None:
         attempts = self.clients[command.client].attempts
         retried = f" (sent {attempts} times)" if attempts > 1 else ""
         details = f"{server} answered {command.client}'s {command}{retried} with {result!r}"
@@ -427,7 +427,7 @@ class Run:
         self.trace.record(StepAnswered(entry, "submit", str(command), ""), self.env.now, self._commands[command])
         if self.animation:
             self.animation.note(details)
-        if problem := self.results.problem(command, result):
+        if problem := self.results.check_result(command, result):
             self.fail(LINEARIZABLE, f"{details}, but {problem}")
             self.blame(server)
 
@@ -436,19 +436,19 @@ class Run:
         yield self.env.all_of([self.env.process(self.act(action)) for action in self.timeline])
         self._leader: tuple[str, int] | None = None
         self._since = self.env.now
-        yield from self._wait(ELECTED, ELECTION_LIMIT, self._no_leader)
+        yield from self._wait(ELECTED, ELECTION_LIMIT, self._leader_problem)
         leader = self._leader
         if self.stage != "elections":
-            yield from self._wait(ANSWERED, APPLY_LIMIT, self._not_answered)
+            yield from self._wait(ANSWERED, APPLY_LIMIT, self._answer_problem)
             command = self._request("append", "x", CLIENTS[0] if self.clients else "")
             self.actions[-1] += " (the final command of every run)"
-            yield from self._wait(APPLIED, APPLY_LIMIT, partial(self._not_applied, command))
-            yield from self._wait(ANSWERED, APPLY_LIMIT, self._not_answered)
+            yield from self._wait(APPLIED, APPLY_LIMIT, partial(self._apply_problem, command))
+            yield from self._wait(ANSWERED, APPLY_LIMIT, self._answer_problem)
         before = self.messages
-        yield self.env.timeout(IDLE)
+        yield self.env.timeout(IDLE_TIME)
         sent, allowed = self.messages - before, IDLE_BUDGET * (len(self.names) - 1)
-        if self._no_leader() or self._leader != leader:
-            self.fail(ELECTED, f"the leader lost its role although there was no fault: {self._roles()}")
+        if self._leader_problem() or self._leader != leader:
+            self.fail(ELECTED, f"the leader lost its role although there was no fault: {self._format_roles()}")
         if sent > allowed:
             self.fail(BUDGET, f"the idle servers sent {sent} messages in 500 ms; the budget is {allowed}")
 
@@ -457,52 +457,54 @@ class Run:
         while problem := missing():
             if self.env.now >= deadline:
                 self.fail(rule, f"after {limit // SECOND} s without new faults, {problem}")
-            yield self.env.timeout(POLL)
+            yield self.env.timeout(POLL_INTERVAL)
 
-    def _roles(self) -> str:
-        return ", ".join(f"{name} is {state.role} in term {state.current_term}" for name, state in self._up().items())
+    def _format_roles(self) -> str:
+        return ", ".join(
+            f"{name} is {state.role} in term {state.current_term}" for name, state in self._running_servers().items()
+        )
 
-    def _no_leader(self) -> str:
-        up = self._up()
+    def _leader_problem(self) -> str:
+        up = self._running_servers()
         (name,) = self._targets("leader")
         term = up[name].current_term
         followers = sum((state.role, state.current_term) == ("follower", term) for state in up.values())
         leader = (name, term) if up[name].role == "leader" and followers == len(up) - 1 else None
         if leader is None or leader != self._leader:
             self._leader, self._since = leader, self.env.now
-        if self.env.now - self._since >= ESTABLISHED:
+        if self.env.now - self._since >= ESTABLISHED_AFTER:
             return ""
-        return f"no leader has been followed by all running servers for 400 ms: {self._roles()}"
+        return f"no leader has been followed by all running servers for 400 ms: {self._format_roles()}"
 
-    def _not_applied(self, command: Command) -> str:
+    def _apply_problem(self, command: Command) -> str:
         index = next((i for i, (entry, _) in enumerate(self.rules.committed, 1) if entry.command == command), 0)
         if not index:
             return f"{command} is not committed"
-        behind = [name for name in self._up() if self.rules.last_applied[name] < index]
+        behind = [name for name in self._running_servers() if self.rules.last_applied[name] < index]
         return f"entry {index} is committed, but not applied on {', '.join(behind)}" if behind else ""
 
-    def _not_answered(self) -> str:
+    def _answer_problem(self) -> str:
         waiting = (
             f"{name} has no answer to {client.waiting[0]}" for name, client in self.clients.items() if client.waiting
         )
         return ", ".join(waiting)
 
 
-def run(submission: Submission, stage: str, data: Words, seed: int, record: bool) -> Outcome:
+def run(submission: Submission, stage: str, data: LabScenario, seed: int, record: bool) -> LabOutcome:
     if data["cluster"]["managers"] not in SIZES:  # the shrinker tries other sizes
-        return Outcome(None, [])
-    lab_run = Run(submission, stage, data, seed)
+        return LabOutcome(None, [])
+    lab_run = RaftLabRun(submission, stage, data, seed)
     if record:
         from .raft_animation import Animation
 
         lab_run.animation = Animation(lab_run.network, lab_run.names)
     with redirect_stdout(lab_run.animation.log) if lab_run.animation else nullcontext():
-        lab_run.go()
+        lab_run.execute()
     actions = [f"{0:6.3f} s  start {len(lab_run.names)} servers", *lab_run.actions]
     if lab_run.animation is None or lab_run.failure is None:
-        return Outcome(lab_run.failure, actions)
+        return LabOutcome(lab_run.failure, actions)
     page = lab_run.animation.page(lab_run.failure, lab_run.culprit, actions)
-    return Outcome(lab_run.failure, actions, page, LOG_HEADING + lab_run.animation.log.getvalue())
+    return LabOutcome(lab_run.failure, actions, page, LOG_HEADING + lab_run.animation.log.getvalue())
 
 
 LAB = Lab(dict.fromkeys(_VERBS, 200), scenario, run)

@@ -15,7 +15,7 @@ AVAILABLE = "Availability: stopping a task leaves at least replicas - max_unavai
 CONVERGENCE = "Convergence: the live tasks come to match the service, and dead tasks are stopped"
 
 
-class View(NamedTuple):
+class ReconcileCall(NamedTuple):
     """The arguments of one call of `reconcile`."""
 
     service: Service
@@ -36,7 +36,7 @@ class View(NamedTuple):
         return " and ".join(f"{', '.join(names)} ({facts})" for facts, names in groups.items())
 
 
-def violation(view: View, created: Sequence[int], stopped: Collection[str]) -> tuple[str, str] | None:
+def violation(view: ReconcileCall, created: Sequence[int], stopped: Collection[str]) -> tuple[str, str] | None:
     """Return the rule that these writes break and a description of the mistake, or None."""
     (replicas, image, max_unavailable), live = view.service, view.live()
     kept, removed = [task for task in live if task.id not in stopped], [task for task in live if task.id in stopped]
@@ -60,7 +60,7 @@ def violation(view: View, created: Sequence[int], stopped: Collection[str]) -> t
     return None
 
 
-def work_left(view: View) -> str:
+def work_left(view: ReconcileCall) -> str:
     """Describe the reconciler's remaining work. Return "" if it is done or must wait for a task to start."""
     live, service = view.live(), view.service
     if len(live) != service.replicas:

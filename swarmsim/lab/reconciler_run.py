@@ -24,11 +24,11 @@ from ..trace.events import RunEnded
 from ..web.failure_page import page_of_failure
 from ..web.recording import MAX_REPORT_ROWS, Recording
 from .reconciler import Service, ServiceReconciler, Task
-from .reconciler_rules import CONVERGENCE, View, violation, work_left
-from .submission import LOG_HEADING, Failure, Lab, Outcome, Submission, Words
+from .reconciler_rules import CONVERGENCE, ReconcileCall, violation, work_left
+from .submission import LOG_HEADING, Lab, LabFailure, LabOutcome, LabScenario, Submission
 
 #: How long a reconciler may leave work undone while nothing changes, and how long a run lasts.
-PATIENCE, DURATION = 30 * SECOND, 300 * SECOND
+MAX_IDLE_TIME, DURATION = 30 * SECOND, 300 * SECOND
 #: Creating more tasks than this is already a failure, and would only clutter the animation.
 MAX_CREATED = 30
 _WORKERS = ("w1", "w2", "w3")
@@ -43,7 +43,7 @@ _VERBS = {
 }
 
 
-def scenario(stage: str, seed: int) -> Words:
+def scenario(stage: str, seed: int) -> LabScenario:
     random_source = rng.stream(seed, "lab", stage)
     timeline: list[dict[str, Any]] = []
     at = 0
@@ -97,7 +97,7 @@ def _task(task: StoredTask) -> Task:
 class StudentOrchestrator(ReplicatedOrchestrator):
     """An orchestrator that calls the student's class (one instance per leader) and writes its decisions atomically."""
 
-    run: ClassVar[Run]
+    run: ClassVar[ReconcilerLabRun]
     _reconciler: Any = None
     _work_left = ""
 
@@ -122,9 +122,9 @@ class StudentOrchestrator(ReplicatedOrchestrator):
         stopped = [task.id for task in view.tasks if task.id in stopped and not task.stopped]
         broken = violation(view, created, stopped)
         if broken:
-            run.failure, run.is_writing = Failure(broken[0], f"your reconciler {broken[1]}", out.now), True
+            run.failure, run.is_writing = LabFailure(broken[0], f"your reconciler {broken[1]}", out.now), True
         self._work_left = "" if created or stopped else work_left(view)
-        out.set_timer(("patience",), PATIENCE)
+        out.set_timer(("patience",), MAX_IDLE_TIME)
         if stopped:
             run.note(f"{self.node}: stops {view.describe(task for task in view.tasks if task.id in stopped)}")
         if created:
@@ -135,15 +135,15 @@ class StudentOrchestrator(ReplicatedOrchestrator):
 
     def on_timer(self, name: Any, out: Outbox) -> None:
         if self._work_left and not self.run.failure:
-            details = f"your reconciler has done nothing for {PATIENCE // SECOND} s, but {self._work_left}"
-            self.run.failure = Failure(CONVERGENCE, details, out.now)
+            details = f"your reconciler has done nothing for {MAX_IDLE_TIME // SECOND} s, but {self._work_left}"
+            self.run.failure = LabFailure(CONVERGENCE, details, out.now)
 
-    def _view(self, service: StoredService) -> View:
+    def _view(self, service: StoredService) -> ReconcileCall:
         tasks = sorted(map(_task, self.store.tasks_of_service(service.id)), key=lambda task: task.id)
         nodes = {id: _NODE_STATES.get(node.status.state, "unknown") for id, node in self.store.nodes.items()}
         mode: Any = service.spec.mode
         image = service.spec.task.container.image.partition("@")[0]
-        return View(Service(mode.replicas, image, self.run.max_unavailable), tasks, nodes)
+        return ReconcileCall(Service(mode.replicas, image, self.run.max_unavailable), tasks, nodes)
 
     def _write(self, tx: Transaction, service: StoredService, slots: list[int], stop: list[str], out: Outbox) -> None:
         for id in stop:
@@ -152,12 +152,12 @@ class StudentOrchestrator(ReplicatedOrchestrator):
             tx.create(new_task(None, service, slot, "", tx.now, new_id(out.rng)))
 
 
-class Run:
-    def __init__(self, submission: Submission, stage: str, data: Words, seed: int, record: bool) -> None:
+class ReconcilerLabRun:
+    def __init__(self, submission: Submission, stage: str, data: LabScenario, seed: int, record: bool) -> None:
         random_source = rng.stream(seed, "lab", "service")
         self.submission, self.log = submission, StringIO() if record else None
         self.replicas, self.max_unavailable = random_source.randint(3, 6), random_source.randint(1, 2)
-        self.failure: Failure | None = None
+        self.failure: LabFailure | None = None
         self.is_writing = False  # the writes that broke a rule are not in the animation yet
         web = {"image": "web:1", "deploy": {"replicas": self.replicas}, "x-sim": {"pull": "1s..3s"}}
         keys = {
@@ -173,7 +173,7 @@ class Run:
         if self.log is not None:
             print(f"{self.simulation.now / SECOND:.3f}  {text}", *details, sep="\n    ", file=self.log)
 
-    def go(self) -> None:
+    def execute(self) -> None:
         env = self.simulation.env
         while env.peek() <= DURATION and not self.failure:
             env.step()
@@ -181,23 +181,23 @@ class Run:
             env.step()
 
 
-def run(submission: Submission, stage: str, data: Words, seed: int, record: bool) -> Outcome:
-    lab_run = Run(submission, stage, data, seed, record)
+def run(submission: Submission, stage: str, data: LabScenario, seed: int, record: bool) -> LabOutcome:
+    lab_run = ReconcilerLabRun(submission, stage, data, seed, record)
     recording = Recording(lab_run.simulation.cluster, MAX_REPORT_ROWS) if record else None
     with nullcontext() if lab_run.log is None else redirect_stdout(lab_run.log):
-        lab_run.go()
+        lab_run.execute()
     failure, trace = lab_run.failure, lab_run.simulation.trace
     steps = [(0, f"create web with {lab_run.replicas} replicas and max_unavailable {lab_run.max_unavailable}")]
     steps += [(parse_duration(action["at"]), _entry(action)[1]) for action in data["timeline"]]
     actions = [f"{at / SECOND:6.3f} s  {text}" for at, text in steps]
     if failure is None or recording is None or lab_run.log is None:
-        return Outcome(failure, actions)
-    lab_run.note(f"{failure.rule}: {failure.seen}")
+        return LabOutcome(failure, actions)
+    lab_run.note(f"{failure.rule}: {failure.details}")
     now = lab_run.simulation.now
     trace.record(RunEnded("a rule is broken"), now, len(trace) if trace.events[-1].at == now else 0)
     picture = {"recording": recording.rows_since(), "pace": {"speed": 1}, "heartbeats": False, "view": "cluster"}
-    page = page_of_failure(trace, failure.rule, failure.seen, actions, picture)
-    return Outcome(failure, actions, page, LOG_HEADING + lab_run.log.getvalue())
+    page = page_of_failure(trace, failure.rule, failure.details, actions, picture)
+    return LabOutcome(failure, actions, page, LOG_HEADING + lab_run.log.getvalue())
 
 
 LAB = Lab(dict.fromkeys(_VERBS, 50), scenario, run)

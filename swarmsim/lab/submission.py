@@ -11,8 +11,8 @@ from typing import Any, NamedTuple
 
 from ..api.values import Micros
 
-#: A scenario, in the form that `explore.shrink.minimal` takes.
-Words = dict[str, Any]
+#: A scenario, in the form that `explore.shrink.minimize` takes.
+LabScenario = dict[str, Any]
 
 EXCEPTION = "Your code raised an exception"
 ENDLESS = "Your code does not return"
@@ -20,18 +20,18 @@ INTERFACE = "Your code does not follow the handout's interface"
 LOG_HEADING = "swarmsim lab check: every call of your code, with its time in seconds, and what it printed\n"
 
 
-class Failure(NamedTuple):
+class LabFailure(NamedTuple):
     """A failed run. `rule` is the same for all failures of one kind, and `details` describes this one."""
 
     rule: str
-    seen: str
+    details: str
     at: Micros = 0
 
 
-class Outcome(NamedTuple):
+class LabOutcome(NamedTuple):
     """The result of a run. `actions` describes the steps and faults. Only a recorded run has a `page` and a `log`."""
 
-    failure: Failure | None
+    failure: LabFailure | None
     actions: list[str]
     page: str = ""
     log: str = ""
@@ -57,19 +57,19 @@ class Submission:
         instance.__init__()
         return instance
 
-    def failure(self, error: BaseException, where: str, at: Micros) -> Failure:
+    def failure(self, error: BaseException, where: str, at: Micros) -> LabFailure:
         """Convert an exception to a failure that names the innermost line of the student's file in the traceback."""
         frames = [frame for frame in traceback.extract_tb(error.__traceback__) if frame.filename == self.file]
         line = f", at {self.file}:{frames[-1].lineno} in {frames[-1].name}: {frames[-1].line}" if frames else ""
         if isinstance(error, TimeoutError):
-            return Failure(ENDLESS, f"{where} was interrupted{line}", at)
+            return LabFailure(ENDLESS, f"{where} was interrupted{line}", at)
         message = traceback.format_exception_only(error)[-1].strip()[:300]
-        return Failure(EXCEPTION, f"{message} on {where}{line}", at)
+        return LabFailure(EXCEPTION, f"{message} on {where}{line}", at)
 
 
 class Lab(NamedTuple):
     """A lab. `scenario(stage, seed)` generates a scenario, and `run(submission, stage, data, seed, record)` runs it."""
 
     stages: Mapping[str, int]  # stage -> its default number of runs
-    scenario: Callable[[str, int], Words]
-    run: Callable[[Submission, str, Words, int, bool], Outcome]
+    scenario: Callable[[str, int], LabScenario]
+    run: Callable[[Submission, str, LabScenario, int, bool], LabOutcome]

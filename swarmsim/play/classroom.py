@@ -27,7 +27,7 @@ from ..web.html import Extension, embed_json
 from .conditions import Evidence
 from .lessons import Attempt, Challenge, Lesson, load_lesson
 from .pasted import scenario_of_text
-from .session import EXAMPLE, RAFT, Branch, Session, with_heartbeats
+from .session import EXAMPLE, RAFT, Session, SessionBranch, with_heartbeats
 from .viewer import Answer, Request, error_text, required
 
 CHALLENGE = -1
@@ -90,7 +90,7 @@ class Classroom(Session):
             raise SwarmsimError("This step is for watching. You can act in a lesson's challenge and in the playground.")
         return self.lesson.challenge
 
-    def _permit(self, verbs: list[str], at: Micros) -> None:
+    def _check_allowed(self, verbs: list[str], at: Micros) -> None:
         if self.lesson is None:
             return
         keys = self.challenge.keys
@@ -101,24 +101,24 @@ class Classroom(Session):
             raise SwarmsimError(f"the challenge begins at {format_duration(keys.start)}; go to a later time")
 
     def act(self, at: Micros, action: Mapping[str, Any]) -> None:
-        self._permit(_verbs(action), at)
+        self._check_allowed(_verbs(action), at)
         super().act(at, action)
 
     def end(self, index: int, at: Micros) -> None:
-        self._permit(["end"], at)
+        self._check_allowed(["end"], at)
         super().end(index, at)
 
     def op_end(self, request: Request) -> None:
-        self._permit(["end"], self._time(request))
+        self._check_allowed(["end"], self._time(request))
         super().op_end(request)
 
-    def resume(self, branch: Branch) -> None:
-        self._permit([], branch.now)
-        for taken in branch.done:
-            verbs = _verbs(taken.words)
-            self._permit(verbs if taken.ended is None else [*verbs, "end"], taken.at)
-        for at, _ in branch.lifted:
-            self._permit(["end"], at)
+    def resume(self, branch: SessionBranch) -> None:
+        self._check_allowed([], branch.now)
+        for taken in branch.user_actions:
+            verbs = _verbs(taken.data)
+            self._check_allowed(verbs if taken.ended is None else [*verbs, "end"], taken.at)
+        for at, _ in branch.ended_faults:
+            self._check_allowed(["end"], at)
         super().resume(branch)
 
     def op_configure(self, request: Request) -> None:
@@ -128,7 +128,7 @@ class Classroom(Session):
 
     def op_reset(self, request: Request) -> None:
         in_challenge = self.lesson is not None and self.scene == CHALLENGE
-        self._switch(Branch(self.scenario, now=self.challenge.keys.start if in_challenge else 0))
+        self._switch(SessionBranch(self.scenario, now=self.challenge.keys.start if in_challenge else 0))
 
     # -- challenges --
     def attempt(self, actions: Attempt) -> None:
@@ -143,10 +143,10 @@ class Classroom(Session):
             else:
                 self.act(self.simulation.now, action)
 
-    def unmet(self) -> list[str]:
+    def check_goals(self) -> list[str]:
         """Advance to `wait` after the last action, then return why each goal is not met, or "" if it is."""
         challenge = self.challenge
-        times = [*(taken.ended or taken.at for taken in self.done), *(at for at, _ in self._lifted)]
+        times = [*(taken.ended or taken.at for taken in self.user_actions), *(at for at, _ in self._ended_faults)]
         until = max(times, default=challenge.keys.start) + challenge.keys.wait
         self.simulation.advance_to(max(until, self.simulation.now))
         evidence = self.evidence(challenge.keys.start)
@@ -164,7 +164,7 @@ class Classroom(Session):
         self.open(required(request, "name", str), required(request, "step", int))
 
     def op_check(self, request: Request) -> Answer:
-        failures = self.unmet()
+        failures = self.check_goals()
         findings = self.simulation.result().judgement.findings if any(failures) else ()
         limitations = {finding.name: finding.reason for finding in findings if finding.outcome is Outcome.LIMITATION}
         goals = [not text for text in failures]
@@ -224,7 +224,7 @@ def verify(name: str, file: str) -> list[Problem]:
     for label, actions in attempts.items():
         try:
             classroom.attempt(actions)
-            unmet = "; ".join(filter(None, classroom.unmet()))
+            unmet = "; ".join(filter(None, classroom.check_goals()))
         except SwarmsimError as error:
             problems.append(Problem(file, challenge.line, f"{label} cannot be played: {error_text(error)}"))
             continue

@@ -49,7 +49,7 @@ class Evidence:
         self.result, self.since = result, since
         self.logs: dict[str, dict[int, str]] = {}  # a server that is off keeps its last log and commit index
         # All values that each server has ever stored.
-        self.ever: dict[str, set[str]] = {}
+        self.ever_stored: dict[str, set[str]] = {}
         self.commits: dict[str, int] = {}
         self.running: dict[str, RecordedServer] = {}
         self.messages: Counter[str] = Counter()
@@ -60,7 +60,7 @@ class Evidence:
                 first, entries = values
                 kept = {index: text for index, text in self.logs.get(node, {}).items() if index < first}
                 self.logs[node] = kept | {index: text for index, (_, text) in enumerate(entries, first)}
-                self.ever.setdefault(node, set()).update(_value(text) for _, text in entries)
+                self.ever_stored.setdefault(node, set()).update(_normalize(text) for _, text in entries)
             elif kind == "server" and values[0] is None:
                 self.running.pop(node, None)
             elif kind == "server":
@@ -73,20 +73,22 @@ class Evidence:
 Condition = Callable[[Evidence], str]
 
 
-def _value(text: str) -> str:
+def _normalize(text: str) -> str:
     """Remove whitespace, because a student who types `x = 1` means `x=1`."""
     return "".join(text.split())
 
 
-def _entry(text: str, expected: Mapping[str, Counts], evidence: Evidence) -> str:
-    value = _value(text)
-    indexes = {node: [i for i, stored in log.items() if _value(stored) == value] for node, log in evidence.logs.items()}
+def _check_entry(text: str, expected: Mapping[str, Counts], evidence: Evidence) -> str:
+    value = _normalize(text)
+    indexes = {
+        node: [i for i, stored in log.items() if _normalize(stored) == value] for node, log in evidence.logs.items()
+    }
     actual = {
         "stored": sum(map(bool, indexes.values())),
         "committed": sum(
             bool(positions) and min(positions) <= evidence.commits.get(node, 0) for node, positions in indexes.items()
         ),
-        "ever_stored": sum(value in values for values in evidence.ever.values()),
+        "ever_stored": sum(value in values for values in evidence.ever_stored.values()),
     }
     return "; ".join(
         f"{text} {ENTRY_COUNTS[key]} {actual[key]} of the servers, expected {format_counts(counts)}"
@@ -95,7 +97,7 @@ def _entry(text: str, expected: Mapping[str, Counts], evidence: Evidence) -> str
     )
 
 
-def _members(counts: Counts, total: Counts, evidence: Evidence) -> str:
+def _check_members(counts: Counts, total: Counts, evidence: Evidence) -> str:
     leaders = [server for server in evidence.running.values() if server.role == "leader"]
     voters = max(leaders, key=lambda server: server.term).voters if leaders else []
     actual = sum(name in evidence.running for name in voters)
@@ -104,7 +106,7 @@ def _members(counts: Counts, total: Counts, evidence: Evidence) -> str:
     return "" if in_counts(actual, counts) else f"{actual} running members, expected {format_counts(counts)}"
 
 
-def _image(image: str, counts: Counts, evidence: Evidence) -> str:
+def _check_image(image: str, counts: Counts, evidence: Evidence) -> str:
     history = evidence.result.history
     running = [task.last.image for task in history.tasks.by_id.values() if task.container.at(history.end)]
     actual = sum(image in (reference, reference.partition("@")[0]) for reference in running)
@@ -115,12 +117,12 @@ def _image(image: str, counts: Counts, evidence: Evidence) -> str:
     )
 
 
-def _messages(kind: str, counts: Counts, evidence: Evidence) -> str:
+def _check_message_count(kind: str, counts: Counts, evidence: Evidence) -> str:
     actual = evidence.messages[kind]
     return "" if in_counts(actual, counts) else f"{actual} × {kind}, expected {format_counts(counts)}"
 
 
-def _events(expected: EventCondition, counts: Counts, evidence: Evidence) -> str:
+def _check_event_count(expected: EventCondition, counts: Counts, evidence: Evidence) -> str:
     actual = sum(
         type(recorded.event).__name__ == expected.event
         and recorded.at >= evidence.since
@@ -131,7 +133,7 @@ def _events(expected: EventCondition, counts: Counts, evidence: Evidence) -> str
     return "" if in_counts(actual, counts) else f"{actual} × {expected.event}{fields}, expected {format_counts(counts)}"
 
 
-def _expected(expectation: Expectation, evidence: Evidence) -> str:
+def _check_expectation(expectation: Expectation, evidence: Evidence) -> str:
     scenario = copy(evidence.result.scenario)
     scenario.expect = [expectation]
     verdict = judge(scenario, evidence.result.trace, evidence.result.history)[0]
@@ -159,26 +161,30 @@ def read_condition(
     if "event" in data:
         rest = {key: value for key, value in data.items() if key != "count"} | {"event": str(data["event"])}
         awaited = expectations.parse_condition(rest, scenario.known, path, problems)
-        return partial(_events, awaited, counts("count", "1..")) if isinstance(awaited, EventCondition) else None
+        return (
+            partial(_check_event_count, awaited, counts("count", "1.."))
+            if isinstance(awaited, EventCondition)
+            else None
+        )
     if "entry" in data:
         allow("entry", *ENTRY_COUNTS)
         if len(data) == 1:
             problems.add(path, "say how many servers have the entry, such as `stored: 3..` or `committed: 0`")
-        return partial(_entry, str(data["entry"]), {key: counts(key) for key in ENTRY_COUNTS if key in data})
+        return partial(_check_entry, str(data["entry"]), {key: counts(key) for key in ENTRY_COUNTS if key in data})
     if "message" in data:
         allow("message", "count")
         check_message(data["message"], (*path, "message"), problems)
-        return partial(_messages, data["message"], counts("count", "1.."))
+        return partial(_check_message_count, data["message"], counts("count", "1.."))
     if "image" in data:
         allow("image", "running")
-        return partial(_image, str(data["image"]), counts("running", "1.."))
+        return partial(_check_image, str(data["image"]), counts("running", "1.."))
     if "members" in data:
         allow("members", "of")
-        return partial(_members, counts("members"), counts("of", "0.."))
+        return partial(_check_members, counts("members"), counts("of", "0.."))
     if "convergence" in data:
         problems.add(path, "`convergence` cannot be a condition of a lesson; use `service` or `node`")
         return None
     nested_problems = ProblemCollector(problems.file, lambda _: problems.line(path))
     parsed = expectations.parse_expectations([data], scenario.known, nested_problems, check_anchors=True)
     problems.collected += nested_problems.collected
-    return partial(_expected, parsed[0]) if parsed else None
+    return partial(_check_expectation, parsed[0]) if parsed else None

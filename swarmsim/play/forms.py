@@ -14,9 +14,9 @@ from ..workload import STEPS, RaftStep, Step
 from ..workload.base import DirectStep
 
 #: Settings that are not parsed as YAML, so that `x: 1` or `1.10` remain strings.
-_TEXTS = ("value", "image", "token")
+_STRING_FIELDS = ("value", "image", "token")
 #: The Compose settings in the forms of `create` and `update`, each with its path in a service definition.
-_COMPOSE = {
+_COMPOSE_PATHS = {
     "image": ("image",),
     "replicas": ("deploy", "replicas"),
     "mode": ("deploy", "mode"),
@@ -26,7 +26,7 @@ _COMPOSE = {
     "parallelism": ("deploy", "update_config", "parallelism"),
     "order": ("deploy", "update_config", "order"),
 }
-_LISTS = ("ports", "constraints")
+_LIST_FIELDS = ("ports", "constraints")
 _CHOICES = {"mode": ["replicated", "global"], "order": ["stop-first", "start-first"]}
 _EXAMPLES = {
     "for": "30s", "by": "50ms", "share": "30%", "peers": "m1, m2", "replicas": "3", "image": "nginx:1.28",
@@ -49,7 +49,7 @@ def _form(kind: type[Fault] | type[Step]) -> dict[str, Any]:
         if name not in (kind.verb, "via", "refused") and kind.verb not in ("create", "update"):
             fields.append(_field(name, field.is_required(), _choices(field.annotation)))
     if kind.verb in ("create", "update"):
-        names = [name for name in _COMPOSE if (kind.verb, name) != ("update", "mode")]
+        names = [name for name in _COMPOSE_PATHS if (kind.verb, name) != ("update", "mode")]
         fields = [_field(name, False, _CHOICES.get(name, [])) for name in names]
         fields += [_field("force", False, ["true"])] if kind.verb == "update" else []
     return {
@@ -81,15 +81,15 @@ def read_form(verb: str, texts: Mapping[str, str]) -> dict[str, Any]:
         text = text.strip()
         if not text:
             continue
-        value: Any = text if name in _TEXTS else read_value(name, text)
-        if verb not in ("create", "update") or name not in _COMPOSE:
+        value: Any = text if name in _STRING_FIELDS else read_value(name, text)
+        if verb not in ("create", "update") or name not in _COMPOSE_PATHS:
             action[name] = value
             continue
-        *path, key = ("service", *_COMPOSE[name]) if verb == "create" else _COMPOSE[name]
+        *path, key = ("service", *_COMPOSE_PATHS[name]) if verb == "create" else _COMPOSE_PATHS[name]
         parent = action
         for part in path:
             parent = parent.setdefault(part, {})
-        parent[key] = [part.strip() for part in text.split(",")] if name in _LISTS else value
+        parent[key] = [part.strip() for part in text.split(",")] if name in _LIST_FIELDS else value
     return action
 
 

@@ -23,16 +23,16 @@ LESSONS = Path("/site/lessons")
 #: The name of a pasted stack file in the report.
 STACK = "stack.yml"
 
-_rooms: list[Classroom] = []
+_classrooms: list[Classroom] = []
 
 
 def start(first: str) -> str:
-    _rooms[:] = [Classroom({file.stem: str(file) for file in sorted(LESSONS.iterdir())}, first)]
+    _classrooms[:] = [Classroom({file.stem: str(file) for file in sorted(LESSONS.iterdir())}, first)]
     return "null"
 
 
 def handle(request: str) -> str:
-    return _rooms[0].handle_json(request)
+    return _classrooms[0].handle_json(request)
 
 
 def survive(text: str, variables: str, managers: str, workers: str, progress: Callable[[int, int], None]) -> str:
@@ -45,7 +45,7 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
     from ..survive.html import html, worst_runs
     from ..survive.repair import repair
     from ..survive.report import Report
-    from ..survive.runs import run_patiently
+    from ..survive.runs import run_until_settled
     from ..survive.sensitivity import alternatives
     from ..survive.text import lines
     from ..survive.trial import Policy
@@ -54,7 +54,10 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
     with TemporaryDirectory() as folder, chdir(folder):
         Path(STACK).write_text(text, encoding="utf-8", errors="replace")
         try:
-            env, sizes = _variables(variables), {"managers": _size(managers), "workers": _size(workers)}
+            env, sizes = (
+                _parse_variables(variables),
+                {"managers": _parse_node_count(managers), "workers": _parse_node_count(workers)},
+            )
             if not is_stack(STACK):
                 raise SwarmsimError("This is not a stack file. Paste a Compose file with a `services:` section.")
             spec = RunSpec(STACK).adding(**sizes, env=env, stand_in=True)
@@ -65,7 +68,7 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
             report = Report(survey, [1], Policy(), repaired, alternatives=alternatives(survey))
             run = None
             for trial in worst_runs(report)[:1]:
-                result = run_patiently(spec.adding(failure=trial.failure or None).load(), trial.seed)
+                result = run_until_settled(spec.adding(failure=trial.failure or None).load(), trial.seed)
                 run = {"failure": trial.failure or "the first deployment", "html": result.html()}
         except SwarmsimError as error:
             return json.dumps({"error": str(error)})
@@ -75,17 +78,17 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
 
 def _summary(report: Report) -> dict[str, Any]:
     """Return the verdict, remarks and tables. The first row of each table is its header."""
-    from ..survive.report import change, trade_off
+    from ..survive.report import format_change, trade_off
 
     findings = [["result", "cause", "worst case", "what to change"]]
     for finding in report.survey.findings:
-        for symptom in finding.hits:
+        for symptom in finding.symptoms:
             remedies = [
-                change(remedy) + (f" (trade-off: {trade_off(remedy)})" if trade_off(remedy) else "")
+                format_change(remedy) + (f" (trade-off: {trade_off(remedy)})" if trade_off(remedy) else "")
                 for remedy in report.remedies(symptom)[:1]
             ]
             state = "FAIL" if symptom.fails else "warning"
-            findings.append([state, finding.cause.summary, report.what(symptom), "".join(remedies)])
+            findings.append([state, finding.cause.summary, report.describe(symptom), "".join(remedies)])
     tables = [findings, report.service_table(), report.entry_table()]
     remarks = [report.title, *report.why_not_up, *(f"Warning: {text}" for text in report.survey.scenario.warnings)]
     remarks += [f"Runs that could not be judged: {len(report.not_judged)}"] if report.not_judged else []
@@ -93,13 +96,13 @@ def _summary(report: Report) -> dict[str, Any]:
     return {"verdict": report.verdict, "fails": bool(report.exit_code), "remarks": remarks, "tables": shown}
 
 
-def _size(text: str) -> int | None:
+def _parse_node_count(text: str) -> int | None:
     if text and not (text.isdecimal() and len(text) < 3):
         raise SwarmsimError(f"{describe_value(text)} is not a valid number of nodes; write a whole number below 100")
     return int(text) if text else None
 
 
-def _variables(text: str) -> dict[str, str]:
+def _parse_variables(text: str) -> dict[str, str]:
     variables = {}
     for number, line in enumerate(map(str.strip, text.splitlines()), 1):
         name, equals, value = line.partition("=")

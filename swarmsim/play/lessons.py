@@ -26,25 +26,25 @@ from .conditions import Condition, check_message, read_condition
 KEY = "x-lesson"
 SHIPPED = FOLDER / "scenarios" / "lessons"
 #: The latest time allowed in a lesson. There is a limit because every heartbeat is recorded.
-LATEST: Micros = 3_600_000_000
+MAX_TIME: Micros = 3_600_000_000
 
 
-def _time(value: Any) -> Micros:
+def _parse_time(value: Any) -> Micros:
     if not isinstance(value, str):
         raise ValueError(f"{describe_value(value)} is not a duration; write a number with a unit, such as 5s or 200ms")
     time = parse_duration(value)
-    if time > LATEST:
-        raise ValueError(f"{describe_value(value)} is too late; the limit in a lesson is {format_duration(LATEST)}")
+    if time > MAX_TIME:
+        raise ValueError(f"{describe_value(value)} is too late; the limit in a lesson is {format_duration(MAX_TIME)}")
     return time
 
 
-Time = Annotated[int, BeforeValidator(_time)]
+Time = Annotated[int, BeforeValidator(_parse_time)]
 Text = Annotated[str, StringConstraints(strip_whitespace=True, min_length=1)]
 Choice = Annotated[Text, BeforeValidator(lambda value: str(value).lower() if isinstance(value, int | float) else value)]
 View = Literal["raft", "cluster", "pipeline", "gossip"]
 #: The parts of the picture that a lesson can hide.
 Part = Literal["lanes", "terms", "logs", "indexes", "violations", "probes", "detectors"]
-Words = dict[str, Any]
+YamlDict = dict[str, Any]
 
 
 class _Keys(BaseModel):
@@ -72,14 +72,14 @@ class StepKeys(_Keys):
     highlight: list[HighlightKeys] = []
     select: Text | None = None
     seconds: Annotated[float, Field(ge=1, le=120)] = 8
-    scenario: Words | None = None
+    scenario: YamlDict | None = None
     start: Time | None = None
-    facts: list[Words] = []
+    facts: list[YamlDict] = []
 
 
 class GoalKeys(_Keys):
     text: Text
-    check: Annotated[list[Words], Field(min_length=1)]
+    check: Annotated[list[YamlDict], Field(min_length=1)]
 
 
 class ChallengeKeys(_Keys):
@@ -90,11 +90,11 @@ class ChallengeKeys(_Keys):
     wait: Time
     hint: Text
     explanation: Text
-    solution: Annotated[list[Words], Field(min_length=1)]
-    mistakes: list[list[Words]] = []
+    solution: Annotated[list[YamlDict], Field(min_length=1)]
+    mistakes: list[list[YamlDict]] = []
     view: View | None = None
     hide: list[Part] | None = None
-    scenario: Words | None = None
+    scenario: YamlDict | None = None
     start: Time = 0
 
 
@@ -109,11 +109,11 @@ class LessonKeys(_Keys):
 
 
 #: A student's actions. Each is a time with a timeline entry or `{"end": NAME}`.
-Attempt = list[tuple[Micros, Words]]
+Attempt = list[tuple[Micros, YamlDict]]
 
 
 @dataclass(frozen=True)
-class Step:
+class LessonStep:
     """One step of a lesson."""
 
     keys: StepKeys
@@ -141,14 +141,14 @@ class Lesson:
     name: str
     file: str
     keys: LessonKeys
-    steps: list[Step]
+    steps: list[LessonStep]
     challenge: Challenge | None
 
-    def for_page(self) -> Words:
+    def for_page(self) -> YamlDict:
         """Return the texts and times that the browser needs."""
         lesson = self.keys
 
-        def picture(keys: StepKeys | ChallengeKeys) -> Words:
+        def picture(keys: StepKeys | ChallengeKeys) -> YamlDict:
             return {"view": keys.view or lesson.view, "hide": lesson.hide if keys.hide is None else keys.hide}
 
         steps = [
@@ -197,24 +197,24 @@ def load_lesson(file: str) -> Lesson:
 
 class _Reader:
     def __init__(self, scenario: Scenario, errors: problems.ProblemCollector) -> None:
-        self.story, self.problems = scenario, errors
+        self.scenario, self.problems = scenario, errors
 
-    def _scenario(self, overrides: Words | None, path: problems.Path) -> Scenario:
+    def _scenario(self, overrides: YamlDict | None, path: problems.Path) -> Scenario:
         """Return the lesson's scenario without its timeline and expectations, and with `overrides` merged in."""
         try:
-            return self.story.but(timeline=None, expect=None, duration=None, stop_at=None).but(**overrides or {})
+            return self.scenario.but(timeline=None, expect=None, duration=None, stop_at=None).but(**overrides or {})
         except ScenarioError as error:
             for problem in error.problems:
                 self.problems.add((*path, "scenario"), f"in `scenario`: {problem.text}")
             self.problems.raise_if_any()
             raise
 
-    def _conditions(self, items: list[Words], scenario: Scenario, path: problems.Path) -> list[Condition]:
+    def _conditions(self, items: list[YamlDict], scenario: Scenario, path: problems.Path) -> list[Condition]:
         conditions = [read_condition(item, scenario, (*path, i), self.problems) for i, item in enumerate(items)]
         return [condition for condition in conditions if condition is not None]
 
-    def steps(self, items: list[StepKeys]) -> list[Step]:
-        steps, scenario, scene, now = [], self.story, 0, 0
+    def steps(self, items: list[StepKeys]) -> list[LessonStep]:
+        steps, scenario, scene, now = [], self.scenario, 0, 0
         for index, keys in enumerate(items):
             path = (KEY, "steps", index)
             if keys.scenario is not None:
@@ -233,7 +233,7 @@ class _Reader:
             self._check_question(keys, path)
             facts = self._conditions(keys.facts, scenario, (*path, "facts"))
             number = index if items[0].intro else index + 1
-            steps.append(Step(keys, number, scenario, scene, start, facts, self.problems.line(path)))
+            steps.append(LessonStep(keys, number, scenario, scene, start, facts, self.problems.line(path)))
             now = keys.until
         return steps
 
@@ -283,7 +283,7 @@ class _Reader:
         attempt = []
         for index, entry in enumerate(entries):
             try:
-                at = _time(entry.get("at"))
+                at = _parse_time(entry.get("at"))
                 if at < now:
                     raise ValueError(f"must not be before {format_duration(now)}; list the actions in order of time")
             except ValueError as error:

@@ -22,7 +22,7 @@ def scenario_of_text(text: str) -> Scenario:
     try:
         data, lines = parse_yaml(text, file=NAME, version="1.2")
         problems = ProblemCollector(NAME, line_in(lines))
-        for path in outside(data):
+        for path in external_references(data):
             reason = "loads Python code" if path == ("components",) else "reads another file"
             problems.add(path, f"`{path[-1]}` {reason}, which is not possible here; use `swarmsim play FILE` for that")
         if problems.collected:
@@ -44,7 +44,7 @@ def _items(value: Any) -> list[tuple[Any, Any]]:
     return list(enumerate(value)) if isinstance(value, list | tuple) else []
 
 
-def outside(data: Any) -> Iterator[Path]:
+def external_references(data: Any) -> Iterator[Path]:
     """Yield the path of each key that refers to code or to another file."""
     for section, content in _items(data):
         if section in ("components", "stack", "stacks"):

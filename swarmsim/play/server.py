@@ -22,7 +22,7 @@ from ..loopback import HOST, bind, is_same_origin
 from ..scenario.writer import as_flow
 from ..web.html import LOCAL, Extension, live_page
 from .forms import read_settings, read_value
-from .session import SAVED_AS, Session
+from .session import DOWNLOAD_NAME, Session
 from .viewer import Viewer, error_text
 
 MAX_FORM, MAX_REQUEST = 10_000, 1_000_000  # bytes
@@ -72,7 +72,7 @@ def routes(
         route("POST", "api", lambda body: Response(viewer.handle_json(body), 200, {}, "application/json"), MAX_REQUEST),
     ]
     if forms is not None:
-        all_routes.append(route("GET", SAVED_AS, forms.save))
+        all_routes.append(route("GET", DOWNLOAD_NAME, forms.save))
         all_routes += [route("POST", name, forms.endpoint(name)) for name in ("act", "end", "undo", "go-on")]
     return all_routes
 
@@ -86,7 +86,7 @@ class Forms:
 
     def outcome(self) -> tuple[str, list[str]]:
         error, self._error = self._error, ""
-        return error, [as_flow(taken.entry) for taken in self.session.done]
+        return error, [as_flow(taken.entry) for taken in self.session.user_actions]
 
     def save(self, body: bytes) -> Response:
         return PlainTextResponse(self.session.as_file(), media_type="application/yaml")
@@ -96,14 +96,14 @@ class Forms:
             fields = dict(parse_qsl(body.decode("utf-8", "replace")))
             at = _number(fields.get("at", ""), 0)
             try:
-                self._do(name, at, fields)
+                self._perform(name, at, fields)
             except SwarmsimError as error:
                 self._error = error_text(error)
             return RedirectResponse(f"./#t={at / 1e6}", 303)
 
         return post
 
-    def _do(self, name: str, at: int, fields: dict[str, str]) -> None:
+    def _perform(self, name: str, at: int, fields: dict[str, str]) -> None:
         session, index = self.session, _number(fields.get("index", ""), -1)
         if name == "act":
             target = read_value("target", fields.get("target", ""))
@@ -113,7 +113,7 @@ class Forms:
         elif name == "undo":
             session.undo(index)
         else:
-            session.go_on()
+            session.extend()
 
 
 def _number(text: str, default: int) -> int:

@@ -30,9 +30,9 @@ from ..ablation import RULES
 from ..api.values import Micros, format_duration, parse_duration
 from ..errors import SwarmsimError
 from ..raft.ablation import RULES as RAFT_RULES
-from ..runner.description import USE_DIGESTS
+from ..runner.description import VERBS_USING_DIGESTS
 from ..runner.live import Simulation
-from ..runner.replay import up_to_date
+from ..runner.replay import adjust_session
 from ..runner.result import Result
 from ..runner.run import run
 from ..scenario.loader import Scenario
@@ -42,9 +42,9 @@ from .viewer import MAX_ROWS, Answer, Request, Viewer, action_of, active_fault, 
 
 MINUTE: Micros = 60_000_000
 #: The minimum length of `result` if the scenario has no duration.
-AT_LEAST: Micros = 2 * MINUTE
+MIN_DURATION: Micros = 2 * MINUTE
 #: `advance` works in this many slices, and stops early once it has produced more than this many rows and events.
-PARTS, ENOUGH = 50, 3_000
+ADVANCE_SLICES, MAX_OUTPUT_PER_ADVANCE = 50, 3_000
 ANSWER_WAIT: Micros = 50_000
 #: Sending every heartbeat and probe is too slow in larger clusters.
 MAX_NODES_WITH_HEARTBEATS = 30
@@ -52,7 +52,7 @@ MAX_NODES_WITH_HEARTBEATS = 30
 #: Rules that apply only if this setting of `cluster.raft` is enabled.
 RULE_SETTINGS = {"pre-vote": "pre_vote", "check-quorum": "check_quorum", "lease": "check_quorum"}
 
-SAVED_AS = "scenario.yaml"
+DOWNLOAD_NAME = "scenario.yaml"
 
 #: The scenario to play if no file is given. The published port gives the allocator and gossip something to do.
 EXAMPLE = {
@@ -88,40 +88,44 @@ _JOURNAL = TypeAdapter(
 )
 
 
-class Done(NamedTuple):
+class UserAction(NamedTuple):
     """An action that the user has taken."""
 
     at: Micros
     #: A timeline entry without `at`.
-    words: Mapping[str, Any]
+    data: Mapping[str, Any]
     #: The time at which the user ended this fault.
     ended: Micros | None = None
     label: str = ""
 
     @property
     def action(self) -> dict[str, Any]:
-        return {**self.words, **({} if self.ended is None else {"for": format_duration(self.ended - self.at)})}
+        return {**self.data, **({} if self.ended is None else {"for": format_duration(self.ended - self.at)})}
 
     @property
     def entry(self) -> dict[str, Any]:
         return {"at": format_duration(self.at), **self.action}
 
 
-class Branch(NamedTuple):
+class SessionBranch(NamedTuple):
     """Everything needed to simulate a run again."""
 
     scenario: Scenario
-    done: tuple[Done, ...] = ()
+    user_actions: tuple[UserAction, ...] = ()
     #: The time and label of each of the scenario's own faults that the user ended.
-    lifted: tuple[tuple[Micros, str], ...] = ()
+    ended_faults: tuple[tuple[Micros, str], ...] = ()
     now: Micros = 0
 
-    def until(self, at: Micros) -> Branch:
+    def until(self, at: Micros) -> SessionBranch:
         """Return this branch without the actions after `at`."""
         kept = [
-            taken._replace(ended=None) if (taken.ended or 0) > at else taken for taken in self.done if taken.at <= at
+            taken._replace(ended=None) if (taken.ended or 0) > at else taken
+            for taken in self.user_actions
+            if taken.at <= at
         ]
-        return Branch(self.scenario, tuple(kept), tuple(fault for fault in self.lifted if fault[0] <= at), at)
+        return SessionBranch(
+            self.scenario, tuple(kept), tuple(fault for fault in self.ended_faults if fault[0] <= at), at
+        )
 
 
 def with_heartbeats(scenario: Scenario) -> Scenario:
@@ -133,10 +137,10 @@ def with_heartbeats(scenario: Scenario) -> Scenario:
     is_stated = "probes" in scenario.cluster.model_fields_set
     if is_stated or scenario.timeline or len(scenario.hosts) > MAX_NODES_WITH_HEARTBEATS:
         return scenario
-    return _changed(scenario, cluster={"probes": "exact"})
+    return _modified_copy(scenario, cluster={"probes": "exact"})
 
 
-def _changed(scenario: Scenario, **changes: Any) -> Scenario:
+def _modified_copy(scenario: Scenario, **changes: Any) -> Scenario:
     changed = scenario.but(**changes)
     changed.name = scenario.name
     return changed
@@ -155,25 +159,28 @@ class Session(Viewer):
     def load(self, scenario: Scenario, seed: int | None = None) -> None:
         """Start over with another scenario."""
         self.seed = scenario.seed if seed is None else seed
-        self.branches: list[Branch] = []
-        self._extended: Micros = 0
+        self.branches: list[SessionBranch] = []
+        self._extended_until: Micros = 0
         vars(self).pop("_own_length", None)
-        self._simulate(Branch(up_to_date(scenario, self.seed)))
+        self._simulate(SessionBranch(adjust_session(scenario, self.seed)))
 
     # -- branches --
     @property
-    def _branch(self) -> Branch:
-        return Branch(self.scenario, tuple(self.done), self._lifted, self.simulation.now)
+    def _branch(self) -> SessionBranch:
+        return SessionBranch(self.scenario, tuple(self.user_actions), self._ended_faults, self.simulation.now)
 
-    def _simulate(self, branch: Branch) -> None:
+    def _simulate(self, branch: SessionBranch) -> None:
         """Make `branch` the current run. If one of its actions is impossible, raise and change nothing."""
         scenario = branch.scenario
-        if any(verb in taken.words for taken in branch.done for verb in USE_DIGESTS):
-            scenario = _changed(scenario, cluster={"digests": True})
+        if any(verb in taken.data for taken in branch.user_actions for verb in VERBS_USING_DIGESTS):
+            scenario = _modified_copy(scenario, cluster={"digests": True})
         simulation = Simulation(scenario, self.seed)
         recording = Recording(simulation.cluster, MAX_ROWS)
         replayed = []
-        todo: list[tuple[Micros, str | Done]] = [*branch.lifted, *((taken.at, taken) for taken in branch.done)]
+        todo: list[tuple[Micros, str | UserAction]] = [
+            *branch.ended_faults,
+            *((taken.at, taken) for taken in branch.user_actions),
+        ]
         for at, change in sorted(todo, key=lambda item: item[0]):
             simulation.advance_to(max(at, simulation.now))
             if isinstance(change, str):
@@ -181,17 +188,17 @@ class Session(Viewer):
             else:
                 replayed.append(change._replace(label=simulation.act(change.action).entry.label))
         simulation.advance_to(max(branch.now, simulation.now))
-        self.scenario, self.done, self._lifted = scenario, replayed, branch.lifted
+        self.scenario, self.user_actions, self._ended_faults = scenario, replayed, branch.ended_faults
         self._show(simulation, recording)
 
-    def _switch(self, branch: Branch, keep: bool = True) -> None:
+    def _switch(self, branch: SessionBranch, keep: bool = True) -> None:
         """Simulate another branch. If `keep` is set and the current branch has actions, save it in `branches`."""
         previous = self._branch
         self._simulate(branch)
-        if keep and (previous.done or previous.lifted):
+        if keep and (previous.user_actions or previous.ended_faults):
             self.branches.append(previous)
 
-    def _rewound(self, at: Micros) -> tuple[Branch, bool]:
+    def _rewind(self, at: Micros) -> tuple[SessionBranch, bool]:
         """Return the current branch up to `at`, and whether any actions were dropped."""
         whole = self._branch
         kept = whole.until(at)
@@ -200,28 +207,28 @@ class Session(Viewer):
     # -- actions --
     def act(self, at: Micros, action: Mapping[str, Any]) -> None:
         """Take an action at that time. Later actions move to a branch that can be restored."""
-        needs_digests = any(verb in action for verb in USE_DIGESTS) and not self.simulation.cluster.spec.digests
+        needs_digests = any(verb in action for verb in VERBS_USING_DIGESTS) and not self.simulation.cluster.spec.digests
         if at < self.simulation.now or needs_digests:
-            kept, drops = self._rewound(at)
-            self._switch(kept._replace(done=(*kept.done, Done(at, action))), drops)
+            kept, drops = self._rewind(at)
+            self._switch(kept._replace(user_actions=(*kept.user_actions, UserAction(at, action))), drops)
             return
         self.simulation.advance_to(at)
         label = self.simulation.act(action).entry.label
-        self.done.append(Done(self.simulation.now, action, None, label))
+        self.user_actions.append(UserAction(self.simulation.now, action, None, label))
         self.revision += 1
 
     def end(self, index: int, at: Micros) -> None:
         """End the fault that an action started. Later actions are kept."""
-        taken = self._one(index)
+        taken = self._action_at(index)
         if at <= taken.at:
             raise SwarmsimError("a fault cannot end before it begins; go to a later moment")
         if at < self.simulation.now or "for" in taken.action:
-            done = (*self.done[:index], taken._replace(ended=at), *self.done[index + 1 :])
-            self._switch(self._branch._replace(done=done, now=max(at, self.simulation.now)), keep=False)
+            done = (*self.user_actions[:index], taken._replace(ended=at), *self.user_actions[index + 1 :])
+            self._switch(self._branch._replace(user_actions=done, now=max(at, self.simulation.now)), keep=False)
         else:
-            self.done[index] = taken._replace(ended=self._lift(taken.label, at))
+            self.user_actions[index] = taken._replace(ended=self._end_fault(taken.label, at))
 
-    def _lift(self, label: str, at: Micros) -> Micros:
+    def _end_fault(self, label: str, at: Micros) -> Micros:
         """End an active fault without simulating again. Return the exact time at which it ended."""
         self.simulation.advance_to(at)
         state = active_fault(self.simulation, label)
@@ -231,19 +238,21 @@ class Session(Viewer):
 
     def undo(self, index: int) -> None:
         """Simulate the run as if that action had never been taken."""
-        self._one(index)
+        self._action_at(index)
         try:
-            self._switch(self._branch._replace(done=(*self.done[:index], *self.done[index + 1 :])))
+            self._switch(
+                self._branch._replace(user_actions=(*self.user_actions[:index], *self.user_actions[index + 1 :]))
+            )
         except SwarmsimError as error:
             raise SwarmsimError(f"a later action depends on this one; undo that first ({error})") from None
 
-    def resume(self, branch: Branch) -> None:
+    def resume(self, branch: SessionBranch) -> None:
         self._switch(branch, keep=False)
 
-    def _one(self, index: int) -> Done:
-        if not 0 <= index < len(self.done):
+    def _action_at(self, index: int) -> UserAction:
+        if not 0 <= index < len(self.user_actions):
             raise SwarmsimError("that was undone already")
-        return self.done[index]
+        return self.user_actions[index]
 
     # -- operations --
     @property
@@ -260,60 +269,67 @@ class Session(Viewer):
         return super().setup() | {"driven": False, "rules": rules, "unset": self._unset_rules}
 
     def actions(self) -> Answer:
-        def describe(branch: Branch) -> Answer:
-            last = as_flow(branch.done[-1].action)[1:-1] if branch.done else ""
-            return {"count": len(branch.done), "now": branch.now, "last": last}
+        def describe(branch: SessionBranch) -> Answer:
+            last = as_flow(branch.user_actions[-1].action)[1:-1] if branch.user_actions else ""
+            return {"count": len(branch.user_actions), "now": branch.now, "last": last}
 
-        actions = [{"at": taken.at, "text": as_flow(taken.action)[1:-1], "entry": taken.label} for taken in self.done]
-        journal = {"done": [[taken.at, taken.words, taken.ended] for taken in self.done], "lifted": self._lifted}
+        actions = [
+            {"at": taken.at, "text": as_flow(taken.action)[1:-1], "entry": taken.label} for taken in self.user_actions
+        ]
+        journal = {
+            "done": [[taken.at, taken.data, taken.ended] for taken in self.user_actions],
+            "lifted": self._ended_faults,
+        }
         return {"actions": actions, "branches": list(map(describe, self.branches)), "journal": journal}
 
-    def _size(self) -> int:
+    def _output_size(self) -> int:
         return len(self.simulation.trace) + len(self.recording.rows)
 
     def op_advance(self, request: Request) -> None:
-        simulation, size = self.simulation, self._size()
+        simulation, size = self.simulation, self._output_size()
         start = simulation.now
         duration = min(required(request, "to", int) - start, 10 * MINUTE)
-        for part in range(1, PARTS + 1 if duration > 0 else 0):
-            simulation.advance_to(max(start + duration * part // PARTS, simulation.now))
-            if self._size() - size > ENOUGH:
+        for part in range(1, ADVANCE_SLICES + 1 if duration > 0 else 0):
+            simulation.advance_to(max(start + duration * part // ADVANCE_SLICES, simulation.now))
+            if self._output_size() - size > MAX_OUTPUT_PER_ADVANCE:
                 break
 
     def op_step(self, request: Request) -> None:
-        simulation, size = self.simulation, self._size()
+        simulation, size = self.simulation, self._output_size()
         latest = simulation.now + MINUTE
-        while self._size() == size and simulation.now < latest and not simulation.stopped:
+        while self._output_size() == size and simulation.now < latest and not simulation.stopped:
             simulation.advance_to(int(min(simulation.env.peek() + 1, latest)))
 
     def op_act(self, request: Request) -> None:
         """Take an action, and wait briefly for a command's answer so that a paused page shows its effect."""
         self.act(self._time(request), action_of(request))
         simulation = self.simulation
-        state, latest = simulation.timeline.lives[self.done[-1].label], simulation.now + ANSWER_WAIT
-        while not state.entry.is_fault and not state.over and simulation.now < latest and not simulation.stopped:
+        state, latest = simulation.timeline.states[self.user_actions[-1].label], simulation.now + ANSWER_WAIT
+        while not state.entry.is_fault and not state.is_finished and simulation.now < latest and not simulation.stopped:
             simulation.advance_to(int(min(simulation.env.peek() + 1, latest)))
 
     def op_end(self, request: Request) -> None:
         label, at = required(request, "entry", str), self._time(request)
-        index = next((i for i, taken in enumerate(self.done) if taken.label == label and taken.at < at), None)
+        index = next((i for i, taken in enumerate(self.user_actions) if taken.label == label and taken.at < at), None)
         if at >= self.simulation.now and index is not None:
             self.end(index, at)
         elif at >= self.simulation.now:
             self._end_now(label)
         else:
-            kept, drops = self._rewound(at)
-            done = tuple(taken._replace(ended=at) if i == index else taken for i, taken in enumerate(kept.done))
-            lifted = (*kept.lifted, (at, label)) if index is None else kept.lifted
-            self._switch(kept._replace(done=done, lifted=lifted), drops)
+            kept, drops = self._rewind(at)
+            done = tuple(taken._replace(ended=at) if i == index else taken for i, taken in enumerate(kept.user_actions))
+            lifted = (*kept.ended_faults, (at, label)) if index is None else kept.ended_faults
+            self._switch(kept._replace(user_actions=done, ended_faults=lifted), drops)
 
     def _end_now(self, label: str) -> None:
         """End a fault from the scenario's own timeline, or one that started in the current microsecond."""
-        ended = self._lift(label, self.simulation.now)
-        if any(taken.label == label for taken in self.done):
-            self.done = [taken._replace(ended=ended) if taken.label == label else taken for taken in self.done]
+        ended = self._end_fault(label, self.simulation.now)
+        if any(taken.label == label for taken in self.user_actions):
+            self.user_actions = [
+                taken._replace(ended=ended) if taken.label == label else taken for taken in self.user_actions
+            ]
         else:
-            self._lifted = (*self._lifted, (ended, label))
+            self._ended_faults = (*self._ended_faults, (ended, label))
 
     def _time(self, request: Request) -> Micros:
         """Return the request's `at`, limited to the time simulated so far. The default is now."""
@@ -335,7 +351,7 @@ class Session(Viewer):
             done, lifted, now = _JOURNAL.validate_python([request.get(key) for key in ("done", "lifted", "now")])
         except ValidationError:
             raise SwarmsimError("`done`, `lifted` and `now` are not the journal of a run") from None
-        self.resume(Branch(self.scenario, tuple(Done(*taken) for taken in done), tuple(lifted), now))
+        self.resume(SessionBranch(self.scenario, tuple(UserAction(*taken) for taken in done), tuple(lifted), now))
 
     def op_configure(self, request: Request) -> None:
         changes: dict[str, Any] = {}
@@ -350,25 +366,25 @@ class Session(Viewer):
         if "heartbeats" in request:
             probes = "exact" if required(request, "heartbeats", bool) else "lazy"
             changes.setdefault("cluster", {})["probes"] = probes
-        branch = self._branch._replace(scenario=_changed(self.scenario, **changes))
+        branch = self._branch._replace(scenario=_modified_copy(self.scenario, **changes))
         with suppress(SwarmsimError):
             self._switch(branch, keep=False)
             return
-        self._switch(Branch(branch.scenario))  # an action is impossible in the changed run, so start over
+        self._switch(SessionBranch(branch.scenario))  # an action is impossible in the changed run, so start over
 
     def op_reset(self, request: Request) -> None:
-        self._switch(Branch(self.scenario))
+        self._switch(SessionBranch(self.scenario))
 
     def op_save(self, request: Request) -> Answer:
         result = self._result()
-        return {"file": self._as_file(result), "name": SAVED_AS, "command": result.again, "digest": result.digest}
+        return {"file": self._as_file(result), "name": DOWNLOAD_NAME, "command": result.again, "digest": result.digest}
 
     # -- results --
     def _result(self) -> Result:
         result = self.simulation.result(self.scenario.file)
-        result.scenario = result.scenario.saved_as(SAVED_AS)
+        result.scenario = result.scenario.saved_as(DOWNLOAD_NAME)
         if result.scenario.file == "Scenario":
-            result.scenario.file = SAVED_AS
+            result.scenario.file = DOWNLOAD_NAME
         return result
 
     def _as_file(self, result: Result) -> str:
@@ -379,17 +395,17 @@ class Session(Viewer):
 
     @cached_property
     def _own_length(self) -> Micros:
-        return self.scenario.duration or max(AT_LEAST, run(self.scenario, self.seed).ended_at)
+        return self.scenario.duration or max(MIN_DURATION, run(self.scenario, self.seed).ended_at)
 
     @property
     def until(self) -> Micros:
         """The end time of `result`: the scenario's end, but at least a minute after the last action."""
-        after_actions = self.done[-1].at + MINUTE if self.done else 0
-        return max(self._own_length, after_actions, self._extended, self.simulation.now)
+        after_actions = self.user_actions[-1].at + MINUTE if self.user_actions else 0
+        return max(self._own_length, after_actions, self._extended_until, self.simulation.now)
 
-    def go_on(self, by: str = "1m") -> None:
+    def extend(self, by: str = "1m") -> None:
         """Make `result` longer."""
-        self._extended = self.until + parse_duration(by)
+        self._extended_until = self.until + parse_duration(by)
 
     @property
     def result(self) -> Result:
@@ -397,7 +413,7 @@ class Session(Viewer):
         self.simulation.advance_to(self.until)
         return self._result()
 
-    def words(self) -> dict[str, Any]:
+    def scenario_data(self) -> dict[str, Any]:
         """Return the scenario of `result` as plain data."""
         return self.result.scenario.data
 

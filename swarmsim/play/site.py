@@ -28,7 +28,7 @@ from ..scenario.shipped import FOLDER
 from ..web.html import bundle_script, csp_hash, embed_json, live_page, read_static
 from .classroom import Classroom, extension, static
 from .lessons import Lesson, load_lesson
-from .pasted import outside
+from .pasted import external_references
 
 PYODIDE = "314.0.8"
 PYODIDE_SHA512 = "74Wq1kXOC+CCEzAfxuRAO701nAcCMLjf8NrwvWpu8S41dVMXwXmLQ05dYB+F4e46AdnGo0oq7YHSVUpHsoarLQ=="
@@ -55,9 +55,9 @@ Files = dict[str, bytes]
 def build(folder: Path, lessons: Mapping[str, str], report: Callable[[str], None]) -> int:
     """Write the site and return its size in bytes. Nothing is written unless everything could be built."""
     previous = _previous_files(folder)
-    files = pages([_portable(file) for file in lessons.values()])
+    files = pages([_load_standalone(file) for file in lessons.values()])
     with TemporaryDirectory(prefix="swarmsim-site-") as work:
-        files |= _runtime(Path(work), lessons, report)
+        files |= _build_runtime(Path(work), lessons, report)
     for name in files:
         if name not in previous and (folder / name).exists():
             raise SwarmsimError(f"{folder / name}: already exists and is not overwritten; move it away")
@@ -83,12 +83,12 @@ def _previous_files(folder: Path) -> list[str]:
         return []
 
 
-def _portable(file: str) -> Lesson:
+def _load_standalone(file: str) -> Lesson:
     """Load a lesson, and reject it if it needs other files, which the site would not have."""
     lesson = load_lesson(file)
     scenarios = [step.scenario for step in lesson.steps] + ([lesson.challenge.scenario] if lesson.challenge else [])
     for scenario in scenarios:
-        for path in outside(scenario.data):
+        for path in external_references(scenario.data):
             raise SwarmsimError(f"{file}: `{path[-1]}` needs another file, so this lesson cannot be part of a site")
     return lesson
 
@@ -118,7 +118,7 @@ def _survive_page() -> str:
 # ---- Python for the browser ----------------------------------------------------------------------------------
 
 
-def _runtime(work: Path, lessons: Mapping[str, str], report: Callable[[str], None]) -> Files:
+def _build_runtime(work: Path, lessons: Mapping[str, str], report: Callable[[str], None]) -> Files:
     npm, node = shutil.which("npm"), shutil.which("node")
     if npm is None or node is None:
         raise SwarmsimError(

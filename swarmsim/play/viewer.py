@@ -27,7 +27,7 @@ from typing import Any, TypeVar
 from ..errors import ScenarioError, SwarmsimError, describe_value
 from ..history import History
 from ..runner.live import Simulation
-from ..runner.timeline import Fate
+from ..runner.timeline import EntryState
 from ..web.data import run_data
 from ..web.pace import initial_pace
 from ..web.recording import Recording
@@ -42,7 +42,7 @@ Answer = dict[str, Any]
 MAX_ROWS = 300_000
 
 
-class Stale(SwarmsimError):
+class StaleRevisionError(SwarmsimError):
     """The page that sent the request shows an earlier list of actions."""
 
 
@@ -80,8 +80,8 @@ class Viewer:
         try:
             answer = {"ok": True, **self._serve(request)}
         except SwarmsimError as error:
-            answer = {"ok": False, "error": error_text(error), "stale": isinstance(error, Stale)}
-        return self._news(request) | answer
+            answer = {"ok": False, "error": error_text(error), "stale": isinstance(error, StaleRevisionError)}
+        return self._changes_since(request) | answer
 
     def _serve(self, request: Request) -> Answer:
         op = required(request, "op", str)
@@ -91,10 +91,12 @@ class Viewer:
         if op in self.guarded and self.read_only:
             raise SwarmsimError("this page can only watch the simulation")
         if op in self.guarded and request.get("revision", self.revision) != self.revision:
-            raise Stale("The run was changed in another tab, so nothing was done. This page is up to date now.")
+            raise StaleRevisionError(
+                "The run was changed in another tab, so nothing was done. This page is up to date now."
+            )
         return dict(serve(request) or {})
 
-    def _news(self, request: Request) -> Answer:
+    def _changes_since(self, request: Request) -> Answer:
         self.recording.poll()  # an action may have changed a server since the last event
         position = [self._epoch, len(self.simulation.trace), len(self.recording.rows)]
         since = request.get("since")
@@ -165,9 +167,9 @@ def action_of(request: Request) -> dict[str, Any]:
     return read_form(required(request, "verb", str), {name: required(texts, name, str) for name in texts})
 
 
-def active_fault(simulation: Simulation, label: str) -> Fate:
-    state = simulation.timeline.lives.get(label)
-    if state is None or not state.entry.is_fault or state.begun_at is None or state.ended_at is not None:
+def active_fault(simulation: Simulation, label: str) -> EntryState:
+    state = simulation.timeline.states.get(label)
+    if state is None or not state.entry.is_fault or state.fired_at is None or state.ended_at is not None:
         raise SwarmsimError(f"the fault {describe_value(label)} is not active at this time")
     if state.entry.duration_range is not None:
         raise SwarmsimError(f"`{label}` has a duration and ends by itself")

@@ -18,19 +18,19 @@ from ..scenario.selectors import CountOf, KnownNames, NodeGroup, NodeNames, flat
 from ..scenario.writer import relocate_paths
 from ..sim import rng
 from ..workload.api_request import ApiRequest
-from .description import USE_DIGESTS
+from .description import VERBS_USING_DIGESTS
 from .targets import NoMatch, resolve_nodes
-from .timeline import Fate, Timeline
+from .timeline import EntryState, TimelineRunner
 
 #: The file name that error messages show for an action.
-HERE = "<action>"
+ACTION_FILE_NAME = "<action>"
 
 
-class Actions:
+class LiveActions:
     """The actions taken so far. `entries` is the timeline to export: the scenario's entries, then the actions."""
 
-    def __init__(self, scenario: Scenario, timeline: Timeline) -> None:
-        self.start = scenario
+    def __init__(self, scenario: Scenario, timeline: TimelineRunner) -> None:
+        self.original = scenario
         self.timeline = timeline
         self.cluster = timeline.cluster
         self.entries: list[Mapping[str, Any]] = list(scenario.data.get("timeline") or ())
@@ -43,7 +43,7 @@ class Actions:
         known.labels = {name: node.spec.labels for name, node in nodes.items() if node.spec.labels}
         return known
 
-    def begin(self, action: Mapping[str, Any]) -> Fate:
+    def begin(self, action: Mapping[str, Any]) -> EntryState:
         if not isinstance(action, Mapping):
             raise SwarmsimError(f'an action must be a mapping such as {{"crash": "w1"}}, not {describe_value(action)}')
         if "at" in action:
@@ -51,13 +51,13 @@ class Actions:
         data = {"at": format_duration(self.cluster.env.now), **deepcopy(dict(action)), "live": True}
         self.known()
         entry = self._read(data)
-        if entry.verb in USE_DIGESTS and not self.cluster.spec.digests:
+        if entry.verb in VERBS_USING_DIGESTS and not self.cluster.spec.digests:
             raise SwarmsimError(
                 f"`{entry.verb}` needs image digests, which this simulation was started without; "
                 "start it with `digests: true` under `cluster:`"
             )
         try:
-            resolved = self._pinned(entry)
+            resolved = self._resolve_groups(entry)
             if resolved:
                 data |= resolved
                 entry = self._read(data)
@@ -70,7 +70,7 @@ class Actions:
             state.ended.callbacks.append(lambda _: self._expect_refusal(state))
         return state
 
-    def _expect_refusal(self, state: Fate) -> None:
+    def _expect_refusal(self, state: EntryState) -> None:
         """Record that a request was refused, so that no check fails and a replay expects the same refusal.
 
         A refusal is not a failure here, because a client of the Engine API handles its own errors.
@@ -81,15 +81,15 @@ class Actions:
             state.entry = replace(entry, action=entry.action.model_copy(update={"refused": refused}))
 
     def _read(self, data: Mapping[str, Any]) -> TimelineEntry:
-        problems = ProblemCollector(HERE, lambda path: 0)
+        problems = ProblemCollector(ACTION_FILE_NAME, lambda path: 0)
         entry = self.reader.read(len(self.entries), data, problems)
         if entry is not None:
-            check_live_entries(self.start, [entry], problems)
+            check_live_entries(self.original, [entry], problems)
         problems.raise_if_any()
         assert entry is not None, "an action was rejected without a problem"
         return entry
 
-    def _pinned(self, entry: TimelineEntry) -> dict[str, Any]:
+    def _resolve_groups(self, entry: TimelineEntry) -> dict[str, Any]:
         """Resolve groups and ranges to names now, because a file would resolve them by the roles and labels at 0s."""
         random_source = rng.stream(self.timeline.seed, "action", entry.stream)
         resolved: dict[str, Any] = {}
@@ -100,13 +100,13 @@ class Actions:
             resolved[key.rstrip("_")] = names[0] if len(names) == 1 else list(names)
         return resolved
 
-    def limit(self, faults: Sequence[Fate], until: Micros) -> None:
+    def set_end(self, faults: Sequence[EntryState], until: Micros) -> None:
         """Set the duration of open-ended faults so that they end at `until`, in both the export and the trace."""
         for state in faults:
             if (
                 not state.entry.is_fault
                 or state.entry.duration_range is not None
-                or state.begun_at is None
+                or state.fired_at is None
                 or state.ended_at
             ):
                 raise SwarmsimError(f"`{state.entry.label}` is not an active fault without a duration")
@@ -114,14 +114,14 @@ class Actions:
                 raise SwarmsimError(f"`{state.entry.label}` is a repeated entry and cannot be ended; give it a `for`")
         trace = self.cluster.trace
         for state in faults:
-            entry, duration = state.entry, until - (state.begun_at or 0)
+            entry, duration = state.entry, until - (state.fired_at or 0)
             self.entries[entry.index] = {**self.entries[entry.index], "for": format_duration(duration)}
             state.entry = replace(entry, action=entry.action.model_copy(update={"for_": (duration, duration)}))
-            trace.amend(state.started, trace[state.started].event._replace(duration=duration))
+            trace.amend(state.started_seq, trace[state.started_seq].event._replace(duration=duration))
 
     def scenario(self, seed: int, file: str) -> Scenario:
         """Return the original scenario with the actions added, ending at the current time."""
-        original, now, states = self.start, self.cluster.env.now, self.timeline.lives.values()
+        original, now, states = self.original, self.cluster.env.now, self.timeline.states.values()
         exported = copy(original)
         exported.timeline = [state.entry for state in states]
         exported.anchors = AnchorResolver(exported.timeline, None)
@@ -130,8 +130,8 @@ class Actions:
         expects_more = bool(original.expect) and (
             original.stops_early or original.duration is None or now < original.duration
         )
-        exported.stops_early = expects_more or any(state.begun_at is None for state in states)
-        data = {key: value for key, value in original.data.items() if key not in _REWRITTEN}
+        exported.stops_early = expects_more or any(state.fired_at is None for state in states)
+        data = {key: value for key, value in original.data.items() if key not in _REWRITTEN_KEYS}
         data["timeline"] = list(self.entries)
         if original.data.get("expect"):
             data["expect"] = original.data["expect"]
@@ -141,7 +141,7 @@ class Actions:
         return exported.saved_as(file)
 
 
-_REWRITTEN = ("timeline", "expect", "duration", "stop_at", "seed")
+_REWRITTEN_KEYS = ("timeline", "expect", "duration", "stop_at", "seed")
 
 
 def _depends_on_roles(selector: Any) -> bool:

@@ -18,55 +18,57 @@ if TYPE_CHECKING:
     from ..cluster import Cluster
 
 #: How long the run continues after the last awaited event.
-AFTERWARDS: Micros = 1_000_001
+GRACE_TIME: Micros = 1_000_001
 
 
-class Awaited:
+class PendingWork:
     """The times of the awaited events, collected from the trace.
 
     Only containers that start within the convergence bound count, so that a crash loop cannot prolong a run forever.
     """
 
     def __init__(self, cluster: Cluster, bound: ConvergenceBound) -> None:
-        self.listening: Micros = 0  # when the last program starts to accept connections
-        self._other: Micros = 0  # the latest time of all other awaited events
+        self.listening_at: Micros = 0  # when the last program starts to accept connections
+        self._others_done_at: Micros = 0  # the latest time of all other awaited events
         self._cluster = cluster
         self._bound = bound
         self._long_running: set[str] = set()  # services that have had a version that never exits on its own
         self._watched: set[tuple[str, str]] = set()  # slots and images whose first crash is awaited
         self.handlers: dict[type, Callable[[Recorded], None]] = {
-            ServiceChanged: self._service,
-            ContainerBoots: self._boots,
-            ContainerStarted: self._started,
-            EngineStarting: self._engine,
-            ConnectionDelayed: self._connection,
+            ServiceChanged: self._on_service_changed,
+            ContainerBoots: self._on_container_boots,
+            ContainerStarted: self._on_container_started,
+            EngineStarting: self._on_engine_starting,
+            ConnectionDelayed: self._on_connection_delayed,
         }
 
     @property
     def until(self) -> Micros:
-        latest = max(self.listening, self._other)
-        return latest + AFTERWARDS if latest else 0
+        latest = max(self.listening_at, self._others_done_at)
+        return latest + GRACE_TIME if latest else 0
 
-    def _service(self, recorded: Recorded) -> None:
+    def _on_service_changed(self, recorded: Recorded) -> None:
         e: ServiceChanged = recorded.event
         if not e.ends_alone:
             self._long_running.add(e.service)
         elif e.action == "CREATE":  # convergence does not wait for containers that exit on their own
-            self._other = max(self._other, recorded.at + e.start_time)
+            self._others_done_at = max(self._others_done_at, recorded.at + e.start_time)
 
-    def _boots(self, recorded: Recorded) -> None:
+    def _on_container_boots(self, recorded: Recorded) -> None:
         listens_at = recorded.at + recorded.event.takes
-        if listens_at > self.listening and recorded.at <= self._bound.last + self._bound.total:
-            self.listening = listens_at
+        if listens_at > self.listening_at and recorded.at <= self._bound.last + self._bound.total:
+            self.listening_at = listens_at
 
-    def _engine(self, recorded: Recorded) -> None:
-        self._other = max(self._other, recorded.at + recorded.event.takes + self._bound.quiet - AFTERWARDS)
+    def _on_engine_starting(self, recorded: Recorded) -> None:
+        self._others_done_at = max(
+            self._others_done_at, recorded.at + recorded.event.takes + self._bound.quiet - GRACE_TIME
+        )
 
-    def _connection(self, recorded: Recorded) -> None:
+    def _on_connection_delayed(self, recorded: Recorded) -> None:
         """Wait for a delayed connection, because its first messages may depose the leader."""
-        self._other = max(self._other, recorded.at + recorded.event.wait)
+        self._others_done_at = max(self._others_done_at, recorded.at + recorded.event.wait)
 
-    def _started(self, recorded: Recorded) -> None:
+    def _on_container_started(self, recorded: Recorded) -> None:
         e: ContainerStarted = recorded.event
         spec = self._bound.services.get(e.service)
         if spec is None or not spec.ends_alone or e.service not in self._long_running:
@@ -75,4 +77,4 @@ class Awaited:
         run = container.behaviour.run
         if run is not None and container.behaviour.exit and (e.name, container.image) not in self._watched:
             self._watched.add((e.name, container.image))
-            self._other = max(self._other, recorded.at + run[1])
+            self._others_done_at = max(self._others_done_at, recorded.at + run[1])

@@ -7,18 +7,18 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 #: The thresholds for `gc.set_threshold`: allocations before a collection, then collections before each older one.
-COLLECT_AFTER = (500_000, 10, 10)
+GC_THRESHOLDS = (500_000, 10, 10)
 
 
 @contextmanager
-def collecting_seldom() -> Iterator[None]:
+def infrequent_gc() -> Iterator[None]:
     """Raise the garbage collector's thresholds within the block.
 
     A run creates many long-lived objects and few cycles. With the default thresholds, collection takes a third of a
     large run and a sixth of a small run. The garbage is still collected, about ten small runs later.
     """
     previous = gc.get_threshold()
-    gc.set_threshold(*COLLECT_AFTER)
+    gc.set_threshold(*GC_THRESHOLDS)
     try:
         yield
     finally:

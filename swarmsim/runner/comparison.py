@@ -36,17 +36,17 @@ MEASURES = {
 Key = tuple[str, str]  # measure and service
 
 
-class Harm(NamedTuple):
+class ServiceHarm(NamedTuple):
     """The value of a measure for one service, such as its downtime or its lost requests."""
 
     amount: float = 0
     per_second: float = 1  # how much one second of outage adds
 
-    def exceeds(self, other: Harm) -> bool:
+    def exceeds(self, other: ServiceHarm) -> bool:
         return self.amount > other.amount * (1 + TOLERANCE) + max(self.per_second, 1)
 
 
-def compared(result: FinishedRun, run: Callable[..., FinishedRun]) -> list[Violation]:
+def compare_with_swarmkit(result: FinishedRun, run: Callable[..., FinishedRun]) -> list[Violation]:
     """Compare a run with an equally long run that has all rules and no components. List harm before differences."""
     changed = copy(result.scenario)
     changed.by_invariants, changed.compares, changed.duration = False, False, result.ended_at
@@ -54,11 +54,13 @@ def compared(result: FinishedRun, run: Callable[..., FinishedRun]) -> list[Viola
     original.without, original.components = (), ()
     same_seed = run(original, result.seed, gossip=False)
 
-    def harms(seed: int) -> tuple[dict[Key, Harm], dict[Key, Harm]]:
-        return _harm(run(changed, seed, gossip=False).history), _harm(run(original, seed, gossip=False).history)
+    def harms(seed: int) -> tuple[dict[Key, ServiceHarm], dict[Key, ServiceHarm]]:
+        return _measure_harm(run(changed, seed, gossip=False).history), _measure_harm(
+            run(original, seed, gossip=False).history
+        )
 
-    modified, baseline = _harm(result.history), _harm(same_seed.history)
-    suspected = [key for key in modified if modified[key].exceeds(baseline.get(key, Harm()))]
+    modified, baseline = _measure_harm(result.history), _measure_harm(same_seed.history)
+    suspected = [key for key in modified if modified[key].exceeds(baseline.get(key, ServiceHarm()))]
     worse = [
         violation(
             WORSE,
@@ -67,7 +69,7 @@ def compared(result: FinishedRun, run: Callable[..., FinishedRun]) -> list[Viola
             variant=measure,
             at=result.ended_at,
             ours=modified[measure, service].amount,
-            theirs=baseline.get((measure, service), Harm()).amount,
+            theirs=baseline.get((measure, service), ServiceHarm()).amount,
         )
         for measure, service in _confirmed(suspected, harms, result.seed)
     ]
@@ -84,7 +86,7 @@ def provisionally() -> Iterator[None]:
         _seeds_needed.reset(token)
 
 
-def _harm(history: History) -> dict[Key, Harm]:
+def _measure_harm(history: History) -> dict[Key, ServiceHarm]:
     from ..history.metrics import METRICS
 
     def read(metric: str, service: str) -> float:
@@ -94,14 +96,14 @@ def _harm(history: History) -> dict[Key, Harm]:
     for e in (client.event for client in history.clients):
         rates[e.service] = rates.get(e.service, 0) + e.count * 1e6 / e.per
     return {
-        **{("down", name): Harm(read("down", name)) for name in history.downtime},
-        **{("lost", name): Harm(read("lost", name), rate) for name, rate in rates.items()},
-        **{("degraded", name): Harm(read("down", name) + read("degraded", name)) for name in history.downtime},
+        **{("down", name): ServiceHarm(read("down", name)) for name in history.downtime},
+        **{("lost", name): ServiceHarm(read("lost", name), rate) for name, rate in rates.items()},
+        **{("degraded", name): ServiceHarm(read("down", name) + read("degraded", name)) for name in history.downtime},
     }
 
 
 def _confirmed(
-    suspected: list[Key], harms: Callable[[int], tuple[dict[Key, Harm], dict[Key, Harm]]], seed: int
+    suspected: list[Key], harms: Callable[[int], tuple[dict[Key, ServiceHarm], dict[Key, ServiceHarm]]], seed: int
 ) -> list[Key]:
     """Return the suspected keys that are also worse with the following seeds. `harms` runs both variants."""
     worse, ties = dict.fromkeys(suspected, 1), dict.fromkeys(suspected, 0)
@@ -109,7 +111,7 @@ def _confirmed(
         seed += 1
         both = harms(seed)
         for key in undecided:
-            modified, baseline = (harm.get(key, Harm()) for harm in both)
+            modified, baseline = (harm.get(key, ServiceHarm()) for harm in both)
             if modified.exceeds(baseline):
                 worse[key] += 1
                 ties[key] = 0

@@ -16,7 +16,7 @@ from ..trace.events import GOSSIP_EVENTS
 from ..workload.request import Request
 
 #: The verbs that need a registry that distinguishes versions of an image by digest.
-USE_DIGESTS = ("push", "registry")
+VERBS_USING_DIGESTS = ("push", "registry")
 
 
 def needs_gossip(scenario: Scenario) -> bool:
@@ -57,11 +57,11 @@ def describe(scenario: Scenario) -> ClusterDescription:
         raft=config.raft.spec(scenario.behind, scenario.spare),
     )
     template = HostConfig("", "worker").merged_with(config.defaults)
-    newcomer = replace(_host(replace(template, labels={})), availability=Availability.ACTIVE)
+    newcomer = replace(_host_spec(replace(template, labels={})), availability=Availability.ACTIVE)
     network = config.network
     runs_docker = not config.only and config.raft.rules == "swarmkit"
     return ClusterDescription(
-        tuple(map(_host, scenario.hosts)),
+        tuple(map(_host_spec, scenario.hosts)),
         network.latency,
         network.loss,
         swarm,
@@ -76,13 +76,13 @@ def describe(scenario: Scenario) -> ClusterDescription:
         private_images=config.private_images,
         digests=config.digests
         or bool(config.images or config.private_images)
-        or any(entry.verb in USE_DIGESTS for entry in scenario.timeline),
+        or any(entry.verb in VERBS_USING_DIGESTS for entry in scenario.timeline),
         bare=not config.swarm.ready,
         engine_start=config.engine_start or (ENGINE_START_TIME if runs_docker else (0, 0)),
     )
 
 
-def _host(h: HostConfig) -> HostSpec:
+def _host_spec(h: HostConfig) -> HostSpec:
     return HostSpec(
         h.name,
         h.role,

@@ -38,29 +38,29 @@ from ..scenario.words import format_names
 from ..sim.clock import trigger
 from ..trace.events import RunEnded
 from ..trace.recorder import Recorded, Trace
-from .actions import Actions
-from .collector import collecting_seldom
+from .actions import LiveActions
+from .collector import infrequent_gc
 from .description import describe, needs_gossip
 from .judging import is_observed, limits_of, observer_of
-from .loops import LoopWatch
+from .loops import EndlessLoopDetector
 from .result import Result
-from .timeline import ANCHOR, END, Fate, Timeline
+from .timeline import ANCHOR_PRIORITY, END_PRIORITY, EntryState, TimelineRunner
 from .triggers import Triggers
 from .unused import find_unused
-from .watch import Watch
+from .watch import RunWatcher
 
 #: The reason that is recorded when the `until` callback ends a run.
-ENOUGH = "enough was seen"
+ENDED_BY_CALLBACK = "enough was seen"
 
 # Priorities within a microsecond. A turn comes after the timeline's entries and before SimPy's own 0 and 1.
-STOP, TURN, AFTER_TURN = ANCHOR - 1, -2, -1
+STOP_PRIORITY, TURN_PRIORITY, AFTER_TURN_PRIORITY = ANCHOR_PRIORITY - 1, -2, -1
 
 
 class Simulation:
     """A simulated cluster together with a scenario's timeline.
 
     A live simulation has no end: it ignores the scenario's `duration`, and entries wait indefinitely for their start
-    times. With `live=False`, only `run_to_end` may be called. `hear` is called with each trace event. `overrides`
+    times. With `live=False`, only `run_to_end` may be called. `on_event` is called with each trace event. `overrides`
     replaces fields of the `ClusterDescription`, and is not part of an exported scenario.
     """
 
@@ -71,7 +71,7 @@ class Simulation:
         *,
         live: bool = True,
         verbose: bool = False,
-        hear: Callable[[Recorded], None] | None = None,
+        on_event: Callable[[Recorded], None] | None = None,
         gossip: bool = True,
         overrides: Mapping[str, Any] | None = None,
     ) -> None:
@@ -84,17 +84,17 @@ class Simulation:
         self._calls = call_counts(scenario.components)
         self.stopped = ""  # the reason why a live simulation cannot continue, or ""
         self.trace = Trace(verbose=verbose)
-        if hear is not None:
-            self.trace.listeners.append(hear)
+        if on_event is not None:
+            self.trace.listeners.append(on_event)
         description = replace(describe(scenario), gossip=gossip, **overrides or {})
-        with collecting_seldom():
+        with infrequent_gc():
             self.cluster = Cluster(description, self.seed, self.trace)
         self.env = self.cluster.env
         if live:
             scenario = copy(scenario)
             scenario.duration, scenario.stops_early = TEN_YEARS, True
-        self.timeline = Timeline(scenario, self.cluster, self.seed)
-        self._watch = Watch(
+        self.timeline = TimelineRunner(scenario, self.cluster, self.seed)
+        self._watch = RunWatcher(
             scenario, self.cluster, self.timeline, ConvergenceWatch(), ConvergenceBound(limits_of(scenario))
         )
         if any(entry.when is not None for entry in scenario.timeline):
@@ -105,10 +105,10 @@ class Simulation:
         # Entries at 0s fire as their processes start, so the first turn must come after those.
         first_turn = self._turn(0, URGENT) if live else None
         self._watch.start()
-        LoopWatch(self.env, self.trace)
-        self._took = time.perf_counter() - start_time
+        EndlessLoopDetector(self.env, self.trace)
+        self._elapsed = time.perf_counter() - start_time
         if first_turn is not None:
-            self._actions = Actions(self.scenario, self.timeline)
+            self._actions = LiveActions(self.scenario, self.timeline)
             self.wait(first_turn)
 
     # -- running a scenario to its end --
@@ -125,7 +125,7 @@ class Simulation:
         self.trace.record(RunEnded(reason), ended_at, 0)
         if observer is not None:
             observer.finish(ended_at)
-        elapsed = self._took + time.perf_counter() - start_time
+        elapsed = self._elapsed + time.perf_counter() - start_time
         result = Result(scenario, self.seed, self.trace, ended_at, reason, self.cluster, elapsed, observer, _run)
         result.unused_in_run = find_unused(scenario, self.timeline, self._calls)
         return result
@@ -151,7 +151,9 @@ class Simulation:
         finished, condition_met = self._watch.ended, simpy.Event(env)
         if duration is not None:
             finished = simpy.Event(env)
-            trigger(env, finished, STOP, duration + 1 - env.now, "duration")  # simulate all of the last microsecond
+            trigger(
+                env, finished, STOP_PRIORITY, duration + 1 - env.now, "duration"
+            )  # simulate all of the last microsecond
 
         def on_event(recorded: Recorded) -> None:
             for holds in conditions:
@@ -169,7 +171,7 @@ class Simulation:
             return env.now - 1, reason
         if isinstance(reason, str):
             return env.now, reason
-        return env.now, ENOUGH if condition_met.triggered else str(finished.value)
+        return env.now, ENDED_BY_CALLBACK if condition_met.triggered else str(finished.value)
 
     # -- time --
     @property
@@ -201,7 +203,7 @@ class Simulation:
             raise SwarmsimError("a process cannot advance the simulation or take its result; use `yield` to wait")
         start_time = time.perf_counter()
         try:
-            with collecting_seldom(), attribute_errors_to(self.scenario.components):
+            with infrequent_gc(), attribute_errors_to(self.scenario.components):
                 try:
                     yield
                 except StopSimulation as stop:
@@ -209,14 +211,14 @@ class Simulation:
                 except EmptySchedule:
                     raise SwarmsimError("the awaited event will never happen: nothing is left to simulate") from None
         finally:
-            self._took += time.perf_counter() - start_time
+            self._elapsed += time.perf_counter() - start_time
 
     # -- turns --
     def next_turn(self) -> simpy.Event:
         """Return an event for the earliest point at which to act. A SimPy process yields it before calling `act`."""
         return self._turn(self.now if self._turn_at == self.now else self.now + 1)
 
-    def _turn(self, at: Micros, priority: int = TURN) -> simpy.Event:
+    def _turn(self, at: Micros, priority: int = TURN_PRIORITY) -> simpy.Event:
         event = simpy.Event(self.env)
         event.callbacks.append(self._begin_turn)
         trigger(self.env, event, priority, at - self.now)
@@ -228,7 +230,7 @@ class Simulation:
             self._turn_ending = True
             event = simpy.Event(self.env)
             event.callbacks.append(self._end_turn)
-            trigger(self.env, event, AFTER_TURN)
+            trigger(self.env, event, AFTER_TURN_PRIORITY)
 
     def _end_turn(self, _: simpy.Event) -> None:
         self._turn_ending = False
@@ -236,7 +238,7 @@ class Simulation:
             self._turn_at = None
 
     # -- actions --
-    def act(self, words: Mapping[str, Any]) -> Fate:
+    def act(self, action: Mapping[str, Any]) -> EntryState:
         """Start a fault or send a command, such as `{"crash": "w1", "for": "30s"}`, and record it for the export.
 
         This does not wait for a command's response. Its error is in `EntryState.error` once `EntryState.ended` has
@@ -248,11 +250,11 @@ class Simulation:
             raise SwarmsimError("a process must `yield simulation.next_turn()` before it acts")
         self.check_running()
         with attribute_errors_to(self.scenario.components):
-            return self._actions.begin(words)
+            return self._actions.begin(action)
 
-    def active(self, host: str | None = None) -> list[Fate]:
+    def active(self, host: str | None = None) -> list[EntryState]:
         """Return the active faults that have no duration: all of them, or those that affect `host`."""
-        running = [s for s in self.timeline.lives.values() if s.ended_at is None and s.begun_at is not None]
+        running = [s for s in self.timeline.states.values() if s.ended_at is None and s.fired_at is not None]
         faults = [state for state in running if state.entry.is_fault and state.entry.duration_range is None]
         return [fault for fault in faults if host is None or host in self.timeline.targets.get(fault.entry.label, ())]
 
@@ -262,15 +264,15 @@ class Simulation:
             raise SwarmsimError(f"there is no host `{host}`; the hosts are {format_names(self.cluster.names)}")
         return self.end(self.active(host))
 
-    def end(self, faults: Sequence[Fate]) -> simpy.Event:
+    def end(self, faults: Sequence[EntryState]) -> simpy.Event:
         """End some of the `active` faults, and return the event to wait for. In the export, they get a `for`."""
         self.check_running()
         # In a file, faults end before anything else in their microsecond. If that point has passed, use the next one.
         is_still_first = self._turn_at == self.now and self.trace.events[-1].at < self.now
         at = self.now if is_still_first or not faults else self.now + 1
-        self._actions.limit(faults, at)
+        self._actions.set_end(faults, at)
         for fault in faults:
-            trigger(self.env, fault.lifted, END + fault.entry.index, at - self.now)
+            trigger(self.env, fault.lifted, END_PRIORITY + fault.entry.index, at - self.now)
         return self._turn(at) if faults else self.next_turn()
 
     def check_running(self) -> None:
@@ -314,7 +316,7 @@ class Simulation:
         trace, reason = self.trace.copy(), self.stopped or "duration"
         self.timeline.close(self.now, trace)
         trace.record(RunEnded(reason), self.now, 0)
-        result = Result(scenario, self.seed, trace, self.now, reason, self.cluster, self._took, runner=_run)
+        result = Result(scenario, self.seed, trace, self.now, reason, self.cluster, self._elapsed, runner=_run)
         result.unused_in_run = find_unused(scenario, self.timeline, self._calls)
         return result
 
@@ -327,11 +329,11 @@ def _run(
     until: Callable[[Recorded], bool] | None = None,
 ) -> Result:
     """Run a scenario to its end. `observe` is called with the cluster before any time has passed."""
-    with collecting_seldom(), attribute_errors_to(scenario.components):
+    with infrequent_gc(), attribute_errors_to(scenario.components):
         simulation = Simulation(scenario, seed, live=False, gossip=gossip or needs_gossip(scenario))
         if observe is not None:
             observe(simulation.cluster)
         return simulation.run_to_end(until)
 
 
-__all__ = ["ENOUGH", "Simulation"]
+__all__ = ["ENDED_BY_CALLBACK", "Simulation"]

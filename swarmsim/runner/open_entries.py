@@ -21,47 +21,49 @@ class OpenEntries:
         self.under_way = len(entries)
         self.waiting = 0
         self._open = {entry.label for entry in entries}
-        self._waits: set[str] = set()
-        self._after: dict[str, list[str]] = {}  # an entry's label, or STEADY -> the entries that start relative to it
+        self._waiting_labels: set[str] = set()
+        self._dependents: dict[
+            str, list[str]
+        ] = {}  # an entry's label, or STEADY -> the entries that start relative to it
         conditions = []
         for entry in entries:
             if entry.when is not None:
                 conditions.append(entry.label)
             elif entry.at.anchor == STEADY:
-                self._after.setdefault(STEADY, []).append(entry.label)
+                self._dependents.setdefault(STEADY, []).append(entry.label)
             elif entry.at.anchor is not None:
-                self._after.setdefault(anchor(entry.at), []).append(entry.label)
-        self._change([*conditions, *self._after.get(STEADY, ())], waits=True)
+                self._dependents.setdefault(anchor(entry.at), []).append(entry.label)
+        self._set_waiting([*conditions, *self._dependents.get(STEADY, ())], waits=True)
 
-    def begun(self, label: str) -> None:
-        self._change([label], waits=False)
+    def mark_fired(self, label: str) -> None:
+        self._set_waiting([label], waits=False)
 
-    def steady(self) -> None:
-        self._change(self._after.get(STEADY, ()), waits=False)
+    def mark_steady(self) -> None:
+        self._set_waiting(self._dependents.get(STEADY, ()), waits=False)
 
-    def over(self, label: str) -> None:
+    def mark_finished(self, label: str) -> None:
         """Record that an entry is finished. Repeated calls are harmless."""
         if label in self._open:
             self._open.remove(label)
-            self._count(label, -1)
+            self._add_to_count(label, -1)
 
-    def _change(self, labels: Iterable[str], waits: bool) -> None:
+    def _set_waiting(self, labels: Iterable[str], waits: bool) -> None:
         """Set whether these entries, and all entries that depend on them, are waiting."""
         pending = list(labels)
         while pending:
             label = pending.pop()
-            if (label in self._waits) is waits:
+            if (label in self._waiting_labels) is waits:
                 continue
             is_open = label in self._open
             if is_open:
-                self._count(label, -1)
-            (self._waits.add if waits else self._waits.remove)(label)
+                self._add_to_count(label, -1)
+            (self._waiting_labels.add if waits else self._waiting_labels.remove)(label)
             if is_open:
-                self._count(label, 1)
-            pending += self._after.get(label, ())
+                self._add_to_count(label, 1)
+            pending += self._dependents.get(label, ())
 
-    def _count(self, label: str, change: int) -> None:
-        if label in self._waits:
+    def _add_to_count(self, label: str, change: int) -> None:
+        if label in self._waiting_labels:
             self.waiting += change
         else:
             self.under_way += change

@@ -19,7 +19,7 @@ from ..history import History
 from ..history.starts import FOREVER
 from ..trace.events import RunEnded
 from ..trace.recorder import Trace
-from .awaited import AFTERWARDS
+from .awaited import GRACE_TIME
 
 if TYPE_CHECKING:
     from ..scenario.loader import Scenario
@@ -47,9 +47,9 @@ class Overtime:
         times = [self.until]
         for e in ScenarioBinding(scenario, history).expectations():
             if e.restored_within is not None and not e.missing:
-                times += self._for_recovery(e, _services(e, scenario, history), history, converged)
+                times += self._recovery_deadlines(e, _services(e, scenario, history), history, converged)
             elif e.within is not None and e.must_last and isinstance(e.expected, tuple):
-                times += self._for_lasting(e, _services(e, scenario, history), history, converged)
+                times += self._lasting_deadlines(e, _services(e, scenario, history), history, converged)
         self.until = max(times)
         self._extensions += 1
         return self.until > now
@@ -59,7 +59,7 @@ class Overtime:
         is_settled = converged and not any(service.ends_alone for service in self._bound.services.values())
         return any(e.restored_within is not None or (e.within is not None and not is_settled) for e in scenario.expect)
 
-    def _for_recovery(
+    def _recovery_deadlines(
         self, e: BoundExpectation, names: list[str], history: History, converged: bool
     ) -> Iterator[Micros]:
         """Yield the times to wait for: ongoing outages, and the first exit of each version that has a `run` time."""
@@ -74,11 +74,11 @@ class Overtime:
             return
         for container in history.crash_loops.timed_containers():
             if container.service in names and not container.has_precedent:
-                yield container.exits_by + AFTERWARDS
+                yield container.exits_by + GRACE_TIME
         if overlapping and not converged and state is PASS:
             yield deadline_of(overlapping[-1], e) + self._bound.total  # its containers may be between two crashes
 
-    def _for_lasting(
+    def _lasting_deadlines(
         self, e: BoundExpectation, names: list[str], history: History, converged: bool
     ) -> Iterator[Micros]:
         """Yield the times to wait for: containers from before the deadline that will exit, or are not serving yet."""
@@ -87,7 +87,7 @@ class Overtime:
         deadline = max(after or 0 for after in anchors) + e.within[1]
         for container in history.crash_loops.timed_containers():
             if container.service in names and container.started <= deadline:
-                yield container.exits_by + AFTERWARDS
+                yield container.exits_by + GRACE_TIME
         services = [history.services.by_name[name] for name in names]
         if not converged and any(service.serving.now < service.running.now for service in services):
             yield deadline + self._bound.total

@@ -28,7 +28,7 @@ from ..workload.api_references import OUT_OF_SEQUENCE, References
 from ..workload.api_request import ApiRequest
 from ..workload.daemon import Daemon
 from .live import Simulation
-from .result import COMMAND, Result
+from .result import COMMAND_VERDICT, Result
 
 SECOND: Micros = 1_000_000
 #: How long one action may wait. It covers an engine's start, the longest backoff between managers, and an election.
@@ -42,7 +42,7 @@ _TRANSIENT = re.compile(
     "|lost leader|not a swarm manager|needs to be unlocked|is not down|is in use by task|loss of quorum"
     f"|{OUT_OF_SEQUENCE}"
 )
-_TRANSLATED = "requests use the current versions and IDs"
+_TRANSLATED_NOTE = "requests use the current versions and IDs"
 #: Requests that a host forwards to the leader.
 _TO_LEADER = re.compile(r"\w+ /(services|nodes|secrets|configs|swarm/update)")
 
@@ -53,16 +53,16 @@ def replay(scenario: Scenario, run: Callable[[Scenario], Result]) -> Result:
     if scenario.stamp is not None and scenario.stamp.is_same_run(exact.digest):
         return exact
     may_extend = scenario.recorded_end is not None and scenario.recorded_end == scenario.duration
-    result = _decided(exact, run) if may_extend else exact
-    if not (_departs(result) and (client := _Client(scenario, exact.seed)).can_replay):
+    result = _extend_until_decided(exact, run) if may_extend else exact
+    if not (_differs_from_recording(result) and (client := _ReplayClient(scenario, exact.seed)).can_replay):
         return result
     adjusted = client.adjusted()
     if client.shift and _has_failure_to_keep(exact):
         return exact
-    return _decided(run(adjusted), run) if may_extend else run(adjusted)
+    return _extend_until_decided(run(adjusted), run) if may_extend else run(adjusted)
 
 
-def up_to_date(scenario: Scenario, seed: int | None) -> Scenario:
+def adjust_session(scenario: Scenario, seed: int | None) -> Scenario:
     """Return the scenario from which to start a live simulation. A session gets the adjustments of `replay`."""
     if not any(entry.live for entry in scenario.timeline):
         return scenario
@@ -93,7 +93,7 @@ def _errors(result: Result) -> dict[str, str]:
     return {recorded.event.entry: recorded.event.error for recorded in result.trace.of(StepAnswered)}
 
 
-def _departs(result: Result) -> bool:
+def _differs_from_recording(result: Result) -> bool:
     """Return True if a recorded action had a different outcome than in the recording."""
     errors = _errors(result)
     not_fired = {event.event.entry for event in result.trace.of(EntryNotFired)}
@@ -116,7 +116,7 @@ def _has_failure_to_keep(result: Result) -> bool:
     return any(verdict.state is FAIL and verdict.name not in explained for verdict in result.standard_verdicts)
 
 
-class _Client:
+class _ReplayClient:
     """A client that repeats the recorded actions. After an unexpected outcome it starts over, to undo any effects."""
 
     def __init__(self, scenario: Scenario, seed: int) -> None:
@@ -172,8 +172,8 @@ class _Client:
                     _wait_until_ready(simulation, daemon, entry.action, due + MAX_WAIT)
                 written, data = data, references.translate(daemon, entry.action, data)
                 recorded = data.get("refused") or ""
-                if data != written and _TRANSLATED not in self.notes:
-                    self.notes.insert(0, _TRANSLATED)
+                if data != written and _TRANSLATED_NOTE not in self.notes:
+                    self.notes.insert(0, _TRANSLATED_NOTE)
             if entry.index in self.not_sent:
                 data["not_sent"] = True
                 self.notes.append(f"`{entry.label}` is not sent, because its refusal depended on the timing")
@@ -211,7 +211,7 @@ def _act(simulation: Simulation, data: Mapping[str, Any], awaits_answer: bool) -
     return at, state.error
 
 
-def _decided(result: Result, run: Callable[[Scenario], Result]) -> Result:
+def _extend_until_decided(result: Result, run: Callable[[Scenario], Result]) -> Result:
     """Return the first extended run whose checks are decided, or `result` if there is none.
 
     No entry may start and no fault may end in the added time, because that could hide a failure.
@@ -232,8 +232,8 @@ def _decided(result: Result, run: Callable[[Scenario], Result]) -> Result:
 
 
 def _is_undecided(result: Result) -> bool:
-    states = {verdict.state for verdict in result.standard_verdicts if verdict.name != COMMAND}
+    states = {verdict.state for verdict in result.standard_verdicts if verdict.name != COMMAND_VERDICT}
     return UNKNOWN in states and FAIL not in states and result.why_ended == "duration"
 
 
-__all__ = ["replay", "up_to_date"]
+__all__ = ["replay", "adjust_session"]

@@ -16,8 +16,8 @@ from ..scenario.loader import Scenario
 from ..scenario.run_spec import repeat_command, script_suffix
 from ..scenario.stamp import SESSION, Stamp
 from ..trace.recorder import Trace
-from .collector import collecting_seldom
-from .comparison import compared
+from .collector import infrequent_gc
+from .comparison import compare_with_swarmkit
 from .judging import limits_of
 from .unused_settings import unused_settings
 
@@ -38,7 +38,7 @@ if TYPE_CHECKING:
 #: Repeating a run with more events than these takes seconds, so its HTML report omits messages and timers.
 MAX_SIM_EVENTS, MAX_TRACE_EVENTS = 300_000, 20_000
 #: The name of the verdict on a user's command.
-COMMAND = "command"
+COMMAND_VERDICT = "command"
 
 
 @dataclass
@@ -80,7 +80,7 @@ class Result:
         """The state of the swarm over time, built once from the trace."""
         from ..history import History
 
-        with collecting_seldom():
+        with infrequent_gc():
             return History(self.trace)
 
     @cached_property
@@ -98,30 +98,32 @@ class Result:
         is_expected = any(verdict.name == expectation.text for expectation in self.scenario.expect)
         return not verdict.passed and (verdict.name in self.excused or is_expected)
 
-    def _of_command(self) -> list[Verdict]:
+    def _command_verdicts(self) -> list[Verdict]:
         from ..checks.verdict import UNKNOWN, Verdict
 
         if self.command_verdict is not None:
             return [self.command_verdict]
         if self.scenario.command is None or not self.scenario.command.run:
             return []
-        return [Verdict(COMMAND, UNKNOWN, f"was not run; to run it, add{script_suffix(self.scenario.command.run)}")]
+        return [
+            Verdict(COMMAND_VERDICT, UNKNOWN, f"was not run; to run it, add{script_suffix(self.scenario.command.run)}")
+        ]
 
     @cached_property
     def standard_verdicts(self) -> list[Any]:
         """The verdicts that the run would have without `checks: invariants`."""
         from ..checks import judge
 
-        with collecting_seldom():
+        with infrequent_gc():
             observed = [] if self.observer is None else self.observer.verdicts()
-            return [*judge(self.scenario, self.trace, self.history, self.limits), *observed, *self._of_command()]
+            return [*judge(self.scenario, self.trace, self.history, self.limits), *observed, *self._command_verdicts()]
 
     @cached_property
     def judgement(self) -> Judgement:
         """All problems that were found, with their explanations, and the invariants that were disabled."""
         from ..invariants import judge
 
-        with collecting_seldom():
+        with infrequent_gc():
             judgement = judge(self)
         if not self.excused:
             return judgement
@@ -147,7 +149,7 @@ class Result:
         return self.judgement.violations
 
     @property
-    def misconduct(self) -> tuple[str, ...]:
+    def early_violations(self) -> tuple[str, ...]:
         """The messages of the violations that ended the run early."""
         return () if self.observer is None else tuple(problem.text for problem in self.observer.violations)
 
@@ -165,7 +167,7 @@ class Result:
         if not self.scenario.compares or self.scenario.cluster.only:
             return []
         assert self.runner is not None, "only `run` compares"
-        return compared(self, self.runner)
+        return compare_with_swarmkit(self, self.runner)
 
     def without_components(self, seed: int) -> Result:
         """Run the same scenario without the user's components."""
@@ -194,7 +196,7 @@ class Result:
 
     @property
     def digest(self) -> str:
-        with collecting_seldom():
+        with infrequent_gc():
             return self.trace.digest()
 
     @property
@@ -226,7 +228,7 @@ class Result:
         """Draw the run's figure, and save it to `path` if one is given."""
         from .. import plots
 
-        with collecting_seldom():
+        with infrequent_gc():
             return plots.save_run_figure(self, path)
 
     def graph(self, at: float | str | None = None, port: int | str = 2377) -> networkx.DiGraph[str]:
@@ -249,7 +251,7 @@ class Result:
         """Return the run's interactive report as a self-contained HTML page, which a notebook can display."""
         from ..web import page
 
-        with collecting_seldom():
+        with infrequent_gc():
             return page(self, self.cluster.spec, self._recording())
 
     def _recording(self) -> Recording | None:

@@ -13,7 +13,7 @@ from ..components.named import attribute_errors_to
 from ..scenario.loader import Scenario
 from ..scenario.run_spec import load
 from ..trace.recorder import Recorded
-from .collector import collecting_seldom
+from .collector import infrequent_gc
 from .description import describe, needs_gossip
 from .live import Simulation
 from .result import Result
@@ -25,7 +25,7 @@ def run(
     *,
     verbose: bool = False,
     until: Callable[[Recorded], bool] | None = None,
-    hear: Callable[[Recorded], None] | None = None,
+    on_event: Callable[[Recorded], None] | None = None,
     components: Sequence[type | str] = (),
     gossip: bool = True,
 ) -> Result:
@@ -34,7 +34,7 @@ def run(
     `components` are your own classes, which replace or extend SwarmKit's (see `swarmsim.components`).
 
     `until` is called with each event, and ends the run by returning True, for example when a measurement is complete.
-    `hear` is also called with each event but cannot end the run, which is useful for showing progress.
+    `on_event` is also called with each event but cannot end the run, which is useful for showing progress.
 
     `gossip=False` skips the gossip about node health and endpoints unless the scenario depends on it. This saves a
     third of the time, and changes neither the verdicts nor the digest.
@@ -43,16 +43,18 @@ def run(
         scenario = load(scenario)
     if components:
         scenario = scenario.using(components)
-    with collecting_seldom(), attribute_errors_to(scenario.components):
+    with infrequent_gc(), attribute_errors_to(scenario.components):
         gossip = gossip or needs_gossip(scenario)
         if scenario.is_session:
             from .replay import replay
 
             result = replay(scenario, lambda variant: Simulation(variant, seed, live=False, gossip=gossip).run_to_end())
-            if not (verbose or until or hear):
+            if not (verbose or until or on_event):
                 return result
             scenario = result.scenario
-        return Simulation(scenario, seed, live=False, verbose=verbose, hear=hear, gossip=gossip).run_to_end(until)
+        return Simulation(scenario, seed, live=False, verbose=verbose, on_event=on_event, gossip=gossip).run_to_end(
+            until
+        )
 
 
 __all__ = ["Result", "Scenario", "describe", "load", "needs_gossip", "run"]

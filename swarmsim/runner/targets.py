@@ -55,9 +55,9 @@ def _resolve(
             check_joined(names, cluster)
             return names, False
         case NodeGroup():
-            return _group(part, cluster), False
+            return _group_members(part, cluster), False
         case CountOf(requested, group):
-            members = _group(group, cluster, must=False)
+            members = _group_members(group, cluster, must_match=False)
             up_hosts = [name for name in members if cluster.hosts[name].up]
             count = resolve_count(requested, len(members))
             if len(up_hosts) < count or not count:
@@ -68,7 +68,7 @@ def _resolve(
         case CurrentLeader():
             return [_leader(cluster)], False
         case NodesRunning():
-            return _where(part, cluster), False
+            return _nodes_running(part, cluster), False
         case TargetOf(entry):
             if entry not in targets:
                 raise NoMatch("the event names no node" if entry == NODE_OF_EVENT else f"`{entry}` has hit nobody")
@@ -90,21 +90,21 @@ def check_joined(names: Sequence[str], cluster: Cluster) -> None:
         raise NoMatch(f"{missing[0]} has not joined yet")
 
 
-def _group(group: NodeGroup, cluster: Cluster, must: bool = True) -> list[str]:
+def _group_members(group: NodeGroup, cluster: Cluster, must_match: bool = True) -> list[str]:
     """Return the group's hosts that exist now. If `must_match`, raise `NoMatch` instead of returning none."""
     names = [name for name in group.names if name in cluster.hosts]
-    if must and not names:
+    if must_match and not names:
         raise NoMatch(f"none of {group.text} has joined yet")
     if group.text != "followers":
         return names
     leader = cluster.leader()
     followers = [name for name in names if name != leader and cluster.hosts[name].up]
-    if must and not followers:
+    if must_match and not followers:
         raise NoMatch("no follower is up")
     return followers
 
 
-def _where(part: NodesRunning, cluster: Cluster) -> list[str]:
+def _nodes_running(part: NodesRunning, cluster: Cluster) -> list[str]:
     running = cluster.containers(part.service)
     if part.task is not None:
         running = newest(running, part.task)

@@ -42,50 +42,50 @@ if TYPE_CHECKING:
     from ..scenario.loader import Scenario
     from ..trace.recorder import Trace
 
-Life = Generator[simpy.Event, Any, None]
+ProcessBody = Generator[simpy.Event, Any, None]
 
 # Priorities within a microsecond; SimPy's own are 0 and 1. Entries that wait for an anchor are woken first.
-ANCHOR, END, BEGIN = -3_000_000, -2_000_000, -1_000_000
-LATE = 9  # after everything else in the microsecond
+ANCHOR_PRIORITY, END_PRIORITY, BEGIN_PRIORITY = -3_000_000, -2_000_000, -1_000_000
+LATE_PRIORITY = 9  # after everything else in the microsecond
 
 
-class Fate:
+class EntryState:
     """The progress and outcome of a timeline entry in a run."""
 
     __slots__ = (
         "answer",
-        "begun",
-        "begun_at",
         "ended",
         "ended_at",
         "entry",
         "error",
-        "hit",
+        "fired",
+        "fired_at",
+        "injection",
         "lifted",
         "reason",
-        "started",
+        "started_seq",
     )
 
     def __init__(self, env: SimClock, entry: TimelineEntry) -> None:
         self.entry = entry
         self.answer: Any = None  # for a step: the daemon's response
-        self.begun = simpy.Event(env)
+        self.fired = simpy.Event(env)
         self.ended = simpy.Event(env)
         self.lifted = simpy.Event(env)  # ends a fault without `for`; only a live simulation triggers it
-        self.begun_at: Micros | None = None
+        self.fired_at: Micros | None = None
         self.ended_at: Micros | None = None
         self.reason = ""  # the reason why the entry did not fire, or ""
         self.error = ""  # for a step: Docker's error if it was refused
-        self.hit: Injection | None = None  # for a fault that has started
-        self.started = 0  # for a fault: the seq of its FaultStarted event
+        self.injection: Injection | None = None  # for a fault that has started
+        self.started_seq = 0  # for a fault: the seq of its FaultStarted event
 
     @property
-    def over(self) -> bool:
+    def is_finished(self) -> bool:
         """True if the entry has ended, did not fire, or is a fault that lasts until the end of the run."""
-        return bool(self.reason) or self.ended_at is not None or (self.begun_at is not None and not self.entry.has_end)
+        return bool(self.reason) or self.ended_at is not None or (self.fired_at is not None and not self.entry.has_end)
 
 
-class Waiting(Protocol):
+class ConditionWatcher(Protocol):
     """The interface of `triggers.Triggers`, which evaluates the `when` conditions of entries."""
 
     nodes: dict[str, str]  # entry label -> the node named in the event that it waited for
@@ -96,7 +96,7 @@ class Waiting(Protocol):
     def give_up(self, bound: str) -> None: ...
 
 
-class Timeline:
+class TimelineRunner:
     """The entries of a run, with their processes and states."""
 
     def __init__(self, scenario: Scenario, cluster: Cluster, seed: int) -> None:
@@ -105,17 +105,17 @@ class Timeline:
         self.env = cluster.env
         self.trace = cluster.trace
         self.seed = seed
-        self.book = SentSpecs(dict(scenario.services), scenario.stack, deploys=dict(scenario.deploys))
-        self.lives = {entry.label: Fate(self.env, entry) for entry in scenario.timeline}
-        self.open = OpenEntries(scenario.timeline, self._anchored_to)
+        self.sent_specs = SentSpecs(dict(scenario.services), scenario.stack, deploys=dict(scenario.deploys))
+        self.states = {entry.label: EntryState(self.env, entry) for entry in scenario.timeline}
+        self.open_entries = OpenEntries(scenario.timeline, self._anchored_to)
         # Entry label -> the nodes that the entry affected.
         self.targets: dict[str, tuple[str, ...]] = {}
         self.steady = simpy.Event(self.env)
         self.steady_at: Micros | None = None
         self.created = False  # every command at 0s has had its response
         self.created_at: Micros = 0
-        self.changed: list[Callable[[], None]] = []  # called whenever an entry starts, ends or is abandoned
-        self.triggers: Waiting | None = None
+        self.on_change: list[Callable[[], None]] = []  # called whenever an entry starts, ends or is abandoned
+        self.triggers: ConditionWatcher | None = None
         self._holds: dict[str, int] = {}
 
     def _anchored_to(self, time_ref: TimeRef) -> str:
@@ -126,38 +126,38 @@ class Timeline:
         """Start all processes. They run in the order of creation, so the first request precedes every entry."""
         self.env.process(self._create())
         for entry in self.scenario.timeline:
-            self.env.process(self._live(entry))
+            self.env.process(self._run_entry(entry))
 
     def adopt(self, scenario: Scenario) -> None:
         """Add entries to an empty timeline at `steady`, from a scenario that is otherwise the same."""
-        assert not self.lives, "the timeline has entries of its own"
+        assert not self.states, "the timeline has entries of its own"
         assert self.steady_at == self.env.now, "entries can be added only at steady"
         self.scenario = scenario
-        self.book.deploys.update(scenario.deploys)
-        self.lives = {entry.label: Fate(self.env, entry) for entry in scenario.timeline}
-        self.open = OpenEntries(scenario.timeline, self._anchored_to)
-        self.open.steady()
+        self.sent_specs.deploys.update(scenario.deploys)
+        self.states = {entry.label: EntryState(self.env, entry) for entry in scenario.timeline}
+        self.open_entries = OpenEntries(scenario.timeline, self._anchored_to)
+        self.open_entries.mark_steady()
         for entry in scenario.timeline:
-            self.env.process(self._live(entry))
+            self.env.process(self._run_entry(entry))
 
     # -- creation at 0s --
-    def _create(self) -> Life:
+    def _create(self) -> ProcessBody:
         has_init_step = any(isinstance(entry.action, InitSwarm) for entry in self.scenario.timeline)
         if has_init_step and not self.cluster.founder:
             yield self.cluster.initialized
-        yield from self._external()
+        yield from self._create_external()
         for step, name in self._first_steps():
-            yield from step.execute(self.cluster, StepContext("", (name,), sent_specs=self.book))
+            yield from step.execute(self.cluster, StepContext("", (name,), sent_specs=self.sent_specs))
         self.created = True
         self.created_at = self.env.now
-        self._tell()
+        self._notify()
 
-    def _external(self) -> Life:
+    def _create_external(self) -> ProcessBody:
         """Create the external objects that the stacks assume. If that fails, the deploy reports them as missing."""
         for spec in external_objects(self.scenario.stack, self.scenario.deploys):
             with suppress(ApiError):
                 yield from CreateObject(create=spec).send(
-                    self.cluster, StepContext("", (spec.name,), sent_specs=self.book)
+                    self.cluster, StepContext("", (spec.name,), sent_specs=self.sent_specs)
                 )
 
     def _first_steps(self) -> Iterator[tuple[Step, str]]:
@@ -165,7 +165,7 @@ class Timeline:
         items, deferred = stack_items(self.scenario.data, self.scenario.stack), self.scenario.deferred_services
         for stack in self.scenario.stack.parts:
             if stack.name:
-                self.book.deploys[""] = stack.without(deferred)  # the step reads this when it runs
+                self.sent_specs.deploys[""] = stack.without(deferred)  # the step reads this when it runs
                 yield first_deploy(items[stack.name]), stack.name
             else:
                 yield from ((CreateObject(create=spec), spec.name) for spec in created_objects(stack))
@@ -174,27 +174,27 @@ class Timeline:
                 )
 
     # -- running an entry --
-    def _live(self, entry: TimelineEntry) -> Life:
-        state = self.lives[entry.label]
+    def _run_entry(self, entry: TimelineEntry) -> ProcessBody:
+        state = self.states[entry.label]
         random_source = rng.stream(self.seed, "entry", entry.stream)
         draws: list[tuple[str, str]] = []
-        offset = self._draw(random_source, "at", entry.at.low, entry.at.high, draws)
-        anchor_time = yield from self._anchor(entry.at)
+        offset = self._pick_time(random_source, "at", entry.at.low, entry.at.high, draws)
+        anchor_time = yield from self._wait_for_anchor(entry.at)
         if isinstance(anchor_time, str):
-            self._not_fired(state, anchor_time)
+            self._mark_not_fired(state, anchor_time)
             return
         offset += anchor_time
         if entry.when is not None:
-            reason = yield from self._condition(entry, offset)
+            reason = yield from self._wait_for_condition(entry, offset)
             if reason:
-                self._not_fired(state, reason)
+                self._mark_not_fired(state, reason)
                 return
-            offset = self.env.now + self._draw(random_source, "wait", *entry.wait, draws)
+            offset = self.env.now + self._pick_time(random_source, "wait", *entry.wait, draws)
         start_time, run_end = offset, self.scenario.duration
         if run_end is not None and start_time > run_end and not self.scenario.stops_early:
-            self._not_fired(state, f"its moment, {format_duration(start_time)}, is after the end of the run")
+            self._mark_not_fired(state, f"its moment, {format_duration(start_time)}, is after the end of the run")
             return
-        yield self._at(start_time, BEGIN + entry.index)
+        yield self._event_at(start_time, BEGIN_PRIORITY + entry.index)
         if state.reason:
             return
         node = self.triggers.nodes.get(entry.label) if self.triggers is not None else None
@@ -202,24 +202,24 @@ class Timeline:
         if node:
             self.targets[NODE_OF_EVENT] = (node,)
         try:
-            launch = self._aim(entry, random_source, draws)
+            launch = self._prepare(entry, random_source, draws)
         except NoMatch as reason:
-            self._tell_draws(entry, draws)
-            self._not_fired(state, f"{reason} at {format_duration(self.env.now)}")
+            self._record_draws(entry, draws)
+            self._mark_not_fired(state, f"{reason} at {format_duration(self.env.now)}")
             return
-        self._tell_draws(entry, draws)
+        self._record_draws(entry, draws)
         yield from launch(state)
 
-    def _condition(self, entry: TimelineEntry, since: Micros) -> Generator[simpy.Event, Any, str]:
+    def _wait_for_condition(self, entry: TimelineEntry, since: Micros) -> Generator[simpy.Event, Any, str]:
         """Wait for the entry's `when` condition. Return "" when it holds, or the reason why it never will."""
         if since > self.env.now:
-            yield self._at(since, BEGIN + entry.index)
+            yield self._event_at(since, BEGIN_PRIORITY + entry.index)
         assert self.triggers is not None, f"{entry.label} has a condition, and nobody looks"
         awaited = self.triggers.wait(entry)
-        self._tell()
+        self._notify()
         return str((yield awaited) or "")
 
-    def _anchor(self, time_ref: TimeRef) -> Generator[simpy.Event, Any, Micros | str]:
+    def _wait_for_anchor(self, time_ref: TimeRef) -> Generator[simpy.Event, Any, Micros | str]:
         """Wait for the anchor and return its time, or return the reason why it will never happen."""
         if time_ref.anchor is None:
             return 0
@@ -231,76 +231,80 @@ class Timeline:
             assert self.steady_at is not None, "steady came without a time"
             return self.steady_at
         assert time_ref.entry is not None
-        state = self.lives[self.scenario.anchors.find(time_ref.entry).label]
-        event = state.ended if time_ref.at_end else state.begun
+        state = self.states[self.scenario.anchors.find(time_ref.entry).label]
+        event = state.ended if time_ref.at_end else state.fired
         if event.callbacks is not None:
             yield event
         if state.reason:
             return f"`{state.entry.label}` did not fire"
-        at = state.ended_at if time_ref.at_end else state.begun_at
+        at = state.ended_at if time_ref.at_end else state.fired_at
         assert at is not None, f"{time_ref} came without a time"
         return at
 
-    def _at(self, when: Micros, priority: int) -> simpy.Event:
+    def _event_at(self, when: Micros, priority: int) -> simpy.Event:
         event = simpy.Event(self.env)
         trigger(self.env, event, priority, when - self.env.now)
         return event
 
-    def _draw(self, random_source: Random, key: str, low: Micros, high: Micros, draws: list[tuple[str, str]]) -> Micros:
+    def _pick_time(
+        self, random_source: Random, key: str, low: Micros, high: Micros, draws: list[tuple[str, str]]
+    ) -> Micros:
         if low == high:
             return low
         value = random_source.randint(low, high)
         draws.append((key, format_duration(value)))
         return value
 
-    def _tell_draws(self, entry: TimelineEntry, draws: list[tuple[str, str]]) -> None:
+    def _record_draws(self, entry: TimelineEntry, draws: list[tuple[str, str]]) -> None:
         for key, value in draws:
             self.trace.record(DrawMade(entry.label, key, value), self.env.now, 0)
 
-    def begin_now(self, entry: TimelineEntry) -> Fate:
+    def begin_now(self, entry: TimelineEntry) -> EntryState:
         """Fire a live entry immediately, within the current SimPy event. Raise `NoMatch` if it has no target."""
         draws: list[tuple[str, str]] = []
-        launch = self._aim(entry, rng.stream(self.seed, "entry", entry.stream), draws)
-        self._tell_draws(entry, draws)
-        state = self.lives[entry.label] = Fate(self.env, entry)
+        launch = self._prepare(entry, rng.stream(self.seed, "entry", entry.stream), draws)
+        self._record_draws(entry, draws)
+        state = self.states[entry.label] = EntryState(self.env, entry)
         ImmediateProcess(self.env, launch(state), entry.label).start()
         return state
 
     # -- resolving targets and firing --
-    def _aim(self, entry: TimelineEntry, random_source: Random, draws: list[tuple[str, str]]) -> Callable[[Fate], Life]:
+    def _prepare(
+        self, entry: TimelineEntry, random_source: Random, draws: list[tuple[str, str]]
+    ) -> Callable[[EntryState], ProcessBody]:
         """Resolve the entry's targets, and return a function that starts it. Raise `NoMatch` if it cannot fire."""
         if isinstance(entry.action, Fault):
-            injection = self._hit(entry, entry.action, random_source, draws)
+            injection = self._prepare_injection(entry, entry.action, random_source, draws)
             reason = entry.action.why_not_applicable(self.cluster, injection)
             if reason:
                 raise NoMatch(reason)
-            return lambda state: self._fault(state, injection)
+            return lambda state: self._run_fault(state, injection)
         if entry.via is not None:
             check_joined((entry.via,), self.cluster)
         selector = entry.targets[entry.verb]
         kind = entry.action.selector_fields[entry.verb]
         if kind in ("nodes", "host"):
-            names = selector.names if kind == "host" else self._nodes(selector, random_source, draws)
+            names = selector.names if kind == "host" else self._resolve_nodes(selector, random_source, draws)
             self.targets[entry.label] = names
         else:
             names = (selector,)
         others = {
             key: (other,)
             if entry.action.selector_fields[key] == "service"
-            else self._nodes(other, random_source, draws)
+            else self._resolve_nodes(other, random_source, draws)
             for key, other in entry.targets.items()
             if key != entry.verb
         }
-        context = StepContext(entry.label, names, entry.via, self.book, other_targets=others)
-        return lambda state: self._step(state, context)
+        context = StepContext(entry.label, names, entry.via, self.sent_specs, other_targets=others)
+        return lambda state: self._run_step(state, context)
 
-    def _nodes(self, selector: Any, random_source: Random, draws: list[tuple[str, str]]) -> tuple[str, ...]:
+    def _resolve_nodes(self, selector: Any, random_source: Random, draws: list[tuple[str, str]]) -> tuple[str, ...]:
         names, is_random = resolve_nodes(selector, self.cluster, random_source, self.targets)
         if is_random:
             draws.append(("target", ", ".join(names)))
         return names
 
-    def _hit(
+    def _prepare_injection(
         self, entry: TimelineEntry, fault: Fault, random_source: Random, draws: list[tuple[str, str]]
     ) -> Injection:
         injection = Injection(entry.label, self.seed, hold_counts=self._holds)
@@ -310,14 +314,16 @@ class Timeline:
                 draws.append(("target", ", ".join(name for _, _, name in injection.tasks)))
             self.targets[entry.label] = tuple(dict.fromkeys(node for node, _, _ in injection.tasks))
         else:
-            injection.nodes = self.targets[entry.label] = self._nodes(entry.targets[entry.verb], random_source, draws)
+            injection.nodes = self.targets[entry.label] = self._resolve_nodes(
+                entry.targets[entry.verb], random_source, draws
+            )
         if "peers" in fault.selector_fields:
-            injection.peers = self._peers(entry, fault, injection.nodes, random_source, draws)
+            injection.peers = self._resolve_peers(entry, fault, injection.nodes, random_source, draws)
         if fault.duration_range is not None:
-            injection.duration = self._draw(random_source, "for", *fault.duration_range, draws)
+            injection.duration = self._pick_time(random_source, "for", *fault.duration_range, draws)
         return injection
 
-    def _peers(
+    def _resolve_peers(
         self,
         entry: TimelineEntry,
         fault: Fault,
@@ -326,7 +332,9 @@ class Timeline:
         draws: list[tuple[str, str]],
     ) -> tuple[str, ...]:
         selector = entry.targets.get("peers")
-        peers = self._nodes(selector, random_source, draws) if selector is not None else tuple(self.cluster.names)
+        peers = (
+            self._resolve_nodes(selector, random_source, draws) if selector is not None else tuple(self.cluster.names)
+        )
         peers = tuple(
             name for name in peers if name not in nodes or (fault.includes_internal_links and nodes != (name,))
         )
@@ -334,83 +342,83 @@ class Timeline:
             raise NoMatch("no node is on the other side")
         return peers
 
-    def _fault(self, state: Fate, injection: Injection) -> Life:
+    def _run_fault(self, state: EntryState, injection: Injection) -> ProcessBody:
         fault = state.entry.action
         assert isinstance(fault, Fault)
         with fault.active(self.cluster, injection):
-            state.hit, state.started = injection, injection.start_seq
-            self._begun(state)
+            state.injection, state.started_seq = injection, injection.start_seq
+            self._mark_fired(state)
             if not fault.is_instant:
                 if injection.duration is None:
                     yield state.lifted
                 else:
-                    yield self._at(self.env.now + injection.duration, END + state.entry.index)
-        self._ended(state)
+                    yield self._event_at(self.env.now + injection.duration, END_PRIORITY + state.entry.index)
+        self._mark_ended(state)
 
-    def _step(self, state: Fate, context: StepContext) -> Life:
+    def _run_step(self, state: EntryState, context: StepContext) -> ProcessBody:
         step = state.entry.action
         assert isinstance(step, Step)
-        self._bring(state.entry)
-        self._begun(state)
+        self._register_stack(state.entry)
+        self._mark_fired(state)
         yield from step.execute(self.cluster, context)
         state.error, state.answer = context.error, context.answer
-        self._ended(state)
+        self._mark_ended(state)
 
-    def _bring(self, entry: TimelineEntry) -> None:
+    def _register_stack(self, entry: TimelineEntry) -> None:
         """Register the stack or service that a live entry introduces, which earlier entries must not see."""
         if entry.stack is None:
             return
         if entry.stack.name:
-            self.book.deploys[entry.label] = entry.stack
+            self.sent_specs.deploys[entry.label] = entry.stack
         else:
             (spec,) = entry.stack.services
-            self.book.services[spec.name] = spec
-            self.book.record(spec, entry.stack, {})
+            self.sent_specs.services[spec.name] = spec
+            self.sent_specs.record(spec, entry.stack, {})
 
     # -- state changes --
-    def _begun(self, state: Fate) -> None:
-        state.begun_at = self.env.now
-        self.open.begun(state.entry.label)
-        if state.over:
-            self.open.over(state.entry.label)
-        trigger(self.env, state.begun, ANCHOR)
-        self._tell()
+    def _mark_fired(self, state: EntryState) -> None:
+        state.fired_at = self.env.now
+        self.open_entries.mark_fired(state.entry.label)
+        if state.is_finished:
+            self.open_entries.mark_finished(state.entry.label)
+        trigger(self.env, state.fired, ANCHOR_PRIORITY)
+        self._notify()
 
-    def _ended(self, state: Fate) -> None:
+    def _mark_ended(self, state: EntryState) -> None:
         state.ended_at = self.env.now
-        self.open.over(state.entry.label)
-        trigger(self.env, state.ended, ANCHOR)
-        self._tell()
+        self.open_entries.mark_finished(state.entry.label)
+        trigger(self.env, state.ended, ANCHOR_PRIORITY)
+        self._notify()
 
-    def _not_fired(self, state: Fate, reason: str) -> None:
+    def _mark_not_fired(self, state: EntryState, reason: str) -> None:
         state.reason = reason
-        self.open.over(state.entry.label)
+        self.open_entries.mark_finished(state.entry.label)
         self.trace.record(EntryNotFired(state.entry.label, reason), self.env.now, 0)
-        if not state.begun.triggered:
-            trigger(self.env, state.begun, ANCHOR)
-            trigger(self.env, state.ended, ANCHOR)
-        self._tell()
+        if not state.fired.triggered:
+            trigger(self.env, state.fired, ANCHOR_PRIORITY)
+            trigger(self.env, state.ended, ANCHOR_PRIORITY)
+        self._notify()
 
-    def _tell(self) -> None:
-        for callback in self.changed:
+    def _notify(self) -> None:
+        for callback in self.on_change:
             callback()
 
     def reach_steady(self) -> None:
         self.steady_at = self.env.now
-        self.open.steady()
-        trigger(self.env, self.steady, ANCHOR)
-        self._tell()
+        self.open_entries.mark_steady()
+        trigger(self.env, self.steady, ANCHOR_PRIORITY)
+        self._notify()
 
     def give_up_steady(self, reason: str) -> None:
         """Wake the entries that wait for `steady` with the reason why it will not happen."""
         if not self.steady.triggered:
-            trigger(self.env, self.steady, ANCHOR, value=reason)
+            trigger(self.env, self.steady, ANCHOR_PRIORITY, value=reason)
 
     def close(self, at: Micros, copy: Trace | None = None) -> None:
         """Record the entries that have not fired by the end of the run, in the trace or in a `copy` of it."""
         trace = self.trace if copy is None else copy
-        for state in self.lives.values():
-            if state.begun_at is None and not state.reason:
+        for state in self.states.values():
+            if state.fired_at is None and not state.reason:
                 anchor = state.entry.at.anchor
                 when = state.entry.when
                 if when is not None:
@@ -422,13 +430,13 @@ class Timeline:
                 trace.record(EntryNotFired(state.entry.label, reason), at, 0)
 
     # -- deciding the end of the run --
-    def when(self, time_ref: TimeRef) -> Micros | None:
+    def time_of(self, time_ref: TimeRef) -> Micros | None:
         """Return the time that a reference stands for, or None if its anchor has not happened yet."""
         if time_ref.anchor is None:
             return time_ref.low
         if time_ref.anchor == STEADY:
             return None if self.steady_at is None else self.steady_at + time_ref.low
         assert time_ref.entry is not None
-        state = self.lives[self.scenario.anchors.find(time_ref.entry).label]
-        at = state.ended_at if time_ref.at_end else state.begun_at
+        state = self.states[self.scenario.anchors.find(time_ref.entry).label]
+        at = state.ended_at if time_ref.at_end else state.fired_at
         return None if at is None else at + time_ref.low

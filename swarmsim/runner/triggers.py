@@ -17,7 +17,7 @@ from ..history import History
 from ..scenario.schema import EventCondition, Expectation, TimelineEntry
 from ..sim.clock import trigger
 from ..trace.recorder import Recorded, to_json_value
-from .timeline import LATE
+from .timeline import LATE_PRIORITY
 
 if TYPE_CHECKING:
     from ..cluster import Cluster
@@ -37,17 +37,17 @@ class Triggers:
         self.nodes: dict[str, str] = {}
         self.since: Micros = 0
         self._counts: dict[str, int] = {}  # entry label -> the number of matching events still needed
-        self._asked = False
-        cluster.trace.listeners.append(self.hear)
+        self._check_scheduled = False
+        cluster.trace.listeners.append(self.on_event)
 
-    def hear(self, recorded: Recorded) -> None:
+    def on_event(self, recorded: Recorded) -> None:
         self.history.on_event(recorded)
         if self.waiting:
             for label in self._counts:
-                self._count(label, recorded)
-            self._ask()
+                self._count_event(label, recorded)
+            self._schedule_check()
 
-    def _count(self, label: str, recorded: Recorded) -> None:
+    def _count_event(self, label: str, recorded: Recorded) -> None:
         when, event = self.waiting[label][0].when, recorded.event
         assert isinstance(when, EventCondition), f"{label} waits for no event"
         if type(event).__name__ != when.event or not self._counts[label]:
@@ -63,26 +63,26 @@ class Triggers:
         self.waiting[entry.label] = (entry, event)
         if isinstance(entry.when, EventCondition):
             self._counts[entry.label] = entry.when.count
-        self._ask()
+        self._schedule_check()
         return event
 
-    def _ask(self) -> None:
-        if not self._asked:
-            self._asked = True
+    def _schedule_check(self) -> None:
+        if not self._check_scheduled:
+            self._check_scheduled = True
             event = simpy.Event(self.env)
-            event.callbacks.append(self._look)
-            trigger(self.env, event, LATE)
+            event.callbacks.append(self._check)
+            trigger(self.env, event, LATE_PRIORITY)
 
-    def _look(self, event: Any) -> None:
-        self._asked = False
+    def _check(self, event: Any) -> None:
+        self._check_scheduled = False
         for label, (entry, wakeup) in list(self.waiting.items()):
             assert entry.when is not None, f"{label} waits for nothing"
-            if self._is_so(label, entry.when):
+            if self._holds(label, entry.when):
                 del self.waiting[label]
                 self._counts.pop(label, None)
                 wakeup.succeed(None)
 
-    def _is_so(self, label: str, when: Expectation | EventCondition) -> bool:
+    def _holds(self, label: str, when: Expectation | EventCondition) -> bool:
         if isinstance(when, EventCondition):
             return not self._counts[label]
         return holds_now(self.binding.condition(when), self.history)

@@ -21,7 +21,7 @@ from ..workload.request import Request
 if TYPE_CHECKING:
     from ..cluster import Cluster
     from ..scenario.loader import Scenario
-    from .timeline import Timeline
+    from .timeline import TimelineRunner
 
 _NOT_STARTED, _NOT_STOPPED = "no container of the service started", "no container of the service was stopped"
 _NO_MOUNT = "no container of the service mounts such a path"
@@ -53,13 +53,17 @@ _KEYS = [field.name for field in fields(ContainerBehaviour)]
 Acts = dict[str, list[tuple[str, ContainerSpec]]]
 
 
-def find_unused(scenario: Scenario, timeline: Timeline, calls: CallCounts) -> tuple[Unused, ...]:
+def find_unused(scenario: Scenario, timeline: TimelineRunner, calls: CallCounts) -> tuple[Unused, ...]:
     """Return all warnings. `calls` has the call counts of the components' methods at the start of the run."""
     has_requests = any(isinstance(entry.action, Request) for entry in scenario.timeline)
     acts = acts_of(timeline.cluster)
     has_traffic = has_requests or any(spec.behaviour.needs for pairs in acts.values() for _, spec in pairs)
     methods = (Unused(METHOD, name, hint) for name, hint in never_called(calls))
-    return (*_faults(scenario, timeline, has_traffic), *_values(scenario, timeline, acts, has_requests), *methods)
+    return (
+        *_unused_faults(scenario, timeline, has_traffic),
+        *_unused_values(scenario, timeline, acts, has_requests),
+        *methods,
+    )
 
 
 def acts_of(cluster: Cluster) -> Acts:
@@ -70,12 +74,12 @@ def acts_of(cluster: Cluster) -> Acts:
     return acts
 
 
-def _faults(scenario: Scenario, timeline: Timeline, has_traffic: bool) -> Iterator[Unused]:
-    for state in timeline.lives.values():
+def _unused_faults(scenario: Scenario, timeline: TimelineRunner, has_traffic: bool) -> Iterator[Unused]:
+    for state in timeline.states.values():
         entry, fault = state.entry, state.entry.action
         if not isinstance(fault, Fault):
             continue
-        if state.hit is None:
+        if state.injection is None:
             reason = state.reason or ("" if scenario.stops_early else "the run ended before it began")
         elif (has_traffic and fault.stops_traffic) or (
             state.ended_at is None and fault.duration_range and scenario.stops_early
@@ -83,14 +87,14 @@ def _faults(scenario: Scenario, timeline: Timeline, has_traffic: bool) -> Iterat
             # Container traffic is not simulated as packets, and a fault cut short by `stop_at` might still matter.
             reason = ""
         else:
-            reason = fault.why_no_effect(timeline.cluster, state.hit)
+            reason = fault.why_no_effect(timeline.cluster, state.injection)
         if reason:
             yield Unused(FAULT, entry.label, reason, entry.line)
 
 
-def _values(scenario: Scenario, timeline: Timeline, acts: Acts, has_requests: bool) -> Iterator[Unused]:
+def _unused_values(scenario: Scenario, timeline: TimelineRunner, acts: Acts, has_requests: bool) -> Iterator[Unused]:
     """Yield a warning for each `x-sim` key that has an unused value, including the values from updates."""
-    specs = [*scenario.services.values(), *timeline.book.services.values()]
+    specs = [*scenario.services.values(), *timeline.sent_specs.services.values()]
     specs += [spec for stack in scenario.deploys.values() for spec in stack.services]
     declared = [(spec.name, spec.task.container) for spec in specs]
     declared += [(service, spec) for service, pairs in acts.items() for _, spec in pairs]

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from ..scenario.loader import Scenario
 
 #: Keys of a service that apply only in one situation, and the message to show if that situation did not arise.
-CONDITIONAL = {
+CONDITIONAL_KEYS = {
     "deploy.update_config": "the service had no rolling update",
     "deploy.rollback_config": "the service was not rolled back",
     "deploy.restart_policy": "no task of the service had to be replaced",
@@ -44,12 +44,12 @@ def unused_settings(scenario: Scenario, cluster: Cluster) -> Iterator[Unused]:
             continue
         for name in scenario.services:
             rest = setting.path.removeprefix(f"services.{scenario.stack.short_name(name)}.")
-            key = next((key for key in CONDITIONAL if f"{rest}.".startswith(f"{key}.")), None)
-            if key is not None and not _applied(key, scenario, name, cluster):
-                yield Unused(SETTING, setting.path, CONDITIONAL[key])
+            key = next((key for key in CONDITIONAL_KEYS if f"{rest}.".startswith(f"{key}.")), None)
+            if key is not None and not _was_applied(key, scenario, name, cluster):
+                yield Unused(SETTING, setting.path, CONDITIONAL_KEYS[key])
 
 
-def _applied(key: str, scenario: Scenario, service: str, cluster: Cluster) -> bool:
+def _was_applied(key: str, scenario: Scenario, service: str, cluster: Cluster) -> bool:
     acts = {act for act, _ in acts_of(cluster).get(service, ())}
     events = (recorded.event for recorded in cluster.trace)
     if key == "stop_grace_period":

@@ -20,26 +20,26 @@ from ..checks import FailingContainers
 from ..sim.clock import trigger
 from ..trace.events import NodeChanged, ServiceChanged, SteadyReached
 from ..trace.recorder import Recorded
-from .awaited import Awaited
+from .awaited import PendingWork
 from .overtime import Overtime
-from .timeline import LATE, Timeline
+from .timeline import LATE_PRIORITY, TimelineRunner
 
 if TYPE_CHECKING:
     from ..checks import ConvergenceBound, ConvergenceWatch
     from ..cluster import Cluster
     from ..scenario.loader import Scenario
 
-UNDER_WAY = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
+UPDATE_IN_PROGRESS = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
 
 
-class Watch:
+class RunWatcher:
     """A trace listener that notifies the timeline of `steady`, and ends a run that has no duration."""
 
     def __init__(
         self,
         scenario: Scenario,
         cluster: Cluster,
-        timeline: Timeline,
+        timeline: TimelineRunner,
         convergence: ConvergenceWatch,
         bound: ConvergenceBound,
     ) -> None:
@@ -55,81 +55,87 @@ class Watch:
         self.ended = simpy.Event(self.env)
         self._updating: set[str] = set()  # the services with an update in progress
         self._failing = FailingContainers()
-        self._heeds = {NodeChanged, ServiceChanged, *self._failing.handlers, *bound.handlers, *convergence.event_types}
-        self._awaited = Awaited(cluster, bound)
-        self._heeds |= {*self._awaited.handlers}
+        self._event_types = {
+            NodeChanged,
+            ServiceChanged,
+            *self._failing.handlers,
+            *bound.handlers,
+            *convergence.event_types,
+        }
+        self._pending_work = PendingWork(cluster, bound)
+        self._event_types |= {*self._pending_work.handlers}
         self._overtime = Overtime(cluster.trace, bound)
-        self._asked = False
+        self._check_scheduled = False
         self._changed = simpy.Event(self.env)
 
     def start(self) -> None:
         for recorded in self.cluster.trace:  # events from building the swarm, before any listener was added
             self._feed(recorded)
-        self.cluster.trace.listeners.append(self.hear)
-        self.timeline.changed.append(self._ask)
+        self.cluster.trace.listeners.append(self.on_event)
+        self.timeline.on_change.append(self._schedule_check)
         if self.scenario.duration is None:
-            self.env.process(self._end())
-        self._ask()
+            self.env.process(self._end_when_decided())
+        self._schedule_check()
 
     # -- events --
-    def hear(self, recorded: Recorded) -> None:
+    def on_event(self, recorded: Recorded) -> None:
         event = recorded.event
         kind = type(event)
-        if kind not in self._heeds:
+        if kind not in self._event_types:
             return  # true for most events in a large cluster, where many nodes learn of many endpoints
         if kind is NodeChanged:
-            self._node(event)
+            self._on_node_changed(event)
         elif kind is ServiceChanged:
-            self._service(event)
+            self._on_service_changed(event)
         elif kind in self._failing.handlers:
-            self._container(recorded)
+            self._on_container_event(recorded)
         self._feed(recorded)
-        if not self._asked and self.convergence.may_have_changed:
-            self._ask()
+        if not self._check_scheduled and self.convergence.may_have_changed:
+            self._schedule_check()
 
-    def _node(self, event: NodeChanged) -> None:
+    def _on_node_changed(self, event: NodeChanged) -> None:
         previous = self.states.get(event.id, NodeState.READY)
         self.states[event.id] = event.state
         if previous is not NodeState.READY:
             self.not_ready -= 1
         if event.state is not NodeState.READY:
             self.not_ready += 1
-        self._ask()
+        self._schedule_check()
 
-    def _service(self, event: ServiceChanged) -> None:
+    def _on_service_changed(self, event: ServiceChanged) -> None:
         """Track rolling updates, which continue after their last task runs because they may still be rolled back."""
-        if event.update in UNDER_WAY and event.action != "REMOVE":
+        if event.update in UPDATE_IN_PROGRESS and event.action != "REMOVE":
             self._updating.add(event.service)
         elif event.service in self._updating:
             self._updating.remove(event.service)
-            self._ask()
+            self._schedule_check()
 
-    def _container(self, recorded: Recorded) -> None:
+    def _on_container_event(self, recorded: Recorded) -> None:
         """Track containers that fail their requests. They prevent `steady`, even if the managers see no problem."""
         was_failing = bool(self._failing.by_task)
         self._failing.handlers[type(recorded.event)](recorded)
         if was_failing != bool(self._failing.by_task):
-            self._ask()
+            self._schedule_check()
 
     def _feed(self, recorded: Recorded) -> None:
         handler = self.bound.handlers.get(type(recorded.event))
         if handler is not None:
             handler(recorded)
-        handler = self._awaited.handlers.get(type(recorded.event))
+        handler = self._pending_work.handlers.get(type(recorded.event))
         if handler is not None:
             handler(recorded)
         self.convergence.on_event(recorded)
 
-    def _ask(self) -> None:
+    def _schedule_check(self) -> None:
         """Schedule a check for the end of the current microsecond."""
-        if not self._asked:
-            self._asked = True
+        if not self._check_scheduled:
+            self._check_scheduled = True
             event = simpy.Event(self.env)
-            event.callbacks.append(self._look)
-            trigger(self.env, event, LATE)
+            event.callbacks.append(self._check)
+            trigger(self.env, event, LATE_PRIORITY)
 
-    def _look(self, event: simpy.Event) -> None:
-        self._asked = False
+    def _check(self, event: simpy.Event) -> None:
+        self._check_scheduled = False
         converged = self.timeline.created and self.convergence.converged and not self._failing.by_task
         if converged and self.converged_since is None:
             self.converged_since = self.env.now
@@ -139,17 +145,17 @@ class Watch:
             self.cluster.trace.record(SteadyReached(), self.env.now, 0)
             self.timeline.reach_steady()
             if self.scenario.duration is not None:  # the end of the run is fixed, so stop watching
-                self.cluster.trace.listeners.remove(self.hear)
+                self.cluster.trace.listeners.remove(self.on_event)
         if not self._changed.triggered:
             self._changed.succeed()
 
     # -- the end of a run without duration --
-    def _end(self) -> Generator[simpy.Event, Any, None]:
+    def _end_when_decided(self) -> Generator[simpy.Event, Any, None]:
         while True:
             if self._changed.triggered:
                 self._changed = simpy.Event(self.env)
             now = self.env.now
-            success_time, timeout = self._due(), self._stop()
+            success_time, timeout = self._success_time(), self._convergence_deadline()
             reason = ""
             if success_time is not None and success_time <= now:
                 reason = "all entries are over and all is decided"
@@ -166,33 +172,33 @@ class Watch:
                 wakeups.append(simpy.Timeout(self.env, min(deadlines) - now))
             yield simpy.AnyOf(self.env, wakeups)
 
-    def _due(self) -> Micros | None:
+    def _success_time(self) -> Micros | None:
         """Return when all verdicts will be decided if nothing else happens, or None if that is not yet known."""
-        if self._under_way() or self._waiting() or self.converged_since is None:
+        if self._has_entries_under_way() or self._has_waiting_entries() or self.converged_since is None:
             return None
         quiet_until = max(self.converged_since, self.bound.last) + self.bound.quiet
         if self._updating:  # some updates never end, such as a job's rollback or an update on a lost node
             quiet_until = max(quiet_until, self.bound.last + self.bound.total)
-        return max(quiet_until, self._decided())
+        return max(quiet_until, self._earliest_end())
 
-    def _stop(self) -> Micros | None:
+    def _convergence_deadline(self) -> Micros | None:
         """Return when to stop waiting for convergence, or None while entries are under way or nothing is awaited."""
-        if self._under_way() or (self.converged_since is not None and not self._waiting()):
+        if self._has_entries_under_way() or (self.converged_since is not None and not self._has_waiting_entries()):
             return None
         deadline = self.bound.last + self.bound.total + 1
-        if self._awaited.listening > self.bound.last and self._restarts_for_a_need():
-            deadline = max(deadline, self._awaited.listening + self.bound.total + 1)
+        if self._pending_work.listening_at > self.bound.last and self._has_dependencies():
+            deadline = max(deadline, self._pending_work.listening_at + self.bound.total + 1)
         if self.timeline.triggers is not None and self.timeline.triggers.since >= deadline:
             deadline = self.timeline.triggers.since + self.bound.total + 1  # it started to wait after the bound
-        return max(deadline, self._overtime.until if self._waiting() else self._decided())
+        return max(deadline, self._overtime.until if self._has_waiting_entries() else self._earliest_end())
 
-    def _restarts_for_a_need(self) -> bool:
+    def _has_dependencies(self) -> bool:
         """Return True if a service might be restarting because a service that it needs was not yet listening."""
         return any(spec.task.container.behaviour.needs for spec in self.scenario.services.values())
 
     def _give_up(self) -> bool:
         """Abandon the entries that wait for `steady` or for a condition. Return False if there are none."""
-        if not self._waiting():
+        if not self._has_waiting_entries():
             return False
         bound = format_duration(self.bound.total)
         if self.timeline.triggers is not None:
@@ -202,22 +208,22 @@ class Watch:
         self.timeline.give_up_steady(f"`steady` did not come within the bound of convergence, {bound}")
         return True
 
-    def _under_way(self) -> bool:
+    def _has_entries_under_way(self) -> bool:
         """Return True if an entry is running or certain to start. An entry that depends on `steady` is neither."""
-        return not self.timeline.created or self.timeline.open.under_way > 0
+        return not self.timeline.created or self.timeline.open_entries.under_way > 0
 
-    def _waiting(self) -> bool:
-        return self.timeline.open.waiting > 0
+    def _has_waiting_entries(self) -> bool:
+        return self.timeline.open_entries.waiting > 0
 
-    def _decided(self) -> Micros:
+    def _earliest_end(self) -> Micros:
         """Return the earliest end that leaves time for the pending work and the expectations' known deadlines."""
-        latest = max(self._awaited.until, self._overtime.until)
+        latest = max(self._pending_work.until, self._overtime.until)
         for expectation in self.scenario.expect:
             for after in expectation.batches or [expectation.after]:
-                start = self.timeline.when(after) if after else None
+                start = self.timeline.time_of(after) if after else None
                 if start is not None and expectation.within is not None:
                     latest = max(latest, start + expectation.within[1] + 1)
-            until = self.timeline.when(expectation.until) if expectation.until else None
-            since = self.timeline.when(expectation.from_) if expectation.from_ else None
+            until = self.timeline.time_of(expectation.until) if expectation.until else None
+            since = self.timeline.time_of(expectation.from_) if expectation.from_ else None
             latest = max(latest, until or 0, (since or -1) + 1)
         return latest

@@ -41,9 +41,9 @@ class Baseline:
     path: str
     seeds: str  # the seeds that were measured, or "" if each file used its own seed
     by_file: dict[str, Times] = field(default_factory=dict)  # keyed by the file's path relative to the baseline
-    current: list[str] = field(default_factory=list)  # the files listed under `measured as downtime`
-    with_starts: list[str] = field(default_factory=list)  # the files listed under `interrupted starts`
-    never: dict[str, set[str]] = field(default_factory=dict)  # by file: the services that did not recover
+    measured_as_downtime: list[str] = field(default_factory=list)  # the files listed under `measured as downtime`
+    with_interrupted_starts: list[str] = field(default_factory=list)  # the files listed under `interrupted starts`
+    never_recovered: dict[str, set[str]] = field(default_factory=dict)  # by file: the services that did not recover
 
     def judge(self, report: FileReport, tolerance: float) -> bool:
         """Fail the report if a service was under-replicated for longer than in the baseline.
@@ -57,10 +57,10 @@ class Baseline:
             return False
         regressions: list[tuple[float, str, SuiteRun]] = []
         file, never = self._relative(report.file), not_recovered(report.runs)
-        by_old_method = longest(report.runs, self._method(file))
-        for service, (new, run) in longest(report.runs).items():
+        by_old_method = longest_outages(report.runs, self._method(file))
+        for service, (new, run) in longest_outages(report.runs).items():
             old = recorded.get(service)
-            if service in self.never.get(file, ()):
+            if service in self.never_recovered.get(file, ()):
                 if service not in never:
                     continue  # any recovery is better than none
             elif old is not None and service in never and self._method(file) == "outages":
@@ -88,9 +88,9 @@ class Baseline:
 
     def _method(self, file: str) -> str:
         """Return the name of the `SuiteRun` field that is measured the same way as this file's baseline."""
-        if file not in self.current:
+        if file not in self.measured_as_downtime:
             return "unmerged_outages"
-        return "outages" if file in self.with_starts else "outages_without_starts"
+        return "outages" if file in self.with_interrupted_starts else "outages_without_starts"
 
     def record(self, reports: Iterable[FileReport]) -> None:
         """Store the times of the files that passed. Keep the entries of other files, if those files still exist."""
@@ -98,25 +98,25 @@ class Baseline:
         self.by_file = {file: times for file, times in self.by_file.items() if (folder / file).exists()}
         for report in reports:
             if report.state == "PASS":
-                worst = longest(report.runs)
+                worst = longest_outages(report.runs)
                 self.by_file[self._relative(report.file)] = {
                     service: round(seconds, 1) for service, (seconds, _) in worst.items()
                 }
-                self.never[self._relative(report.file)] = set(not_recovered(report.runs))
-                self.current.append(self._relative(report.file))
-                self.with_starts.append(self._relative(report.file))
+                self.never_recovered[self._relative(report.file)] = set(not_recovered(report.runs))
+                self.measured_as_downtime.append(self._relative(report.file))
+                self.with_interrupted_starts.append(self._relative(report.file))
 
     def text(self) -> str:
         by_file: dict[str, dict[str, float | str]] = {}
         until_end: dict[str, Times] = {}
         for file, times in sorted(self.by_file.items()):
             by_file[file] = dict(sorted(times.items()))
-            for service in sorted(self.never.get(file, ())):
+            for service in sorted(self.never_recovered.get(file, ())):
                 until_end.setdefault(file, {})[service] = times[service]
                 by_file[file][service] = NEVER
-        current = [file for file in by_file if file in self.current]
+        current = [file for file in by_file if file in self.measured_as_downtime]
         keys: dict[str, Any] = {"seconds short": by_file, "seeds": self.seeds or None, "measured as downtime": current}
-        keys["interrupted starts"] = [file for file in by_file if file in self.with_starts]
+        keys["interrupted starts"] = [file for file in by_file if file in self.with_interrupted_starts]
         if until_end:
             keys["until the run ended"] = until_end
         keys |= {KIND_KEY: "baseline", VERSION_KEY: __version__}
@@ -126,7 +126,7 @@ class Baseline:
         return relative_path(file, Path(self.path).parent)
 
 
-def longest(runs: Sequence[SuiteRun], method: str = "outages") -> dict[str, tuple[float, SuiteRun]]:
+def longest_outages(runs: Sequence[SuiteRun], method: str = "outages") -> dict[str, tuple[float, SuiteRun]]:
     """Return each service's longest under-replicated time, and the run in which it occurred."""
     worst: dict[str, tuple[float, SuiteRun]] = {}
     for run in runs:
@@ -149,18 +149,18 @@ def read_baseline(path: str) -> Baseline | None:
     except OSError as error:
         raise SwarmsimError(f"{path}: cannot be read: {error.strerror}") from None
     except UnicodeDecodeError:
-        raise SwarmsimError(f"{path}: is not a text file; {_OTHER}") from None
+        raise SwarmsimError(f"{path}: is not a text file; {_ADVICE_OTHER_FILE}") from None
     if not text.strip():
         return None
     try:
         keys = json.loads(text)
     except json.JSONDecodeError as error:
         # Suggest deleting only a damaged baseline. Any other file was probably named by mistake.
-        advice = _DELETE if '"seconds short"' in text else _OTHER
+        advice = _ADVICE_DELETE if '"seconds short"' in text else _ADVICE_OTHER_FILE
         raise SwarmsimError(f"{path}:{error.lineno}: invalid JSON: {error.msg}; {advice}") from None
     by_file = keys.get("seconds short") if isinstance(keys, dict) else None
     if not isinstance(by_file, dict):
-        raise SwarmsimError(f"{path}: is not a baseline file: `seconds short` is missing; {_OTHER}")
+        raise SwarmsimError(f"{path}: is not a baseline file: `seconds short` is missing; {_ADVICE_OTHER_FILE}")
     until_end = dict(_items(keys.get("until the run ended", {}), f"{path}: `until the run ended`"))
     never: dict[str, set[str]] = {}
     for file, times in by_file.items():
@@ -178,8 +178,8 @@ def read_baseline(path: str) -> Baseline | None:
     return Baseline(path, str(keys.get("seeds") or ""), by_file, current, with_starts, never)
 
 
-_DELETE = "delete it, and the next run will create it again"
-_OTHER = "give --baseline the name of a baseline or of a new file, such as baseline.json"
+_ADVICE_DELETE = "delete it, and the next run will create it again"
+_ADVICE_OTHER_FILE = "give --baseline the name of a baseline or of a new file, such as baseline.json"
 
 
 def _items(times: Any, where: str) -> Iterable[tuple[str, Any]]:

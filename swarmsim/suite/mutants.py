@@ -65,7 +65,7 @@ class TimesOutEarly(RawNode):
         return False
 
 
-def _services(changes: Mapping[str, Any], scenario: Scenario) -> Scenario | None:
+def _override_services(changes: Mapping[str, Any], scenario: Scenario) -> Scenario | None:
     """Apply `changes` to all services that a scenario can override: its own, and those of its first stack."""
     short_names = {name: scenario.stack.short_name(name) for name in scenario.services}
     names = [
@@ -83,7 +83,7 @@ def _no_filters(scenario: Scenario) -> Scenario | None:
     return scenario.but(services=changes) if changes else None
 
 
-def _heartbeat(period: str, scenario: Scenario) -> Scenario | None:
+def _with_heartbeat(period: str, scenario: Scenario) -> Scenario | None:
     if scenario.cluster.only:
         return None
     swarm = scenario.data["cluster"].get("swarm")
@@ -91,7 +91,7 @@ def _heartbeat(period: str, scenario: Scenario) -> Scenario | None:
     return scenario.but(cluster={"swarm": {**ready, "dispatcher_heartbeat": period}})
 
 
-def _component(kind: type, scenario: Scenario) -> Scenario | None:
+def _with_component(kind: type, scenario: Scenario) -> Scenario | None:
     if (scenario.cluster.only and not issubclass(kind, RawNode)) or (
         issubclass(kind, Placement) and not scenario.services
     ):
@@ -152,29 +152,29 @@ def _harmless(fault: Fault) -> Fault:
     return harmless
 
 
-def _deploy(key: str, **settings: Any) -> Mutant:
-    return partial(_services, {"deploy": {key: settings}})
+def _deploy_mutant(key: str, **settings: Any) -> Mutant:
+    return partial(_override_services, {"deploy": {key: settings}})
 
 
 #: Mutants are tried in this order. Cheap ones that break the most expectations come first.
 MUTANTS: dict[str, Mutant] = {
     "unmodified SwarmKit": _unmodified,
-    "no restarts": _deploy("restart_policy", condition="none"),
-    "slow starts": partial(_services, {"x-sim": {"start": "100s"}}),
-    "slow stops": partial(_services, {"x-sim": {"stop": "100s"}, "stop_grace_period": "100s"}),
+    "no restarts": _deploy_mutant("restart_policy", condition="none"),
+    "slow starts": partial(_override_services, {"x-sim": {"start": "100s"}}),
+    "slow stops": partial(_override_services, {"x-sim": {"stop": "100s"}, "stop_grace_period": "100s"}),
     "faults have no effect": partial(_with_entries, _is_fault, _harmless),
-    "slow elections": partial(_component, TimesOutLate),
-    "no elections": partial(_component, NeverCampaigns),
-    "no placement": partial(_component, PlacesNothing),
-    "all tasks on one node": partial(_component, PilesUp),
+    "slow elections": partial(_with_component, TimesOutLate),
+    "no elections": partial(_with_component, NeverCampaigns),
+    "no placement": partial(_with_component, PlacesNothing),
+    "all tasks on one node": partial(_with_component, PilesUp),
     "no placement rules": _no_filters,
-    "stuck update": _deploy("update_config", parallelism=1, delay="1h", monitor="1h"),
-    "update of all tasks at once": _deploy("update_config", parallelism=0, order="stop-first"),
-    "failed update continues": _deploy("update_config", failure_action="continue"),
-    "slow failure detection": partial(_heartbeat, "10m"),
-    "agents cannot connect": partial(_component, RefusesAgents),
-    "heartbeats are ignored": partial(_component, IgnoresHeartbeats),
-    "needless elections": partial(_component, TimesOutEarly),
+    "stuck update": _deploy_mutant("update_config", parallelism=1, delay="1h", monitor="1h"),
+    "update of all tasks at once": _deploy_mutant("update_config", parallelism=0, order="stop-first"),
+    "failed update continues": _deploy_mutant("update_config", failure_action="continue"),
+    "slow failure detection": partial(_with_heartbeat, "10m"),
+    "agents cannot connect": partial(_with_component, RefusesAgents),
+    "heartbeats are ignored": partial(_with_component, IgnoresHeartbeats),
+    "needless elections": partial(_with_component, TimesOutEarly),
     **{
         f"without {rule}": partial(_without, rule)
         for rule in ("restart-delay", "stop-before-start", "max-attempts", "dirty-slots", "history-limit")

@@ -21,7 +21,7 @@ from .mutants import MUTANTS, Mutant
 #: SimPy events plus `EVENT_FACTOR` times the events of the original run.
 EVENT_FACTOR, MIN_EVENTS = 2, 30_000
 #: The event count is checked at least once per simulated hour.
-MAX_PAUSE = 3_600_000_000
+MAX_POLL_INTERVAL = 3_600_000_000
 
 
 def mutate(original: Result) -> tuple[dict[str, str], list[Unused]]:
@@ -33,13 +33,13 @@ def mutate(original: Result) -> tuple[dict[str, str], list[Unused]]:
     remaining = [e for e in original.scenario.expect if not (e.waived or e.nothing_happens or e.text in undisturbed)]
     fails_with: dict[str, str] = {}
     for name, mutant in MUTANTS.items():
-        failed = _failed(mutant, original) if remaining else set()
+        failed = _failed_checks(mutant, original) if remaining else set()
         fails_with |= {e.text: name for e in remaining if e.text in failed}
         remaining = [e for e in remaining if e.text not in failed]
     return fails_with, [Unused(EXPECTATION, e.text, "no broken swarm made it fail", e.line) for e in remaining]
 
 
-def _failed(mutant: Mutant, original: Result) -> set[str]:
+def _failed_checks(mutant: Mutant, original: Result) -> set[str]:
     """Return the checks that FAIL with this mutant.
 
     UNKNOWN does not count: a swarm that is never steady tests nothing.
@@ -61,7 +61,7 @@ def _end_after(events: int, simulation: Simulation) -> Generator[Any, Any, None]
     env = simulation.cluster.env
     interval, previous_count = 1_000_000, 0
     while (count := env.count_scheduled()) <= events:
-        interval = min(2 * interval, MAX_PAUSE) if count - previous_count < events // 100 else 1_000_000
+        interval = min(2 * interval, MAX_POLL_INTERVAL) if count - previous_count < events // 100 else 1_000_000
         previous_count = count
         yield env.timeout(interval)
     simulation.trace.record(RunEnded("too many events"), int(env.now), 0)

@@ -29,9 +29,9 @@ class SuiteRun(RunRecord):
         seeds = f"--seeds {self.mutated_seeds} --mutate" if self.mutated_seeds else f"--seeds {self.seed} --twice"
         return self.spec.command(None, *["--strict"] * self.strict, seeds, name="test")
 
-    def again(self) -> list[str]:
+    def again_lines(self) -> list[str]:
         """Omit the command if the file is invalid. The error points to a line instead."""
-        return [] if self.state in ("ERROR", "SKIPPED") else super().again()
+        return [] if self.state in ("ERROR", "SKIPPED") else super().again_lines()
 
 
 @dataclass
@@ -93,7 +93,7 @@ class FileReport:
             for violation in violations
             if violation.component and not any(violation.text in line for line in first.lines)
         ]
-        return [*first.lines, *decisions, *first.again()]
+        return [*first.lines, *decisions, *first.again_lines()]
 
     def _not_recovered(self) -> list[str]:
         """Describe the runs that passed without recovering, which a scenario may expect."""

@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
 from functools import partial
 
-from ..batch.in_order import InOrder
+from ..batch.in_order import ParallelMap
 from ..history.downtime import previous_recovery
 from ..runner.run import Result, run
 from ..scenario.loader import Scenario
@@ -28,21 +28,21 @@ def run_one(spec: RunSpec, seed: int | None, strict: bool = False, use_mutants: 
         scenario = spec.load()
         seed = scenario.seed if seed is None else seed
         if spec.script:
-            record = _with_script(spec, scenario, seed, strict)
+            record = _run_with_script(spec, scenario, seed, strict)
         else:
-            record = _record(spec, replace(run(scenario, seed, gossip=False), strict=strict), use_mutants)
+            record = _make_record(spec, replace(run(scenario, seed, gossip=False), strict=strict), use_mutants)
     except Exception as error:
         record = SuiteRun.of_error(spec, -1 if seed is None else seed, error, strict=strict)
     record.seconds = time.perf_counter() - started
     return record
 
 
-def _with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool) -> SuiteRun:
+def _run_with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool) -> SuiteRun:
     """Run the scenario with the user's script. Repeat a failing run, to detect a nondeterministic script."""
     from ..engine_api.command import run_command
 
     script_run = run_command(scenario, seed, spec.script or ())
-    record = _record(spec, replace(script_run.result, strict=strict), mutates=False)
+    record = _make_record(spec, replace(script_run.result, strict=strict), use_mutants=False)
     if record.state != "PASS":
         rerun = replace(run_command(scenario, seed, script_run.command).result, strict=strict)
         record.lines += [*script_run.notes, *script_run.last_lines]
@@ -51,7 +51,7 @@ def _with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool) -> 
     return record
 
 
-def _record(spec: RunSpec, result: Result, mutates: bool) -> SuiteRun:
+def _make_record(spec: RunSpec, result: Result, use_mutants: bool) -> SuiteRun:
     history, short_name = result.history, result.scenario.stack.short_name
     record = SuiteRun.of(spec, result, longest_outage=history.longest_outage)
     record.outages = {short_name(name): downtime.longest / 1e6 for name, downtime in history.downtime.items()}
@@ -61,7 +61,7 @@ def _record(spec: RunSpec, result: Result, mutates: bool) -> SuiteRun:
     record.outages_without_starts = {short_name(name): time / 1e6 for name, time in previous_recovery(history).items()}
     for name, outages in history.outages.items():
         record.unmerged_outages[short_name(name)] = max((outage.length / 1e6 for outage in outages), default=0)
-    if mutates and result.passed:
+    if use_mutants and result.passed:
         record.fails_with, untested = mutate(result)
         record.unused = (*result.unused, *untested)
     return record
@@ -87,9 +87,9 @@ def run_all(
     run_seeds: list[int | None] = list(seeds) if seeds else [None]
     specs = [RunSpec.for_one_of_many_files(file, overrides, script) for file in files]
     items = [(spec, seed, twice and seed == run_seeds[0]) for spec in specs for seed in run_seeds]
-    work, on_crash = partial(_work, strict, use_mutants), partial(_died, strict)
+    work, on_crash = partial(_run_job, strict, use_mutants), partial(_dead_worker_record, strict)
     records = []
-    for done, record in enumerate(InOrder(work, items, on_crash, jobs, loads=[spec.load for spec in specs]), 1):
+    for done, record in enumerate(ParallelMap(work, items, on_crash, jobs, loaders=[spec.load for spec in specs]), 1):
         progress(done, len(items))
         if record.file in parts and record.state == "ERROR":
             record.state = "SKIPPED"
@@ -102,7 +102,7 @@ def run_all(
             records = []
 
 
-def _work(strict: bool, use_mutants: bool, job: _Job) -> SuiteRun:
+def _run_job(strict: bool, use_mutants: bool, job: _Job) -> SuiteRun:
     spec, seed, twice = job
     record = run_one(spec, seed, strict, use_mutants)
     if twice and record.digest:  # a run without a digest has already reported an error
@@ -110,6 +110,6 @@ def _work(strict: bool, use_mutants: bool, job: _Job) -> SuiteRun:
     return record
 
 
-def _died(strict: bool, job: _Job) -> SuiteRun:
+def _dead_worker_record(strict: bool, job: _Job) -> SuiteRun:
     spec, seed, _ = job
     return SuiteRun.of_dead_worker(spec, -1 if seed is None else seed, strict=strict)

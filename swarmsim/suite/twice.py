@@ -7,14 +7,14 @@ import pickle
 import subprocess
 import sys
 
-from ..batch.record import MISTAKE
+from ..batch.record import EXIT_USER_ERROR
 from ..bugs import describe_bug
 from ..errors import SwarmsimError
 from ..scenario.run_spec import RunSpec
 from .results import SuiteRun
 
 #: The subprocess prints the digest. On failure it exits like `swarmsim run`, and its last stderr line is the error.
-_RUN_ONE = """
+_DIGEST_SCRIPT = """
 import pickle, sys
 from swarmsim.batch.record import exit_code
 from swarmsim.suite.runs import run_one
@@ -27,7 +27,7 @@ print(record.digest)
 
 
 #: A subprocess that prints the whole trace instead.
-_TRACE_ONE = """
+_TRACE_SCRIPT = """
 import pickle, sys
 from swarmsim.runner.run import run
 spec, seed = pickle.load(sys.stdin.buffer)
@@ -38,7 +38,7 @@ print("", *run(spec.load(), seed, gossip=False).trace.lines(), sep="\\n")
 def run_again(first: SuiteRun) -> None:
     """Repeat the run, and fail `first` unless the digests are equal."""
     try:
-        digest = digest_elsewhere(first.spec, first.seed)
+        digest = digest_in_subprocess(first.spec, first.seed)
     except Exception as error:
         is_mistake = isinstance(error, SwarmsimError)
         message = str(error) if is_mistake or type(error) is RuntimeError else describe_bug(error)
@@ -51,12 +51,12 @@ def run_again(first: SuiteRun) -> None:
         first.lines += _first_difference(first.spec, first.seed)
 
 
-def digest_elsewhere(spec: RunSpec, seed: int | None) -> str:
+def digest_in_subprocess(spec: RunSpec, seed: int | None) -> str:
     """Return the digest of the run in a new interpreter with a different hash seed.
 
     Raise `SwarmsimError` if the file can no longer be run, and `RuntimeError` if the subprocess prints no digest.
     """
-    return _elsewhere(_RUN_ONE, spec, seed)
+    return _run_subprocess(_DIGEST_SCRIPT, spec, seed)
 
 
 def _first_difference(spec: RunSpec, seed: int) -> list[str]:
@@ -68,7 +68,7 @@ def _first_difference(spec: RunSpec, seed: int) -> list[str]:
     from ..trace.reader import read_trace
 
     try:
-        output = _elsewhere(_TRACE_ONE, spec, seed).splitlines()
+        output = _run_subprocess(_TRACE_SCRIPT, spec, seed).splitlines()
         lines = [line for line in output if output_kind(line) == "trace"]  # a component may print, too
         difference = list(
             first_exact(run(spec.load(), seed, gossip=False).history, History(read_trace(lines, spec.file)))
@@ -78,13 +78,13 @@ def _first_difference(spec: RunSpec, seed: int) -> list[str]:
     return difference or ["when they were repeated to compare them, they did not differ"]
 
 
-def _elsewhere(program: str, spec: RunSpec, seed: int | None) -> str:
+def _run_subprocess(program: str, spec: RunSpec, seed: int | None) -> str:
     environment = {**os.environ, "PYTHONHASHSEED": "4711"}
     command, arguments = [sys.executable, "-c", program], pickle.dumps((spec, seed))
     process = subprocess.run(command, env=environment, input=arguments, capture_output=True, check=False)
     if process.returncode == 0:
         return process.stdout.decode().strip()
     message = (process.stderr.decode(errors="replace").strip() or "it printed nothing").splitlines()[-1]
-    if process.returncode == MISTAKE:
+    if process.returncode == EXIT_USER_ERROR:
         raise SwarmsimError(message)
     raise RuntimeError(f"exit code {process.returncode}: {message}")

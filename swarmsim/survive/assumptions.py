@@ -9,8 +9,8 @@ from ..api.health import health_check
 from ..api.specs import is_within
 from ..compose.findings import WorkloadRole
 from ..report.phrases import join_and, join_commas
-from .entry_points import Paths
-from .facts import Facts
+from .entry_points import RequestPaths
+from .facts import ServiceFacts
 from .roles import roles
 
 #: Paths that exist on every Linux host with Docker.
@@ -21,12 +21,12 @@ _ON_EVERY_HOST = re.compile(
 )
 
 
-def assumptions(paths: Paths, limit: int) -> list[str]:
+def assumptions(paths: RequestPaths, limit: int) -> list[str]:
     """Return one line per assumption, each listing at most `limit` items."""
-    return [line for find in (_dependencies, _unnamed_stores, _host_paths, _peers) for line in find(paths, limit)]
+    return [line for find in (_dependencies, _unreferenced_stores, _host_paths, _peers) for line in find(paths, limit)]
 
 
-def _dependencies(paths: Paths, limit: int) -> Iterator[str]:
+def _dependencies(paths: RequestPaths, limit: int) -> Iterator[str]:
     short = paths.scenario.stack.short_name
     assumed = {name: [dep for dep in deps if dep.evidence] for name, deps in paths.dependencies.items()}
     is_short = sum(map(len, assumed.values())) <= limit
@@ -44,7 +44,7 @@ def _dependencies(paths: Paths, limit: int) -> Iterator[str]:
         yield f"assumed (*): {listed}; confirm with x-sim: {{needs: {first}}}, or deny with needs: []"
 
 
-def _unnamed_stores(paths: Paths, limit: int) -> Iterator[str]:
+def _unreferenced_stores(paths: RequestPaths, limit: int) -> Iterator[str]:
     """Point out data stores that no service refers to. Their host names may be built into an image."""
     scenario, role = paths.scenario, roles(paths.scenario)
     steps = (step for name in scenario.services for step in paths.behind(name))
@@ -56,22 +56,22 @@ def _unnamed_stores(paths: Paths, limit: int) -> Iterator[str]:
         yield f"no service names {join_commas(unused, limit)}; if one needs it, give it x-sim: {{needs: {unused[0]}}}"
 
 
-def _host_paths(paths: Paths, limit: int) -> Iterator[str]:
+def _host_paths(paths: RequestPaths, limit: int) -> Iterator[str]:
     host_paths: dict[str, None] = {}
     for name in paths.scenario.services:
-        host_paths |= dict.fromkeys(assumed_host_paths(Facts(paths.scenario, name)))
+        host_paths |= dict.fromkeys(assumed_host_paths(ServiceFacts(paths.scenario, name)))
     if host_paths:
         yield f"assumed to exist on every node: {join_and(list(host_paths), limit)}; a node without it rejects the task"
 
 
-def assumed_host_paths(facts: Facts) -> list[str]:
+def assumed_host_paths(facts: ServiceFacts) -> list[str]:
     """Return the bind mounts that are assumed to exist on several nodes, although the file does not confirm it."""
     behaviour = facts.container.behaviour
     described = [path for _, paths in (*behaviour.paths, *behaviour.missing) for path in paths]
-    return [path for path in own_host_paths(facts) if len(facts.eligible) > 1 and not is_within(path, described)]
+    return [path for path in custom_host_paths(facts) if len(facts.eligible) > 1 and not is_within(path, described)]
 
 
-def own_host_paths(facts: Facts) -> list[str]:
+def custom_host_paths(facts: ServiceFacts) -> list[str]:
     """Return the bind mounts that an operator must have created on the node."""
     binds = (mount.source for mount in facts.container.mounts if mount.type == "bind")
     return [
@@ -79,7 +79,7 @@ def own_host_paths(facts: Facts) -> list[str]:
     ]
 
 
-def _peers(paths: Paths, limit: int) -> Iterator[str]:
+def _peers(paths: RequestPaths, limit: int) -> Iterator[str]:
     scenario = paths.scenario
     waiting = [
         scenario.stack.short_name(name)
@@ -93,7 +93,7 @@ def _peers(paths: Paths, limit: int) -> Iterator[str]:
         )
 
 
-def _has_peers(paths: Paths, name: str) -> bool:
+def _has_peers(paths: RequestPaths, name: str) -> bool:
     """Return whether the service is a cluster member, looks up its own replicas, or has a mutual dependency."""
     container = paths.scenario.services[name].task.container
     own_names = "|".join(map(re.escape, (name, paths.scenario.stack.short_name(name))))

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 from ..errors import SwarmsimError
 from ..files import encoding_of
 from ..scenario.failure_cases import FailureGroup, kind_of
-from .findings import Survey, grouped
+from .findings import Survey, group_by_cause
 from .json_report import report_as_json
 from .report import Report
 
@@ -75,7 +75,7 @@ def compare(report: Report, baseline: Baseline) -> None:
     current, survey = _damages(report_as_json(report)), report.survey
     if survey.ready_after is None:
         return
-    for (cause, service), symptom in survey.hits.items():
+    for (cause, service), symptom in survey.symptoms.items():
         key = cause, report.short_name(service)
         previous = baseline.get(key)
         if previous is None:
@@ -89,7 +89,9 @@ def compare(report: Report, baseline: Baseline) -> None:
 def _pass_known_failures(survey: Survey) -> None:
     for trial in survey.trials:
         if trial.failing:
-            trial.failing = [problem for problem in trial.failing if survey.hits[problem.cause, problem.service].fails]
+            trial.failing = [
+                problem for problem in trial.failing if survey.symptoms[problem.cause, problem.service].fails
+            ]
             if not trial.failing:
                 trial.state, trial.lines = "PASS", []
-    survey.findings[:] = grouped(survey.hits.values())
+    survey.findings[:] = group_by_cause(survey.symptoms.values())

@@ -15,17 +15,17 @@ import warnings
 from collections.abc import Callable
 from typing import TypeVar
 
-from ..runner.collector import collecting_seldom
-from ..runner.description import USE_DIGESTS, needs_gossip
+from ..runner.collector import infrequent_gc
+from ..runner.description import VERBS_USING_DIGESTS, needs_gossip
 from ..runner.live import Simulation
 from ..runner.run import Result
 from ..scenario.loader import Scenario
-from .patience import Patience
+from .patience import EarlyStop
 
 T = TypeVar("T")
 
 
-class Deployment:
+class CachedDeployment:
     """A stack, and its simulation up to `steady` with the most recent seed.
 
     Set `shared` only if several failures are tried with each seed. Otherwise forking just costs time.
@@ -37,14 +37,14 @@ class Deployment:
         self._seed = -1
         self._simulation: Simulation | None = None
 
-    def branch(self, failing: Scenario, seed: int, judge: Callable[[Result], T]) -> T | None:
+    def run_forked(self, failing: Scenario, seed: int, judge: Callable[[Result], T]) -> T | None:
         """Run `failing`, the stack plus a failure, in a fork and return `judge(result)`. Return None if that fails."""
-        if not (self._shared and _can_fork() and self._begins_alike(failing)):
+        if not (self._shared and _can_fork() and self._has_same_start(failing)):
             return None
         if seed != self._seed:
             self._seed, self._simulation = seed, None
             gc.collect(1)  # free the previous deployment; a full collection takes longer than a small run
-            with collecting_seldom():
+            with infrequent_gc():
                 simulation = Simulation(self.scenario, seed, live=False, gossip=False)
                 self._simulation = simulation if simulation.run_until_steady() else None
         deployed = self._simulation
@@ -53,15 +53,15 @@ class Deployment:
 
         def finish() -> T:
             deployed.continue_as(failing)
-            return judge(deployed.run_to_end(Patience(failing).is_over))
+            return judge(deployed.run_to_end(EarlyStop(failing).is_over))
 
-        return _in_a_copy(finish)
+        return _call_in_fork(finish)
 
-    def _begins_alike(self, failing: Scenario) -> bool:
+    def _has_same_start(self, failing: Scenario) -> bool:
         base = self.scenario
         if base.timeline or base.duration is not None or needs_gossip(failing):
             return False
-        return not any(entry.verb in USE_DIGESTS for entry in failing.timeline)
+        return not any(entry.verb in VERBS_USING_DIGESTS for entry in failing.timeline)
 
 
 def _can_fork() -> bool:
@@ -69,7 +69,7 @@ def _can_fork() -> bool:
     return sys.platform == "linux" and hasattr(os, "fork") and threading.active_count() <= 2
 
 
-def _in_a_copy(work: Callable[[], T]) -> T | None:
+def _call_in_fork(work: Callable[[], T]) -> T | None:
     """Call `work` in a forked child.
 
     Return None on any failure, so that the caller redoes the work and sees the error.

@@ -49,15 +49,15 @@ class Dependency(NamedTuple):
 
 def dependencies(scenario: Scenario) -> dict[str, list[Dependency]]:
     """Return the declared and assumed dependencies of each service, keyed by its full name."""
-    return {name: _of(scenario, spec) for name, spec in scenario.services.items()}
+    return {name: _dependencies_of(scenario, spec) for name, spec in scenario.services.items()}
 
 
-def _of(scenario: Scenario, spec: ServiceSpec) -> list[Dependency]:
+def _dependencies_of(scenario: Scenario, spec: ServiceSpec) -> list[Dependency]:
     result = [Dependency((name,), "") for name, _ in spec.task.container.behaviour.needs]
     role = roles(scenario)
     if scenario.stack.declares_needs(spec.name) or role[spec.name].role is WorkloadRole.JOB:
         return result
-    for dependency in (*_named(scenario, spec), *_awaited(scenario, spec)):
+    for dependency in (*_from_host_names(scenario, spec), *_from_depends_on(scenario, spec)):
         if spec.name in dependency.services or not _applies(scenario, spec, dependency):
             continue
         others = tuple(name for name in dependency.services if role[name].role is not WorkloadRole.JOB)
@@ -93,7 +93,7 @@ def _image(scenario: Scenario, service: str) -> str:
     return repository(scenario.services[service].task.container.image)
 
 
-def _awaited(scenario: Scenario, spec: ServiceSpec) -> Iterator[Dependency]:
+def _from_depends_on(scenario: Scenario, spec: ServiceSpec) -> Iterator[Dependency]:
     """Yield dependencies from `depends_on`, except within one image, where it usually only sets the start order."""
     stack = scenario.stack.part_defining(spec.name)
     listed = [other for name, other in stack.ignored_depends_on() if name == stack.short_name(spec.name)]
@@ -101,17 +101,19 @@ def _awaited(scenario: Scenario, spec: ServiceSpec) -> Iterator[Dependency]:
         [service.name for service in stack.services if stack.short_name(service.name) in listed] if listed else []
     )
     others = [name for name in services if _image(scenario, name) != _image(scenario, spec.name)]
-    yield from _grouped(scenario, others, "depends_on")
+    yield from _group_interchangeable(scenario, others, "depends_on")
 
 
-def _named(scenario: Scenario, spec: ServiceSpec) -> Iterator[Dependency]:
+def _from_host_names(scenario: Scenario, spec: ServiceSpec) -> Iterator[Dependency]:
     names = _resolvable(scenario, spec)
     for evidence, key, value in _settings(scenario, spec):
         if not _OPTIONAL_KEY.search(key):
-            yield from _grouped(scenario, [names[host] for host in _hosts(key, value) if host in names], evidence)
+            yield from _group_interchangeable(
+                scenario, [names[host] for host in _hosts(key, value) if host in names], evidence
+            )
 
 
-def _grouped(scenario: Scenario, services: list[str], evidence: str) -> Iterator[Dependency]:
+def _group_interchangeable(scenario: Scenario, services: list[str], evidence: str) -> Iterator[Dependency]:
     """Group interchangeable services: those with one image and names that differ only by a number or letter."""
     groups: dict[tuple[str, ...], dict[str, None]] = {}
     for name in services:

@@ -27,9 +27,9 @@ from ..scenario.failure_cases import LATE_CRASH_SECONDS, FailureGroup, kind_of
 from ..scenario.stacks import deadlocked_services
 from ..sim.engine import EXIT_KILLED, STOP_GRACE
 from ..trace.events import ContainerExited, ContainerFailing, RestartRefused
-from .facts import Facts
+from .facts import ServiceFacts
 from .groups import without_quorum
-from .impact import LONG_DELAY, Impact, rejection, wanted_tasks
+from .impact import LONG_DELAY, Impact, desired_tasks, rejection_error
 from .roles import roles
 from .trial import ServiceProblem
 
@@ -72,7 +72,7 @@ class _Diagnosis:
     # -- outages and releases --
     def services(self) -> Iterator[ServiceProblem]:
         for name, impact in self.impacts.items():
-            facts = Facts(self.scenario, name)
+            facts = ServiceFacts(self.scenario, name)
             if self.failure and self.roles[name].role is WorkloadRole.JOB and facts.container.behaviour.run is None:
                 continue  # simulated as running, but it would have finished long before a real failure
             too_long = self._is_too_long(impact)
@@ -81,14 +81,14 @@ class _Diagnosis:
             matters = too_long or (self.within is None and (impact.down > 0 or is_late))
             causes: list[Cause | None] = []
             if is_permanent or impact.paused:
-                causes = [self._lasting(facts, impact)]
-            elif matters and self._missed_service(name) and self.kind.group is not FailureGroup.RELEASE:
+                causes = [self._permanent_cause(facts, impact)]
+            elif matters and self._unavailable_dependency(name) and self.kind.group is not FailureGroup.RELEASE:
                 if too_long or self.kind.prefix not in _UNAVOIDABLE:
                     causes.append(Cause.DEPENDENCY)
                 if self._lost_its_only_task(facts):
-                    causes.append(self._temporary(facts, impact, too_long))
+                    causes.append(self._temporary_cause(facts, impact, too_long))
             elif matters:
-                causes = [self._temporary(facts, impact, too_long)]
+                causes = [self._temporary_cause(facts, impact, too_long)]
             effect = "update paused" if impact.paused and not is_permanent else str(impact)
             if too_long and not is_permanent and self.within is not None and impact.down <= self.within:
                 effect = impact.in_full if impact.down else f"degraded {format_seconds(impact.degraded)}"
@@ -96,7 +96,7 @@ class _Diagnosis:
             severe = too_long or (is_permanent and not keeps_serving)
             if self.failure and (group := self.roles[name].group):
                 causes = [cause for cause in causes if cause not in _NORMAL_FOR_A_MEMBER]
-                cluster_impact = self._of_cluster(group)
+                cluster_impact = self._cluster_impact(group)
                 severe = cluster_impact.ends_down or self._is_too_long(cluster_impact) or bool(impact.stuck)
                 severe = severe or (impact.crashing and impact.recovered)
             for cause in filter(None, causes):
@@ -108,8 +108,8 @@ class _Diagnosis:
             return False
         return impact.longest > self.within or not impact.recovered
 
-    def _of_cluster(self, group: tuple[str, ...]) -> Impact:
-        members = (Facts(self.scenario, name) for name in group)
+    def _cluster_impact(self, group: tuple[str, ...]) -> Impact:
+        members = (ServiceFacts(self.scenario, name) for name in group)
         size = sum(member.replicas or len(member.eligible) for member in members)
         return without_quorum(self.history, group, size, self.impacts)
 
@@ -121,7 +121,7 @@ class _Diagnosis:
         if not self.failure or self.kind.group is FailureGroup.RELEASE:
             return
         for group in dict.fromkeys(role.group for role in self.roles.values() if role.group):
-            impact = self._of_cluster(group)
+            impact = self._cluster_impact(group)
             severe = impact.ends_down or self._is_too_long(impact)
             # These failures affect all services together.
             affects_all = self.kind.prefix in ("unhealthy", "oom", "clean-exit") and len(group) > 1
@@ -139,11 +139,11 @@ class _Diagnosis:
                     yield ServiceProblem(Cause.CLUSTER_DOWN, name, effect, weight, severe, detail, "update" * by_update)
 
     @staticmethod
-    def _waits_for_delay(facts: Facts, impact: Impact) -> bool:
+    def _waits_for_delay(facts: ServiceFacts, impact: Impact) -> bool:
         return LONG_DELAY <= (facts.restart.delay or 0) <= impact.longest
 
     @cached_property
-    def _failing(self) -> dict[str, list[str]]:
+    def _failure_reasons(self) -> dict[str, list[str]]:
         """The dependencies that made each service's containers fail, with "" for a container that hung."""
         reasons: dict[str, list[str]] = {}
         first_action_at = self.history.entries.actions[0].at if self.history.entries.actions else 0
@@ -152,12 +152,14 @@ class _Diagnosis:
                 reasons.setdefault(recorded.event.service, []).append(recorded.event.needs)
         return reasons
 
-    def _missed_service(self, name: str) -> str:
+    def _unavailable_dependency(self, name: str) -> str:
         """Return a service that this one needs and that was down, or "" if there is none."""
-        unavailable = (needed for needed in self._failing.get(name, ()) if self.impacts.get(needed, Impact()).down)
+        unavailable = (
+            needed for needed in self._failure_reasons.get(name, ()) if self.impacts.get(needed, Impact()).down
+        )
         return next(unavailable, "")
 
-    def _lost_its_only_task(self, facts: Facts) -> bool:
+    def _lost_its_only_task(self, facts: ServiceFacts) -> bool:
         """Return whether the failure would have taken the service down even if its dependencies had stayed up."""
         failed_nodes = {node for nodes in self.history.entries.affected_nodes.values() for node in nodes}
         tasks = self.history.services.by_name[facts.name].tasks
@@ -166,10 +168,10 @@ class _Diagnosis:
             return facts.replicas == 1 and facts.update.order is UpdateOrder.STOP_FIRST
         return facts.replicas == 1 and not failed_nodes.isdisjoint(nodes)
 
-    def _lasting(self, facts: Facts, impact: Impact) -> Cause:
+    def _permanent_cause(self, facts: ServiceFacts, impact: Impact) -> Cause:
         """Return the reason why the service or its update never returns to normal."""
         history, service = self.history, self.history.services.by_name[facts.name]
-        tasks = wanted_tasks(history, service)
+        tasks = desired_tasks(history, service)
         if not history.nodes.leader.now:
             return Cause.NO_MANAGER
         if why_no_address(history, tasks) or any(
@@ -195,22 +197,22 @@ class _Diagnosis:
             return Cause.CLEAN_EXIT
         if killed_while_starting(history, facts.name) and facts.is_unhealthy_at_first:
             return Cause.START_PERIOD
-        if not self.failure and rejection(history, service):  # more attempts would not help
+        if not self.failure and rejection_error(history, service):  # more attempts would not help
             return Cause.NO_START
         refused = any(service_of(r.event.name) == facts.name for r in history.trace.of(RestartRefused))
         if len(tasks) < service.desired.now and (refused or facts.replicas is not None):
             return Cause.RESTART_POLICY
         if impact.crashing:
             return Cause.CRASH_LOOP
-        if "" in self._failing.get(facts.name, ()) and not facts.has_healthcheck:
+        if "" in self._failure_reasons.get(facts.name, ()) and not facts.has_healthcheck:
             return Cause.NO_HEALTHCHECK
         if self.failure and (not tasks or any(e.now is TaskState.PENDING for e in tasks)):
             return self._confinement(facts) or Cause.NO_ROOM
-        if self._missed_service(facts.name):
+        if self._unavailable_dependency(facts.name):
             return Cause.DEPENDENCY
         return Cause.NO_RECOVERY if self.failure else Cause.NO_START
 
-    def _temporary(self, facts: Facts, impact: Impact, too_long: bool) -> Cause | None:
+    def _temporary_cause(self, facts: ServiceFacts, impact: Impact, too_long: bool) -> Cause | None:
         """Return the reason why the service was briefly down, or degraded for too long. Return None if unavoidable."""
         if self.kind.group is FailureGroup.RELEASE:
             return Cause.SLOW_ROLLBACK
@@ -235,18 +237,18 @@ class _Diagnosis:
         return Cause.ONE_REPLICA if facts.replicas == 1 else Cause.NOT_SPREAD
 
     @staticmethod
-    def _confinement(facts: Facts) -> Cause | None:
+    def _confinement(facts: ServiceFacts) -> Cause | None:
         if facts.is_confined:
             return Cause.PINNED if facts.depends_on_its_node else Cause.ONE_NODE
         return Cause.NO_ROOM if len(facts.eligible) == 1 else None
 
     def _subject(self, cause: Cause, name: str) -> str:
         if cause is Cause.DEPENDENCY:
-            return self._missed_service(name)
+            return self._unavailable_dependency(name)
         if cause is Cause.NO_START:
             service = self.history.services.by_name[name]
-            is_pending = any(e.now is TaskState.PENDING for e in wanted_tasks(self.history, service))
-            return "pending" if is_pending else "rejected" if rejection(self.history, service) else ""
+            is_pending = any(e.now is TaskState.PENDING for e in desired_tasks(self.history, service))
+            return "pending" if is_pending else "rejected" if rejection_error(self.history, service) else ""
         if cause is Cause.ONE_WRITER:
             return "update" if self.kind.group is FailureGroup.UPDATE else ""
         if cause is Cause.ROLLBACK_FAILS:
@@ -261,7 +263,7 @@ class _Diagnosis:
     def zone_risks(self) -> Iterator[ServiceProblem]:
         """Yield the services that survived a zone failure by luck: all their replicas could have been in that zone."""
         for name in self.scenario.services if self.kind.prefix == "zone" and self.within is None else ():
-            facts = Facts(self.scenario, name)
+            facts = ServiceFacts(self.scenario, name)
             if (facts.replicas or 0) < 2 or self.impacts.get(name, Impact()).down:
                 continue
             inside = sum(host.labels.get(self.zone_label) == self.zone for host in facts.eligible)
@@ -275,12 +277,12 @@ class _Diagnosis:
         for name, spec in (
             self.scenario.services.items() if acts and self.kind.group is not FailureGroup.RELEASE else ()
         ):
-            facts, service = Facts(self.scenario, name), self.history.services.by_name.get(name)
+            facts, service = ServiceFacts(self.scenario, name), self.history.services.by_name.get(name)
             if service is None or spec.endpoint is None or not facts.replicas or not facts.has_host_port:
                 continue
             served = [period for task in service.tasks for period in self.history.services.served.get(task, ())]
             before = {period.node for period in served if period.since <= acts[0].at <= (period.until or FOREVER)}
-            after = {e.node for e in wanted_tasks(self.history, service) if e.now is TaskState.RUNNING}
+            after = {e.node for e in desired_tasks(self.history, service) if e.now is TaskState.RUNNING}
             if before - after and after - before:
                 port = next(p for p in spec.endpoint.ports if p.publish_mode is PublishMode.HOST and p.published_port)
                 effect = f"port {port.published_port} moves from {min(before - after)} to {min(after - before)}"
@@ -308,9 +310,9 @@ class _Diagnosis:
                 name
             ].role is not WorkloadRole.JOB:
                 detail = f"{move.name} moves from {move.old_node} to {move.node}, without {join_and(move.sources)}"
-                yield self._left_behind(Facts(self.scenario, name), move.sources, detail)
+                yield self._left_behind(ServiceFacts(self.scenario, name), move.sources, detail)
         for name in self.scenario.services:
-            facts = Facts(self.scenario, name)
+            facts = ServiceFacts(self.scenario, name)
             yield from self._without_a_volume(facts)
             yield from self._apart_from_its_data(facts)
             yield from self._may_move(facts)
@@ -320,7 +322,7 @@ class _Diagnosis:
             if self.roles[overlap.service].role is WorkloadRole.STATELESS and not self.roles[overlap.service].probable:
                 continue  # declared stateless, or its files are not data
             by_update = self.kind.group in (FailureGroup.UPDATE, FailureGroup.RELEASE)
-            starts_first = by_update and Facts(self.scenario, overlap.service).starts_first
+            starts_first = by_update and ServiceFacts(self.scenario, overlap.service).starts_first
             replicas = len(set(overlap.names)) > 1
             cause = Cause.TWO_WRITERS if replicas or starts_first else Cause.STALE_WRITER
             effect = f"has two writers for {format_seconds(overlap.length)}"
@@ -339,7 +341,9 @@ class _Diagnosis:
             return len(moved_tasks) > 1 or self.kind.group is FailureGroup.UPDATE
         return role.role is not WorkloadRole.STATELESS
 
-    def _left_behind(self, facts: Facts, sources: Sequence[str], detail: str, moved: bool = True) -> ServiceProblem:
+    def _left_behind(
+        self, facts: ServiceFacts, sources: Sequence[str], detail: str, moved: bool = True
+    ) -> ServiceProblem:
         data = [source for source in sources if source in facts.data_sources]
         local = [source for source in data if not facts.may_be_on_the_network(source)]
         effect = f"{'leaves' if moved else 'can leave'} {'its data' if data else join_and(sources, 2)} behind"
@@ -350,7 +354,7 @@ class _Diagnosis:
         severe = bool(local) and self._loses_data(facts.name)
         return ServiceProblem(Cause.EMPTY_VOLUME, facts.name, effect, weight, severe, detail)
 
-    def _may_move(self, facts: Facts) -> Iterator[ServiceProblem]:
+    def _may_move(self, facts: ServiceFacts) -> Iterator[ServiceProblem]:
         """Report data that an update could leave behind. The scheduler ignores volumes, so staying is just luck."""
         if self.kind.prefix != "update" or facts.replicas != 1 or len(facts.eligible) < 2:
             return
@@ -363,7 +367,7 @@ class _Diagnosis:
             detail = f"it stayed with {join_and(sources)} in this run, but nothing keeps it on that node"
             yield self._left_behind(facts, sources, detail, moved=False)
 
-    def _without_a_volume(self, facts: Facts) -> Iterator[ServiceProblem]:
+    def _without_a_volume(self, facts: ServiceFacts) -> Iterator[ServiceProblem]:
         """Report a restarted service that keeps data but has no named volume. A cache is meant to start empty."""
         service, acts = self.history.services.by_name.get(facts.name), self.history.entries.actions
         role = self.roles[facts.name]
@@ -386,17 +390,17 @@ class _Diagnosis:
 
     def second_instances(self) -> Iterator[ServiceProblem]:
         for name, role in self.roles.items() if self.kind.prefix == "update" else ():
-            facts = Facts(self.scenario, name)
+            facts = ServiceFacts(self.scenario, name)
             if role.role is WorkloadRole.SINGLETON and facts.update.order is UpdateOrder.START_FIRST:
                 detail = "with start-first, the new container starts while the old one still works"
                 yield ServiceProblem(Cause.TWO_INSTANCES, name, "runs twice in an update", (), role.declared, detail)
 
-    def _apart_from_its_data(self, facts: Facts) -> Iterator[ServiceProblem]:
+    def _apart_from_its_data(self, facts: ServiceFacts) -> Iterator[ServiceProblem]:
         """Report a task that ends up on a different node from the local data that another service writes for it."""
         service = self.history.services.by_name.get(facts.name)
         if service is None or not facts.neighbours or facts.is_confined:
             return
-        task_nodes = {e.node for e in wanted_tasks(self.history, service) if e.node}
+        task_nodes = {e.node for e in desired_tasks(self.history, service) if e.node}
         places = self.history.data.locations.items()
         for other in facts.neighbours:
             for source in (source for source in other.data_sources if source in facts.local_storage):

@@ -28,7 +28,7 @@ _ROUTES = (
 )
 
 
-class Step(NamedTuple):
+class PathStep(NamedTuple):
     """One service on a path, or several services of which `needed` must be up."""
 
     services: tuple[str, ...]
@@ -37,11 +37,11 @@ class Step(NamedTuple):
 
 class EntryPoint(NamedTuple):
     name: str  # `shop.example.com/api` or `port 8080`
-    path: tuple[Step, ...]
+    path: tuple[PathStep, ...]
     has_outside_proxy: bool = False  # the proxy is not part of the stack, and is assumed to be up
 
 
-class Paths:
+class RequestPaths:
     """The entry points of one scenario. Their paths include both declared and assumed dependencies."""
 
     def __init__(self, scenario: Scenario) -> None:
@@ -53,7 +53,7 @@ class Paths:
         }
         self.entry_points = list(self._entry_points())
 
-    def behind(self, service: str) -> tuple[Step, ...]:
+    def behind(self, service: str) -> tuple[PathStep, ...]:
         """Return the service's direct and indirect dependencies."""
         needed = (
             dependency
@@ -66,10 +66,10 @@ class Paths:
             )
         )
 
-    def _step(self, services: tuple[str, ...]) -> Step:
+    def _step(self, services: tuple[str, ...]) -> PathStep:
         """Build a path step. A client that lists several members of a cluster needs that cluster's quorum."""
         group = roles(self.scenario)[services[0]].group
-        return Step(group, len(group) // 2 + 1) if len(services) > 1 and len(group) > 1 else Step(services)
+        return PathStep(group, len(group) // 2 + 1) if len(services) > 1 and len(group) > 1 else PathStep(services)
 
     def _entry_points(self) -> Iterator[EntryPoint]:
         specs = [spec for spec in self.scenario.services.values() if spec.mode != Replicated(0)]
@@ -78,7 +78,7 @@ class Paths:
             for image, name in _routes(spec):
                 proxies = tuple(proxy.name for proxy in specs if _is_proxy_for(proxy, image, spec))
                 all_proxies.update(proxies)
-                path = (*[Step(proxies)] * bool(proxies), Step((spec.name,)), *self.behind(spec.name))
+                path = (*[PathStep(proxies)] * bool(proxies), PathStep((spec.name,)), *self.behind(spec.name))
                 yield EntryPoint(
                     name or self.scenario.stack.short_name(spec.name), tuple(dict.fromkeys(path)), not proxies
                 )
@@ -86,7 +86,7 @@ class Paths:
             if spec.endpoint and spec.endpoint.ports and spec.name not in all_proxies:
                 ports = dict.fromkeys(str(port.published_port or port.target_port) for port in spec.endpoint.ports)
                 name = f"port {','.join(list(ports)[:2])}{'…' * (len(ports) > 2)}"
-                yield EntryPoint(name, (Step((spec.name,)), *self.behind(spec.name)))
+                yield EntryPoint(name, (PathStep((spec.name,)), *self.behind(spec.name)))
 
 
 def _routes(spec: ServiceSpec) -> Iterator[tuple[str, str]]:
@@ -115,7 +115,7 @@ def _is_proxy_for(proxy: ServiceSpec, image: str, service: ServiceSpec) -> bool:
     return image in name and is_connected and (listens or name == image) and "init" not in proxy.name
 
 
-def path_impact(path: Sequence[Step], impacts: Mapping[str, Impact]) -> Impact:
+def path_impact(path: Sequence[PathStep], impacts: Mapping[str, Impact]) -> Impact:
     """Return the longest continuous time during which any step of the path was down."""
     periods: list[tuple[Micros, Micros]] = []
     longest, crashing = 0, False

@@ -15,11 +15,11 @@ from .override import Setting, as_mapping
 
 
 @dataclass(frozen=True)
-class Experiment:
+class FixExperiment:
     """A set of changes to a scenario's services and cluster."""
 
     settings: tuple[Setting, ...] = ()  # Compose settings, even if the file's version does not allow them
-    elsewhere: tuple[tuple[str, Setting], ...] = ()  # settings for other stacks, each with the stack's name
+    other_settings: tuple[tuple[str, Setting], ...] = ()  # settings for other stacks, each with the stack's name
     unconstrained: tuple[str, ...] = ()  # services that lose their constraints
     shared: tuple[str, ...] = ()  # services whose local data moves to shared storage
     more_nodes: tuple[tuple[str, str], ...] = ()  # for each new node: the node to copy, and the role
@@ -28,9 +28,9 @@ class Experiment:
     heartbeat: str = ""
 
     @classmethod
-    def of_all(cls, experiments: Iterable[Experiment]) -> Experiment:
+    def combine(cls, experiments: Iterable[FixExperiment]) -> FixExperiment:
         """Merge experiments into one, ignoring duplicates."""
-        distinct: list[Experiment] = []
+        distinct: list[FixExperiment] = []
         for experiment in experiments:
             if experiment not in distinct:
                 distinct.append(experiment)
@@ -44,7 +44,7 @@ class Experiment:
         )
 
     def apply(self, scenario: Scenario) -> Scenario:
-        stacks = {"stacks": list(self._other_stacks(scenario))} if self.elsewhere else {}
+        stacks = {"stacks": list(self._other_stacks(scenario))} if self.other_settings else {}
         changed = scenario.but(cluster=self._cluster(scenario), **stacks, **as_mapping(self.settings))
         if not self.unconstrained and not self.shared:
             return changed
@@ -54,7 +54,7 @@ class Experiment:
     def _other_stacks(self, scenario: Scenario) -> Iterator[dict[str, Any]]:
         items = stack_items(scenario.data, scenario.stack)
         for other in scenario.stack.others:
-            settings = (setting for name, setting in self.elsewhere if name == other.name)
+            settings = (setting for name, setting in self.other_settings if name == other.name)
             yield as_mapping(settings, over=items[other.name])
 
     def _service(self, spec: ServiceSpec) -> ServiceSpec:

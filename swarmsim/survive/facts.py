@@ -54,7 +54,7 @@ def _holds_data(mount: Mount, image: str) -> bool:
     return not _NOT_DATA.search(mount.target) or bool(re.search("data|kafka|kraft", mount.target))
 
 
-class Facts:
+class ServiceFacts:
     """The properties of one service, identified by its full name. Missing parts of the spec get Docker's defaults."""
 
     def __init__(self, scenario: Scenario, name: str) -> None:
@@ -131,14 +131,14 @@ class Facts:
         return set(local_data(replace(self.container, mounts=mounts)))
 
     @cached_property
-    def neighbours(self) -> list[Facts]:
+    def neighbours(self) -> list[ServiceFacts]:
         """The other services that must run on the same node, because both mount local data that one of them writes.
 
         Global services, and services that constraints keep apart, are meant to have separate copies.
         """
         if not self.replicas or not self.local_storage:
             return []
-        others = (Facts(self.scenario, name) for name in self.scenario.services if name != self.name)
+        others = (ServiceFacts(self.scenario, name) for name in self.scenario.services if name != self.name)
         return [
             other
             for other in others
@@ -148,7 +148,7 @@ class Facts:
         ]
 
     @property
-    def data_group(self) -> list[Facts]:
+    def data_group(self) -> list[ServiceFacts]:
         """The service and all its direct and indirect `neighbours`, sorted by name."""
         group = [self]
         for member in group:

@@ -16,18 +16,18 @@ from ..runner.run import Result
 from ..scenario.failure_cases import FailureCase, Placement, kind_of
 from ..scenario.loader import Scenario
 from ..scenario.run_spec import RunSpec
-from .facts import Facts
-from .impact import refusal
+from .facts import ServiceFacts
+from .impact import deploy_error
 from .roles import roles
-from .runs import judge, run_patiently, try_all
+from .runs import judge, run_until_settled, try_all
 from .trial import FailureTrials, Policy, ServiceProblem, Trial
 
 #: Identifies a symptom by its cause and service.
-Key = tuple[Cause, str]
+SymptomKey = tuple[Cause, str]
 
 
 @dataclass
-class Hit:
+class Symptom:
     """The effect of one cause on one service: its worst problem, and the names of all failures that showed it."""
 
     problem: ServiceProblem
@@ -37,7 +37,7 @@ class Hit:
     baseline: str = ""  # with `--baseline`: new, worse or unchanged
 
     @property
-    def key(self) -> Key:
+    def key(self) -> SymptomKey:
         return self.problem.cause, self.problem.service
 
     @property
@@ -56,11 +56,11 @@ class SurveyFinding:
     """One cause, and the services that it affects, worst first."""
 
     cause: Cause
-    hits: list[Hit]
+    symptoms: list[Symptom]
 
     @property
     def fails(self) -> bool:
-        return any(symptom.fails for symptom in self.hits)
+        return any(symptom.fails for symptom in self.symptoms)
 
     @property
     def is_generic(self) -> bool:
@@ -70,17 +70,17 @@ class SurveyFinding:
     @property
     def order(self) -> tuple[bool, int, int]:
         """A sort key: failures before warnings, then data, permanent outages, quorum, temporary outages, releases."""
-        worst = self.hits[0]
+        worst = self.symptoms[0]
         lasting = worst.problem.severe and kind_of(worst.trial.failure).affects_exit_code
         tiers = {Category.DATA: 0, Category.OUTAGE: 1 if lasting else 3, Category.QUORUM: 2, Category.RELEASE: 4}
         return not self.fails, tiers[self.cause.category], list(Cause).index(self.cause)
 
 
-def hits_of(trials: Iterable[Trial]) -> dict[Key, Hit]:
-    symptoms: dict[Key, Hit] = {}
+def collect_symptoms(trials: Iterable[Trial]) -> dict[SymptomKey, Symptom]:
+    symptoms: dict[SymptomKey, Symptom] = {}
     for trial in trials:
         for problem in trial.problems:
-            new = Hit(problem, trial)
+            new = Symptom(problem, trial)
             symptom = symptoms.setdefault(new.key, new)
             if new.rank > symptom.rank:
                 symptom.problem, symptom.trial = problem, trial
@@ -89,8 +89,8 @@ def hits_of(trials: Iterable[Trial]) -> dict[Key, Hit]:
     return symptoms
 
 
-def grouped(symptoms: Iterable[Hit]) -> list[SurveyFinding]:
-    by_cause: dict[Cause, list[Hit]] = {}
+def group_by_cause(symptoms: Iterable[Symptom]) -> list[SurveyFinding]:
+    by_cause: dict[Cause, list[Symptom]] = {}
     for symptom in sorted(
         symptoms, key=lambda symptom: (symptom.fails, symptom.baseline != "unchanged", symptom.rank), reverse=True
     ):
@@ -114,15 +114,15 @@ class Survey:
         return [trial for row in self.rows for trial in row.trials] if self.ready_after is not None else [self.start]
 
     @cached_property
-    def hits(self) -> dict[Key, Hit]:
+    def symptoms(self) -> dict[SymptomKey, Symptom]:
         """The symptoms to report, without accepted ones and those that add nothing to the table of services."""
-        unfiltered = hits_of(self.trials)
+        unfiltered = collect_symptoms(self.trials)
         kept = (symptom for symptom in unfiltered.values() if not symptom.problem.accepted)
         return {
             symptom.key: symptom for symptom in kept if symptom.fails or not self._is_noise(symptom.key, unfiltered)
         }
 
-    def _is_noise(self, key: Key, symptoms: Mapping[Key, Hit]) -> bool:
+    def _is_noise(self, key: SymptomKey, symptoms: Mapping[SymptomKey, Symptom]) -> bool:
         """Return whether a warning is part of a worse finding, or is a short outage that the service's role implies."""
         cause, name = key
         if cause is Cause.SHORT_MONITOR:
@@ -132,18 +132,18 @@ class Survey:
             return role.role is WorkloadRole.SINGLETON and role.runs_alone
         if cause is not Cause.ONE_WRITER:
             return False
-        facts, loss = Facts(self.scenario, name), symptoms.get((Cause.EMPTY_VOLUME, name))
+        facts, loss = ServiceFacts(self.scenario, name), symptoms.get((Cause.EMPTY_VOLUME, name))
         is_cache = roles(self.scenario)[name].store == "cache" and not facts.has_volume
         cannot_be_shortened = not facts.has_healthcheck and (is_cache or (Cause.PINNED, name) in symptoms)
         return cannot_be_shortened or (loss is not None and loss.problem.severe and not loss.problem.accepted)
 
     @cached_property
     def findings(self) -> list[SurveyFinding]:
-        return grouped(self.hits.values())
+        return group_by_cause(self.symptoms.values())
 
     @cached_property
     def accepted(self) -> list[SurveyFinding]:
-        return grouped(symptom for symptom in hits_of(self.trials).values() if symptom.problem.accepted)
+        return group_by_cause(symptom for symptom in collect_symptoms(self.trials).values() if symptom.problem.accepted)
 
     @property
     def counts(self) -> dict[Category, int]:
@@ -176,10 +176,10 @@ class Surveyor:
         spec_of = spec_of or (
             lambda failure: RunSpec(scenario.file, keys=scenario.data).adding(failure=failure or None)
         )
-        first = run_patiently(scenario, self.seeds[0])
+        first = run_until_settled(scenario, self.seeds[0])
         start = Trial(spec_of(""), self.seeds[0])
         judge(start, first, Policy())
-        if refusal(first) or first.history.entries.steady_at is None or start.failing:
+        if deploy_error(first) or first.history.entries.steady_at is None or start.failing:
             start.state = "FAIL"
             start.lines = _why_not_up(start, first)
             return Survey(scenario, start, None)
@@ -196,8 +196,8 @@ class Surveyor:
 
 
 def _why_not_up(start: Trial, first: Result) -> list[str]:
-    if refusal(first):
-        return [f"the stack cannot be deployed, so no failure was tried: {refusal(first)}"]
+    if deploy_error(first):
+        return [f"the stack cannot be deployed, so no failure was tried: {deploy_error(first)}"]
     others = [str(verdict) for verdict in first.verdicts if not verdict.passed]  # a job that does not end, for example
     return ["the stack does not come up by itself, so no failure was tried", *(start.lines or others)]
 

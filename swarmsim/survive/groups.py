@@ -8,14 +8,16 @@ from itertools import pairwise
 from ..history import History
 from ..history.downtime import Period
 from ..runner.run import Result
-from .facts import Facts
+from .facts import ServiceFacts
 from .impact import Impact
 from .roles import roles
 
 
 def without_quorum(history: History, group: Sequence[str], size: int, impacts: Mapping[str, Impact]) -> Impact:
     """Return the longest time in which at most half of the `size` members were up. `group` names their services."""
-    missing = [period for name in group for period in _missing(history, name, size if len(group) == 1 else 1)]
+    missing = [
+        period for name in group for period in _member_down_periods(history, name, size if len(group) == 1 else 1)
+    ]
     edges = sorted({at for period in missing for at in period})
     lost: list[Period] = []
     for since, until in pairwise(edges):
@@ -32,7 +34,9 @@ def without_quorum(history: History, group: Sequence[str], size: int, impacts: M
 
 def quorums(result: Result, impacts: Mapping[str, Impact]) -> dict[str, Impact]:
     """Return the time without quorum for each affected service whose replicas form a cluster."""
-    members = (Facts(result.scenario, name) for name, role in roles(result.scenario).items() if role.group == (name,))
+    members = (
+        ServiceFacts(result.scenario, name) for name, role in roles(result.scenario).items() if role.group == (name,)
+    )
     return {
         facts.name: without_quorum(result.history, [facts.name], facts.replicas or len(facts.eligible), impacts)
         for facts in members
@@ -40,7 +44,7 @@ def quorums(result: Result, impacts: Mapping[str, Impact]) -> dict[str, Impact]:
     }
 
 
-def _missing(history: History, service: str, size: int) -> Iterator[Period]:
+def _member_down_periods(history: History, service: str, size: int) -> Iterator[Period]:
     """Yield each period of downtime once for every member that was down in it."""
     downtime = history.downtime[service]
     if size == 1:

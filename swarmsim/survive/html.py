@@ -13,7 +13,7 @@ from ..errors import printable
 from ..scenario.failure_cases import FailureGroup, kind_of
 from .findings import SurveyFinding
 from .impact import Impact
-from .report import Report, change, counts, effect, requests, trade_off, verb
+from .report import Report, format_change, format_counts, format_effect, format_requests, remedy_kind, trade_off
 from .trial import FailureTrials, Trial
 
 #: The maximum number of runs that get a viewer page.
@@ -47,7 +47,7 @@ td a { display: block; text-decoration: none; } td a:hover, td a.run { text-deco
 
 def worst_runs(report: Report) -> list[Trial]:
     """Return the runs that get a viewer page: the worst for each finding, then the worst for each service."""
-    trials = [finding.hits[0].trial for finding in report.survey.findings]
+    trials = [finding.symptoms[0].trial for finding in report.survey.findings]
     cells = [
         worst for name in report.services for group in FailureGroup if (worst := report.worst(name, group)) and worst[0]
     ]
@@ -65,23 +65,23 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
     yield '<meta name="viewport" content="width=device-width, initial-scale=1">'
     yield """<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">"""
     name = survey.scenario.stack.name or survey.scenario.name
-    yield f"<title>{_text(name)}: swarmsim survive</title><style>{_STYLE}</style>"
-    yield f'<h1 class="{"FAIL" if report.exit_code else "PASS"}">{_text(report.verdict)}</h1>'
-    yield f"<p>{_text(report.title)}</p>"
+    yield f"<title>{_escape(name)}: swarmsim survive</title><style>{_STYLE}</style>"
+    yield f'<h1 class="{"FAIL" if report.exit_code else "PASS"}">{_escape(report.verdict)}</h1>'
+    yield f"<p>{_escape(report.title)}</p>"
     if survey.scenario.assumed:
-        yield f'<p class="soft">Assumed nodes: <code>{_text(" ".join(survey.scenario.assumed))}</code></p>'
-    yield from (f'<p class="soft">Warning: {_text(text)}</p>' for text in survey.scenario.warnings)
-    yield from (f"<p>{_text(text)}</p>" for text in report.why_not_up)
+        yield f'<p class="soft">Assumed nodes: <code>{_escape(" ".join(survey.scenario.assumed))}</code></p>'
+    yield from (f'<p class="soft">Warning: {_escape(text)}</p>' for text in survey.scenario.warnings)
+    yield from (f"<p>{_escape(text)}</p>" for text in report.why_not_up)
     if report.repair.after is not None:
-        yield f"<p>With <code>{_text(report.override)}</code>: {counts(report.repair.after)}</p>"
-    yield from (f'<p class="soft">Role {_text(line)}</p>' for line in report.role_lines())
+        yield f"<p>With <code>{_escape(report.override)}</code>: {format_counts(report.repair.after)}</p>"
+    yield from (f'<p class="soft">Role {_escape(line)}</p>' for line in report.role_lines())
     yield "<h2>Findings</h2>" * bool(survey.findings)
     for finding in survey.findings:
         yield from _finding(report, finding, pages)
     if survey.rows:
         yield from _matrix(report, pages)
         yield from _entry_points(report.entry_table())
-        yield from (f'<p class="soft">{_text(note)}</p>' for note in report.notes())
+        yield from (f'<p class="soft">{_escape(note)}</p>' for note in report.notes())
         yield "<h2>Failure cases</h2>"
         for i, row in enumerate(survey.rows):
             yield from _details(report, i, row, pages)
@@ -90,16 +90,16 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
 
 def _finding(report: Report, finding: SurveyFinding, pages: Pages) -> Iterator[str]:
     state = '<b class="FAIL">FAIL</b>' if finding.fails else "<b>warning</b>"
-    names = _text(report.names(finding, 8))
-    yield f"<details><summary>{state} {finding.cause.category}: {_text(finding.cause.summary)}{names and ':'}"
+    names = _escape(report.names(finding, 8))
+    yield f"<details><summary>{state} {finding.cause.category}: {_escape(finding.cause.summary)}{names and ':'}"
     yield f"<b>{names}</b>"
     yield f'<code class="soft">{finding.cause}</code></summary><ul>'
-    for symptom in finding.hits:
-        why = f' <span class="soft">{_text(symptom.problem.detail)}</span>' * bool(symptom.problem.detail)
-        yield f"<li>{_text(report.what(symptom))} {_link(symptom.trial, pages)}{why}<ul>"
+    for symptom in finding.symptoms:
+        why = f' <span class="soft">{_escape(symptom.problem.detail)}</span>' * bool(symptom.problem.detail)
+        yield f"<li>{_escape(report.describe(symptom))} {_link(symptom.trial, pages)}{why}<ul>"
         for remedy in report.remedies(symptom):
-            cost = f". Trade-off: {_text(trade_off(remedy))}" if trade_off(remedy) else ""
-            yield f"<li>{verb(remedy)}: <code>{_text(change(remedy))}</code>: {_text(effect(remedy))}{cost}</li>"
+            cost = f". Trade-off: {_escape(trade_off(remedy))}" if trade_off(remedy) else ""
+            yield f"<li>{remedy_kind(remedy)}: <code>{_escape(format_change(remedy))}</code>: {_escape(format_effect(remedy))}{cost}</li>"
         yield "</ul></li>"
     yield "</ul></details>"
 
@@ -108,7 +108,7 @@ def _entry_points(table: list[list[str]]) -> Iterator[str]:
     if table:
         yield "<h2>Entry points</h2><table>"
         for tag, row in zip(["th", *["td"] * (len(table) - 1)], table, strict=True):
-            yield f"<tr>{''.join(f'<{tag}>{_text(cell)}</{tag}>' for cell in row)}</tr>"
+            yield f"<tr>{''.join(f'<{tag}>{_escape(cell)}</{tag}>' for cell in row)}</tr>"
         yield "</table>"
 
 
@@ -119,7 +119,7 @@ def _matrix(report: Report, pages: Pages) -> Iterator[str]:
     yield '<span class="degraded">degraded: fewer replicas serve</span> Each cell shows the longest time of the'
     yield "worst seed. An underlined cell opens that run; the others lead to its command.</p>"
     yield '<div class="scroll"><table><thead><tr><th scope="col">failure</th>'
-    yield from (f'<th scope="col">{_text(report.label(name))}</th>' for name in report.services)
+    yield from (f'<th scope="col">{_escape(report.label(name))}</th>' for name in report.services)
     yield "</tr></thead>"
     for group in FailureGroup:
         rows = [(i, row) for i, row in enumerate(report.survey.rows) if kind_of(row.failure.name).group is group]
@@ -128,7 +128,7 @@ def _matrix(report: Report, pages: Pages) -> Iterator[str]:
             marks = {f"{p.cause}" for p in row.problems if not p.service}
             marks |= {trial.state for trial in row.trials if not trial.is_judged}
             mark = "".join(f' <span class="FAIL">{text}</span>' for text in sorted(marks))
-            name = f'<a href="#case-{i}">{_text(row.failure.name)}</a> <span class="soft">{_text(row.failure.description)}</span>'
+            name = f'<a href="#case-{i}">{_escape(row.failure.name)}</a> <span class="soft">{_escape(row.failure.description)}</span>'
             yield f'<tr><th scope="row">{name}{mark}</th>'
             yield from (_cell(report, i, row, name, pages) for name in report.services)
             yield "</tr>"
@@ -145,31 +145,31 @@ def _cell(report: Report, i: int, row: FailureTrials, service: str, pages: Pages
         return f'<td class="soft">{"ok" if judged else "not judged"}</td>'
     page = pages.get((trial.failure, trial.seed))
     target = f'class="run" href="{quote(page)}"' if page else f'href="#case-{i}"'
-    return f'<td class="{_shade(impact, bool(data))}"><a {target}>{"<br>".join(map(_text, texts))}</a></td>'
+    return f'<td class="{_css_class(impact, bool(data))}"><a {target}>{"<br>".join(map(_escape, texts))}</a></td>'
 
 
-def _shade(impact: Impact, loses_data: bool) -> str:
+def _css_class(impact: Impact, loses_data: bool) -> str:
     if not impact.recovered or impact.crashing or impact.stuck or loses_data:
         return "never"
     return "down" if impact.down else "degraded"
 
 
 def _details(report: Report, i: int, row: FailureTrials, pages: Pages) -> Iterator[str]:
-    yield f'<section id="case-{i}"><h3>{_text(row.failure.name)}'
-    yield f'<span class="soft">{_text(row.failure.description)}</span></h3><ul>'
+    yield f'<section id="case-{i}"><h3>{_escape(row.failure.name)}'
+    yield f'<span class="soft">{_escape(row.failure.description)}</span></h3><ul>'
     shown = {trial.seed: trial for trial in row.trials if not trial.is_judged}
-    yield from (f"<li>{trial.state}: {_text(' '.join(trial.lines))}</li>" for trial in shown.values())
+    yield from (f"<li>{trial.state}: {_escape(' '.join(trial.lines))}</li>" for trial in shown.values())
     for name in report.services:
         impact, trial = row.worst_for(name)
         if impact:
             shown[trial.seed] = trial
-            why = f' <span class="soft">{_text(impact.reason)}</span>'
-            yield f"<li>{_text(report.short_name(name))}: {_text(impact.in_full)} (seed {trial.seed}){why}</li>"
+            why = f' <span class="soft">{_escape(impact.reason)}</span>'
+            yield f"<li>{_escape(report.short_name(name))}: {_escape(impact.in_full)} (seed {trial.seed}){why}</li>"
     for problem in (p for p in row.problems if p.cause.category in ("data", "quorum")):
-        yield f"<li>{_text(problem.cause.summary)}: {_text(problem.detail or problem.effect)}</li>"
-    yield f"<li>{_text(requests(row.lossy))}</li></ul>" if row.lossy.sent else "</ul>"
+        yield f"<li>{_escape(problem.cause.summary)}: {_escape(problem.detail or problem.effect)}</li>"
+    yield f"<li>{_escape(format_requests(row.lossiest))}</li></ul>" if row.lossiest.sent else "</ul>"
     for _, trial in sorted(shown.items()) or [(0, row.worst)]:
-        yield f"<p><code>{_text(trial.command)}</code> {_link(trial, pages)}</p>"
+        yield f"<p><code>{_escape(trial.command)}</code> {_link(trial, pages)}</p>"
     yield "</section>"
 
 
@@ -178,5 +178,5 @@ def _link(trial: Trial, pages: Pages) -> str:
     return f'<a href="{quote(page)}">open the run</a>' if page else ""
 
 
-def _text(text: str) -> str:
+def _escape(text: str) -> str:
     return escape(printable(text))

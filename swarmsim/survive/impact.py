@@ -90,9 +90,9 @@ def impacts(history: History) -> dict[str, Impact]:
 
     @cache
     def watch() -> ConvergenceWatch:
-        return _replayed(history)
+        return _replay_convergence(history)
 
-    crashing = _crashing(history)
+    crashing = _crashing_services(history)
     by_service = {}
     for name, service in history.services.by_name.items():
         if service.is_job or service.removed:
@@ -120,13 +120,13 @@ def impacts(history: History) -> dict[str, Impact]:
     return by_service
 
 
-def wanted_tasks(history: History, service: ServiceHistory) -> list[TaskChanged]:
+def desired_tasks(history: History, service: ServiceHistory) -> list[TaskChanged]:
     """Return the tasks that should be running at the end, sorted by name."""
     tasks = (history.tasks.by_id[task].last for task in service.tasks)
     return sorted((e for e in tasks if should_run(e)), key=lambda e: (e.slot, e.name, e.task))
 
 
-def _crashing(history: History) -> set[str]:
+def _crashing_services(history: History) -> set[str]:
     """Return the services in which a container of the final version exited on its own with an error."""
     services = set()
     for recorded in history.trace.of(ContainerExited):
@@ -144,13 +144,13 @@ def _is_hopeless(history: History, service: ServiceHistory) -> bool:
     spec = service.event
     if spec is None or spec.run_time < 1_000_000:
         return True
-    tasks = wanted_tasks(history, service)
+    tasks = desired_tasks(history, service)
     return len(tasks) < service.desired.now or any(e.now < TaskState.ASSIGNED for e in tasks)
 
 
 def _pending_delay(history: History, service: ServiceHistory) -> Micros:
     """Return the restart delay if all missing tasks had a node and were only waiting for it at the end, or else 0."""
-    spec, tasks = service.event, wanted_tasks(history, service)
+    spec, tasks = service.event, desired_tasks(history, service)
     waiting = [e for e in tasks if e.task not in history.tasks.containers]
     if spec is None or spec.restart_delay < LONG_DELAY or not history.nodes.leader.now:
         return 0
@@ -169,12 +169,12 @@ def why_not_recovered(history: History, service: ServiceHistory) -> str:
     if delay := _pending_delay(history, service):
         return f"it starts again after its restart delay of {format_duration(delay)}"
     why = why_under_replicated(history, service) or _why_failing(history, service)
-    if (error := rejection(history, service)) and error not in why:
+    if (error := rejection_error(history, service)) and error not in why:
         why += f"; its tasks are rejected: {error}"
     if (
         event is not None
         and event.constraints
-        and any(e.now is TaskState.PENDING for e in wanted_tasks(history, service))
+        and any(e.now is TaskState.PENDING for e in desired_tasks(history, service))
     ):
         why += f"; the file ties {service.name} to nodes with {' and '.join(event.constraints)}"
     return why
@@ -186,18 +186,18 @@ def _why_failing(history: History, service: ServiceHistory) -> str:
     return "its containers run but do not serve" + (f", because they need {needs[-1]}" if needs else "")
 
 
-def rejection(history: History, service: ServiceHistory) -> str:
+def rejection_error(history: History, service: ServiceHistory) -> str:
     """Return the error with which nodes reject the service's tasks, if none of them has ever started."""
     tasks = () if service.started else (history.tasks.by_id[task].last for task in sorted(service.tasks))
     return next((with_short_digests(e.error) for e in tasks if e.now is TaskState.REJECTED), "")
 
 
-def refusal(result: Result) -> str:
+def deploy_error(result: Result) -> str:
     """Return the error from deploying the stack at 0s, or "" if the deployment succeeded."""
     return next((r.event.error for r in result.trace.of(StepAnswered) if not r.event.entry and r.event.error), "")
 
 
-def _replayed(history: History) -> ConvergenceWatch:
+def _replay_convergence(history: History) -> ConvergenceWatch:
     watch = ConvergenceWatch()
     for recorded in history.trace:
         watch.on_event(recorded)

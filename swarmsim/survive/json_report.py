@@ -10,7 +10,7 @@ from ..trace.saved import KIND_KEY, VERSION_KEY
 from ..version import __version__
 from .assumptions import assumptions
 from .entry_points import EntryPoint, path_impact
-from .findings import Hit, Survey, SurveyFinding
+from .findings import Survey, SurveyFinding, Symptom
 from .impact import Impact
 from .repair import Remedy
 from .report import Report, confirmation, trade_off
@@ -64,7 +64,7 @@ def _entry_point(report: Report, entry: EntryPoint) -> dict[str, Any]:
         impacts = (path_impact(entry.path, trial.impacts | trial.quorums) for trial in row.trials if trial.is_judged)
         if (worst := max(impacts, key=lambda impact: impact.rank, default=None)) is not None:
             down[row.failure.name] = _impact(worst)["down"]
-    return {"name": entry.name, "through": report.through(entry), "down": down}
+    return {"name": entry.name, "through": report.path_names(entry), "down": down}
 
 
 def _role(report: Report, service: str) -> dict[str, Any]:
@@ -81,7 +81,7 @@ def _findings(report: Report, survey: Survey, is_after: bool) -> dict[str, Any]:
 
 
 def _finding(report: Report, finding: SurveyFinding, is_after: bool) -> dict[str, Any]:
-    def service(symptom: Hit) -> dict[str, Any]:
+    def service(symptom: Symptom) -> dict[str, Any]:
         data = {
             "service": report.short_name(symptom.problem.service),
             "effect": symptom.problem.effect,
@@ -101,7 +101,7 @@ def _finding(report: Report, finding: SurveyFinding, is_after: bool) -> dict[str
         }
 
     heading = {"category": str(finding.cause.category), "cause": str(finding.cause), "title": finding.cause.summary}
-    return heading | {"fails": finding.fails, "services": [service(symptom) for symptom in finding.hits]}
+    return heading | {"fails": finding.fails, "services": [service(symptom) for symptom in finding.symptoms]}
 
 
 def _remedy(remedy: Remedy) -> dict[str, Any]:
@@ -115,7 +115,7 @@ def _remedy(remedy: Remedy) -> dict[str, Any]:
 
 
 def _failure(scenario: Scenario, row: FailureTrials) -> dict[str, Any]:
-    worst, lossy = row.worst, row.lossy
+    worst, lossy = row.worst, row.lossiest
     impacts = {name: row.worst_for(name) for name in scenario.services}
     return {
         "name": row.failure.name,
@@ -127,7 +127,7 @@ def _failure(scenario: Scenario, row: FailureTrials) -> dict[str, Any]:
         "lowest": worst.lowest,
         "wanted": worst.desired,
         "why": worst.why or worst.stuck,
-        "left_behind": row.left,
+        "left_behind": row.left_behind,
         "requests": {"sent": lossy.sent, "lost": lossy.lost, "to_failed_nodes": lossy.misdirected},
         "again": worst.command,
         "services": {

@@ -22,9 +22,9 @@ from ..errors import SwarmsimError
 from ..report.phrases import join_and
 from ..scenario.failure_cases import FailureCase, Placement, default_cases, kind_of
 from ..scenario.loader import Scenario
-from .experiment import Experiment
-from .facts import Facts
-from .findings import Hit, Key, Survey, Surveyor
+from .experiment import FixExperiment
+from .facts import ServiceFacts
+from .findings import Survey, Surveyor, Symptom, SymptomKey
 from .fixes import Fix, proposals
 from .impact import Impact
 from .override import Setting, as_text
@@ -44,10 +44,10 @@ _LATENT = (
     Cause.NO_ROLLBACK, Cause.SHORT_MONITOR, Cause.CLEAN_EXIT, Cause.PORT_MOVES, Cause.SHARED_STORAGE,
 )  # fmt: skip
 
-_OF_THE_START = (Cause.NO_ADDRESS, Cause.START_PERIOD)
+_STARTUP_CAUSES = (Cause.NO_ADDRESS, Cause.START_PERIOD)
 
 #: The text for a resolved problem, for causes whose effect is not measured as downtime.
-_GONE = {
+_RESOLVED_TEXTS = {
     Cause.EMPTY_VOLUME: "it keeps its data",
     Cause.TWO_WRITERS: "it has one writer",
     Cause.STALE_WRITER: "it has one writer",
@@ -80,14 +80,14 @@ class Remedy(NamedTuple):
 class Repair:
     """The result of the search for fixes."""
 
-    remedies: dict[Key, list[Remedy]] = field(default_factory=dict)
+    remedies: dict[SymptomKey, list[Remedy]] = field(default_factory=dict)
     #: The fixes that go into the override file.
     written: list[Fix] = field(default_factory=list)
     #: The survey with those fixes; set only if `thorough` and the stack comes up.
     after: Survey | None = None
-    unexpected: list[Hit] = field(default_factory=list)  # new symptoms in `after`, except trade-offs
-    uncovered: set[Key] = field(default_factory=set)  # the new symptoms that other ones had been hiding
-    accepted: list[Key] = field(default_factory=list)  # the trade-offs that the override records
+    unexpected: list[Symptom] = field(default_factory=list)  # new symptoms in `after`, except trade-offs
+    uncovered: set[SymptomKey] = field(default_factory=set)  # the new symptoms that other ones had been hiding
+    accepted: list[SymptomKey] = field(default_factory=list)  # the trade-offs that the override records
     runs: int = 0
     error: str = ""  # why the fixes could not be tested
 
@@ -101,27 +101,27 @@ def labels_of(fixes: Sequence[Fix]) -> tuple[str, ...]:
 def repair(before: Survey, surveyor: Surveyor, load: LoadFixed, thorough: bool) -> Repair:
     with TemporaryDirectory(prefix="swarmsim-") as folder:
         try:
-            return _Search(before, surveyor, load, str(Path(folder) / "override.yml"), thorough).run()
+            return _FixSearch(before, surveyor, load, str(Path(folder) / "override.yml"), thorough).run()
         except SwarmsimError as error:
             if thorough:
                 raise SwarmsimError(f"--fix: the stack cannot be loaded with the fixes: {error}") from None
-            untested = {key: _untested(symptom, before.scenario) for key, symptom in before.hits.items()}
+            untested = {key: _untested(symptom, before.scenario) for key, symptom in before.symptoms.items()}
             return Repair(untested, error=str(error))
 
 
-def _untested(symptom: Hit, scenario: Scenario) -> list[Remedy]:
+def _untested(symptom: Symptom, scenario: Scenario) -> list[Remedy]:
     return [Remedy((fix,), symptom.problem.effect) for fix in islice(proposals(symptom.problem, scenario, scenario), 1)]
 
 
-class _Search:
+class _FixSearch:
     def __init__(self, before: Survey, surveyor: Surveyor, load: LoadFixed, path: str, thorough: bool) -> None:
         self.thorough = thorough
         self.before = before
         self.surveyor = surveyor
         self.load = load
         self.path = path
-        self.known = dict(before.hits)  # the symptoms that no fix has caused
-        self.uncovered: set[Key] = set()  # latent symptoms that the fixes revealed; they get fixed too
+        self.known = dict(before.symptoms)  # the symptoms that no fix has caused
+        self.uncovered: set[SymptomKey] = set()  # latent symptoms that the fixes revealed; they get fixed too
         self.unfixed = before  # the survey that `known` comes from
         self.latest = before  # the most recent runs of each kind of failure
         self.applied: list[Fix] = []
@@ -134,22 +134,22 @@ class _Search:
         self._improve(ROUNDS if thorough else 1 if is_large else QUICK_ROUNDS, everything=False)
         if thorough and self.before.ready_after is None and self.latest.ready_after is not None:
             self.latest = self.unfixed = self._survey(None)
-            self.known |= self.latest.hits
+            self.known |= self.latest.symptoms
             self._improve(ROUNDS, everything=False)
         if thorough and self.applied:
             self.latest = self._survey(None)
             self._improve(THOROUGH_ROUNDS, everything=True)
-        remedies = {key: self._written(symptom) for key, symptom in self.before.hits.items()}
+        remedies = {key: self._written_remedies(symptom) for key, symptom in self.before.symptoms.items()}
         self._add_manual(remedies)
         self._note_instant_starts(remedies)
         if not thorough or self.latest.ready_after is None:
             return Repair(remedies, self.applied, runs=self.runs)
         accepted = self._to_accept()
-        for key in self.latest.hits.keys() & accepted:
-            self.latest.hits[key].fails = False
+        for key in self.latest.symptoms.keys() & accepted:
+            self.latest.symptoms[key].fails = False
         return Repair(remedies, self.applied, self.latest, self._unexpected(), self.uncovered, accepted, self.runs)
 
-    def _to_accept(self) -> list[Key]:
+    def _to_accept(self) -> list[SymptomKey]:
         """Return the trade-offs of the applied fixes, which the override marks as accepted.
 
         The trade-off of pinning is known even if no node failure was tried. Data loss is never accepted.
@@ -159,7 +159,7 @@ class _Search:
         needs = {name: dict(spec.task.container.behaviour.needs) for name, spec in services.items()}
         keys = [(Cause.PINNED, name) for name in pinned]
         keys += [(Cause.DEPENDENCY, name) for name in needs if set(all_dependencies(needs, name)) & set(pinned)]
-        for key, symptom in self.latest.hits.items():
+        for key, symptom in self.latest.symptoms.items():
             previous = self.known.get(key)
             is_side_effect = previous is None and key[0] not in _LATENT
             newly_fails = symptom.fails and not (previous and previous.fails) and key[0] is not Cause.EMPTY_VOLUME
@@ -190,8 +190,8 @@ class _Search:
         kinds, new = set(), set()
         to_fix = {*self.known, *self.uncovered, *self._trade_offs}
         if self.unfixed.ready_after is None and self.latest.ready_after is None:
-            to_fix |= set(self.latest.hits)  # one reason for not starting can hide the next
-        for symptom in (symptom for key, symptom in self.latest.hits.items() if key in to_fix):
+            to_fix |= set(self.latest.symptoms)  # one reason for not starting can hide the next
+        for symptom in (symptom for key, symptom in self.latest.symptoms.items() if key in to_fix):
             for fix in proposals(symptom.problem, self.before.scenario, self.latest.scenario):
                 if not fix.is_written:
                     if symptom.key in self.known:  # the report offers this manual fix instead
@@ -209,16 +209,16 @@ class _Search:
         if self.thorough and rolls_back:  # `monitor` matters once rollbacks are on
             kinds |= {row.failure.name for row in self.unfixed.rows} & {"late-crash"}
         if kinds:  # a fix for one service also helps those that need it
-            kinds |= {symptom.kind for (cause, _), symptom in self.latest.hits.items() if cause is Cause.DEPENDENCY}
+            kinds |= {symptom.kind for (cause, _), symptom in self.latest.symptoms.items() if cause is Cause.DEPENDENCY}
         return kinds
 
     @property
-    def _trade_offs(self) -> set[Key]:
+    def _trade_offs(self) -> set[SymptomKey]:
         return {(cause, fix.service) for fix in self.applied for cause in fix.introduces}
 
-    def _unexpected(self) -> list[Hit]:
+    def _unexpected(self) -> list[Symptom]:
         expected = {*self.known, *self._trade_offs}
-        new = [symptom for key, symptom in self.latest.hits.items() if key not in expected]
+        new = [symptom for key, symptom in self.latest.symptoms.items() if key not in expected]
         if not self.surveyor.policy.all_kinds_decide:
             return new
         named = {"", *(row.failure.name for row in self.unfixed.rows)}
@@ -240,7 +240,7 @@ class _Search:
                 suspects += service_fixes[-1:]
         return suspects
 
-    def _survey(self, kinds: Collection[str] | None, experiment: Experiment | None = None) -> Survey:
+    def _survey(self, kinds: Collection[str] | None, experiment: FixExperiment | None = None) -> Survey:
         """Survey the stack with the applied fixes, using the failures of these kinds, or all if `kinds` is None."""
 
         def choose(scenario: Scenario, placement: Placement) -> list[FailureCase]:
@@ -261,26 +261,30 @@ class _Search:
         self.runs += len(survey.trials)
         return survey
 
-    def _written(self, symptom: Hit) -> list[Remedy]:
-        fixes = [self._named(fix, symptom) for root in self._roots(symptom) for fix in self._applied_for(root)]
-        return [_measured(tuple(fixes), symptom, self.latest)] if fixes else []
+    def _written_remedies(self, symptom: Symptom) -> list[Remedy]:
+        fixes = [
+            self._with_service_name(fix, symptom)
+            for root in self._root_causes(symptom)
+            for fix in self._applied_for(root)
+        ]
+        return [_measure_remedy(tuple(fixes), symptom, self.latest)] if fixes else []
 
-    def _roots(self, symptom: Hit, seen: tuple[Key, ...] = ()) -> list[Hit]:
+    def _root_causes(self, symptom: Symptom, seen: tuple[SymptomKey, ...] = ()) -> list[Symptom]:
         """Trace a dependency symptom to those that take the needed service down. Any other symptom is its own root."""
         if symptom.problem.cause is not Cause.DEPENDENCY:
             return [symptom]
-        needed = (other for (_, service), other in self.before.hits.items() if service == symptom.problem.subject)
+        needed = (other for (_, service), other in self.before.symptoms.items() if service == symptom.problem.subject)
         outages = (other for other in needed if other.problem.cause.category is Category.OUTAGE)
         causes = (other for other in outages if symptom.trial.failure in other.failures and other.key not in seen)
-        return [root for other in causes for root in self._roots(other, (*seen, symptom.key))]
+        return [root for other in causes for root in self._root_causes(other, (*seen, symptom.key))]
 
-    def _named(self, fix: Fix, symptom: Hit) -> Fix:
+    def _with_service_name(self, fix: Fix, symptom: Symptom) -> Fix:
         """Add the service's name to a fix that changes a different service from the symptom's."""
         if fix.service in ("", symptom.problem.service):
             return fix
         return replace(fix, change=f"{fix.change} for {self.before.scenario.stack.short_name(fix.service)}")
 
-    def _applied_for(self, symptom: Hit) -> list[Fix]:
+    def _applied_for(self, symptom: Symptom) -> list[Fix]:
         """Return the applied fixes for this symptom, and for the symptoms that those fixes introduced."""
         cause, service = symptom.key
         service_fixes = [fix for fix in self.applied if fix.service == service]
@@ -296,16 +300,16 @@ class _Search:
             introduced |= {
                 fix.cause
                 for fix in service_fixes
-                if fix.cause in _OF_THE_START and (fix.cause, service) not in self.known
+                if fix.cause in _STARTUP_CAUSES and (fix.cause, service) not in self.known
             }
         fixes = direct + [fix for fix in service_fixes if fix.cause in introduced and fix not in direct]
         # `replicas: 3` replaces `replicas: 2`.
         return list({tuple(path for path, _ in fix.settings): fix for fix in fixes}.values())
 
     # -- the fixes that are left to the user --
-    def _add_manual(self, remedies: dict[Key, list[Remedy]]) -> None:
-        manual: dict[Key, Fix] = {}
-        for key, symptom in self.before.hits.items():
+    def _add_manual(self, remedies: dict[SymptomKey, list[Remedy]]) -> None:
+        manual: dict[SymptomKey, Fix] = {}
+        for key, symptom in self.before.symptoms.items():
             removed = any(remedy.removes for remedy in remedies[key])
             remaining = self._successor(symptom) if removed else symptom
             candidates = (
@@ -316,54 +320,58 @@ class _Search:
             fix = next((fix for fix in candidates if not fix.is_written), None)
             if fix is not None and (fix.experiment is not None or not removed):
                 manual[key] = fix
-        for key, symptom in self.before.hits.items():
+        for key, symptom in self.before.symptoms.items():
             tested = (
-                manual[root.key] for root in self._roots(symptom) if root.key in manual and manual[root.key].experiment
+                manual[root.key]
+                for root in self._root_causes(symptom)
+                if root.key in manual and manual[root.key].experiment
             )
             if key in manual and (fix := next(tested, None)):
-                manual[key] = self._named(fix, symptom)
+                manual[key] = self._with_service_name(fix, symptom)
         experiments = {key: fix.experiment for key, fix in manual.items() if fix.experiment is not None}
-        kinds = {self.before.hits[key].kind for key in experiments}
-        survey = self._survey(kinds, Experiment.of_all(experiments.values())) if experiments else self.latest
+        kinds = {self.before.symptoms[key].kind for key in experiments}
+        survey = self._survey(kinds, FixExperiment.combine(experiments.values())) if experiments else self.latest
         for key, fix in manual.items():
-            symptom = self.before.hits[key]
+            symptom = self.before.symptoms[key]
             remedies[key].append(
-                _measured((fix,), symptom, survey) if key in experiments else Remedy((fix,), symptom.problem.effect)
+                _measure_remedy((fix,), symptom, survey)
+                if key in experiments
+                else Remedy((fix,), symptom.problem.effect)
             )
 
-    def _note_instant_starts(self, remedies: dict[Key, list[Remedy]]) -> None:
+    def _note_instant_starts(self, remedies: dict[SymptomKey, list[Remedy]]) -> None:
         """Mark start-first fixes that assume an instant start because the service has no health check."""
         slow: dict[str, Impact] | None = None
         for (cause, service), group in remedies.items():
             for i, remedy in enumerate(group):
                 settings = [setting for fix in remedy.fixes if fix.service == service for setting in fix.settings]
-                if not _starts_first(settings) or Facts(self.before.scenario, service).has_healthcheck:
+                if not _starts_first(settings) or ServiceFacts(self.before.scenario, service).has_healthcheck:
                     continue
                 if slow is None and cause is Cause.STOP_FIRST:
                     slow = starting_slowly(self._all_starting_first(remedies), self.surveyor.seeds[0])
                 other = (slow or {}).get(service) if cause is Cause.STOP_FIRST else None
-                if not Facts(self.before.scenario, service).startup:
+                if not ServiceFacts(self.before.scenario, service).startup:
                     figure = f" ({if_slow(other)})" if other else ""
                     group[i] = remedy._replace(assumes=f"this assumes an instant start and needs a healthcheck{figure}")
 
-    def _all_starting_first(self, remedies: dict[Key, list[Remedy]]) -> Scenario:
+    def _all_starting_first(self, remedies: dict[SymptomKey, list[Remedy]]) -> Scenario:
         """Return the stack with the written fixes, plus the manual ones that set start-first."""
         fixes = (fix for group in remedies.values() for remedy in group for fix in remedy.fixes)
         manual = (fix.experiment for fix in fixes if fix.experiment and _starts_first(fix.settings))
-        return Experiment.of_all(manual).apply(self.latest.scenario)
+        return FixExperiment.combine(manual).apply(self.latest.scenario)
 
-    def _successor(self, symptom: Hit) -> Hit | None:
+    def _successor(self, symptom: Symptom) -> Symptom | None:
         """Return a symptom that a fix revealed, if it keeps the same service down in the same kind of failure."""
         if symptom.problem.cause.category is not Category.OUTAGE:
             return None
         new = _problems_in(self.latest, symptom.kind) - _problems_in(self.before, symptom.kind)
-        for (cause, service), other in self.latest.hits.items():
+        for (cause, service), other in self.latest.symptoms.items():
             if service == symptom.problem.service and cause.category is Category.OUTAGE and (cause, service) in new:
                 return other
         return None
 
 
-def _problems_in(survey: Survey, kind: str) -> set[Key]:
+def _problems_in(survey: Survey, kind: str) -> set[SymptomKey]:
     trials = (trial for trial in survey.trials if kind_of(trial.failure).prefix == kind)
     return {(problem.cause, problem.service) for trial in trials for problem in trial.problems}
 
@@ -381,33 +389,39 @@ def _changes_placement(fix: Fix) -> bool:
     return any("placement" in path or path[-1] in ("replicas", "order") for path, _ in fix.settings)
 
 
-def _measured(fixes: tuple[Fix, ...], symptom: Hit, survey: Survey) -> Remedy:
+def _measure_remedy(fixes: tuple[Fix, ...], symptom: Symptom, survey: Survey) -> Remedy:
     """Measure the fixes' effect on a symptom, using a survey that repeated the kind of its worst failure."""
     before, (cause, service) = symptom.problem.effect, symptom.key
     trials = [trial for trial in survey.trials if kind_of(trial.failure).prefix == symptom.kind]
-    if remaining := survey.hits.get(symptom.key):
+    if remaining := survey.symptoms.get(symptom.key):
         is_gone_here = (
             trials and all(t.is_judged for t in trials) and symptom.key not in _problems_in(survey, symptom.kind)
         )
-        if is_gone_here and cause in _GONE:  # a time from another kind of failure would look like the fix's effect
-            return Remedy(fixes, before, f"{_GONE[cause]}, except in {join_and(list(remaining.failures), 3)}")
+        if (
+            is_gone_here and cause in _RESOLVED_TEXTS
+        ):  # a time from another kind of failure would look like the fix's effect
+            return Remedy(fixes, before, f"{_RESOLVED_TEXTS[cause]}, except in {join_and(list(remaining.failures), 3)}")
         after = remaining.problem.effect
         is_sentence = cause.category is Category.DATA and after != before  # `afterwards it has two writers for 2.8 s`
-        return Remedy(fixes, before, f"it {after}" if is_sentence else after, False, cause not in _GONE)
+        return Remedy(fixes, before, f"it {after}" if is_sentence else after, False, cause not in _RESOLVED_TEXTS)
     if survey.ready_after is None:
         return Remedy(fixes, before, "the stack does not come up")
     if not symptom.trial.failure:
-        return Remedy(fixes, before, _GONE.get(cause, "it starts"), True)
+        return Remedy(fixes, before, _RESOLVED_TEXTS.get(cause, "it starts"), True)
     if not trials or not all(trial.is_judged for trial in trials):
         return Remedy(fixes, before)
     # Losing the only manager is a separate finding, and would hide the effect of this fix.
     trials = [trial for trial in trials if all(p.cause is not Cause.NO_MANAGER for p in trial.problems)] or trials
     worst = max((trial.impacts.get(service, Impact()) for trial in trials), key=lambda impact: impact.rank)
     return Remedy(
-        fixes, before, _GONE.get(cause, str(worst)), True, cause not in _GONE and bool(symptom.problem.weight)
+        fixes,
+        before,
+        _RESOLVED_TEXTS.get(cause, str(worst)),
+        True,
+        cause not in _RESOLVED_TEXTS and bool(symptom.problem.weight),
     )
 
 
-def _load(load: LoadFixed, path: str, labels: tuple[str, ...], experiment: Experiment | None) -> Scenario:
+def _load(load: LoadFixed, path: str, labels: tuple[str, ...], experiment: FixExperiment | None) -> Scenario:
     scenario = load(path, labels)
     return scenario if experiment is None else experiment.apply(scenario)

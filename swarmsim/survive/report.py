@@ -19,10 +19,10 @@ from ..report.phrases import join_and, join_commas
 from ..scenario.failure_cases import FailureGroup, kind_of
 from ..scenario.words import count_of
 from .assumptions import assumptions
-from .entry_points import EntryPoint, Paths, Step, path_impact
-from .facts import Facts
-from .findings import Hit, Survey, SurveyFinding
-from .fixes import KEEPS_NEW_DATA
+from .entry_points import EntryPoint, PathStep, RequestPaths, path_impact
+from .facts import ServiceFacts
+from .findings import Survey, SurveyFinding, Symptom
+from .fixes import ROLLBACK_DATA_WARNING
 from .impact import Impact
 from .override import Setting, as_mapping, as_text
 from .repair import Remedy, Repair
@@ -31,7 +31,7 @@ from .sensitivity import Alternatives
 from .trial import Policy, Trial
 
 #: The failure groups in which dependencies matter. The others affect all services together.
-_ON_PATHS = (FailureGroup.NODE, FailureGroup.MAINTENANCE, FailureGroup.UPDATE)
+_DEPENDENCY_GROUPS = (FailureGroup.NODE, FailureGroup.MAINTENANCE, FailureGroup.UPDATE)
 
 
 @dataclass
@@ -72,7 +72,7 @@ class Report:
         state = "PASS" if not self.exit_code else "FAIL"
         failing = sum(finding.fails for finding in self.survey.findings)
         warnings = len(self.survey.findings) - failing
-        known = sum(all(s.baseline == "unchanged" for s in finding.hits) for finding in self.survey.findings)
+        known = sum(all(s.baseline == "unchanged" for s in finding.symptoms) for finding in self.survey.findings)
         candidates = (
             (failing, f"{failing} failing"),
             (warnings, count_of(warnings, "warning")),
@@ -84,7 +84,7 @@ class Report:
         notes = [text for applies, text in candidates if applies]
         if self.survey.ready_after is None and not self.survey.findings:
             notes.insert(0, "the stack does not come up")
-        return f"{state}: {counts(self.survey)} ({', '.join(notes) or 'no findings'})"
+        return f"{state}: {format_counts(self.survey)} ({', '.join(notes) or 'no findings'})"
 
     @property
     def why_not_up(self) -> list[str]:
@@ -104,28 +104,28 @@ class Report:
     # -- findings --
     def names(self, finding: SurveyFinding, limit: int = 4) -> str:
         return join_and(
-            [self.short_name(symptom.problem.service) for symptom in finding.hits if symptom.problem.service], limit
+            [self.short_name(symptom.problem.service) for symptom in finding.symptoms if symptom.problem.service], limit
         )
 
-    def case(self, symptom: Hit, count_cases: bool = True) -> str:
+    def case(self, symptom: Symptom, count_cases: bool = True) -> str:
         """Name the worst failure and count the others with the same cause, such as `gone:w1 and 3 more`."""
         more = f" and {len(symptom.failures) - 1} more" if count_cases and len(symptom.failures) > 1 else ""
         more += f", {symptom.baseline}" if symptom.baseline in ("new", "worse") else ""
         return f"{symptom.trial.failure}{more}" if symptom.trial.failure else "at the first deployment"
 
-    def subject(self, symptom: Hit) -> str:
+    def subject(self, symptom: Symptom) -> str:
         """Name the symptom's service, or all members of its cluster if the whole cluster is down."""
         cause, service = symptom.key
         return join_and([*map(self.short_name, self.role(service).group if cause is Cause.CLUSTER_DOWN else [service])])
 
-    def distinct(self, symptoms: Sequence[Hit]) -> list[Hit]:
+    def distinct(self, symptoms: Sequence[Symptom]) -> list[Symptom]:
         """Keep one symptom per cluster instead of one per member."""
-        by_subject: dict[str, Hit] = {}
+        by_subject: dict[str, Symptom] = {}
         for symptom in symptoms:
             by_subject.setdefault(self.subject(symptom), symptom)
         return list(by_subject.values())
 
-    def what(self, symptom: Hit, count_cases: bool = True) -> str:
+    def describe(self, symptom: Symptom, count_cases: bool = True) -> str:
         """Describe a symptom, such as `db down forever (gone:w1)`."""
         return f"{self.subject(symptom)} {symptom.problem.effect} ({self.case(symptom, count_cases)})".strip()
 
@@ -133,7 +133,7 @@ class Report:
         """Describe the fix for a finding about a Docker default, such as `fix failure_action: rollback`."""
         firsts = [
             remedy
-            for symptom in finding.hits
+            for symptom in finding.symptoms
             if symptom.fails == finding.fails
             for remedy in self.remedies(symptom)[:1]
         ]
@@ -141,9 +141,9 @@ class Report:
         if best is None:
             return ""
         manual = sum(not remedy.is_written for remedy in firsts) if best.is_written else 0
-        return f"{verb(best)} {best.fixes[0].change}" + (f", {manual} manual" if manual else "")
+        return f"{remedy_kind(best)} {best.fixes[0].change}" + (f", {manual} manual" if manual else "")
 
-    def remedies(self, symptom: Hit) -> list[Remedy]:
+    def remedies(self, symptom: Symptom) -> list[Remedy]:
         return self.repair.remedies.get(symptom.key, [])
 
     # -- services --
@@ -153,15 +153,19 @@ class Report:
         kept = [(impact, trial) for impact, trial in pairs if not _is_inevitable(impact, trial)]
         return max(kept, key=lambda pair: pair[0].rank, default=None)
 
-    def service_table(self, name_kinds: bool = True, most: int | None = None) -> list[list[str]]:
+    def service_table(self, name_kinds: bool = True, limit: int | None = None) -> list[list[str]]:
         """Return a header row and each service's worst impact per group. `limit` keeps only the worst services."""
         groups = [group for group in FailureGroup if any(self.worst(name, group) for name in self.services)]
         table = [["service", *groups]]
         ranks = {
             name: [worst[0].rank for group in groups if (worst := self.worst(name, group))] for name in self.services
         }
-        idle = {name for name in self.services if self.is_job(name) or Facts(self.survey.scenario, name).replicas == 0}
-        shown = sorted(self.services, key=lambda name: (name not in idle, ranks[name]), reverse=True)[:most]
+        idle = {
+            name
+            for name in self.services
+            if self.is_job(name) or ServiceFacts(self.survey.scenario, name).replicas == 0
+        }
+        shown = sorted(self.services, key=lambda name: (name not in idle, ranks[name]), reverse=True)[:limit]
         for name in (name for name in self.services if name in shown):
             service = self.label(name)
             table.append([service, *(self._cell(name, group, name_kinds) for group in groups)])
@@ -169,7 +173,7 @@ class Report:
 
     def label(self, service: str) -> str:
         """Return the service's name and size, such as `web ×3`."""
-        replicas = Facts(self.survey.scenario, service).replicas
+        replicas = ServiceFacts(self.survey.scenario, service).replicas
         size = "job" if self.is_job(service) else "global" if replicas is None else f"×{replicas}"
         return f"{self.short_name(service)} {size}"
 
@@ -190,21 +194,21 @@ class Report:
 
     def is_job(self, service: str) -> bool:
         """Return whether the service is a job, whose failures are not judged. `x-sim: {run: ...}` alone is judged."""
-        facts = Facts(self.survey.scenario, service)
+        facts = ServiceFacts(self.survey.scenario, service)
         return facts.is_job or (self.role(service).role is WorkloadRole.JOB and facts.container.behaviour.run is None)
 
     def _cell(self, service: str, group: FailureGroup, name_kind: bool) -> str:
         worst = self.worst(service, group)
         if self.is_job(service):
             return "not judged"
-        if Facts(self.survey.scenario, service).replicas == 0:
+        if ServiceFacts(self.survey.scenario, service).replicas == 0:
             return "no replicas"
         direct = Impact() if worst is None else worst[0]
-        assumed = self.worst_on(self.paths.behind(service), group) if group in _ON_PATHS else Impact()
+        assumed = self.worst_on(self.paths.behind(service), group) if group in _DEPENDENCY_GROUPS else Impact()
         misleads = not direct.ends_down if assumed.ends_down else direct.recovered and not (direct.down or direct.stuck)
         if assumed and misleads and any(dependency.evidence for dependency in self.paths.dependencies[service]):
             return f"{assumed}*"
-        if direct.down and direct.recovered and self._moves(service, group):
+        if direct.down and direct.recovered and self._port_moves(service, group):
             return f"{direct}, moves"
         if worst is None or not worst[0]:
             rows = (row for row in self.survey.rows if kind_of(row.failure.name).group is group)
@@ -217,8 +221,8 @@ class Report:
 
     # -- entry points --
     @cached_property
-    def paths(self) -> Paths:
-        return Paths(self.survey.scenario)
+    def paths(self) -> RequestPaths:
+        return RequestPaths(self.survey.scenario)
 
     def _trials_of(self, group: str) -> list[Trial]:
         """Return the trials of a group of failures, or of the single failure with that name."""
@@ -228,31 +232,31 @@ class Report:
             if trial.failure and group in (trial.failure, kind_of(trial.failure).group)
         ]
 
-    def worst_on(self, path: Sequence[Step], group: str) -> Impact:
+    def worst_on(self, path: Sequence[PathStep], group: str) -> Impact:
         impacts = (path_impact(path, trial.impacts | trial.quorums) for trial in self._trials_of(group) if path)
         return max(impacts, key=lambda impact: impact.rank, default=Impact())
 
-    def _moves(self, service: str, group: str) -> bool:
-        symptom = self.survey.hits.get((Cause.PORT_MOVES, service))
+    def _port_moves(self, service: str, group: str) -> bool:
+        symptom = self.survey.symptoms.get((Cause.PORT_MOVES, service))
         return symptom is not None and any(trial.failure in symptom.failures for trial in self._trials_of(group))
 
-    def through(self, entry: EntryPoint) -> list[str]:
+    def path_names(self, entry: EntryPoint) -> list[str]:
         steps = ("|".join(map(self.short_name, step.services)) for step in entry.path)
         return ["(proxy)", *steps] if entry.has_outside_proxy else list(steps)
 
     def entry_table(self) -> list[list[str]]:
         """Return a header row and the entry points that depend on more than one service, worst first."""
-        groups = [group for group in (*_ON_PATHS, "storage") if self._trials_of(group)]
+        groups = [group for group in (*_DEPENDENCY_GROUPS, "storage") if self._trials_of(group)]
         rows = []
         for entry in (entry for entry in self.paths.entry_points if len(entry.path) > 1):
             worst = {group: self.worst_on(entry.path, group) for group in groups}
             cells = [
                 (str(impact) if impact else "ok")
-                + ", moves" * (impact.recovered and self._moves(entry.path[0].services[0], group))
+                + ", moves" * (impact.recovered and self._port_moves(entry.path[0].services[0], group))
                 for group, impact in worst.items()
             ]
             rows.append(
-                ([impact.rank for impact in worst.values()], [entry.name, *cells, ", ".join(self.through(entry))])
+                ([impact.rank for impact in worst.values()], [entry.name, *cells, ", ".join(self.path_names(entry))])
             )
         rows.sort(key=lambda row: row[0], reverse=True)
         return [["entry point", *groups, "through"], *(row for _, row in rows)] if rows and groups else []
@@ -265,8 +269,10 @@ class Report:
             shown = list(self.alternatives.items())[: limit if limit > 9 else 1]
             cases = "; ".join(f"{self.short_name(name)} {times}" for name, times in shown)
             notes.append(f"assumed: a quick stop and start (x-sim: stop, listen); an update leaves {cases}")
-        rolled_back = [self.short_name(fix.service) for fix in self.repair.written if KEEPS_NEW_DATA in fix.trade_off]
-        notes += [f"{join_and(rolled_back, limit)}: {KEEPS_NEW_DATA}"] if rolled_back else []
+        rolled_back = [
+            self.short_name(fix.service) for fix in self.repair.written if ROLLBACK_DATA_WARNING in fix.trade_off
+        ]
+        notes += [f"{join_and(rolled_back, limit)}: {ROLLBACK_DATA_WARNING}"] if rolled_back else []
         for row in self.survey.rows:
             impacts = [row.worst_for(name)[0] for name in self.services]
             if row.failure.name == "power" and any(impacts) and all(impact.recovered for impact in impacts):
@@ -274,10 +280,10 @@ class Report:
                 notes.append(
                     f"with {row.failure.description} (power), all services are back after {format_seconds(longest)}"
                 )
-        basic = [row.lossy for row in self.survey.rows if row.failure.name != "power"]
+        basic = [row.lossiest for row in self.survey.rows if row.failure.name != "power"]
         lossy = max(basic, key=lambda trial: trial.lost / max(1, trial.sent), default=None)
         if lossy is not None and lossy.lost:
-            notes.append(f"most {requests(lossy)} ({lossy.failure})")
+            notes.append(f"most {format_requests(lossy)} ({lossy.failure})")
         if self.jobs and self.survey.rows:
             notes.append("jobs must complete when the stack is deployed; no failure is tried while they run")
         if one_off := self._never_restarted():
@@ -289,7 +295,11 @@ class Report:
 
     def _never_restarted(self) -> list[str]:
         """Return the services that are reported as lost, but may be one-off tasks that finished long ago."""
-        lost = (Facts(self.survey.scenario, name) for cause, name in self.survey.hits if cause is Cause.RESTART_POLICY)
+        lost = (
+            ServiceFacts(self.survey.scenario, name)
+            for cause, name in self.survey.symptoms
+            if cause is Cause.RESTART_POLICY
+        )
         return [
             self.short_name(facts.name)
             for facts in lost
@@ -328,7 +338,7 @@ class Report:
         """Describe the written fixes whose cause appeared only after other fixes were applied."""
         names: dict[tuple[str, str], list[str]] = {}
         for fix in self.repair.written:
-            if (fix.cause, fix.service) not in self.survey.hits:
+            if (fix.cause, fix.service) not in self.survey.symptoms:
                 names.setdefault((fix.change, fix.cause.summary), []).append(self.short_name(fix.service))
         return [f"{change} for {join_and(services, 4)} (otherwise: {why})" for (change, why), services in names.items()]
 
@@ -345,16 +355,16 @@ class Report:
             new = (str(cause) for cause, name in self.repair.accepted if name == service)
             causes, path = [*origin.accepted_findings(stack, service), *new], ("services", stack.short_name(service))
             setting: Setting = (*path, "x-sim", "accept"), causes
-            labels = Facts(self.survey.scenario, service).spec.labels
+            labels = ServiceFacts(self.survey.scenario, service).spec.labels
             if origin.required_version(stack, as_mapping([setting])) or "x-sim.accept" in labels:
                 setting = (*path, "deploy", "labels", "x-sim.accept"), f"[{', '.join(causes)}]"
             yield setting
 
-    def status_after(self, symptom: Hit) -> str:
+    def status_after(self, symptom: Symptom) -> str:
         """Classify a symptom that the stack has with the override applied."""
         if symptom.key in self.repair.accepted:
             return "trade-off"
-        if symptom.key in self.survey.hits:
+        if symptom.key in self.survey.symptoms:
             return "remains"
         if symptom.key in self.repair.uncovered:
             return "now visible"
@@ -380,23 +390,23 @@ def deploy_command(files: Sequence[str], override: str, stack: str) -> str:
     )
 
 
-def counts(survey: Survey) -> str:
+def format_counts(survey: Survey) -> str:
     return ", ".join(f"{count} {category}" for category, count in survey.counts.items())
 
 
-def requests(trial: Trial) -> str:
+def format_requests(trial: Trial) -> str:
     """Describe the lost requests. Those to a failed node are listed separately, as they depend on the run's length."""
     misdirected = f"; {trial.misdirected} more went to a failed node" if trial.misdirected else ""
     return f"requests lost: {trial.lost} of {trial.sent - trial.misdirected}{misdirected}"
 
 
-def change(remedy: Remedy) -> str:
+def format_change(remedy: Remedy) -> str:
     """Describe a remedy's changes and location, such as `shop.yml:12 replicas: 2`."""
     where = remedy.fixes[0].where
     return f"{f'{where} ' if where else ''}{', '.join(fix.change for fix in remedy.fixes)}"
 
 
-def effect(remedy: Remedy) -> str:
+def format_effect(remedy: Remedy) -> str:
     """Describe a remedy's measured effect, its assumptions, and what the user must confirm first."""
     confirm = confirmation(remedy) and f"first confirm that {confirmation(remedy)}"
     return "; ".join(filter(None, (_measured(remedy), remedy.assumes, confirm)))
@@ -419,6 +429,6 @@ def trade_off(remedy: Remedy) -> str:
     return "; ".join(dict.fromkeys(fix.trade_off for fix in remedy.fixes if fix.trade_off))
 
 
-def verb(remedy: Remedy) -> str:
+def remedy_kind(remedy: Remedy) -> str:
     """Return `fix` if the remedy is in the override, `manual fix` if it was only tested, and otherwise `advice`."""
     return "advice" if not remedy.after else "fix" if remedy.is_written else "manual fix"

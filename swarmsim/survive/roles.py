@@ -20,7 +20,7 @@ from ..compose.findings import WorkloadRole
 from ..compose.loader import Stack
 from ..scenario.loader import Scenario
 from ..sim.registry import repository
-from .facts import Facts
+from .facts import ServiceFacts
 from .impact import LONG_DELAY
 
 
@@ -62,7 +62,7 @@ _DATABASE = _any_of(f"db, database, {_STORES}")
 _CLIENT = _any_of(r"\w*dump(all)?, backups?, restore, psql, cli, mongosh, mc, topics, exporter, sentinel, mongos")
 #: The image and the command of a store's own program when it runs as a client.
 _CLIENT_MODE = re.compile(r"vault (vault )?(agent|proxy)\b")
-_PREPARES = re.compile(r"(init|setup)[-_.].+|.+[-_.](init|setup)")
+_SETUP_NAME = re.compile(r"(init|setup)[-_.].+|.+[-_.](init|setup)")
 _ONE_OFF = _any_of(r"migrat\w+, init, setup, seed(er)?, bootstrap, chown, collectstatic, createbuckets?")
 _ONE_OFF_COMMAND = re.compile(r"(?<![\w-])(migrate|chown|collectstatic|db:(seed|setup|prepare)|upgrade head)(?![\w-])")
 _LONG_RUNNING = _any_of("api, service, server, ui, web, worker, node")
@@ -104,27 +104,27 @@ class ServiceRole(NamedTuple):
         return f"probably {self.role}" if self.probable else str(self.role)
 
 
-_known: WeakKeyDictionary[Stack, dict[str, ServiceRole]] = WeakKeyDictionary()
+_role_cache: WeakKeyDictionary[Stack, dict[str, ServiceRole]] = WeakKeyDictionary()
 
 
 def roles(scenario: Scenario) -> Mapping[str, ServiceRole]:
     """Return the role of each service, keyed by its full name."""
-    if scenario.stack not in _known:
+    if scenario.stack not in _role_cache:
         services = [_Evidence(scenario, name) for name in scenario.services]
         clusters = {service.name: (members, reason) for members, reason in _clusters(services) for service in members}
-        _known[scenario.stack] = {
+        _role_cache[scenario.stack] = {
             service.name: service.role(*clusters.get(service.name, ((), ""))) for service in services
         }
-    return _known[scenario.stack]
+    return _role_cache[scenario.stack]
 
 
-class _Evidence(Facts):
+class _Evidence(ServiceFacts):
     """The evidence for one service's role. Each `..._reason` property is "" if its rule does not apply."""
 
     def __init__(self, scenario: Scenario, name: str) -> None:
         super().__init__(scenario, name)
         self.stack = scenario.stack.part_defining(name)
-        self.short = self.stack.short_name(name)
+        self.short_name = self.stack.short_name(name)
         self.declared = origin.declared_role(self.stack, name)
         self.repository = repository(self.container.image)
         self.command = " ".join((*self.container.command, *self.container.args))
@@ -136,7 +136,10 @@ class _Evidence(Facts):
             family=match[0].lower() if (match := _IS_STORE.match(self.image)) else "",
             embeds_database=self.embeds_database,
             locks_data=bool(self.store and _LOCKS_ITS_DATA.search(self.image)),
-            runs_alone=bool(self.declared or (not self._serves and (self.scheduler or self.fixed_id or self.only_one))),
+            runs_alone=bool(
+                self.declared
+                or (not self._serves and (self.scheduler_reason or self.fixed_id_reason or self.singleton_reason))
+            ),
         )
         if members:
             return base._replace(
@@ -148,43 +151,47 @@ class _Evidence(Facts):
         if self.declared:
             return base._replace(role=self.declared, reason="declared", declared=True)
         rules = (
-            (WorkloadRole.JOB, self.job),
+            (WorkloadRole.JOB, self.job_reason),
             (WorkloadRole.STATEFUL, self.store and f"a {self.store}"),
-            (WorkloadRole.SINGLETON, self.scheduler),
-            (WorkloadRole.STATEFUL, self.data),
+            (WorkloadRole.SINGLETON, self.scheduler_reason),
+            (WorkloadRole.STATEFUL, self.data_reason),
             (WorkloadRole.STATEFUL, "keeps its own database" if self.embeds_database else ""),
-            (WorkloadRole.SINGLETON, self.fixed_id if self.replicas == 1 else ""),
-            (WorkloadRole.STATELESS, self.runs_twice),
-            (WorkloadRole.SINGLETON, self.only_one),
-            (WorkloadRole.STATELESS, self.known_server),
-            (WorkloadRole.SINGLETON, self.fixed_hostname),
+            (WorkloadRole.SINGLETON, self.fixed_id_reason if self.replicas == 1 else ""),
+            (WorkloadRole.STATELESS, self.replicated_reason),
+            (WorkloadRole.SINGLETON, self.singleton_reason),
+            (WorkloadRole.STATELESS, self.known_server_reason),
+            (WorkloadRole.SINGLETON, self.hostname_reason),
         )
         for role, reason in rules:
             if reason:
                 return base._replace(role=role, reason=reason)
-        return base._replace(role=WorkloadRole.STATELESS, reason=self.server, probable=True) if self.server else base
+        return (
+            base._replace(role=WorkloadRole.STATELESS, reason=self.server_reason, probable=True)
+            if self.server_reason
+            else base
+        )
 
-    def _word(self, pattern: re.Pattern[str]) -> str:
+    def _find_keyword(self, pattern: re.Pattern[str]) -> str:
         """Describe where the pattern matches, or return "". Only the start of a command shows its purpose."""
-        for place, text in (("name", self.short), ("image", self.image), ("command", self.command[:120])):
+        for place, text in (("name", self.short_name), ("image", self.image), ("command", self.command[:120])):
             if match := pattern.search(text):
                 return f"`{match[0]}` in its {place}"
         return ""
 
     @cached_property
-    def _named(self) -> set[str]:
+    def _possible_hosts(self) -> set[str]:
         """The tokens in the environment and command that could be host names."""
         return set(re.findall(r"[\w-]+", " ".join((*self.env.values(), self.command))))
 
-    def names(self, other: _Evidence) -> bool:
+    def refers_to(self, other: _Evidence) -> bool:
         aliases = (alias for network in other.spec.task.networks for alias in network.aliases)
-        return other is not self and not self._named.isdisjoint(
-            {other.short, other.name, other.container.hostname.partition(".")[0], *aliases}
+        return other is not self and not self._possible_hosts.isdisjoint(
+            {other.short_name, other.name, other.container.hostname.partition(".")[0], *aliases}
         )
 
     @cached_property
     def store(self) -> str:
-        runs_a_tool = any(_CLIENT.search(text) for text in (self.short, self.command[:120]))
+        runs_a_tool = any(_CLIENT.search(text) for text in (self.short_name, self.command[:120]))
         if runs_a_tool and not re.search(r"-server\b|entrypoint", self.command):
             return ""
         if _CLIENT_MODE.match(f"{self.image} {self.command}"):
@@ -195,7 +202,7 @@ class _Evidence(Facts):
                 return "cache" if _IS_CACHE.fullmatch(match[1]) else "database"
         is_client = any(re.search("HOST|SERVER|UR[LI]", key) for key in self.env)
         has_password = any(map(_STORE_VARIABLE.fullmatch, self.env))
-        return "database" if has_password and not is_client and _DATABASE.fullmatch(self.short) else ""
+        return "database" if has_password and not is_client and _DATABASE.fullmatch(self.short_name) else ""
 
     @property
     def embeds_database(self) -> bool:
@@ -205,15 +212,15 @@ class _Evidence(Facts):
     @property
     def _prepares_a_store(self) -> bool:
         """True if the service only uses a store's image for its tools: it has no volume and no clients."""
-        if not (_PREPARES.fullmatch(self.short) and self.store and self.replicas == 1):
+        if not (_SETUP_NAME.fullmatch(self.short_name) and self.store and self.replicas == 1):
             return False
         others = [_Evidence(self.scenario, name) for name in self.scenario.services if name != self.name]
-        is_used = self.has_volume or self.data or self._serves or any(other.names(self) for other in others)
-        stores = (other for other in others if other.store and not _PREPARES.fullmatch(other.short))
+        is_used = self.has_volume or self.data_reason or self._serves or any(other.refers_to(self) for other in others)
+        stores = (other for other in others if other.store and not _SETUP_NAME.fullmatch(other.short_name))
         return not is_used and any(other.repository == self.repository for other in stores)
 
     @property
-    def job(self) -> str:
+    def job_reason(self) -> str:
         if self.is_job:
             return "its mode"
         if self.labels.get("swarm.cronjob.enable") == "true":
@@ -226,8 +233,8 @@ class _Evidence(Facts):
             return "started by hand, and never restarted"
         if self.container.behaviour.run is not None:
             return "it exits by itself"
-        match = _ONE_OFF.search(self.short)
-        if self.replicas != 1 or self.has_healthcheck or _LONG_RUNNING.search(self.short):
+        match = _ONE_OFF.search(self.short_name)
+        if self.replicas != 1 or self.has_healthcheck or _LONG_RUNNING.search(self.short_name):
             return ""
         if (
             match
@@ -247,17 +254,17 @@ class _Evidence(Facts):
         return is_routed or self.has_ports
 
     @property
-    def scheduler(self) -> str:
+    def scheduler_reason(self) -> str:
         if self.replicas not in (0, 1):
             return ""
         if (self.restart.delay or 0) >= LONG_DELAY:
             return "its long restart delay may be a schedule"
         if "celery" in self.command and re.search(r"\s(-B|--beat)\b", self.command):
             return "`beat` in its command"
-        return self._word(_SCHEDULER)
+        return self._find_keyword(_SCHEDULER)
 
     @property
-    def data(self) -> str:
+    def data_reason(self) -> str:
         """The reason to call the service stateful. Replicas that share the same storage are assumed to support that."""
         written = [*self.data_sources, *self.anonymous_volumes]
         if self.replicas == 1 or "{{" in "".join(shared_data(self.container)):
@@ -265,21 +272,21 @@ class _Evidence(Facts):
         return "writes to a volume" if written else ""
 
     @cached_property
-    def fixed_id(self) -> str:
+    def fixed_id_reason(self) -> str:
         keys = (key for key, value in self.env.items() if _ID_VARIABLE.fullmatch(key) and value and "{{" not in value)
         return next((f"a fixed {key}" for key in keys), "")
 
     @property
     def _may_keep_data(self) -> bool:
         """True if the service is named after a store, although its image is not a known one."""
-        is_named = _DATABASE.fullmatch(self.short.rstrip("-_0123456789")) or _IS_STORE.search(self.image)
+        is_named = _DATABASE.fullmatch(self.short_name.rstrip("-_0123456789")) or _IS_STORE.search(self.image)
         return bool(is_named) and not _SERVER_IMAGE.search(self.image)
 
     @property
-    def runs_twice(self) -> str:
+    def replicated_reason(self) -> str:
         """The evidence that the stack file already lets two containers run concurrently."""
         has_identity = "Task.Slot" in " ".join((self.container.hostname, self.command, *self.env.values()))
-        if self._may_keep_data or (has_identity and self.has_peers) or self._word(_SCHEDULER):
+        if self._may_keep_data or (has_identity and self.has_peers) or self._find_keyword(_SCHEDULER):
             return ""
         if self.replicas is None:
             return "runs on every node" if len(self.eligible) > 1 else ""
@@ -288,7 +295,7 @@ class _Evidence(Facts):
         return "already uses start-first" if self.update.order is UpdateOrder.START_FIRST else ""
 
     @property
-    def only_one(self) -> str:
+    def singleton_reason(self) -> str:
         if self.replicas != 1:
             return ""
         if re.search("acme|letsencrypt", " ".join((self.command, *self.env)), re.IGNORECASE):
@@ -308,7 +315,7 @@ class _Evidence(Facts):
         return bool(_SERVER_IMAGE.search(self.image))
 
     @property
-    def known_server(self) -> str:
+    def known_server_reason(self) -> str:
         """The reason if the image is a known stateless server.
 
         A similar name is not enough: it may contain anything.
@@ -316,17 +323,17 @@ class _Evidence(Facts):
         return f"{self.image} keeps no data" if self.image in _PLAIN_SERVERS.split(", ") else ""
 
     @property
-    def fixed_hostname(self) -> str:
+    def hostname_reason(self) -> str:
         is_fixed = self.container.hostname and "{{" not in self.container.hostname
         return "a fixed host name" if is_fixed and self.replicas == 1 and not self._is_server_image else ""
 
     @cached_property
-    def server(self) -> str:
-        if self._may_keep_data or self._word(_SCHEDULER):
+    def server_reason(self) -> str:
+        if self._may_keep_data or self._find_keyword(_SCHEDULER):
             return ""
         if self._is_server_image:
             return "a server image without data"
-        if match := _SERVER_COMMAND.search(f"{self.short} {self.command}"):
+        if match := _SERVER_COMMAND.search(f"{self.short_name} {self.command}"):
             return f"`{match[0]}` and no data"
         has_backend = any(_DATABASE.search(key) for key in self.env)
         if has_backend and self._serves:
@@ -344,10 +351,10 @@ class _Evidence(Facts):
         return bool(_IS_CLUSTERED.search(self.image)) or is_replica_set
 
     @property
-    def cluster_of_replicas(self) -> str:
-        if (self.replicas or len(self.eligible)) < 3 or not (self.store or self.data or self.is_clustered):
+    def cluster_reason(self) -> str:
+        if (self.replicas or len(self.eligible)) < 3 or not (self.store or self.data_reason or self.is_clustered):
             return ""
-        if re.search(rf"tasks\.({re.escape(self.short)}|{re.escape(self.name)})\b", f"{self.env} {self.command}"):
+        if re.search(rf"tasks\.({re.escape(self.short_name)}|{re.escape(self.name)})\b", f"{self.env} {self.command}"):
             return "its replicas look each other up" if self.has_peers or self.is_clustered else ""
         finds_peers = re.search("galera|sentinel|swarm|cluster", self.image)
         has_identity = "{{" in self.container.hostname or self.has_peers or finds_peers
@@ -366,12 +373,12 @@ def _clusters(services: Sequence[_Evidence]) -> Iterator[tuple[list[_Evidence], 
     """
     candidates: dict[tuple[str, ...], list[_Evidence]] = {}
     for service in services:
-        if service.declared not in (None, WorkloadRole.MEMBER) or service.job or service.replicas == 0:
+        if service.declared not in (None, WorkloadRole.MEMBER) or service.job_reason or service.replicas == 0:
             continue
         if service.replicas == 1:
-            stem = name_stem(service.short) if not service.declared else ""
+            stem = name_stem(service.short_name) if not service.declared else ""
             candidates.setdefault((service.stack.name, service.repository, stem), []).append(service)
-        elif reason := "declared" if service.declared else service.cluster_of_replicas:
+        elif reason := "declared" if service.declared else service.cluster_reason:
             yield [service], reason
     for members in candidates.values():
         if reason := _why_one_cluster(members):
@@ -388,8 +395,8 @@ def _why_one_cluster(members: Sequence[_Evidence]) -> str:
         return "declared"
     if len(members) < 3:
         return ""
-    referring = [member for member in members if any(map(member.names, members))]
-    all_named = all(any(other.names(member) for other in members) for member in members)
+    referring = [member for member in members if any(map(member.refers_to, members))]
+    all_named = all(any(other.refers_to(member) for other in members) for member in members)
     if (
         len(referring) == len(members)
         and all_named
@@ -402,6 +409,6 @@ def _why_one_cluster(members: Sequence[_Evidence]) -> str:
         return "they are configured as one cluster"
     ids = {tuple(value for key, value in member.env.items() if _ID_VARIABLE.fullmatch(key)) for member in members}
     if len(ids) == len(members):
-        return f"one image, each with {members[0].fixed_id or 'its own ID'}"
+        return f"one image, each with {members[0].fixed_id_reason or 'its own ID'}"
     image = members[0].image
     return f"{image} is always a cluster" if re.search("patroni|spilo|galera|sentinel", image) else ""

@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import partial
 
 from ..api.values import Micros
-from ..batch.in_order import InOrder
+from ..batch.in_order import ParallelMap
 from ..checks.verdict import FAIL, Verdict
 from ..history.traffic import SERVED
 from ..report.summary import describe_left_behind
@@ -15,21 +15,21 @@ from ..runner.run import Result, run
 from ..scenario.failure_cases import FailureCase, kind_of
 from ..scenario.loader import Scenario
 from ..scenario.run_spec import RunSpec
-from .branch import Deployment
+from .branch import CachedDeployment
 from .diagnose import diagnose
 from .groups import quorums
 from .impact import Impact, impacts
-from .patience import Patience
+from .patience import EarlyStop
 from .roles import roles
 from .trial import FailureTrials, Policy, Trial
 
 #: Holds this worker process's deployment, so that it loads the stack only once.
-_loaded: list[Deployment] = []
+_loaded: list[CachedDeployment] = []
 
 
-def run_patiently(scenario: Scenario, seed: int) -> Result:
+def run_until_settled(scenario: Scenario, seed: int) -> Result:
     """Run until the outcome is certain. Gossip is simulated only if something depends on it."""
-    return run(scenario, seed, until=Patience(scenario).is_over, gossip=False)
+    return run(scenario, seed, until=EarlyStop(scenario).is_over, gossip=False)
 
 
 def judge(trial: Trial, result: Result, within: Policy | Micros | None) -> None:
@@ -37,7 +37,7 @@ def judge(trial: Trial, result: Result, within: Policy | Micros | None) -> None:
     policy = within if isinstance(within, Policy) else Policy(within)
     history, short_name = result.history, result.scenario.stack.short_name
     trial.digest = result.digest
-    trial.left = describe_left_behind(history)
+    trial.left_behind = describe_left_behind(history)
     trial.sent = sum(client.sent for client in history.clients)
     trial.misdirected = sum(client.misdirected for client in history.clients)
     trial.lost = trial.sent - trial.misdirected - sum(client.counts[SERVED] for client in history.clients)
@@ -45,7 +45,7 @@ def judge(trial: Trial, result: Result, within: Policy | Micros | None) -> None:
     trial.quorums = quorums(result, trial.impacts)
     trial.outages = {short_name(name): impact.longest / 1e6 for name, impact in trial.impacts.items()}
     trial.problems = diagnose(result, trial.failure, trial.impacts, policy.within)
-    _note_worst(trial, short_name, policy.within)
+    _record_worst(trial, short_name, policy.within)
     decides = kind_of(trial.failure).affects_exit_code
     trial.failing = [problem for problem in trial.problems if policy.fails(problem, decides)]
     not_fired = [f"`{entry}` did not happen: {why}" for entry, why in history.entries.not_fired.items()]
@@ -70,7 +70,7 @@ def verdicts_of_survive(result: Result, failure: str) -> list[Verdict]:
     )
 
 
-def _note_worst(trial: Trial, short_name: Callable[[str], str], within: Micros | None) -> None:
+def _record_worst(trial: Trial, short_name: Callable[[str], str], within: Micros | None) -> None:
     def rank(impact: Impact) -> tuple[bool, bool, bool, Micros]:
         too_long = within is not None and impact.longest > within
         return not impact.recovered or impact.crashing, too_long, impact.lowest == 0, impact.longest
@@ -98,7 +98,7 @@ def try_one(failure: FailureCase, seed: int, within: Policy | Micros | None) -> 
 
     try:
         failing = scenario.then(failure.entries)
-        trial = _loaded[0].branch(failing, seed, judged) or judged(run_patiently(failing, seed))
+        trial = _loaded[0].run_forked(failing, seed, judged) or judged(run_until_settled(failing, seed))
     except Exception as error:
         trial = Trial.of_error(trial.spec, seed, error, failure=failure.name)
     trial.seconds = time.perf_counter() - started
@@ -128,7 +128,9 @@ def try_all(
     ]
     rows = {failure.name: FailureTrials(failure) for failure in failures}
     prepare = partial(_prepare, load, len(failures) > 1)
-    trials = InOrder(partial(_tried, within), runs, partial(_died, spec_of), jobs, prepare=prepare, loads=[load])
+    trials = ParallelMap(
+        partial(_run_job, within), runs, partial(_dead_worker_trial, spec_of), jobs, prepare=prepare, loaders=[load]
+    )
     for done, trial in enumerate(trials, 1):
         trial.spec = spec_of(trial.failure)
         rows[trial.failure].trials.append(trial)
@@ -137,14 +139,14 @@ def try_all(
 
 
 def _prepare(load: Callable[[], Scenario], shared: bool) -> None:
-    _loaded[:] = [Deployment(load(), shared)]
+    _loaded[:] = [CachedDeployment(load(), shared)]
     roles(_loaded[0].scenario)  # fill the cache before forking
 
 
-def _tried(within: Policy | Micros | None, job: tuple[FailureCase, int]) -> Trial:
+def _run_job(within: Policy | Micros | None, job: tuple[FailureCase, int]) -> Trial:
     return try_one(*job, within)
 
 
-def _died(spec_of: Callable[[str], RunSpec], job: tuple[FailureCase, int]) -> Trial:
+def _dead_worker_trial(spec_of: Callable[[str], RunSpec], job: tuple[FailureCase, int]) -> Trial:
     failure, seed = job
     return Trial.of_dead_worker(spec_of(failure.name), seed, failure=failure.name)

@@ -9,8 +9,8 @@ from urllib.parse import quote
 
 from ..compose import origin
 from ..version import __version__
-from .findings import Hit
-from .report import Report, effect, trade_off, verb
+from .findings import Symptom
+from .report import Report, format_effect, remedy_kind, trade_off
 
 _BASELINE_STATES = {"new": "new", "worse": "updated", "unchanged": "unchanged"}
 
@@ -26,33 +26,33 @@ def sarif(report: Report) -> dict[str, Any]:
         for finding in findings
     ]
     problems = [*report.why_not_up, *(trial.headline for trial in report.not_judged)]
-    notifications = [{"level": "error", "message": {"text": _text(text)}} for text in problems]
+    notifications = [{"level": "error", "message": {"text": _escape(text)}} for text in problems]
     run = {
         "tool": {"driver": {"name": "swarmsim survive", "version": __version__, "rules": rules}},
         "invocations": [{"executionSuccessful": not problems, "toolExecutionNotifications": notifications}],
-        "results": [_result(report, symptom) for finding in findings for symptom in report.distinct(finding.hits)],
+        "results": [_result(report, symptom) for finding in findings for symptom in report.distinct(finding.symptoms)],
     }
     return {"version": "2.1.0", "$schema": "https://json.schemastore.org/sarif-2.1.0.json", "runs": [run]}
 
 
-def _result(report: Report, symptom: Hit) -> dict[str, Any]:
+def _result(report: Report, symptom: Symptom) -> dict[str, Any]:
     cause, service = symptom.key
-    lines = [f"{cause.summary}: {report.what(symptom)}"]
+    lines = [f"{cause.summary}: {report.describe(symptom)}"]
     for remedy in report.remedies(symptom):
         changes = ", ".join(fix.change for fix in remedy.fixes)
         cost = trade_off(remedy) and f" (trade-off: {trade_off(remedy)})"
-        lines.append(f"{verb(remedy)}: {changes}: {effect(remedy)}{cost}")
+        lines.append(f"{remedy_kind(remedy)}: {changes}: {format_effect(remedy)}{cost}")
     result = {
         "ruleId": str(cause),
         "level": "error" if symptom.fails else "warning",
-        "message": {"text": _text("\n".join([*lines, f"repeat with: {symptom.trial.command}"]))},
+        "message": {"text": _escape("\n".join([*lines, f"repeat with: {symptom.trial.command}"]))},
         "locations": [{"physicalLocation": _location(report, symptom)}],
         "partialFingerprints": {"causeAndService/v1": f"{cause}:{report.short_name(service)}"},
     }
     return result | ({"baselineState": _BASELINE_STATES[symptom.baseline]} if symptom.baseline else {})
 
 
-def _location(report: Report, symptom: Hit) -> dict[str, Any]:
+def _location(report: Report, symptom: Symptom) -> dict[str, Any]:
     """Return the line that a fix changes, or else the line of the service."""
     service = symptom.problem.service
     stack = report.survey.scenario.stack.part_defining(service)
@@ -65,6 +65,6 @@ def _location(report: Report, symptom: Hit) -> dict[str, Any]:
     return {"artifactLocation": {"uri": uri}, "region": {"startLine": max(1, where.line)}}
 
 
-def _text(text: str) -> str:
+def _escape(text: str) -> str:
     """Escape `[text](target)`, which would become a link."""
     return text.replace("](", "\\](")

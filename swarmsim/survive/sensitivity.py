@@ -15,7 +15,7 @@ from ..scenario.loader import Scenario
 from ..sim.engine import STOP_GRACE
 from .findings import Survey
 from .impact import Impact, impacts
-from .runs import run_patiently
+from .runs import run_until_settled
 
 SLOW_START: Micros = 20_000_000
 
@@ -92,5 +92,5 @@ def _ignoring_sigterm(scenario: Scenario, seed: int) -> dict[str, Impact]:
 
 
 def _impacts(scenario: Scenario, seed: int, names: list[str]) -> dict[str, Impact]:
-    measured = impacts(run_patiently(scenario, seed).history) if names else {}
+    measured = impacts(run_until_settled(scenario, seed).history) if names else {}
     return {name: measured[name] for name in names if name in measured}

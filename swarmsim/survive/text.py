@@ -15,9 +15,9 @@ from ..report.page import _node_assumptions
 from ..report.phrases import join_and, join_commas
 from ..report.summary import MAX_LISTED_NAMES
 from ..scenario.words import count_of
-from .findings import Hit, SurveyFinding
+from .findings import SurveyFinding, Symptom
 from .repair import Remedy
-from .report import Report, change, counts, effect, requests, trade_off, verb
+from .report import Report, format_change, format_counts, format_effect, format_requests, remedy_kind, trade_off
 from .trial import FailureTrials
 
 #: The number of lines that the default report must fit into: for up to ten services, and for more.
@@ -35,18 +35,18 @@ def lines(report: Report, elapsed: float, *, everything: bool = False, table: bo
     """Return the report's lines. `table` adds the table of failures; `everything` also turns off all shortening."""
     head = _head(report, everything)
     first = min(report.survey.findings, key=lambda finding: not finding.fails, default=None)
-    worst = report.survey.start if first is None else first.hits[0].trial
+    worst = report.survey.start if first is None else first.symptoms[0].trial
     again = []
     if report.survey.findings or report.survey.ready_after is None:
         again = [f"see the worst run: {worst.command}", *worst.spec.overrides.input_note(worst.file)]
     runs = len(report.survey.trials) + report.repair.runs
     last = f"{report.verdict} · {count_of(runs, 'run')} in {elapsed:.1f} s · exit {report.exit_code}"
     room = (SMALL_SCREEN if len(report.services) <= 10 else SCREEN) - len(head) - len(again) - 3
-    finding_lines, tail = _fitted(report, None if everything else room)
+    finding_lines, tail = _fit_to_screen(report, None if everything else room)
     out = [*head, "", *finding_lines] if finding_lines else head
     if (everything or table) and report.survey.rows:
         out += _failures(report)
-    return [*out, *tail, *_not_judged(report), *_after(report), "", *again, last]
+    return [*out, *tail, *_not_judged(report), *_override_summary(report), "", *again, last]
 
 
 def _head(report: Report, everything: bool) -> list[str]:
@@ -82,7 +82,7 @@ def _assumed(options: Sequence[str]) -> list[str]:
 # ---- findings --------------------------------------------------------------------------------------------
 
 
-def _fitted(report: Report, room: int | None) -> tuple[list[str], list[str]]:
+def _fit_to_screen(report: Report, room: int | None) -> tuple[list[str], list[str]]:
     """Return the lines of the findings, and those of the roles and tables.
 
     Until they fit into `room` lines, detail is dropped from the least important parts first.
@@ -115,24 +115,27 @@ def _fitted(report: Report, room: int | None) -> tuple[list[str], list[str]]:
 
 
 def _has_written_fix(report: Report, finding: SurveyFinding) -> bool:
-    return any(remedy.is_written for remedy in report.remedies(finding.hits[0]))
+    return any(remedy.is_written for remedy in report.remedies(finding.symptoms[0]))
 
 
 def _finding(report: Report, finding: SurveyFinding, level: int) -> list[str]:
-    worst = finding.hits[0]
+    worst = finding.symptoms[0]
     start = f"{'FAIL' if finding.fails else 'warn'} {finding.cause.category}: {finding.cause.summary}"
     if level == EVERYTHING:
         out = [f"{start} [{finding.cause}]"]
-        for symptom in report.distinct(finding.hits):
+        for symptom in report.distinct(finding.symptoms):
             out += wrap(
-                report.what(symptom) + (symptom.problem.detail and f": {symptom.problem.detail}"), WIDTH, "  ", "      "
+                report.describe(symptom) + (symptom.problem.detail and f": {symptom.problem.detail}"),
+                WIDTH,
+                "  ",
+                "      ",
             )
             out += [
                 line for remedy in report.remedies(symptom) for line in _remedy(remedy, "    ", with_trade_off=True)
             ]
             out.append(f"    again: {symptom.trial.command}")
         return out
-    if finding.is_generic and len(finding.hits) > 1:
+    if finding.is_generic and len(finding.symptoms) > 1:
         return [_generic(report, finding, start)]
     out = _headline(report, finding, start, may_wrap=level == FULL)
     if level == FULL and _needs_detail(report, worst):
@@ -145,8 +148,10 @@ def _finding(report: Report, finding: SurveyFinding, level: int) -> list[str]:
 
 def _generic(report: Report, finding: SurveyFinding, start: str) -> str:
     """Format a finding about a Docker default as one line with its fix. If only some services fail, name those."""
-    names = [report.short_name(symptom.problem.service) for symptom in finding.hits if symptom.fails == finding.fails]
-    worst, fix = finding.hits[0], report.common_fix(finding)
+    names = [
+        report.short_name(symptom.problem.service) for symptom in finding.symptoms if symptom.fails == finding.fails
+    ]
+    worst, fix = finding.symptoms[0], report.common_fix(finding)
     subjects = [join_and(names, limit) for limit in (6, 4, 2)] + [count_of(len(names), "service")]
     cases = (f", at worst {worst.problem.effect}", "")
     choices = [f"{start}: {subject}{case}; {fix}" for case in cases for subject in subjects]
@@ -155,12 +160,12 @@ def _generic(report: Report, finding: SurveyFinding, start: str) -> str:
 
 def _headline(report: Report, finding: SurveyFinding, start: str, may_wrap: bool) -> list[str]:
     """Format a finding's first line, naming as many of the other services as fit."""
-    named = report.subject(finding.hits[0])
+    named = report.subject(finding.symptoms[0])
     others = [
-        report.short_name(symptom.problem.service) for symptom in finding.hits if report.subject(symptom) != named
+        report.short_name(symptom.problem.service) for symptom in finding.symptoms if report.subject(symptom) != named
     ]
     endings = [f"; also {join_and(others, limit)}" for limit in (9, 6, 4, 3, 2)] if others else [""]
-    long, short = (f"{start}: {report.what(finding.hits[0], count_cases)}" for count_cases in (True, False))
+    long, short = (f"{start}: {report.describe(finding.symptoms[0], count_cases)}" for count_cases in (True, False))
     choices = [text + ending for ending in endings for text in (long, short)]
     fitting = next((text for text in choices if len(text) <= WIDTH), "")
     if fitting or may_wrap:
@@ -168,7 +173,7 @@ def _headline(report: Report, finding: SurveyFinding, start: str, may_wrap: bool
     return [f"{short}; {len(others)} more" if others else short]
 
 
-def _needs_detail(report: Report, symptom: Hit) -> bool:
+def _needs_detail(report: Report, symptom: Symptom) -> bool:
     """Return whether to print the `why:` line. It is redundant if a tested fix removes the symptom."""
     explained = any(remedy.removes for remedy in report.remedies(symptom)) and bool(symptom.trial.failure)
     return (
@@ -179,7 +184,7 @@ def _needs_detail(report: Report, symptom: Hit) -> bool:
 
 
 def _remedy(remedy: Remedy, indent: str, with_trade_off: bool) -> list[str]:
-    text = f"{verb(remedy)} {change(remedy)}" + (f": {effect(remedy)}" if remedy.after else "")
+    text = f"{remedy_kind(remedy)} {format_change(remedy)}" + (f": {format_effect(remedy)}" if remedy.after else "")
     if with_trade_off and trade_off(remedy):
         text += f" (trade-off: {trade_off(remedy)})"
     return wrap(text, WIDTH, indent, indent + "  ")
@@ -194,9 +199,9 @@ def _roles(report: Report, everything: bool) -> list[str]:
 
 
 def _services(report: Report, everything: bool, limit: int | None = None) -> list[str]:
-    table = align_table(report.service_table(most=limit))
+    table = align_table(report.service_table(limit=limit))
     if any(len(line) > WIDTH for line in table):
-        table = align_table(report.service_table(name_kinds=False, most=limit))
+        table = align_table(report.service_table(name_kinds=False, limit=limit))
     scope = f"; the worst {limit} of {len(report.services)} services" if limit and limit < len(report.services) else ""
     head = [f"longest time down or degraded, over all seeds{scope}:"] if table else []
     table += _entry_points(report, everything)
@@ -233,8 +238,8 @@ def _failures(report: Report) -> list[str]:
         others = row.problems
         below += [f"{p.cause.summary}: {p.detail or p.effect}" for p in others if p.cause.category == "quorum"]
         below += [f"two writers: {p.detail}" for p in others if p.cause in (Cause.TWO_WRITERS, Cause.STALE_WRITER)]
-        below += [f"data left behind: {join_commas(row.left, MAX_LISTED_NAMES)}"] if row.left else []
-        below += [requests(row.lossy)] if row.lossy.lost or row.lossy.misdirected else []
+        below += [f"data left behind: {join_commas(row.left_behind, MAX_LISTED_NAMES)}"] if row.left_behind else []
+        below += [format_requests(row.lossiest)] if row.lossiest.lost or row.lossiest.misdirected else []
         out += [line, *(part for text in below for part in wrap(text, WIDTH, "    ", "      "))]
     return out
 
@@ -253,7 +258,7 @@ def _not_judged(report: Report) -> list[str]:
     return [line for trial in reversed(first.values()) for line in trial.report()]
 
 
-def _after(report: Report) -> list[str]:
+def _override_summary(report: Report) -> list[str]:
     """Describe how the override file changes the findings."""
     after = report.repair.after
     if after is None:
@@ -265,16 +270,18 @@ def _after(report: Report) -> list[str]:
     out = ["", f"wrote {report.override} with {fixes}, and ran {count_of(len(after.rows), 'failure case')} with it"]
     for label, survey in (("before", report.survey), ("after ", after)):
         failing = sum(finding.fails for finding in survey.findings)
-        out.append(f"  {label}  {counts(survey)}; {failing} failing; {len(survey.hits)} if counted for each service")
+        out.append(
+            f"  {label}  {format_counts(survey)}; {failing} failing; {len(survey.symptoms)} if counted for each service"
+        )
     out += [line for text in report.further_changes() for line in wrap(f"also written: {text}", WIDTH, "  ", "    ")]
     for finding in after.findings:
-        by_status: dict[str, list[Hit]] = {}
-        for symptom in report.distinct(finding.hits):
+        by_status: dict[str, list[Symptom]] = {}
+        for symptom in report.distinct(finding.symptoms):
             by_status.setdefault(report.status_after(symptom), []).append(symptom)
         for status, symptoms in by_status.items():
             others = [report.short_name(symptom.problem.service) for symptom in symptoms[1:]]
             also = f"; also {join_and(others)}" if others else ""
-            text = f"{status}: {finding.cause.category}: {finding.cause.summary}: {report.what(symptoms[0])}{also}"
+            text = f"{status}: {finding.cause.category}: {finding.cause.summary}: {report.describe(symptoms[0])}{also}"
             out += wrap(text, WIDTH, "  ", "    ")
     out += [f"  {trial.headline}" for trial in after.trials if not trial.is_judged]
     if any(fix.label for fix in report.repair.written):

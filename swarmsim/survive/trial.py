@@ -58,7 +58,7 @@ class Trial(RunRecord):
     recovered: bool = True
     why: str = ""  # the reason why it has not recovered
     stuck: str = ""  # describes an update that never ends
-    left: list[str] = field(default_factory=list)  # data that stayed on a node when its task moved
+    left_behind: list[str] = field(default_factory=list)  # data that stayed on a node when its task moved
     sent: int = 0  # the number of client requests
     lost: int = 0
     misdirected: int = 0  # requests sent to a node that had failed; they are not counted as lost
@@ -122,12 +122,12 @@ class FailureTrials:
         return [cause.replace("-", " ") for cause in causes if cause.category is Category.DATA]
 
     @property
-    def left(self) -> list[str]:
+    def left_behind(self) -> list[str]:
         """The data that was left behind in any trial."""
-        return list(dict.fromkeys(data for trial in self.trials for data in trial.left))
+        return list(dict.fromkeys(data for trial in self.trials for data in trial.left_behind))
 
     @property
-    def lossy(self) -> Trial:
+    def lossiest(self) -> Trial:
         """The trial that lost the largest fraction of its requests."""
         return max(self.trials, key=lambda trial: trial.lost / max(1, trial.sent))
 

@@ -20,8 +20,8 @@ import pytest
 from distributed import Client, LocalCluster
 
 from swarmsim import cli
-from swarmsim.batch.processes import on_dask, pool_of, processors
-from swarmsim.batch.time_limit import limited
+from swarmsim.batch.processes import available_processors, on_dask, worker_pool
+from swarmsim.batch.time_limit import limit_cpu_time
 from swarmsim.components.modules import unload_user_modules
 from swarmsim.errors import SwarmsimError
 from swarmsim.explore.search import search
@@ -116,7 +116,7 @@ def test_survive_says_the_same_on_a_cluster(folder: Path, address: str, capsys: 
 
 def test_a_search_finds_the_same_on_a_cluster(folder: Path, address: str) -> None:
     with on_dask(address):
-        assert processors() == 2
+        assert available_processors() == 2
         found = list(search(None, range(1, 6)))
 
     assert found == list(search(None, range(1, 6), jobs=1))
@@ -124,7 +124,7 @@ def test_a_search_finds_the_same_on_a_cluster(folder: Path, address: str) -> Non
 
 @pytest.mark.slow
 def test_a_run_that_kills_every_worker_is_told_and_the_others_go_on(folder: Path, address: str) -> None:
-    with on_dask(address), pool_of(2) as pool:
+    with on_dask(address), worker_pool(2) as pool:
         deadly, good = pool.submit(_die), pool.submit(abs, -3)
 
         assert good.result() == 3
@@ -160,7 +160,7 @@ def _die() -> None:
 
 
 def test_a_folder_that_a_worker_does_not_have_is_told(folder: Path, address: str) -> None:
-    with on_dask(address), pool_of(1) as pool:
+    with on_dask(address), worker_pool(1) as pool:
         folder.rename(folder.with_name("moved"))
 
         message = f"cannot use the folder {folder}: No such file or directory; make it available to the worker"
@@ -197,7 +197,7 @@ def test_a_run_that_does_not_end_is_given_up_on_a_worker_too(monkeypatch: pytest
 
 
 def _never_done() -> None:
-    with limited():
+    with limit_cpu_time():
         while True:
             pass
 
@@ -207,7 +207,7 @@ def test_a_worker_with_another_version_is_told(address: str, monkeypatch: pytest
 
     with (
         on_dask(address),
-        pool_of(1) as pool,
+        worker_pool(1) as pool,
         pytest.raises(SwarmsimError, match="has a different version of swarmsim"),
     ):
         pool.submit(abs, -1).result()

@@ -6,8 +6,8 @@ import os
 from functools import partial
 from pathlib import Path
 
-from swarmsim.batch.in_order import AHEAD, InOrder
-from swarmsim.explore.sweep import spread, workers_pool
+from swarmsim.batch.in_order import MAX_BUFFERED_PER_JOB, ParallelMap
+from swarmsim.explore.sweep import map_seeds, workers_pool
 
 
 def dies(folder: Path, times: int, number: int) -> str:
@@ -24,13 +24,13 @@ def died(number: int) -> str:
 
 
 def test_a_process_that_dies_loses_nothing_and_counts_nothing_twice(tmp_path: Path) -> None:
-    results = list(InOrder(partial(dies, tmp_path, 1), range(20), died, 2))
+    results = list(ParallelMap(partial(dies, tmp_path, 1), range(20), died, 2))
 
     assert results == [f"{number} done" for number in range(20)]
 
 
 def test_what_always_ends_its_process_is_told_and_the_rest_is_done(tmp_path: Path) -> None:
-    results = list(InOrder(partial(dies, tmp_path, 99), range(8), died, 2))
+    results = list(ParallelMap(partial(dies, tmp_path, 99), range(8), died, 2))
 
     assert results == [f"{number} {'died' if number == 5 else 'done'}" for number in range(8)]
 
@@ -38,17 +38,17 @@ def test_what_always_ends_its_process_is_told_and_the_rest_is_done(tmp_path: Pat
 def test_what_is_known_is_not_done_again(tmp_path: Path) -> None:
     known = {5: "5 known"}
 
-    assert list(InOrder(partial(dies, tmp_path, 99), range(8), died, 2, known.get))[5] == "5 known"
+    assert list(ParallelMap(partial(dies, tmp_path, 99), range(8), died, 2, known.get))[5] == "5 known"
     assert not list(tmp_path.iterdir())
 
 
 def test_results_that_wait_for_their_turn_are_limited() -> None:
-    given = iter(range(10 * AHEAD))
-    results = iter(InOrder(str, given, died, 1, str))
+    given = iter(range(10 * MAX_BUFFERED_PER_JOB))
+    results = iter(ParallelMap(str, given, died, 1, str))
 
     assert next(results) == "0"
-    assert next(given) == AHEAD
-    assert len(list(results)) == 10 * AHEAD - 2
+    assert next(given) == MAX_BUFFERED_PER_JOB
+    assert len(list(results)) == 10 * MAX_BUFFERED_PER_JOB - 2
 
 
 def each_dies(folder: Path, numbers: range) -> list[str]:
@@ -57,6 +57,6 @@ def each_dies(folder: Path, numbers: range) -> list[str]:
 
 def test_a_sweep_survives_the_death_of_a_process_in_the_callers_pool(tmp_path: Path) -> None:
     with workers_pool(1) as pool:
-        results = spread(partial(each_dies, tmp_path), range(60), pool=pool)
+        results = map_seeds(partial(each_dies, tmp_path), range(60), pool=pool)
 
     assert results == [f"{number} done" for number in range(60)]

@@ -66,7 +66,7 @@ def saved(*seeds: int) -> list[int]:
     unload_user_modules()
     log = open_log("log", swarmsim.load("small.yaml"))
     known = [seed for seed in range(10) if log.get(seed)]
-    list(log.keep(GeneratedRun(RunSpec("small.yaml"), seed) for seed in seeds))
+    list(log.save_new(GeneratedRun(RunSpec("small.yaml"), seed) for seed in seeds))
     return known
 
 

@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from swarmsim.engine_api.discovery import call
+from swarmsim.engine_api.discovery import call_server
 
 SERVICES, CLIENTS, POLLS_PER_SECOND, SECONDS = 20, 50, 5, 10
 
@@ -76,7 +76,7 @@ def idle(served: Served) -> None:
     time.sleep(SECONDS)
     print(f"  idle: {(served.cpu_seconds() - before) / SECONDS:.2%} of a core")
     before, began = served.mebibytes(), time.perf_counter()
-    call(served.folder, "step", duration="24h")
+    call_server(served.folder, "step", duration="24h")
     print(f"  an idle day adds {served.mebibytes() - before:.1f} MiB, and takes {time.perf_counter() - began:.1f} s")
 
 
@@ -84,7 +84,7 @@ def main() -> None:
     with serving(5) as served:
         for number in range(SERVICES):
             served.docker("service", "create", "--detach", "--name", f"web{number}", "--replicas", "3", "nginx")
-        call(served.folder, "step", duration="2m")
+        call_server(served.folder, "step", duration="2m")
         before = served.cpu_seconds()
         cuts = statistics.quantiles(asyncio.run(poll_together(served.folder / "m1.sock")), n=100)
         load = (served.cpu_seconds() - before) / SECONDS

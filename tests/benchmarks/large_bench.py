@@ -12,7 +12,7 @@ if __name__ == "__main__":
 
 import swarmsim
 from swarmsim.cluster import Cluster, describe
-from swarmsim.runner.run import collecting_seldom
+from swarmsim.runner.run import infrequent_gc
 from tests.benchmarks.cluster_bench import service_up
 from tests.benchmarks.measuring import cells, measure, peak, print_peak, table
 
@@ -20,7 +20,7 @@ TEN_MINUTES = 600_000_000
 
 
 def idle(nodes: int) -> int:
-    with collecting_seldom():  # as in a run
+    with infrequent_gc():  # as in a run
         cluster = Cluster(describe(3, nodes - 3), 1)
         cluster.run(TEN_MINUTES)
     return cluster.env.count_scheduled()

@@ -31,7 +31,7 @@ from swarmsim.api.specs import ContainerSpec, NetworkSpec, NodeSpec, Placement, 
 from swarmsim.api.states import NodeState, TaskState
 from swarmsim.machine import SECOND
 from swarmsim.manager.scheduler import Scheduler
-from swarmsim.runner.run import collecting_seldom
+from swarmsim.runner.run import infrequent_gc
 from tests.benchmarks.measuring import Row, measure, peak, print_peak, table
 from tests.fake_manager import FakeManager
 
@@ -130,7 +130,7 @@ def row_of(shape: Shape) -> Row:
     rows = []
     for _ in range(3 if shape.tasks <= 10_000 else 1):
         manager = store_of(shape)
-        with collecting_seldom():  # as in a run
+        with infrequent_gc():  # as in a run
             rows.append(measure(shape.name, a_pass(manager), 1))
         assert rows[-1].events == shape.tasks, f"{shape}: {rows[-1].events} placed"
     return Row(shape.name, shape.tasks, median(r.units for r in rows), median(r.seconds for r in rows))

@@ -16,7 +16,7 @@ from pathlib import Path
 from statistics import median
 
 import swarmsim
-from swarmsim.runner.run import collecting_seldom
+from swarmsim.runner.run import infrequent_gc
 from tests.benchmarks.measuring import table, unit
 
 ROOT = Path(__file__).parents[2]
@@ -82,7 +82,7 @@ def many_seeds() -> float:
             result = swarmsim.run(scenario, seed, gossip=False)  # as `test` does
             assert result.verdicts and result.digest
 
-    with collecting_seldom():
+    with infrequent_gc():
         return timed(runs) / SEEDS
 
 

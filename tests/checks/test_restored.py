@@ -184,7 +184,7 @@ def test_a_job_is_not_measured() -> None:
 
 
 def test_a_run_is_extended_only_a_limited_number_of_times(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Overtime, "_for_recovery", lambda _, __, ___, history, ____: [history.end + 1_000_000])
+    monkeypatch.setattr(Overtime, "_recovery_deadlines", lambda _, __, ___, history, ____: [history.end + 1_000_000])
 
     assert 20_000_000 < run({"restored_within": "30s"}).ended_at < 30_000_000
 

@@ -19,7 +19,7 @@ from swarmsim.components.modules import unload_user_modules
 from swarmsim.errors import SwarmsimError
 from swarmsim.explore import run_grid
 from swarmsim.explore.axes import Axis
-from swarmsim.explore.grid_results import Grid, SweepRun, Variant
+from swarmsim.explore.grid_results import SweepGrid, SweepRun, Variant
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.settings import Setting
 from swarmsim.trace.events import ContainerStarted
@@ -192,7 +192,7 @@ def test_an_empty_or_mixed_range_is_refused(text: str) -> None:
         Axis.parse(f"key={text}")
 
 
-def made_up(*settings: tuple[Setting, ...]) -> Grid:
+def made_up(*settings: tuple[Setting, ...]) -> SweepGrid:
     variants = [Variant(one, str) for one in settings]
     for n, variant in enumerate(variants):
         for seed in range(8):
@@ -201,7 +201,7 @@ def made_up(*settings: tuple[Setting, ...]) -> Grid:
                     RunSpec("a.yaml"), seed, variant=n, recovered=seed < 7, values=[n + seed], open_ended=[seed == 7]
                 )
             )
-    return Grid("made up", range(8), variants, ["down"])
+    return SweepGrid("made up", range(8), variants, ["down"])
 
 
 def test_csv_cells_are_never_formulas() -> None:

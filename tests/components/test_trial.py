@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 import swarmsim
-from swarmsim.commands.explore import SERVICES
-from swarmsim.explore.search import GeneratedRun, look
+from swarmsim.commands.explore import DEFAULT_SERVICES
+from swarmsim.explore.search import GeneratedRun, explore_seed
 
 #: Each bug, a seed that shows it, and the kind of violation.
 BUGS = [
@@ -30,9 +30,9 @@ CORRECT = ["RendezvousHashing", "CappedBackoff", "PeriodicRebalancer", "BrokenFi
 
 
 def explored(name: str, seed: int) -> GeneratedRun:
-    words = {"cluster": {"managers": 3, "workers": 3}, "services": SERVICES}
+    words = {"cluster": {"managers": 3, "workers": 3}, "services": DEFAULT_SERVICES}
     base = swarmsim.Scenario.from_data(words, "generated").using([f"tests.components.trial:{name}"])
-    return look(base.data, base.file, seed)
+    return explore_seed(base.data, base.file, seed)
 
 
 @pytest.mark.slow

@@ -123,7 +123,7 @@ def test_a_log_ends_with_an_error_if_a_node_is_not_available(swarm: ServedSwarm)
 
 def test_a_server_warns_and_then_stops_before_its_events_fill_the_memory(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(memory_limit, "MAX_EVENTS", 1000)
-    monkeypatch.setattr(memory_limit, "PER_TASK", 0)
+    monkeypatch.setattr(memory_limit, "EVENTS_PER_TASK", 0)
     with pytest.warns(UserWarning) as warned, ServedSwarm(managers=1, workers=0, paused=True) as swarm:
         ask(swarm, "POST /services/create", service(Labels={"x-sim": "{run: 2s, exit: 1}"}))
         swarm.step("30s")

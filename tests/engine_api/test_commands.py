@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 
 from swarmsim.cli import main
-from swarmsim.commands.inject import _fault
+from swarmsim.commands.inject import _parse_fault
 from swarmsim.faults import FAULTS
 from tests.engine_api.clients import PATIENCE, ROOT, needs_cli, with_swarmsim
 
@@ -62,13 +62,13 @@ def sh(tmp_path: Path) -> Shell:
 
 
 def test_the_options_of_inject_are_the_settings_of_a_fault() -> None:
-    assert _fault("crash", ["one", "of", "workers", "--for=30s", "--torn"]) == {
+    assert _parse_fault("crash", ["one", "of", "workers", "--for=30s", "--torn"]) == {
         "crash": "one of workers",
         "for": "30s",
         "torn": True,
     }
-    assert _fault("partition", ["m1,m2", "--peers", "m3"]) == {"partition": ["m1", "m2"], "peers": "m3"}
-    assert all(_fault(fault.verb, ["w1"]) == {fault.verb: "w1"} for fault in FAULTS)
+    assert _parse_fault("partition", ["m1,m2", "--peers", "m3"]) == {"partition": ["m1", "m2"], "peers": "m3"}
+    assert all(_parse_fault(fault.verb, ["w1"]) == {fault.verb: "w1"} for fault in FAULTS)
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from swarmsim.engine_api.pacer import IDLE, Pacer
+from swarmsim.engine_api.pacer import MAX_SLEEP_SECONDS, Pacer
 from swarmsim.engine_api.start import empty_swarm
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.live import Simulation
@@ -72,5 +72,5 @@ def test_an_idle_swarm_needs_almost_no_wake_ups() -> None:
     wall.now += 3600 * SECOND
     pacer.sync()
 
-    assert pacer._sleep() == IDLE
+    assert pacer._sleep_duration() == MAX_SLEEP_SECONDS
     assert pacer.simulation.env.count_scheduled() - before < 100

@@ -16,7 +16,7 @@ from urllib.parse import quote
 import pytest
 
 import swarmsim
-from swarmsim.engine_api.discovery import SOCKET_DIR, call
+from swarmsim.engine_api.discovery import SOCKET_DIR_VARIABLE, call_server
 from swarmsim.engine_api.protocol import MAX_BODY
 from swarmsim.engine_api.testing import ServedSwarm
 from swarmsim.errors import SwarmsimError
@@ -274,13 +274,13 @@ def test_stack_rm_sees_finished_tasks_until_it_has_counted_them(swarm: ServedSwa
 
 def test_a_bug_in_a_control_command_is_reported_as_one(monkeypatch: pytest.MonkeyPatch) -> None:
     swarm = ServedSwarm(managers=1, workers=0, paused=True)
-    folder = Path(swarm.environ()[SOCKET_DIR])
+    folder = Path(swarm.environ()[SOCKET_DIR_VARIABLE])
     monkeypatch.setattr("swarmsim.engine_api.control.report_lines", lambda _: int("x"))
 
     with pytest.raises(SwarmsimError, match="unexpected keyword argument"):
-        call(folder, "status", colour="red")
+        call_server(folder, "status", colour="red")
     with pytest.warns(UserWarning, match="a bug"), pytest.raises(SwarmsimError, match="a bug in swarmsim"):
-        call(folder, "report")
+        call_server(folder, "report")
     with pytest.raises(ValueError, match="invalid literal"):
         swarm.close()
 

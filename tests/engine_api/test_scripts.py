@@ -350,7 +350,7 @@ def test_generated_faults_are_valid_and_stay_within_the_budget() -> None:
     base = swarmsim.Scenario(**keys(budget={"only": ["crash", "kill"], "for": "5s", "managers": 0}))
     script = Script(("true",), "steady + ", (100, 110, 20_000), ("web.1",))
 
-    entries = [entry for seed in range(30) for entry in base.from_data(script.drawn(seed, base), "a").timeline]
+    entries = [entry for seed in range(30) for entry in base.from_data(script.generate(seed, base), "a").timeline]
 
     assert {entry.verb for entry in entries} == {"crash", "kill"}
     assert all(

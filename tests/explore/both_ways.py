@@ -14,12 +14,12 @@ import sys
 from typing import NamedTuple
 
 from swarmsim.api.states import Availability, NodeRole, NodeState, TaskState
-from swarmsim.batch.processes import pool_of
-from swarmsim.batch.time_limit import limited
+from swarmsim.batch.processes import worker_pool
+from swarmsim.batch.time_limit import limit_cpu_time
 from swarmsim.bugs import describe_bug
-from swarmsim.explore.begin import Words
-from swarmsim.explore.draw import draw
-from swarmsim.explore.search import observed
+from swarmsim.explore.begin import YamlDict
+from swarmsim.explore.draw import generate_scenario
+from swarmsim.explore.search import run_with_invariants
 from swarmsim.invariants import violation_texts
 from swarmsim.invariants.ends import tasks_in_transition
 from swarmsim.runner.run import Result, run
@@ -61,13 +61,13 @@ def end_of(result: Result) -> End:
 
 def judge(number: int) -> list[str]:
     """What is wrong with the scenario of that number; empty where all is well."""
-    words = draw(number)
+    words = generate_scenario(number)
     lazy, exact = (Scenario.from_data(_with(words, probes), f"drawn-{number}") for probes in ("lazy", "exact"))
     found, ends = [], []
     for scenario in (lazy, exact):
         try:
-            with limited():
-                result = observed(scenario, number)
+            with limit_cpu_time():
+                result = run_with_invariants(scenario, number)
             found += [f"{scenario.cluster.probes}: {text}" for text in violation_texts(result)]
             ends.append(end_of(result))
         except Exception as error:
@@ -77,7 +77,7 @@ def judge(number: int) -> list[str]:
     return found
 
 
-def _with(words: Words, probes: str) -> Words:
+def _with(words: YamlDict, probes: str) -> YamlDict:
     return {**words, "cluster": {**words["cluster"], "probes": probes}}
 
 
@@ -95,11 +95,11 @@ def main(numbers: str, jobs: int = 1) -> int:
     first, _, last = numbers.partition("..")
     wanted = range(int(first), int(last or first) + 1)
     bad = 0
-    with pool_of(jobs) as pool:
+    with worker_pool(jobs) as pool:
         for number, found in zip(wanted, pool.map(judge, wanted, chunksize=5), strict=True):
             if found:
                 bad += 1
-                print(as_file(draw(number), [str(number), *(f"  {text}" for text in found)]), flush=True)
+                print(as_file(generate_scenario(number), [str(number), *(f"  {text}" for text in found)]), flush=True)
     print(f"{len(wanted)} scenarios, {bad} did not end well")
     return 1 if bad else 0
 

@@ -22,8 +22,8 @@ from swarmsim.agent.agent import Agent
 from swarmsim.checks import ConvergenceWatch
 from swarmsim.checks.raft_safety import RaftSafety
 from swarmsim.cluster import Cluster
-from swarmsim.explore.search import GeneratedRun, comparing, look
-from swarmsim.explore.smallest import smallest
+from swarmsim.explore.search import GeneratedRun, explore_seed, with_comparison
+from swarmsim.explore.smallest import smallest_failure
 from swarmsim.gossip import network_db, push_pull
 from swarmsim.history import short
 from swarmsim.history.nodes import NodeHistories
@@ -52,7 +52,7 @@ from swarmsim.node.body import SwarmNode
 from swarmsim.node.supervisor import Supervisor
 from swarmsim.report.page import full_lines
 from swarmsim.runner import targets
-from swarmsim.runner.run import collecting_seldom
+from swarmsim.runner.run import infrequent_gc
 from swarmsim.scenario import entries
 from swarmsim.sim.disk import HostDisk
 from swarmsim.sim.links import NetworkLink
@@ -112,7 +112,7 @@ PUT_BACK: dict[str, tuple[Slip, ...]] = {
     "vxlan-id-given-twice": (Slip(VxlanIds, "take", "if wanted in self._owners:", "if False:"),),
     "wrong-vxlan-id-replaced": (Slip(network, "requested_vxlan_ids", "raise Alloc", "return []; Alloc"),),
     "lost-leave-never-repaired": (Slip(push_pull, "make_message", "dict(db.left)", "{}"),),
-    "draw-among-hosts-to-come": (Slip(targets, "_group", " if name in cluster.hosts]", "]"),),
+    "draw-among-hosts-to-come": (Slip(targets, "_group_members", " if name in cluster.hosts]", "]"),),
     "join-through-a-demoted-manager": (
         Slip(Cluster, "join", "    node = self.nodes[", "    self.store(remote); node = self.nodes["),
     ),
@@ -195,9 +195,9 @@ class Found(NamedTuple):
 @contextmanager
 def planted(name: str) -> Iterator[swarmsim.Scenario]:
     """The file to explore, while the mutant is in the code or the rule is off."""
-    base = NEUTRAL if name in MUTANTS else comparing(NEUTRAL.but(without=[name]))
+    base = NEUTRAL if name in MUTANTS else with_comparison(NEUTRAL.but(without=[name]))
     assert base is not None
-    with pytest.MonkeyPatch.context() as patch, collecting_seldom():
+    with pytest.MonkeyPatch.context() as patch, infrequent_gc():
         for slip in MUTANTS.get(name, ()):
             slip.plant(patch)
         yield base
@@ -206,14 +206,14 @@ def planted(name: str) -> Iterator[swarmsim.Scenario]:
 def found(name: str, seeds: Iterable[int]) -> Found | None:
     """The first of these seeds that shows the mutant or the lost rule, and ends well without it."""
     with planted(name) as base:
-        finds = (one for seed in seeds if (one := look(base.data, base.file, seed)).lines)
+        finds = (one for seed in seeds if (one := explore_seed(base.data, base.file, seed)).lines)
         find = next(finds, None)
         if find is None:
             return None
-        _, words = smallest(base, chain([find], (one for one in finds if one.cause == find.cause)))
+        _, words = smallest_failure(base, chain([find], (one for one in finds if one.cause == find.cause)))
         assert _fails(words), f"the file of {find} does not show it"
     small = swarmsim.Scenario.from_data(words, base.file)
-    assert not look(NEUTRAL.data, NEUTRAL.file, find.seed).lines, f"{find} is found without {name}, too"
+    assert not explore_seed(NEUTRAL.data, NEUTRAL.file, find.seed).lines, f"{find} is found without {name}, too"
     return Found(find, small)
 
 

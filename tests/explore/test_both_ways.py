@@ -9,8 +9,8 @@ import pytest
 
 import swarmsim
 from swarmsim.api.states import TaskState
-from swarmsim.explore.draw import draw, verbs
-from swarmsim.explore.objects import Objects
+from swarmsim.explore.draw import generate_scenario, verbs
+from swarmsim.explore.objects import ObjectGenerator
 from swarmsim.faults import FAULTS
 from swarmsim.invariants.ends import absent_nodes, end_problems
 from swarmsim.invariants.snapshot import RunSnapshot
@@ -26,9 +26,12 @@ def test_a_drawn_scenario_ends_alike_and_well_both_ways(number: int) -> None:
 
 
 def test_drawn_scenarios_know_every_verb_that_leaves_a_swarm_whole() -> None:
-    known = {verb.verb for verb in (*verbs(), *Objects.more_verbs)}
+    known = {verb.verb for verb in (*verbs(), *ObjectGenerator.more_verbs)}
     left_out = {verb.verb for verb in (*FAULTS, *STEPS)} - known
-    scenarios = [*map(draw, range(240)), *(draw(number, timeline=Objects) for number in range(20))]
+    scenarios = [
+        *map(generate_scenario, range(240)),
+        *(generate_scenario(number, timeline=ObjectGenerator) for number in range(20)),
+    ]
     drawn = {key for words in scenarios for entry in words["timeline"] for key in entry}
 
     raft_only = {"propose", "change_members", "read", "campaign", "set_timer"}
@@ -40,7 +43,7 @@ def test_drawn_scenarios_know_every_verb_that_leaves_a_swarm_whole() -> None:
 
 
 def test_a_number_always_gives_the_same_scenario() -> None:
-    assert draw(7) == draw(7) != draw(8)
+    assert generate_scenario(7) == generate_scenario(7) != generate_scenario(8)
 
 
 def test_a_node_that_lost_touch_without_a_word_is_found() -> None:

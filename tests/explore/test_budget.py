@@ -8,12 +8,12 @@ import pytest
 
 import swarmsim
 from swarmsim.errors import ScenarioError, SwarmsimError
-from swarmsim.explore.budget import Budget, lasts
-from swarmsim.explore.comeback import Comeback
-from swarmsim.explore.draw import draw
-from swarmsim.explore.outage import Outage
-from swarmsim.explore.rollouts import Rollouts
-from swarmsim.explore.rush import Rush
+from swarmsim.explore.budget import Budget, duration_ms
+from swarmsim.explore.comeback import ReturningNodeGenerator
+from swarmsim.explore.draw import generate_scenario
+from swarmsim.explore.outage import OutageGenerator
+from swarmsim.explore.rollouts import RolloutGenerator
+from swarmsim.explore.rush import RushGenerator
 from swarmsim.scenario.schema import BudgetConfig
 
 MANAGERS, WORKERS = ["m1", "m2", "m3"], ["w1", "w2"]
@@ -47,7 +47,7 @@ def test_what_is_done_by_force_is_for_good() -> None:
 @pytest.mark.parametrize("group", [False, True])
 def test_all_that_is_drawn_is_within_the_bounds(group: bool) -> None:
     base = swarm(only=["crash", "kill", "partition"], **{"for": "2s"})
-    entries = [entry for seed in range(12) for entry in draw(seed, base, group=group)["timeline"][:-1]]
+    entries = [entry for seed in range(12) for entry in generate_scenario(seed, base, raft_only=group)["timeline"][:-1]]
 
     assert {key for entry in entries for key in entry if key in ("crash", "kill", "partition")} >= {
         "crash",
@@ -61,7 +61,7 @@ def test_where_nothing_can_be_drawn_that_is_told() -> None:
     with pytest.raises(
         SwarmsimError, match="`budget`: none of the verbs in `only` can be generated for this cluster; write only"
     ):
-        draw(1, swarm(only=["wipe"]))
+        generate_scenario(1, swarm(only=["wipe"]))
 
 
 @pytest.mark.parametrize(
@@ -83,22 +83,26 @@ def test_a_wrong_word_is_told_with_its_line(words: str, said: str, tmp_path: Pat
     assert f"mine.yaml:3: {said}" in str(error.value)
 
 
-@pytest.mark.parametrize("timeline", [Outage, Rush])
-def test_outages_and_rushes_keep_to_the_budget(timeline: type[Outage]) -> None:
+@pytest.mark.parametrize("timeline", [OutageGenerator, RushGenerator])
+def test_outages_and_rushes_keep_to_the_budget(timeline: type[OutageGenerator]) -> None:
     base = swarm(**{"only": ["crash", "scale"], "for": "5s", "managers": 0})
 
-    entries = [entry for seed in range(12) for entry in draw(seed, base, timeline=timeline)["timeline"][:-1]]
+    entries = [
+        entry for seed in range(12) for entry in generate_scenario(seed, base, timeline=timeline)["timeline"][:-1]
+    ]
 
     crashes = [entry for entry in entries if "scale" not in entry]
     assert crashes
-    assert all(entry["crash"].startswith("w") and lasts(entry) <= 5_000 for entry in crashes)
+    assert all(entry["crash"].startswith("w") and duration_ms(entry) <= 5_000 for entry in crashes)
 
 
-@pytest.mark.parametrize("timeline", [Rollouts, Comeback])
-def test_rollouts_and_comebacks_keep_to_the_budget(timeline: type[Outage]) -> None:
+@pytest.mark.parametrize("timeline", [RolloutGenerator, ReturningNodeGenerator])
+def test_rollouts_and_comebacks_keep_to_the_budget(timeline: type[OutageGenerator]) -> None:
     base = swarm(only=["crash", "promote"], managers=0, **{"for": "45s"})
-    entries = [entry for seed in range(20) for entry in draw(seed, base, timeline=timeline)["timeline"][:-1]]
+    entries = [
+        entry for seed in range(20) for entry in generate_scenario(seed, base, timeline=timeline)["timeline"][:-1]
+    ]
 
     assert all("crash" in entry or "promote" in entry for entry in entries)
     assert {*WORKERS} <= {entry["crash"] for entry in entries if "crash" in entry} <= {*WORKERS, "one of workers"}
-    assert max(map(lasts, entries)) <= 45_000
+    assert max(map(duration_ms, entries)) <= 45_000

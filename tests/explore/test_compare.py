@@ -9,7 +9,7 @@ import pytest
 import swarmsim
 from swarmsim import cli
 from swarmsim.errors import SwarmsimError
-from swarmsim.explore.search import comparing, look
+from swarmsim.explore.search import explore_seed, with_comparison
 
 from .mutants import NEUTRAL
 
@@ -26,7 +26,7 @@ def test_another_spread_fails_only_where_the_file_asks_to_compare() -> None:
 
 @pytest.mark.parametrize("seed", [1, 2, 5, 8, 9])
 def test_a_rule_that_plays_no_part_makes_no_difference(seed: int) -> None:
-    assert not look({**NEUTRAL.data, "without": ["orphaning"], "checks": "compare"}, NEUTRAL.file, seed).lines
+    assert not explore_seed({**NEUTRAL.data, "without": ["orphaning"], "checks": "compare"}, NEUTRAL.file, seed).lines
 
 
 @pytest.mark.parametrize(
@@ -34,7 +34,7 @@ def test_a_rule_that_plays_no_part_makes_no_difference(seed: int) -> None:
     [("unlevelled-batches", None, True), ("unlevelled-batches", False, False), ("debounce", None, False)],
 )
 def test_by_default_only_quirks_are_compared(rule: str, wanted: bool | None, compares: bool) -> None:
-    base = comparing(NEUTRAL.but(without=[rule]), wanted)
+    base = with_comparison(NEUTRAL.but(without=[rule]), wanted)
 
     assert base is not None
     assert base.compares is compares
@@ -42,7 +42,7 @@ def test_by_default_only_quirks_are_compared(rule: str, wanted: bool | None, com
 
 def test_there_must_be_something_to_compare() -> None:
     with pytest.raises(SwarmsimError, match="nothing differs"):
-        comparing(NEUTRAL, wanted=True)
+        with_comparison(NEUTRAL, enabled=True)
 
 
 def test_the_file_of_a_difference_shows_it_again(tmp_path: Path) -> None:

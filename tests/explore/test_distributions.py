@@ -10,10 +10,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from swarmsim.explore.distributions import (
-    chance_of,
     deviation_of_share,
-    distance_at,
+    distance_to_quantiles,
     kolmogorov_smirnov,
+    ks_p_value,
     quantile,
 )
 from swarmsim.explore.experiments.published_quantiles import QUANTILES
@@ -39,29 +39,29 @@ def test_the_distance_from_quantiles_never_exceeds_the_statistic(ours: list[floa
     """It is what the published quantiles prove, so it must hold whatever lies between them."""
     published = {p: quantile(theirs, p) for p in QUANTILES}
 
-    assert distance_at(ours, published, len(theirs)) <= kolmogorov_smirnov(ours, theirs) + 1e-9
+    assert distance_to_quantiles(ours, published, len(theirs)) <= kolmogorov_smirnov(ours, theirs) + 1e-9
 
 
 @given(values)
 def test_a_distribution_is_at_no_distance_from_itself(ours: list[float]) -> None:
-    assert distance_at(ours, {p: quantile(ours, p) for p in QUANTILES}, len(ours)) <= 1e-9
+    assert distance_to_quantiles(ours, {p: quantile(ours, p) for p in QUANTILES}, len(ours)) <= 1e-9
 
 
 def test_the_distance_sees_a_shift() -> None:
     theirs = [float(x) for x in range(1000)]
 
-    assert distance_at([x + 100 for x in theirs], {0.5: 500.0}, 1000) == pytest.approx(0.1, abs=0.002)
+    assert distance_to_quantiles([x + 100 for x in theirs], {0.5: 500.0}, 1000) == pytest.approx(0.1, abs=0.002)
 
 
 def test_the_chance_of_the_critical_value_is_five_percent() -> None:
     """Critical values of textbooks: 1.358 / sqrt(n m / (n + m)) for large samples."""
     critical = 1.358 / math.sqrt(1000 * 3000 / 4000)
 
-    assert chance_of(critical, 1000, 3000) == pytest.approx(0.05, abs=0.003)
+    assert ks_p_value(critical, 1000, 3000) == pytest.approx(0.05, abs=0.003)
 
 
 def test_chances_fall_from_one_to_nothing() -> None:
-    chances = [chance_of(d / 100, 20, 1000) for d in range(101)]
+    chances = [ks_p_value(d / 100, 20, 1000) for d in range(101)]
 
     assert chances[0] == 1
     assert chances == sorted(chances, reverse=True)
@@ -75,4 +75,4 @@ def test_the_chance_is_how_often_it_happens() -> None:
 
     as_far = sum(t >= 0.2 for t in trials) / len(trials)
 
-    assert as_far == pytest.approx(chance_of(0.2, 20, 1000), abs=4 * deviation_of_share(as_far, 400))
+    assert as_far == pytest.approx(ks_p_value(0.2, 20, 1000), abs=4 * deviation_of_share(as_far, 400))

@@ -12,7 +12,7 @@ import pytest
 
 from swarmsim import cli
 from swarmsim.explore import sweep
-from swarmsim.explore.distributions import chance_of, kolmogorov_smirnov, mean, quantile
+from swarmsim.explore.distributions import kolmogorov_smirnov, ks_p_value, mean, quantile
 from swarmsim.explore.experiments import (
     EXPERIMENTS,
     Curve,
@@ -29,8 +29,8 @@ from swarmsim.explore.experiments import (
     wan,
 )
 from swarmsim.explore.experiments import partial_connectivity as partial
-from swarmsim.explore.experiments.base import FOLDER, Demand, Table
-from swarmsim.explore.experiments.cold_start import Election
+from swarmsim.explore.experiments.base import FOLDER, ComparisonTable, Criterion
+from swarmsim.explore.experiments.cold_start import ElectionResult
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.shipped import INSTALLED
 
@@ -78,7 +78,7 @@ def test_v1_the_formula_gives_the_thesis_examples(servers: int, available: int, 
 
 
 @pytest.mark.parametrize("p", [wan.PUBLISHED[0], wan.PUBLISHED[4]], ids=lambda p: p.name)
-def test_v2_elections_over_a_wan_take_as_long_on_average(p: wan.Published) -> None:
+def test_v2_elections_over_a_wan_take_as_long_on_average(p: wan.PublishedCurve) -> None:
     times = [e.took / 1000 for e in sampled("V2", 100, p.name)[p.name]]
 
     assert mean(times) == pytest.approx(p.mean, rel=0.12)
@@ -105,7 +105,7 @@ def test_v2_twice_as_many_beyond_the_published_tail() -> None:
 def test_v3_refloated_curves_are_near(variant: str, timeouts: str) -> None:
     curve = refloated.name(variant, timeouts)
     experiment = EXPERIMENTS["V3"]
-    assert isinstance(experiment, refloated.Refloated)
+    assert isinstance(experiment, refloated.RaftRefloated)
 
     times = experiment.times(sampled("V3", 100, curve), variant, timeouts)
 
@@ -117,11 +117,11 @@ def test_v3_the_chance_to_be_far_off_is_how_often_it_happens() -> None:
     ours = sorted(dice.expovariate(0.01) for _ in range(20_000))
     trials = [quantile(sorted(dice.choices(ours, k=100)), 0.5) / quantile(ours, 0.5) for _ in range(1000)]
 
-    chance = refloated.chance_of_far(ours, 0.5, 100)
+    chance = refloated.outlier_probability(ours, 0.5, 100)
 
-    far = sum(not 1 / (1 + refloated.MIDDLE_TOLERANCE) <= t <= 1 / (1 - refloated.MIDDLE_TOLERANCE) for t in trials)
+    far = sum(not 1 / (1 + refloated.TOLERANCE) <= t <= 1 / (1 - refloated.TOLERANCE) for t in trials)
     assert far / 1000 == pytest.approx(chance, abs=0.06)
-    assert refloated.chance_of_far(ours, 0.5, 10**6) < 1e-6
+    assert refloated.outlier_probability(ours, 0.5, 10**6) < 1e-6
 
 
 def test_v3_the_table_counts_the_quantiles_that_are_off() -> None:
@@ -203,7 +203,7 @@ def test_v6_a_real_clusters_failovers_are_not_rejected() -> None:
     times = experiment.times(sampled("V6", 60, "3 managers"), 3)
 
     assert quantile(times, 0.5) == pytest.approx(12.3, abs=1.5)
-    assert chance_of(kolmogorov_smirnov(times, failover.RECORDED), len(times), len(failover.RECORDED)) > 0.05
+    assert ks_p_value(kolmogorov_smirnov(times, failover.RECORDED), len(times), len(failover.RECORDED)) > 0.05
 
 
 # ---- gossip ----------------------------------------------------------------------------------------------
@@ -211,18 +211,18 @@ def test_v6_a_real_clusters_failovers_are_not_rejected() -> None:
 
 def test_gossip_misses_newcomers_of_nine_more_often_than_of_ten() -> None:
     """Docker's own code missed one in 10.3% and in 2.0% of the formations."""
-    missed = {n: sum(gossip_formation.is_somebody_missed(n, False, seed) for seed in range(25)) for n in (9, 10)}
+    missed = {n: sum(gossip_formation.is_any_node_missed(n, False, seed) for seed in range(25)) for n in (9, 10)}
 
     assert missed[10] < missed[9] < 8
 
 
 def test_who_joins_all_nodes_is_known_to_all_at_once() -> None:
-    assert not gossip_formation.is_somebody_missed(14, True, seed=1)
+    assert not gossip_formation.is_any_node_missed(14, True, seed=1)
 
 
 @pytest.mark.parametrize("e", [gossip_latency.EXPECTED[i] for i in (1, 3, 6, 9, 10)], ids=lambda e: str(e.name))
-def test_a_change_reaches_the_last_node_as_soon_as_published(e: gossip_latency.Expected) -> None:
-    times = [gossip_latency.last_to_know(e.nodes, e.change, e.in_step, seed) for seed in range(10)]
+def test_a_change_reaches_the_last_node_as_soon_as_published(e: gossip_latency.ExpectedLatency) -> None:
+    times = [gossip_latency.propagation_time(e.nodes, e.change, e.in_step, seed) for seed in range(10)]
 
     assert mean(times) == pytest.approx(e.model, rel=0.25)
 
@@ -238,7 +238,7 @@ def test_a_crash_is_detected_as_soon_as_published() -> None:
 
 def test_news_misses_somebody_among_nine_nodes_and_nobody_among_ten() -> None:
     """Ten nodes send it twice as often."""
-    found = {n: [gossip_completeness.spread_news(n, seed) for seed in range(100)] for n in (9, 10)}
+    found = {n: [gossip_completeness.spread_update(n, seed) for seed in range(100)] for n in (9, 10)}
 
     assert 0 < found[9].count(None) < 16
     assert None not in found[10]
@@ -246,7 +246,7 @@ def test_news_misses_somebody_among_nine_nodes_and_nobody_among_ten() -> None:
 
 def test_lifeguard_declares_fewer_healthy_nodes_dead_than_plain_swim() -> None:
     swim, lifeguard = (
-        gossip_accuracy.wrongly_dead(16, 2, gossip_accuracy.VARIANTS[name], seed=1)
+        gossip_accuracy.count_false_positives(16, 2, gossip_accuracy.VARIANTS[name], seed=1)
         for name in (gossip_accuracy.SWIM, gossip_accuracy.ALL)
     )
 
@@ -259,15 +259,15 @@ def test_lifeguard_declares_fewer_healthy_nodes_dead_than_plain_swim() -> None:
 def faked(experiment: Experiment) -> dict[str, list[Any]]:
     """Samples that no simulation gave: enough to print a table of."""
     like: dict[str, Any] = {
-        "V1": Election(200_000, 1),
-        "V2": Election(400_000, 1),
-        "V3": Election(200_000, 1),
+        "V1": ElectionResult(200_000, 1),
+        "V2": ElectionResult(400_000, 1),
+        "V3": ElectionResult(200_000, 1),
         "V4": 170_000,
-        "V5": partial.Fate("stable", 0),
+        "V5": partial.LivenessResult("stable", 0),
         "V6": 30_000_000,
         "gossip-formation": True,
         "gossip-latency": 9.0,
-        "gossip-detection": gossip_detection.Detected(9.0, 9.0, 9.0),
+        "gossip-detection": gossip_detection.DetectionTimes(9.0, 9.0, 9.0),
         "gossip-completeness": None,
         "gossip-accuracy": 100,
     }
@@ -297,7 +297,9 @@ def test_curves_have_names_and_seeds_of_their_own() -> None:
 def test_the_command_prints_the_table_and_exits_by_it(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    held = Table("A title", ("curve", "ours"), (("one", "1"),), (Demand("all is well", True),), ("fitted",))
+    held = ComparisonTable(
+        "A title", ("curve", "ours"), (("one", "1"),), (Criterion("all is well", True),), ("fitted",)
+    )
     monkeypatch.setattr(wan.Wan, "table", lambda self, samples: held)
     monkeypatch.setattr(wan.Wan, "samples", lambda self, runs, workers, told: {"one": [runs]})
 
@@ -316,7 +318,7 @@ def test_an_unknown_experiment_is_the_users_mistake(capsys: pytest.CaptureFixtur
 def test_one_command_does_all_with_gossip(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
     """It fails if one of them does."""
     for id, experiment in EXPERIMENTS.items():
-        table = Table(f"About {id}", ("curve",), (), (Demand("all is well", id != "gossip-latency"),))
+        table = ComparisonTable(f"About {id}", ("curve",), (), (Criterion("all is well", id != "gossip-latency"),))
         monkeypatch.setattr(type(experiment), "table", lambda self, samples, table=table: table)
         monkeypatch.setattr(type(experiment), "samples", lambda self, runs, workers, told: {})
 

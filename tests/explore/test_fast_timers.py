@@ -2,13 +2,13 @@
 
 from swarmsim import Scenario
 from swarmsim.api.values import parse_duration
-from swarmsim.explore.draw import draw
+from swarmsim.explore.draw import generate_scenario
 
 
 def times(election: str, seed: int) -> list[int]:
     raft = {"tick": "clock", "election": election, "heartbeat": "50ms"}
     base = Scenario(cluster={"managers": 5, "only": "raft", "raft": raft}, duration="1s")
-    timeline = draw(seed, base)["timeline"]
+    timeline = generate_scenario(seed, base)["timeline"]
     return [parse_duration(entry[key]) for entry in timeline for key in ("at", "for", "by") if key in entry]
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import swarmsim
-from swarmsim.explore.matrix import STEPS, Recovery, matrix, recovery_of
+from swarmsim.explore.matrix import STEPS, CrashOutcome, matrix, recovery_of
 from swarmsim.trace.events import HostCrashed, TaskPlaced
 
 BASE = swarmsim.Scenario(cluster={"managers": 3, "workers": 2}, services={"web": {"image": "nginx"}})
@@ -13,7 +13,7 @@ def test_a_swarm_recovers_from_a_crash_at_any_step() -> None:
     cells = list(matrix(BASE, [1], 2))
 
     assert {cell.step for cell in cells} == set(STEPS)
-    assert [cell for cell in cells if cell.recovery is not Recovery.RECOVERED] == []
+    assert [cell for cell in cells if cell.recovery is not CrashOutcome.RECOVERED] == []
 
 
 def test_a_cell_crashes_its_node_right_after_the_step() -> None:
@@ -34,4 +34,4 @@ def test_a_service_that_does_not_come_back_is_lost() -> None:
         )
     )
 
-    assert recovery_of(result) is Recovery.LOST
+    assert recovery_of(result) is CrashOutcome.LOST

@@ -12,7 +12,7 @@ import pytest
 
 import swarmsim
 from swarmsim.ablation import RULES
-from swarmsim.explore.search import drawn, judged, look
+from swarmsim.explore.search import explore_seed, judge_scenario, scenario_for_seed
 from swarmsim.trace.events import ManagerStopped
 
 from .mutants import MADE_UP, MUTANTS, NEUTRAL, PUT_BACK, found, planted
@@ -45,13 +45,13 @@ def test_the_manual_counts_the_bugs_of_the_table() -> None:
 @pytest.mark.mostly_slow(keep_every=9)
 def test_a_planted_bug_is_found_at_the_seed_that_the_table_names(name: str) -> None:
     with planted(name) as base:
-        assert look(base.data, base.file, FIRST[name]).lines
+        assert explore_seed(base.data, base.file, FIRST[name]).lines
 
 
 @pytest.mark.parametrize("seed", sorted(set(FIRST.values())))
 @pytest.mark.mostly_slow(keep_every=9)
 def test_without_the_bug_that_seed_ends_well(seed: int) -> None:
-    assert not look(NEUTRAL.data, NEUTRAL.file, seed).lines
+    assert not explore_seed(NEUTRAL.data, NEUTRAL.file, seed).lines
 
 
 @pytest.mark.parametrize("name", FIXED)
@@ -60,8 +60,10 @@ def test_a_bug_without_a_known_seed_fails_a_fixed_scenario(name: str) -> None:
     drawn_from, seed, cluster = FIXED[name]
 
     def fails(base: swarmsim.Scenario) -> bool:
-        words = drawn(drawn_from, base)
-        return bool(judged({**words, "seed": seed, "cluster": {**words["cluster"], **cluster}}, base.file).lines)
+        words = scenario_for_seed(drawn_from, base)
+        return bool(
+            judge_scenario({**words, "seed": seed, "cluster": {**words["cluster"], **cluster}}, base.file).lines
+        )
 
     with planted(name) as base:
         assert fails(base)

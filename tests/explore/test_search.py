@@ -12,8 +12,8 @@ from swarmsim import cli
 from swarmsim.checks.outcome import Finding, Judgement
 from swarmsim.checks.violation import violation
 from swarmsim.errors import SwarmsimError
-from swarmsim.explore.objects import Objects
-from swarmsim.explore.search import TIMELINES, GeneratedRun, drawn, search
+from swarmsim.explore.objects import ObjectGenerator
+from swarmsim.explore.search import GENERATORS, GeneratedRun, scenario_for_seed, search
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.trace.events import ContainerStarted
 
@@ -70,7 +70,7 @@ def test_a_log_of_another_scenario_is_refused(tmp_path: Path) -> None:
 def test_a_file_that_founds_its_swarm_is_explored_with_one(swarm: object) -> None:
     base = swarmsim.Scenario(cluster={"managers": 1, "swarm": swarm}, timeline=[{"at": "1s", "init_swarm": "m1"}])
 
-    assert swarmsim.Scenario.from_data(drawn(3, base), base.file).cluster.swarm.ready
+    assert swarmsim.Scenario.from_data(scenario_for_seed(3, base), base.file).cluster.swarm.ready
 
 
 def test_a_find_becomes_a_small_scenario_that_fails_by_itself(
@@ -126,7 +126,7 @@ def test_a_swarm_that_keeps_the_rules_recovers(capsys: pytest.CaptureFixture[str
 
 
 def test_a_component_that_is_not_there_is_the_users_mistake(capsys: pytest.CaptureFixture[str]) -> None:
-    assert cli.main(["explore", "--with-component", "no_such_module:Mine"]) == cli.MISTAKE
+    assert cli.main(["explore", "--with-component", "no_such_module:Mine"]) == cli.EXIT_USER_ERROR
     assert capsys.readouterr().err.startswith("--with-component: there is no module `no_such_module`")
 
 
@@ -157,30 +157,30 @@ def test_a_breach_that_ends_a_run_is_told_in_words() -> None:
 def test_drawn_services_leave_those_of_the_file_alone(seed: int) -> None:
     own = {"image": "mine:1"}
 
-    assert drawn(seed, FORGETFUL.but(services={"extra1": own}))["services"]["extra1"] == own
+    assert scenario_for_seed(seed, FORGETFUL.but(services={"extra1": own}))["services"]["extra1"] == own
 
 
 def test_a_budget_may_allow_nothing_but_steps_for_networks() -> None:
-    timeline = drawn(1, FORGETFUL.but(budget={"only": ["remove_network"]}))["timeline"]
+    timeline = scenario_for_seed(1, FORGETFUL.but(budget={"only": ["remove_network"]}))["timeline"]
 
     assert timeline
     assert all("remove_network" in entry for entry in timeline)
 
 
 ON_A_VOLUME = Path(__file__).parents[2] / "scenarios" / "situations" / "cluster-volume.yaml"
-OF_OBJECTS = range(TIMELINES.index(Objects), 200, len(TIMELINES))
+OF_OBJECTS = range(GENERATORS.index(ObjectGenerator), 200, len(GENERATORS))
 
 
 @pytest.mark.parametrize("seed", [1, 3, 8, 9])
 def test_a_service_of_the_file_runs_on_its_cluster_volume(seed: int) -> None:
-    result = swarmsim.run(swarmsim.Scenario.from_data(drawn(seed, swarmsim.load(ON_A_VOLUME)), "drawn"))
+    result = swarmsim.run(swarmsim.Scenario.from_data(scenario_for_seed(seed, swarmsim.load(ON_A_VOLUME)), "drawn"))
 
     assert "db" in {r.event.service for r in result.trace.of(ContainerStarted)}
 
 
 def test_cluster_volumes_of_the_file_are_changed_and_removed() -> None:
     base = swarmsim.load(ON_A_VOLUME)
-    entries = [entry for seed in OF_OBJECTS for entry in drawn(seed, base)["timeline"]]
+    entries = [entry for seed in OF_OBJECTS for entry in scenario_for_seed(seed, base)["timeline"]]
 
     assert {key for entry in entries for key in entry if entry[key] == "data"} >= {"update_volume", "remove_volume"}
 

@@ -12,7 +12,7 @@ import swarmsim
 from swarmsim import cli
 from swarmsim.components import Placement
 from swarmsim.errors import ScenarioError
-from swarmsim.explore.shrink import cuts, failure, left, shrink
+from swarmsim.explore.shrink import describe_reduction, failure_signature, shrink, smaller_scenarios
 from swarmsim.scenario.loader import load
 from swarmsim.scenario.writer import as_file
 
@@ -37,10 +37,10 @@ def test_what_the_failure_does_not_need_is_left_out() -> None:
     found = shrink(swarmsim.Scenario(**WORDS), 3)
 
     assert found is not None
-    assert found.words["timeline"] == [WORDS["timeline"][1]]
-    assert found.words["expect"] == [WORDS["expect"][0]]
-    assert list(found.words["services"]) == ["web"]
-    assert found.words["cluster"] == {"managers": 1, "workers": 1}
+    assert found.data["timeline"] == [WORDS["timeline"][1]]
+    assert found.data["expect"] == [WORDS["expect"][0]]
+    assert list(found.data["services"]) == ["web"]
+    assert found.data["cluster"] == {"managers": 1, "workers": 1}
 
 
 def test_a_violation_is_not_reduced_to_a_service_that_cannot_be_satisfied() -> None:
@@ -62,16 +62,16 @@ def test_a_violation_is_not_reduced_to_a_service_that_cannot_be_satisfied() -> N
 
 def test_it_fails_in_the_same_way_and_nothing_more_can_be_left_out() -> None:
     scenario = swarmsim.Scenario(**WORDS)
-    wanted = failure(swarmsim.run(scenario, 3))
+    wanted = failure_signature(swarmsim.run(scenario, 3))
 
     found = shrink(scenario, 3)
 
     assert found is not None
     assert wanted == ("FAIL", "web running 4 within 12s after boom", "expectation/met-at-end")
-    assert failure(found.result) == wanted
-    for words in cuts(found.words):
+    assert failure_signature(found.result) == wanted
+    for words in smaller_scenarios(found.data):
         with suppress(ScenarioError):  # something refers to what was left out
-            assert failure(swarmsim.run(swarmsim.Scenario(**words), 3)) != wanted
+            assert failure_signature(swarmsim.run(swarmsim.Scenario(**words), 3)) != wanted
 
 
 def test_a_scenario_that_passes_is_not_made_smaller() -> None:
@@ -108,7 +108,10 @@ def test_its_file_says_the_same(tmp_path: Path) -> None:
 def test_it_says_what_is_left() -> None:
     smaller = {**WORDS, "timeline": WORDS["timeline"][:1], "services": {}, "cluster": {"managers": ["a"]}}
 
-    assert left(WORDS, smaller) == "1 of 4 entries, 2 of 2 expectations, 0 of 2 services, 1 of 7 nodes are left"
+    assert (
+        describe_reduction(WORDS, smaller)
+        == "1 of 4 entries, 2 of 2 expectations, 0 of 2 services, 1 of 7 nodes are left"
+    )
 
 
 # ---- the command -----------------------------------------------------------------------------------------

@@ -9,8 +9,8 @@ import pytest
 
 from swarmsim import cli
 from swarmsim.components import BinPack, Invariant, RawNode, Swarm
-from swarmsim.explore.search import look, search
-from swarmsim.explore.situations import LISTED, Situations, unrelated_to
+from swarmsim.explore.search import explore_seed, search
+from swarmsim.explore.situations import MAX_LISTED, SituationCounts, unrelated_to
 
 from .mutants import NEUTRAL
 
@@ -55,11 +55,11 @@ def test_an_invariant_of_the_user_names_its_situations(tmp_path: Path, capsys: p
 def test_a_situation_that_was_not_named_is_an_error() -> None:
     base = NEUTRAL.using([Misspelt])
 
-    assert "'there is a laeder' is not one of Misspelt.situations" in look(base.data, base.file, 2).lines[0]
+    assert "'there is a laeder' is not one of Misspelt.situations" in explore_seed(base.data, base.file, 2).lines[0]
 
 
 def test_a_raft_only_cluster_has_no_situations_about_tasks() -> None:
-    names = [name for name, _ in look({"cluster": {"managers": 3, "only": "raft"}}, "group", 1).situations]
+    names = [name for name, _ in explore_seed({"cluster": {"managers": 3, "only": "raft"}}, "group", 1).situations]
 
     assert names
     assert not [name for name in names if "task" in name]
@@ -73,13 +73,13 @@ def test_a_resumed_search_has_the_same_summary(tmp_path: Path, capsys: pytest.Ca
 
 
 def test_the_summary_is_brief() -> None:
-    situations = Situations()
-    situations.add([("reached", 3), *((f"missed {i}", 0) for i in range(LISTED + 2))])
+    situations = SituationCounts()
+    situations.add([("reached", 3), *((f"missed {i}", 0) for i in range(MAX_LISTED + 2))])
 
     lines = situations.lines()
 
-    assert lines[0] == f"situations: 1 of {LISTED + 3} reached; not reached:"
-    assert lines[LISTED + 1 :] == ["  and 2 more, which --json lists"]
+    assert lines[0] == f"situations: 1 of {MAX_LISTED + 3} reached; not reached:"
+    assert lines[MAX_LISTED + 1 :] == ["  and 2 more, which --json lists"]
 
 
 def test_raft_situations_are_listed_unless_only_other_components_are_tested() -> None:
@@ -88,7 +88,7 @@ def test_raft_situations_are_listed_unless_only_other_components_are_tested() ->
             return 10
 
     of_raft = "two candidates campaign in the same term"
-    situations = Situations()
+    situations = SituationCounts()
     situations.add([(of_raft, 0), ("a task waits", 0)])
 
     def listed(*components: type) -> list[str]:
@@ -106,7 +106,7 @@ RARER = {"a manager leaves the Raft group while another is off"}
 @pytest.mark.slow
 def test_situations_are_reached_within_the_default_number_of_runs() -> None:
     """If this fails, add an exercise for the situation to `exercises`, or give its exercise more weight."""
-    situations = Situations()
+    situations = SituationCounts()
     for find in search(NEUTRAL, range(1, 201), 1):
         situations.add(find.situations)
 

@@ -5,15 +5,17 @@ from __future__ import annotations
 import json
 import zlib
 
-from swarmsim.explore.draw import draw
-from swarmsim.explore.search import TIMELINES
-from swarmsim.explore.sequence import InSequence
+from swarmsim.explore.draw import generate_scenario
+from swarmsim.explore.search import GENERATORS
+from swarmsim.explore.sequence import SequenceGenerator
 
 
 def test_the_scenario_of_a_seed_does_not_change_by_accident() -> None:
-    """If this fails, mark the new fault or step as not `generated`, or add the setting to `not_drawn`."""
-    kinds = [TIMELINES[seed % len(TIMELINES)] for seed in range(64)]
+    """If this fails, mark the new fault or step as not `generated`, or add the setting to `excluded_settings`."""
+    kinds = [GENERATORS[seed % len(GENERATORS)] for seed in range(64)]
 
-    scenarios = [draw(seed, None, None, kind is None, kind or InSequence) for seed, kind in enumerate(kinds)]
+    scenarios = [
+        generate_scenario(seed, None, None, kind is None, kind or SequenceGenerator) for seed, kind in enumerate(kinds)
+    ]
 
     assert zlib.crc32(json.dumps(scenarios, default=str).encode()) == 586761887

@@ -9,7 +9,7 @@ import pytest
 
 import swarmsim
 from swarmsim.explore import Span, sweep
-from swarmsim.explore.sweep import CHUNK, _scenario, workers_pool
+from swarmsim.explore.sweep import CHUNK_SIZE, _cached_scenario, workers_pool
 from swarmsim.trace.events import BecameFollower, BecameLeader, HostCrashed
 from swarmsim.trace.recorder import Recorded
 
@@ -29,12 +29,12 @@ def test_each_seed_gets_the_measure_of_its_own_run() -> None:
 
 
 def test_it_does_not_matter_how_many_processes_there_are() -> None:
-    seeds = range(1, 2 * CHUNK + 4)
+    seeds = range(1, 2 * CHUNK_SIZE + 4)
 
     alone, together = sweep(ELECTION, seeds, TOOK, workers=1), sweep(ELECTION, seeds, TOOK, workers=2)
 
     assert alone == together
-    assert len(set(alone)) > CHUNK
+    assert len(set(alone)) > CHUNK_SIZE
 
 
 def test_a_pool_serves_one_sweep_after_the_other() -> None:
@@ -49,23 +49,23 @@ def test_a_pool_serves_one_sweep_after_the_other() -> None:
 def test_progress_is_told_as_it_goes() -> None:
     told: list[tuple[int, int]] = []
 
-    sweep(ELECTION, range(1, CHUNK + 3), TOOK, workers=1, progress=lambda done, of: told.append((done, of)))
+    sweep(ELECTION, range(1, CHUNK_SIZE + 3), TOOK, workers=1, progress=lambda done, of: told.append((done, of)))
 
-    assert told == [(CHUNK, CHUNK + 2), (CHUNK + 2, CHUNK + 2)]
+    assert told == [(CHUNK_SIZE, CHUNK_SIZE + 2), (CHUNK_SIZE + 2, CHUNK_SIZE + 2)]
 
 
 def test_a_worker_builds_the_same_scenario_from_its_words() -> None:
     """A stack file beside the scenario is found, too."""
     scenario = swarmsim.load(ROOT / "scenarios" / "voting-app.yaml")
 
-    rebuilt = _scenario(scenario.data, scenario.file)
+    rebuilt = _cached_scenario(scenario.data, scenario.file)
 
     assert rebuilt is not scenario
     assert swarmsim.run(rebuilt, 2).digest == swarmsim.run(scenario, 2).digest
 
 
 def test_a_run_ends_when_the_measure_has_heard_enough() -> None:
-    result = swarmsim.run(ELECTION, 1, until=TOOK().hear)
+    result = swarmsim.run(ELECTION, 1, until=TOOK().on_event)
 
     assert result.why_ended == "enough was seen"
     assert type(result.trace[len(result.trace) - 1].event) is BecameLeader
@@ -93,7 +93,7 @@ def test_a_span_is_from_the_latest_start_to_the_first_end_that_fits(fits: object
         (70, BecameFollower("m3", 3, "m2")),
     ]
 
-    enough = [span.hear(Recorded(i, at, 0, event)) for i, (at, event) in enumerate(events, 1)]
+    enough = [span.on_event(Recorded(i, at, 0, event)) for i, (at, event) in enumerate(events, 1)]
 
     assert span.value() == (30 if fits is None else 60)
     assert enough.index(True) == (3 if fits is None else 4)

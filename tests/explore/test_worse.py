@@ -8,11 +8,11 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.explore.draw import draw
-from swarmsim.explore.search import GeneratedRun, judged, look
+from swarmsim.explore.draw import generate_scenario
+from swarmsim.explore.search import GeneratedRun, explore_seed, judge_scenario
 from swarmsim.explore.shrink import shrink
-from swarmsim.explore.smallest import smallest
-from swarmsim.runner.comparison import WORSE, WORSE_SEEDS, Harm, _confirmed, provisionally
+from swarmsim.explore.smallest import smallest_failure
+from swarmsim.runner.comparison import WORSE, WORSE_SEEDS, ServiceHarm, _confirmed, provisionally
 
 CAUTIOUS, EQUAL = "tests.components.harmful:Cautious", "tests.components.harmful:LeastLoaded"
 CLIENT, KILL = {"at": "5s", "request": "web", "rate": "10/s", "to": "m1"}, {"at": "10s", "kill": "web.1"}
@@ -66,15 +66,15 @@ def test_a_component_that_is_only_unlucky_with_one_seed_is_not_worse() -> None:
 @pytest.mark.parametrize(
     ("ours", "theirs", "is_worse"),
     [
-        (Harm(0.9), 0, False),
-        (Harm(1.1), 0, True),
-        (Harm(110), 100, False),
-        (Harm(112), 100, True),
-        (Harm(49, 50), 0, False),
+        (ServiceHarm(0.9), 0, False),
+        (ServiceHarm(1.1), 0, True),
+        (ServiceHarm(110), 100, False),
+        (ServiceHarm(112), 100, True),
+        (ServiceHarm(49, 50), 0, False),
     ],
 )
-def test_the_tolerance_is_a_tenth_plus_one_second(ours: Harm, theirs: float, is_worse: bool) -> None:
-    assert ours.exceeds(Harm(theirs)) is is_worse
+def test_the_tolerance_is_a_tenth_plus_one_second(ours: ServiceHarm, theirs: float, is_worse: bool) -> None:
+    assert ours.exceeds(ServiceHarm(theirs)) is is_worse
 
 
 def test_only_a_provisional_comparison_takes_fewer_than_ten_seeds() -> None:
@@ -82,7 +82,7 @@ def test_only_a_provisional_comparison_takes_fewer_than_ten_seeds() -> None:
 
     def harms(seed: int) -> Any:
         seeds.append(seed)
-        return {key: Harm(20)}, {key: Harm(5)}
+        return {key: ServiceHarm(20)}, {key: ServiceHarm(5)}
 
     with provisionally():
         assert _confirmed([key], harms, 1) == [key]
@@ -98,19 +98,19 @@ def test_shrinking_keeps_only_what_makes_the_component_worse() -> None:
     shrunk = shrink(scenario(CAUTIOUS, [CLIENT, *idle, KILL]), 1)
 
     assert shrunk is not None
-    assert shrunk.words["timeline"] == [KILL]
+    assert shrunk.data["timeline"] == [KILL]
     assert worse(shrunk.result)[0] == "down"
 
 
 @pytest.mark.slow
 def test_explore_finds_and_minimizes_a_scenario_in_which_a_component_is_worse() -> None:
     base = scenario(CAUTIOUS, []).but(budget={"only": ["kill"]})
-    finds: list[GeneratedRun] = [look(base.data, base.file, seed) for seed in range(1, 9)]
+    finds: list[GeneratedRun] = [explore_seed(base.data, base.file, seed) for seed in range(1, 9)]
 
-    find, words = smallest(base, [find for find in finds if find.judgement.name == WORSE][:1])
+    find, words = smallest_failure(base, [find for find in finds if find.judgement.name == WORSE][:1])
 
     assert len(words["timeline"]) <= 2
-    assert judged(words, base.file).cause == find.cause
+    assert judge_scenario(words, base.file).cause == find.cause
 
 
 @pytest.mark.parametrize("in_stack", [False, True])
@@ -121,7 +121,7 @@ def test_generated_scenarios_have_a_client_only_if_they_are_compared(in_stack: b
     base = swarmsim.load(tmp_path / "base.yaml")
 
     def clients(base: swarmsim.Scenario) -> list[str]:
-        return [entry["request"] for entry in draw(1, base)["timeline"] if "request" in entry]
+        return [entry["request"] for entry in generate_scenario(1, base)["timeline"] if "request" in entry]
 
     assert clients(base.but(checks="compare")) == ["web"]
     assert clients(base) == []

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import swarmsim
-from swarmsim.explore.search import observed
+from swarmsim.explore.search import run_with_invariants
 
 
 @pytest.mark.parametrize(
@@ -25,12 +25,12 @@ from swarmsim.explore.search import observed
 def test_what_a_rule_forbids_ends_the_run_only_without_it(rule: str, kind: str) -> None:
     scenario = swarmsim.load(f"scenarios/ablation/{rule}.yaml")
 
-    without = observed(scenario, 1)
+    without = run_with_invariants(scenario, 1)
 
     assert without.violations[0].kind == kind
     assert without.trace[without.violations[0].cause].at == without.violations[0].at == without.ended_at
     assert without.why_ended == "enough was seen"
-    assert not observed(scenario.but(without=None), 1).misconduct
+    assert not run_with_invariants(scenario.but(without=None), 1).early_violations
 
 
 def test_a_restart_delay_begins_before_a_leader_that_hung_has_written_it() -> None:
@@ -43,7 +43,7 @@ def test_a_restart_delay_begins_before_a_leader_that_hung_has_written_it() -> No
         ],
     )
 
-    assert not observed(scenario, 1).misconduct
+    assert not run_with_invariants(scenario, 1).early_violations
 
 
 def test_a_leader_that_was_frozen_may_give_up_whom_it_heard_before() -> None:
@@ -52,7 +52,7 @@ def test_a_leader_that_was_frozen_may_give_up_whom_it_heard_before() -> None:
         cluster={"managers": 3, "workers": 2}, timeline=[{"at": "12s", "freeze": "leader", "for": "23s"}]
     )
 
-    assert not any(observed(scenario, seed).misconduct for seed in range(1, 9))
+    assert not any(run_with_invariants(scenario, seed).early_violations for seed in range(1, 9))
 
 
 def test_failures_of_a_service_as_it_was_before_its_update_count_against_no_node() -> None:
@@ -66,7 +66,7 @@ def test_failures_of_a_service_as_it_was_before_its_update_count_against_no_node
         ],
     )
 
-    assert not observed(scenario, 1).misconduct
+    assert not run_with_invariants(scenario, 1).early_violations
 
 
 ROLLS_BACK = {"replicas": 5, "update_config": {"failure_action": "rollback"}}
@@ -81,7 +81,7 @@ def test_a_worker_may_have_been_connected_through_a_manager_that_loses_power() -
         ],
     )
 
-    assert not observed(scenario, 10529).misconduct
+    assert not run_with_invariants(scenario, 10529).early_violations
 
 
 def test_an_update_starts_tasks_that_wait_for_their_restart_delay() -> None:
@@ -93,7 +93,7 @@ def test_an_update_starts_tasks_that_wait_for_their_restart_delay() -> None:
         ],
     )
 
-    assert not observed(scenario, 11077).misconduct
+    assert not run_with_invariants(scenario, 11077).early_violations
 
 
 def test_a_slow_leader_writes_late_what_it_has_decided() -> None:
@@ -103,7 +103,7 @@ def test_a_slow_leader_writes_late_what_it_has_decided() -> None:
         timeline=[{"at": "10s", "slow": "leader", "by": "22935ms", "for": "50s"}],
     )
 
-    assert not observed(scenario, 1).misconduct
+    assert not run_with_invariants(scenario, 1).early_violations
 
 
 def test_a_node_that_has_left_may_be_marked_down_whenever_a_manager_can() -> None:
@@ -112,8 +112,8 @@ def test_a_node_that_has_left_may_be_marked_down_whenever_a_manager_can() -> Non
         timeline=[{"at": "10s", "leave": "w1"}, {"at": "12s", "crash": "m2", "for": "100s"}],
     )
 
-    assert not any(observed(scenario, seed).misconduct for seed in range(1, 5))
+    assert not any(run_with_invariants(scenario, seed).early_violations for seed in range(1, 5))
 
 
 def test_an_orchestrator_of_the_users_may_move_tasks_that_run() -> None:
-    assert not observed(swarmsim.load("scenarios/components/rebalancer.yaml"), 1).misconduct
+    assert not run_with_invariants(swarmsim.load("scenarios/components/rebalancer.yaml"), 1).early_violations

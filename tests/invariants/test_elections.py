@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.explore.search import observed
+from swarmsim.explore.search import run_with_invariants
 
 #: By the clock, so that all is over soon.
 QUICK = {"tick": "clock", "election": "1s..2s", "heartbeat": "200ms"}
@@ -16,7 +16,7 @@ QUICK = {"tick": "clock", "election": "1s..2s", "heartbeat": "200ms"}
 def seen(*timeline: dict[str, Any], without: tuple[str, ...] = ()) -> tuple[str, ...]:
     cluster = {"managers": 5, "only": "raft", "network": {"latency": "100ms"}, "raft": QUICK}
     scenario = swarmsim.Scenario(cluster=cluster, timeline=list(timeline), without=list(without))
-    return observed(scenario, 1).misconduct
+    return run_with_invariants(scenario, 1).early_violations
 
 
 @pytest.mark.parametrize("cut", [{}, {"peers": ["m2", "m3", "m4"], "direction": "in"}])

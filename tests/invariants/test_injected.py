@@ -9,7 +9,7 @@ import pytest
 import yaml
 
 import swarmsim
-from swarmsim.explore.search import observed
+from swarmsim.explore.search import run_with_invariants
 from swarmsim.manager.allocator import ports
 from swarmsim.manager.allocator.allocator import Allocator
 from swarmsim.manager.orchestrator.replicated import ReplicatedOrchestrator
@@ -49,7 +49,7 @@ def _violated(case: dict[str, Any]) -> set[str]:
         services={name: {"image": f"{name}:1", **case.get(name, {})} for name in names},
         timeline=[*timeline, {"at": "26h" if lasts_a_day else "240s", "create": "probe"}],
     )
-    return {problem.kind for problem in observed(scenario, 1).judgement.violations}
+    return {problem.kind for problem in run_with_invariants(scenario, 1).judgement.violations}
 
 
 def test_every_bug_has_a_scenario() -> None:

@@ -12,7 +12,7 @@ from swarmsim.api.states import Availability
 from swarmsim.checks.outcome import Outcome
 from swarmsim.components import Dispatcher, Node, Orchestrator, Placement, RestartSupervisor, TaskState, Updater
 from swarmsim.errors import ComponentError
-from swarmsim.explore.search import look
+from swarmsim.explore.search import explore_seed
 from swarmsim.report.page import full_lines
 from swarmsim.trace.events import ContainerStarted, HeartbeatExpired
 
@@ -164,7 +164,7 @@ def test_explore_waits_long_enough_to_find_an_orchestrator_that_moves_a_task_eve
     words = {"cluster": {"managers": 1, "workers": 2}, "services": {"web": {"image": "web:1"}}}
     base = swarmsim.Scenario(**words, components=[SlowlyRestless])
 
-    assert look(base.data, base.file, 2).judgement.name == "never-rests"
+    assert explore_seed(base.data, base.file, 2).judgement.name == "never-rests"
 
 
 class DrainsAllNodes(Idle):

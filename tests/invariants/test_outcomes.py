@@ -231,7 +231,7 @@ def test_the_crash_matrix_does_not_call_an_empty_slot_recovered() -> None:
     result = run(web, {"at": "10s", "crash": "w1", "for": "30s"}, checks="standard")
 
     assert result.passed
-    assert matrix.recovery_of(result) is matrix.Recovery.LOST
+    assert matrix.recovery_of(result) is matrix.CrashOutcome.LOST
 
 
 def test_explore_counts_a_limitation_and_writes_its_scenario_with_strict(

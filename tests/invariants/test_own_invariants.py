@@ -168,7 +168,7 @@ def test_an_invariant_that_exits_is_reported_with_its_message() -> None:
 
 
 def test_the_crash_matrix_shows_a_violated_invariant_as_such() -> None:
-    assert matrix.recovery_of(swarmsim.run("shop.yaml", components=[Yields])) is matrix.Recovery.VIOLATED
+    assert matrix.recovery_of(swarmsim.run("shop.yaml", components=[Yields])) is matrix.CrashOutcome.VIOLATED
 
 
 ONE_NODE = swarmsim.Scenario(cluster={"managers": 1})

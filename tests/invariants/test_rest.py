@@ -7,7 +7,7 @@ from collections.abc import Mapping
 import pytest
 
 import swarmsim
-from swarmsim.explore.search import observed
+from swarmsim.explore.search import run_with_invariants
 from swarmsim.invariants import violation_texts
 from swarmsim.sim.links import NetworkLink
 from tests.slips import Slip
@@ -21,7 +21,7 @@ def _found(*timeline: Mapping[str, object]) -> set[str]:
         services={"web": {"image": "web:1", "deploy": {"replicas": 4}}},
         timeline=[*timeline, {"at": "200s", "scale": "web", "replicas": 8}],
     )
-    return {text for seed in range(1, 5) for text in violation_texts(observed(scenario, seed))}
+    return {text for seed in range(1, 5) for text in violation_texts(run_with_invariants(scenario, seed))}
 
 
 @pytest.mark.parametrize(

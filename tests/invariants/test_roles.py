@@ -7,7 +7,7 @@ from collections.abc import Mapping
 import pytest
 
 import swarmsim
-from swarmsim.explore.search import observed
+from swarmsim.explore.search import run_with_invariants
 from swarmsim.manager.raft_node.state import RaftNodeState
 from swarmsim.node.body import SwarmNode
 from swarmsim.node.supervisor import Supervisor
@@ -17,7 +17,7 @@ from tests.slips import Slip
 
 def _seen(*timeline: Mapping[str, object]) -> tuple[str, ...]:
     scenario = swarmsim.Scenario(cluster={"managers": 3, "workers": 1}, duration="200s", timeline=list(timeline))
-    return tuple(text for seed in range(1, 7) for text in observed(scenario, seed).misconduct)
+    return tuple(text for seed in range(1, 7) for text in run_with_invariants(scenario, seed).early_violations)
 
 
 def test_no_manager_is_removed_without_whom_the_others_have_no_majority(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -7,7 +7,7 @@ from xml.etree import ElementTree
 import pytest
 
 from swarmsim.cli import main
-from swarmsim.commands.lab import Name
+from swarmsim.commands.lab import LabChoice
 from swarmsim.lab import check
 from swarmsim.lab.check import StageResult
 from swarmsim.lab.grades import as_csv
@@ -21,7 +21,7 @@ def in_empty_folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
-@pytest.mark.parametrize("lab", [name.value for name in Name])
+@pytest.mark.parametrize("lab", [name.value for name in LabChoice])
 def test_the_skeleton_fails_and_is_never_overwritten(lab, capsys):
     assert main(["lab", "start", lab]) == 0
     edited = Path(f"{lab}.py").read_text() + "# mine\n"
@@ -57,7 +57,7 @@ def test_an_exception_is_reported_with_its_line():
     Path("raft.py").write_text(source)
     line = source[: source.index("self.log[0]")].count("\n") + 1
 
-    result = check.check_stage(check.Job("raft", "raft.py", "elections", [1], explain=True))
+    result = check.check_stage(check.StageJob("raft", "raft.py", "elections", [1], explain=True))
 
     assert "IndexError: list index out of range on m" in result.lines[1]
     assert result.lines[1].endswith(f"at raft.py:{line} in on_timer: self.log[0]")
@@ -67,7 +67,7 @@ def test_an_endless_loop_is_reported_with_its_line(monkeypatch):
     monkeypatch.setattr(check, "RUN_LIMIT", 0.2)
     Path("raft.py").write_text(bugs.source("raft", "self.current_term += 1", "while True: self.role = self.role"))
 
-    result = check.check_stage(check.Job("raft", "raft.py", "elections", range(1, 101), explain=False))
+    result = check.check_stage(check.StageJob("raft", "raft.py", "elections", range(1, 101), explain=False))
 
     assert (result.state, result.passed) == ("FAIL", 0)
     assert result.lines[0] == "Your code does not return"

@@ -9,7 +9,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from swarmsim.lab import raft_rules, raft_run
-from swarmsim.lab.check import ATTEMPTS, Job, check_stage
+from swarmsim.lab.check import MAX_SHRINK_ATTEMPTS, StageJob, check_stage
 from swarmsim.lab.raft import Command
 from swarmsim.lab.raft_clients import LINEARIZABLE, Results
 from swarmsim.lab.submission import EXCEPTION, INTERFACE, Submission
@@ -39,7 +39,7 @@ def first_failure(file, stage):
 @pytest.mark.parametrize("stage", STAGES)
 @pytest.mark.parametrize("name", ["raft", "raft_second"])
 def test_a_correct_solution_passes(name, stage):
-    result = check_stage(Job("raft", str(bugs.solution(name)), stage, range(1, 5), explain=True))
+    result = check_stage(StageJob("raft", str(bugs.solution(name)), stage, range(1, 5), explain=True))
 
     assert (result.state, result.passed, result.lines) == ("PASS", 4, [])
 
@@ -60,9 +60,9 @@ def test_a_follower_that_commits_to_its_own_end_is_found_whatever_the_leader_sen
 def test_the_default_check_finds_a_typical_bug_with_at_most_six_actions(tmp_path, bug):
     stage, *replacement = bugs.RAFT[bug]
     file = written(tmp_path, *replacement)
-    seeds = islice(failures(file, stage), ATTEMPTS)  # the check shrinks as many, and shows the smallest
+    seeds = islice(failures(file, stage), MAX_SHRINK_ATTEMPTS)  # the check shrinks as many, and shows the smallest
 
-    results = (check_stage(Job("raft", file, stage, [seed], explain=True)) for seed, _ in seeds)
+    results = (check_stage(StageJob("raft", file, stage, [seed], explain=True)) for seed, _ in seeds)
 
     rule, _, heading, *_ = next(one.lines for one in results if len(one.lines[4:]) <= 6)  # line 3 starts the servers
     assert not rule.startswith("Your code")
@@ -111,7 +111,7 @@ def test_a_mistake_is_reported_under_its_rule(tmp_path, stage, right, wrong, rul
     ids=["a no-op opens each term", "next index goes back by one for each heartbeat", "next index runs ahead"],
 )
 def test_other_correct_designs_pass(tmp_path, variant):
-    result = check_stage(Job("raft", written(tmp_path, *variant), "key-value", range(1, 6), explain=False))
+    result = check_stage(StageJob("raft", written(tmp_path, *variant), "key-value", range(1, 6), explain=False))
 
     assert result.lines == []
 
@@ -130,7 +130,7 @@ def test_the_animation_opens_at_the_mistake_with_the_students_servers(tmp_path):
     file = written(tmp_path, *bugs.RAFT["votes twice in a term"][1:])
     seed, _ = first_failure(file, "elections")
 
-    result = check_stage(Job("raft", file, "elections", [seed], explain=True))
+    result = check_stage(StageJob("raft", file, "elections", [seed], explain=True))
 
     data = json.loads(re.search(r'id="data">(.*?)</script>', result.page)[1])
     assert data["verdicts"][0]["link"] == f"#e={len(data['events']['at'])}"
@@ -163,9 +163,9 @@ def test_the_prefix_check_agrees_with_a_search_over_all_orders(data):
         if command in calls:
             result = data.draw(st.sampled_from(["", "a", "b", "ab", "ba", "aa"]))
             calls[command] = (*calls[command][:2], time, result)
-            problems.append(results.problem(command, result))
+            problems.append(results.check_result(command, result))
         else:
             calls[command] = (command, time, None, None)
-            results.began(command)
+            results.on_request(command)
 
     assert is_linearizable(list(calls.values())) == (not any(problems))

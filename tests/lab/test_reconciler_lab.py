@@ -3,7 +3,7 @@
 import pytest
 
 from swarmsim.lab import reconciler_rules, reconciler_run
-from swarmsim.lab.check import Job, check_stage
+from swarmsim.lab.check import StageJob, check_stage
 from swarmsim.lab.reconciler import Service, Task
 from swarmsim.lab.submission import Submission
 
@@ -19,7 +19,7 @@ def written(tmp_path, *replacement):
 @pytest.mark.parametrize("stage", reconciler_run.LAB.stages)
 @pytest.mark.parametrize(("name", "seed"), [("reconciler", 1), ("reconciler_second", 2)])
 def test_a_correct_solution_passes(name, seed, stage):
-    result = check_stage(Job("reconciler", str(bugs.solution(name)), stage, [seed], explain=True))
+    result = check_stage(StageJob("reconciler", str(bugs.solution(name)), stage, [seed], explain=True))
 
     assert (result.state, result.passed, result.lines) == ("PASS", 1, [])
 
@@ -29,7 +29,7 @@ def test_a_correct_solution_passes(name, seed, stage):
 def test_scaling_down_without_regard_to_state_fails_many_runs(tmp_path, order):
     file = written(tmp_path, '(task.state == "running", task.image == service.image)', order)
 
-    result = check_stage(Job("reconciler", file, "replicas", range(51, 71), explain=False))
+    result = check_stage(StageJob("reconciler", file, "replicas", range(51, 71), explain=False))
 
     assert result.lines[0] == reconciler_rules.AVAILABLE
     assert result.passed <= 16
@@ -39,7 +39,7 @@ def test_scaling_down_without_regard_to_state_fails_many_runs(tmp_path, order):
 def test_an_update_that_stays_stuck_behind_a_hung_image_fails_many_runs(tmp_path):
     stage, *replacement = bugs.RECONCILER["hung update never replaced"]
 
-    result = check_stage(Job("reconciler", written(tmp_path, *replacement), stage, range(1, 13), explain=False))
+    result = check_stage(StageJob("reconciler", written(tmp_path, *replacement), stage, range(1, 13), explain=False))
 
     assert result.lines[0] == reconciler_rules.CONVERGENCE
     assert result.passed <= 8
@@ -48,7 +48,7 @@ def test_an_update_that_stays_stuck_behind_a_hung_image_fails_many_runs(tmp_path
 def test_a_message_names_tasks_by_slot_with_what_sets_them_apart():
     tasks = [Task("a", 3, "web:1", "w1", "running", False), Task("b", 1, "web:2", "w2", "starting", False)]
     tasks.append(tasks[0]._replace(id="c", slot=2))
-    view = reconciler_rules.View(Service(3, "web:3", 1), tasks, {"w1": "ready", "w2": "unknown"})
+    view = reconciler_rules.ReconcileCall(Service(3, "web:3", 1), tasks, {"w1": "ready", "w2": "unknown"})
 
     assert reconciler_rules.violation(view, [], ["a", "c"]) == (
         reconciler_rules.AVAILABLE,
@@ -71,7 +71,7 @@ def test_the_default_check_finds_a_typical_bug(tmp_path, bug):
 def test_a_reconciler_that_does_nothing_fails_without_any_fault(tmp_path):
     file = written(tmp_path, "self.create_task(next(free))", "print('nothing to do')")
 
-    result = check_stage(Job("reconciler", file, "replicas", [1], explain=True))
+    result = check_stage(StageJob("reconciler", file, "replicas", [1], explain=True))
 
     assert result.lines[0] == reconciler_rules.CONVERGENCE
     assert len(result.lines[3:]) == 1  # only the creation of the service

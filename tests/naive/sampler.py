@@ -137,10 +137,10 @@ def observe(words: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
     seen, timeline = sampler.seen, simulation.timeline
     seen.end, seen.steady = result.ended_at, timeline.steady_at
     written = {entry["name"]: entry for entry in words.get("timeline", ())}
-    for name, life in timeline.lives.items():
+    for name, life in timeline.states.items():
         entry = written[name.partition("-")[0]]  # `e1-2` is the second repetition or batch of `e1`
         seen.entries[name] = Entry(
-            entry, life.begun_at, life.ended_at, timeline.targets.get(name, ()), bool(life.error)
+            entry, life.fired_at, life.ended_at, timeline.targets.get(name, ()), bool(life.error)
         )
     return result, seen
 

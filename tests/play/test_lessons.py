@@ -278,7 +278,7 @@ def test_a_challenge_refuses_what_it_does_not_allow(request_: dict[str, Any], tm
     room = in_challenge(written(tmp_path))
 
     assert not room.handle(request_)["ok"]
-    assert not room.done
+    assert not room.user_actions
 
 
 def test_starting_over_forgets_a_solution(tmp_path: Path) -> None:

@@ -63,14 +63,14 @@ def test_a_slip_is_answered_on_the_page(browser: Browser, fields: dict[str, str]
 
     assert said in page
     assert "<script>alert" not in page
-    assert not browser.session.done
+    assert not browser.session.user_actions
 
 
 @pytest.mark.parametrize("headers", [{"Origin": "http://elsewhere.example"}, {"Host": "elsewhere.example"}])
 def test_another_sites_page_is_refused(browser: Browser, headers: dict[str, str]) -> None:
     assert browser.ask("secret/act", headers, at=1, verb="crash", target="w1")[0] == 403
     assert browser.ask("secret/", headers)[0] == 403
-    assert not browser.session.done
+    assert not browser.session.user_actions
 
 
 def test_without_the_secret_there_is_nothing(browser: Browser) -> None:

@@ -40,7 +40,7 @@ def test_who_acts_in_the_past_drops_what_was_done_later(session: Session) -> Non
 
     session.act(20 * S, {"crash": "w2"})
 
-    assert [list(one.words) for one in session.done] == [["drain"], ["crash"]]
+    assert [list(one.data) for one in session.user_actions] == [["drain"], ["crash"]]
 
 
 def test_what_cannot_be_done_changes_nothing(session: Session) -> None:
@@ -51,7 +51,7 @@ def test_what_cannot_be_done_changes_nothing(session: Session) -> None:
         session.act(20 * S, {"crash": "w9"})
 
     assert session.result.digest == before
-    assert len(session.done) == 1
+    assert len(session.user_actions) == 1
 
 
 def test_a_fault_that_is_undone_never_was(session: Session) -> None:
@@ -68,7 +68,7 @@ def test_a_fault_that_is_undone_never_was(session: Session) -> None:
 
 def test_there_is_time_left_after_each_act(session: Session) -> None:
     session.act(session.until, {"crash": "w1"})
-    session.go_on()
+    session.extend()
 
     assert session.result.ended_at == session.until == 4 * 60 * S
 

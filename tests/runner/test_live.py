@@ -198,7 +198,7 @@ def test_invariants_judge_a_live_simulation_too() -> None:
     simulation = Simulation(swarmsim.load("one-vote").but(checks="invariants", expect=None))
     simulation.advance(10 * S)
 
-    assert simulation.result().misconduct
+    assert simulation.result().early_violations
 
 
 def test_a_stack_that_is_deployed_live_is_deployed_in_the_export(tmp_path: Path) -> None:

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 import swarmsim
 from swarmsim.runner.open_entries import OpenEntries
-from swarmsim.runner.timeline import Fate
+from swarmsim.runner.timeline import EntryState
 from swarmsim.scenario.moments import STEADY, TimeRef
 
 
@@ -63,25 +63,25 @@ def test_the_counts_are_those_of_asking_every_entry(entries: dict[str, Entry], d
         what = data.draw(st.sampled_from([STEADY, *entries]))
         if what == STEADY:
             steady = True
-            counted.steady()
+            counted.mark_steady()
         elif not entries[what].begun and data.draw(st.booleans()):
             entries[what].begun = True
-            counted.begun(what)
+            counted.mark_fired(what)
         else:
             entries[what].over = True
-            counted.over(what)
+            counted.mark_finished(what)
 
 
 def test_no_entry_is_asked_again_and_again_whether_it_is_over(monkeypatch: pytest.MonkeyPatch) -> None:
     asked = 0
-    over = Fate.over
+    over = EntryState.is_finished
 
-    def counting(fate: Fate) -> bool:
+    def counting(fate: EntryState) -> bool:
         nonlocal asked
         asked += 1
         return bool(over.__get__(fate))
 
-    monkeypatch.setattr(Fate, "over", property(counting))
+    monkeypatch.setattr(EntryState, "is_finished", property(counting))
     timeline = [{"at": f"{i}s", "drain" if i % 2 else "activate": "w1"} for i in range(1, 51)]
 
     assert swarmsim.run(swarmsim.Scenario(cluster={"managers": 1, "workers": 1}, timeline=timeline)).passed

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from swarmsim.runner.timeline import Timeline
+from swarmsim.runner.timeline import TimelineRunner
 from swarmsim.scenario.loader import Scenario
 from swarmsim.trace.events import DrawMade, EntryNotFired, FaultEnded, FaultStarted, HostCrashed, StepSent
 from tests.runner.fake_cluster import ANSWER, FakeCluster
@@ -22,7 +22,7 @@ def play(*entries: dict[str, Any], seed: int = 1, until: int = 60, steady: int =
     cluster = FakeCluster()
     for slot, node in enumerate(("w1", "w2", "w3"), 1):
         cluster.place(f"web.{slot}", node)
-    timeline = Timeline(scenario, cluster, seed)  # type: ignore[arg-type]
+    timeline = TimelineRunner(scenario, cluster, seed)  # type: ignore[arg-type]
     timeline.start()
     cluster.env.timeout(steady * SECOND).callbacks.append(lambda event: timeline.reach_steady())
     cluster.env.run(until=until * SECOND + 1)
@@ -104,7 +104,7 @@ def test_entries_come_before_all_else_of_their_microsecond() -> None:
     seen = []
     cluster.env.timeout(5 * SECOND).callbacks.append(lambda event: seen.append(cluster.hosts["w1"].up))
 
-    Timeline(scenario, cluster, 1).start()  # type: ignore[arg-type]
+    TimelineRunner(scenario, cluster, 1).start()  # type: ignore[arg-type]
     cluster.env.run(until=6 * SECOND)
 
     assert seen == [False]
@@ -119,7 +119,7 @@ def test_what_hangs_on_an_end_begins_right_after_it() -> None:
     seen = []
     cluster.env.timeout(5 * SECOND).callbacks.append(lambda event: seen.append(cluster.hosts["w2"].up))
 
-    Timeline(scenario, cluster, 1).start()  # type: ignore[arg-type]
+    TimelineRunner(scenario, cluster, 1).start()  # type: ignore[arg-type]
     cluster.env.run(until=6 * SECOND)
 
     assert seen == [False]

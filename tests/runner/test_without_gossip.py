@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.explore.draw import draw
+from swarmsim.explore.draw import generate_scenario
 from swarmsim.runner.run import Result, needs_gossip
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.suite.runs import run_one
@@ -56,7 +56,7 @@ def test_all_but_gossip_is_equal_where_it_is_left_out(seed: int) -> None:
 
 @pytest.mark.parametrize("number", [5, 8])
 def test_so_it_is_in_scenarios_drawn_at_random(number: int) -> None:
-    scenario = swarmsim.Scenario.from_data(draw(number), f"drawn-{number}")
+    scenario = swarmsim.Scenario.from_data(generate_scenario(number), f"drawn-{number}")
 
     assert seen(swarmsim.run(scenario, number, gossip=False)) == seen(swarmsim.run(scenario, number))
 

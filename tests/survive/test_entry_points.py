@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.survive.assumptions import assumptions
-from swarmsim.survive.entry_points import Paths, Step, path_impact
+from swarmsim.survive.entry_points import PathStep, RequestPaths, path_impact
 from swarmsim.survive.impact import Impact
 
 from .conftest import Survive, on, write_stack
@@ -27,11 +27,11 @@ def _in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
 
 
-def paths(services: dict[str, Any], **top: Any) -> Paths:
-    return Paths(RunSpec(write_stack(services, **top)).load())
+def paths(services: dict[str, Any], **top: Any) -> RequestPaths:
+    return RequestPaths(RunSpec(write_stack(services, **top)).load())
 
 
-def needs(found: Paths, service: str) -> list[str]:
+def needs(found: RequestPaths, service: str) -> list[str]:
     return [
         "|".join(map(found.scenario.stack.short_name, one.services)) for one in found.dependencies[f"site_{service}"]
     ]
@@ -84,7 +84,7 @@ def test_a_client_of_a_cluster_needs_its_quorum_and_members_do_not_need_each_oth
     found = paths(services | {"app": env(ZK="zoo1:2181,zoo2:2181")})
 
     assert needs(found, "zoo1") == []
-    assert found.behind("site_app") == (Step(("site_zoo1", "site_zoo2", "site_zoo3"), 2),)
+    assert found.behind("site_app") == (PathStep(("site_zoo1", "site_zoo2", "site_zoo3"), 2),)
 
 
 @pytest.mark.parametrize(
@@ -151,7 +151,7 @@ def test_a_path_is_down_while_any_step_lacks_the_services_that_it_needs(periods:
     )
     impacts = {name: Impact(down_periods=tuple(found)) for name, found in periods.items()}
 
-    found = path_impact([Step(("a",)), Step(tuple("bcd"), needed)], impacts)
+    found = path_impact([PathStep(("a",)), PathStep(tuple("bcd"), needed)], impacts)
 
     assert found.down == max(map(len, seconds.split()), default=0)
 

@@ -85,7 +85,7 @@ def test_an_unrelated_service_hides_no_finding(own: dict[str, Any], other: dict[
         alone = surveyed({"own": own}, 1)
         beside = surveyed({"other": other, "own": own} if first else {"own": own, "other": other}, 1)
 
-    assert set(alone.hits) <= set(beside.hits)
+    assert set(alone.symptoms) <= set(beside.symptoms)
 
 
 @pytest.mark.slow
@@ -130,7 +130,7 @@ def test_a_run_that_branches_from_the_deployment_equals_one_from_the_start(
     scenario = RunSpec(write_stack({"db": {"x-sim": {"listen": "3s"}}, "app": {"x-sim": {"needs": "db"}}})).load()
     failing = scenario.then(cases_by_name(scenario, [name])[0].entries)
 
-    digest = branch.Deployment(scenario).branch(failing, 4, lambda result: result.digest)
+    digest = branch.CachedDeployment(scenario).run_forked(failing, 4, lambda result: result.digest)
 
     assert digest == run_scenario(failing, 4).digest
 

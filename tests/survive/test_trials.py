@@ -20,7 +20,7 @@ from swarmsim.history.downtime import merge_close_outages
 from swarmsim.scenario.failure_cases import KINDS, MAX_SAMPLED_NODES, cases_by_name, default_cases
 from swarmsim.scenario.loader import Scenario, load_stack_file
 from swarmsim.scenario.run_spec import RunSpec
-from swarmsim.survive.runs import judge, run_patiently, try_all
+from swarmsim.survive.runs import judge, run_until_settled, try_all
 from swarmsim.survive.trial import Trial
 
 STACK = """\
@@ -271,7 +271,7 @@ def test_a_service_that_runs_twice_a_day_is_late_or_resting_and_not_lost(tmp_pat
     path.write_text(renew % "")
     scenario = load_stack_file(str(path))
     trial = Trial(RunSpec(""), 1, "PASS")
-    judge(trial, run_patiently(scenario.then([{"at": "20s", "kill": "renew.1"}]), 1), None)
+    judge(trial, run_until_settled(scenario.then([{"at": "20s", "kill": "renew.1"}]), 1), None)
     assert (trial.state, trial.recovered, round((trial.longest_outage or 0) / 3600)) == ("PASS", True, 12)
 
     path.write_text(renew % ", x-sim: {run: 20s}")

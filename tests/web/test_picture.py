@@ -265,13 +265,13 @@ def test_keys_act_on_the_run_but_not_while_typing(browser: Browser) -> None:
         page.keyboard.press("?")
         expect(page.locator("dialog")).to_contain_text("Align the election timers")
 
-    assert [next(iter(one.words.items())) for one in session.done] == [
+    assert [next(iter(one.data.items())) for one in session.user_actions] == [
         ("propose", "m1"),
         ("crash", "m4"),
         ("partition", "m5"),
         ("crash", "m1"),
     ]
-    assert session.done[0].words["value"] == "x=abc"
+    assert session.user_actions[0].data["value"] == "x=abc"
 
 
 def test_a_message_can_be_inspected_and_dropped_and_a_link_cut_and_repaired(browser: Browser) -> None:

@@ -51,7 +51,7 @@ def test_without_npm_nothing_is_written(
 
 
 def test_a_rebuild_replaces_only_the_files_of_the_site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(site, "_runtime", lambda *_: {})
+    monkeypatch.setattr(site, "_build_runtime", lambda *_: {})
     command = ["site", str(tmp_path), "--lessons", str(FOLDER / "scenarios/lessons/01-elections.yaml")]
     assert cli.main(command) == 0
     page = (tmp_path / "index.html").read_bytes()

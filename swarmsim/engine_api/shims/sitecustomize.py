@@ -106,7 +106,7 @@ def _patch_waits(clock: Any) -> None:
         subprocess.Popen._wait = wait  # type: ignore[attr-defined]
 
 
-def _run_hidden_module() -> None:
+def _run_shadowed_module() -> None:
     """Run the installation's own `sitecustomize` module, if this module shadows one."""
     from importlib.machinery import PathFinder
 
@@ -124,7 +124,7 @@ def _start() -> None:
         _patch_time(clock)
         _patch_datetime()
         _patch_waits(clock)
-    _run_hidden_module()
+    _run_shadowed_module()
 
 
 if __name__ == "sitecustomize":

@@ -11,7 +11,7 @@ import time
 
 UNITS = {"s": 1, "m": 60, "h": 3600, "d": 86_400}
 #: The longest wait in seconds, which also stands in for `infinity`.
-FOREVER = 1e9
+MAX_SECONDS = 1e9
 SOCKET = os.path.join(os.environ.get("SWARMSIM_SOCKET_DIR", ""), ".clock")
 _real_now = time.time_ns
 
@@ -22,7 +22,7 @@ def ask(kind: str, seconds: float = 0) -> tuple[_socket.socket, int]:
     try:
         connection.settimeout(None)
         connection.connect(SOCKET)
-        connection.sendall(f"{kind} {int(min(seconds, FOREVER) * 1e6 + 0.999)}\n".encode())
+        connection.sendall(f"{kind} {int(min(seconds, MAX_SECONDS) * 1e6 + 0.999)}\n".encode())
         return connection, int(connection.recv(64))
     except (OSError, ValueError):
         connection.close()
@@ -46,14 +46,14 @@ def wait(seconds: float) -> None:
         connection.close()
 
 
-def _seconds(text: str) -> float:
+def _parse_seconds(text: str) -> float:
     seconds = float(text[:-1]) * UNITS[text[-1]] if text[-1:] in UNITS else float(text)
     if not seconds >= 0:
         raise ValueError(text)
     return seconds
 
 
-def _real(name: str) -> str:
+def _find_real_program(name: str) -> str:
     """Return the path of the program that this shim shadows."""
     for folder in os.get_exec_path():
         path = os.path.join(folder, name)
@@ -63,7 +63,7 @@ def _real(name: str) -> str:
 
 
 def sleep(args: list[str]) -> int:
-    durations = [_seconds(arg) for arg in args if arg != "--"]
+    durations = [_parse_seconds(arg) for arg in args if arg != "--"]
     if not durations:
         raise ValueError("no duration")
     wait(sum(durations))
@@ -85,7 +85,7 @@ def timeout(args: list[str]) -> int:
         )
     except (getopt.GetoptError, KeyError):
         raise ValueError("unknown option") from None
-    limit, grace = _seconds(duration), _seconds(options.get("k", "0"))
+    limit, grace = _parse_seconds(duration), _parse_seconds(options.get("k", "0"))
     timer = ask("limit", limit)[0] if limit else None
     try:
         group = {} if "f" in options else {"setpgroup": 0}
@@ -121,7 +121,7 @@ def timeout(args: list[str]) -> int:
 
 
 def date(args: list[str]) -> int:
-    real, nanos = _real("date"), now()
+    real, nanos = _find_real_program("date"), now()
     if sys.platform != "linux":
         if any(arg.startswith(("-r", "-f")) for arg in args):
             raise ValueError("another time")
@@ -163,4 +163,4 @@ def main() -> None:
     try:
         os._exit({"sleep": sleep, "timeout": timeout, "date": date}[name](args))
     except (ValueError, ConnectionError):
-        os.execv(_real(name), [name, *args])
+        os.execv(_find_real_program(name), [name, *args])

@@ -9,7 +9,7 @@ experiments run the swarm's own gossip code on a `gossip_cluster`.
 To add an experiment, add its module, a line in `EXPERIMENTS`, and its scenario, if any, in `scenarios/experiments`.
 """
 
-from .base import Curve, Demand, Experiment, Samples, Table, Trial
+from .base import ComparisonTable, Criterion, Curve, Experiment, FunctionCurve, Samples
 from .failover import Failover
 from .figure_16 import Figure16
 from .gossip_accuracy import GossipAccuracy
@@ -18,7 +18,7 @@ from .gossip_detection import GossipDetection
 from .gossip_formation import GossipFormation
 from .gossip_latency import GossipLatency
 from .partial_connectivity import PartialConnectivity
-from .refloated import Refloated
+from .refloated import RaftRefloated
 from .split_votes import SplitVotes
 from .wan import Wan
 
@@ -27,7 +27,7 @@ EXPERIMENTS: dict[str, Experiment] = {
     for experiment in (
         SplitVotes(),
         Wan(),
-        Refloated(),
+        RaftRefloated(),
         Figure16(),
         PartialConnectivity(),
         Failover(),
@@ -39,4 +39,4 @@ EXPERIMENTS: dict[str, Experiment] = {
     )
 }
 
-__all__ = ["EXPERIMENTS", "Curve", "Demand", "Experiment", "Samples", "Table", "Trial"]
+__all__ = ["EXPERIMENTS", "Curve", "Criterion", "Experiment", "Samples", "ComparisonTable", "FunctionCurve"]

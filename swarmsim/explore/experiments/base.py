@@ -20,20 +20,20 @@ from ...errors import SwarmsimError
 from ...report.columns import align_table
 from ...scenario import shipped
 from ...scenario.loader import Scenario, load
-from ..sweep import Factory, Progress, spread, sweep, workers_pool
+from ..sweep import Factory, Progress, map_seeds, sweep, workers_pool
 
 #: The scenario files that the experiments vary.
 FOLDER = shipped.FOLDER / "scenarios" / "experiments"
 WIDTH = 100
 
 #: Each curve gets its own range of seeds, so that the curves' random errors are independent.
-SEEDS_APART = 1_000_000
+SEEDS_PER_CURVE = 1_000_000
 
 Samples = Mapping[str, Sequence[Any]]  # by curve name: the measurement of each run
-Told = Callable[[str, int, int], None]  # called with the curve's name, finished runs and total runs
+CurveProgress = Callable[[str, int, int], None]  # called with the curve's name, finished runs and total runs
 
 
-class Demand(NamedTuple):
+class Criterion(NamedTuple):
     """A condition that must hold for the experiment to count as reproduced."""
 
     text: str
@@ -41,13 +41,13 @@ class Demand(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Table:
+class ComparisonTable:
     """Simulated and published results side by side. `notes` lists caveats, such as which numbers were fitted."""
 
     title: str
     head: tuple[str, ...]
     rows: tuple[tuple[str, ...], ...]
-    demands: tuple[Demand, ...]
+    demands: tuple[Criterion, ...]
     notes: tuple[str, ...] = ()
 
     @property
@@ -69,24 +69,24 @@ class Curve(NamedTuple):
     name: str
     scenario: Scenario
     measure: Factory[Any]
-    share: float = 1.0  # the fraction of the requested runs to do; some published curves have fewer trials
+    run_fraction: float = 1.0  # the fraction of the requested runs to do; some published curves have fewer trials
 
     def sample(self, seeds: Sequence[int], pool: Executor | None, progress: Progress | None) -> list[Any]:
         return sweep(self.scenario, seeds, self.measure, pool=pool, workers=1, progress=progress)
 
 
-class Trial(NamedTuple):
+class FunctionCurve(NamedTuple):
     """A set of runs that no scenario can describe. `run` returns the measurement for a seed."""
 
     name: str
     run: Callable[[int], Any]
-    share: float = 1.0
+    run_fraction: float = 1.0
 
     def sample(self, seeds: Sequence[int], pool: Executor | None, progress: Progress | None) -> list[Any]:
-        return spread(partial(_each, self.run), seeds, pool=pool, workers=1, progress=progress)
+        return map_seeds(partial(_run_seeds, self.run), seeds, pool=pool, workers=1, progress=progress)
 
 
-def _each(run: Callable[[int], Any], seeds: Sequence[int]) -> list[Any]:
+def _run_seeds(run: Callable[[int], Any], seeds: Sequence[int]) -> list[Any]:
     return [run(seed) for seed in seeds]
 
 
@@ -99,14 +99,14 @@ class Experiment(ABC):
     runs: int
 
     @abstractmethod
-    def _curves(self) -> Sequence[Curve | Trial]: ...
+    def _curves(self) -> Sequence[Curve | FunctionCurve]: ...
 
     @cached_property
-    def curves(self) -> Sequence[Curve | Trial]:
+    def curves(self) -> Sequence[Curve | FunctionCurve]:
         return self._curves()
 
     @abstractmethod
-    def table(self, samples: Samples) -> Table:
+    def table(self, samples: Samples) -> ComparisonTable:
         """Compare the samples with the published results."""
 
     def samples(
@@ -115,7 +115,7 @@ class Experiment(ABC):
         *,
         only: Sequence[str] = (),
         workers: int | None = None,
-        told: Told | None = None,
+        told: CurveProgress | None = None,
     ) -> dict[str, list[Any]]:
         """Run the curves, or just those named in `only`, and return their measurements in seed order.
 
@@ -127,19 +127,19 @@ class Experiment(ABC):
             return self._samples(runs, only, pool, told)
 
     def _samples(
-        self, runs: int | None, only: Sequence[str], pool: Executor | None, on_progress: Told | None
+        self, runs: int | None, only: Sequence[str], pool: Executor | None, on_progress: CurveProgress | None
     ) -> dict[str, list[Any]]:
         samples: dict[str, list[Any]] = {}
         for i, curve in enumerate(self.curves):
             if only and curve.name not in only:
                 continue
-            first, number = 1 + i * SEEDS_APART, max(1, round((runs or self.runs) * curve.share))
+            first, number = 1 + i * SEEDS_PER_CURVE, max(1, round((runs or self.runs) * curve.run_fraction))
             seeds = range(first, first + number)
             samples[curve.name] = curve.sample(seeds, pool, _progress(curve.name, on_progress))
         return samples
 
 
-def _progress(curve: str, on_progress: Told | None) -> Callable[[int, int], None] | None:
+def _progress(curve: str, on_progress: CurveProgress | None) -> Callable[[int, int], None] | None:
     return None if on_progress is None else lambda done, total: on_progress(curve, done, total)
 
 
@@ -152,9 +152,18 @@ def template(name: str) -> Scenario:
     return load(path)
 
 
-def off_by(measured: float, published: float) -> str:
+def format_deviation(measured: float, published: float) -> str:
     """Format the relative difference, such as `+1.2%`."""
     return f"{measured / published - 1:+.1%}"
 
 
-__all__ = ["Curve", "Demand", "Experiment", "Samples", "Table", "Trial", "off_by", "template"]
+__all__ = [
+    "Curve",
+    "Criterion",
+    "Experiment",
+    "Samples",
+    "ComparisonTable",
+    "FunctionCurve",
+    "format_deviation",
+    "template",
+]

@@ -14,7 +14,7 @@ from ...trace.events import BecameCandidate, BecameLeader, HostStarted
 from ...trace.recorder import Recorded
 
 
-class Election(NamedTuple):
+class ElectionResult(NamedTuple):
     """The duration of an election, and the number of terms it needed. One term means that no vote was split."""
 
     took: Micros
@@ -27,9 +27,9 @@ class FirstElection:
     def __init__(self) -> None:
         self.started: Micros = 0
         self.first_term = 0
-        self.found: Election | None = None
+        self.result: ElectionResult | None = None
 
-    def hear(self, recorded: Recorded) -> bool:
+    def on_event(self, recorded: Recorded) -> bool:
         event = recorded.event
         kind = type(event)
         if kind is HostStarted:
@@ -37,12 +37,12 @@ class FirstElection:
         elif kind is BecameCandidate:
             self.first_term = self.first_term or event.term
         elif kind is BecameLeader:
-            self.found = Election(recorded.at - self.started, event.term - self.first_term + 1)
-        return self.found is not None
+            self.result = ElectionResult(recorded.at - self.started, event.term - self.first_term + 1)
+        return self.result is not None
 
-    def value(self) -> Election:
-        assert self.found is not None, "no leader in the whole run"
-        return self.found
+    def value(self) -> ElectionResult:
+        assert self.result is not None, "no leader in the whole run"
+        return self.result
 
 
 def timeline(failed: Sequence[str] = ()) -> list[dict[str, Any]]:

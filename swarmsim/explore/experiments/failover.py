@@ -12,10 +12,10 @@ from functools import partial
 from typing import NamedTuple
 
 from ...trace.events import BecameFollower, HostCrashed
-from ..distributions import chance_of, kolmogorov_smirnov, mean, quantile
+from ..distributions import kolmogorov_smirnov, ks_p_value, mean, quantile
 from ..measure import Span
-from .base import Curve, Demand, Experiment, Samples, Table, template
-from .figure_16 import hears_leader
+from .base import ComparisonTable, Criterion, Curve, Experiment, Samples, template
+from .figure_16 import has_leader
 
 #: The real cluster's failover times, in seconds.
 RECORDED = (
@@ -23,7 +23,7 @@ RECORDED = (
 )  # fmt: skip
 
 MEDIAN_TOLERANCE = 0.6  # seconds
-MIN_CHANCE = 0.05
+MIN_P_VALUE = 0.05
 
 
 class Derived(NamedTuple):
@@ -55,7 +55,7 @@ class Failover(Experiment):
     runs = 1_000
 
     def _curves(self) -> list[Curve]:
-        measure = partial(Span, HostCrashed, BecameFollower, hears_leader)
+        measure = partial(Span, HostCrashed, BecameFollower, has_leader)
         base = template("swarm-failover")
         return [
             Curve(d.name, base.but(cluster={"managers": d.managers}, expect=None, duration="10m"), measure)
@@ -66,37 +66,37 @@ class Failover(Experiment):
         """Return the sorted failover times in seconds."""
         return sorted(elapsed / 1e6 for elapsed in samples[f"{managers} managers"])
 
-    def table(self, samples: Samples) -> Table:
+    def table(self, samples: Samples) -> ComparisonTable:
         measured = self.times(samples, 3)
         distance = kolmogorov_smirnov(measured, RECORDED)
-        p_value = chance_of(distance, len(measured), len(RECORDED))
+        p_value = ks_p_value(distance, len(measured), len(RECORDED))
         expected_median = DERIVED[0].p50
-        return Table(
+        return ComparisonTable(
             self.title,
             ("theirs", "runs", "p10", "p50", "p90", "p99", "mean"),
             (
-                *(_derived(d, self.times(samples, d.managers)) for d in DERIVED),
-                _recorded(measured),
+                *(_derived_row(d, self.times(samples, d.managers)) for d in DERIVED),
+                _recorded_row(measured),
             ),
             (
-                Demand(
+                Criterion(
                     f"3 managers: median within {MEDIAN_TOLERANCE} s of {expected_median}",
                     abs(quantile(measured, 0.5) - expected_median) <= MEDIAN_TOLERANCE,
                 ),
-                Demand(
+                Criterion(
                     f"the recorded times are not rejected: distance {distance:.2f}, p-value {p_value:.2f}",
-                    p_value > MIN_CHANCE,
+                    p_value > MIN_P_VALUE,
                 ),
             ),
         )
 
 
-def _derived(d: Derived, measured: list[float]) -> tuple[str, ...]:
+def _derived_row(d: Derived, measured: list[float]) -> tuple[str, ...]:
     published = (d.p10, d.p50, d.p90, d.p99)
     pairs = [f"{quantile(measured, p):.1f}/{x}" for p, x in zip((0.1, 0.5, 0.9, 0.99), published, strict=True)]
     return (f"derived, {d.name}", str(len(measured)), *pairs, f"{mean(measured):.1f}/{d.mean}")
 
 
-def _recorded(measured: list[float]) -> tuple[str, ...]:
+def _recorded_row(measured: list[float]) -> tuple[str, ...]:
     pairs = [f"{quantile(measured, p):.1f}/{quantile(RECORDED, p)}" for p in (0.1, 0.5, 0.9)]
     return ("recorded, 3 managers", str(len(measured)), *pairs, "", f"{mean(measured):.1f}/{mean(RECORDED):.1f}")

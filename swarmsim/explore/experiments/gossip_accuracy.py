@@ -16,22 +16,22 @@ from ...machine import SECOND, Micros
 from ...sim import rng
 from ...trace.events import PeerDeclaredDead
 from ..distributions import mean
-from .base import Demand, Experiment, Samples, Table, Trial
+from .base import ComparisonTable, Criterion, Experiment, FunctionCurve, Samples
 from .gossip_cluster import GossipCluster
 from .gossip_detection import LATENCY, PLAIN_SWIM
 
 NODES, SLOW = 128, 16
 ANOMALY = 32 * SECOND
-AFTERWARDS = 12 * SECOND
+SETTLE_TIME = 12 * SECOND
 #: The paper reports "50 to 100 times" fewer false positives. We require 20 times, because its setup is not fully known.
-AT_MOST = 1 / 20
+MAX_FALSE_POSITIVE_RATIO = 1 / 20
 
 SWIM, ALL = "plain SWIM", "Lifeguard: all three"
-HEALTH, TOLD, CONFIRMED = "its own health only", "suspects are told only", "confirmed suspicions only"
+HEALTH, NOTIFIED, CONFIRMED = "its own health only", "suspects are told only", "confirmed suspicions only"
 VARIANTS = {
     SWIM: PLAIN_SWIM,
     HEALTH: replace(PLAIN_SWIM, awareness_max_multiplier=8),
-    TOLD: replace(PLAIN_SWIM, notify_suspects=True),
+    NOTIFIED: replace(PLAIN_SWIM, notify_suspects=True),
     CONFIRMED: replace(PLAIN_SWIM, suspicion_max_timeout_mult=6),
     ALL: GossipConfig(suspicion_mult=5),
 }
@@ -56,7 +56,7 @@ class Anomaly:
         return any(node in self.slow for node in nodes)
 
 
-def wrongly_dead(nodes: int, slow: int, config: GossipConfig, seed: int) -> int:
+def count_false_positives(nodes: int, slow: int, config: GossipConfig, seed: int) -> int:
     """Return how often any node declared a healthy node dead."""
     cluster = GossipCluster(nodes, seed, config, latency=LATENCY)
     cluster.run(SECOND)
@@ -65,7 +65,7 @@ def wrongly_dead(nodes: int, slow: int, config: GossipConfig, seed: int) -> int:
     cluster.network.install(anomaly)
     cluster.run(ANOMALY)
     cluster.network.remove(anomaly)
-    cluster.run(AFTERWARDS)
+    cluster.run(SETTLE_TIME)
     return sum(event.peer not in chosen for _, _, _, event in cluster.trace.of(PeerDeclaredDead))
 
 
@@ -75,29 +75,33 @@ class GossipAccuracy(Experiment):
     source = "Dadgar, Phillips, Currey, Lifeguard: SWIM-ing with Situational Awareness (arXiv 1707.00788, 2017)"
     runs = 3
 
-    def _curves(self) -> list[Trial]:
-        return [Trial(name, partial(wrongly_dead, NODES, SLOW, config)) for name, config in VARIANTS.items()]
+    def _curves(self) -> list[FunctionCurve]:
+        return [
+            FunctionCurve(name, partial(count_false_positives, NODES, SLOW, config))
+            for name, config in VARIANTS.items()
+        ]
 
-    def table(self, samples: Samples) -> Table:
+    def table(self, samples: Samples) -> ComparisonTable:
         means = {name: mean(samples[name]) for name in VARIANTS}
         ratio = {name: count / max(means[SWIM], 1) for name, count in means.items()}
-        return Table(
+        return ComparisonTable(
             self.title,
             ("variant", "runs", "in a run", "of SWIM's", "theirs"),
             tuple(
-                (name, str(len(samples[name])), f"{means[name]:.0f}", f"{ratio[name]:.1%}", THEIRS.get(name, ""))
+                (name, str(len(samples[name])), f"{means[name]:.0f}", f"{ratio[name]:.1%}", PUBLISHED.get(name, ""))
                 for name in VARIANTS
             ),
             (
-                Demand(
-                    f"Lifeguard has at most {AT_MOST:.0%} of plain SWIM's false positives",
-                    means[SWIM] > 0 and ratio[ALL] <= AT_MOST,
+                Criterion(
+                    f"Lifeguard has at most {MAX_FALSE_POSITIVE_RATIO:.0%} of plain SWIM's false positives",
+                    means[SWIM] > 0 and ratio[ALL] <= MAX_FALSE_POSITIVE_RATIO,
                 ),
-                Demand(
-                    "confirmed suspicions help most", means[CONFIRMED] < min(means[HEALTH], means[TOLD]) < means[SWIM]
+                Criterion(
+                    "confirmed suspicions help most",
+                    means[CONFIRMED] < min(means[HEALTH], means[NOTIFIED]) < means[SWIM],
                 ),
             ),
         )
 
 
-THEIRS = {SWIM: "100%", ALL: "1% to 2%"}
+PUBLISHED = {SWIM: "100%", ALL: "1% to 2%"}

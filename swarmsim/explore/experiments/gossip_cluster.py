@@ -49,7 +49,7 @@ class GossipCluster:
         if formed:
             for name in self.names:
                 self.start(name, self.names)
-                self.tell(name, JoinNetwork(NETWORK, formed=self.names))
+                self.send(name, JoinNetwork(NETWORK, formed=self.names))
 
     # -- nodes --
     def start(self, name: str, peers: tuple[str, ...]) -> None:
@@ -63,7 +63,7 @@ class GossipCluster:
     def crash(self, name: str) -> None:
         self.hosts[name].crash("power", 0)
 
-    def tell(self, name: str, message: object) -> None:
+    def send(self, name: str, message: object) -> None:
         """Send a message to a node's gossip machine, as its agent would."""
         self.hosts[name].wake("gossip", message)
 

@@ -14,23 +14,23 @@ from ...gossip.messages import Incarnation, Packet, Suspect
 from ...machine import MILLISECOND, SECOND
 from ...sim import rng
 from ..distributions import deviation_of_share, mean, quantile
-from .base import Demand, Experiment, Samples, Table, Trial
+from .base import ComparisonTable, Criterion, Experiment, FunctionCurve, Samples
 from .gossip_cluster import GossipCluster
 
-LONG_ENOUGH = 5 * SECOND  # gossip has ended by then
+TIME_LIMIT = 5 * SECOND  # gossip has ended by then
 STEP = 5 * MILLISECOND
 SIGMAS = 3
 TOLERANCE = 0.05
 
 
-class Expected(NamedTuple):
+class ExpectedSpread(NamedTuple):
     """The model's fraction of runs in which a node is missed, and its median seconds to the last node otherwise."""
 
     nodes: int
     missed: float
     median: float
     runs: int = 2_000
-    share: float = 1.0
+    run_fraction: float = 1.0
 
     @property
     def name(self) -> str:
@@ -38,22 +38,22 @@ class Expected(NamedTuple):
 
 
 EXPECTED = (
-    Expected(9, 0.062, 0.28),
-    Expected(10, 0.0008, 0.30),
-    Expected(30, 0.0087, 0.49),
-    Expected(99, 0.038, 0.67),
-    Expected(100, 0.0, 0.67),
-    Expected(128, 0.0007, 0.71),
-    Expected(999, 0.0067, 0.99, share=0.1),
+    ExpectedSpread(9, 0.062, 0.28),
+    ExpectedSpread(10, 0.0008, 0.30),
+    ExpectedSpread(30, 0.0087, 0.49),
+    ExpectedSpread(99, 0.038, 0.67),
+    ExpectedSpread(100, 0.0, 0.67),
+    ExpectedSpread(128, 0.0007, 0.71),
+    ExpectedSpread(999, 0.0067, 0.99, run_fraction=0.1),
 )
 
 
-def spread_news(nodes: int, seed: int) -> float | None:
+def spread_update(nodes: int, seed: int) -> float | None:
     """Return the seconds until all nodes know that a suspected node is alive, or None if one never learns it."""
     cluster = GossipCluster(nodes, seed)
     cluster.run(SECOND + rng.stream(seed, "moment").randrange(SECOND))
     suspect = cluster.names[0]
-    cluster.tell(suspect, Packet((Suspect(suspect, Incarnation(0, 1), "somebody"),)))
+    cluster.send(suspect, Packet((Suspect(suspect, Incarnation(0, 1), "somebody"),)))
     unaware = [cluster.state(name) for name in cluster.names[1:]]
 
     def all_know() -> bool:
@@ -61,7 +61,7 @@ def spread_news(nodes: int, seed: int) -> float | None:
             unaware.pop()
         return not unaware
 
-    elapsed = cluster.run_until(all_know, LONG_ENOUGH, STEP)
+    elapsed = cluster.run_until(all_know, TIME_LIMIT, STEP)
     return None if elapsed is None else elapsed / SECOND
 
 
@@ -71,10 +71,10 @@ class GossipCompleteness(Experiment):
     source = "an independent model of memberlist's rules, 2,000 runs of most sizes"
     runs = 500
 
-    def _curves(self) -> list[Trial]:
-        return [Trial(e.name, partial(spread_news, e.nodes), e.share) for e in EXPECTED]
+    def _curves(self) -> list[FunctionCurve]:
+        return [FunctionCurve(e.name, partial(spread_update, e.nodes), e.run_fraction) for e in EXPECTED]
 
-    def table(self, samples: Samples) -> Table:
+    def table(self, samples: Samples) -> ComparisonTable:
         rows, sigmas, errors = [], [], []
         for e in EXPECTED:
             results = samples[e.name]
@@ -84,18 +84,18 @@ class GossipCompleteness(Experiment):
             errors.append(abs(median / e.median - 1))
             pairs = f"{missed:.2%}/{e.missed:.2%}", f"{median:.2f}/{e.median:.2f}"
             rows.append((e.name, str(len(results)), pairs[0], f"{sigmas[-1]:+.1f}", pairs[1]))
-        return Table(
+        return ComparisonTable(
             self.title,
             ("cluster (ours/theirs)", "runs", "missed", "sigmas", "median"),
             tuple(rows),
             (
-                Demand(f"rates within {SIGMAS} sigmas of both samples", max(map(abs, sigmas)) <= SIGMAS),
-                Demand(f"medians within {TOLERANCE:.0%}: {max(errors):.1%}", max(errors) <= TOLERANCE),
+                Criterion(f"rates within {SIGMAS} sigmas of both samples", max(map(abs, sigmas)) <= SIGMAS),
+                Criterion(f"medians within {TOLERANCE:.0%}: {max(errors):.1%}", max(errors) <= TOLERANCE),
             ),
         )
 
 
-def _sigmas(measured: float, runs: int, expected: Expected) -> float:
+def _sigmas(measured: float, runs: int, expected: ExpectedSpread) -> float:
     """Return the difference between the two miss rates, in standard deviations of their pooled rate."""
     pooled = (measured * runs + expected.missed * expected.runs) / (runs + expected.runs)
     spread = hypot(*(deviation_of_share(pooled, n) for n in (runs, expected.runs)))

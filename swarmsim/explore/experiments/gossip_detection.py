@@ -18,7 +18,7 @@ from ...machine import MILLISECOND, SECOND
 from ...sim import rng
 from ...trace.events import PeerDeclaredDead, PeerSuspected
 from ..distributions import mean, quantile
-from .base import Demand, Experiment, Samples, Table, Trial, off_by
+from .base import ComparisonTable, Criterion, Experiment, FunctionCurve, Samples, format_deviation
 from .gossip_cluster import GossipCluster
 
 LATENCY = 500  # microseconds
@@ -26,10 +26,10 @@ LIMIT = 60 * SECOND
 TOLERANCE = 0.05  # for the medians
 MEAN_TOLERANCE = 0.15  # in seconds, for the first suspicion
 #: "45 % lower median detection latency" than SWIM (Lifeguard, first version); the model has 50 %.
-TUNED_SAVES = 0.45
+MIN_TUNED_SAVING = 0.45
 
 
-class Detected(NamedTuple):
+class DetectionTimes(NamedTuple):
     """Seconds from the crash to the first suspicion, and until the first and the last peer declare the node dead."""
 
     suspected: float
@@ -37,7 +37,7 @@ class Detected(NamedTuple):
     last: float
 
 
-class Expected(NamedTuple):
+class ExpectedDetection(NamedTuple):
     """The model's mean time to the first suspicion, and its median times to the first and the last declaration."""
 
     name: str
@@ -58,17 +58,17 @@ PLAIN_SWIM = replace(suspicions(5, 1), awareness_max_multiplier=1, notify_suspec
 
 SWIM, TUNED = "128 nodes, plain SWIM (5, 1)", "128 nodes, Lifeguard (2, 6)"
 EXPECTED = (
-    Expected("10 nodes, as in Docker", 10, GossipConfig(), 1.86, 5.67, 5.81),
-    Expected("32 nodes, as in Docker", 32, GossipConfig(), 2.07, 7.79, 8.03),
-    Expected("128 nodes, as in Docker", 128, GossipConfig(), 2.00, 10.12, 10.51),
-    Expected(SWIM, 128, PLAIN_SWIM, 2.00, 12.23, 12.63),
-    Expected("128 nodes, Lifeguard (5, 6)", 128, suspicions(5, 6), 2.00, 12.23, 12.63),
-    Expected("128 nodes, Lifeguard (3, 6)", 128, suspicions(3, 6, 3), 2.00, 8.05, 8.44),
-    Expected(TUNED, 128, suspicions(2, 6, 3), 2.00, 6.14, 6.58),
+    ExpectedDetection("10 nodes, as in Docker", 10, GossipConfig(), 1.86, 5.67, 5.81),
+    ExpectedDetection("32 nodes, as in Docker", 32, GossipConfig(), 2.07, 7.79, 8.03),
+    ExpectedDetection("128 nodes, as in Docker", 128, GossipConfig(), 2.00, 10.12, 10.51),
+    ExpectedDetection(SWIM, 128, PLAIN_SWIM, 2.00, 12.23, 12.63),
+    ExpectedDetection("128 nodes, Lifeguard (5, 6)", 128, suspicions(5, 6), 2.00, 12.23, 12.63),
+    ExpectedDetection("128 nodes, Lifeguard (3, 6)", 128, suspicions(3, 6, 3), 2.00, 8.05, 8.44),
+    ExpectedDetection(TUNED, 128, suspicions(2, 6, 3), 2.00, 6.14, 6.58),
 )
 
 
-def detect(nodes: int, config: GossipConfig, seed: int) -> Detected:
+def detect(nodes: int, config: GossipConfig, seed: int) -> DetectionTimes:
     cluster = GossipCluster(nodes, seed, config, latency=LATENCY)
     random_source = rng.stream(seed, "crash")
     cluster.run(SECOND + random_source.randrange(SECOND))
@@ -81,7 +81,7 @@ def detect(nodes: int, config: GossipConfig, seed: int) -> Detected:
     elapsed = cluster.run_until(lambda: len(dead()) == nodes - 1, LIMIT, 250 * MILLISECOND)
     assert elapsed is not None, f"some nodes still consider {victim} alive"
     suspected = next(at for _, at, _, _ in cluster.trace.of(PeerSuspected)) - crashed_at
-    return Detected(suspected / SECOND, min(dead()) / SECOND, max(dead()) / SECOND)
+    return DetectionTimes(suspected / SECOND, min(dead()) / SECOND, max(dead()) / SECOND)
 
 
 class GossipDetection(Experiment):
@@ -90,29 +90,29 @@ class GossipDetection(Experiment):
     source = "an independent model of memberlist's rules; Dadgar, Phillips, Currey, Lifeguard (2017)"
     runs = 200
 
-    def _curves(self) -> list[Trial]:
-        return [Trial(e.name, partial(detect, e.nodes, e.config)) for e in EXPECTED]
+    def _curves(self) -> list[FunctionCurve]:
+        return [FunctionCurve(e.name, partial(detect, e.nodes, e.config)) for e in EXPECTED]
 
-    def table(self, samples: Samples) -> Table:
+    def table(self, samples: Samples) -> ComparisonTable:
         summaries = {e: _summary(samples[e.name]) for e in EXPECTED}
         suspicion_error = max(abs(summaries[e].suspected - e.suspected) for e in EXPECTED)
         median_error = max(
             abs(measured / expected - 1) for e in EXPECTED for measured, expected in _medians(summaries[e], e)
         )
         saved = 1 - median(samples[TUNED]) / median(samples[SWIM])
-        return Table(
+        return ComparisonTable(
             self.title,
             ("cluster (alpha, beta)", "runs", "suspected", "first dead", "off by", "dead to all", "p99"),
             tuple(_row(e, summaries[e], samples[e.name]) for e in EXPECTED),
             (
-                Demand(
+                Criterion(
                     f"mean time to suspicion within {MEAN_TOLERANCE} s of theirs: {suspicion_error:.2f}",
                     suspicion_error <= MEAN_TOLERANCE,
                 ),
-                Demand(f"medians within {TOLERANCE:.0%}: {median_error:.1%}", median_error <= TOLERANCE),
-                Demand(
-                    f"Lifeguard (2, 6) saves {TUNED_SAVES:.0%} of plain SWIM's median: {saved:.0%}",
-                    saved >= TUNED_SAVES,
+                Criterion(f"medians within {TOLERANCE:.0%}: {median_error:.1%}", median_error <= TOLERANCE),
+                Criterion(
+                    f"Lifeguard (2, 6) saves {MIN_TUNED_SAVING:.0%} of plain SWIM's median: {saved:.0%}",
+                    saved >= MIN_TUNED_SAVING,
                 ),
             ),
             (
@@ -122,25 +122,33 @@ class GossipDetection(Experiment):
         )
 
 
-def _summary(results: Sequence[Detected]) -> Detected:
+def _summary(results: Sequence[DetectionTimes]) -> DetectionTimes:
     """Return the mean time to suspicion, and the medians of the other two times."""
-    return Detected(
+    return DetectionTimes(
         mean([times.suspected for times in results]),
         median(results),
         quantile(sorted(times.last for times in results), 0.5),
     )
 
 
-def median(results: Sequence[Detected]) -> float:
+def median(results: Sequence[DetectionTimes]) -> float:
     """Return the median time until the first peer declares the node dead."""
     return quantile(sorted(times.first for times in results), 0.5)
 
 
-def _medians(measured: Detected, expected: Expected) -> tuple[tuple[float, float], ...]:
+def _medians(measured: DetectionTimes, expected: ExpectedDetection) -> tuple[tuple[float, float], ...]:
     return (measured.first, expected.first), (measured.last, expected.last)
 
 
-def _row(e: Expected, measured: Detected, results: Sequence[Detected]) -> tuple[str, ...]:
+def _row(e: ExpectedDetection, measured: DetectionTimes, results: Sequence[DetectionTimes]) -> tuple[str, ...]:
     pairs = [f"{a:.2f}/{b:.2f}" for a, b in ((measured.suspected, e.suspected), *_medians(measured, e))]
     p99 = quantile(sorted(times.last for times in results), 0.99)
-    return (e.name, str(len(results)), pairs[0], pairs[1], off_by(measured.first, e.first), pairs[2], f"{p99:.1f}")
+    return (
+        e.name,
+        str(len(results)),
+        pairs[0],
+        pairs[1],
+        format_deviation(measured.first, e.first),
+        pairs[2],
+        f"{p99:.1f}",
+    )

@@ -15,7 +15,7 @@ from math import hypot
 from ...gossip import JoinNetwork
 from ...machine import SECOND
 from ..distributions import deviation_of_share, mean
-from .base import Demand, Experiment, Samples, Table, Trial
+from .base import ComparisonTable, Criterion, Experiment, FunctionCurve, Samples
 from .gossip_cluster import NETWORK, GossipCluster
 
 #: The percentage of 300 formations with a miss, by cluster size (moby, commit 4f398d8bc4).
@@ -24,11 +24,11 @@ PUBLISHED_RUNS = 300
 SIGMAS = 3
 
 #: By then gossip has long ended, and the first push/pull is at least 30 s after a node's start.
-AFTER = 5 * SECOND
+SETTLE_TIME = 5 * SECOND
 JOIN_TIMEOUT = 5 * SECOND
 
 
-def is_somebody_missed(n: int, joins_all: bool, seed: int) -> bool:
+def is_any_node_missed(n: int, joins_all: bool, seed: int) -> bool:
     """Form a cluster, and return whether some node is unknown to another. With `joins_all`, a node joins all others."""
     cluster = GossipCluster(n, seed, formed=False, exact=True, in_step=True)
     cluster.run(SECOND)
@@ -38,14 +38,14 @@ def is_somebody_missed(n: int, joins_all: bool, seed: int) -> bool:
         if not joins_all:
             _announce(cluster, name)
     if not joins_all:
-        cluster.run(AFTER)
+        cluster.run(SETTLE_TIME)
     return any(len(cluster.state(name).live_others()) < n - 1 for name in cluster.names)
 
 
 def _announce(cluster: GossipCluster, name: str) -> None:
     """Join the network. Like Docker's `Join`, return once the node's first event has used all its retransmissions."""
     state = cluster.state(name)
-    cluster.tell(name, JoinNetwork(NETWORK))
+    cluster.send(name, JoinNetwork(NETWORK))
     if state.members:
         cluster.run_until(lambda: (NETWORK, name) not in state.events, JOIN_TIMEOUT, cluster.config.gossip_interval)
 
@@ -56,11 +56,14 @@ class GossipFormation(Experiment):
     source = "Docker's NetworkDB, 300 formations of each size (moby, commit 4f398d8bc4)"
     runs = 600
 
-    def _curves(self) -> list[Trial]:
-        chained = [Trial(f"{n} nodes", partial(is_somebody_missed, n, False)) for n in PUBLISHED]
-        return [*chained, Trial("14 nodes, each joins all", partial(is_somebody_missed, 14, True), share=0.1)]
+    def _curves(self) -> list[FunctionCurve]:
+        chained = [FunctionCurve(f"{n} nodes", partial(is_any_node_missed, n, False)) for n in PUBLISHED]
+        return [
+            *chained,
+            FunctionCurve("14 nodes, each joins all", partial(is_any_node_missed, 14, True), run_fraction=0.1),
+        ]
 
-    def table(self, samples: Samples) -> Table:
+    def table(self, samples: Samples) -> ComparisonTable:
         rows, outliers = [], []
         for n, percent in PUBLISHED.items():
             missed = samples[f"{n} nodes"]
@@ -74,14 +77,14 @@ class GossipFormation(Experiment):
         joins_all = samples["14 nodes, each joins all"]
         rows.append(("14 nodes, each joins all", str(len(joins_all)), f"{mean(joins_all):.1%}", "0.0%", ""))
         nine, ten = mean(samples["9 nodes"]), mean(samples["10 nodes"])
-        return Table(
+        return ComparisonTable(
             self.title,
             ("formation", "runs", "ours", "theirs", "sigmas"),
             tuple(rows),
             (
-                Demand(f"all {len(PUBLISHED)} sizes within {SIGMAS} sigmas", not outliers),
-                Demand("ten nodes are missed less often than nine", ten < nine),
-                Demand("a node that joins through all others is known to all at once", not any(joins_all)),
+                Criterion(f"all {len(PUBLISHED)} sizes within {SIGMAS} sigmas", not outliers),
+                Criterion("ten nodes are missed less often than nine", ten < nine),
+                Criterion("a node that joins through all others is known to all at once", not any(joins_all)),
             ),
             ("sigmas: for both samples combined; 300 formations alone give an uncertainty of 3.4 points at 10.3%.",),
         )

@@ -28,13 +28,13 @@ from ...trace.events import (
     SwarmReady,
 )
 from ...trace.recorder import Recorded
-from .base import Curve, Demand, Experiment, Samples, Table, template
+from .base import ComparisonTable, Criterion, Curve, Experiment, Samples, template
 
 END: Micros = 61_000_000
-LATE: Micros = 30_000_000  # this much of the end of the run is checked for a livelock
-OFTEN = 10  # this many elections in that window are a livelock
+LIVELOCK_WINDOW: Micros = 30_000_000  # this much of the end of the run is checked for a livelock
+LIVELOCK_ELECTIONS = 10  # this many elections in that window are a livelock
 
-STABLE, RECOVERS, LIVELOCK, DEADLOCK, NOBODY = "stable", "recovers", "livelock", "deadlock", "no leader"
+STABLE, RECOVERS, LIVELOCK, DEADLOCK, NO_LEADER = "stable", "recovers", "livelock", "deadlock", "no leader"
 
 TOPOLOGIES = {
     "HA-1": "partial-ha-1",
@@ -66,14 +66,14 @@ EXPECTED: dict[str, tuple[str, ...]] = {
     "Cloudflare": (LIVELOCK, STABLE, LIVELOCK, STABLE, STABLE, STABLE),
     "chained": (LIVELOCK, STABLE, LIVELOCK, STABLE, STABLE, STABLE),
     "quorum-loss": (RECOVERS, DEADLOCK, RECOVERS, RECOVERS, RECOVERS, RECOVERS),
-    "constrained": (NOBODY,) * 6,
+    "constrained": (NO_LEADER,) * 6,
 }
 #: The published number of leaders elected within the minute, for the cases that livelock.
 ELECTIONS = {("HA-1", "vanilla"): 103, ("Cloudflare", "vanilla"): 232, ("chained", "vanilla"): 231}
 ELECTIONS_TOLERANCE = 0.1
 
 
-class Fate(NamedTuple):
+class LivenessResult(NamedTuple):
     """The final state of a cluster, and the number of leaders that it elected after the links were cut."""
 
     verdict: str
@@ -86,43 +86,43 @@ class Liveness:
     def __init__(self, cut: Micros) -> None:
         self.cut = cut
         self.servers = 0
-        self.leads: dict[str, None] = {}
+        self.leaders: dict[str, None] = {}
         self.follows: dict[str, str] = {}  # server -> the leader that it follows
         self.elected: list[Micros] = []
 
-    def hear(self, recorded: Recorded) -> bool:
+    def on_event(self, recorded: Recorded) -> bool:
         event = recorded.event
         kind = type(event)
         if kind is SwarmReady:
             self.servers = len(event.managers)
-            self.leads = {event.leader: None}
+            self.leaders = {event.leader: None}
             self.follows = {name: event.leader for name in event.managers if name != event.leader}
         elif kind in (BecameCandidate, BecamePreCandidate, BecameFollower, SteppedDown, HostCrashed):
-            self.leads.pop(event.node, None)
+            self.leaders.pop(event.node, None)
             self.follows.pop(event.node, None)
             if kind is BecameFollower and event.leader:
                 self.follows[event.node] = event.leader
         elif kind is BecameLeader:
             self.follows.pop(event.node, None)
-            self.leads[event.node] = None
+            self.leaders[event.node] = None
             if recorded.at > self.cut:
                 self.elected.append(recorded.at)
         return False
 
-    def value(self) -> Fate:
-        return Fate(self._verdict(), len(self.elected))
+    def value(self) -> LivenessResult:
+        return LivenessResult(self._verdict(), len(self.elected))
 
     def _verdict(self) -> str:
         """Classify the final state.
 
         A leader without a quorum that keeps its followers from campaigning is a deadlock.
         """
-        if sum(at > END - LATE for at in self.elected) >= OFTEN:
+        if sum(at > END - LIVELOCK_WINDOW for at in self.elected) >= LIVELOCK_ELECTIONS:
             return LIVELOCK
         followers = Counter(self.follows.values())
-        if any(1 + followers[leader] > self.servers // 2 for leader in self.leads):
+        if any(1 + followers[leader] > self.servers // 2 for leader in self.leaders):
             return RECOVERS if self.elected else STABLE
-        return DEADLOCK if self.follows else NOBODY
+        return DEADLOCK if self.follows else NO_LEADER
 
 
 class PartialConnectivity(Experiment):
@@ -141,26 +141,26 @@ class PartialConnectivity(Experiment):
     def _curve(self, topology: str, variant: str, raft: dict[str, Any], without: list[str]) -> Curve:
         base = template(TOPOLOGIES[topology])
         scenario = base.but(cluster={"raft": raft}, without=without or None, expect=None)
-        return Curve(f"{topology}, {variant}", scenario, partial(Liveness, _cut(base)))
+        return Curve(f"{topology}, {variant}", scenario, partial(Liveness, _cut_time(base)))
 
-    def table(self, samples: Samples) -> Table:
+    def table(self, samples: Samples) -> ComparisonTable:
         rows, mismatches = [], []
         for topology, expected in EXPECTED.items():
             cells = []
             for variant, verdict in zip(VARIANTS, expected, strict=True):
-                results: Sequence[Fate] = samples[f"{topology}, {variant}"]
+                results: Sequence[LivenessResult] = samples[f"{topology}, {variant}"]
                 cells.append(_cell(results, verdict))
                 if any(result.verdict != verdict for result in results):
                     mismatches.append(f"{topology}, {variant}")
             rows.append((topology, *cells))
-        counts = [_near(samples, *key, published) for key, published in ELECTIONS.items()]
-        return Table(
+        counts = [_is_close(samples, *key, published) for key, published in ELECTIONS.items()]
+        return ComparisonTable(
             self.title,
             ("topology", *VARIANTS),
             tuple(rows),
             (
-                Demand(f"all {len(rows) * len(VARIANTS)} verdicts as published, with every seed", not mismatches),
-                Demand(f"livelocks elect as often as published, within {ELECTIONS_TOLERANCE:.0%}", all(counts)),
+                Criterion(f"all {len(rows) * len(VARIANTS)} verdicts as published, with every seed", not mismatches),
+                Criterion(f"livelocks elect as often as published, within {ELECTIONS_TOLERANCE:.0%}", all(counts)),
             ),
             (
                 "published: analyses and a simulation of the same set-up; verdicts that differ are marked with !",
@@ -173,7 +173,7 @@ class PartialConnectivity(Experiment):
         )
 
 
-def _cut(scenario: Scenario) -> Micros:
+def _cut_time(scenario: Scenario) -> Micros:
     """Return the time of the timeline entry named `cut`."""
     entry = next(e for e in scenario.timeline if e.name == "cut")
     return entry.at.low
@@ -193,7 +193,7 @@ def _pairs(partition: Any, names: Sequence[str]) -> list[frozenset[str]]:
     return [frozenset((partition.partition, peer)) for peer in ([peers] if isinstance(peers, str) else peers)]
 
 
-def _cell(results: Sequence[Fate], expected: str) -> str:
+def _cell(results: Sequence[LivenessResult], expected: str) -> str:
     """Format the verdicts of all seeds and the median number of elections, such as `livelock (103)`."""
     verdicts = list(Counter(result.verdict for result in results))
     median = sorted(result.elected for result in results)[len(results) // 2]
@@ -205,6 +205,6 @@ def _with_entry(samples: Samples) -> str:
     return ", ".join(f"{t} {_cell(samples[f'{t}, with entry'], '').replace('!', '')}" for t in TOPOLOGIES)
 
 
-def _near(samples: Samples, topology: str, variant: str, published: int) -> bool:
-    results: Sequence[Fate] = samples[f"{topology}, {variant}"]
+def _is_close(samples: Samples, topology: str, variant: str, published: int) -> bool:
+    results: Sequence[LivenessResult] = samples[f"{topology}, {variant}"]
     return abs(sum(f.elected for f in results) / len(results) / published - 1) <= ELECTIONS_TOLERANCE

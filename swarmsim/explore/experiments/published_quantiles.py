@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from ..distributions import distance_at, mean, quantile
-from .base import off_by
+from ..distributions import distance_to_quantiles, mean, quantile
+from .base import format_deviation
 
 #: The quantiles that summarize the published data, in table order.
 QUANTILES = (0.0, 0.01, 0.05, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99, 1.0)
@@ -14,7 +14,7 @@ QUANTILES = (0.0, 0.01, 0.05, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99, 1.0)
 DISTANCE = "distance: a lower bound of the Kolmogorov-Smirnov statistic, computed from the published quantiles."
 
 
-class Published(NamedTuple):
+class PublishedQuantiles(NamedTuple):
     """A published distribution. `values` has the milliseconds at each of `QUANTILES`; the last is the maximum."""
 
     trials: int
@@ -30,17 +30,17 @@ class Published(NamedTuple):
         The extremes are single trials, so they are ignored.
         """
         inner = dict(list(zip(QUANTILES, self.values, strict=True))[1:-1])
-        return distance_at(measured, inner, self.trials)
+        return distance_to_quantiles(measured, inner, self.trials)
 
 
-def row(name: str, measured: Sequence[float], published: Published, shown: Sequence[float]) -> tuple[str, ...]:
+def row(name: str, measured: Sequence[float], published: PublishedQuantiles, shown: Sequence[float]) -> tuple[str, ...]:
     """Return a table row: measured/published quantiles and means, the median's error, and the distance.
 
     `measured` must be sorted.
     """
     pairs = [f"{quantile(measured, p):.0f}/{published.at(p):.0f}" for p in shown]
     means = f"{mean(measured):.0f}/{published.mean:.0f}"
-    median = off_by(quantile(measured, 0.5), published.at(0.5))
+    median = format_deviation(quantile(measured, 0.5), published.at(0.5))
     return (name, str(len(measured)), *pairs, means, median, f"{published.distance(measured):.3f}")
 
 

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from ..distributions import deviation_of_share
 from . import cold_start
-from .base import Curve, Demand, Experiment, Samples, Table, template
+from .base import ComparisonTable, Criterion, Curve, Experiment, Samples, template
 
 LOW, RANGE = 150_000, 150_000  # the shortest timeout and the width of the range, in microseconds
 SIGMAS = 3
@@ -53,7 +53,7 @@ CELLS = (
 #: Configurations with variable latency. The thesis reports "about 16 %" and "nearly 40 %" for them.
 VARIED = {Cell(5, 1, 0.1, 0.2): 0.16, Cell(5, 2, 0.1, 0.2): 0.39}
 VARIED_TOLERANCE = 0.02
-VARIED_SHARE = 0.5  # gives 10,000 runs, as in the thesis
+VARIED_RUN_FRACTION = 0.5  # gives 10,000 runs, as in the thesis
 
 
 def split_chance(servers: int, available: int, latency: float) -> float:
@@ -80,24 +80,24 @@ class SplitVotes(Experiment):
             timeline=cold_start.timeline(cold_start.last_servers(cell.servers, cell.failed)),
             expect=None,
         )
-        return Curve(cell.name, scenario, cold_start.FirstElection, VARIED_SHARE if cell in VARIED else 1.0)
+        return Curve(cell.name, scenario, cold_start.FirstElection, VARIED_RUN_FRACTION if cell in VARIED else 1.0)
 
-    def table(self, samples: Samples) -> Table:
+    def table(self, samples: Samples) -> ComparisonTable:
         exact = [self._row(cell, samples[cell.name]) for cell in CELLS]
-        varied = [self._varied(cell, published, samples[cell.name]) for cell, published in VARIED.items()]
-        return Table(
+        varied = [self._varied_row(cell, published, samples[cell.name]) for cell, published in VARIED.items()]
+        return ComparisonTable(
             self.title,
             ("servers, failures, latency in ranges", "runs", "ours", "theirs", "off by", "sigmas"),
             tuple(row for row, _ in (*exact, *varied)),
             (
-                Demand(f"all {len(exact)} cells within {SIGMAS} sigmas of the formula", all(ok for _, ok in exact)),
-                Demand(
+                Criterion(f"all {len(exact)} cells within {SIGMAS} sigmas of the formula", all(ok for _, ok in exact)),
+                Criterion(
                     "with variable latency, within 2 points of the value in the thesis", all(ok for _, ok in varied)
                 ),
             ),
         )
 
-    def _row(self, cell: Cell, elections: Sequence[cold_start.Election]) -> tuple[tuple[str, ...], bool]:
+    def _row(self, cell: Cell, elections: Sequence[cold_start.ElectionResult]) -> tuple[tuple[str, ...], bool]:
         n, measured = len(elections), split_share(elections)
         predicted = split_chance(cell.servers, cell.servers - cell.failed, cell.low)
         sigmas = (measured - predicted) / deviation_of_share(predicted, n)
@@ -111,13 +111,13 @@ class SplitVotes(Experiment):
         )
         return cells, abs(sigmas) <= SIGMAS
 
-    def _varied(
-        self, cell: Cell, published: float, elections: Sequence[cold_start.Election]
+    def _varied_row(
+        self, cell: Cell, published: float, elections: Sequence[cold_start.ElectionResult]
     ) -> tuple[tuple[str, ...], bool]:
         n, measured = len(elections), split_share(elections)
         cells = (cell.name, str(n), f"{measured:.2%}", f"~{published:.0%}", f"{measured - published:+.2%}", "")
         return cells, abs(measured - published) <= VARIED_TOLERANCE
 
 
-def split_share(elections: Sequence[cold_start.Election]) -> float:
+def split_share(elections: Sequence[cold_start.ElectionResult]) -> float:
     return sum(e.terms > 1 for e in elections) / len(elections)
