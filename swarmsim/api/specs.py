@@ -18,7 +18,7 @@ from typing import Any, Self
 from .states import Availability, Membership, NodeRole
 from .values import Micros
 
-#: api/defaults/service.go `Service.Task.DelayedNodeRestart`.
+#: api/defaults/service.go `Service.Task.Restart`.
 DEFAULT_RESTART_DELAY: Micros = 5_000_000
 #: api/defaults/service.go `Service.Update`, `Service.Rollback`.
 DEFAULT_MONITOR: Micros = 5_000_000

@@ -54,7 +54,8 @@ async def _read_json_body(call: DaemonRequest, shape: Json, name: str) -> Json:
 
 
 def _find_result(settings: Json, command_line: str) -> CommandResult | None:
-    for pattern, result in settings.get("commands", ()):
+    commands: list[tuple[str, CommandResult]] = settings.get("commands", [])
+    for pattern, result in commands:
         if pattern == command_line or fnmatchcase(command_line, pattern):
             return result
     return None

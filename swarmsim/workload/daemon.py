@@ -308,7 +308,7 @@ class LeaderView:
 
 
 def await_nodes(cluster: Cluster, names: tuple[str, ...], cause: int, reset_on_error: bool = True) -> ApiCalls:
-    """Wait until starting nodes are ready. With `reset_on_error`, a node that fails leaves (cluster.go `JoinOptions`)."""
+    """Wait until starting nodes are ready. With `reset_on_error`, a node that fails leaves (cluster.go `Join`)."""
     env = cluster.env
     limit = env.now + CLIENT_TIMEOUT
     first_error: ApiError | None = None

@@ -107,7 +107,7 @@ def test_with_a_second_manager_lost_there_is_no_quorum() -> None:
 
 
 def test_a_snapshot_with_the_whole_log_behind_it_can_be_done_without() -> None:
-    """etcd snapshotter.go `ScenarioLoader`: put aside; a log that reaches back to its beginning says the same."""
+    """etcd snapshotter.go `Load`: put aside; a log that reaches back to its beginning says the same."""
     cluster = Cluster.joined(swarmsim.cluster.describe(3, 0))
     raft = member(cluster, "m2")
     propose(cluster, "one")

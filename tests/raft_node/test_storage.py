@@ -278,7 +278,7 @@ def test_damage_in_a_file_that_no_start_reads_goes_unnoticed() -> None:
 
 
 def test_a_broken_snapshot_is_put_aside_and_an_older_one_taken() -> None:
-    """etcd snapshotter.go `ScenarioLoader`."""
+    """etcd snapshotter.go `Load`."""
     disk = Disk()
     disk.append(entries(1, 6), HardState(1, 1, 6))
     disk.snapshot(3, keep=1)

@@ -1,5 +1,5 @@
 """Code that runs inside the user's command and puts it on simulated time. It imports nothing from swarmsim.
 
 Read `swarmsim_clock.py` first: it replaces `sleep`, `timeout` and `date`. `sitecustomize.py` patches Python programs,
-and `seconds.bash` updates bash's `SECONDS_PER_TASK`. All of them get the time from `command_clock.py`.
+and `seconds.bash` updates bash's `SECONDS`. All of them get the time from `command_clock.py`.
 """

@@ -70,7 +70,7 @@ class RestartSupervisor:
 
     # -- replacing a task --
     def restart(self, tx: Transaction, service: Service, task: Task, cause: int, out: Outbox) -> RestartEvent:
-        """Shut `task` down and, if its policy allows, create a replacement in its slot (restart.go `DelayedNodeRestart`).
+        """Shut `task` down and, if its policy allows, create a replacement in its slot (restart.go `Restart`).
 
         This runs in the caller's transaction, and the caller emits the returned event after the commit. The replacement
         uses the service's current spec, so an old task that fails during a paused update comes back updated.

@@ -245,7 +245,7 @@ def _wal_records(saved: Mapping[Any, Any]) -> dict[int, Any]:
 
 
 def _newest_snapshot(saved: Mapping[Any, Any], keys: Keys) -> tuple[Snapshot | None, tuple[int, ...]]:
-    """Return the newest intact snapshot, and the indices of newer broken ones (etcd snapshotter.go `ScenarioLoader`)."""
+    """Return the newest intact snapshot, and the indices of newer broken ones (etcd snapshotter.go `Load`)."""
     broken: list[int] = []
     for index in reversed(snapshot_indices(saved)):
         record = saved["snap", index]
