@@ -8,7 +8,7 @@ BIN := $(VENV)/bin
 INSTALL := $(BIN)/python -m pip install --quiet --disable-pip-version-check --constraint constraints.txt
 SOURCES := $(filter-out notebooks/_%.py,$(wildcard notebooks/*.py))
 
-.PHONY: help demo test test-slow test-all frontend lowest bench real docs notebooks docs/page.png clean
+.PHONY: help demo test test-slow test-all frontend lowest bench real docs notebooks docs/images/page.png clean
 .DELETE_ON_ERROR:
 
 help:
@@ -22,7 +22,7 @@ help:
 	@echo 'make real FILE=scenario.yaml  run it on real Docker daemons and in the simulator (needs root)'
 	@echo 'make docs       build the manual as a site in build/docs; fails on a broken link'
 	@echo 'make notebooks  build and execute notebooks/*.ipynb from their sources'
-	@echo 'make docs/page.png  take the screenshots of the viewer again (needs chromium)'
+	@echo 'make docs/images/page.png  take the screenshots of the viewer again (needs chromium)'
 	@echo 'make clean      remove what the above made'
 	@echo 'PYTHON=python3.12 chooses the interpreter of a new .venv'
 
@@ -95,8 +95,8 @@ notebooks/%.ipynb: notebooks/%.py | $(VENV)/.installed-test
 	$(BIN)/jupytext --quiet --to ipynb --update --output $@ $<
 	$(BIN)/python -c "$$EXECUTE" $@
 
-docs/page.png: $(VENV)/.installed-test
-	$(BIN)/python -m tests.web.screenshots
+docs/images/page.png: $(VENV)/.installed-test
+	$(BIN)/python -m tests.analysis.web.screenshots
 
 clean:
 	rm -rf $(VENV) node_modules out build dist .pytest_cache .mypy_cache .ruff_cache .import_linter_cache .hypothesis

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from sphinx.application import Sphinx
 
-from swarmsim.commands.docs import aliases, index
+from swarmsim.cli.commands.docs import aliases, index
 from swarmsim.version import __version__
 
 ROOT = Path(__file__).resolve().parents[1]

@@ -154,7 +154,7 @@ for recorded in reversed(swarm.trace.chain(last.seq)):
 # Figures are drawn from the trace alone.
 
 # %%
-from swarmsim import plots
+from swarmsim.analysis import plots
 
 plots.run_figure(swarm.trace, plots.Heading("What happens when a worker loses power?"), end=swarm.now)
 

@@ -72,7 +72,7 @@ for recorded in swarm.trace.of(TaskChanged):
 
 # %%
 
-from swarmsim.plots.style import BLUE, GREEN, ORANGE, PURPLE, Picture
+from swarmsim.analysis.plots.style import BLUE, GREEN, ORANGE, PURPLE, Picture
 
 PHASES = {"API and orchestrator": BLUE, "allocator": PURPLE, "scheduler": ORANGE, "dispatcher and agent": GREEN}
 

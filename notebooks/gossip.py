@@ -32,7 +32,7 @@
 
 # %%
 import swarmsim
-from swarmsim.plots.style import BLUE, GREEN, ORANGE, Picture
+from swarmsim.analysis.plots.style import BLUE, GREEN, ORANGE, Picture
 from swarmsim.trace.events import EndpointLearned, HeartbeatExpired, PeerDeclaredDead, PeerSuspected
 
 

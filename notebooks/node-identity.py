@@ -82,8 +82,8 @@ show("w1")
 # The command only records the *desired* role. A node's role is kept in four places, which change one after the other:
 
 # %%
+from swarmsim.analysis.plots.style import BLUE, INK, PALE, Picture, styled
 from swarmsim.api.states import NodeRole
-from swarmsim.plots.style import BLUE, INK, PALE, Picture, styled
 from swarmsim.trace.events import MembershipChanged, NodeChanged, RoleTaken
 
 PLACES = ("desired", "stored", "certificate", "Raft group")

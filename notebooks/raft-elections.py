@@ -32,7 +32,7 @@
 from pathlib import Path
 
 import swarmsim
-from swarmsim.explore.experiments import EXPERIMENTS
+from swarmsim.tools.experiments import EXPERIMENTS
 
 RUNS = 150  # runs per curve, unless a cell sets its own number
 
@@ -77,9 +77,9 @@ for recorded in result.trace.of(HostCrashed, BecameCandidate, VoteGranted, Becam
 # %%
 from functools import partial
 
-from swarmsim.explore import Span, sweep
-from swarmsim.explore.distributions import quantile
-from swarmsim.explore.experiments.figure_16 import has_leader
+from swarmsim import Span, sweep
+from swarmsim.tools.experiments.figure_16 import has_leader
+from swarmsim.tools.sweep.distributions import quantile
 
 measure = partial(Span, HostCrashed, BecameFollower, has_leader)
 times = sorted(sweep(scenario, range(1, RUNS + 1), measure))
@@ -98,9 +98,22 @@ for p in (0.1, 0.5, 0.9, 0.99):
 # the simulation and points are quantiles of their measurements. The axes are the same as in their figure.
 
 # %%
-from swarmsim.explore.experiments import figure_16
-from swarmsim.explore.experiments.published_quantiles import QUANTILES
-from swarmsim.plots.style import BLACK, BLUE, GREEN, INK, ORANGE, PALE, PURPLE, SKY, SOFT, VERMILLION, Picture, styled
+from swarmsim.analysis.plots.style import (
+    BLACK,
+    BLUE,
+    GREEN,
+    INK,
+    ORANGE,
+    PALE,
+    PURPLE,
+    SKY,
+    SOFT,
+    VERMILLION,
+    Picture,
+    styled,
+)
+from swarmsim.tools.experiments import figure_16
+from swarmsim.tools.experiments.published_quantiles import QUANTILES
 
 COLOURS = (BLACK, VERMILLION, BLUE, GREEN, ORANGE, PURPLE, SKY)
 SIGNS = ("o", "s", "^", "D", "v", "P", "X")
@@ -187,8 +200,8 @@ print(experiment.table(samples))
 # receives a request from the others.
 
 # %%
-from swarmsim.explore.distributions import deviation_of_share
-from swarmsim.explore.experiments import split_votes
+from swarmsim.tools.experiments import split_votes
+from swarmsim.tools.sweep.distributions import deviation_of_share
 
 experiment = EXPERIMENTS["V1"]
 GROUPS = ((9, 4), (5, 2), (3, 1), (5, 1), (7, 1))  # servers, failed
@@ -235,8 +248,8 @@ draw_split_votes()
 # The vertical lines are the published means.
 
 # %%
-from swarmsim.explore.distributions import mean
-from swarmsim.explore.experiments import wan
+from swarmsim.tools.experiments import wan
+from swarmsim.tools.sweep.distributions import mean
 
 experiment = EXPERIMENTS["V2"]
 samples = experiment.samples(RUNS)
@@ -276,7 +289,7 @@ draw_wan()
 # **Predict:** does this matter more for timeouts of 150 to 155 ms, or of 150 to 200 ms?
 
 # %%
-from swarmsim.explore.experiments import refloated
+from swarmsim.tools.experiments import refloated
 
 experiment = EXPERIMENTS["V3"]
 PANELS = ("150-155", "150-200")
@@ -325,7 +338,7 @@ from math import cos, pi, sin
 
 from matplotlib.patches import Rectangle
 
-from swarmsim.explore.experiments import partial_connectivity as partial
+from swarmsim.tools.experiments import partial_connectivity as partial
 
 experiment = EXPERIMENTS["V5"]
 samples = experiment.samples(1)
@@ -400,7 +413,7 @@ for demand in experiment.table(samples).demands:
 # This is what the start of a livelock looks like:
 
 # %%
-from swarmsim import plots
+from swarmsim.analysis import plots
 
 scenario = swarmsim.load("partial-cloudflare").but(duration="3s", expect=None)
 result = swarmsim.run(scenario, seed=1)
@@ -414,7 +427,7 @@ plots.lanes(result.trace, end=3).figure
 # cluster.
 
 # %%
-from swarmsim.explore.experiments import failover
+from swarmsim.tools.experiments import failover
 
 experiment = EXPERIMENTS["V6"]
 samples = experiment.samples(RUNS)
@@ -456,5 +469,5 @@ print(experiment.table(samples))
 # 4. Until 2018, a swarm's default was `swarm: {election_tick: 3}`. How long did failovers take then? What is the
 #    drawback of that setting?
 #
-# Next, see `swarmsim/explore/experiments` for the published numbers, `swarmsim/raft/dialects.py` for the differences
-# between Raft implementations, and `docs/scenarios.md#raft` for the `raft:` settings.
+# Next, see `swarmsim/tools/experiments` for the published numbers, `swarmsim/swarm/raft/dialects.py` for the
+# differences between Raft implementations, and `docs/scenarios.md#raft` for the `raft:` settings.

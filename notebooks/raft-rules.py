@@ -153,8 +153,8 @@ result = show("read-quorum")
 # Other rules ensure *liveness*: without them nothing incorrect happens, but the cluster stops making progress.
 
 # %%
-from swarmsim.ablation import RULES
-from swarmsim.raft.ablation import RULES as RULES_OF_RAFT
+from swarmsim.swarm.ablation import RULES
+from swarmsim.swarm.raft.ablation import RULES as RULES_OF_RAFT
 
 for rule in RULES_OF_RAFT:
     off, on = swarmsim.run(rule, seed=1), in_force(rule)
@@ -168,7 +168,7 @@ for rule in RULES_OF_RAFT:
 #
 # The scenario for `commit-new-only` (AppendEntries, rule 5: *commitIndex = min(leaderCommit, index of last new
 # entry)*) needs `empty_probes: true`. Why does nothing go wrong without that setting? The answer is in
-# `swarmsim.ablation.NOT_SHOWN`.
+# `swarmsim.swarm.ablation.NOT_SHOWN`.
 #
 # An easier exercise: change one number in this timeline so that nothing is violated, and explain why it works.
 

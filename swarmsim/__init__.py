@@ -1,15 +1,25 @@
-"""swarmsim: a Docker swarm's control plane in one Python process, deterministic, breakable, explainable.
+"""A deterministic simulator of Docker Swarm's control plane, in one Python process.
 
     import swarmsim
     result = swarmsim.run("worker-crash", seed=1)
     print(result.passed, result.digest)
 
-What Docker ships as code is written as machines: plain objects that take stimuli and return effects. SimPy runs each
-machine as a process, and simulates the links, disks and containers around them.
+Each folder is a layer, and imports only the layers below it (docs/architecture.md):
 
-docs/python.md lists the public names. docs/architecture.md says what is where, and which package may import which.
+    cli/          the command line
+    lab/          programming exercises for students
+    tools/        the tools behind the commands, such as `test`, `explore`, `survive` and `serve`
+    runner/       runs one scenario, or many in parallel
+    analysis/     judges a run and reports on it
+    scenario/     the scenario language, stack files, faults and operators' commands
+    components/   base classes for users' own schedulers, orchestrators and invariants
+    world/        simulated hosts, links, disks and containers, run by SimPy
+    swarm/        Docker's own logic: Raft, the managers, the agents and gossip
+    trace/        the events that a run records
+    api/          SwarmKit's objects and messages
 
-Names are imported when they are first used, so that `import swarmsim` costs nothing.
+Read `machine.py` first: it is the interface between `swarm/` and `world/`. docs/python.md lists the public names.
+They are imported on first use, so that `import swarmsim` is fast.
 """
 
 from __future__ import annotations
@@ -17,49 +27,53 @@ from __future__ import annotations
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
+from . import _compat
 from .version import __version__
 
 if TYPE_CHECKING:
+    from .analysis.report.page import story
     from .errors import ScenarioError, SwarmsimError
-    from .interactive import Cluster
-    from .report.page import story
+    from .runner.interactive import Cluster
     from .runner.live import Simulation
     from .runner.run import Result, Scenario, load, run
+    from .tools.explore.shrink import shrink
+    from .tools.sweep.grid import run_grid
+    from .tools.sweep.measure import Measure, Span
+    from .tools.sweep.seeds import sweep
 
 __all__ = [
-    "Cluster",
-    "Result",
-    "Scenario",
-    "ScenarioError",
-    "Simulation",
-    "SwarmsimError",
-    "__version__",
-    "load",
-    "run",
-    "story",
-]
+    "Cluster", "Measure", "Result", "Scenario", "ScenarioError", "Simulation", "Span", "SwarmsimError", "__version__",
+    "load", "run", "run_grid", "shrink", "story", "sweep",
+]  # fmt: skip
 
-_HOME = {
-    "Cluster": "interactive",
+#: The module that defines each public name.
+_DEFINED_IN = {
+    "Cluster": "runner.interactive",
+    "Measure": "tools.sweep.measure",
     "Result": "runner.run",
     "Scenario": "runner.run",
     "ScenarioError": "errors",
     "Simulation": "runner.live",
+    "Span": "tools.sweep.measure",
     "SwarmsimError": "errors",
     "load": "runner.run",
     "run": "runner.run",
-    "story": "report.page",
+    "run_grid": "tools.sweep.grid",
+    "shrink": "tools.explore.shrink",
+    "story": "analysis.report.page",
+    "sweep": "tools.sweep.seeds",
 }
-#: `swarmsim.explore.sweep` works after a plain `import swarmsim`.
-_PUBLIC_MODULES = ("ablation", "checks", "components", "explore", "machine", "plots")
+
+_compat.install()
 
 
 def __getattr__(name: str) -> Any:
-    if name in _PUBLIC_MODULES:
+    if name in _DEFINED_IN:
+        return getattr(import_module(f".{_DEFINED_IN[name]}", __name__), name)
+    # Public modules are available after a plain `import swarmsim`, also under their old names.
+    if name in ("components", "machine") or f"{__name__}.{name}" in _compat.ALIASES:
         return import_module(f".{name}", __name__)
-    if name not in _HOME:
-        raise AttributeError(f"module 'swarmsim' has no attribute {name!r}")
-    return getattr(import_module(f".{_HOME[name]}", __name__), name)
+    raise AttributeError(f"module 'swarmsim' has no attribute {name!r}")
 
 
 def __dir__() -> list[str]:

@@ -1,6 +1,6 @@
 """Tracks the files that a command reads, recognizes swarmsim's output files, and replaces files atomically.
 
-All code that reads user input calls `note_input`, so that `commands/output.py` can refuse to overwrite an input.
+All code that reads user input calls `note_input`, so that `cli/commands/output.py` can refuse to overwrite an input.
 """
 
 from __future__ import annotations

@@ -38,6 +38,7 @@ from enum import Enum
 from random import Random
 from typing import Any, NamedTuple
 
+from ._compat import accepts_old_names
 from .api.values import Micros as Micros  # noqa: PLC0414  # re-exported for machines
 
 SECOND: Micros = 1_000_000
@@ -146,7 +147,7 @@ class Batch(NamedTuple):
 
 
 class Execute(NamedTuple):
-    """An effect that sends a command to the node's container engine, or to another executor set up by `node.body`."""
+    """An effect that sends a command to the node's container engine, or to another executor set up by `node.swarm_node`."""
 
     command: Any
 
@@ -177,6 +178,7 @@ class Machine:
         """Handle an orderly shutdown, just before the machine is halted. Not called when the host crashes."""
 
 
+@accepts_old_names
 class Outbox:
     """The effects that a machine can request. In a simulation, the implementation is `sim.driver.DriverOutbox`."""
 

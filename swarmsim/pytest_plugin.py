@@ -21,8 +21,8 @@ import pytest
 from .files import is_yaml
 
 if TYPE_CHECKING:
-    from .batch.record import RunRecord
-    from .engine_api.testing import ServedSwarm
+    from .runner.batch.record import RunRecord
+    from .tools.scripts.testing import ServedSwarm
 
 #: The YAML files that were not collected, each with its kind.
 _UNCOLLECTED = pytest.StashKey[dict[str, str]]()
@@ -49,7 +49,7 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> ScenarioFi
     is_explicit = parent.session.isinitpath(file_path)
     if not is_yaml(file_path.name) or not (is_explicit or _seeds_option(config)):
         return None
-    from .scenario.kinds import kind_of
+    from .scenario.file_kinds import kind_of
 
     kind = kind_of(str(file_path))
     if kind == "other" or (kind == "stack" and not is_explicit):
@@ -77,7 +77,7 @@ def _uncollected_lines(config: pytest.Config) -> Iterator[str]:
         ("other", "other YAML file", "a scenario has a `cluster` key"),
     ):
         if files := [file for file, file_kind in config.stash.get(_UNCOLLECTED, {}).items() if file_kind == kind]:
-            from .scenario.words import count_of
+            from .scenario.vocabulary import count_of
 
             file_list = f": {', '.join(files)}" if config.getoption("verbose") > 1 else "; -vv lists the files"
             yield f"swarmsim did not collect {count_of(len(files), noun)} ({hint}){file_list}"
@@ -91,8 +91,8 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
     runs = [r for r in reports if is_yaml(r.nodeid.partition("::")[0])]
     properties = [pair for report in runs for pair in getattr(report, "user_properties", ())]
     if properties:
-        from .checks.outcome import Outcome, OutcomeTally
-        from .report.outcomes import tally_lines
+        from .analysis.checks.outcome import Outcome, OutcomeTally
+        from .analysis.report.outcomes import tally_lines
 
         tally = OutcomeTally()
         tally.outcomes.update(Outcome(value) for name, value in properties if name == "outcome")
@@ -104,8 +104,8 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
 
 def _warnings(runs: list[pytest.TestReport]) -> Iterator[str]:
     """Warn about each file's input that had no effect with any seed, as read from the reports that xdist sends."""
+    from .analysis.report.unused import Unused, unused_in_all
     from .errors import printable
-    from .report.unused import Unused, unused_in_all
 
     files: dict[str, list[list[Unused]]] = {}
     for run in runs:
@@ -122,7 +122,7 @@ def _seeds_option(config: pytest.Config) -> str:
 def _parse_seeds(text: str) -> list[int] | list[None]:
     if not text:
         return [None]
-    from .commands.seeds import parse_seeds
+    from .cli.commands.seeds import parse_seeds
     from .errors import SwarmsimError
 
     try:
@@ -148,7 +148,7 @@ class ScenarioItem(pytest.Item):
 
     def runtest(self) -> None:
         from .scenario.run_spec import RunSpec
-        from .suite.runs import run_one
+        from .tools.suite.runs import run_one
 
         spec = RunSpec(_display_path(self.path, self.config)).adding(
             with_component=self.config.getoption("--swarmsim-component")
@@ -199,7 +199,7 @@ def docker_swarm(
     request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[ServedSwarm]:
     """Provide a simulated swarm at DOCKER_HOST. Configure it with `@pytest.mark.swarmsim(workers=5, speed=10)`."""
-    from .engine_api.testing import ServedSwarm
+    from .tools.scripts.testing import ServedSwarm
 
     markers = reversed(list(request.node.iter_markers("swarmsim")))  # the closest one comes last, and wins
     settings: dict[str, Any] = {}

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from swarmsim import faults, workload
+from swarmsim.scenario import faults, steps
 from swarmsim.trace.events import FaultEnded, FaultStarted, StepSent
 
 
 def step_sent(entry: str, verb: str, target: str, detail: str = "", via: str = "m1") -> StepSent:
-    step = workload.BY_VERB.get(verb, workload.Step)
+    step = steps.BY_VERB.get(verb, steps.Step)
     aims = getattr(step, "selector_fields", {})
     nodes = tuple(target.split(", ")) if aims.get(verb) in ("nodes", "host") else ()
     return StepSent(entry, verb, target, detail, via, nodes, step.stops_containers, step.starts_updates)

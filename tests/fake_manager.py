@@ -23,20 +23,8 @@ from typing import Any
 from swarmsim.api.messages import Committed
 from swarmsim.api.objects import Node, Service, Task
 from swarmsim.errors import ApiError
-from swarmsim.machine import (
-    Address,
-    Batch,
-    Call,
-    Execute,
-    Machine,
-    Micros,
-    Outbox,
-    Persist,
-    SendRequest,
-    Sleep,
-    Update,
-)
-from swarmsim.store import MemoryStore, Transaction
+from swarmsim.machine import Address, Batch, Call, Execute, Machine, Micros, Outbox, Persist, SendRequest, Sleep, Update
+from swarmsim.swarm.store import MemoryStore, Transaction
 from swarmsim.trace.recorder import Trace
 
 MAX_CHANGES_PER_TRANSACTION = 200  # manager/state/store/memory.go

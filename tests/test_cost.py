@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.cluster import Cluster, describe
-from swarmsim.sim.network import Network
+from swarmsim.world.cluster import Cluster, describe
+from swarmsim.world.sim.network import Network
 
 ROOT = Path(__file__).parent.parent
 HOUR = 3_600_000_000
@@ -144,7 +144,7 @@ def test_a_node_keeps_as_much_in_a_large_swarm_as_in_a_small_one() -> None:
 
 def test_a_full_network_is_explained_once_for_each_node(monkeypatch: pytest.MonkeyPatch) -> None:
     """And not for each task of each node. Holders of addresses are named only if they are few."""
-    from swarmsim.manager.allocator import allocator, explanation
+    from swarmsim.swarm.manager.allocator import allocator, explanation
 
     calls = []
     explain = allocator.explain_full

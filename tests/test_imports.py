@@ -14,8 +14,8 @@ HEAVY = (
     "simpy",
     "pandas",
     "numpy",
-    "swarmsim.sim",
-    "swarmsim.cluster",
+    "swarmsim.world.sim",
+    "swarmsim.world.cluster",
     "swarmsim.scenario.schema",
 )
 
@@ -32,8 +32,8 @@ def loaded_after(code: str, heavy: tuple[str, ...] = HEAVY) -> list[str]:
     [
         "import swarmsim",
         "import swarmsim; dir(swarmsim); swarmsim.__version__",
-        "from swarmsim import cli; assert cli.main(['--help']) == 0",
-        "from swarmsim import cli; assert cli.main(['run', '--help']) == 0",
+        "from swarmsim.cli.app import main; assert main(['--help']) == 0",
+        "from swarmsim.cli.app import main; assert main(['run', '--help']) == 0",
     ],
 )
 def test_neither_figures_nor_the_simulation_are_imported_before_they_are_needed(code: str) -> None:
@@ -43,13 +43,17 @@ def test_neither_figures_nor_the_simulation_are_imported_before_they_are_needed(
 def test_a_file_is_checked_without_the_simulation() -> None:
     """`validate` reads the language of scenarios; nothing that runs them is needed for it."""
     file = Path(__file__).parents[1] / "scenarios" / "worker-crash.yaml"
-    code = f"from swarmsim import cli; assert cli.main(['validate', {str(file)!r}]) == 0"
-    manager = ("swarmsim.manager.component", "swarmsim.manager.controlapi", "swarmsim.store")  # but its rules for specs
-    running = (*manager, "swarmsim.agent", "swarmsim.node", "swarmsim.raft", "swarmsim.gossip")
+    code = f"from swarmsim.cli.app import main; assert main(['validate', {str(file)!r}]) == 0"
+    manager = (
+        "swarmsim.swarm.manager.component",
+        "swarmsim.swarm.manager.controlapi",
+        "swarmsim.swarm.store",
+    )  # but its rules for specs
+    running = (*manager, "swarmsim.swarm.agent", "swarmsim.world.node", "swarmsim.swarm.raft", "swarmsim.swarm.gossip")
 
-    loaded = loaded_after(code, (*HEAVY, *running, "swarmsim.runner", "swarmsim.ablation", "multiprocessing"))
+    loaded = loaded_after(code, (*HEAVY, *running, "swarmsim.runner", "swarmsim.swarm.ablation", "multiprocessing"))
 
-    assert set(loaded) <= {"swarmsim.scenario.schema", "swarmsim.sim"}  # of `sim` the words for links
+    assert set(loaded) <= {"swarmsim.scenario.schema", "swarmsim.world.sim"}  # of `sim` the words for links
 
 
 def test_a_run_imports_no_figures() -> None:

@@ -14,7 +14,7 @@ import pytest
 
 import swarmsim
 from swarmsim.errors import relative_path
-from swarmsim.survive.branch import CachedDeployment
+from swarmsim.tools.survive.deployment import CachedDeployment
 
 POSIX_ONLY = {
     "signal": "SIGVTALRM SIGALRM SIGPROF SIGKILL SIGPIPE SIGHUP SIGUSR1 ITIMER_VIRTUAL setitimer alarm pthread_kill",

@@ -114,8 +114,9 @@ def test_a_public_package_is_an_attribute_after_a_plain_import() -> None:
 
 
 def test_names_that_have_moved_are_still_at_their_released_place() -> None:
-    from swarmsim.invariants import verdicts_by_invariants
     from swarmsim.scenario.runner import Scenario, run
+
+    from swarmsim.analysis.invariants import verdicts_by_invariants
 
     result = run(Scenario(cluster={"managers": 1}, checks="invariants"))
 

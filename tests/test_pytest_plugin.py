@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from swarmsim.scenario.finding import collect_files
-from swarmsim.scenario.kinds import kind_of
+from swarmsim.scenario.discovery import collect_files
+from swarmsim.scenario.file_kinds import kind_of
 
 GOOD = 'cluster: {managers: 1}\nservices: {web: {image: "nginx:1.27"}}\nexpect: [{service: web, running: 1}]\n'
 BAD = GOOD.replace("running: 1", "running: 2")

@@ -10,14 +10,14 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.ablation import REPLACEABLE
+from swarmsim.analysis.report.unused import Unused, unused_in_all
 from swarmsim.api.specs import ContainerBehaviour
-from swarmsim.cli import main
+from swarmsim.cli.app import main
 from swarmsim.components import Placement, RestartSupervisor, Updater
-from swarmsim.components.named import hooks_of
-from swarmsim.report.unused import Unused, unused_in_all
+from swarmsim.components.loader import hooks_of
 from swarmsim.runner.unused import READ_BY, unused_images
 from swarmsim.scenario.writer import as_file
+from swarmsim.swarm.ablation import REPLACEABLE
 
 Keys = dict[str, Any]
 UPDATE = {"at": "10s", "update": "web", "image": "web:2"}

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Mapping
 from fnmatch import fnmatchcase
 from typing import Any, NamedTuple
 
-from ..errors import describe_value, quoted_number_error
+from swarmsim.errors import describe_value, quoted_number_error
 from .values import Micros, parse_duration, parse_size, parse_times
 
 KeyPath = tuple[Any, ...]

@@ -1,7 +1,7 @@
 """Applies the zero, false and empty values in an `update` step's Compose keys, which clear a service's settings.
 
 Flags such as `docker service update --update-delay 0s` have the same effect. Docker's merge of two stack files
-(compose/merge.py) ignores most such values, so they must be applied before that merge.
+(scenario/compose/merge.py) ignores most such values, so they must be applied before that merge.
 """
 
 from __future__ import annotations

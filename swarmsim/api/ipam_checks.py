@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from ipaddress import IPv4Interface, IPv6Interface, ip_address, ip_interface
 from typing import Any
 
-from ..errors import EngineError
+from swarmsim.errors import EngineError
 from .docker_json import network_spec_to_json
 from .specs import NetworkSpec
 

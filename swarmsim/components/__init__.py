@@ -20,23 +20,23 @@
 
 Start with the examples, `bin_pack` and `rebalancer`. `loader` finds and validates the classes that a user names,
 `modules` imports their files, and `call_counts` finds methods that were never called. A component is substituted for
-the original class by the mechanism that also disables rules (`swarmsim.ablation`).
+the original class by the mechanism that also disables rules (`swarmsim.swarm.ablation`).
 """
 
-from ..api.objects import Node, Service, Task
-from ..api.specs import Replicated
-from ..api.states import Availability, NodeRole, NodeState, TaskState, UpdateState
-from ..errors import ApiError
-from ..machine import Outbox
-from ..manager.dispatcher import Dispatcher
-from ..manager.orchestrator.beside import Orchestrator
-from ..manager.orchestrator.restart import RestartSupervisor
-from ..manager.orchestrator.update import Updater
-from ..manager.scheduler.node_info import NodeInfo
-from ..manager.scheduler.placement import Placement
-from ..raft.raft import RawNode
-from ..store import Transaction
-from ..store.actions import Change
+from swarmsim.api.objects import Node, Service, Task
+from swarmsim.api.specs import Replicated
+from swarmsim.api.states import Availability, NodeRole, NodeState, TaskState, UpdateState
+from swarmsim.errors import ApiError
+from swarmsim.machine import Outbox
+from swarmsim.swarm.manager.dispatcher import Dispatcher
+from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
+from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
+from swarmsim.swarm.manager.orchestrator.update import Updater
+from swarmsim.swarm.manager.scheduler.node_info import NodeInfo
+from swarmsim.swarm.manager.scheduler.placement import Placement
+from swarmsim.swarm.raft.raft import RawNode
+from swarmsim.swarm.store import Transaction
+from swarmsim.swarm.store.actions import Change
 from .bin_pack import BinPack
 from .invariant import Invariant, Swarm
 from .rebalancer import Rebalancer

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ..api.objects import Task
-from ..manager.scheduler.node_info import NodeInfo
-from ..manager.scheduler.placement import Placement
+from swarmsim.api.objects import Task
+from swarmsim.swarm.manager.scheduler.node_info import NodeInfo
+from swarmsim.swarm.manager.scheduler.placement import Placement
 
 
 class BinPack(Placement):

@@ -6,11 +6,11 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ..api.objects import Node, Service, Task
-from ..api.states import TaskState
-from ..api.values import Micros
-from ..sim.container import Container
-from ..store import MemoryStore
+from swarmsim.api.objects import Node, Service, Task
+from swarmsim.api.states import TaskState
+from swarmsim.api.values import Micros
+from swarmsim.swarm.store import MemoryStore
+from swarmsim.world.sim.container import Container
 
 #: The result of an `Invariant` method: None or True if the invariant holds; otherwise False or messages.
 InvariantAnswer = bool | str | Iterable[str] | None

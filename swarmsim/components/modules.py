@@ -16,8 +16,8 @@ from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from pathlib import Path
 from types import CodeType, ModuleType
 
-from ..bugs import SOURCE_PREFIX
-from ..errors import ComponentError, Problem, display_path
+from swarmsim.bugs import SOURCE_PREFIX
+from swarmsim.errors import ComponentError, Problem, display_path
 
 #: The directories of the standard library and of installed packages.
 INSTALL_DIRECTORIES = tuple({sysconfig.get_path(name) for name in ("stdlib", "platstdlib", "purelib", "platlib")})

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections import Counter
 
-from ..api.objects import Node, Service
-from ..api.states import NodeState, TaskState
-from ..machine import Outbox
-from ..manager.orchestrator.beside import Orchestrator
-from ..manager.orchestrator.waiting import Work
-from ..store.actions import Change
+from swarmsim.api.objects import Node, Service
+from swarmsim.api.states import NodeState, TaskState
+from swarmsim.machine import Outbox
+from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
+from swarmsim.swarm.manager.orchestrator.signals import Work
+from swarmsim.swarm.store.actions import Change
 
 
 class Rebalancer(Orchestrator):

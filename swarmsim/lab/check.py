@@ -12,13 +12,13 @@ from dataclasses import dataclass
 from importlib import import_module
 from typing import NamedTuple
 
-from ..batch.in_order import ParallelMap
-from ..batch.record import RunRecord
-from ..batch.time_limit import limit_cpu_time
-from ..errors import shell_quote
-from ..explore.shrink import minimize
-from ..runner.collector import infrequent_gc
-from ..scenario.run_spec import RunSpec
+from swarmsim.errors import shell_quote
+from swarmsim.runner.batch.parallel_map import ParallelMap
+from swarmsim.runner.batch.record import RunRecord
+from swarmsim.runner.batch.time_limit import limit_cpu_time
+from swarmsim.runner.gc_tuning import infrequent_gc
+from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.tools.explore.shrink import minimize
 from .submission import ENDLESS, Lab, LabFailure, LabOutcome, LabScenario, Submission
 
 #: The CPU seconds after which a run counts as an endless loop: normally, and while shrinking such a run.

@@ -6,12 +6,12 @@ from collections.abc import Sequence
 from io import StringIO
 from typing import Any
 
-from ..api.values import Micros
-from ..sim.network import Network, Packet
-from ..trace import events as ev
-from ..trace.recorder import Recorded
-from ..web.failure_page import page_of_failure
-from ..web.recording import MAX_PARTS, RecordedServer
+from swarmsim.analysis.web.failure_page import page_of_failure
+from swarmsim.analysis.web.recording import MAX_PARTS, RecordedServer
+from swarmsim.api.values import Micros
+from swarmsim.trace import events as ev
+from swarmsim.trace.recorder import Recorded
+from swarmsim.world.sim.network import Network, Packet
 from .raft import AppendEntries, AppendEntriesReply, Entry, Message, RequestVote, RequestVoteReply
 from .raft_rules import ServerState, common_prefix_length
 from .submission import LabFailure

@@ -11,7 +11,7 @@ from collections import deque
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from ..machine import DATAGRAM, MILLISECOND, Address, Machine, Outbox
+from swarmsim.machine import DATAGRAM, MILLISECOND, Address, Machine, Outbox
 from .raft import Command
 
 RETRY_INTERVAL = 100 * MILLISECOND

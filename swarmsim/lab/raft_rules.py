@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
-from ..api.values import Micros
+from swarmsim.api.values import Micros
 from .raft import AppendEntries, AppendEntriesReply, Entry, Message, RequestVote, RequestVoteReply
 
 #: The longest election timeout of the handout, and some slack for servers that count ticks.

@@ -14,14 +14,14 @@ from functools import partial
 from string import ascii_letters
 from typing import TYPE_CHECKING, Any
 
-from ..api.values import Micros, parse_duration
-from ..machine import DATAGRAM, MILLISECOND, SECOND, Address, Machine, Outbox
-from ..sim import rng
-from ..sim.clock import SimClock
-from ..sim.host import Host
-from ..sim.network import Network
-from ..trace.events import FaultEnded, FaultStarted, SteadyReached, StepAnswered, StepSent, SwarmReady
-from ..trace.recorder import Trace
+from swarmsim.api.values import Micros, parse_duration
+from swarmsim.machine import DATAGRAM, MILLISECOND, SECOND, Address, Machine, Outbox
+from swarmsim.trace.events import FaultEnded, FaultStarted, SteadyReached, StepAnswered, StepSent, SwarmReady
+from swarmsim.trace.recorder import Trace
+from swarmsim.world.sim import rng
+from swarmsim.world.sim.clock import SimClock
+from swarmsim.world.sim.host import Host
+from swarmsim.world.sim.network import Network
 from .raft import AppendEntries, AppendEntriesReply, Command, Entry, Message, RaftServer
 from .raft_clients import LINEARIZABLE, KeyValueClient, Results
 from .raft_rules import STALE_REPLY, RaftChecker, ServerState

@@ -6,23 +6,23 @@ from contextlib import nullcontext, redirect_stdout
 from io import StringIO
 from typing import Any, ClassVar
 
-from ..api.ids import new_id
-from ..api.objects import Service as StoredService
-from ..api.objects import Task as StoredTask
-from ..api.states import NodeState, TaskState
-from ..api.values import parse_duration
-from ..machine import SECOND, Outbox
-from ..manager.orchestrator.replicated import ReplicatedOrchestrator
-from ..manager.orchestrator.task import new_task, set_desired_state
-from ..manager.orchestrator.waiting import Work
-from ..runner.live import Simulation
-from ..scenario.loader import Scenario
-from ..sim import rng
-from ..store import Transaction
-from ..store.actions import Change
-from ..trace.events import RunEnded
-from ..web.failure_page import page_of_failure
-from ..web.recording import MAX_REPORT_ROWS, Recording
+from swarmsim.analysis.web.failure_page import page_of_failure
+from swarmsim.analysis.web.recording import MAX_REPORT_ROWS, Recording
+from swarmsim.api.ids import new_id
+from swarmsim.api.objects import Service as StoredService
+from swarmsim.api.objects import Task as StoredTask
+from swarmsim.api.states import NodeState, TaskState
+from swarmsim.api.values import parse_duration
+from swarmsim.machine import SECOND, Outbox
+from swarmsim.runner.live import Simulation
+from swarmsim.scenario.loader import Scenario
+from swarmsim.swarm.manager.orchestrator.replicated import ReplicatedOrchestrator
+from swarmsim.swarm.manager.orchestrator.signals import Work
+from swarmsim.swarm.manager.orchestrator.task import new_task, set_desired_state
+from swarmsim.swarm.store import Transaction
+from swarmsim.swarm.store.actions import Change
+from swarmsim.trace.events import RunEnded
+from swarmsim.world.sim import rng
 from .reconciler import Service, ServiceReconciler, Task
 from .reconciler_rules import CONVERGENCE, ReconcileCall, violation, work_left
 from .submission import LOG_HEADING, Lab, LabFailure, LabOutcome, LabScenario, Submission

@@ -9,7 +9,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, NamedTuple
 
-from ..api.values import Micros
+from swarmsim.api.values import Micros
 
 #: A scenario, in the form that `explore.shrink.minimize` takes.
 LabScenario = dict[str, Any]

@@ -7,17 +7,17 @@ from copy import copy, deepcopy
 from dataclasses import replace
 from typing import Any
 
-from ..api.values import Micros, format_duration
-from ..errors import SwarmsimError, describe_value
-from ..scenario.loader import Scenario, check_live_entries, live_entries_of
-from ..scenario.moments import AnchorResolver
-from ..scenario.problems import ProblemCollector
-from ..scenario.repeated import KEYS as REPEATS
-from ..scenario.schema import TimelineEntry
-from ..scenario.selectors import CountOf, KnownNames, NodeGroup, NodeNames, flatten
-from ..scenario.writer import relocate_paths
-from ..sim import rng
-from ..workload.api_request import ApiRequest
+from swarmsim.api.values import Micros, format_duration
+from swarmsim.errors import SwarmsimError, describe_value
+from swarmsim.scenario.loader import Scenario, check_live_entries, live_entries_of
+from swarmsim.scenario.problems import ProblemCollector
+from swarmsim.scenario.repetition import KEYS as REPEATS
+from swarmsim.scenario.schema import TimelineEntry
+from swarmsim.scenario.selectors import CountOf, KnownNames, NodeGroup, NodeNames, flatten
+from swarmsim.scenario.steps.api_request import ApiRequest
+from swarmsim.scenario.time_refs import AnchorResolver
+from swarmsim.scenario.writer import relocate_paths
+from swarmsim.world.sim import rng
 from .description import VERBS_USING_DIGESTS
 from .targets import NoMatch, resolve_nodes
 from .timeline import EntryState, TimelineRunner

@@ -9,13 +9,13 @@ from contextvars import ContextVar
 from copy import copy
 from typing import TYPE_CHECKING, NamedTuple
 
-from ..checks.violation import Violation, violation
-from ..cluster import Cluster
-from ..trace.events import ContainerStarted
+from swarmsim.analysis.checks.violation import Violation, violation
+from swarmsim.trace.events import ContainerStarted
+from swarmsim.world.cluster import Cluster
 
 if TYPE_CHECKING:
-    from ..history import History
-    from ..invariants.result import FinishedRun
+    from swarmsim.analysis.history import History
+    from swarmsim.analysis.invariants.result import FinishedRun
 
 WORSE = "worse-than-swarmkit"
 #: A run is worse if it exceeds SwarmKit's figure by this fraction plus one second, or one second's requests.
@@ -87,7 +87,7 @@ def provisionally() -> Iterator[None]:
 
 
 def _measure_harm(history: History) -> dict[Key, ServiceHarm]:
-    from ..history.metrics import METRICS
+    from swarmsim.analysis.history.metrics import METRICS
 
     def read(metric: str, service: str) -> float:
         return METRICS[metric].read(history, [service]).value

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ..api.objects import NodeCsiInfo
-from ..api.specs import ClusterSpec
-from ..api.states import Availability
-from ..cluster import ENGINE_START_TIME, FSYNC_TIME, ClusterDescription, HostSpec
-from ..faults import Fault
-from ..scenario.loader import Scenario
-from ..scenario.physics import timer_ticks
-from ..scenario.schema import CSI, EventCondition, HostConfig
-from ..trace.events import GOSSIP_EVENTS
-from ..workload.request import Request
+from swarmsim.api.objects import NodeCsiInfo
+from swarmsim.api.specs import ClusterSpec
+from swarmsim.api.states import Availability
+from swarmsim.scenario.faults import Fault
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.network_and_raft import timer_ticks
+from swarmsim.scenario.schema import CSI, EventCondition, HostConfig
+from swarmsim.scenario.steps.request import Request
+from swarmsim.trace.events import GOSSIP_EVENTS
+from swarmsim.world.cluster import ENGINE_START_TIME, FSYNC_TIME, ClusterDescription, HostSpec
 
 #: The verbs that need a registry that distinguishes versions of an image by digest.
 VERBS_USING_DIGESTS = ("push", "registry")

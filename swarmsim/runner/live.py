@@ -26,23 +26,24 @@ import simpy
 from simpy.core import EmptySchedule, StopSimulation
 from simpy.events import URGENT
 
-from ..api.values import Micros, format_duration
-from ..cluster import Cluster
-from ..components.calls import call_counts
-from ..components.named import attribute_errors_to
-from ..errors import SwarmsimError
-from ..scenario.loader import Scenario
-from ..scenario.schema import TEN_YEARS
-from ..scenario.selectors import KnownNames
-from ..scenario.words import format_names
-from ..sim.clock import trigger
-from ..trace.events import RunEnded
-from ..trace.recorder import Recorded, Trace
+from swarmsim._compat import accepts_old_names
+from swarmsim.api.values import Micros, format_duration
+from swarmsim.components.call_counts import call_counts
+from swarmsim.components.loader import attribute_errors_to
+from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.schema import TEN_YEARS
+from swarmsim.scenario.selectors import KnownNames
+from swarmsim.scenario.vocabulary import format_names
+from swarmsim.trace.events import RunEnded
+from swarmsim.trace.recorder import Recorded, Trace
+from swarmsim.world.cluster import Cluster
+from swarmsim.world.sim.clock import trigger
 from .actions import LiveActions
-from .collector import infrequent_gc
 from .description import describe, needs_gossip
-from .judging import is_observed, limits_of, observer_of
-from .loops import EndlessLoopDetector
+from .endless_loops import EndlessLoopDetector
+from .gc_tuning import infrequent_gc
+from .invariant_setup import is_observed, limits_of, observer_of
 from .result import Result
 from .timeline import ANCHOR_PRIORITY, END_PRIORITY, EntryState, TimelineRunner
 from .triggers import Triggers
@@ -64,6 +65,7 @@ class Simulation:
     replaces fields of the `ClusterDescription`, and is not part of an exported scenario.
     """
 
+    @accepts_old_names
     def __init__(
         self,
         scenario: Scenario,
@@ -75,7 +77,7 @@ class Simulation:
         gossip: bool = True,
         overrides: Mapping[str, Any] | None = None,
     ) -> None:
-        from ..checks import ConvergenceBound, ConvergenceWatch
+        from swarmsim.analysis.checks import ConvergenceBound, ConvergenceWatch
 
         start_time = time.perf_counter()
         self.scenario = scenario
@@ -238,6 +240,7 @@ class Simulation:
             self._turn_at = None
 
     # -- actions --
+    @accepts_old_names
     def act(self, action: Mapping[str, Any]) -> EntryState:
         """Start a fault or send a command, such as `{"crash": "w1", "for": "30s"}`, and record it for the export.
 

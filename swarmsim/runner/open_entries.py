@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
-from ..scenario.moments import STEADY, TimeRef
-from ..scenario.schema import TimelineEntry
+from swarmsim.scenario.schema import TimelineEntry
+from swarmsim.scenario.time_refs import STEADY, TimeRef
 
 
 class OpenEntries:

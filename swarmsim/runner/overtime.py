@@ -10,19 +10,19 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from ..api.behaviour import all_dependencies
-from ..api.values import Micros
-from ..checks import FAIL, PASS, BoundExpectation, ConvergenceBound, ScenarioBinding
-from ..checks.expectations import evaluate
-from ..checks.restored import deadline_of, recoveries
-from ..history import History
-from ..history.starts import FOREVER
-from ..trace.events import RunEnded
-from ..trace.recorder import Trace
-from .awaited import GRACE_TIME
+from swarmsim.analysis.checks import FAIL, PASS, BoundExpectation, ConvergenceBound, ScenarioBinding
+from swarmsim.analysis.checks.expectations import evaluate
+from swarmsim.analysis.checks.restored import deadline_of, recoveries
+from swarmsim.analysis.history import History
+from swarmsim.analysis.history.starts import FOREVER
+from swarmsim.api.behaviour import all_dependencies
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import RunEnded
+from swarmsim.trace.recorder import Trace
+from .pending_work import GRACE_TIME
 
 if TYPE_CHECKING:
-    from ..scenario.loader import Scenario
+    from swarmsim.scenario.loader import Scenario
 
 #: A service with endless outages could be in a new outage at every check. Its verdict is then UNKNOWN.
 MAX_EXTENSIONS = 20

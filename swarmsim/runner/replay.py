@@ -16,17 +16,17 @@ import re
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from ..api.values import Micros, format_duration
-from ..checks import FAIL, UNKNOWN, Applications, Convergence, TimelineCheck
-from ..checks.verdict import format_seconds
-from ..errors import ApiError, SwarmsimError
-from ..scenario.entries import is_live
-from ..scenario.loader import Scenario
-from ..scenario.schema import TimelineEntry
-from ..trace.events import EntryNotFired, FaultStarted, StepAnswered
-from ..workload.api_references import OUT_OF_SEQUENCE, References
-from ..workload.api_request import ApiRequest
-from ..workload.daemon import Daemon
+from swarmsim.analysis.checks import FAIL, UNKNOWN, Applications, Convergence, TimelineCheck
+from swarmsim.analysis.checks.verdict import format_seconds
+from swarmsim.api.values import Micros, format_duration
+from swarmsim.errors import ApiError, SwarmsimError
+from swarmsim.scenario.entries import is_live
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.schema import TimelineEntry
+from swarmsim.scenario.steps.api_references import OUT_OF_SEQUENCE, References
+from swarmsim.scenario.steps.api_request import ApiRequest
+from swarmsim.scenario.steps.daemon.rules import Daemon
+from swarmsim.trace.events import EntryNotFired, FaultStarted, StepAnswered
 from .live import Simulation
 from .result import COMMAND_VERDICT, Result
 

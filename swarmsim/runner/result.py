@@ -8,17 +8,18 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
-from ..api.values import Micros, parse_duration
-from ..cluster import Cluster
-from ..errors import SwarmsimError
-from ..report.unused import EXPECTATION, Unused
-from ..scenario.loader import Scenario
-from ..scenario.run_spec import repeat_command, script_suffix
-from ..scenario.stamp import SESSION, Stamp
-from ..trace.recorder import Trace
-from .collector import infrequent_gc
+from swarmsim._compat import accepts_old_names
+from swarmsim.analysis.report.unused import EXPECTATION, Unused
+from swarmsim.api.values import Micros, parse_duration
+from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.run_spec import repeat_command, script_suffix
+from swarmsim.scenario.stamp import SESSION, Stamp
+from swarmsim.trace.recorder import Trace
+from swarmsim.world.cluster import Cluster
 from .comparison import compare_with_swarmkit
-from .judging import limits_of
+from .gc_tuning import infrequent_gc
+from .invariant_setup import limits_of
 from .unused_settings import unused_settings
 
 if TYPE_CHECKING:
@@ -26,14 +27,14 @@ if TYPE_CHECKING:
 
     import networkx
 
-    from ..checks.limits import TimeLimits
-    from ..checks.outcome import Judgement, Outcome
-    from ..checks.verdict import Verdict
-    from ..checks.violation import Violation
-    from ..history import History
-    from ..invariants import InvariantObserver
-    from ..web import Page
-    from ..web.recording import Recording
+    from swarmsim.analysis.checks.limits import TimeLimits
+    from swarmsim.analysis.checks.outcome import Judgement, Outcome
+    from swarmsim.analysis.checks.verdict import Verdict
+    from swarmsim.analysis.checks.violation import Violation
+    from swarmsim.analysis.history import History
+    from swarmsim.analysis.invariants import InvariantObserver
+    from swarmsim.analysis.web import Page
+    from swarmsim.analysis.web.recording import Recording
 
 #: Repeating a run with more events than these takes seconds, so its HTML report omits messages and timers.
 MAX_SIM_EVENTS, MAX_TRACE_EVENTS = 300_000, 20_000
@@ -41,6 +42,7 @@ MAX_SIM_EVENTS, MAX_TRACE_EVENTS = 300_000, 20_000
 COMMAND_VERDICT = "command"
 
 
+@accepts_old_names
 @dataclass
 class Result:
     """A finished run, with its trace and the verdicts of its checks."""
@@ -78,7 +80,7 @@ class Result:
     @cached_property
     def history(self) -> History:
         """The state of the swarm over time, built once from the trace."""
-        from ..history import History
+        from swarmsim.analysis.history import History
 
         with infrequent_gc():
             return History(self.trace)
@@ -88,7 +90,7 @@ class Result:
         """A verdict for each check and expectation: `.name`, `.state` (PASS, FAIL, UNKNOWN), `.seen`, `.line`."""
         verdicts = self.standard_verdicts
         if self.scenario.by_invariants or self.scenario.components or self.strict:
-            from ..invariants import verdicts_of
+            from swarmsim.analysis.invariants import verdicts_of
 
             verdicts = verdicts_of(self, self.strict)
         return [verdict for verdict in verdicts if not self._is_excused(verdict)] if self.excused else verdicts
@@ -99,7 +101,7 @@ class Result:
         return not verdict.passed and (verdict.name in self.excused or is_expected)
 
     def _command_verdicts(self) -> list[Verdict]:
-        from ..checks.verdict import UNKNOWN, Verdict
+        from swarmsim.analysis.checks.verdict import UNKNOWN, Verdict
 
         if self.command_verdict is not None:
             return [self.command_verdict]
@@ -112,7 +114,7 @@ class Result:
     @cached_property
     def standard_verdicts(self) -> list[Any]:
         """The verdicts that the run would have without `checks: invariants`."""
-        from ..checks import judge
+        from swarmsim.analysis.checks import judge
 
         with infrequent_gc():
             observed = [] if self.observer is None else self.observer.verdicts()
@@ -121,13 +123,13 @@ class Result:
     @cached_property
     def judgement(self) -> Judgement:
         """All problems that were found, with their explanations, and the invariants that were disabled."""
-        from ..invariants import judge
+        from swarmsim.analysis.invariants import judge
 
         with infrequent_gc():
             judgement = judge(self)
         if not self.excused:
             return judgement
-        from ..checks.outcome import Finding, Outcome
+        from swarmsim.analysis.checks.outcome import Finding, Outcome
 
         kept = [verdict for verdict in self.standard_verdicts if not self._is_excused(verdict)]
         kinds = {violation.kind for verdict in kept for violation in verdict.violations}
@@ -214,8 +216,8 @@ class Result:
 
     def to_dataframe(self) -> Any:
         """Return the trace as a pandas DataFrame with a row for each event. Needs the `pandas` extra."""
-        from ..errors import import_pandas
-        from ..trace.recorder import to_json_value
+        from swarmsim.errors import import_pandas
+        from swarmsim.trace.recorder import to_json_value
 
         rows = [
             {"seq": r.seq, "at": r.at / 1e6, "cause": r.cause, "event": type(r.event).__name__}
@@ -226,7 +228,7 @@ class Result:
 
     def plot(self, path: str | Path | None = None) -> Any:
         """Draw the run's figure, and save it to `path` if one is given."""
-        from .. import plots
+        from swarmsim.analysis import plots
 
         with infrequent_gc():
             return plots.save_run_figure(self, path)
@@ -249,14 +251,14 @@ class Result:
 
     def html(self) -> Page:
         """Return the run's interactive report as a self-contained HTML page, which a notebook can display."""
-        from ..web import page
+        from swarmsim.analysis.web import page
 
         with infrequent_gc():
             return page(self, self.cluster.spec, self._recording())
 
     def _recording(self) -> Recording | None:
         """Repeat the run to record its messages and timers. Return None if it is too large or the digest differs."""
-        from ..web.recording import MAX_REPORT_ROWS, Recording
+        from swarmsim.analysis.web.recording import MAX_REPORT_ROWS, Recording
 
         if self.runner is None or self.sim_events > MAX_SIM_EVENTS or len(self.trace) > MAX_TRACE_EVENTS:
             return None

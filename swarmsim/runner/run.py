@@ -9,16 +9,18 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Sequence
 
-from ..components.named import attribute_errors_to
-from ..scenario.loader import Scenario
-from ..scenario.run_spec import load
-from ..trace.recorder import Recorded
-from .collector import infrequent_gc
+from swarmsim._compat import accepts_old_names
+from swarmsim.components.loader import attribute_errors_to
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.run_spec import load
+from swarmsim.trace.recorder import Recorded
 from .description import describe, needs_gossip
+from .gc_tuning import infrequent_gc
 from .live import Simulation
 from .result import Result
 
 
+@accepts_old_names
 def run(
     scenario: Scenario | str | os.PathLike[str],
     seed: int | None = None,

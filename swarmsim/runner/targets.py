@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from random import Random
 from typing import TYPE_CHECKING, Any
 
-from ..scenario.selectors import (
+from swarmsim.scenario.selectors import (
     NODE_OF_EVENT,
     CountOf,
     CurrentLeader,
@@ -24,10 +24,10 @@ from ..scenario.selectors import (
     flatten,
     resolve_count,
 )
-from ..scenario.words import count_of
+from swarmsim.scenario.vocabulary import count_of
 
 if TYPE_CHECKING:
-    from ..cluster import Cluster
+    from swarmsim.world.cluster import Cluster
 
 
 class NoMatch(Exception):

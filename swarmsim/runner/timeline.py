@@ -21,26 +21,26 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 import simpy
 
-from ..api.values import Micros, format_duration
-from ..errors import ApiError
-from ..faults.base import Fault, Injection
-from ..scenario.deploys import created_objects, external_objects, first_deploy, stack_items
-from ..scenario.moments import STEADY, TimeRef
-from ..scenario.schema import TimelineEntry
-from ..scenario.selectors import NODE_OF_EVENT
-from ..sim import rng
-from ..sim.clock import ImmediateProcess, SimClock, trigger
-from ..trace.events import DrawMade, EntryNotFired
-from ..workload.base import SentSpecs, Step, StepContext
-from ..workload.create import Create, CreateObject
-from ..workload.init_swarm import InitSwarm
+from swarmsim.api.values import Micros, format_duration
+from swarmsim.errors import ApiError
+from swarmsim.scenario.deploys import created_objects, external_objects, first_deploy, stack_items
+from swarmsim.scenario.faults.base import Fault, Injection
+from swarmsim.scenario.schema import TimelineEntry
+from swarmsim.scenario.selectors import NODE_OF_EVENT
+from swarmsim.scenario.steps.base import SentSpecs, Step, StepContext
+from swarmsim.scenario.steps.create import Create, CreateObject
+from swarmsim.scenario.steps.init_swarm import InitSwarm
+from swarmsim.scenario.time_refs import STEADY, TimeRef
+from swarmsim.trace.events import DrawMade, EntryNotFired
+from swarmsim.world.sim import rng
+from swarmsim.world.sim.clock import ImmediateProcess, SimClock, trigger
 from .open_entries import OpenEntries
 from .targets import NoMatch, check_joined, resolve_nodes, resolve_tasks
 
 if TYPE_CHECKING:
-    from ..cluster import Cluster
-    from ..scenario.loader import Scenario
-    from ..trace.recorder import Trace
+    from swarmsim.scenario.loader import Scenario
+    from swarmsim.trace.recorder import Trace
+    from swarmsim.world.cluster import Cluster
 
 ProcessBody = Generator[simpy.Event, Any, None]
 

@@ -11,17 +11,17 @@ from typing import TYPE_CHECKING, Any
 
 import simpy
 
-from ..api.values import Micros
-from ..checks import ScenarioBinding, holds_now
-from ..history import History
-from ..scenario.schema import EventCondition, Expectation, TimelineEntry
-from ..sim.clock import trigger
-from ..trace.recorder import Recorded, to_json_value
+from swarmsim.analysis.checks import ScenarioBinding, holds_now
+from swarmsim.analysis.history import History
+from swarmsim.api.values import Micros
+from swarmsim.scenario.schema import EventCondition, Expectation, TimelineEntry
+from swarmsim.trace.recorder import Recorded, to_json_value
+from swarmsim.world.sim.clock import trigger
 from .timeline import LATE_PRIORITY
 
 if TYPE_CHECKING:
-    from ..cluster import Cluster
-    from ..scenario.loader import Scenario
+    from swarmsim.scenario.loader import Scenario
+    from swarmsim.world.cluster import Cluster
 
 
 class Triggers:

@@ -11,16 +11,16 @@ from collections.abc import Iterator, Mapping
 from dataclasses import fields
 from typing import TYPE_CHECKING, Any
 
-from ..api.behaviour import DEFAULT_JOB_RUN_TIME, SERVE_READERS, settings_for_image
-from ..api.specs import DEFAULT_BEHAVIOUR, ContainerBehaviour, ContainerSpec, GlobalJob, ReplicatedJob, is_within
-from ..components.calls import CallCounts, never_called
-from ..faults.base import Fault
-from ..report.unused import FAULT, METHOD, X_SIM, Unused
-from ..workload.request import Request
+from swarmsim.analysis.report.unused import FAULT, METHOD, X_SIM, Unused
+from swarmsim.api.behaviour import DEFAULT_JOB_RUN_TIME, SERVE_READERS, settings_for_image
+from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ContainerBehaviour, ContainerSpec, GlobalJob, ReplicatedJob, is_within
+from swarmsim.components.call_counts import CallCounts, never_called
+from swarmsim.scenario.faults.base import Fault
+from swarmsim.scenario.steps.request import Request
 
 if TYPE_CHECKING:
-    from ..cluster import Cluster
-    from ..scenario.loader import Scenario
+    from swarmsim.scenario.loader import Scenario
+    from swarmsim.world.cluster import Cluster
     from .timeline import TimelineRunner
 
 _NOT_STARTED, _NOT_STOPPED = "no container of the service started", "no container of the service was stopped"

@@ -14,17 +14,17 @@ from typing import TYPE_CHECKING, Any
 
 from pydantic import BaseModel
 
-from ..api.states import UpdateState
-from ..errors import SwarmsimError
-from ..report.unused import SETTING, Unused
-from ..scenario.run_spec import RunSpec
-from ..scenario.schema import COMPOSE_KEYS
-from ..trace.events import RestartRefused, RestartScheduled, ServiceChanged
+from swarmsim.analysis.report.unused import SETTING, Unused
+from swarmsim.api.states import UpdateState
+from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.schema import COMPOSE_KEYS
+from swarmsim.trace.events import RestartRefused, RestartScheduled, ServiceChanged
 from .unused import acts_of
 
 if TYPE_CHECKING:
-    from ..cluster import Cluster
-    from ..scenario.loader import Scenario
+    from swarmsim.scenario.loader import Scenario
+    from swarmsim.world.cluster import Cluster
 
 #: Keys of a service that apply only in one situation, and the message to show if that situation did not arise.
 CONDITIONAL_KEYS = {

@@ -3,8 +3,8 @@
 A swarm has *converged* when it has a leader and every service matches its spec. It is *steady* the first time that it
 has converged with all nodes READY. The *convergence bound* is the time allowed for converging after a disturbance.
 
-`swarmsim.checks.convergence` judges convergence from the trace. This module queries it at the end of a microsecond, and
-adds one fact that is not in the trace: whether all commands at 0s have completed.
+`swarmsim.analysis.checks.convergence` judges convergence from the trace. This module queries it at the end of a
+microsecond, and adds one fact that is not in the trace: whether all commands at 0s have completed.
 """
 
 from __future__ import annotations
@@ -14,20 +14,20 @@ from typing import TYPE_CHECKING, Any
 
 import simpy
 
-from ..api.states import NodeState, UpdateState
-from ..api.values import Micros, format_duration
-from ..checks import FailingContainers
-from ..sim.clock import trigger
-from ..trace.events import NodeChanged, ServiceChanged, SteadyReached
-from ..trace.recorder import Recorded
-from .awaited import PendingWork
+from swarmsim.analysis.checks import FailingContainers
+from swarmsim.api.states import NodeState, UpdateState
+from swarmsim.api.values import Micros, format_duration
+from swarmsim.trace.events import NodeChanged, ServiceChanged, SteadyReached
+from swarmsim.trace.recorder import Recorded
+from swarmsim.world.sim.clock import trigger
 from .overtime import Overtime
+from .pending_work import PendingWork
 from .timeline import LATE_PRIORITY, TimelineRunner
 
 if TYPE_CHECKING:
-    from ..checks import ConvergenceBound, ConvergenceWatch
-    from ..cluster import Cluster
-    from ..scenario.loader import Scenario
+    from swarmsim.analysis.checks import ConvergenceBound, ConvergenceWatch
+    from swarmsim.scenario.loader import Scenario
+    from swarmsim.world.cluster import Cluster
 
 UPDATE_IN_PROGRESS = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
 

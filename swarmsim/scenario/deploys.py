@@ -12,14 +12,14 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from ..compose.images import normalize_reference
-from ..compose.reader import STANDARD_INPUT, read_yaml
-from ..errors import ScenarioError, describe_value
-from ..workload.deploy import Deploy
-from ..workload.update import Update
+from swarmsim.errors import ScenarioError, describe_value
+from .compose.images import normalize_reference
+from .compose.reader import STANDARD_INPUT, read_yaml
 from .problems import ProblemCollector
 from .schema import COMPOSE_KEYS
-from .words import format_names
+from .steps.deploy import Deploy
+from .steps.update import Update
+from .vocabulary import format_names
 
 _NAME = re.compile(r"[A-Za-z0-9][\w.-]*")
 
@@ -106,7 +106,7 @@ def _load_arguments(
 
 
 def _try_load_stack(arguments: dict[str, Any], file: str, problems: ProblemCollector) -> Any:
-    from ..compose import load_stack
+    from .compose import load_stack
 
     try:
         return load_stack(**arguments, file=file, lines=problems.line, is_redeploy=True)

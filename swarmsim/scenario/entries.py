@@ -13,25 +13,25 @@ from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Any
 
-from ..api.values import Micros, parse_times
-from ..errors import ScenarioError, describe_value
-from ..faults.wipe import Wipe
-from ..workload.deploy import Deploy
-from ..workload.join import Join
-from ..workload.leave import Leave
-from ..workload.request import Request
-from ..workload.update import Update
-from . import moments, selectors
+from swarmsim.api.values import Micros, parse_times
+from swarmsim.errors import ScenarioError, describe_value
+from . import selectors, time_refs
 from .deploys import check_known_stack, stacks
 from .expectations import parse_condition
-from .moments import AnchorResolver
+from .faults.wipe import Wipe
 from .problems import ProblemCollector, unknown_key, with_key_prefix
-from .repeated import KEYS as REPEATS
-from .repeated import EntryDraft, expand_batches, expand_repetitions
-from .repeated import parse_repeat as read_repeat
+from .repetition import KEYS as REPEATS
+from .repetition import EntryDraft, expand_batches, expand_repetitions
+from .repetition import parse_repeat as read_repeat
 from .schema import TimelineEntry
 from .selectors import NODE_OF_EVENT, KnownNames, TargetOf, flatten
-from .words import FUTURE_KEYS, GROUPS, VERBS, check_host, check_name, did_you_mean
+from .steps.deploy import Deploy
+from .steps.join import Join
+from .steps.leave import Leave
+from .steps.request import Request
+from .steps.update import Update
+from .time_refs import AnchorResolver
+from .vocabulary import FUTURE_KEYS, GROUPS, VERBS, check_host, check_name, did_you_mean
 
 
 def parse_drafts(data: Any, problems: ProblemCollector) -> tuple[list[EntryDraft], bool]:
@@ -45,7 +45,7 @@ def parse_drafts(data: Any, problems: ProblemCollector) -> tuple[list[EntryDraft
         return [], False
     results = [read_draft(i, item, problems) for i, item in enumerate(data) if not is_live(item)]
     valid = [d for d in results if d is not None]
-    verb_counts = Counter(d.verb for d in valid if not isinstance(d.name, moments.OptionEntryName))
+    verb_counts = Counter(d.verb for d in valid if not isinstance(d.name, time_refs.OptionEntryName))
     repeated_verbs = {verb for verb, number in verb_counts.items() if number > 1}
     names: dict[str, int] = {}
     ordinals: dict[str, int] = {}
@@ -87,18 +87,18 @@ def read_draft(index: int, data: Any, problems: ProblemCollector) -> EntryDraft 
     if verb is None:
         return None
     before = len(problems.collected)
-    at = moments.parse("0s", allow_range=True) if "when" in data and "at" not in data else None
+    at = time_refs.parse("0s", allow_range=True) if "when" in data and "at" not in data else None
     wait = _parse_wait(data, path, problems)
     if "at" in data:
         at = problems.check(
-            (*path, "at"), lambda: with_key_prefix("at", lambda: moments.parse(data["at"], allow_range=True))
+            (*path, "at"), lambda: with_key_prefix("at", lambda: time_refs.parse(data["at"], allow_range=True))
         )
     elif at is None and not any(did_you_mean(str(k), ["at"]) or str(k).startswith("at:") for k in data):
         problems.add(path, f"`at` is missing in `{verb}`; write at: 10s, or at: steady + 5s")
     name = data.get("name")
     if isinstance(name, str) and name.rstrip(" 0123456789") == f"--{verb}":  # an option's entry, saved in a file
-        name = moments.OptionEntryName(name)
-    if "name" in data and not isinstance(name, moments.OptionEntryName):
+        name = time_refs.OptionEntryName(name)
+    if "name" in data and not isinstance(name, time_refs.OptionEntryName):
         problems.check((*path, "name"), lambda: with_key_prefix("name", lambda: check_name(name)))
     repeat = read_repeat(data, path, problems)
     rest = {key: value for key, value in data.items() if key not in ("at", "name", "when", "wait", *REPEATS)}

@@ -16,15 +16,15 @@ from dataclasses import replace
 from enum import StrEnum
 from typing import Any, NamedTuple
 
-from ..api.health import first_verdict, health_check
-from ..api.mounts import local_data, remote_mounts, shared_data
-from ..api.specs import ContainerSpec, GlobalJob, Replicated, ReplicatedJob, RestartCondition
-from ..api.values import Micros, format_duration
-from ..errors import SwarmsimError
-from ..sim.registry import repository
+from swarmsim.api.health import first_verdict, health_check
+from swarmsim.api.mounts import local_data, remote_mounts, shared_data
+from swarmsim.api.specs import ContainerSpec, GlobalJob, Replicated, ReplicatedJob, RestartCondition
+from swarmsim.api.values import Micros, format_duration
+from swarmsim.errors import SwarmsimError
+from swarmsim.world.sim.registry import repository
 from .loader import Scenario
-from .placeable import unmet_constraint_warnings
-from .words import did_you_mean, format_names
+from .placement_check import unmet_constraint_warnings
+from .vocabulary import did_you_mean, format_names
 
 #: The default start time of a failure, and the duration of a temporary failure in scenario and in report syntax.
 DEFAULT_START, DURATION, DURATION_TEXT = "steady + 5s", "30s", "30 s"

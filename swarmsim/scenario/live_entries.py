@@ -14,17 +14,17 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from ..api.specs import ServiceSpec
-from ..errors import ScenarioError, describe_value
-from ..workload.api_request import ApiRequest
-from ..workload.deploy import Deploy
+from swarmsim.api.specs import ServiceSpec
+from swarmsim.errors import ScenarioError, describe_value
 from . import entries
 from .deploys import DeployEntry, images_used, read_deploys
 from .problems import ProblemCollector
-from .repeated import KEYS as REPEATS
+from .repetition import KEYS as REPEATS
 from .schema import TimelineEntry
 from .selectors import KnownNames
 from .stacks import apply_depends_on, check_needs
+from .steps.api_request import ApiRequest
+from .steps.deploy import Deploy
 
 
 class LiveEntryReader:
@@ -102,7 +102,7 @@ class LiveEntryReader:
 
     def _define_service(self, name: Any, service: Any, path: tuple[Any, ...], problems: ProblemCollector) -> Any:
         """Build a stack with a single service from `{create: db, service: {image: postgres}}`."""
-        from ..compose import load_inline
+        from .compose import load_inline
 
         if not isinstance(name, str):
             problems.add((*path, "create"), f"`create`: {describe_value(name)} is not a valid name; expected a string")

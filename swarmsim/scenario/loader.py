@@ -2,7 +2,7 @@
 
 The parts are read in this order: the YAML syntax, the top-level keys, `cluster`, the Compose sections, `timeline` and
 `expect`. Checks that span several parts come last. Up to ten problems are reported together, sorted by line
-(docs/running.md#errors). `swarmsim.compose` reads the Compose sections and uses Docker's error messages.
+(docs/running.md#errors). `swarmsim.scenario.compose` reads the Compose sections and uses Docker's error messages.
 """
 
 from __future__ import annotations
@@ -15,11 +15,10 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from ..api.specs import Global, GlobalJob, ServiceSpec
-from ..api.values import Micros, format_duration, parse_duration
-from ..compose.images import normalize_reference
-from ..compose.reader import STANDARD_INPUT, line_in, parse_yaml, read_text
-from ..errors import (
+from swarmsim._compat import accepts_old_names
+from swarmsim.api.specs import Global, GlobalJob, ServiceSpec
+from swarmsim.api.values import Micros, format_duration, parse_duration
+from swarmsim.errors import (
     ComponentError,
     Problem,
     ScenarioError,
@@ -28,21 +27,20 @@ from ..errors import (
     quoted_number_error,
     relative_path,
 )
-from ..sim.links import LinkOverride
-from ..workload import RaftStep
-from ..workload.deploy import Deploy
-from ..workload.push import Push
-from ..workload.volumes import CreateVolume
+from swarmsim.world.sim.links import LinkOverride
 from . import entries, selectors
+from .assumed_cluster import AssumedCluster, ClusterSize, fit_cluster, name_nodes
+from .compose.images import normalize_reference
+from .compose.reader import STANDARD_INPUT, line_in, parse_yaml, read_text
 from .deploys import DeployEntry, check_stack_name, images_used, read_deploys, stack_name, stack_names, stacks
 from .expectations import parse_expectations
-from .kinds import TOP_KEYS, describe_foreign_file, is_stack
+from .file_kinds import TOP_KEYS, describe_foreign_file, is_stack
 from .live_entries import LiveEntryReader
-from .moments import AnchorResolver, OptionEntryName
+from .network_and_raft import resolve_link, resolve_spares
 from .overrides import Origin, plain_text
-from .physics import resolve_link, resolve_spares
-from .placeable import unmet_constraint_warnings
+from .placement_check import unmet_constraint_warnings
 from .problems import ProblemCollector, unknown_key, with_key_prefix, yaml_syntax_hint
+from .run_size import check_size
 from .schema import (
     CHECK_SETS,
     COMPOSE_KEYS,
@@ -58,11 +56,14 @@ from .schema import (
 )
 from .selectors import KnownNames
 from .settings import Setting, is_cluster_size, lines_except, mentioning_settings, with_settings
-from .size import check_size
 from .stacks import apply_depends_on, check_needs, needs_warnings, stack_arguments, with_other_stacks
 from .stamp import SESSION, Stamp, read_stamp
-from .suited import AssumedCluster, ClusterSize, fit_cluster, name_nodes
-from .words import VERBS, did_you_mean
+from .steps import RaftStep
+from .steps.deploy import Deploy
+from .steps.push import Push
+from .steps.volumes import CreateVolume
+from .time_refs import AnchorResolver, OptionEntryName
+from .vocabulary import VERBS, did_you_mean
 
 #: The `file` of a scenario that exists only in Python.
 IN_PYTHON = "Scenario"
@@ -72,6 +73,7 @@ _END_KEYS = ("duration", "stop_at")
 _COMMENT = re.compile(r"#\s*(question|expect|source)\s*:\s*(.*\S)", re.IGNORECASE)
 
 
+@accepts_old_names
 class Scenario:
     """A validated scenario. Running it does not change it, so it can be run any number of times.
 
@@ -237,7 +239,7 @@ class Scenario:
 
     def using(self, components: Sequence[Any]) -> Scenario:
         """Return a copy with more components, given as classes or as `module:Class`. Duplicates are skipped."""
-        from ..components.named import check_compatible, is_importable, load_component, name_of
+        from swarmsim.components.loader import check_compatible, is_importable, load_component, name_of
 
         added = [kind for item in components if (kind := load_component(item, self.file)) not in self.components]
         check_compatible([*self.components, *added])
@@ -404,7 +406,7 @@ def load_stack_file(
 
 def _read_stack(file: str, files: Sequence[str], name: str, env: Mapping[str, Any], stand_in: bool, edits: Any) -> Any:
     """Return the stack, or None if it is invalid. Its problems are reported later, with those of the scenario."""
-    from ..compose import load_stack
+    from .compose import load_stack
 
     try:
         check_stack_name(name)
@@ -687,7 +689,7 @@ def _parse_disabled_rules(data: Mapping[Any, Any], problems: ProblemCollector) -
     """Parse a list of rules such as `without: [orphaning]`."""
     if "without" not in data:
         return ()
-    from ..ablation import RULES
+    from swarmsim.swarm.ablation import RULES
 
     rules = data["without"]
     if not isinstance(rules, list | tuple):
@@ -715,7 +717,7 @@ def _load_components(data: Mapping[Any, Any], file: str, problems: ProblemCollec
         text = f"`components` must be a list, not {describe_value(items)}; write components: [{example}]"
         problems.add(("components",), text)
         return ()
-    from ..components.named import check_compatible, load_component
+    from swarmsim.components.loader import check_compatible, load_component
 
     classes: list[type] = []
     for i, item in enumerate(items):
@@ -732,7 +734,7 @@ def _load_components(data: Mapping[Any, Any], file: str, problems: ProblemCollec
 
 def _unknown_rule_message(name: Any) -> str:
     """Return an error message if there is no rule with this name, and otherwise ""."""
-    from ..ablation import RULES
+    from swarmsim.swarm.ablation import RULES
 
     if isinstance(name, str) and name in RULES:
         return ""
@@ -897,7 +899,7 @@ def _parse_name_or_range(selector: str, known: KnownNames) -> selectors.NodeName
 
 def _load_main_stack(data: Mapping[Any, Any], file: str, problems: ProblemCollector) -> Any:
     """Load the stack from `stack:` and the Compose sections. Return None if it is invalid."""
-    from ..compose import load_inline, load_stack
+    from .compose import load_inline, load_stack
 
     env = _parse_env(data, problems)
     sections = {key: data[key] for key in COMPOSE_KEYS if key in data}

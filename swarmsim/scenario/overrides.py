@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from dataclasses import Field, dataclass, field, fields, replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from ..errors import SwarmsimError, shell_quote
+from swarmsim.errors import SwarmsimError, shell_quote
 
 if TYPE_CHECKING:
     from .settings import Setting
@@ -86,7 +86,7 @@ class Overrides:
         changed: dict[str, Any] = {}
         for name, value in options.items():
             if name not in OPTIONS:
-                from .words import did_you_mean, format_names
+                from .vocabulary import did_you_mean, format_names
 
                 close = did_you_mean(name, OPTIONS)
                 hint = f"did you mean `{close}`?" if close else f"there are {format_names(list(OPTIONS))}"
@@ -168,13 +168,13 @@ class Overrides:
 
     def variable_sources(self) -> dict[str, tuple[str, str]]:
         """Return each variable's value and its source: `--env`, or the `FILE:LINE` of an `--env-file`."""
-        from ..compose.env_file import shell_variables
+        from .compose.env_file import shell_variables
 
         from_options = {name.strip(): (value, "--env") for name, _, value in (text.partition("=") for text in self.env)}
         return {name: source for file in self.env_file for name, source in shell_variables(file).items()} | from_options
 
     def variables(self) -> dict[str, str]:
-        from ..compose.env_file import shell_variables
+        from .compose.env_file import shell_variables
 
         variables = {name: value for file in self.env_file for name, (value, _) in shell_variables(file).items()}
         for text in self.env:
@@ -226,7 +226,7 @@ def plain_text(value: Any) -> str:
 def _format_value(value: str | type) -> str:
     if isinstance(value, str):
         return value
-    from ..components.named import name_of
+    from swarmsim.components.loader import name_of
 
     return name_of(value)
 
@@ -278,7 +278,7 @@ def _set_label(labels: dict[str, str], label: str, value: str, where: str) -> No
 def _parse_node_property(key: str, text: str) -> Any:
     """Parse the value of a node property that is given with `--node`."""
     from .schema import NodeConfig
-    from .words import did_you_mean, format_names
+    from .vocabulary import did_you_mean, format_names
 
     if key not in NodeConfig.model_fields:
         known = [*NodeConfig.model_fields, "labels.NAME", "engine_labels.NAME"]

@@ -12,11 +12,11 @@ from typing import Any
 
 from pydantic import BaseModel, ValidationError
 
-from ..compose.reader import read_text
-from ..compose.slips import with_yaml_hint
-from ..errors import Problem, ScenarioError, describe_value, quoted_number_error
+from swarmsim.errors import Problem, ScenarioError, describe_value, quoted_number_error
+from .compose.reader import read_text
+from .compose.yaml_hints import with_yaml_hint
 from .schema import comparison_hint
-from .words import FUTURE_KEYS, did_you_mean, format_names
+from .vocabulary import FUTURE_KEYS, did_you_mean, format_names
 
 Path = tuple[Any, ...]
 

@@ -17,15 +17,15 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from ..compose.reader import read_text, read_yaml
-from ..errors import Problem, ScenarioError, SwarmsimError, describe_value, shell_path, shell_quote
+from swarmsim.errors import Problem, ScenarioError, SwarmsimError, describe_value, shell_path, shell_quote
 from . import loader
+from .compose.reader import read_text, read_yaml
+from .discovery import is_stack_file
+from .docker_import.nodes_file import down_warnings, read_nodes
 from .failure_cases import cases_by_name, check_starting_state
-from .finding import is_stack_file
-from .kinds import is_stack
+from .file_kinds import is_stack
 from .loader import IN_PYTHON, Scenario, relative_to_file
 from .overrides import STACK_OPTIONS, Origin, Overrides, count_or_names
-from .real_nodes import down_warnings, read_nodes
 from .settings import mentioning_settings, with_settings
 from .shipped import resolve_file
 from .writer import as_flow
@@ -166,7 +166,7 @@ def load(path: str | os.PathLike[str], more: Sequence[Keys] = (), **options: Any
 
 def repeat_command(scenario: Scenario, seed: int, strict: bool = False) -> str:
     """Return the command that repeats a run of this scenario, or a Python call if no command can express it."""
-    from ..components.named import is_importable
+    from swarmsim.components.loader import is_importable
 
     file, overrides, is_changed = scenario.origin
     classes = [kind for kind in overrides.with_component if isinstance(kind, type)]

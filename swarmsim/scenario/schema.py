@@ -2,8 +2,8 @@
 
 `scenario.problems` turns validation errors into messages (docs/running.md#errors). Checks that span sections, such as
 those of names and selectors, are done by `scenario.loader`, which builds the `TimelineEntry` and `Expectation` objects
-defined here. The models of faults and steps are in `swarmsim.faults` and `swarmsim.workload`. `json_schema` describes
-the whole format for editors.
+defined here. The models of faults and steps are in `swarmsim.scenario.faults` and `swarmsim.scenario.steps`.
+`json_schema` describes the whole format for editors.
 """
 
 from __future__ import annotations
@@ -28,24 +28,24 @@ from pydantic import (
     model_validator,
 )
 
-from ..api import behaviour
-from ..api.objects import LINUX
-from ..api.specs import GenericResource, Platform, read_platform, read_platforms
-from ..api.states import TaskState, UpdateState
-from ..api.values import Micros, format_duration, parse_duration, parse_size
-from ..checks.answer import Property
-from ..checks.properties import PROPERTIES
-from ..compose.images import normalize_reference
-from ..errors import describe_value, quoted_number_error
-from ..faults.base import Fault, Times, format_times
-from ..faults.loss import parse_percentage
-from ..workload.base import Step, Text
-from ..workload.update_swarm import History
-from . import moments
-from .moments import TimeRef
-from .physics import NETWORKS, NetworkField, RaftSettings, timer_ticks
+from swarmsim.analysis.checks.answer import Property
+from swarmsim.analysis.checks.properties import PROPERTIES
+from swarmsim.api import behaviour
+from swarmsim.api.objects import LINUX
+from swarmsim.api.specs import GenericResource, Platform, read_platform, read_platforms
+from swarmsim.api.states import TaskState, UpdateState
+from swarmsim.api.values import Micros, format_duration, parse_duration, parse_size
+from swarmsim.errors import describe_value, quoted_number_error
+from . import time_refs
+from .compose.images import normalize_reference
+from .faults.base import Fault, Times, format_times
+from .faults.loss import parse_percentage
+from .network_and_raft import NETWORKS, NetworkField, RaftSettings, timer_ticks
 from .selectors import RelativeCount
-from .words import VERBS, check_host, did_you_mean, format_names
+from .steps.base import Step, Text
+from .steps.update_swarm import History
+from .time_refs import TimeRef
+from .vocabulary import VERBS, check_host, did_you_mean, format_names
 
 Counts = tuple[int, int | None]
 V = TypeVar("V", bound=type[Fault] | type[Step])
@@ -81,7 +81,7 @@ def _invalid_counts_message(value: Any) -> str:
 
 def comparison_hint(sign: str, n: int) -> str:
     """Explain how to write a comparison such as `>=6`, which is a common mistake, as a range."""
-    from .words import number_word
+    from .vocabulary import number_word
 
     if sign.startswith(">"):
         low = n + 1 if sign == ">" else n
@@ -143,7 +143,7 @@ def _parse_registry_images(value: Any) -> dict[str, tuple[Platform, ...] | None]
 
 def _parse_generic_resources(value: Any) -> tuple[GenericResource, ...]:
     """Parse `[gpu=2]` or `[gpu=a, gpu=b]`, the syntax of the engine's `node-generic-resources`."""
-    from ..manager.scheduler import generic_resources
+    from swarmsim.swarm.manager.scheduler import generic_resources
 
     items = value if isinstance(value, list | tuple) else [value]
     try:
@@ -210,7 +210,7 @@ def _integer_parser(minimum: int, maximum: int) -> Any:
 
 
 def _parse_time_ref(value: Any) -> TimeRef:
-    return moments.parse(value)
+    return time_refs.parse(value)
 
 
 _DURATION = {"type": "string", "description": "DURATION: 250ms, 16.5s, 1m30s, 90d", "examples": ["30s", "1m30s"]}
@@ -275,7 +275,7 @@ class NodeConfig(ScenarioModel):
 
 def _parse_cert_expiry(value: Any) -> int:
     """Parse a certificate lifetime, and enforce SwarmKit's minimum (manager/controlapi/cluster.go)."""
-    from ..manager.controlapi.clusters import MIN_CERT_EXPIRY
+    from swarmsim.swarm.manager.controlapi.clusters import MIN_CERT_EXPIRY
 
     micros: int = parse_duration(value)
     if micros < MIN_CERT_EXPIRY:
@@ -518,7 +518,7 @@ SUBJECTS: dict[str, type[ScenarioModel]] = {
 
 @dataclass(frozen=True)
 class Expectation:
-    """An item of `expect` with its names resolved (docs/scenarios.md#expectations). `swarmsim.checks` judges it."""
+    """An item of `expect` with its names resolved (docs/scenarios.md#expectations). `swarmsim.analysis.checks` judges it."""
 
     index: int
     line: int
@@ -685,7 +685,7 @@ class CommandConfig(ScenarioModel):
 
 def json_schema() -> dict[str, Any]:
     """Return the JSON Schema of a scenario file, for editors. `swarmsim validate` checks more than it can express."""
-    from ..ablation import RULES
+    from swarmsim.swarm.ablation import RULES
 
     defs: dict[str, Any] = {}
 

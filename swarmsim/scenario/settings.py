@@ -1,7 +1,7 @@
 """Applies `--set PATH=VALUE` options to a scenario's parsed YAML, before it is validated.
 
 The result is validated like any file, and `Scenario.data` includes the settings. A stack file's Compose keys are not in
-that data, so their settings are stored under `stack: {set: ...}` (see `compose/edits.py`).
+that data, so their settings are stored under `stack: {set: ...}` (see `scenario/compose/edits.py`).
 """
 
 from __future__ import annotations
@@ -13,14 +13,14 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, NamedTuple
 
-from ..api.behaviour import has_similar_name
-from ..compose.edits import TEXT_MAPS, edited, keys_of, paths_in
-from ..compose.reader import parse_yaml
-from ..compose.source import KeyPath, LineLookup
-from ..errors import ScenarioError, SwarmsimError, shell_quote
-from .kinds import TOP_KEYS
+from swarmsim.api.behaviour import has_similar_name
+from swarmsim.errors import ScenarioError, SwarmsimError, shell_quote
+from .compose.edits import TEXT_MAPS, edited, keys_of, paths_in
+from .compose.reader import parse_yaml
+from .compose.source import KeyPath, LineLookup
+from .file_kinds import TOP_KEYS
 from .schema import COMPOSE_KEYS, ClusterConfig
-from .words import did_you_mean
+from .vocabulary import did_you_mean
 from .writer import as_flow
 
 #: Keys whose children are named by the user, and may therefore begin with `x-`.
@@ -53,7 +53,7 @@ class Setting(NamedTuple):
     @classmethod
     def of(cls, path: str, value: Any) -> Setting:
         """Build a setting from a Python value, quoting the text only where necessary."""
-        from ..components.named import name_of  # imports the simulation, which `validate` does not need
+        from swarmsim.components.loader import name_of  # imports the simulation, which `validate` does not need
 
         if hasattr(value, "dtype"):  # a NumPy scalar
             value = value.item()

@@ -9,7 +9,7 @@ import difflib
 import os
 from pathlib import Path
 
-from ..errors import Problem, ScenarioError
+from swarmsim.errors import Problem, ScenarioError
 
 CLONE = Path(__file__).parents[2]
 INSTALLED = Path(__file__).parents[1] / "shipped"

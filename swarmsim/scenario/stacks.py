@@ -6,14 +6,14 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from ..api.behaviour import dependency_cycles
-from ..api.health import health_check
-from ..api.specs import Replicated, ServiceSpec
-from ..compose.source import KeyPath
-from ..errors import ScenarioError, describe_value
+from swarmsim.api.behaviour import dependency_cycles
+from swarmsim.api.health import health_check
+from swarmsim.api.specs import Replicated, ServiceSpec
+from swarmsim.errors import ScenarioError, describe_value
+from .compose.source import KeyPath
 from .deploys import check_stack_name, stack_name
 from .problems import ProblemCollector, unknown_key, with_key_prefix
-from .words import did_you_mean, format_names
+from .vocabulary import did_you_mean, format_names
 
 _KEYS = ("file", "name", "stand_in", "with_registry_auth", "set")
 
@@ -80,7 +80,7 @@ def with_other_stacks(
 
 
 def _load_other_stack(item: Any, path: KeyPath, file: str, env: Mapping[str, str], problems: ProblemCollector) -> Any:
-    from ..compose import load_stack
+    from .compose import load_stack
 
     arguments = stack_arguments(item, path, file, problems, extra_keys=("services",))
     if arguments is None:

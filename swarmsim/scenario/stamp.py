@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 from typing import NamedTuple
 
-from ..version import __version__
+from swarmsim.version import __version__
 
 SESSION = "session"
 

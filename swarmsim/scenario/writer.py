@@ -9,10 +9,10 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from ..compose.reader import STANDARD_INPUT
-from ..errors import printable, relative_path
-from ..workload.deploy import FOLDER_END
+from swarmsim.errors import printable, relative_path
+from .compose.reader import STANDARD_INPUT
 from .stamp import Stamp
+from .steps.deploy import FOLDER_END
 
 ScenarioData = dict[str, Any]
 
@@ -49,7 +49,7 @@ def as_flow(value: Any) -> str:
     if isinstance(value, list | tuple):
         return "[" + ", ".join(map(as_flow, value)) + "]"
     if isinstance(value, type):
-        from ..components.named import name_of
+        from swarmsim.components.loader import name_of
 
         value = name_of(value)
     if isinstance(value, str) and _PLAIN.fullmatch(value) and value.lower() not in _NOT_PLAIN:

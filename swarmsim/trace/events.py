@@ -12,16 +12,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from ..api.states import (
-    Availability,
-    Component,
-    IssuanceState,
-    NodeRole,
-    NodeState,
-    TaskState,
-    UpdateState,
-)
-from ..api.values import Micros
+from swarmsim.api.states import Availability, Component, IssuanceState, NodeRole, NodeState, TaskState, UpdateState
+from swarmsim.api.values import Micros
 
 
 # ---- the run ---------------------------------------------------------------------------------------------

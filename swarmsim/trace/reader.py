@@ -16,9 +16,9 @@ from functools import cache
 from types import UnionType
 from typing import Any, TextIO, Union, get_args, get_origin, get_type_hints
 
-from ..errors import SwarmsimError
-from ..files import OUTPUT_KINDS, encoding_of, note_input, output_kind
-from ..version import __version__
+from swarmsim.errors import SwarmsimError
+from swarmsim.files import OUTPUT_KINDS, encoding_of, note_input, output_kind
+from swarmsim.version import __version__
 from .events import EVENTS, RunEnded
 from .saved import RESULT_KEY, VERSION_KEY, SavedTrace, UnversionedDigest
 

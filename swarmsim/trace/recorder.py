@@ -17,8 +17,8 @@ from itertools import chain, islice
 from json.encoder import encode_basestring_ascii
 from typing import Any, NamedTuple, get_type_hints
 
-from ..api.states import TaskState
-from ..api.values import Micros
+from swarmsim.api.states import TaskState
+from swarmsim.api.values import Micros
 from . import events as catalogue
 
 #: Lines are hashed in chunks, because the whole trace as one string would be the largest object in a long run.

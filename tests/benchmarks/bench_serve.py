@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from swarmsim.engine_api.discovery import call_server
+from swarmsim.tools.serve.discovery import call_server
 
 SERVICES, CLIENTS, POLLS_PER_SECOND, SECONDS = 20, 50, 5, 10
 

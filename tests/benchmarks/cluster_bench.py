@@ -10,7 +10,7 @@ if __name__ == "__main__":
     sys.path.insert(0, str(Path(__file__).parents[2]))  # so that it runs as a script
 
 import swarmsim
-from swarmsim.cluster import Cluster, describe
+from swarmsim.world.cluster import Cluster, describe
 from tests.benchmarks.measuring import Row, cells, measure, peak, print_peak, table
 
 ROOT = Path(__file__).parents[2]

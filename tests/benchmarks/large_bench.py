@@ -11,8 +11,8 @@ if __name__ == "__main__":
     sys.path.insert(0, str(Path(__file__).parents[2]))  # so that it runs as a script
 
 import swarmsim
-from swarmsim.cluster import Cluster, describe
 from swarmsim.runner.run import infrequent_gc
+from swarmsim.world.cluster import Cluster, describe
 from tests.benchmarks.cluster_bench import service_up
 from tests.benchmarks.measuring import cells, measure, peak, print_peak, table
 

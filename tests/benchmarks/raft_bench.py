@@ -11,12 +11,12 @@ from typing import Any
 
 from swarmsim.api.objects import Config
 from swarmsim.api.specs import ConfigSpec
-from swarmsim.cluster import Cluster, describe
 from swarmsim.machine import SECOND, Batch
-from swarmsim.raft import RawNode
-from swarmsim.raft.messages import NONE, Entry, Propose
+from swarmsim.swarm.raft import RawNode
+from swarmsim.swarm.raft.messages import NONE, Entry, Propose
+from swarmsim.world.cluster import Cluster, describe
 from tests.benchmarks.measuring import cells, measure, table
-from tests.raft.network import run_ready, server
+from tests.swarm.raft.network import run_ready, server
 
 SERVERS = (1, 2, 3, 4, 5)
 PROPOSALS, BATCH = 20_000, 10

@@ -30,8 +30,8 @@ from swarmsim.api.objects import (
 from swarmsim.api.specs import ContainerSpec, NetworkSpec, NodeSpec, Placement, ServiceSpec, TaskSpec
 from swarmsim.api.states import NodeState, TaskState
 from swarmsim.machine import SECOND
-from swarmsim.manager.scheduler import Scheduler
 from swarmsim.runner.run import infrequent_gc
+from swarmsim.swarm.manager.scheduler import Scheduler
 from tests.benchmarks.measuring import Row, measure, peak, print_peak, table
 from tests.fake_manager import FakeManager
 

@@ -12,9 +12,9 @@ import time
 from statistics import median
 
 import swarmsim
-from swarmsim.play.session import Session, with_heartbeats
-from tests.play.serving import served
-from tests.web.driver import PAUSED, chromium, tab
+from swarmsim.tools.play.session import Session, with_heartbeats
+from tests.analysis.web.driver import PAUSED, chromium, tab
+from tests.tools.play.serving import served
 
 SWARM = {
     "cluster": {"managers": 5, "workers": 10},

@@ -18,7 +18,6 @@ from swarmsim.components import (
     Task,
     TaskState,
 )
-
 from .trial import SECOND, Work, is_running, least_loaded
 
 

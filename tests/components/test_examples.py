@@ -13,9 +13,9 @@ import swarmsim
 from swarmsim.api.states import NodeState, TaskState
 from swarmsim.components import BinPack, Rebalancer
 from swarmsim.machine import RecordingOutbox, Sleep
-from swarmsim.store import MemoryStore, Transaction
-from swarmsim.store.actions import CREATE, Action, Change
-from tests.orchestrator.world import node, service, task
+from swarmsim.swarm.store import MemoryStore, Transaction
+from swarmsim.swarm.store.actions import CREATE, Action, Change
+from tests.swarm.manager.orchestrator.world import node, service, task
 
 FOLDER = Path(__file__).parents[2] / "scenarios" / "components"
 

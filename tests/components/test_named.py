@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 import swarmsim
-from swarmsim.cli import main
+from swarmsim.cli.app import main
 from swarmsim.components import BinPack, NodeInfo, Placement, Rebalancer, Task
 from swarmsim.errors import ComponentError, ScenarioError
 from swarmsim.trace.events import ContainerStarted

@@ -8,8 +8,8 @@ from typing import Any
 import swarmsim
 from swarmsim.api.values import Micros
 from swarmsim.components import NodeInfo, Orchestrator, Placement, RawNode, RestartSupervisor, Task, Updater
-from swarmsim.components.named import validate_component
-from swarmsim.manager.dispatcher import Dispatcher
+from swarmsim.components.loader import validate_component
+from swarmsim.swarm.manager.dispatcher import Dispatcher
 from swarmsim.trace.events import BecameLeader, ContainerStarted, HeartbeatExpired, RestartScheduled, TaskPlaced
 
 WEB = {"web": {"image": "nginx:1.27", "deploy": {"replicas": 2}}}

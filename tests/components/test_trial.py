@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 import swarmsim
-from swarmsim.commands.explore import DEFAULT_SERVICES
-from swarmsim.explore.search import GeneratedRun, explore_seed
+from swarmsim.cli.commands.explore import DEFAULT_SERVICES
+from swarmsim.tools.explore.search import GeneratedRun, explore_seed
 
 #: Each bug, a seed that shows it, and the kind of violation.
 BUGS = [

@@ -17,7 +17,7 @@ from typing import Any
 import adapter as harness
 import model
 
-from swarmsim.raft import (
+from swarmsim.swarm.raft import (
     ConfChange,
     ConfChangeError,
     ConfChangeSingle,
@@ -38,10 +38,10 @@ from swarmsim.raft import (
     Role,
     Snapshot,
 )
-from swarmsim.raft import messages as m
-from swarmsim.raft.membership import Changer
-from swarmsim.raft.progress import Inflights
-from swarmsim.raft.quorum import UNBOUNDED, joint_committed, joint_vote, majority_committed, majority_vote
+from swarmsim.swarm.raft import messages as m
+from swarmsim.swarm.raft.membership import Changer
+from swarmsim.swarm.raft.progress import Inflights
+from swarmsim.swarm.raft.quorum import UNBOUNDED, joint_committed, joint_vote, majority_committed, majority_vote
 
 KINDS = {
     EntryType.NORMAL: model.EntryKind.NORMAL,
@@ -373,7 +373,7 @@ class Node:
 
 
 class Quorum:
-    """The arithmetic of `swarmsim.raft.quorum`. The data may name a voter twice, our configurations never do."""
+    """The arithmetic of `swarmsim.swarm.raft.quorum`. The data may name a voter twice, our configurations never do."""
 
     def committed(self, voters: Any, outgoing: Any, acked: dict[int, int]) -> int | None:
         if outgoing is None:
@@ -389,7 +389,7 @@ class Quorum:
 
 
 class Conf:
-    """The arithmetic of `swarmsim.raft.membership`, from the empty configuration on."""
+    """The arithmetic of `swarmsim.swarm.raft.membership`, from the empty configuration on."""
 
     def __init__(self) -> None:
         self.state: tuple[ConfState, dict[int, Progress]] = (ConfState(), {})

@@ -6,9 +6,8 @@ from typing import Any
 
 import pytest
 
-from swarmsim.history.requests import ClientRequests
+from swarmsim.analysis.history.requests import ClientRequests
 from swarmsim.trace.events import ContainerStarted
-
 from .world import SECOND, on, page, run, service, times
 
 EDGE = {"networks": ["edge"]}

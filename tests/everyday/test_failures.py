@@ -13,7 +13,6 @@ import swarmsim
 from swarmsim.api.health import Health, HealthProbes, first_verdict
 from swarmsim.api.specs import HealthConfig
 from swarmsim.trace.events import ContainerHealthChanged, OutOfMemory, PullDenied
-
 from .world import SHIPPED, on, page, run, service, serving, times, verdict
 
 CHECK = {"healthcheck": {"test": ["CMD", "probe"], "interval": "5s", "retries": 3}}

@@ -8,11 +8,10 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.analysis.report.causes import explain_causes
 from swarmsim.errors import ScenarioError
-from swarmsim.report.causes import explain_causes
-from swarmsim.sim.dependencies import Dependencies
 from swarmsim.trace.events import ContainerExited, ContainerFailing, ContainerHealthChanged, ContainerStarted
-
+from swarmsim.world.sim.dependencies import Dependencies
 from .world import SECOND, on, page, run, service, serving, times, verdict
 
 THREE_ATTEMPTS = {"restart_policy": {"condition": "on-failure", "max_attempts": 3}}

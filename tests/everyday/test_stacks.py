@@ -8,12 +8,11 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim import cli
+from swarmsim.analysis.report.why import full_name
+from swarmsim.cli import app
 from swarmsim.errors import ScenarioError
-from swarmsim.report.why import full_name
 from swarmsim.scenario.writer import relocate_paths
 from swarmsim.trace.events import StepSent
-
 from .world import SHIPPED, serving
 
 BLOG, PROXY = str(SHIPPED / "blog.yml"), str(SHIPPED / "proxy.yml")
@@ -78,7 +77,7 @@ def test_a_service_can_need_one_of_another_stack() -> None:
 def test_run_takes_another_stack_and_a_client_behind_its_proxy(capsys: pytest.CaptureFixture[str]) -> None:
     options = ["--with-stack", f"edge={PROXY}", "--request", "traefik:web@10/s", "--failure", "update", "--out", ""]
 
-    assert cli.main(["run", BLOG, *options]) == 0
+    assert app.main(["run", BLOG, *options]) == 0
     printed = capsys.readouterr().out
     assert "edge_traefik bypasses the virtual IP" in printed
     assert "--with-stack edge=" in printed.partition("again:")[2]
@@ -101,7 +100,7 @@ def test_stack_options_for_dependencies_and_credentials(options: list[str], code
         "  app: {image: 'registry.example.com/app:1', depends_on: [db], restart: 'on-failure:1'}\n"
     )
 
-    assert cli.main(["run", str(file), "--managers", "1", "--workers", "0", "--out", "", *options]) == code
+    assert app.main(["run", str(file), "--managers", "1", "--workers", "0", "--out", "", *options]) == code
 
 
 @pytest.mark.parametrize(

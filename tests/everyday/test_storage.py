@@ -8,7 +8,6 @@ import pytest
 
 from swarmsim.errors import ScenarioError
 from swarmsim.trace.events import ContainerStarted
-
 from .world import on, page, run, service, serving, times, verdict
 
 CHECK = {"healthcheck": {"test": ["CMD", "probe"], "interval": "2s", "retries": 2}}

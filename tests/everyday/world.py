@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 import swarmsim
-from swarmsim.report.page import full_lines
+from swarmsim.analysis.report.page import full_lines
 from swarmsim.runner.result import Result
 
 SECOND = 1_000_000

@@ -6,13 +6,12 @@ from xml.etree import ElementTree
 
 import pytest
 
-from swarmsim.cli import main
-from swarmsim.commands.lab import LabChoice
+from swarmsim.cli.app import main
+from swarmsim.cli.commands.lab import LabChoice
 from swarmsim.lab import check
 from swarmsim.lab.check import StageResult
 from swarmsim.lab.grades import as_csv
 from swarmsim.scenario.run_spec import RunSpec
-
 from . import bugs
 
 

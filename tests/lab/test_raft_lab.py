@@ -13,7 +13,6 @@ from swarmsim.lab.check import MAX_SHRINK_ATTEMPTS, StageJob, check_stage
 from swarmsim.lab.raft import Command
 from swarmsim.lab.raft_clients import LINEARIZABLE, Results
 from swarmsim.lab.submission import EXCEPTION, INTERFACE, Submission
-
 from . import bugs
 
 STAGES = list(raft_run.LAB.stages)

@@ -6,7 +6,6 @@ from swarmsim.lab import reconciler_rules, reconciler_run
 from swarmsim.lab.check import StageJob, check_stage
 from swarmsim.lab.reconciler import Service, Task
 from swarmsim.lab.submission import Submission
-
 from . import bugs
 
 

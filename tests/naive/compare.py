@@ -14,8 +14,7 @@ from math import isnan
 from typing import NamedTuple
 
 import swarmsim
-from swarmsim.history.metrics import METRICS
-
+from swarmsim.analysis.history.metrics import METRICS
 from . import judge, outages
 from .expectations import expectations, recovery_expectations
 from .sampler import observe

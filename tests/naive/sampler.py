@@ -15,10 +15,9 @@ from typing import Any, NamedTuple
 from unittest.mock import patch
 
 import swarmsim
-from swarmsim.agent.service_binding import ServiceBinding
 from swarmsim.api.health import Health, health_check
-from swarmsim.sim.engine import Engine
-
+from swarmsim.swarm.agent.service_binding import ServiceBinding
+from swarmsim.world.sim.engine import Engine
 from .leaderless import committer
 
 STOPPED = ("shutdown", "remove")

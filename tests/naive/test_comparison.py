@@ -10,11 +10,10 @@ from typing import Any
 
 import pytest
 
-from swarmsim import history
-from swarmsim.checks import related
-from swarmsim.history import downtime
-from swarmsim.history.crash_loops import CrashLoops
-
+from swarmsim.analysis import history
+from swarmsim.analysis.checks import related
+from swarmsim.analysis.history import downtime
+from swarmsim.analysis.history.crash_loops import CrashLoops
 from . import judge
 from .compare import answers, disagreements
 from .sampler import observe

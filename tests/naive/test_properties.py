@@ -7,8 +7,7 @@ from random import Random
 import pytest
 
 import swarmsim
-from swarmsim.history.metrics import METRICS
-
+from swarmsim.analysis.history.metrics import METRICS
 from .compare import case
 from .judge import duration, moment
 from .sampler import observe

@@ -9,8 +9,7 @@ from random import Random
 import pytest
 
 import swarmsim
-from swarmsim.history.metrics import METRICS
-
+from swarmsim.analysis.history.metrics import METRICS
 from .compare import case
 from .judge import duration
 from .scenarios import Words, scenario

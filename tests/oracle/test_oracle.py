@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.report.recording import lines
+from swarmsim.analysis.report.recording import lines
 
 HERE = Path(__file__).parent
 NAMES = sorted(path.stem for path in HERE.glob("*.yaml"))

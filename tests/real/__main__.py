@@ -11,7 +11,6 @@ from pathlib import Path
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.run import Scenario, load, run
-
 from . import packages
 from .comparison import side_by_side
 from .engine import LabError

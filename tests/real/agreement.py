@@ -12,7 +12,6 @@ from pathlib import Path
 from statistics import median, quantiles
 
 from swarmsim.runner.run import Scenario, load, run
-
 from .recording import ABSENT, NONE, Recording, is_down, simulated, with_client
 
 RECORDINGS = Path(__file__).with_name("recordings")

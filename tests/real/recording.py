@@ -9,12 +9,11 @@ from dataclasses import asdict, dataclass, field
 from itertools import pairwise
 from typing import Any
 
-from swarmsim.history.step_function import StepFunction, joint_spans
+from swarmsim.analysis.history.step_function import StepFunction, joint_spans
 from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
 from swarmsim.trace.events import ContainerExited, EndpointDropped, EndpointLearned, NodeChanged
 from swarmsim.version import __version__
-
 from .translation import CLIENT, NETWORK
 
 ABSENT = "absent"

@@ -10,8 +10,7 @@ from swarmsim.api.specs import DEFAULT_BEHAVIOUR, Global, Replicated, ServiceSpe
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.schema import TimelineEntry
 from swarmsim.scenario.selectors import NodesRunning, flatten
-from swarmsim.workload.update import Update, merged
-
+from swarmsim.scenario.steps.update import Update, merged
 from .translation import CLIENT
 
 MAX_NODES = 20

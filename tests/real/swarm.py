@@ -10,8 +10,7 @@ from contextlib import suppress
 from typing import Any
 
 from swarmsim.scenario.loader import Scenario
-from swarmsim.workload.update import merged
-
+from swarmsim.scenario.steps.update import merged
 from . import packages
 from .engine import Engine, RequestFailed
 from .lab import Lab, wait_until

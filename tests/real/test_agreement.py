@@ -10,7 +10,6 @@ from pathlib import Path
 import pytest
 
 from swarmsim.runner.run import load
-
 from .agreement import RECORDINGS, agreements, end_differences, judge, misses, real_runs, simulated_runs, table
 from .generate import scenario_text
 from .recording import Recording

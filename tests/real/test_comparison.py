@@ -7,7 +7,6 @@ import json
 import pytest
 
 from swarmsim.runner.run import Scenario, run
-
 from .comparison import side_by_side
 from .observer import Observer, is_leader
 from .recording import Recording, simulated

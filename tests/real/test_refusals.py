@@ -8,7 +8,6 @@ from typing import Any
 import pytest
 
 from swarmsim.runner.run import Scenario, load
-
 from . import __main__ as command
 from .engine import LabError
 from .lab import cgroup_root

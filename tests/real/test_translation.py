@@ -12,7 +12,6 @@ from unittest.mock import Mock, call
 import pytest
 
 from swarmsim.runner.run import Scenario
-
 from .probe import addresses_in
 from .swarm import Swarm
 from .translation import CLIENT, RUNC_WRAPPER, link_rules, service_body, sides

@@ -15,10 +15,9 @@ from typing import Any
 
 from swarmsim.runner.targets import NoMatch, resolve_nodes
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.moments import STEADY
 from swarmsim.scenario.schema import TimelineEntry
-from swarmsim.sim import rng
-
+from swarmsim.scenario.time_refs import STEADY
+from swarmsim.world.sim import rng
 from .engine import LabError, RequestFailed
 from .lab import Host, Lab
 from .observer import PERIOD, Observer

@@ -15,17 +15,17 @@ from swarmsim.api.objects import Node, NodeDescription, Service, Task, TaskStatu
 from swarmsim.api.specs import ContainerSpec, NodeSpec, Replicated, ServiceSpec, TaskSpec
 from swarmsim.api.states import TaskState
 from swarmsim.errors import ApiError
-from swarmsim.sim.engine import Container, Engine
-from swarmsim.sim.host import Host
-from swarmsim.sim.network import Network
-from swarmsim.sim.registry import Registry
 from swarmsim.trace.recorder import Trace
+from swarmsim.world.sim.engine import Container, Engine
+from swarmsim.world.sim.host import Host
+from swarmsim.world.sim.network import Network
+from swarmsim.world.sim.registry import Registry
 
 ANSWER = 5_000  # microseconds until the control API answers
 
 
 class FakeCluster:
-    """Duck-typed as `swarmsim.cluster.Cluster`."""
+    """Duck-typed as `swarmsim.world.cluster.Cluster`."""
 
     spec = SimpleNamespace(gossip=True)
 

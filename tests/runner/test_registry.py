@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.analysis.report.page import full_lines
 from swarmsim.api.states import TaskState
 from swarmsim.errors import ScenarioError, SwarmsimError
-from swarmsim.report.page import full_lines
 from swarmsim.trace.events import ClientSaid, ContainerStarted, ImagePulled, TagFollowed, TaskChanged
 
 ARM = {"platform": "linux/aarch64"}

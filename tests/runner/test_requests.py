@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.analysis.history.requests import ClientRequests
 from swarmsim.errors import ScenarioError
-from swarmsim.history.requests import ClientRequests
 
 CHECKED = {"healthcheck": {"test": ["CMD", "true"], "interval": "5s"}}
 UPDATE = {"update": "web", "image": "web:2"}

@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.explore.draw import generate_scenario
 from swarmsim.runner.run import Result, needs_gossip
 from swarmsim.scenario.run_spec import RunSpec
-from swarmsim.suite.runs import run_one
+from swarmsim.tools.explore.generators.generate import generate_scenario
+from swarmsim.tools.suite.runs import run_one
 from swarmsim.trace.events import GOSSIP_EVENTS, ContainerStarted, EndpointLearned, PeerSuspected
 
 ROOT = Path(__file__).parents[2]

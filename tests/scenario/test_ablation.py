@@ -7,13 +7,13 @@ from pathlib import Path
 import pytest
 
 import swarmsim
-from swarmsim.ablation import PARTS, RULES, without
 from swarmsim.errors import ScenarioError
-from swarmsim.manager.dispatcher import Dispatcher
-from swarmsim.manager.orchestrator.replicated import ReplicatedOrchestrator
-from swarmsim.raft import RawNode
-from swarmsim.raft.ablation import RULES as RAFT_RULES
 from swarmsim.scenario.loader import Scenario, load
+from swarmsim.swarm.ablation import PARTS, RULES, without
+from swarmsim.swarm.manager.dispatcher import Dispatcher
+from swarmsim.swarm.manager.orchestrator.replicated import ReplicatedOrchestrator
+from swarmsim.swarm.raft import RawNode
+from swarmsim.swarm.raft.ablation import RULES as RAFT_RULES
 
 FOLDER = Path(__file__).parents[2] / "scenarios" / "ablation"
 FILES = sorted(FOLDER.glob("*.yaml"))

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from swarmsim.cli import main
+from swarmsim.cli.app import main
 
 HEAD = """\
 cluster: {managers: 3, workers: 3}

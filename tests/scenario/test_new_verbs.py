@@ -9,9 +9,9 @@ import pytest
 
 import swarmsim
 from swarmsim.api.messages import ListObjects
-from swarmsim.faults.base import Fault, Injection, RawSelector
-from swarmsim.scenario.words import VERBS
-from swarmsim.workload.base import ApiCalls, Step, StepContext, call
+from swarmsim.scenario.faults.base import Fault, Injection, RawSelector
+from swarmsim.scenario.steps.base import ApiCalls, Step, StepContext, call
+from swarmsim.scenario.vocabulary import VERBS
 
 
 class Unplug(Fault):

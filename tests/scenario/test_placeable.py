@@ -8,7 +8,7 @@ import pytest
 
 from swarmsim.api.specs import ContainerSpec, Placement, Platform, ServiceSpec, TaskSpec
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.placeable import unmet_constraint_warnings
+from swarmsim.scenario.placement_check import unmet_constraint_warnings
 from swarmsim.scenario.schema import HostConfig
 
 HOSTS = [

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.report import recording
+from swarmsim.analysis.report import recording
 
 FOLDER = Path(__file__).parents[2] / "scenarios" / "situations"
 NAMES = sorted(path.stem for path in FOLDER.glob("*.yaml"))

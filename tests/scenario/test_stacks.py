@@ -1,7 +1,7 @@
 """Twelve stack files in the forms that public ones have: deployed on 3 managers and 5 workers, and a worker dies.
 
-The files are those of tests/compose/stacks. Each gets the labels, host names and variables that it needs; what then
-converges does so again after the crash, and what cannot says why in the scheduler's words.
+The files are those of tests/scenario/compose/stacks. Each gets the labels, host names and variables that it needs; what
+then converges does so again after the crash, and what cannot says why in the scheduler's words.
 """
 
 from __future__ import annotations

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.compose import reader
+from swarmsim.scenario.compose import reader
 from swarmsim.scenario.loader import Scenario, load_stack_file
 from swarmsim.scenario.run_spec import RunSpec
 

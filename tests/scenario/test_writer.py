@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 import swarmsim
 from swarmsim.components import BinPack
-from swarmsim.compose import parse_yaml
+from swarmsim.scenario.compose import parse_yaml
 from swarmsim.scenario.loader import Scenario, load
 from swarmsim.scenario.writer import as_file, as_flow, relocate_paths
 

@@ -14,7 +14,10 @@ update omits a Raft or dispatcher setting, it reads back as its default, while t
 
 from ..ids import docker_id
 from .directory import Directory
-from .files import (
+from .formats import Clock, container_id, format_time, hex_id, unlock_key_from_json, unlock_key_to_json
+from .networks import network_spec_from_json, network_spec_to_json, network_to_json
+from .nodes import ManagerStatus, node_spec_from_json, node_spec_to_json, node_to_json
+from .secrets_and_configs import (
     config_spec_from_json,
     config_spec_to_json,
     config_to_json,
@@ -22,9 +25,6 @@ from .files import (
     secret_spec_to_json,
     secret_to_json,
 )
-from .formats import Clock, container_id, format_time, hex_id, unlock_key_from_json, unlock_key_to_json
-from .networks import network_spec_from_json, network_spec_to_json, network_to_json
-from .nodes import ManagerStatus, node_spec_from_json, node_spec_to_json, node_to_json
 from .services import service_spec_from_json, service_spec_to_json, service_to_json
 from .shapes import InvalidJson, parse_body
 from .swarm import init_request_from_json, join_request_from_json, swarm_spec_from_json, swarm_to_json

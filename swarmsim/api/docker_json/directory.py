@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from ...errors import ApiError, EngineError
+from swarmsim.errors import ApiError, EngineError
 from ..objects import Config, Network, Secret
 from .shapes import InvalidJson, Json
 

@@ -17,7 +17,7 @@ import math
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from ...errors import EngineError
+from swarmsim.errors import EngineError
 
 Json = dict[str, Any]
 KeyPath = tuple[Any, ...]

@@ -8,7 +8,7 @@ import re
 from dataclasses import replace
 from typing import Any, NamedTuple
 
-from ...errors import EngineError
+from swarmsim.errors import EngineError
 from ..objects import Cluster
 from ..specs import ClusterSpec, ExternalCa, RootCertificate
 from ..states import Availability

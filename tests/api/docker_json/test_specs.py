@@ -16,10 +16,10 @@ from swarmsim.api.docker_json.services import SERVICE_SPEC
 from swarmsim.api.docker_json.swarm import _settings_to_json
 from swarmsim.api.objects import Network, Secret, Service
 from swarmsim.api.specs import ClusterSpec, NetworkSpec, Replicated, ReplicatedJob, SecretSpec, ServiceSpec
-from swarmsim.compose import load_stack
 from swarmsim.errors import ApiError
-from swarmsim.manager.orchestrator.task import is_task_dirty, new_task
-from tests.compose.real_client import DEPLOYS, RECORDED, STACKS
+from swarmsim.scenario.compose import load_stack
+from swarmsim.swarm.manager.orchestrator.task import is_task_dirty, new_task
+from tests.scenario.compose.real_client import DEPLOYS, RECORDED, STACKS
 
 DIRECTORY = dj.Directory([Network("n" * 25, NetworkSpec("back"))], [Secret("s" * 25, SecretSpec("key"))])
 FILE = {"Name": "key", "UID": "0", "GID": "0", "Mode": 292}

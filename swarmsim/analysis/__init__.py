@@ -1,0 +1,9 @@
+"""Judges and reports a simulation run. Read `history/` first: the other packages are built on it.
+
+history/      the state of nodes, services and tasks over time, computed once from the run's trace
+checks/       the standard checks and the scenario's expectations, judged from the trace alone
+invariants/   stricter rules for generated scenarios, and the explanation of each violation
+report/       the terminal report
+plots/        figures
+web/          the HTML report and the viewer
+"""

@@ -1,0 +1,50 @@
+"""Defines the interface between `expectations.evaluate` and the kinds of property in `properties.PROPERTIES`."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from typing import NamedTuple
+
+from swarmsim.api.values import Micros
+from ..history import History
+from ..history.services import ServiceHistory
+from .verdict import UNKNOWN, BoundExpectation, VerdictState, format_seconds
+
+
+class Answer(NamedTuple):
+    """The result of judging one expectation."""
+
+    state: VerdictState
+    #: A description of what was observed, as the report prints it.
+    seen: str
+    #: For FAIL: the time from which the failure was certain.
+    failed_at: Micros = 0
+    #: For FAIL: distinguishes different failures of one expectation when a scenario is minimized.
+    variant: str = ""
+    #: For PASS: true if nothing happened that could have made the expectation fail.
+    undisturbed: bool = False
+
+
+class Property(ABC):
+    """A property of a service, a node or the leader that an expectation can test."""
+
+    #: A counter counts events in a period. It has no value at one time, so `within` and `when` do not apply to it.
+    is_counter = False
+
+    @abstractmethod
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
+        """Judge the expectation for a run that ended at `end`."""
+
+
+def service_in(e: BoundExpectation, history: History) -> ServiceHistory:
+    """Return the expectation's service, or an empty one if it was never created."""
+    return history.services.by_name.get(e.names[0]) or ServiceHistory(e.names[0])
+
+
+def empty_period(e: BoundExpectation, end: Micros) -> Answer | None:
+    """Return UNKNOWN if the run contains no instant between `from` and `until`."""
+    if e.from_ > end:
+        return Answer(UNKNOWN, f"the run ended at {format_seconds(end)}, before {format_seconds(e.from_)}")
+    if e.until is not None and e.until <= e.from_:
+        return Answer(UNKNOWN, f"the period from {format_seconds(e.from_)} to {format_seconds(e.until)} is empty")
+    return None

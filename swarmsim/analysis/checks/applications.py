@@ -1,0 +1,300 @@
+"""The check *applications*: the programs in the containers work at the end of the run (docs/checks.md#applications).
+
+A service can be unusable even though the swarm matches its spec. For example, a container without a health check hangs,
+a restart policy gives up while a database is down, or a new version crashes after its update has completed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from swarmsim.api.states import TaskState, UpdateState
+from swarmsim.api.values import Micros, format_duration
+from swarmsim.trace.events import (
+    ContainerExited,
+    ContainerFailing,
+    ContainerRecovered,
+    ContainerStarted,
+    OutOfMemory,
+    PullDenied,
+    RestartRefused,
+    RestartScheduled,
+    ServiceChanged,
+    StepSent,
+    TaskChanged,
+)
+from swarmsim.trace.recorder import Recorded
+from .bound import ConvergenceBound
+from .problems import MAX_REASONS
+from .verdict import FAIL, PASS, UNKNOWN, Broken, EntryToCheck, Handlers, Verdict, format_seconds, merge_handlers
+from .violation import Violation, violation
+
+_PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
+
+
+class FailingContainers:
+    """A listener that tracks the running containers that fail their requests. The runner also waits for these.
+
+    A container whose task the managers have shut down, such as one behind a partition, does not count.
+    """
+
+    def __init__(self) -> None:
+        self.by_task: dict[str, Recorded] = {}
+        self._shut_down: set[str] = set()
+        self.handlers: Handlers = {
+            ContainerFailing: self._add,
+            ContainerRecovered: self._drop,
+            ContainerExited: self._drop,
+            TaskChanged: self._on_task_changed,
+        }
+
+    def _add(self, recorded: Recorded) -> None:
+        if recorded.event.task not in self._shut_down:
+            self.by_task.setdefault(recorded.event.task, recorded)
+
+    def _on_task_changed(self, recorded: Recorded) -> None:
+        e: TaskChanged = recorded.event
+        if e.desired >= TaskState.SHUTDOWN or e.action == "REMOVE":
+            self._shut_down.add(e.task)
+            self._drop(recorded)
+
+    def _drop(self, recorded: Recorded) -> None:
+        self.by_task.pop(recorded.event.task, None)
+
+
+class Release:
+    """A version of a service whose containers exit on their own, which may be a crash.
+
+    A version is tracked if it replaces one that kept running, or if the service was created through the Engine API.
+    """
+
+    def __init__(self, event: ServiceChanged) -> None:
+        self.event = event
+        self.is_first = event.action == "CREATE"
+        self.started: dict[str, Micros] = {}  # by task
+        self.exits = 0
+        self.crashes: list[Recorded] = []
+        self._paused_by_exit = False
+
+    def change(self, event: ServiceChanged) -> None:
+        if event.update in _PAUSED and self.event.update not in _PAUSED:
+            self._paused_by_exit = bool(self.exits)
+        self.event = event
+
+    @property
+    def is_judged(self) -> bool:
+        """False while an update is in progress, or is paused after an exit and so already reports the crash.
+
+        Any later change to the service, even scaling it, erases the update's status. The release is then judged again.
+        """
+        e = self.event
+        if e.mode == "replicated" and not e.replicas:
+            return False
+        if e.update in _PAUSED:
+            return not self._paused_by_exit
+        return e.update not in (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
+
+
+class Applications:
+    """No container is left failing, no service stays down because of another, and no release keeps crashing."""
+
+    name = "applications"
+
+    def __init__(self, entries: Sequence[EntryToCheck] = ()) -> None:
+        self._requests = {entry.label for entry in entries if entry.is_request}
+        self._deployed: set[str] = set()  # services that a client of the Engine API has created
+        self._failing = FailingContainers()
+        self._bound = ConvergenceBound()
+        self._failures: dict[str, Recorded] = {}  # by task: the event that describes its failure
+        self._given_up: dict[str, Recorded] = {}  # slot name -> the refusal to restart its task
+        self._replacing: dict[str, Recorded] = {}  # unstarted replacement task -> its predecessor's failure
+        self._denied: dict[tuple[str, str], Recorded] = {}  # by node and image
+        self._has_failure = False
+        self._long_running: set[str] = set()  # services that have had a version meant to keep running
+        self._releases: dict[str, Release] = {}  # the current one, by service
+        self._versions: dict[tuple[str, str], Release] = {}  # by service ID and template; a rollback can return to one
+        self._release_of: dict[str, Release] = {}  # by task
+        self.handlers: Handlers = {
+            ContainerFailing: self._on_failure,
+            OutOfMemory: self._on_failure,
+            PullDenied: self._on_pull_denied,
+            ContainerRecovered: self._on_container_recovered,
+            RestartRefused: self._on_restart_refused,
+            RestartScheduled: self._on_restart_scheduled,
+            StepSent: self._on_step_sent,
+            ServiceChanged: self._on_service_changed,
+            TaskChanged: self._on_task_changed,
+            ContainerStarted: self._on_container_started,
+            ContainerExited: self._on_container_exited,
+        }
+        self._handlers = merge_handlers([self, self._failing, self._bound])
+        self.handlers = dict.fromkeys(self._handlers, self._on_event)
+
+    def _on_event(self, recorded: Recorded) -> None:
+        for handler in self._handlers[type(recorded.event)]:
+            handler(recorded)
+
+    @property
+    def concerned(self) -> bool:
+        """True if this check applies to the run. Otherwise its verdict is left out."""
+        return self._has_failure or bool(self._crashing_releases() or self._undecided_releases())
+
+    # -- event handlers --
+    def _on_failure(self, recorded: Recorded) -> None:
+        self._has_failure = True
+        self._failures[recorded.event.task] = recorded
+
+    def _on_pull_denied(self, recorded: Recorded) -> None:
+        self._has_failure = True
+        self._denied[recorded.event.node, recorded.event.image] = recorded
+
+    def _on_container_recovered(self, recorded: Recorded) -> None:
+        e: ContainerRecovered = recorded.event
+        self._failures.pop(e.task, None)
+        # The managers may have shut the task down in the meantime for another reason, such as a partition.
+        if e.name in self._given_up and self._given_up[e.name].event.task == e.task:
+            del self._given_up[e.name]
+
+    def _on_restart_refused(self, recorded: Recorded) -> None:
+        if recorded.event.task in self._failures:
+            self._given_up[recorded.event.name] = recorded
+
+    def _on_restart_scheduled(self, recorded: Recorded) -> None:
+        failure = self._failures.get(recorded.event.task)
+        if failure is not None and type(failure.event) is not PullDenied:  # convergence reports rejected tasks
+            self._replacing[recorded.event.replacement] = failure
+
+    def _on_step_sent(self, recorded: Recorded) -> None:
+        if recorded.event.verb == "create" and recorded.event.entry in self._requests:
+            self._deployed.add(recorded.event.target)
+
+    def _on_service_changed(self, recorded: Recorded) -> None:
+        e: ServiceChanged = recorded.event
+        self._releases.pop(e.service, None)
+        if e.action == "REMOVE" or (e.mode == "replicated" and not e.replicas):
+            self._given_up = {name: r for name, r in self._given_up.items() if name.partition(".")[0] != e.service}
+        if e.action == "REMOVE":
+            self._long_running.discard(e.service)
+        elif not e.ends_alone:
+            self._long_running.add(e.service)
+        elif (e.service in self._long_running or e.service in self._deployed) and not e.mode.endswith("job"):
+            self._releases[e.service] = self._versions.setdefault((e.id, e.template), Release(e))
+            self._releases[e.service].change(e)
+
+    def _on_task_changed(self, recorded: Recorded) -> None:
+        e: TaskChanged = recorded.event
+        if e.now in (TaskState.REJECTED, TaskState.FAILED) and e.task in self._replacing:  # it never started
+            self._failures[e.task] = self._replacing[e.task]
+        if e.action == "REMOVE" or e.desired >= TaskState.SHUTDOWN:
+            self._replacing.pop(e.task, None)
+        if e.now is TaskState.REJECTED and (e.node, e.image) in self._denied:
+            self._failures[e.task] = self._denied[e.node, e.image]
+        if e.action == "CREATE":
+            self._given_up.pop(e.name, None)
+            release = self._releases.get(e.service)
+            if release is not None and release.event.template == e.template:
+                self._release_of[e.task] = release
+
+    def _on_container_started(self, recorded: Recorded) -> None:
+        self._replacing.pop(recorded.event.task, None)
+        release = self._release_of.get(recorded.event.task)
+        if release is not None:
+            release.started[recorded.event.task] = recorded.at
+
+    def _on_container_exited(self, recorded: Recorded) -> None:
+        e: ContainerExited = recorded.event
+        release = self._release_of.get(e.task)
+        if release is not None and e.task in release.started and e.why == "exited":
+            release.exits += 1
+            if e.code:
+                release.crashes.append(recorded)
+
+    # -- the verdict --
+    def _crashing_releases(self) -> list[Release]:
+        return [release for release in self._releases.values() if release.is_judged and release.crashes]
+
+    def _undecided_releases(self) -> list[Release]:
+        return [r for r in self._releases.values() if r.is_judged and r.started and not r.exits]
+
+    def verdict(self, end: Micros) -> Verdict:
+        certain = [
+            *map(self._not_restarted, self._given_up.values()),
+            *map(_crash_violation, self._crashing_releases()),
+        ]
+        failing = [
+            *map(_failing_violation, self._failing.by_task.values()),
+            *map(_restarting_violation, self._replacing.values()),
+        ]
+        problems = [*certain, *failing]
+        if problems:
+            first, *more = (problem.message for problem in problems[:MAX_REASONS])
+            if len(problems) > MAX_REASONS:
+                more.append(f"and {len(problems) - MAX_REASONS} more")
+            if not certain and end < self._bound.last + self._bound.total:
+                early = f"the run ended before the convergence bound of {format_seconds(self._bound.total)}: {first}"
+                return Verdict(self.name, UNKNOWN, early, details=tuple(more), always=True)
+            broken = (Broken(problems[0].at or end, problems[0].cause, self.name, first),)
+            return Verdict(self.name, FAIL, first, 0, tuple(more), True, broken, violations=tuple(problems))
+        for release in self._undecided_releases():
+            after = format_duration(release.event.run_time)
+            text = f"the run ended before the new version of {release.event.service} exits, {after} after its start"
+            return Verdict(self.name, UNKNOWN, f"{text}; set a longer `duration`", always=True)
+        return Verdict(self.name, PASS, "all containers are working at the end", always=True)
+
+    def _not_restarted(self, recorded: Recorded) -> Violation:
+        e: RestartRefused = recorded.event
+        failure = self._failures[e.task].event
+        template = "{name} {why}, and is not restarted: {reason}"
+        facts = {"name": e.name, "why": _describe_failure(failure), "reason": e.reason}
+        return violation(
+            "not-restarted", template, service=e.name.partition(".")[0], at=recorded.at, cause=recorded.seq, **facts
+        )
+
+
+def _describe_failure(failure: ContainerFailing | OutOfMemory | PullDenied) -> str:
+    if isinstance(failure, PullDenied):
+        return f"could not pull its image ({failure.why})"
+    if isinstance(failure, OutOfMemory):
+        return "ran out of memory"
+    return f"failed while {failure.needs} was not serving" if failure.needs else "hung"
+
+
+def _restarting_violation(recorded: Recorded) -> Violation:
+    e = recorded.event
+    facts = {"name": e.name, "why": _describe_failure(e)}
+    template = "{name} {why}, and its replacement is not running yet"
+    return violation("container-restarting", template, service=e.service, at=recorded.at, cause=recorded.seq, **facts)
+
+
+def _failing_violation(recorded: Recorded) -> Violation:
+    e: ContainerFailing = recorded.event
+    why = f"{e.needs} is not serving" if e.needs else "it hangs"
+    if e.reaction == "fail":
+        why += ", and no health check detects it"
+    template = "{name} is running but fails its requests: {why}"
+    return violation(
+        "container-failing", template, service=e.service, at=recorded.at, cause=recorded.seq, name=e.name, why=why
+    )
+
+
+def _crash_violation(release: Release) -> Violation:
+    e, first = release.event, release.crashes[0]
+    run_time = first.at - release.started[first.event.task]
+    why = "its update_config tolerates failures"
+    if e.update in _PAUSED:
+        why = "its update was paused by another failure"
+    elif e.update is UpdateState.ROLLBACK_COMPLETED:
+        why = "a rollback returned to this version"
+    elif release.is_first:
+        why = "there is no earlier version"
+    elif run_time > e.monitor:
+        why = f"an update watches each task only for `monitor` ({format_duration(e.monitor)})"
+    elif e.update is None:
+        why = "the service was changed again, and no update is watching its tasks"
+    times = "once" if len(release.crashes) == 1 else f"{len(release.crashes)} times"
+    template = "the new version of {service} crashed {times}, {ran} after its start, and is not rolled back: {why}"
+    facts = {"times": times, "ran": format_seconds(run_time), "why": why}
+    return violation("release-crashes", template, service=e.service, at=first.at, cause=first.seq, **facts)
+
+
+__all__ = ["Applications", "FailingContainers"]

@@ -1,0 +1,275 @@
+"""Computes the convergence bound and the quiet time (docs/checks.md, docs/scenarios.md#time).
+
+The *bound* is the time that the swarm may take to converge after the last disturbance. It is the sum of the parts that
+apply to the run, such as the time to detect a failed node. The *quiet time* is how long the swarm must then stay
+converged. A *disturbance* is the start or end of a fault, or the sending of a step or its answer.
+"""
+
+from __future__ import annotations
+
+from swarmsim.api.values import Micros, format_duration
+from swarmsim.trace.events import (
+    HARMLESS_FAULTS,
+    ClientSaid,
+    ClusterChanged,
+    ConnectionDelayed,
+    ContainerBoots,
+    ContainerFailing,
+    EngineStarting,
+    FaultEnded,
+    FaultStarted,
+    HeartbeatExpired,
+    HostCrashed,
+    HostsReady,
+    NewClusterForced,
+    NodeChanged,
+    NodeLeft,
+    RestartScheduled,
+    ServiceChanged,
+    StepAnswered,
+    StepSent,
+    SwarmReady,
+)
+from swarmsim.trace.recorder import Recorded
+from ..history.traffic import service_of
+from .limits import MAX_COMPONENT_WAIT, SWARMKIT_LIMITS, TimeLimits
+from .verdict import Handlers
+
+SECOND: Micros = 1_000_000
+MARGIN: Micros = 500_000
+REGISTRATION_TIME: Micros = 30 * SECOND
+MAX_STOP_TIME: Micros = 60 * SECOND
+BASE_BOUND: Micros = 10 * SECOND
+MIN_QUIET_TIME: Micros = 1 * SECOND
+#: The backoff between a node's requests for a new certificate doubles up to this limit (ca/renewer.go).
+MAX_RENEWAL_BACKOFF: Micros = 3_600 * SECOND
+
+
+class ConvergenceBound:
+    """A listener that computes the bound (`total`, `parts()`) and the quiet time (`quiet`) from the events so far."""
+
+    def __init__(self, limits: TimeLimits = SWARMKIT_LIMITS) -> None:
+        self.limits = limits
+        self._own_delay: Micros = 0  # the longest restart delay that a component has chosen
+        self._own_grace: Micros = 0  # the longest heartbeat timeout that a component has chosen
+        self._restarted: set[str] = set()  # services that had a task restarted
+        # The time of the last disturbance.
+        self.last: Micros = 0
+        self.disturbed = False  # whether a timeline entry has fired; the setup at 0s does not count
+        self.affects_manager = self.affects_node = self.stops_tasks = self.has_fault = self.changes_role = False
+        self._longest_fault: Micros = 0  # the longest duration of a fault of nodes or links
+        self._engine_start: Micros = 0  # the longest so far
+        self._reconnected: Micros = 0  # when the last backoff between two managers ends
+        self.updated: dict[str, None] = {}
+        self.services: dict[str, ServiceChanged] = {}
+        self.node_count = 0
+        self._has_agents = False  # a Raft-only cluster has no agents to detect or register
+        self._boots: dict[str, Micros] = {}  # by service: the longest time until a container accepted connections
+        self._reactions: dict[str, Micros] = {}  # by needed service ("": a hang): the longest time to exit or be killed
+        self.heartbeat: Micros = 5 * SECOND
+        self.election_tick = 10
+        self._managers: frozenset[str] = frozenset()
+        self.handlers: Handlers = {
+            SwarmReady: self._on_swarm_ready,
+            HostsReady: self._on_hosts_ready,
+            ClusterChanged: self._on_cluster_changed,
+            ServiceChanged: self._on_service_changed,
+            NodeChanged: self._on_node_changed,
+            FaultStarted: self._on_fault_started,
+            FaultEnded: self._on_disturbance,
+            HostCrashed: self._on_host_crashed,
+            EngineStarting: self._on_engine_starting,
+            ConnectionDelayed: self._on_connection_delayed,
+            StepSent: self._on_step_sent,
+            NewClusterForced: self._on_new_cluster_forced,
+            NodeLeft: self._on_node_left,
+            ClientSaid: self._on_client_output,
+            StepAnswered: self._on_disturbance,
+            ContainerBoots: self._on_container_boots,
+            ContainerFailing: self._on_container_failing,
+            RestartScheduled: self._on_restart_scheduled,
+            **({HeartbeatExpired: self._on_heartbeat_expired} if limits.grace is not None else {}),
+        }
+
+    # -- event handlers --
+    def _on_swarm_ready(self, recorded: Recorded) -> None:
+        e: SwarmReady = recorded.event
+        self.heartbeat, self.election_tick = e.heartbeat_period, e.election_tick
+        self._managers = frozenset(e.managers)
+        self.node_count = len(e.managers) + len(e.workers)
+        self._has_agents = bool(e.workers)
+
+    def _on_hosts_ready(self, recorded: Recorded) -> None:
+        """Treat every host as a manager, because any of them may become one."""
+        e: HostsReady = recorded.event
+        self.heartbeat, self.election_tick = e.heartbeat_period, e.election_tick
+        self._managers, self.node_count = frozenset(e.hosts), len(e.hosts)
+        self._has_agents = True
+
+    def _on_cluster_changed(self, recorded: Recorded) -> None:
+        """Keep the longest heartbeat period, because a node uses the old period until it receives the new one."""
+        self.heartbeat = max(self.heartbeat, recorded.event.heartbeat_period)
+
+    def _on_service_changed(self, recorded: Recorded) -> None:
+        if recorded.event.action != "REMOVE":
+            self.services[recorded.event.service] = recorded.event
+
+    def _on_node_changed(self, recorded: Recorded) -> None:
+        self._has_agents = True
+        self.changes_role = self.changes_role or recorded.event.role is not recorded.event.desired_role
+
+    def _on_restart_scheduled(self, recorded: Recorded) -> None:
+        self._restarted.add(service_of(recorded.event.name))
+        if self.limits.own_restart_delay and recorded.event.delay <= MAX_COMPONENT_WAIT:
+            self._own_delay = max(self._own_delay, recorded.event.delay)
+
+    def _on_container_boots(self, recorded: Recorded) -> None:
+        service = recorded.event.name.partition(".")[0]
+        self._boots[service] = max(self._boots.get(service, 0), recorded.event.takes)
+
+    def _on_container_failing(self, recorded: Recorded) -> None:
+        e: ContainerFailing = recorded.event
+        self._reactions[e.needs] = max(self._reactions.get(e.needs, 0), e.within)
+
+    def _on_heartbeat_expired(self, recorded: Recorded) -> None:
+        if recorded.event.grace <= MAX_COMPONENT_WAIT:
+            self._own_grace = max(self._own_grace, recorded.event.grace)
+
+    def _on_disturbance(self, recorded: Recorded) -> None:
+        self.last = recorded.at
+        if recorded.event.entry:
+            self.disturbed = True
+
+    def _on_fault_started(self, recorded: Recorded) -> None:
+        self._on_disturbance(recorded)
+        e: FaultStarted = recorded.event
+        if e.kind in HARMLESS_FAULTS:
+            return
+        self.has_fault = True
+        self.stops_tasks = self.stops_tasks or e.stops
+        if e.tasks:
+            return  # it affects containers, not nodes or links
+        self._longest_fault = max(self._longest_fault, e.duration or 0)
+        self.affects_node = True
+        self.affects_manager = self.affects_manager or not self._managers.isdisjoint((*e.nodes, *e.peers))
+
+    def _on_host_crashed(self, recorded: Recorded) -> None:
+        """Allow time to stop containers that outlive their engine, which must happen before the node rejoins."""
+        self.stops_tasks = self.stops_tasks or recorded.event.how != "power"
+
+    def _on_engine_starting(self, recorded: Recorded) -> None:
+        self._engine_start = max(self._engine_start, recorded.event.takes)
+
+    def _on_connection_delayed(self, recorded: Recorded) -> None:
+        self._reconnected = max(self._reconnected, recorded.at + recorded.event.wait)
+
+    def _on_step_sent(self, recorded: Recorded) -> None:
+        self._on_disturbance(recorded)
+        e: StepSent = recorded.event
+        if e.entry:  # the deployment at 0s stops no tasks
+            self.stops_tasks = self.stops_tasks or e.stops
+        if e.updates:
+            self.updated[e.target] = None
+
+    def _on_node_left(self, recorded: Recorded) -> None:
+        """Treat a node that leaves like one that was turned off."""
+        self.has_fault = self.affects_node = True
+        self.affects_manager = self.affects_manager or recorded.event.node in self._managers
+
+    def _on_new_cluster_forced(self, recorded: Recorded) -> None:
+        """Allow time for all nodes to find the new leader."""
+        self.affects_node = self.affects_manager = True
+
+    def _on_client_output(self, recorded: Recorded) -> None:
+        """Record the existing services that a stack deploy updates."""
+        if recorded.event.kind == "service" and recorded.event.text.startswith("Updating"):
+            self.updated[recorded.event.name] = None
+
+    # -- the parts --
+    @property
+    def detection(self) -> Micros:
+        return max(self._own_grace, self.limits.detection(self.heartbeat + MARGIN, self.affects_manager))
+
+    @property
+    def quiet(self) -> Micros:
+        """The time for which convergence must last: the detection time plus 0.5 s after a fault, otherwise 1 s."""
+        if not self.has_fault:
+            return MIN_QUIET_TIME
+        return self.detection + MARGIN
+
+    def parts(self) -> list[tuple[str, Micros]]:
+        """Return (name, microseconds) for every part that applies, in the order of docs/checks.md."""
+        services = self.services.values()
+        parts: list[tuple[str, Micros]] = []
+        if self._engine_start:
+            parts.append(("engine start", self._engine_start))
+        backoff = self._reconnected - self.last - self._engine_start
+        if backoff > 0:
+            parts.append(("reconnection", backoff))
+        if self.affects_manager:
+            parts.append(("leader", 12 * self.election_tick * SECOND))
+        if self.affects_node and (self._has_agents or self.services):
+            parts += [("detection", self.detection), ("registration", REGISTRATION_TIME)]
+        if self.changes_role and self._longest_fault:  # a node that was cut off for long has a long backoff
+            parts.append(("role", min(2 * self._longest_fault, MAX_RENEWAL_BACKOFF)))
+        if self.stops_tasks:
+            grace = max((s.stop_grace for s in services), default=0)
+            parts.append(("stopping", _stop_time(grace)))
+        update = max(
+            (self._update_time(self.services[name]) for name in self.updated if name in self.services), default=0
+        )
+        if update:
+            parts.append(("update", update))
+        jobs = max((_job_duration(service) for service in services if service.mode.endswith("job")), default=0)
+        if jobs:
+            parts.append(("jobs", jobs))
+        if self._reactions:
+            parts.append(("applications", self._applications_time()))
+        parts.append(("restart delay", max([self._own_delay, *map(self._restart_delay, services)])))
+        parts.append(("pull and start", max((s.start_time for s in services), default=0)))
+        return [*parts, ("always", BASE_BOUND)]
+
+    def _restart_delay(self, service: ServiceChanged) -> Micros:
+        """Return the service's restart delay. A long delay counts only once a task may be waiting for it.
+
+        Otherwise a service such as a daily cleanup would prolong every run.
+        """
+        may_wait = service.service in self.updated or service.service in self._restarted
+        return service.restart_delay if may_wait or service.restart_delay <= MAX_COMPONENT_WAIT else 0
+
+    def _applications_time(self) -> Micros:
+        """Return the worst case, in which the dependencies form one chain and each service is replaced once more."""
+        replace_time = max(
+            (_stop_time(s.stop_grace) + s.restart_delay + s.start_time for s in self.services.values()), default=0
+        )
+        return sum(self._boots.get(needed, 0) + within + replace_time for needed, within in self._reactions.items())
+
+    def _update_time(self, service: ServiceChanged) -> Micros:
+        """Return batches × (delay + monitor + the time to stop and start one task)."""
+        tasks = self.node_count if service.mode.startswith("global") else service.replicas
+        batches = -(-tasks // service.parallelism) if service.parallelism else 1
+        per_task = _stop_time(service.stop_grace) + service.start_time
+        delay = MAX_COMPONENT_WAIT if self.limits.own_update_delay else service.update_delay
+        return batches * (delay + service.monitor + per_task)
+
+    @property
+    def total(self) -> Micros:
+        return sum(us for _, us in self.parts())
+
+    def describe(self) -> str:
+        """Return a text such as `bound 64.7s = detection 16.5s + registration 30s + ...`."""
+        parts = " + ".join(f"{name} {format_duration(us)}" for name, us in self.parts() if us)
+        return f"bound {format_duration(self.total)} = {parts}"
+
+
+def _job_duration(job: ServiceChanged) -> Micros:
+    """Return how long a job's containers run (x-sim `run`), round after round, or 0 if they never exit."""
+    if not job.run_time:
+        return 0
+    rounds = -(-job.completions // max(job.replicas, 1)) or 1
+    return rounds * (job.start_time + job.run_time + MARGIN)
+
+
+def _stop_time(grace: Micros) -> Micros:
+    """Return the time to stop a task: 1 s for the agent, 2 s for the load balancers, and the grace period."""
+    return min(3 * SECOND + grace, MAX_STOP_TIME)

@@ -1,0 +1,659 @@
+"""The check *convergence*: the swarm must match its spec within a bound after the last disturbance, and stay so.
+
+A disturbance is the start or end of a timeline entry. The swarm has converged (docs/checks.md) when it has a leader,
+the nodes' roles agree (`roles`), and every slot of every service has exactly one task. That task must be up to date, on
+a READY node, and have a running container, and no other container of the slot may run on a READY node. A global service
+has one slot per eligible node, and a job's tasks must have completed.
+
+The check does not require anything that SwarmKit does not attempt. A global service's task on a paused node stays as it
+is, even if it is outdated or excluded by the constraints (global.go `reconcileServicesOneNode`). A global job need not
+run on a node that joined or came back after the service was last written, because its orchestrator ignores node events
+(jobs/orchestrator.go `handleEvent`). If SwarmKit gives up on a user's request, the message says so.
+
+`ConvergenceWatch` receives each event, and can report at any time whether the swarm has converged and why not. It only
+re-evaluates the slots that an event affected, so the cost per event does not depend on the number of tasks. The runner
+uses it during a run to detect `steady` and the end. The check `Convergence` uses it again on the finished trace.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+from functools import partial
+
+from swarmsim.api import task_state
+from swarmsim.api.constraints import ConstraintError, NodeProperties, matches, parse_constraints
+from swarmsim.api.states import Availability, NodeState, UpdateState
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import (
+    ContainerExited,
+    ContainerStarted,
+    EndlessLoopFound,
+    NodeChanged,
+    NodeNotAllocated,
+    RestartRefused,
+    ServiceChanged,
+    TaskChanged,
+    TaskNotAllocated,
+    TaskNotPlaced,
+    TaskPlaced,
+)
+from swarmsim.trace.recorder import Recorded
+from ..history import History
+from ..history.members import GoneMembers
+from . import related
+from .bound import ConvergenceBound
+from .leadership import LeaderTracker
+from .limits import SWARMKIT_LIMITS, TimeLimits
+from .problems import MAX_REASONS, ProblemDescriber, first_reasons
+from .roles import RoleAgreement
+from .slots import (
+    ENDLESS_LOOP,
+    EXCUSED,
+    FAILING,
+    JOB_NOT_STARTED,
+    LATE,
+    LEFT_EMPTY,
+    NO_CONTAINER,
+    NO_LEADER,
+    NO_TASK,
+    NODE_EXCLUDED,
+    NODE_NOT_READY,
+    NOT_RUNNING,
+    OK,
+    OUTDATED,
+    TOO_MANY,
+    UNUSED,
+    TrackedService,
+    TrackedSlot,
+)
+from .verdict import (
+    FAIL,
+    PASS,
+    UNKNOWN,
+    BoundExpectation,
+    Handlers,
+    Verdict,
+    VerdictState,
+    format_seconds,
+    merge_handlers,
+)
+from .violation import SlotKey, Violation, violation
+
+#: If convergence took this long and ended with an old container stopping, the verdict names that container.
+SLOW_STOP_THRESHOLD: Micros = 5_000_000
+
+UPDATE_IN_PROGRESS = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
+
+
+class ConvergenceWatch:
+    """An incremental tracker of convergence. `converged` and `reasons()` describe the state after the last event."""
+
+    def __init__(self) -> None:
+        self.services: dict[str, TrackedService] = {}
+        self.nodes: dict[str, NodeChanged] = {}  # by id; a host that left and joined again has two
+        self._node_ids: dict[str, str] = {}  # host -> the id of its most recent READY node
+        self.leadership = LeaderTracker()
+        self.roles = RoleAgreement()
+        self.members = GoneMembers()
+        self.unplaced: dict[str, str] = {}  # task id -> the scheduler's or allocator's explanation
+        self._address_errors: dict[str, str] = {}  # node -> why it got no address on a network
+        self._problems = ProblemDescriber(self.nodes, self.unplaced)
+        self.last_exit: tuple[ContainerExited, Micros] | None = None  # the latest container exit and its time
+        self._slots: dict[str, TrackedSlot] = {}  # task id -> its slot
+        self._by_node: dict[str, dict[TrackedSlot, None]] = {}  # node -> slots with a task or container on it
+        self._dirty: dict[TrackedSlot, None] = {}
+        self._deferred: dict[TrackedSlot, None] = {}  # dirty slots that the last answer did not need to evaluate
+        self._failing_slot: TrackedSlot | None = None  # a slot that proves that the swarm has not converged
+        self._changed_services: dict[TrackedService, None] = {}
+        self._recount: dict[TrackedService, None] = {}  # services with a slot that was re-evaluated
+        self._had_leader = False
+        self._failing_count = 0  # the number of services that do not match their spec
+        self.handlers: Handlers = {
+            NodeChanged: self._on_node_changed,
+            ServiceChanged: self._on_service_changed,
+            TaskChanged: self._on_task_changed,
+            ContainerStarted: self._on_container_started,
+            ContainerExited: self._on_container_exited,
+            RestartRefused: self._on_restart_refused,
+            TaskNotPlaced: self._on_task_not_placed,
+            TaskNotAllocated: self._on_task_not_placed,
+            NodeNotAllocated: self._on_node_not_allocated,
+            TaskPlaced: self._on_task_placed,
+        }
+        self._handlers = merge_handlers([self, self.leadership, self.roles, self.members])
+
+    def on_event(self, recorded: Recorded) -> None:
+        """Process the next event of the trace."""
+        for handler in self._handlers.get(type(recorded.event), ()):
+            handler(recorded)
+
+    @property
+    def event_types(self) -> Iterable[type]:
+        """The event classes that can change `converged`."""
+        return self._handlers
+
+    @property
+    def may_have_changed(self) -> bool:
+        """True if `converged` may have changed since it was last read."""
+        return (
+            bool(self._dirty or self._changed_services)
+            or self.roles.may_have_changed
+            or self._had_leader is not (self.leadership.leader != "")
+        )
+
+    @property
+    def converged(self) -> bool:
+        """True if there is a leader, every service matches its spec, and all roles agree."""
+        self._had_leader = self.leadership.leader != ""
+        self._deferred.update(self._dirty)
+        self._dirty.clear()
+        if not self._changed_services and self._has_failing_slot():
+            return False
+        self._evaluate_all()
+        return not self._failing_count and self._had_leader and self.roles.agreed
+
+    def converged_services(self) -> dict[str, bool]:
+        """Return, for each service, whether it matches its spec now."""
+        self._evaluate_all()
+        return {service.name: service.is_converged for service in self.services.values()}
+
+    def problems(self, tolerated: bool = False) -> list[Violation]:
+        """Return every reason why the swarm has not converged.
+
+        With `tolerated`, also include the under-replication that the check allows: slots that their restart policy left
+        empty, and the slots of services whose containers are meant to exit.
+        """
+        self._evaluate_all()
+        problems = []
+        if not self.leadership.leader:
+            gone, change = self.members.describe(), self.leadership.changed
+            template = "no manager leads; {gone}" if gone else "no manager leads"
+            problems.append(violation(NO_LEADER, template, gone=gone, at=change[0], cause=change[1]))
+        for service in self.services.values():
+            if tolerated or not service.is_converged:
+                problems += self._problems.for_service(service, tolerated)
+        return problems + self.roles.problems()
+
+    def reasons(self) -> list[str]:
+        """Return the problems as text, at most a few for each service."""
+        return first_reasons(self.problems())
+
+    def notes(self) -> list[str]:
+        """Return remarks that do not fail the check: slots left empty, exempt services and blocked updates."""
+        self._evaluate_all()
+        notes = []
+        for service in self.services.values():
+            if service.is_exempt:
+                notes.append(f"{service.name} is not required to keep running: its containers exit by themselves")
+            elif service.counts[EXCUSED]:
+                empty = [s for s in service.slots.values() if s.state == EXCUSED]
+                names = ", ".join(f"{service.name}.{s.key}" for s in empty[:MAX_REASONS])
+                if len(empty) > MAX_REASONS:
+                    names += ", ..."
+                notes.append(f"{names} left empty: {self._problems.refusal(empty[0])}")
+            if service.is_converged and (awaited := self._problems.describe_update_wait(service)):
+                notes.append(f"{service.name}: its update {awaited}")
+        return notes
+
+    def describe_update_wait(self, service: str) -> str:
+        """Return a text such as `waits indefinitely for web.1, …` if the service's update is blocked, or else ""."""
+        return self._problems.describe_update_wait(self.services[service]) if service in self.services else ""
+
+    # -- event handlers --
+    def _on_node_changed(self, recorded: Recorded) -> None:
+        e: NodeChanged = recorded.event
+        previous = self.nodes.get(e.id)
+        if e.action == "REMOVE":
+            self.nodes.pop(e.id, None)
+        else:
+            self.nodes[e.id] = e
+            if e.state is NodeState.READY:
+                self._node_ids[e.node] = e.id
+            if previous is not None and _same_node_status(previous, e):
+                return
+        for name in dict.fromkeys((e.id, e.node)):
+            self._dirty.update(self._by_node.get(name, {}))
+        for service in self.services.values():
+            if service.event is not None and service.mode.startswith("global"):
+                slot = self._slot(service, e.id)
+                slot.must_run_job = slot.must_run_job and self._requires_task(e.id, service.event)
+                self._dirty[slot] = None
+
+    def _on_service_changed(self, recorded: Recorded) -> None:
+        e: ServiceChanged = recorded.event
+        service = self.services.get(e.service)
+        if service is None:
+            service = self.services[e.service] = TrackedService(e.service)
+        previous = service.event
+        service.event = None if e.action == "REMOVE" else e
+        if previous is None or previous.spec_version != e.spec_version:
+            service.deleted_task = ""
+        if previous is None or previous.spec_version != e.spec_version or service.event is None:
+            service.changed = recorded
+        # An update that changes nothing clears the status, while the previous update continues (updater.go `Update`).
+        continues = service.updating and e.update is None and previous is not None and previous.template == e.template
+        service.updating = e.update in UPDATE_IN_PROGRESS or continues
+        self._changed_services[service] = None
+        if service.mode == "global-job":
+            for node in self.nodes:
+                self._slot(service, node).must_run_job = self._requires_task(node, e)
+        elif previous is not None and service.event is not None and _same_requirements(previous, e):
+            return
+        elif service.mode == "global":
+            for node in self.nodes:
+                self._slot(service, node)
+        self._dirty.update(dict.fromkeys(service.slots.values()))
+
+    def _slot(self, service: TrackedService, key: SlotKey) -> TrackedSlot:
+        slot = service.slots.get(key)
+        if slot is None:
+            slot = service.slots[key] = TrackedSlot(service, key)
+            service.counts[UNUSED] += 1
+        return slot
+
+    def _on_task_changed(self, recorded: Recorded) -> None:
+        e: TaskChanged = recorded.event
+        slot = self._slots.get(e.task)
+        if slot is None:
+            service = self.services.get(e.service)
+            if service is None:
+                service = self.services[e.service] = TrackedService(e.service)
+            is_per_node = service.mode.startswith("global") or (not service.mode and not e.slot)
+            slot = self._slots[e.task] = self._slot(service, e.node if is_per_node else e.slot)
+            slot.refused, slot.removed = "", False
+        slot.changed = recorded
+        if e.desired is task_state.REMOVE and e.task in slot.tasks:
+            slot.removed = True
+        if e.now is not e.was:
+            self.unplaced.pop(e.task, None)
+            if e.now is task_state.RUNNING:
+                slot.service.interrupted.pop(slot, None)
+            elif e.now is task_state.REJECTED:
+                slot.service.interrupted[slot] = None
+            elif e.now is task_state.PREPARING and e.node in self._address_errors:
+                self.unplaced[e.task] = self._address_errors[e.node]
+        if e.now > task_state.RUNNING:
+            slot.had_task_end = True
+            if e.error:
+                slot.failure = f"{e.now.name}: {e.error}"
+            if e.now is task_state.COMPLETE and e.iteration is not None:
+                slot.completed_iteration = max(
+                    e.iteration, slot.completed_iteration or 0
+                )  # a task of an earlier iteration may be reported late
+        if e.action == "REMOVE" and e.now < task_state.RUNNING and e.desired <= task_state.RUNNING:
+            slot.service.deleted_task = e.name
+        if e.action != "REMOVE" and e.now < task_state.RUNNING and e.desired >= task_state.SHUTDOWN:
+            slot.service.unconfirmed_stops[e.task] = e
+        else:
+            slot.service.unconfirmed_stops.pop(e.task, None)
+        if e.action == "REMOVE" or e.desired >= task_state.SHUTDOWN:
+            slot.tasks.pop(e.task, None)
+            self.unplaced.pop(e.task, None)
+        else:
+            slot.tasks[e.task] = e
+        if e.node:
+            self._by_node.setdefault(e.node, {})[slot] = None
+        self._dirty[slot] = None
+
+    def _on_container_started(self, recorded: Recorded) -> None:
+        e: ContainerStarted = recorded.event
+        slot = self._slots.get(e.task)
+        if slot is not None:
+            slot.containers[e.task, e.node] = None
+            slot.changed = recorded
+            self._by_node.setdefault(e.node, {})[slot] = None
+            self._dirty[slot] = None
+
+    def _on_container_exited(self, recorded: Recorded) -> None:
+        self.last_exit = recorded.event, recorded.at
+        slot = self._slots.get(recorded.event.task)
+        if slot is not None and (recorded.event.task, recorded.event.node) in slot.containers:
+            del slot.containers[recorded.event.task, recorded.event.node]
+            slot.changed = recorded
+            self._dirty[slot] = None
+            if recorded.event.why == "exited":
+                slot.service.interrupted.pop(slot, None)
+            elif not slot.containers:
+                slot.service.interrupted[slot] = None
+
+    def _on_restart_refused(self, recorded: Recorded) -> None:
+        slot = self._slots.get(recorded.event.task)
+        if slot is not None:
+            slot.refused = recorded.event.reason or "its restart policy"
+            self._dirty[slot] = None
+
+    def _on_task_not_placed(self, recorded: Recorded) -> None:
+        e: TaskNotPlaced | TaskNotAllocated = recorded.event
+        held = e.holder_explanation if type(e) is TaskNotPlaced else ""
+        self.unplaced[e.task] = f"{e.explanation}; {held}" if held else e.explanation
+        slot = self._slots.get(e.task)
+        if slot is not None:
+            self._dirty[slot] = slot.service.interrupted[slot] = None
+
+    def _on_node_not_allocated(self, recorded: Recorded) -> None:
+        self._address_errors[recorded.event.node] = recorded.event.explanation
+
+    def _on_task_placed(self, recorded: Recorded) -> None:
+        self.unplaced.pop(recorded.event.task, None)
+
+    # -- re-evaluating dirty slots --
+    def _has_failing_slot(self) -> bool:
+        """Evaluate slots until one has a problem. While thousands of tasks start, the others can wait until later."""
+        if self._failing_slot is not None and self._failing_slot not in self._deferred:
+            return True
+        self._failing_slot = None
+        while self._deferred and self._failing_slot is None:
+            self._evaluate_slot(self._deferred.popitem()[0])
+        return self._failing_slot is not None
+
+    def _evaluate_slot(self, slot: TrackedSlot) -> None:
+        service = slot.service
+        state, why, extra = self._judge(slot)
+        service.extra += extra - slot.extra
+        service.counts[slot.state] -= 1
+        service.counts[state] += 1
+        slot.state, slot.problem_kind, slot.extra = state, why, extra
+        self._recount[service] = None
+        if state == FAILING and service.event is not None and not service.event.ends_alone:
+            self._failing_slot = slot
+
+    def _evaluate_all(self) -> None:
+        self._failing_slot = None
+        for slots in (self._deferred, self._dirty):
+            while slots:
+                self._evaluate_slot(slots.popitem()[0])
+        self._recount.update(self._changed_services)
+        self._changed_services.clear()
+        while self._recount:
+            service, _ = self._recount.popitem()
+            is_converged = _matches_spec(service)
+            self._failing_count += service.is_converged - is_converged
+            service.is_converged = is_converged
+
+    def _judge(self, slot: TrackedSlot) -> tuple[int, str, int]:
+        """Return the slot's state, the kind of its problem, and its number of surplus containers on READY nodes."""
+        service = slot.service.event
+        tasks = list(slot.tasks.values())
+        if len(tasks) > 1 and service is not None and service.mode == "global" and self._is_paused(slot.key):
+            # global.go `reconcileServices` skips a paused node, so the task of an abandoned update stays PENDING there.
+            tasks = [t for t in tasks if t.now >= task_state.ASSIGNED or t.template == service.template] or tasks
+        # A job's slot keeps the completed tasks of its earlier runs.
+        current = [task for task in tasks if service is not None and task.iteration == service.iteration]
+        expected = self._container_of(current[0]) if len(current) == 1 else None
+        extra = sum(
+            container != expected and self._is_ready(self._node_ids.get(container[1], container[1]))
+            for container in slot.containers
+        )
+        if service is None:
+            return UNUSED, "", extra
+        if service.mode.endswith("job"):
+            return (*self._judge_job(slot, service, tasks), extra)
+        if not tasks:
+            return (*self._judge_empty(slot, service), extra)
+        if len(tasks) > 1:
+            return FAILING, TOO_MANY, extra
+        why = self._task_problem(slot, service, tasks[0])
+        return (FAILING if why else OK), why, extra
+
+    def _judge_empty(self, slot: TrackedSlot, service: ServiceChanged) -> tuple[int, str]:
+        if slot.refused or (service.condition == "none" and slot.had_task_end and not slot.removed):
+            return EXCUSED, LEFT_EMPTY
+        if service.mode == "global" and self._requires_task(slot.key, service):
+            return FAILING, NO_TASK
+        return UNUSED, ""
+
+    def _judge_job(self, slot: TrackedSlot, service: ServiceChanged, tasks: list[TaskChanged]) -> tuple[int, str]:
+        if slot.completed_iteration is not None and slot.completed_iteration == service.iteration:
+            return OK, ""
+        current = [t for t in tasks if t.iteration == service.iteration]
+        if current and (slot.must_run_job or service.mode != "global-job"):
+            return FAILING, NOT_RUNNING
+        if slot.refused:
+            return EXCUSED, LEFT_EMPTY
+        if slot.must_run_job:
+            return FAILING, JOB_NOT_STARTED
+        return UNUSED, ""
+
+    def _task_problem(self, slot: TrackedSlot, service: ServiceChanged, task: TaskChanged) -> str:
+        """Return the kind of problem that a slot's only task has, or "" if it has none."""
+        paused = service.mode == "global" and self._is_paused(slot.key)
+        if paused and task.now < task_state.ASSIGNED:
+            return ""  # no task can start on a paused node
+        if task.now is not task_state.RUNNING:
+            return NOT_RUNNING
+        if task.template != service.template and not paused:
+            return OUTDATED
+        if not self._is_ready(task.node):
+            return NODE_NOT_READY
+        if service.mode == "global" and not self._allows_task(slot.key, service):
+            return NODE_EXCLUDED
+        if self._container_of(task) not in slot.containers:
+            return NO_CONTAINER
+        return ""
+
+    # -- nodes --
+    def _container_of(self, task: TaskChanged) -> tuple[str, str]:
+        node = self.nodes.get(task.node)
+        return task.task, task.node if node is None else node.node
+
+    def _is_ready(self, node: str) -> bool:
+        stored = self.nodes.get(node)
+        return stored is not None and stored.state is NodeState.READY
+
+    def _requires_task(self, key: SlotKey, service: ServiceChanged) -> bool:
+        """Return whether a global service must have a task on this node."""
+        node = self.nodes.get(str(key))
+        if node is None or node.state is not NodeState.READY or node.availability is not Availability.ACTIVE:
+            return False
+        return _meets_constraints(service.constraints, node)
+
+    def _allows_task(self, key: SlotKey, service: ServiceChanged) -> bool:
+        """Return whether a global service may have a task on this node. A paused node keeps its tasks."""
+        node = self.nodes.get(str(key))
+        if node is None or node.availability is Availability.DRAIN:
+            return False
+        return node.availability is Availability.PAUSE or _meets_constraints(service.constraints, node)
+
+    def _is_paused(self, key: SlotKey) -> bool:
+        node = self.nodes.get(str(key))
+        return node is not None and node.availability is Availability.PAUSE
+
+
+def _same_node_status(a: NodeChanged, b: NodeChanged) -> bool:
+    return (a.state, a.availability, a.labels, a.role, a.addr) == (b.state, b.availability, b.labels, b.role, b.addr)
+
+
+def _same_requirements(a: ServiceChanged, b: ServiceChanged) -> bool:
+    """Return whether two versions of a service require the same of each slot."""
+    return (a.mode, a.spec_version, a.template, a.constraints, a.condition, a.iteration, a.ends_alone) == (
+        b.mode,
+        b.spec_version,
+        b.template,
+        b.constraints,
+        b.condition,
+        b.iteration,
+        b.ends_alone,
+    )
+
+
+def _meets_constraints(constraints: tuple[str, ...], node: NodeChanged) -> bool:
+    if not constraints:
+        return True
+    try:
+        parsed = parse_constraints(constraints)
+    except ConstraintError:
+        return True  # like the global orchestrator, ignore constraints that cannot be parsed
+    labels, engine = dict(node.labels), dict(node.engine_labels)
+    return matches(
+        parsed, NodeProperties(node.id, node.hostname, node.addr, node.role, node.os, node.arch, labels, engine)
+    )
+
+
+def _matches_spec(service: TrackedService) -> bool:
+    event = service.event
+    if event is None:
+        return service.extra == 0
+    if service.is_exempt:
+        return True
+    ok, excused, _, failing = service.counts
+    if failing or service.extra:
+        return False
+    if event.mode == "replicated":
+        return ok <= event.replicas <= ok + excused
+    if event.mode == "replicated-job":
+        return ok >= event.completions or excused > 0
+    return True
+
+
+def describe_loop(loop: EndlessLoopFound) -> str:
+    return f"{loop.name} was replaced {loop.times} times within {format_seconds(loop.within)}, and never ran"
+
+
+class Convergence:
+    """Every service matches its spec within the bound after the last disturbance, and until the run ends."""
+
+    name = "convergence"
+
+    def __init__(self, expectation: BoundExpectation | None = None, limits: TimeLimits = SWARMKIT_LIMITS) -> None:
+        self.expectation = expectation
+        self.watch = ConvergenceWatch()
+        self.bound = ConvergenceBound(limits)
+        self.converged_since: Micros | None = None  # None while not converged
+        self.loop: EndlessLoopFound | None = None
+        self._last_stopped = ""  # the old task whose container stopped at the time of convergence
+        self._at: Micros = 0
+        self._last_service = ""  # the service of the event with which the swarm converged
+        self._event_service = ""  # the service of the latest event
+        self._since_by_service: dict[str, Micros | None] = {}  # kept only if the scenario sets its own bound
+        self._late: list[Violation] = []
+        self._handlers = merge_handlers(
+            [self.watch, self.watch.leadership, self.watch.roles, self.watch.members, self.bound]
+        )
+        self.handlers: Handlers = {
+            **dict.fromkeys(self._handlers, self._on_event),
+            EndlessLoopFound: self._on_loop_found,
+        }
+
+    def _on_event(self, recorded: Recorded) -> None:
+        if recorded.at != self._at:
+            self._sample()
+            self._at = recorded.at
+        self._event_service = getattr(recorded.event, "service", "")
+        for handler in self._handlers[type(recorded.event)]:
+            handler(recorded)
+
+    def _on_loop_found(self, recorded: Recorded) -> None:
+        self.loop = recorded.event
+
+    def _sample(self) -> None:
+        """Record whether the swarm is converged at the end of the current microsecond."""
+        if self.expectation is not None and self.expectation.bound is not None:
+            for name, is_converged in self.watch.converged_services().items():
+                if not is_converged:
+                    self._since_by_service[name] = None
+                elif self._since_by_service.get(name) is None:
+                    self._since_by_service[name] = self._at
+        if not self.watch.converged:
+            self.converged_since = None
+        elif self.converged_since is None:
+            self.converged_since, self._last_service = self._at, self._event_service
+            exited, at = self.watch.last_exit or (None, 0)
+            stopped = exited is not None and exited.why == "stopped" and at == self._at
+            self._last_stopped = f"{exited.name} on {exited.node}" if exited is not None and stopped else ""
+
+    def time_each_service(self, history: History) -> None:
+        """Apply the scenario's own bound to each service, counted from the last entry that is related to the service.
+
+        Otherwise any later entry would restart the bound. A service that no entry disturbed is not timed.
+        """
+        self._sample()
+        first_entry = min((action.at for action in history.entries.actions), default=0)
+        for name, since in self._since_by_service.items():
+            if since is None or since < first_entry:
+                continue
+            last = related.last_related(history, partial(related.to_service, name), -1, history.end)
+            took = since - (last.ended_at if last else 0)
+            if took > self.limit:
+                template = "{service} converged too late, {took} after {last}, bound {bound}"
+                facts = {
+                    "took": format_seconds(took),
+                    "last": str(last or "the start"),
+                    "bound": format_seconds(self.limit),
+                }
+                self._late.append(violation(LATE, template, service=name, at=since, **facts))
+
+    def verdict(self, end: Micros) -> Verdict:
+        self._sample()
+        expectation = self.expectation
+        name = expectation.text if expectation and expectation.text else self.name
+        line = expectation.line if expectation else 0
+        state, seen = self._state_and_text(end)
+        details = tuple(self.watch.notes())
+        violations = tuple(self._violations(end))
+        listed = set(violations)
+        tolerated = tuple(problem for problem in self.watch.problems(tolerated=True) if problem not in listed)
+        verdict = Verdict(name, state, seen, line, details, always=True, violations=violations, tolerated=tolerated)
+        if expectation is not None and expectation.waived:
+            return replace(verdict, state=PASS, seen=f"waived by the scenario; {seen}")
+        if state is not PASS:
+            return replace(verdict, details=(*self.watch.reasons()[1:], *details, self._describe_bound()))
+        return verdict
+
+    def _violations(self, end: Micros) -> list[Violation]:
+        """Return the problems that remain at the end of the run, or a violation for converging too late."""
+        if self.loop is not None:
+            service = self.loop.name.rpartition(".")[0]
+            return [
+                violation(
+                    ENDLESS_LOOP, "{loop}: an endless loop", service=service, loop=describe_loop(self.loop), at=end
+                )
+            ]
+        if self._late:
+            return [*self._late, *self.watch.problems()]
+        if self.converged_since is not None and self.converged_since - self.bound.last > self.limit:
+            template = "the swarm took {took} to recover after the last disturbance, bound {bound}"
+            took, bound = format_seconds(self.converged_since - self.bound.last), format_seconds(self.limit)
+            return [
+                violation(LATE, template, took=took, bound=bound, at=self.converged_since, service=self._last_service)
+            ]
+        return self.watch.problems()
+
+    @property
+    def limit(self) -> Micros:
+        custom = self.expectation.bound if self.expectation is not None else None
+        return self.bound.total if custom is None else custom
+
+    def _describe_bound(self) -> str:
+        custom = self.expectation.bound if self.expectation is not None else None
+        return f"bound {format_seconds(custom)}, set by the scenario" if custom is not None else self.bound.describe()
+
+    def _state_and_text(self, end: Micros) -> tuple[VerdictState, str]:
+        last, limit = self.bound.last, self.limit
+        bound = f"bound {format_seconds(limit)}"
+        if self.loop is not None:
+            return FAIL, f"{describe_loop(self.loop)}: an endless loop"
+        if self._late:
+            return FAIL, self._late[0].message
+        after = "after the last disturbance" if self.bound.disturbed else "after the start"
+        if self.converged_since is None:
+            reasons = self.watch.reasons()
+            why = reasons[0] if reasons else "not converged"
+            if end < last + limit:
+                return UNKNOWN, f"the run ended {format_seconds(end - last)} {after}, {bound}: {why}"
+            return FAIL, f"not converged {format_seconds(end - last)} {after}, {bound}: {why}"
+        took = max(0, self.converged_since - last)
+        if took > limit:
+            return FAIL, f"converged too late, {format_seconds(took)} {after}, {bound}"
+        stable_for = end - max(self.converged_since, last)
+        if stable_for < self.bound.quiet:
+            return (
+                UNKNOWN,
+                f"the run ended {format_seconds(stable_for)} after convergence, which must last {format_seconds(self.bound.quiet)}",
+            )
+        old = (
+            f", when the old {self._last_stopped} had stopped"
+            if self._last_stopped and took >= SLOW_STOP_THRESHOLD
+            else ""
+        )
+        return PASS, f"{format_seconds(took)} {after}{old}, {bound}"

@@ -1,0 +1,84 @@
+"""Judges the properties that count events: between `from` and `until`, or in the whole run."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Callable
+from typing import Any
+
+from swarmsim.api.values import Micros
+from ..history import History
+from ..history.services import ServiceHistory
+from ..history.traffic import SERVED
+from .answer import Answer, Property, empty_period, service_in
+from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_counts, format_seconds, in_counts
+
+
+class EventCount(Property):
+    """The number of events of one kind for a service. `read` returns their times in ascending order."""
+
+    is_counter = True
+
+    def __init__(self, read: Callable[[ServiceHistory], list[Micros]]) -> None:
+        self._read = read
+
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
+        return _judge_count(e, self._read(service_in(e, history)), end)
+
+
+class LeaderChanges(Property):
+    """The number of times that a manager became leader."""
+
+    is_counter = True
+
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
+        answer = _judge_count(e, history.nodes.elected, end)
+        stop = end + 1 if e.until is None else e.until
+        if answer.state is not PASS or count_between(history.nodes.elected, e.from_, stop):
+            return answer
+        leaders = [value for _, _, value in history.nodes.leader.spans(e.from_, stop)]
+        if len(leaders) == 1 and leaders[0]:
+            return Answer(PASS, f"{leaders[0]} led throughout")
+        return Answer(PASS, "no other manager became leader")
+
+
+class LostRequests(Property):
+    """The number of requests to a service that were not served, summed over all clients."""
+
+    is_counter = True
+
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
+        clients = [client for client in history.clients if client.event.service == e.names[0]]
+        sent = sum(client.sent for client in clients)
+        if not sent:
+            return Answer(UNKNOWN, "no requests were sent")
+        lost = sent - sum(client.counts[SERVED] for client in clients)
+        first = min((client.lost[0].since for client in clients if client.lost), default=0)
+        counts: Any = e.expected
+        seen = f"{lost} of {sent}" + (f", the first at {format_seconds(first)}" if lost else "")
+        return Answer(PASS, seen) if in_counts(lost, counts) else Answer(FAIL, seen, end, "count")
+
+
+def count_between(times: list[Micros], start: Micros, end: Micros) -> int:
+    """Count the times in [start, end). `times` must be in ascending order."""
+    return bisect_left(times, end) - bisect_left(times, start)
+
+
+def _judge_count(e: BoundExpectation, times: list[Micros], end: Micros) -> Answer:
+    if (unknown := empty_period(e, end)) is not None:
+        return unknown
+    counts: Any = e.expected
+    start, stop = e.from_, end + 1 if e.until is None else e.until
+    n = count_between(times, start, min(stop, end + 1))
+    seen = f"{n}, not {format_counts(counts)}"
+    _, maximum = counts
+    if maximum is not None and n > maximum:
+        exceeded_at = times[count_between(times, 0, start) + maximum]
+        return Answer(FAIL, f"{seen}; the limit was exceeded at {format_seconds(exceeded_at)}", end, "count")
+    if stop > end + 1:
+        return Answer(UNKNOWN, f"{n} when the run ended at {format_seconds(end)}, before {format_seconds(stop)}")
+    if not in_counts(n, counts):
+        return Answer(FAIL, seen, end, "count")
+    if start == 0 and stop > end:
+        return Answer(PASS, f"{n} in all")
+    return Answer(PASS, f"{n} between {format_seconds(start)} and {format_seconds(min(stop, end))}")

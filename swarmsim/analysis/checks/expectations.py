@@ -1,0 +1,55 @@
+"""Turns a `BoundExpectation` and the `History` of a run into a `Verdict` (docs/scenarios.md#expectations).
+
+The table in `properties` says how each property is judged. The verdict is UNKNOWN if a time that the expectation refers
+to never occurred, or if the run ended before the answer was certain.
+"""
+
+from __future__ import annotations
+
+from swarmsim.api.values import Micros
+from ..history import History
+from .answer import Answer
+from .levels import LevelProperty
+from .properties import PROPERTIES
+from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Verdict
+from .violation import violation
+
+
+def evaluate(expectation: BoundExpectation, history: History, end: Micros) -> Verdict:
+    """Return the verdict on one expectation about services, nodes or the leader, for a run that ended at `end`."""
+    e = expectation
+    answer = _judge_batches(e, history, end) if e.batches else _judge(e, history, end)
+    if answer.state is not FAIL:
+        return Verdict(e.text, answer.state, answer.seen, e.line, undisturbed=answer.undisturbed)
+    subject = {e.subject: e.names[0]} if e.subject in ("service", "node") and len(e.names) == 1 else {}
+    facts = {"wanted": e.text, "seen": answer.seen, "at": answer.failed_at, "variant": answer.variant}
+    problem = violation("expectation", "{wanted}: {seen}", **facts, **subject)
+    return Verdict(e.text, FAIL, answer.seen, e.line, at=answer.failed_at, violations=(problem,))
+
+
+def holds_now(e: BoundExpectation, history: History) -> bool:
+    """Return whether the condition is true after the history's latest event. Triggers use this during a run."""
+    level = PROPERTIES[e.subject][e.property]
+    assert isinstance(level, LevelProperty), f"`{e.text}` has no value at one time"
+    return not e.missing and level.holds_now(e, history)
+
+
+def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
+    if e.missing:
+        return Answer(UNKNOWN, e.missing)
+    return PROPERTIES[e.subject][e.property].judge(e, history, end)
+
+
+def _judge_batches(e: BoundExpectation, history: History, end: Micros) -> Answer:
+    """Judge the expectation after each batch or repetition of its anchor. The first failure decides."""
+    answers = []
+    for label, batch in e.batches:
+        answer = _judge(batch, history, end)
+        answers.append(answer._replace(seen=f"`{label}`: {answer.seen}"))
+        if answer.state is FAIL:
+            return answers[-1]
+    unknown = next((answer for answer in answers if answer.state is UNKNOWN), None)
+    if unknown is not None or len(answers) == 1:
+        return unknown or answers[0]
+    seen = f"each of {len(answers)} times; {answers[-1].seen}"
+    return Answer(PASS, seen, undisturbed=all(answer.undisturbed for answer in answers))

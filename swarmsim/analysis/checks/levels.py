@@ -1,0 +1,277 @@
+"""Judges the properties that have a value at every instant, such as `running` (docs/scenarios.md#expectations).
+
+An expectation says when its condition on the value must hold, in one of four ways:
+
+    within, after           it becomes true by the deadline, and stays so until a related entry or the end of the run
+    reached_within, after   it becomes true by the deadline, however briefly
+    from, until             it is true at every instant of [from, until)
+    none of these           it is true at the end of the run
+
+A *related entry* is a fault or step that can explain a change of the value (see `related`).
+"""
+
+from __future__ import annotations
+
+from abc import abstractmethod
+from collections.abc import Callable, Sequence
+from typing import Any, NamedTuple
+
+from swarmsim.api.values import Micros
+from ..history import History, StepFunction
+from ..history.crash_loops import TimedContainer
+from ..history.downtime import Period
+from . import related
+from .answer import Answer, Property, empty_period
+from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_seconds
+
+
+class Quantity(NamedTuple):
+    """A value over time, with the expectation's condition on it and a function that formats it."""
+
+    steps: StepFunction[Any]
+    is_met: Callable[[Any], bool]
+    format_value: Callable[[Any], str]
+    relation: related.Relation
+    whose: str = ""
+    #: Set if the value is a number of containers. Returns whether a container is among those counted.
+    includes: Callable[[TimedContainer], bool] | None = None
+
+
+class LevelProperty(Property):
+    """A property with a value at every instant. A subclass says how to read it, and may refine the answer."""
+
+    @abstractmethod
+    def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
+        """Return one quantity, or one for each node that the expectation names."""
+
+    def outages(self, e: BoundExpectation, history: History) -> list[Period]:
+        """Return the outages of the subject."""
+        return []
+
+    def holds_now(self, e: BoundExpectation, history: History) -> bool:
+        return all(q.is_met(q.steps.now) for q in self.quantities(e, history))
+
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
+        quantities = self.quantities(e, history)
+        answers = [self._judge_one(e, q, history, end) for q in quantities]
+        answer = answers[0] if len(answers) == 1 else _combine_answers(quantities, answers)
+        if answer.state is FAIL:
+            return answer._replace(variant="met-at-end" if self.holds_now(e, history) else "not-met")
+        return answer
+
+    def _judge_one(self, e: BoundExpectation, q: Quantity, history: History, end: Micros) -> Answer:
+        if e.at_end:
+            value = q.steps.at(end)
+            return Answer(
+                PASS if q.is_met(value) else FAIL, f"{q.format_value(value)} at the end, {format_seconds(end)}", end
+            )
+        if e.within is None:
+            return empty_period(e, end) or _judge_throughout(e.from_, e.until, q, end)
+        assert e.after is not None, f"`{e.text}`: within without after"
+        if e.after > end:
+            return Answer(UNKNOWN, f"the run ended at {format_seconds(end)}, before the `after` time")
+        if e.must_last:
+            answer = _judge_within(e.within, e.after, q, history, end)
+        else:
+            answer = _judge_reached(e.within, e.after, q, end, e.nothing_happens)
+        stop = min(e.after + e.within[1], end) + 1
+        if answer.state is not PASS or e.nothing_happens or not _held(q, e.after - 1, stop):
+            return answer
+        outage = _missed_outage(self.outages(e, history), e.after, q, history)
+        if outage is None:
+            return answer._replace(undisturbed=True)
+        seen = f"it was never false, so it says nothing about the outage that began at {format_seconds(outage.since)}"
+        return Answer(UNKNOWN, f"{seen}; to check the recovery, use `restored_within`")
+
+
+def _combine_answers(quantities: Sequence[Quantity], answers: Sequence[Answer]) -> Answer:
+    """Combine the answers for several nodes. The worst answer decides, and its node is named."""
+    for state in (FAIL, UNKNOWN):
+        bad = [(q.whose, answer) for q, answer in zip(quantities, answers, strict=True) if answer.state is state]
+        if bad:
+            others = f" (and {len(bad) - 1} more)" if len(bad) > 1 else ""
+            return Answer(state, f"{bad[0][0]}: {bad[0][1].seen}{others}", min(answer.failed_at for _, answer in bad))
+    seen = f"each of {len(answers)}; {quantities[-1].whose}: {answers[-1].seen}"
+    return Answer(PASS, seen, undisturbed=all(answer.undisturbed for answer in answers))
+
+
+def _held(q: Quantity, start: Micros, stop: Micros) -> bool:
+    """Return whether the condition held at every instant of [start, stop)."""
+    return all(q.is_met(value) for _, _, value in q.steps.spans(start, stop))
+
+
+def _missed_outage(outages: Sequence[Period], after: Micros, q: Quantity, history: History) -> Period | None:
+    """Return an outage during which the condition stayed true, if one began before the next related entry.
+
+    An outage that is in progress at `after` counts only if the condition was already true before it began. Otherwise
+    the condition describes that outage, as `leader: none` does.
+    """
+
+    def is_next_entry(history: History, disturbance: related.Disturbance, change: Micros) -> bool:
+        return not disturbance.is_end and q.relation(history, disturbance, change)
+
+    for outage in outages:
+        if outage.until > after and _held(q, outage.since - 1, after):
+            return None if related.last_related(history, is_next_entry, after, outage.since) else outage
+    return None
+
+
+class ConditionSpan(NamedTuple):
+    """A period in which the condition was either met or not. `until` is None if it lasts to the end of the run."""
+
+    since: Micros
+    until: Micros | None
+    is_met: bool
+    value: Any
+
+
+def _condition_spans(q: Quantity, start: Micros, end: Micros) -> list[ConditionSpan]:
+    """Split the time from `start` to `end`, inclusive, into spans in which the condition is alternately met and not."""
+    spans: list[ConditionSpan] = []
+    for since, until, value in q.steps.spans(start, end + 1):
+        is_met = q.is_met(value)
+        if spans and spans[-1].is_met == is_met:
+            since, value = spans[-1].since, value if not is_met else spans[-1].value
+            spans.pop()
+        spans.append(ConditionSpan(since, None if until > end else until, is_met, value))
+    return spans
+
+
+def _judge_within(within: tuple[Micros, Micros], after: Micros, q: Quantity, history: History, end: Micros) -> Answer:
+    low, high = within
+    deadline = after + high
+    spans = _condition_spans(q, after, end)
+    for span in spans:
+        if span.since > deadline or (span.until is None and end < deadline):
+            break
+        held_already = span.since == after and _held_before(q, after)
+        if not span.is_met or (held_already and span.until is not None and span.until <= deadline):
+            continue
+        until = _describe_end(span, q, history)
+        if until is None:
+            continue
+        took = span.since - after
+        if took < low:
+            return Answer(FAIL, _describe_too_soon(took, low), min(end, deadline))
+        if span.until is None and _is_about_to_break(q, history):
+            return Answer(UNKNOWN, "the run ended before it could be seen to last: its containers keep crashing")
+        return Answer(PASS, f"held throughout, {until}" if held_already else f"after {format_seconds(took)}, {until}")
+    if end < deadline:
+        return _ended_early(q, after, end)
+    return Answer(FAIL, _describe_too_late(spans, after, deadline, q, history), deadline)
+
+
+def _is_about_to_break(q: Quantity, history: History) -> bool:
+    """Return whether the condition holds at the end only because of containers that are known to crash."""
+    if q.includes is None:
+        return False
+    crashing = sum(
+        container.will_crash and q.includes(container) for container in history.crash_loops.timed_containers()
+    )
+    return not q.is_met(max(0, q.steps.now - crashing))
+
+
+def _judge_reached(
+    within: tuple[Micros, Micros], after: Micros, q: Quantity, end: Micros, nothing_happens: bool
+) -> Answer:
+    """Judge `reached_within`. As with `within`, a condition that already held before `after` proves nothing."""
+    low, high = within
+    deadline = after + high
+    spans = [span for span in _condition_spans(q, after, end) if span.is_met]
+    initial_span = spans.pop(0) if _held_before(q, after) and not nothing_happens else None
+    if spans and spans[0].since <= deadline:
+        took = spans[0].since - after
+        if took < low:
+            return Answer(FAIL, _describe_too_soon(took, low), spans[0].since)
+        return Answer(PASS, f"after {format_seconds(took)}")
+    if end < deadline:
+        return _ended_early(q, after, end)
+    if initial_span is not None:
+        return Answer(UNKNOWN, "it was already true before the `after` time, and did not become true again in time")
+    late = f"; true only after {format_seconds(spans[0].since - after)}" if spans else ""
+    return Answer(FAIL, _describe_deadline(q, deadline) + late, deadline)
+
+
+def _describe_too_soon(took: Micros, low: Micros) -> str:
+    text = f"already after {format_seconds(took)}" if took else "already true at the `after` time"
+    return f"{text}, sooner than {format_seconds(low)}"
+
+
+def _ended_early(q: Quantity, after: Micros, end: Micros) -> Answer:
+    return Answer(
+        UNKNOWN,
+        f"the run ended {format_seconds(end - after)} into the `within` period: {q.format_value(q.steps.at(end))}",
+    )
+
+
+def _describe_deadline(q: Quantity, deadline: Micros) -> str:
+    return f"{q.format_value(q.steps.at(deadline))} at the deadline, {format_seconds(deadline)}"
+
+
+def _held_before(q: Quantity, after: Micros) -> bool:
+    """Return whether the condition held both just before `after` and at `after`, when a fault may have changed it."""
+    return q.is_met(q.steps.at(after - 1)) and q.is_met(q.steps.at(after))
+
+
+def _describe_end(span: ConditionSpan, q: Quantity, history: History) -> str | None:
+    """Describe how the span ended, if it ended with the run or after a related entry. Otherwise return None."""
+    if span.until is None:
+        return "to the end"
+    disturbance = related.last_related(history, q.relation, span.since, span.until)
+    if disturbance is None:
+        return None
+    if span.until - disturbance.at <= 1_000_000:
+        return f"until {disturbance}"
+    return f"until {format_seconds(span.until)}, after {disturbance}"
+
+
+def _describe_too_late(
+    spans: Sequence[ConditionSpan], after: Micros, deadline: Micros, q: Quantity, history: History
+) -> str:
+    """Explain why `within` failed, such as `only after 31.2 s` or `only temporarily, from 2.0 s to 3.1 s, then 0`."""
+    late = next((s for s in spans if s.is_met and s.since > deadline), None)
+    temporary = next((s for s in reversed(spans) if s.is_met and s.since <= deadline), None)
+    if temporary is not None and temporary.until is not None:
+        if _held_before(q, after) and temporary.until <= deadline:
+            text = f"{_describe_deadline(q, deadline)}; it held until {format_seconds(temporary.until)}"
+            if cause := related.last_related(history, q.relation, max(after, temporary.since), temporary.until):
+                text += f", after {cause}"
+            return f"{text}, and again from {format_seconds(late.since)}" if late is not None else text
+        next_value = q.format_value(q.steps.at(temporary.until))
+        text = f"only temporarily, from {format_seconds(temporary.since)} to {format_seconds(temporary.until)}, then {next_value}"
+        if late is not None:
+            return f"{text}; again after {format_seconds(late.since - after)}"
+        # Containers that run only briefly are a real problem, so do not suggest a weaker expectation for them.
+        return text if q.includes is not None else f"{text}; if it need not last, use `reached_within`"
+    if late is not None:
+        cause = related.last_related(history, q.relation, deadline, late.since)
+        text = f"only after {format_seconds(late.since - after)}"
+        return text if cause is None else f"{_describe_deadline(q, deadline)}; true {text}, after {cause}"
+    last_change = max(after, q.steps.times[-1])
+    if last_change > deadline:
+        return _describe_deadline(q, deadline)
+    return f"{q.format_value(q.steps.now)} from {format_seconds(last_change)} to the end"
+
+
+def _judge_throughout(start: Micros, until: Micros | None, q: Quantity, end: Micros) -> Answer:
+    stop = end + 1 if until is None else until
+    values: dict[str, None] = {}
+    for since, to, value in q.steps.spans(start, min(stop, end + 1)):
+        values[q.format_value(value)] = None
+        if not q.is_met(value):
+            length = "to the end" if to > end else f"to {format_seconds(to)}"
+            return Answer(FAIL, f"{q.format_value(value)} from {format_seconds(since)} {length}", since)
+    if stop > end + 1:
+        return Answer(
+            UNKNOWN, f"the run ended at {format_seconds(end)}, before {format_seconds(stop)}; it held until then"
+        )
+    return Answer(PASS, _format_values(list(values)) + " throughout")
+
+
+def _format_values(values: list[str]) -> str:
+    if len(values) == 1:
+        return values[0]
+    if all(v.isdigit() for v in values):
+        numbers = sorted(map(int, values))
+        return f"{numbers[0]} to {numbers[-1]}"
+    return ", ".join(values[:3])

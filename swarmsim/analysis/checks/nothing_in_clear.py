@@ -1,0 +1,71 @@
+"""The check *nothing in clear*: an eavesdropper on a link cannot read anything. It applies to runs with `eavesdrop`.
+
+The swarm's own traffic, including secrets, uses mutual TLS, and gossip is encrypted. The only readable traffic is
+therefore the requests and responses of containers that cross between two nodes on a network without `encrypted`.
+"""
+
+from __future__ import annotations
+
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import FaultStarted
+from swarmsim.trace.recorder import Recorded
+from ..history import History
+from ..history.requests import ClientRequests, InterceptedRequests
+from .verdict import PASS, Broken, Handlers, Verdict, verdict_from_violations
+
+#: The maximum number of links that a message names.
+MAX_LINKS = 6
+
+
+class NothingInClear:
+    """An eavesdropper cannot read the requests and responses of containers."""
+
+    name = "nothing in clear"
+
+    def __init__(self, history: History) -> None:
+        self.history = history
+        self.concerned = False  # the check applies only if there is an eavesdropper
+        self.handlers: Handlers = {FaultStarted: self._on_fault_started}
+
+    def verdict(self, end: Micros) -> Verdict:
+        violations, encrypted = [], 0
+        for client in self.history.clients if self.concerned else ():
+            for intercepted in client.intercepted:
+                if client.event.encrypted:
+                    encrypted += intercepted.count
+                    continue
+                text = f"{_format_requests(intercepted.count)} {_describe_route(client)} can be read {_describe_links(intercepted)}"
+                violations.append(Broken(intercepted.since, intercepted.tap, self.name, text))
+        if violations:
+            return verdict_from_violations(self.name, sorted(violations))
+        seen = (
+            f"{_format_requests(encrypted)} crossed the link, all encrypted"
+            if encrypted
+            else "no request crossed the link"
+        )
+        return Verdict(self.name, PASS, seen)
+
+    def _on_fault_started(self, recorded: Recorded) -> None:
+        self.concerned = self.concerned or recorded.event.kind == "eavesdrop"
+
+
+def _format_requests(count: int) -> str:
+    return f"{count} request" + ("" if count == 1 else "s")
+
+
+def _describe_links(intercepted: InterceptedRequests) -> str:
+    """Name the links on which requests were intercepted. Several links are listed with counts, busiest first."""
+    links = sorted(intercepted.links.items(), key=lambda link: (-link[1], link[0]))
+    if len(links) == 1:
+        return "between {} and {}".format(*links[0][0])
+    parts = [f"{count} between {a} and {b}" for (a, b), count in links[:MAX_LINKS]]
+    rest = sum(count for _, count in links[MAX_LINKS:])
+    return f"({', '.join(parts)}{f', {rest} on {len(links) - MAX_LINKS} more links' if rest else ''})"
+
+
+def _describe_route(client: ClientRequests) -> str:
+    e = client.event
+    return f"from {e.source} to {e.service}" if e.source else f"to {e.service}"
+
+
+__all__ = ["NothingInClear"]

@@ -1,0 +1,165 @@
+"""Lists the properties that an expectation can test, and defines how each is read and judged.
+
+`PROPERTIES`, at the end of this file, is the only list of them. The scenario schema takes its keys from that table, and
+`expectations.evaluate` looks properties up in it. The kinds of property are in `levels`, `counters` and `restored`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+from typing import Any
+
+from swarmsim.api.states import NodeState, TaskState, UpdateState
+from swarmsim.api.values import Micros
+from ..history import History, StepFunction
+from ..history.crash_loops import outage_periods
+from ..history.downtime import Period
+from ..history.missing import describe_missing
+from ..history.nodes import NodeHistory
+from ..history.services import ServiceHistory
+from . import related
+from .answer import Answer, Property, service_in
+from .counters import EventCount, LeaderChanges, LostRequests
+from .levels import LevelProperty, Quantity
+from .restored import RestoredWithin
+from .verdict import FAIL, BoundExpectation, in_counts
+
+
+class ServiceCount(LevelProperty):
+    """A number of a service's tasks or containers. `read` also gets the expectation, for keys such as `state`."""
+
+    def __init__(
+        self, read: Callable[[ServiceHistory, BoundExpectation], StepFunction[int]], of_containers: bool = False
+    ) -> None:
+        self._read = read
+        self._of_containers = of_containers
+
+    def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
+        steps = self._read(service_in(e, history), e)
+        relation = partial(related.to_service, e.names[0])
+        counts = (lambda container: container.service == e.names[0]) if self._of_containers else None
+        return [Quantity(steps, partial(_has_count, e), str, relation, includes=counts)]
+
+    def outages(self, e: BoundExpectation, history: History) -> list[Period]:
+        return outage_periods(history, e.names[0])
+
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
+        answer = super().judge(e, history, end)
+        if answer.state is FAIL and e.within is not None:
+            return answer._replace(seen=answer.seen + self._explain(e, history, answer.failed_at))
+        return answer
+
+    def _explain(self, e: BoundExpectation, history: History, deadline: Micros) -> str:
+        """Return a hint for a failed expectation that asks for all replicas but found more or fewer."""
+        service, counts = service_in(e, history), e.expected
+        assert isinstance(counts, tuple), f"`{e.text}` has no counts"
+        value, desired = self._read(service, e).at(deadline), service.desired.at(deadline)
+        if in_counts(value, counts) or not desired or not in_counts(desired, counts):
+            return ""
+        if value > desired:
+            return "; old tasks count too, so to check that the replicas are restored, use `restored_within`"
+        reason = describe_missing(history, service.name, deadline)
+        return f"; missing replicas: {reason}" if reason else ""
+
+
+class UpdateStateProperty(LevelProperty):
+    """The state of a service's rolling update."""
+
+    def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
+        expected = None if e.expected == "none" else UpdateState[str(e.expected).upper()]
+
+        def text(state: UpdateState | None) -> str:
+            return "no update" if state is None else state.name.lower()
+
+        relation = partial(related.to_service, e.names[0])
+        return [Quantity(service_in(e, history).update, lambda state: state is expected, text, relation)]
+
+    def outages(self, e: BoundExpectation, history: History) -> list[Period]:
+        return outage_periods(history, e.names[0])
+
+
+class NodeStateProperty(LevelProperty):
+    """A node's state in the store."""
+
+    def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
+        expected = NodeState[str(e.expected).upper()]
+
+        def text(state: NodeState | None) -> str:
+            return "not in the swarm" if state is None else state.name
+
+        return [
+            Quantity(node.state, lambda state: state is expected, text, partial(related.to_node_state, name), name)
+            for name, node in _nodes(e, history).items()
+        ]
+
+
+class NodeContainers(LevelProperty):
+    """The number of containers that run on a node."""
+
+    def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
+        def quantity(name: str, node: NodeHistory) -> Quantity:
+            relation = partial(related.to_node_containers, name)
+            return Quantity(node.running, partial(_has_count, e), str, relation, name, lambda c: c.node == name)
+
+        return [quantity(name, node) for name, node in _nodes(e, history).items()]
+
+
+class LeaderProperty(LevelProperty):
+    """The manager that leads in the highest term, whether or not it can commit."""
+
+    def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
+        def is_met(leader: str) -> bool:
+            if e.names == ("any",):
+                return leader != ""
+            return leader == "" if e.names == ("none",) else leader in e.names
+
+        def text(leader: str) -> str:
+            return f"{leader} leads" if leader else "no leader"
+
+        return [Quantity(history.nodes.leader, is_met, text, related.to_leader)]
+
+    def outages(self, e: BoundExpectation, history: History) -> list[Period]:
+        """Return the leaderless periods, except those after which the same leader commits again by the deadline."""
+        assert e.after is not None
+        assert e.within is not None
+        leader, deadline = history.nodes.leader, e.after + e.within[1]
+        return [
+            period
+            for period in history.without_leader
+            if period.until > deadline or leader.at(period.until) != leader.at(period.since)
+        ]
+
+
+def _has_count(e: BoundExpectation, value: int) -> bool:
+    counts: Any = e.expected
+    return in_counts(value, counts)
+
+
+def _nodes(e: BoundExpectation, history: History) -> dict[str, NodeHistory]:
+    """Return the expectation's nodes. A node that is not in the trace has no containers and no state."""
+    return {name: history.nodes.by_name.get(name) or NodeHistory(name) for name in e.names}
+
+
+def _tasks_in_state(service: ServiceHistory, e: BoundExpectation) -> StepFunction[int]:
+    return service.tasks_in.get(TaskState[e.state.upper()], StepFunction(0))
+
+
+#: By subject, and then by the property's key. The key is "" where the subject's own value is the condition.
+#: A property of a service takes COUNTS, unless the scenario schema declares another type for its key.
+PROPERTIES: dict[str, dict[str, Property]] = {
+    "service": {
+        "running": ServiceCount(lambda service, _: service.running, of_containers=True),
+        "serving": ServiceCount(lambda service, _: service.serving, of_containers=True),
+        "pending": ServiceCount(lambda service, e: service.pending(e.error)),
+        "started": EventCount(lambda service: service.started),
+        "tasks": ServiceCount(_tasks_in_state),
+        "completed": ServiceCount(lambda service, _: service.completed),
+        "lost": LostRequests(),
+        "update": UpdateStateProperty(),
+        "restored_within": RestoredWithin(),
+    },
+    "node": {"state": NodeStateProperty(), "running": NodeContainers()},
+    "leader": {"": LeaderProperty(), "restored_within": RestoredWithin()},
+    "leader_changes": {"": LeaderChanges()},
+}

@@ -1,0 +1,181 @@
+"""Judges `restored_within`: every outage ends in time (docs/scenarios.md#check-that-the-replicas-are-restored).
+
+The outages come from `History`, so the verdict agrees with the measure "recovery" of every report. Timeline entries
+appear only in the message. They never change the verdict.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from functools import partial
+from typing import NamedTuple
+
+from swarmsim.api.values import Micros
+from ..history import History
+from ..history.crash_loops import outage_periods
+from ..history.downtime import Period
+from ..history.missing import describe_missing, shortfall
+from ..history.starts import FOREVER
+from . import related
+from .answer import Answer, Property, empty_period
+from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_seconds
+
+
+class RecoveryPeriod(NamedTuple):
+    """An outage, a crash loop with all its outages, or a period without a leader."""
+
+    #: The service's name, or "" for a period without a leader.
+    service: str
+    since: Micros
+    #: `FOREVER` if the subject is not restored when the run ends.
+    until: Micros
+    is_crash_loop: bool = False
+
+    def length(self, end: Micros) -> Micros:
+        return min(self.until, end) - self.since
+
+
+class RestoredWithin(Property):
+    """`restored_within`, for one service, for all services, or for the leader."""
+
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
+        assert e.restored_within is not None, f"`{e.text}` has no time limit"
+        if (unknown := empty_period(e, end)) is not None:
+            return unknown
+        overlapping = recoveries(e, history)
+        # A crash loop that began before `from` still has outages that begin in the period.
+        covered = [recovery for recovery in overlapping if recovery.since >= e.from_ or recovery.is_crash_loop]
+        late = [recovery for recovery in covered if _is_late(recovery, e, end)]
+        if late:
+            deadline = deadline_of(late[0], e)
+            seen = _describe_failure(late, deadline, history, end)
+            return Answer(FAIL, seen, deadline, "not-met" if late[0].until == FOREVER else "met-at-end")
+        if reason := _why_undecided(e, overlapping, history, end):
+            return Answer(UNKNOWN, reason)
+        if not covered:
+            seen = "no outage" if e.at_end else "no outage began in that period"
+            return Answer(PASS, seen, undisturbed=not e.nothing_happens)
+        longest = max(covered, key=lambda recovery: recovery.length(end))
+        seen = f"after {format_seconds(longest.length(end))}"
+        if longest.service and _ends_by_desiring_less(longest, history):
+            seen += ", when fewer replicas were desired"
+        if longest.service and not e.names:
+            seen = f"{longest.service} {seen}"
+        return Answer(PASS, f"{seen}, the longest of {len(covered)} outages" if len(covered) > 1 else seen)
+
+
+def recoveries(e: BoundExpectation, history: History) -> list[RecoveryPeriod]:
+    """Return the recoveries of the expectation's subject that overlap its period, in the order in which they begin."""
+    if e.subject == "leader":
+        periods = [RecoveryPeriod("", since, until) for since, until in history.without_leader]
+    else:
+        periods = [recovery for name in _services(e, history) for recovery in _of_service(name, history)]
+    until = FOREVER if e.until is None else e.until
+    return sorted((r for r in periods if e.from_ < r.until and r.since < until), key=lambda r: r.since)
+
+
+def deadline_of(recovery: RecoveryPeriod, e: BoundExpectation) -> Micros:
+    """Return the time by which the recovery must end. One that is in progress at `from` is timed from there."""
+    assert e.restored_within is not None
+    return max(recovery.since, e.from_) + e.restored_within
+
+
+def _is_late(recovery: RecoveryPeriod, e: BoundExpectation, end: Micros) -> bool:
+    deadline = deadline_of(recovery, e)
+    return deadline <= end and deadline < recovery.until
+
+
+def _services(e: BoundExpectation, history: History) -> list[str]:
+    """Return the services that the expectation covers. Jobs have no outages."""
+    services = history.services.by_name
+    return [name for name in e.names or services if name in services and not services[name].is_job]
+
+
+def _of_service(name: str, history: History) -> list[RecoveryPeriod]:
+    loops = history.crash_loops.of(name)
+    result = [RecoveryPeriod(name, since, until, is_crash_loop=True) for since, until in loops]
+    for since, until in _outages(name, history):
+        earlier = bisect_right(loops, since, key=lambda loop: loop.since)
+        if not earlier or loops[earlier - 1].until < until:
+            result.append(RecoveryPeriod(name, since, until))
+    return result
+
+
+def _outages(name: str, history: History) -> list[Period]:
+    """Return the service's outages, including changes in the last microsecond, which the measure leaves out."""
+    outages, end = outage_periods(history, name), history.end
+    changed = any(level.at == end for level in history.services.by_name[name].levels[-1:])
+    if not changed and not any(end in (action.at, action.ended_at) for action in history.entries.actions):
+        return outages
+    is_open = bool(outages) and outages[-1].until == FOREVER
+    if shortfall(history, name, end) is None:
+        return [*outages[:-1], Period(outages[-1].since, end)] if is_open else outages
+    return outages if is_open else [*outages, Period(end, FOREVER)]
+
+
+def _why_undecided(e: BoundExpectation, overlapping: list[RecoveryPeriod], history: History, end: Micros) -> str:
+    """Return why a run without a late recovery does not prove the expectation, or "" if it does."""
+    for recovery in overlapping:
+        if _is_late(recovery, e, end):
+            # The outage began too early to count, but it hides the period: no other outage can begin while it lasts.
+            text = f"{_describe(recovery, history)} is not covered, and is still under way at the deadline"
+            return f"{text}, {format_seconds(deadline_of(recovery, e))}; to judge it, set an earlier `from`"
+        if recovery.until == FOREVER:
+            return f"the run ended {format_seconds(recovery.length(end))} into {_describe(recovery, history)}"
+    if e.until is not None and e.until > end + 1:
+        return f"the run ended at {format_seconds(end)}, before {format_seconds(e.until)}"
+    if e.subject != "leader" and e.until is None:
+        for container in history.crash_loops.timed_containers():
+            if not container.has_precedent and container.service in _services(e, history):
+                return f"the run ended before a container of {container.service} reached the end of its `run` time"
+    if not overlapping and history.why_not_measured:
+        return f"no outage was seen, but {history.why_not_measured}"
+    if e.subject == "leader" or _services(e, history):
+        return ""
+    if not e.names:
+        return "there is no service to measure"
+    if e.names[0] in history.services.by_name:
+        return f"{e.names[0]} is a job, which has no outages; use `completed`"
+    return f"{e.names[0]} was never created"
+
+
+def _ends_by_desiring_less(recovery: RecoveryPeriod, history: History) -> bool:
+    desired = history.services.by_name[recovery.service].desired
+    return desired.at(recovery.until) < desired.at(recovery.until - 1)
+
+
+def _describe(recovery: RecoveryPeriod, history: History) -> str:
+    """Name the outage and its cause."""
+    began = f"that began at {format_seconds(recovery.since)}"
+    # If no container came back between the crashes, there may have been only one.
+    if recovery.is_crash_loop and (recovery.since, recovery.until) not in outage_periods(history, recovery.service):
+        return f"the crash loop of {recovery.service} {began} (its containers keep exiting with an error)"
+    if recovery.service:
+        text = f"the outage of {recovery.service} {began}"
+        cause = related.last_related(history, partial(related.to_service, recovery.service), -1, recovery.since)
+    else:
+        text = f"the period without a working leader {began}"
+        cause = related.last_related(history, related.to_leader, -1, recovery.since)
+    return text if cause is None else f"{text} (after {cause})"
+
+
+def _describe_failure(late: list[RecoveryPeriod], deadline: Micros, history: History, end: Micros) -> str:
+    """Describe the first of the late recoveries, and the state at its deadline."""
+    first = late[0]
+    length = format_seconds(first.length(end))
+    text = _describe(first, history)
+    text += f" is not over after {length}" if first.until == FOREVER else f" lasted {length}"
+    if not first.service:
+        text += f"; at the deadline, {_describe_managers(history, deadline)}"
+    elif missing := describe_missing(history, first.service, deadline):
+        text += f"; replicas missing at the deadline: {missing}"
+    if len(late) == 1:
+        return text
+    return f"{text}; {len(late) - 1} more took too long, up to {format_seconds(max(r.length(end) for r in late[1:]))}"
+
+
+def _describe_managers(history: History, at: Micros) -> str:
+    leader, members = history.nodes.leader.at(at), history.reachability.membership.at(at).members
+    text = f"{leader} leads but cannot commit" if leader else "no manager leads"
+    off = [name for name in members if name in history.nodes.by_name and not history.nodes.by_name[name].on.at(at)]
+    return f"{len(off)} of {len(members)} managers are off, and {text}" if 2 * len(off) >= len(members) > 1 else text

@@ -1,0 +1,115 @@
+"""The check *secrets stay*: a node holds a secret only while it runs a task that mounts the secret.
+
+The check compares the secrets in each agent's memory with the tasks in the store. A node that is cut off cannot learn
+that a task has ended, so a node that is DOWN may keep its secrets.
+"""
+
+from __future__ import annotations
+
+from swarmsim.api.states import NodeState, TaskState
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import HostCrashed, NodeChanged, SecretsHeld, SecretsUsed, TaskChanged
+from swarmsim.trace.recorder import Recorded
+from .verdict import Broken, Handlers, Verdict, verdict_from_violations
+
+#: How long a node may keep a secret that it no longer needs: a little more than it takes to be marked DOWN.
+REMOVAL_GRACE_PERIOD: Micros = 20_000_000
+
+
+class SecretsStay:
+    """A secret is held only by nodes that run a task that mounts it."""
+
+    name = "secrets stay"
+
+    def __init__(self) -> None:
+        self.violations: list[Broken] = []
+        self.concerned = False  # the check applies only if a task uses a secret
+        self._mounts: dict[str, tuple[str, ...]] = {}  # task -> secrets
+        self._users: dict[tuple[str, str], dict[str, None]] = {}  # (node id, secret) -> tasks that may run there
+        self._hosts: dict[str, str] = {}  # node id -> host
+        self._held: dict[str, dict[str, None]] = {}  # host -> secrets
+        self._unneeded_since: dict[tuple[str, str], Micros] = {}  # (host, secret) -> since when it is not needed
+        self._assigned: dict[tuple[str, str], None] = {}  # (host, secret) pairs that a task has ever needed
+        self._unreachable: dict[str, None] = {}  # hosts that the managers cannot reach
+        self.handlers: Handlers = {
+            SecretsUsed: self._on_secrets_used,
+            SecretsHeld: self._on_secrets_held,
+            TaskChanged: self._on_task_changed,
+            NodeChanged: self._on_node_changed,
+            HostCrashed: self._on_host_crashed,
+        }
+
+    def verdict(self, end: Micros) -> Verdict:
+        for host, secret in list(self._unneeded_since):
+            self._check_retention(host, secret, end, 0)
+        return verdict_from_violations(self.name, self.violations)
+
+    def _on_secrets_used(self, recorded: Recorded) -> None:
+        self.concerned = True
+        self._mounts[recorded.event.task] = recorded.event.secrets
+
+    def _on_task_changed(self, recorded: Recorded) -> None:
+        e: TaskChanged = recorded.event
+        for secret in self._mounts.get(e.task, ()):
+            users = self._users.setdefault((e.node, secret), {})
+            host = self._hosts.get(e.node, e.node)
+            if e.action != "REMOVE" and TaskState.ASSIGNED <= e.now <= TaskState.RUNNING:
+                users[e.task] = self._assigned[host, secret] = None
+                self._check_retention(host, secret, recorded.at, recorded.seq)  # the secret is needed again
+            elif users.pop(e.task, True) is None and not users and secret in self._held.get(host, ()):
+                self._unneeded_since[host, secret] = recorded.at
+
+    def _on_secrets_held(self, recorded: Recorded) -> None:
+        e: SecretsHeld = recorded.event
+        before = self._held.get(e.node, {})
+        self._held[e.node] = dict.fromkeys(e.secrets)
+        for secret in e.secrets:
+            if secret in before or self._is_needed(e.node, secret):
+                continue
+            if (e.node, secret) in self._assigned:  # its task was removed while the assignment was in flight
+                self._unneeded_since[e.node, secret] = recorded.at
+            else:
+                text = f"{e.node} was sent `{secret}` but has no task that mounts it"
+                self.violations.append(Broken(recorded.at, recorded.seq, self.name, text))
+        for secret in before:
+            if secret not in self._held[e.node]:
+                self._check_retention(e.node, secret, recorded.at, recorded.seq)
+
+    def _is_needed(self, host: str, secret: str) -> bool:
+        """Return whether a task on the host needs the secret.
+
+        A secret that no task has ever mounted belongs to a volume. The trace does not cover those, so they pass.
+        """
+        is_task_secret = any(secret in mounted for mounted in self._mounts.values())
+        return not is_task_secret or any(
+            users and name == secret and self._hosts.get(node, node) == host
+            for (node, name), users in self._users.items()
+        )
+
+    def _check_retention(self, host: str, secret: str, at: Micros, seq: int) -> None:
+        since = self._unneeded_since.pop((host, secret), None)
+        if since is not None and at - since > REMOVAL_GRACE_PERIOD and host not in self._unreachable:
+            text = (
+                f"{host} kept `{secret}` for {(at - since) / 1000000.0:.1f} s after the last task that mounted it ended"
+            )
+            self.violations.append(Broken(at, seq, self.name, text))
+
+    def _on_node_changed(self, recorded: Recorded) -> None:
+        e: NodeChanged = recorded.event
+        self._hosts[e.id] = e.node
+        if e.state is NodeState.READY and e.action != "REMOVE":
+            if self._unreachable.pop(e.node, True) is None:  # reachable again, so the grace period restarts
+                for key in [key for key in self._unneeded_since if key[0] == e.node]:
+                    self._unneeded_since[key] = recorded.at
+        else:
+            self._unreachable[e.node] = None
+
+    def _on_host_crashed(self, recorded: Recorded) -> None:
+        """Forget the host's secrets, which are only kept in memory."""
+        host = recorded.event.node
+        self._held.pop(host, None)
+        for key in [key for key in self._unneeded_since if key[0] == host]:
+            del self._unneeded_since[key]
+
+
+__all__ = ["SecretsStay"]

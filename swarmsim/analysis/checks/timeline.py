@@ -1,0 +1,99 @@
+"""The check *timeline*: every entry fired, and a step was refused if and only if it is marked `refused`.
+
+An entry that did not fire gives UNKNOWN, because the run did not test it. A step whose answer differs from what the
+scenario expects gives FAIL.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import ClientStarted, EntryNotFired, FaultStarted, StepAnswered, StepSent
+from swarmsim.trace.recorder import Recorded
+from .verdict import FAIL, NOTHING_SEEN, PASS, UNKNOWN, EntryToCheck, Handlers, Verdict, VerdictState, format_seconds
+from .violation import violation
+
+
+class TimelineProblem(NamedTuple):
+    kind: str
+    verb: str  # of the step, if it was sent
+    text: str
+    line: int
+    at: Micros
+
+
+class TimelineCheck:
+    """Every timeline entry fired, every step with `refused` was refused, and no other step was."""
+
+    name = "timeline"
+
+    def __init__(self, entries: Sequence[EntryToCheck] = ()) -> None:
+        self._entries = {entry.label: entry for entry in entries}
+        self._fired: dict[str, None] = {}
+        self._waiting: dict[tuple[str, str], tuple[str, Micros]] = {}
+        self._unknown: list[TimelineProblem] = []
+        self._failures: list[TimelineProblem] = []
+        self.handlers: Handlers = {
+            EntryNotFired: self._on_not_fired,
+            FaultStarted: self._on_entry_started,
+            ClientStarted: self._on_entry_started,
+            StepSent: self._on_step_sent,
+            StepAnswered: self._on_step_answered,
+        }
+
+    def verdict(self, end: Micros) -> Verdict:
+        unknown = list(self._unknown)
+        for (label, target), (verb, at) in self._waiting.items():
+            text = f"`{label or f'{verb} {target}'}` was sent at {format_seconds(at)} and not answered before the end"
+            unknown.append(TimelineProblem("step-not-answered", verb, text, self._line(label), at))
+        for label, entry in self._entries.items():
+            if label not in self._fired:
+                unknown.append(TimelineProblem("entry-not-fired", "", f"`{label}` did not fire", entry.line, end))
+        problems = self._failures + unknown
+        if not problems:
+            return Verdict(self.name, PASS, NOTHING_SEEN, always=True)
+        state: VerdictState = FAIL if self._failures else UNKNOWN
+        first, details = problems[0], tuple(problem.text for problem in problems[1:])
+        records = tuple(violation(f.kind, "{text}", text=f.text, variant=f.verb, at=f.at) for f in problems)
+        return Verdict(self.name, state, first.text, first.line, details, always=True, violations=records)
+
+    def _line(self, label: str) -> int:
+        entry = self._entries.get(label)
+        return entry.line if entry else 0
+
+    def _on_not_fired(self, recorded: Recorded) -> None:
+        e: EntryNotFired = recorded.event
+        self._fired[e.entry] = None
+        text = f"`{e.entry}` did not fire: {e.reason}"
+        self._unknown.append(TimelineProblem("entry-not-fired", "", text, self._line(e.entry), recorded.at))
+
+    def _on_entry_started(self, recorded: Recorded) -> None:
+        self._fired[recorded.event.entry] = None
+
+    def _on_step_sent(self, recorded: Recorded) -> None:
+        e: StepSent = recorded.event
+        self._fired[e.entry] = None
+        self._waiting[e.entry, e.target] = (e.verb, recorded.at)
+
+    def _on_step_answered(self, recorded: Recorded) -> None:
+        e: StepAnswered = recorded.event
+        self._waiting.pop((e.entry, e.target), None)
+        entry = self._entries.get(e.entry)
+        refusal = entry.refused if entry else ""
+        step = f"`{e.entry}`" if e.entry else f"{e.verb} {e.target}"
+        error = e.error.replace("\n", "; ")
+        if not refusal and e.error:
+            kind, text = "step-refused", f"{step} was refused at {format_seconds(recorded.at)}: {error}"
+        elif refusal and not e.error:
+            kind = "step-accepted"
+            text = (
+                f"{step} was accepted at {format_seconds(recorded.at)}, but was expected to be refused with `{refusal}`"
+            )
+        elif refusal not in e.error:
+            kind = "step-refused-differently"
+            text = f"{step} was refused at {format_seconds(recorded.at)}, but not with the expected message `{refusal}`: {error}"
+        else:
+            return
+        self._failures.append(TimelineProblem(kind, e.verb, text, self._line(e.entry), recorded.at))

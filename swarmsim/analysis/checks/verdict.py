@@ -1,0 +1,193 @@
+"""Defines the plain data that checks work with: expectations as input, and verdicts as output.
+
+`binding` builds the input from a scenario, and resolves all names and times. Times are microseconds since 0 s.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from enum import StrEnum
+from typing import Any, NamedTuple, Protocol
+
+from swarmsim.api.values import Micros
+from swarmsim.trace.recorder import Recorded
+from .violation import Violation, violation
+
+Counts = tuple[int, int | None]  # (minimum, maximum or None for no limit)
+
+
+class VerdictState(StrEnum):
+    """The result of a check or expectation.
+
+    UNKNOWN means that an entry did not fire, an anchor never occurred, or the run ended too early to decide.
+    """
+
+    PASS = "PASS"
+    FAIL = "FAIL"
+    UNKNOWN = "UNKNOWN"
+
+
+PASS, FAIL, UNKNOWN = VerdictState.PASS, VerdictState.FAIL, VerdictState.UNKNOWN
+
+#: The verdict text of a check that always runs and found no violation.
+NOTHING_SEEN = "always checked"
+
+
+class Broken(NamedTuple):
+    """A property that one event violated, with a description of the violation."""
+
+    at: Micros
+    seq: int
+    property: str
+    text: str
+
+    def describe(self, check: str) -> str:
+        """Return the text to print after the check's name. The property is left out if it equals that name."""
+        prefix = "" if self.property == check else f"{self.property}: "
+        return f"{prefix}{self.text} at {self.at / 1e6:.3f} s (event {self.seq})"
+
+    def violation(self, check: str) -> Violation:
+        """Convert to a `Violation` whose kind is the check and whose variant is the property."""
+        where = {"at": self.at, "cause": self.seq, "variant": self.property}
+        return violation(check.replace(" ", "-"), "{check}: {text}", check=check, text=self.describe(check), **where)
+
+
+@dataclass(frozen=True)
+class Verdict:
+    """The result of one check or expectation."""
+
+    name: str
+    state: VerdictState
+    #: A description of what was observed, and when.
+    seen: str
+    line: int = 0
+    #: Further lines, such as the parts of the convergence bound.
+    details: tuple[str, ...] = ()
+    always: bool = False  # whether it is from a check that runs in every scenario
+    #: The violating events, for a check that judges each event separately.
+    broken: tuple[Broken, ...] = ()
+    #: The time at which an expectation failed.
+    at: Micros | None = field(default=None, repr=False)
+    #: The violations as data. `seen` and `details` describe them as text.
+    violations: tuple[Violation, ...] = field(default=(), repr=False)
+    #: Under-replicated slots that *convergence* allows. They still count for the outcome of the run.
+    tolerated: tuple[Violation, ...] = field(default=(), repr=False)
+    #: True if it passed because nothing happened (never false, or no outage), and is not marked `nothing_happens`.
+    undisturbed: bool = field(default=False, repr=False)
+    violates: str = field(default="", repr=False)  # for a `violates` expectation: the check that must fail
+
+    @property
+    def text(self) -> str:
+        return self.name
+
+    @property
+    def is_quiet(self) -> bool:
+        """True for a standard check that passed and has nothing to report."""
+        return self.always and self.passed and self.seen == NOTHING_SEEN
+
+    @property
+    def passed(self) -> bool:
+        return self.state is PASS
+
+    def __str__(self) -> str:
+        return f"{self.state:<8} {self.name}: {self.seen}"
+
+
+@dataclass(frozen=True)
+class BoundExpectation:
+    """A scenario's expectation with its times and names resolved (docs/scenarios.md#expectations).
+
+    With `within`, the period starts at `after`. Otherwise it runs from `from_` to `until` (None: the end of the run).
+    If the scenario gives none of these, `at_end` is set. A time that never occurred is None, and `missing` says why.
+    """
+
+    subject: str  # service, node, leader, leader_changes, convergence, violates
+    #: The service or the nodes; for `leader` also ("any",) or ("none",).
+    names: tuple[str, ...] = ()
+    property: str = ""  # a key of `properties.PROPERTIES[subject]`
+    expected: Counts | str | None = None  # counts, a node's state, or the name of a check
+    text: str = ""
+    line: int = 0
+    within: tuple[Micros, Micros] | None = None
+    after: Micros | None = None
+    from_: Micros = 0
+    until: Micros | None = None
+    at_end: bool = False
+    error: str = ""  # for `pending`: text that the task's error must contain
+    bound: Micros | None = None  # for `convergence`: the scenario's own bound
+    waived: bool = False  # for `convergence`: the check is turned off
+    missing: str = ""  # the reason why a time or a name could not be resolved
+    state: str = ""  # for `tasks`: the task state to count
+    nothing_happens: bool = False  # the author declares that the condition is never disturbed
+    must_last: bool = True  # False for `reached_within`, whose time is in `within`
+    restored_within: Micros | None = None  # `names` is empty if it covers all services
+    #: If the anchor of `after` has several batches or repetitions: the label of each, and the expectation for it.
+    batches: tuple[tuple[str, BoundExpectation], ...] = ()
+
+
+@dataclass(frozen=True)
+class EntryToCheck:
+    """A timeline entry, with the fields that the checks need."""
+
+    label: str
+    line: int = 0
+    #: The error text with which the step must be refused.
+    refused: str = ""
+    is_request: bool = False  # whether it is an Engine API request
+
+
+def verdict_from_violations(name: str, broken: list[Broken]) -> Verdict:
+    """Return the verdict of a check that judges each event separately. The first violation is the headline."""
+    if not broken:
+        return Verdict(name, PASS, NOTHING_SEEN, always=True)
+    first, *more = (item.describe(name) for item in broken)
+    violations = tuple(item.violation(name) for item in broken)
+    return Verdict(name, FAIL, first, details=tuple(more), always=True, broken=tuple(broken), violations=violations)
+
+
+class EventListener(Protocol):
+    """An object that receives, in order, the events of the classes in its `handlers`."""
+
+    handlers: Mapping[type, Callable[[Recorded], None]]
+
+
+class Check(EventListener, Protocol):
+    """A listener that returns a verdict once the run has ended at `end`."""
+
+    name: str
+
+    def verdict(self, end: Micros) -> Verdict: ...
+
+
+Handlers = dict[type, Callable[[Recorded], None]]
+
+
+def format_seconds(us: Micros) -> str:
+    """Format a time for reports, such as `11.1 s`. A time that would round to 0.0 s is given in milliseconds."""
+    if 0 < us < 50_000:
+        return f"{max(1, round(us / 1000))} ms"
+    return f"{us / 1e6:.1f} s"
+
+
+def format_counts(counts: Counts) -> str:
+    low, high = counts
+    if high is None:
+        return f"at least {low}"
+    if low == high:
+        return str(low)
+    return f"{low} to {high}" if low else f"at most {high}"
+
+
+def in_counts(value: int, counts: Counts) -> bool:
+    low, high = counts
+    return low <= value and (high is None or value <= high)
+
+
+def merge_handlers(listeners: list[Any]) -> Mapping[type, list[Callable[[Recorded], None]]]:
+    """Merge the handlers of all listeners into one table, by event class."""
+    handlers: dict[type, list[Callable[[Recorded], None]]] = {}
+    for listener in listeners:
+        for kind, handler in listener.handlers.items():
+            handlers.setdefault(kind, []).append(handler)
+    return handlers

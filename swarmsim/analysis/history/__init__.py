@@ -1,0 +1,222 @@
+"""Derives the state of nodes, services and tasks over time from a run's trace, for checks, plots and the report.
+
+    history = History(trace)                     # or `result.history`, which is built on first use
+    history.nodes.by_name["m1"].role.at(at)      # every value that changes over time is a StepFunction
+    history.services.by_name["web"].serving.now
+    history.nodes.leader.at(at)
+    history.downtime["web"].outages
+
+Read `step_function` first, then `History` below. Most of its attributes are computed by one module:
+
+    nodes           each host's power, Raft role, term, state in the store and link faults; the current leader
+    services        each service's desired, listed, running and serving replicas, its updates and its tasks
+    members         the Raft configuration, including members that are gone but still count for the quorum
+    tasks           every stored version of each task, and the node on which its container runs
+    stages          the stage that made each write: API, orchestrator, allocator, scheduler or dispatcher
+    pipeline        each task's path through those stages
+    elections       the candidacies that were started by an election timeout
+    reachability    which hosts can reach each other on each port, and which are cut off by a partition
+    entries         the start, end and target nodes of each fault and step
+    shortfalls      the periods in which a service had lost replicas; `starts` finds interrupted starts
+    downtime        the time that each service was down or degraded, as every report shows it
+    crash_loops     the periods in which a service's containers kept exiting with an error
+    leaderless      the periods in which no leader could commit a write
+    missing         the reasons why a service lacked replicas at a given time
+    images          different versions of an image that have the same name
+    local_data      volumes and paths left behind when a task moved; `writers` finds concurrent writers
+    requests        clients and the results of their requests, computed from the state in `traffic`
+    logs            the contents of each server's Raft log
+    tasks_by_node   the number of starting, running and stopping tasks on each node
+
+The checks *raft safety*, *task transitions* and *convergence* read the trace independently, so that a bug in this
+package cannot hide a violation from them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import cached_property
+
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import (
+    ClusterChanged,
+    FaultEnded,
+    FaultStarted,
+    HostsReady,
+    StepAnswered,
+    StepSent,
+    SwarmReady,
+)
+from swarmsim.trace.recorder import Recorded, Trace
+from .crash_loops import CrashLoops
+from .downtime import Downtime, Period, read_downtime, read_unreachable
+from .elections import Timeout, read_timeouts
+from .entries import EntryHistory
+from .images import ImageHistory, read_images
+from .leaderless import periods_without_leader
+from .local_data import LocalData, read_data
+from .logs import LogHistories
+from .nodes import NodeHistories
+from .pipeline import TaskPipeline
+from .reachability import Reachability
+from .requests import ClientRequests, clients
+from .services import ServiceHistories
+from .shortfalls import ServiceOutage, outages
+from .stages import StageAction, read_actions
+from .step_function import StepFunction
+from .tasks import TaskHistories
+from .tasks_by_node import NodeTasks, tasks_by_node
+
+#: The start and end of timeline entries. A chain of causes is not followed beyond these events.
+_ENTRY_EVENTS = (FaultStarted, FaultEnded, StepSent)
+
+
+class History:
+    """The history of the events in a trace. To follow a live run, pass each new event to `on_event`."""
+
+    def __init__(self, trace: Trace) -> None:
+        self.trace = trace
+        self.end: Micros = 0  # the time of the last event
+        self.ready: SwarmReady | HostsReady | None = None
+        self.heartbeat: StepFunction[Micros] = StepFunction(5_000_000)  # the agents' heartbeat period
+        self.nodes = NodeHistories()
+        self.services = ServiceHistories()
+        self.tasks = TaskHistories(self.services)
+        self.entries = EntryHistory()
+        self._handlers: dict[type, list[Callable[[Recorded], None]]] = {
+            SwarmReady: [self._on_ready],
+            HostsReady: [self._on_ready],
+            ClusterChanged: [self._on_cluster_changed],
+        }
+        for subject in (self.nodes, self.services, self.tasks, self.entries):
+            for kind, handler in subject.handlers.items():
+                self._handlers.setdefault(kind, []).append(handler)
+        for recorded in trace:
+            self.on_event(recorded)
+
+    def on_event(self, recorded: Recorded) -> None:
+        if recorded.at != self.end:
+            self.services.advance(recorded.at)
+        for handler in self._handlers.get(type(recorded.event), ()):
+            handler(recorded)
+        self.end = recorded.at
+
+    def _on_ready(self, recorded: Recorded) -> None:
+        self.ready = recorded.event
+        self.heartbeat = StepFunction(recorded.event.heartbeat_period)
+
+    def _on_cluster_changed(self, recorded: Recorded) -> None:
+        if recorded.event.heartbeat_period > 0:  # the dispatcher ignores 0
+            self.heartbeat.put(recorded.at, recorded.event.heartbeat_period)
+
+    @cached_property
+    def is_raft_only(self) -> bool:
+        return self.trace.is_raft_only()
+
+    @cached_property
+    def logs(self) -> LogHistories:
+        return LogHistories(self.trace, self.end)
+
+    @cached_property
+    def actions(self) -> dict[int, StageAction]:
+        """The stage that caused each event and the change that it made, by the event's seq."""
+        return read_actions(self.trace)
+
+    @cached_property
+    def pipeline(self) -> TaskPipeline:
+        return TaskPipeline(self.trace, self.actions)
+
+    @cached_property
+    def election_timeouts(self) -> dict[int, Timeout]:
+        """The expired election timeouts, by the seq of the candidacy that each one started."""
+        return read_timeouts(self.trace)
+
+    @cached_property
+    def reachability(self) -> Reachability:
+        return Reachability(self.trace, self.nodes)
+
+    @cached_property
+    def tasks_by_node(self) -> dict[str, NodeTasks]:
+        return tasks_by_node(self.trace)
+
+    @cached_property
+    def outages(self) -> dict[str, list[ServiceOutage]]:
+        """Each service's outages as the first baseline files measured them. Reports use `downtime` instead."""
+        return {name: outages(service, self.end) for name, service in self.services.by_name.items()}
+
+    @cached_property
+    def downtime(self) -> dict[str, Downtime]:
+        """The time that each service was down or degraded, by service name."""
+        return read_downtime(self, self.end)
+
+    @cached_property
+    def crash_loops(self) -> CrashLoops:
+        return CrashLoops(self)
+
+    @cached_property
+    def without_leader(self) -> list[Period]:
+        """The periods in which no leader could commit a write."""
+        return periods_without_leader(self)
+
+    @cached_property
+    def unreachable(self) -> dict[str, StepFunction[int]]:
+        """The number of serving tasks on nodes that a partition has cut off, by service name."""
+        return read_unreachable(self)
+
+    @cached_property
+    def why_not_measured(self) -> str:
+        """The reason why the absence of an outage proves nothing in this run, or "" if there is none."""
+        for entry in self.entries.not_fired:
+            return f"`{entry}` did not fire"
+        accepted = {answer.cause for answer in self.trace.of(StepAnswered) if not answer.event.error}
+        for step in self.trace.of(StepSent):
+            e: StepSent = step.event
+            if e.verb in ("create", "deploy") and step.seq not in accepted and e.target not in self.services.by_name:
+                return f"`{e.verb} {e.target}` did not succeed"
+        return ""
+
+    @cached_property
+    def data(self) -> LocalData:
+        """The location of the tasks' node-local data, and the data that was left behind when a task moved."""
+        return read_data(self.trace)
+
+    @cached_property
+    def images(self) -> ImageHistory:
+        """The changes of digest under an unchanged image name, and the digest that each task's tag resolved to."""
+        return read_images(self.trace, self.roots)
+
+    @cached_property
+    def clients(self) -> list[ClientRequests]:
+        """The simulated clients, with the results of their requests."""
+        return clients(self.trace, self.end, self.nodes.leader)
+
+    @property
+    def worst_outage(self) -> tuple[str, ServiceOutage] | None:
+        """The service name and outage with the highest product of duration and fraction of replicas missing."""
+        candidates = [(name, outage) for name, downtime in self.downtime.items() for outage in downtime.outages]
+        return max(candidates, key=lambda pair: pair[1].length * (1 - pair[1].lowest / pair[1].desired), default=None)
+
+    @property
+    def longest_outage(self) -> float | None:
+        """The length of the longest outage of any service in seconds, or None if there was no outage."""
+        return max((downtime.longest / 1e6 for downtime in self.downtime.values() if downtime.outages), default=None)
+
+    @cached_property
+    def roots(self) -> list[int]:
+        """The seq of each event's root cause: the start or end of a timeline entry, or an event without a cause."""
+        roots = [0]
+        for recorded in self.trace.events:
+            is_root = type(recorded.event) in _ENTRY_EVENTS or not recorded.cause
+            roots.append(recorded.seq if is_root else roots[recorded.cause])
+        return roots
+
+    def root(self, seq: int) -> Recorded:
+        return self.trace[self.roots[seq]]
+
+
+def read(source: Trace | History) -> History:
+    """Return the history of a trace. A `History` is returned unchanged."""
+    return source if isinstance(source, History) else History(source)
+
+
+__all__ = ["Downtime", "History", "ServiceOutage", "StepFunction", "outages", "read"]

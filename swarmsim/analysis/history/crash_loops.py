@@ -1,0 +1,159 @@
+"""Finds the periods in which a service's containers keep exiting with an error (docs/measures.md#crash-loops).
+
+Each crash is a separate short outage, so the measure "recovery" alone makes such a service look restored. A crash loop
+joins these outages and the times between them. It has one of three causes:
+
+- A version of the service is configured to exit with an error (`x-sim: {run, exit}`), so all its containers do.
+- Containers on a full node kill each other: each replacement makes the kernel kill another container.
+- The containers exit, or fail their requests, because a service that they need is in a crash loop.
+
+Containers that a timeline fault kills never form a crash loop, however often that happens.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, NamedTuple
+
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import ContainerExited, ContainerFailing, ContainerStarted, OutOfMemory, ServiceChanged
+from swarmsim.trace.recorder import Recorded
+from .downtime import Period
+from .starts import FOREVER
+
+if TYPE_CHECKING:
+    from . import History
+
+#: A service's name, and the fingerprint of its task template.
+Version = tuple[str, str]
+
+
+class TimedContainer(NamedTuple):
+    """A container that is running at the end of the run, but will exit when its `run` time is over."""
+
+    service: str
+    node: str
+    started: Micros
+    exits_by: Micros  # the latest time at which its `run` time can be over
+    has_precedent: bool  # another container of its version has already exited, so its exit code is known
+    will_crash: bool  # that exit code was not 0
+
+
+class CrashLoops:
+    """The crash loops of all services of one run."""
+
+    def __init__(self, history: History) -> None:
+        self._history = history
+        self._exited: set[Version] = set()
+        self._first_crash: dict[Version, Micros] = {}
+        self._dependency_failures: dict[
+            str, dict[str, list[Micros]]
+        ] = {}  # service -> dependency -> times it was missing
+        self._loops: dict[str, list[Period]] = {}
+        #: By service: the instants at which containers crashed, and the periods in which doomed containers served.
+        self._crash_periods: dict[str, list[Period]] = {}
+        for recorded in history.trace.of(ContainerExited):
+            if recorded.event.why == "exited":
+                self._read_exit(recorded)
+        for recorded in history.trace.of(ContainerFailing):
+            failing: ContainerFailing = recorded.event
+            self._dependency_failures.setdefault(failing.service, {}).setdefault(failing.needs, []).append(recorded.at)
+        for task in history.services.served:
+            if (first_crash := self._first_crash.get(self._version(task))) is not None:
+                self._add_crash_periods(task, first_crash)
+        self._read_memory_kills()
+
+    def of(self, service: str) -> list[Period]:
+        """Return the service's crash loops in order. One that lasts to the end has `until` set to `FOREVER`."""
+        if service not in self._loops:
+            self._loops[service] = []  # services may need each other
+            loops = list(self._crash_periods.get(service, ()))
+            for needed, times in self._dependency_failures.get(service, {}).items():
+                for loop in self.of(needed):
+                    during = [at for at in times if loop.since <= at < loop.until]
+                    if during:
+                        loops.append(Period(during[0], loop.until))
+            self._loops[service] = self._joined_with_outages(service, loops)
+        return self._loops[service]
+
+    def timed_containers(self) -> list[TimedContainer]:
+        """Return the running containers that have a `run` time, except those of jobs."""
+        specs: dict[Version, ServiceChanged] = {
+            (service.name, write.event.template): write.event
+            for service in self._history.services.by_name.values()
+            if not service.is_job
+            for write in service.events
+        }
+        containers = []
+        for task, node in self._history.tasks.containers.items():
+            version = self._version(task)
+            spec = specs.get(version)
+            if spec is not None and spec.ends_alone:
+                started = self._history.tasks.by_id[task].container.times[-1]
+                known = version in self._exited, version in self._first_crash
+                containers.append(TimedContainer(spec.service, node, started, started + spec.run_time, *known))
+        return containers
+
+    def _version(self, task: str) -> Version:
+        task_history = self._history.tasks.by_id.get(task)
+        return ("", "") if task_history is None else (task_history.last.service, task_history.last.template)
+
+    def _read_exit(self, recorded: Recorded) -> None:
+        exited: ContainerExited = recorded.event
+        cause = self._history.trace[recorded.cause].event if recorded.cause else None
+        if isinstance(cause, ContainerFailing):  # it exited because a service that it needs was unavailable
+            return
+        version = self._version(exited.task)
+        self._exited.add(version)
+        if exited.code:
+            self._first_crash.setdefault(version, recorded.at)
+            self._crash_periods.setdefault(exited.service, []).append(Period(recorded.at, recorded.at))
+
+    def _read_memory_kills(self) -> None:
+        """Find the containers that were killed to make room for the replacement of another killed container."""
+        killed: set[str] = set()
+        first_kill: dict[str, Micros] = {}
+        for recorded in self._history.trace.of(OutOfMemory):
+            victim: OutOfMemory = recorded.event
+            cause = self._history.trace[recorded.cause].event if recorded.cause else None
+            if not isinstance(cause, ContainerStarted):
+                continue
+            first_kill.setdefault(victim.service, recorded.at)
+            restart = self._history.tasks.restarts.get(cause.task)
+            if restart is not None and restart.task in killed:
+                self._add_crash_periods(victim.task, first_kill[victim.service])
+            killed.add(victim.task)
+
+    def _add_crash_periods(self, task: str, since: Micros) -> None:
+        for served in self._history.services.served.get(task, ()):
+            until = FOREVER if served.until is None else served.until
+            if until >= since:
+                self._crash_periods.setdefault(served.service, []).append(Period(max(since, served.since), until))
+
+    def _joined_with_outages(self, service: str, parts: list[Period]) -> list[Period]:
+        """Extend the parts by the outages that they touch."""
+        if not parts:
+            return []
+        starts = sorted(part.since for part in parts)
+        return [
+            period
+            for period in _merged([*parts, *outage_periods(self._history, service)])
+            if period.length and bisect_left(starts, period.since) < bisect_right(starts, period.until)
+        ]
+
+
+def outage_periods(history: History, service: str) -> list[Period]:
+    """Return the outages of a service. One that is not over at the end has `until` set to `FOREVER`."""
+    outages = history.downtime[service].outages if service in history.downtime else ()
+    return [Period(outage.since, outage.until if outage.is_over else FOREVER) for outage in outages]
+
+
+def _merged(periods: Iterable[Period]) -> list[Period]:
+    merged: list[Period] = []
+    for period in sorted(periods):
+        if merged and period.since <= merged[-1].until:
+            merged[-1] = Period(merged[-1].since, max(merged[-1].until, period.until))
+        else:
+            merged.append(period)
+    return merged

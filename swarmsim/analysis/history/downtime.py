@@ -1,0 +1,353 @@
+"""Measures how long each service was down or degraded. `run`, `survive` and sweeps all report this measure.
+
+A service is *down* while no replica is available, and *degraded* while only some are (docs/measures.md). A task is
+*available* while it serves traffic (see `services`) and its node is not cut off by a partition. `starts` finds the
+interrupted starts, which also begin an outage.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Callable, Iterator, Sequence
+from functools import cache
+from itertools import combinations, groupby, pairwise
+from typing import TYPE_CHECKING, NamedTuple
+
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import ContainerExited, ContainerStarted, FaultEnded, FaultStarted, PortBlocked
+from swarmsim.trace.recorder import Recorded
+from .services import ReplicaLevel, ServiceHistory
+from .shortfalls import ServiceOutage, last_per_microsecond, outages_of_levels
+from .starts import FOREVER, interruptions
+from .step_function import StepFunction, joint_spans
+
+if TYPE_CHECKING:
+    from . import History
+
+#: Outages that are less than this far apart are merged.
+MIN_UPTIME: Micros = 1_000_000
+#: The time that the managers need to replace a task, in addition to the restart delay, the pull and the start.
+RESTART_MARGIN: Micros = 1_000_000
+#: Replicas that stop or start within this time count as simultaneous, so the service is not degraded in between.
+MIN_DEGRADED_TIME: Micros = 50_000
+
+#: For each node, the periods in which it was cut off: (start seq, start time, end seq, end time).
+IsolationPeriods = dict[str, list[tuple[int, Micros, int, Micros]]]
+
+
+class Period(NamedTuple):
+    since: Micros
+    until: Micros
+
+    @property
+    def length(self) -> Micros:
+        return self.until - self.since
+
+
+class Downtime(NamedTuple):
+    """The outages of one service, each divided into periods in which it was down and periods in which it was degraded.
+
+    `down`, `degraded` and `longest` are the longest uninterrupted times; the totals are their sums over the run.
+    """
+
+    outages: tuple[ServiceOutage, ...] = ()
+    down_periods: tuple[Period, ...] = ()
+    degraded_periods: tuple[Period, ...] = ()
+
+    @property
+    def down(self) -> Micros:
+        return max((period.length for period in self.down_periods), default=0)
+
+    @property
+    def degraded(self) -> Micros:
+        return max((period.length for period in self.degraded_periods), default=0)
+
+    @property
+    def longest(self) -> Micros:
+        """The longest time until all replicas were back, whether the service was down or degraded meanwhile."""
+        return max((outage.length for outage in self.outages), default=0)
+
+    @property
+    def total_down(self) -> Micros:
+        return sum(period.length for period in self.down_periods)
+
+    @property
+    def total_degraded(self) -> Micros:
+        return sum(period.length for period in self.degraded_periods)
+
+    @property
+    def recovered(self) -> bool:
+        """True if all replicas were available when the run ended."""
+        return not self.outages or self.outages[-1].is_over
+
+    @property
+    def ends_down(self) -> bool:
+        """True if no replica was available when the run ended."""
+        return not self.recovered and bool(self.down_periods) and self.down_periods[-1].until == self.outages[-1].until
+
+
+class Correction(NamedTuple):
+    """A change at `at` in the difference between available and serving tasks, caused by the event `seq`."""
+
+    at: Micros
+    seq: int
+    change: int
+
+
+def read_downtime(history: History, end: Micros) -> dict[str, Downtime]:
+    """Return the downtime of every service by name, as if the run had ended at `end`."""
+    isolated, startup_end = _isolation_periods(history), _startup_end(history)
+
+    @cache
+    def interrupted() -> dict[str, list[Micros]]:
+        """Compute the interruptions lazily, because that takes a pass over all tasks and most runs do not need it."""
+        return interruptions(history, {node: [p[1::2] for p in periods] for node, periods in isolated.items()})
+
+    downtimes = {}
+    for name, service, levels in _availability_levels(history, isolated, end):
+        outages = _outages(levels, lambda: interrupted().get(name, ()), startup_end, end)  # noqa: B023
+        downtimes[name] = _downtime(service, levels, list(outages), end)
+    return downtimes
+
+
+def previous_recovery(history: History) -> dict[str, Micros]:
+    """Return recovery times as older baseline files measured them, before interrupted starts were counted."""
+    startup_end, recovery_times = _startup_end(history), {}
+    for name, service, levels in _availability_levels(history, _isolation_periods(history), history.end):
+        outages = [o for o in outages_of_levels(levels, history.end) if not o.is_over or o.until > startup_end]
+        recovery_times[name] = _downtime(service, levels, outages, history.end).longest
+    return recovery_times
+
+
+def read_unreachable(history: History) -> dict[str, StepFunction[int]]:
+    """Return, for every service, the number of serving tasks on nodes that are cut off."""
+    counts = {name: StepFunction(0) for name in history.services.by_name}
+    for name, correction in sorted(
+        _partition_corrections(history, _isolation_periods(history)), key=lambda pair: pair[1].at
+    ):
+        counts[name].put(correction.at, counts[name].now - correction.change)
+    return counts
+
+
+def availability_at(history: History, name: str, at: Micros) -> ReplicaLevel:
+    """Return the desired number of a service's replicas at that time, with the available ones as `serving`."""
+    levels = next(
+        levels
+        for other, _, levels in _availability_levels(history, _isolation_periods(history), at + 1)
+        if other == name
+    )
+    return levels[-1] if levels else ReplicaLevel(0, 0, 0, 0)
+
+
+def cut_off_nodes(history: History, at: Micros) -> dict[str, Recorded]:
+    """Return the nodes that are cut off at that time, each with the event that began its partition."""
+    return {
+        node: history.trace[seq]
+        for node, periods in _isolation_periods(history).items()
+        for seq, since, _, until in periods
+        if since <= at < until
+    }
+
+
+def _availability_levels(
+    history: History, isolated: IsolationPeriods, end: Micros
+) -> Iterator[tuple[str, ServiceHistory, list[ReplicaLevel]]]:
+    corrections: dict[str, list[Correction]] = {}
+    for name, correction in (*_partition_corrections(history, isolated), *_clean_exit_corrections(history, end)):
+        corrections.setdefault(name, []).append(correction)
+    for name, service in history.services.by_name.items():
+        levels = last_per_microsecond(_corrected_levels(service, corrections.get(name, [])))
+        yield name, service, [level for level in levels if level.at < end]
+
+
+def _outages(
+    levels: Sequence[ReplicaLevel], interrupted: Callable[[], Sequence[Micros]], startup_end: Micros, end: Micros
+) -> Iterator[ServiceOutage]:
+    """Yield at most one outage per under-replicated period, from the first loss until all replicas are available."""
+    for is_below, group in groupby(range(len(levels)), lambda i: levels[i].serving < levels[i].desired):
+        if not is_below:
+            continue
+        below = list(group)
+        if below[-1] + 1 == len(levels):
+            yield outages_of_levels(levels, end)[-1]
+            return
+        began, recovery = levels[below[0]].at, levels[below[-1] + 1]
+        if recovery.at <= startup_end:
+            continue
+        since = next((levels[i].at for i in below if i and levels[i].serving < levels[i - 1].serving), recovery.at)
+        if since > began:
+            times = interrupted()
+            first = bisect_left(times, began)
+            since = min(since, *times[first : first + 1], FOREVER)
+        if since < recovery.at:
+            worst = min((levels[i] for i in below if levels[i + 1].at > since), key=lambda level: level.serving)
+            yield ServiceOutage(since, recovery.at, recovery.seq, worst.serving, worst.desired)
+
+
+def _downtime(
+    service: ServiceHistory, levels: Sequence[ReplicaLevel], outages: Sequence[ServiceOutage], end: Micros
+) -> Downtime:
+    exits_soon = service.event is not None and service.event.ends_alone and service.event.run_time < MIN_UPTIME
+    outages = merge_close_outages(outages, end if exits_soon else FOREVER)
+    empty = [
+        Period(level.at, following.at)
+        for level, following in pairwise([*levels, ReplicaLevel(end, 0, 0, 0)])
+        if not level.serving and level.at < following.at
+    ]
+    down: list[Period] = []
+    degraded: list[Period] = []
+    for outage in outages:
+        periods = _down_during(outage, empty)
+        if exits_soon and periods and end - periods[-1].until < MIN_UPTIME:
+            periods[-1] = Period(periods[-1].since, end)
+        down += periods
+        edges = [outage.since, *(at for period in periods for at in period), outage.until]
+        between = (Period(a, b) for a, b in zip(edges[::2], edges[1::2], strict=True))
+        degraded += [period for period in between if not periods or period.length >= MIN_DEGRADED_TIME]
+    return Downtime(tuple(outages), tuple(down), tuple(degraded))
+
+
+def merge_close_outages(outages: Sequence[ServiceOutage], end: Micros) -> list[ServiceOutage]:
+    """Merge outages that are less than a second apart. One that ends less than a second before `end` stays open."""
+    merged: list[ServiceOutage] = []
+    for outage in outages:
+        if merged and outage.since - merged[-1].until < MIN_UPTIME:
+            before = merged.pop()
+            outage = outage._replace(since=before.since, lowest=min(before.lowest, outage.lowest))
+        merged.append(outage)
+    if merged and merged[-1].is_over and end - merged[-1].until < MIN_UPTIME:
+        merged[-1] = merged[-1]._replace(until=end, seq=0)
+    return merged
+
+
+def _down_during(outage: ServiceOutage, empty: Sequence[Period]) -> list[Period]:
+    """Return the parts of the outage in which the service was down. `empty` lists all periods without replicas."""
+    periods: list[Period] = []
+    for i in range(bisect_right(empty, outage.since, key=lambda period: period.until), len(empty)):
+        since, until = max(empty[i].since, outage.since), min(empty[i].until, outage.until)
+        if since >= until:
+            break
+        if periods and since - periods[-1].until < MIN_UPTIME:
+            since = periods.pop().since
+        periods.append(Period(since, until))
+    return periods
+
+
+def _startup_end(history: History) -> Micros:
+    """Return when the initial startup ended: when all services were complete or the first entry began, or else 0."""
+    first = history.entries.actions[0].at if history.entries.actions else None
+    steady = history.entries.steady_at
+    if steady is None or (first is not None and first <= steady):
+        return first or 0
+    complete = steady
+    for service in history.services.by_name.values():
+        spans = joint_spans(steady, first or history.end, service.serving, service.desired)
+        complete = max(complete, next((at for at, _, (serving, desired) in spans if serving >= desired), steady))
+    return complete
+
+
+def _corrected_levels(service: ServiceHistory, corrections: Sequence[Correction]) -> Sequence[ReplicaLevel]:
+    """Return the service's levels with the number of available tasks in place of `serving`."""
+    if not corrections:
+        return service.levels
+    changes: list[ReplicaLevel | Correction] = [*service.levels, *corrections]
+    levels, last, offset = [], ReplicaLevel(0, 0, 0, 0), 0
+    for change in sorted(changes, key=lambda change: change.at):
+        if isinstance(change, ReplicaLevel):
+            last = change
+        else:
+            offset += change.change
+        levels.append(ReplicaLevel(change.at, change.seq, last.serving + offset, last.desired))
+    return levels
+
+
+def _partition_corrections(history: History, isolated: IsolationPeriods) -> Iterator[tuple[str, Correction]]:
+    """Yield (service, correction) to subtract the tasks that serve on a node while it is cut off."""
+    for node, periods in isolated.items():
+        for task, serving_periods in history.services.served.items():
+            for served in serving_periods if serving_periods[0].node == node else ():
+                for start_seq, since, end_seq, until in periods:
+                    a, b = max(since, served.since), min(until, FOREVER if served.until is None else served.until)
+                    if a < b and task not in history.services.by_name[served.service].former_tasks:
+                        yield served.service, Correction(a, start_seq, -1)
+                        if b < FOREVER:
+                            yield served.service, Correction(b, end_seq or start_seq, 1)
+
+
+def _isolation_periods(history: History) -> IsolationPeriods:
+    """Return, for each node, the periods in which partitions separated it from most nodes."""
+    single_port_entries = {recorded.event.entry for recorded in history.trace.of(PortBlocked)}
+    active: dict[str, FaultStarted] = {}
+    smaller_sides: dict[str, Sequence[str]] = {}  # of the active partitions that divide all nodes in two
+    cut_off: dict[str, None] = {}
+    periods: IsolationPeriods = {}
+    for recorded in history.trace.of(FaultStarted, FaultEnded):
+        e = recorded.event
+        if type(e) is FaultStarted and e.is_partition and e.entry not in single_port_entries:
+            active[e.entry] = e
+            if {*e.nodes, *e.peers}.issuperset(_hosts(history, recorded.at)):
+                smaller_sides[e.entry] = min(e.nodes, e.peers, key=len)
+        elif type(e) is FaultEnded and active.pop(e.entry, None) is not None:
+            smaller_sides.pop(e.entry, None)
+        else:
+            continue
+        before, cut_off = cut_off, dict.fromkeys(node for side in smaller_sides.values() for node in side)
+        partial = [fault for entry, fault in active.items() if entry not in smaller_sides]
+        if partial and len(active) > 1:
+            others = [node for node in _hosts(history, recorded.at) if node not in cut_off]
+            cut_off |= dict.fromkeys(_outside_largest_group(others, partial))
+        for node in (node for node in before if node not in cut_off):
+            periods[node][-1] = (*periods[node][-1][:2], recorded.seq, recorded.at)
+        for node in (node for node in cut_off if node not in before):
+            periods.setdefault(node, []).append((recorded.seq, recorded.at, 0, FOREVER))
+    return periods
+
+
+def _hosts(history: History, at: Micros) -> list[str]:
+    return [name for name, node in history.nodes.by_name.items() if node.since <= at]
+
+
+def _outside_largest_group(nodes: Sequence[str], partitions: Sequence[FaultStarted]) -> list[str]:
+    """Return the nodes that the partitions together separate from the largest connected group.
+
+    Among groups of equal size, the one with the fewest nodes named in the faults counts as the largest.
+    """
+    import networkx  # few runs get here, and the import takes longer than most runs
+
+    sides = [({*fault.nodes}, {*fault.peers}) for fault in partitions]
+    # Nodes that are on the same side of every partition share one vertex, so the graph stays small in a large cluster.
+    by_sides: dict[tuple[int, ...], list[str]] = {}
+    for node in nodes:
+        by_sides.setdefault(tuple((node in named) - (node in peers) for named, peers in sides), []).append(node)
+    graph: networkx.Graph[tuple[int, ...]] = networkx.Graph()
+    graph.add_nodes_from(by_sides)
+    graph.add_edges_from(
+        (a, b) for a, b in combinations(by_sides, 2) if all(x * y >= 0 for x, y in zip(a, b, strict=True))
+    )
+    groups = [{node for vertex in part for node in by_sides[vertex]} for part in networkx.connected_components(graph)]
+    named_by_any = {node for named, _ in sides for node in named}
+    largest = max(groups, key=lambda group: (len(group), -len(group & named_by_any)), default=set())
+    return [node for node in nodes if node not in largest]
+
+
+def _clean_exit_corrections(history: History, end: Micros) -> Iterator[tuple[str, Correction]]:
+    """Yield (service, correction) to keep a slot available between a clean exit (code 0) and its next container."""
+    if not any(write.event.ends_alone for service in history.services.by_name.values() for write in service.events):
+        return
+    idle_slots: dict[str, tuple[str, Correction, Micros]] = {}  # task name -> (service, exit, successor's deadline)
+    for recorded in history.trace.of(ContainerStarted, ContainerExited):
+        e = recorded.event
+        if type(e) is ContainerStarted and e.name in idle_slots:
+            service, _, due = idle_slots.pop(e.name)
+            serving_periods = history.services.served.get(e.task)
+            replaced_at = serving_periods[0].since if serving_periods else recorded.at
+            yield service, Correction(due if due < recorded.at else replaced_at, recorded.seq, -1)
+        elif type(e) is ContainerExited and e.why == "exited" and not e.code and e.name not in idle_slots:
+            spec = history.services.by_name[e.service].spec_at(recorded.seq)
+            if spec is not None and spec.ends_alone:
+                wait = spec.restart_delay + spec.start_time + RESTART_MARGIN if spec.condition == "any" else FOREVER
+                idle_slots[e.name] = e.service, Correction(recorded.at, recorded.seq, 1), recorded.at + wait
+                yield idle_slots[e.name][:2]
+    for service, exited, due in idle_slots.values():
+        if due < end:
+            yield service, Correction(due, exited.seq, -1)

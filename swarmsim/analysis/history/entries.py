@@ -1,0 +1,128 @@
+"""Tracks the timeline's entries (faults and steps): when each started and ended, and which nodes it affected."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import (
+    ClientStarted,
+    EntryNotFired,
+    FaultEnded,
+    FaultStarted,
+    HostCrashed,
+    HostStarted,
+    SteadyReached,
+    StepAnswered,
+    StepSent,
+)
+from swarmsim.trace.recorder import Recorded
+
+
+@dataclass
+class TimelineAction:
+    """A fault or step that was applied to the cluster.
+
+    A crash caused directly from a notebook has no timeline entry, so its `event` is the `HostCrashed`.
+    """
+
+    at: Micros
+    event: FaultStarted | StepSent | HostCrashed
+    #: When the fault ended or the step was answered; None until then.
+    ended_at: Micros | None = None
+    error: str = ""  # of a step that was refused
+    seq: int = 0  # of the event
+
+
+class EntryHistory:
+    """The timeline's entries, by label. Objects created at 0 s are not entries, and have no label."""
+
+    def __init__(self) -> None:
+        self.began: dict[str, Micros] = {}
+        self.ended: dict[str, Micros] = {}  # when a fault ended or a step was answered
+        self.affected_nodes: dict[str, tuple[str, ...]] = {}  # the affected nodes
+        self.not_fired: dict[str, str] = {}  # the reason why an entry could not start
+        self.actions: list[TimelineAction] = []  # in order
+        self._open: dict[str | int, TimelineAction] = {}  # by a fault's entry, a step's seq, or a host's name
+        self.steady_at: Micros | None = None
+        self.handlers: dict[type, Callable[[Recorded], None]] = {
+            SteadyReached: self._on_steady,
+            EntryNotFired: self._on_not_fired,
+            ClientStarted: self._on_client_started,
+            FaultStarted: self._on_entry_started,
+            FaultEnded: self._on_fault_ended,
+            StepSent: self._on_entry_started,
+            StepAnswered: self._on_step_answered,
+            HostCrashed: self._on_host_crashed,
+            HostStarted: self._on_host_started,
+        }
+
+    def _on_steady(self, recorded: Recorded) -> None:
+        if self.steady_at is None:
+            self.steady_at = recorded.at
+
+    def _on_client_started(self, recorded: Recorded) -> None:
+        """Record a client's entry. A client does not disturb the cluster, so it is not added to `actions`."""
+        e: ClientStarted = recorded.event
+        self.began[e.entry] = recorded.at
+        self.affected_nodes[e.entry] = e.nodes
+        if e.until is not None:
+            self.ended[e.entry] = e.until
+
+    def _on_not_fired(self, recorded: Recorded) -> None:
+        self.not_fired[recorded.event.entry] = recorded.event.reason
+
+    def _on_entry_started(self, recorded: Recorded) -> None:
+        e: FaultStarted | StepSent = recorded.event
+        if e.entry:
+            key = recorded.seq if type(e) is StepSent else e.entry
+            action = self._open[key] = TimelineAction(recorded.at, e, seq=recorded.seq)
+            self.actions.append(action)
+            self.began.setdefault(e.entry, recorded.at)
+            self.affected_nodes[e.entry] = e.nodes
+
+    def _on_fault_ended(self, recorded: Recorded) -> None:
+        self._close(recorded.event.entry, recorded.at)
+        self._record_end(recorded)
+
+    def _on_step_answered(self, recorded: Recorded) -> None:
+        self._close(recorded.cause, recorded.at, recorded.event.error)
+        self._record_end(recorded)
+
+    def _record_end(self, recorded: Recorded) -> None:
+        if recorded.event.entry:
+            self.ended[recorded.event.entry] = recorded.at
+
+    def _on_host_crashed(self, recorded: Recorded) -> None:
+        if not recorded.cause:
+            action = self._open[recorded.event.node] = TimelineAction(recorded.at, recorded.event, seq=recorded.seq)
+            self.actions.append(action)
+
+    def _on_host_started(self, recorded: Recorded) -> None:
+        self._close(recorded.event.node, recorded.at)
+
+    def _close(self, key: str | int, at: Micros, error: str = "") -> None:
+        action = self._open.pop(key, None)
+        if action is not None:
+            action.ended_at, action.error = at, error
+
+
+#: A longer list of targets is abbreviated.
+MAX_LISTED_TARGETS = 12
+
+
+def format_targets(target: str) -> str:
+    """Return a command's targets, with a long list abbreviated as in `w1, w2 and 198 more`."""
+    names = target.split(", ")
+    return target if len(names) <= MAX_LISTED_TARGETS else f"{', '.join(names[:2])} and {len(names) - 2} more"
+
+
+def format_step(e: StepSent) -> str:
+    """Return a short description of a command: `scale web to 6`, `drain w1`, `create web: 12 × nginx:1.27`."""
+    target = format_targets(e.target)
+    if e.verb == "create" and e.detail in ("network", "secret", "config"):
+        return f"create {e.detail} {target}"
+    if e.verb == "scale":
+        return f"scale {target} {e.detail}"
+    return f"{e.verb} {target}: {e.detail}" if e.detail else f"{e.verb} {target}"

@@ -1,0 +1,37 @@
+"""Tracks versions of an image that share a name: which services got a new digest, and which digest each task runs."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from swarmsim.trace.events import ServiceChanged, TagFollowed
+from swarmsim.trace.recorder import Trace
+
+
+class DigestChange(NamedTuple):
+    """A change of a service's image digest under the same image name. `before` or `after` is "" for no digest."""
+
+    service: str
+    image: str
+    before: str
+    after: str
+
+
+class ImageHistory(NamedTuple):
+    digest_changes: dict[int, list[DigestChange]]  # by the seq of the change's root cause
+    resolved_tags: dict[str, TagFollowed]  # task -> what its tag resolved to, if its spec had no digest
+
+
+def read_images(trace: Trace, roots: list[int]) -> ImageHistory:
+    digest_changes: dict[int, list[DigestChange]] = {}
+    images: dict[str, tuple[str, str]] = {}
+    for recorded in trace.of(ServiceChanged):
+        e: ServiceChanged = recorded.event
+        name, _, digest = e.image.partition("@")
+        previous = images.get(e.service)
+        images[e.service] = (name, digest)
+        if previous is not None and previous[0] == name and previous[1] != digest:
+            digest_changes.setdefault(roots[recorded.seq], []).append(
+                DigestChange(e.service, name, previous[1], digest)
+            )
+    return ImageHistory(digest_changes, {r.event.task: r.event for r in trace.of(TagFollowed)})

@@ -1,0 +1,110 @@
+"""Finds the periods in which no leader can commit a write (docs/measures.md#periods-without-a-leader).
+
+A leader that is cut off, or that has lost most of its followers, keeps its role until it steps down 10 to 20 s later.
+`Nodes.leader` follows that role, whereas this module also checks whether a majority can answer the leader. Slow disks,
+delays and partial packet loss only make commits take longer, so they are not counted.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import ConnectionDelayed, FaultStarted, HostsReady
+from .downtime import Period
+from .nodes import RaftRole
+from .starts import FOREVER
+
+if TYPE_CHECKING:
+    from . import History
+
+
+def periods_without_leader(history: History) -> list[Period]:
+    """Return the periods in order. One that lasts to the end of the run has `until` set to `FOREVER`."""
+    quorum = _Quorum(history)
+    # The time before the hosts form a swarm does not count.
+    start = history.nodes.elected[0] if isinstance(history.ready, HostsReady) and history.nodes.elected else 0
+    periods: list[Period] = []
+    since: Micros | None = None
+    for at in sorted(at for at in quorum.change_times() if start <= at <= history.end):
+        if not quorum.can_commit(at):
+            since = at if since is None else since
+        elif since is not None:
+            periods.append(Period(since, at))
+            since = None
+    return periods if since is None else [*periods, Period(since, FOREVER)]
+
+
+class _Quorum:
+    """A test, for any time in a run, of whether a majority of the managers can acknowledge the leader's entries."""
+
+    def __init__(self, history: History) -> None:
+        self._nodes = history.nodes
+        self._reachability = history.reachability
+        self._stalls = _stalls(history)
+        self._backoffs = _backoffs(history)
+
+    def change_times(self) -> set[Micros]:
+        times = {*self._nodes.leader.times, *self._reachability.blocks.times, *self._reachability.membership.times}
+        for node in self._nodes.by_name.values():
+            times.update(node.on.times, node.role.times, node.term.times)
+        for periods in (*self._stalls.values(), *self._backoffs.values()):
+            times.update(at for period in periods for at in period)
+        return times
+
+    def can_commit(self, at: Micros) -> bool:
+        leader = self._nodes.leader.at(at)
+        if not leader or _covers(self._stalls.get(leader, []), at):
+            return False
+        membership = self._reachability.membership.at(at)
+        members = (*membership.members, *membership.outgoing)
+        return membership.is_quorum([name for name in members if name == leader or self._can_answer(name, leader, at)])
+
+    def _can_answer(self, name: str, leader: str, at: Micros) -> bool:
+        node = self._nodes.by_name.get(name)
+        if node is None or _covers(self._stalls.get(name, []), at):
+            return False
+        # A new manager has no role until the leader's first message reaches it.
+        is_joining = node.on.at(at) and not any(member for _, _, member in node.member.spans(0, at + 1))
+        if node.role.at(at) is RaftRole.NONE and not is_joining:
+            return False
+        if node.term.at(at) > self._nodes.by_name[leader].term.at(at):
+            return False
+        return not any(
+            self._reachability.is_blocked(src, dst, at) or _covers(self._backoffs.get((src, dst), []), at)
+            for src, dst in ((leader, name), (name, leader))
+        )
+
+
+def _covers(periods: list[Period], at: Micros) -> bool:
+    return any(since <= at < until for since, until in periods)
+
+
+def _stalls(history: History) -> dict[str, list[Period]]:
+    """Return, by node, the periods in which its engine is frozen or its disk accepts no writes."""
+    stalls: dict[str, list[Period]] = {}
+    for action in history.entries.actions:
+        fault = action.event
+        if not isinstance(fault, FaultStarted):
+            continue
+        # The state of a disk is only in `detail`, whose text is part of the trace format.
+        if fault.kind == "freeze" or (fault.kind == "disk" and fault.detail in ("stalled", "full")):
+            for name in fault.nodes:
+                until = FOREVER if action.ended_at is None else action.ended_at
+                if fault.kind == "freeze":  # a freeze ends when the frozen process dies
+                    spans = history.nodes.by_name[name].on.spans(action.at, until)
+                    until = next((since for since, _, is_on in spans if not is_on), until)
+                stalls.setdefault(name, []).append(Period(action.at, until))
+    return stalls
+
+
+def _backoffs(history: History) -> dict[tuple[str, str], list[Period]]:
+    """Return, by (manager, peer), the periods in which their connection backs off. A restart ends the backoff."""
+    backoffs: dict[tuple[str, str], list[Period]] = {}
+    for recorded in history.trace.of(ConnectionDelayed):
+        delay: ConnectionDelayed = recorded.event
+        retry = recorded.at + delay.wait
+        roles = history.nodes.by_name[delay.node].role.spans(recorded.at + 1, retry)
+        until = next((since for since, _, role in roles if role is RaftRole.NONE and since > recorded.at + 1), retry)
+        backoffs.setdefault((delay.node, delay.peer), []).append(Period(recorded.at, until))
+    return backoffs

@@ -1,0 +1,43 @@
+"""Finds the data that was left behind on a node when its task moved to another node.
+
+A local volume or a host path exists on one node only. When the slot's next task runs elsewhere, the engine creates an
+empty volume, or mounts a different directory at the same path. Tasks of a global service do not move.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from swarmsim.trace.events import DataMounted
+from swarmsim.trace.recorder import Recorded, Trace
+
+
+class LeftBehind(NamedTuple):
+    """A task named `name` that started on `node`, while its predecessor's data in `sources` is on `old_node`."""
+
+    recorded: Recorded
+    name: str
+    node: str
+    old_node: str
+    sources: tuple[str, ...]
+
+
+class LocalData(NamedTuple):
+    """The data that tasks left behind during a run, and the current location of all node-local data."""
+
+    left_behind: list[LeftBehind]
+    locations: dict[tuple[str, str], str]  # (task's name, source) -> the node that has it
+
+
+def read_data(trace: Trace) -> LocalData:
+    locations: dict[tuple[str, str], str] = {}
+    left_behind = []
+    for recorded in trace.of(DataMounted):
+        e: DataMounted = recorded.event
+        previous_nodes = {source: locations.get((e.name, source), e.node) for source in e.sources}
+        for node in dict.fromkeys(previous_nodes.values()):
+            if node != e.node:
+                sources = tuple(source for source, place in previous_nodes.items() if place == node)
+                left_behind.append(LeftBehind(recorded, e.name, e.node, node, sources))
+        locations.update(((e.name, source), e.node) for source in e.sources)
+    return LocalData(left_behind, locations)

@@ -1,0 +1,91 @@
+"""Defines the metrics by which `swarmsim sweep` and `swarmsim diff` compare runs (docs/sweeps.md#measures)."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from math import nan
+from typing import NamedTuple
+
+from swarmsim.api.states import NodeState
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import ContainerStarted
+from . import Downtime, History
+from .traffic import SERVED
+
+
+class Reading(NamedTuple):
+    """The value of a metric in one run."""
+
+    #: NaN if it was not measured.
+    value: float
+    #: Whether the measured time was still growing when the run ended.
+    open_ended: bool = False
+
+
+class Metric(NamedTuple):
+    """A quantity to measure. `read` takes the history and the names of the services to include."""
+
+    title: str
+    unit: str
+    read: Callable[[History, Sequence[str]], Reading]
+
+
+def _outage(read: Callable[[Downtime], tuple[Micros, bool]]) -> Callable[[History, Sequence[str]], Reading]:
+    """Return a metric function that gives the highest value of `read` among the services."""
+
+    def reading(history: History, services: Sequence[str]) -> Reading:
+        downtimes = [history.downtime[name] for name in services]
+        if history.why_not_measured and not any(downtime.outages for downtime in downtimes):
+            return Reading(nan)
+        values, open_ended = zip((0, False), *map(read, downtimes), strict=True)
+        return Reading(max(values) / 1e6, any(open_ended))
+
+    return reading
+
+
+def _leaderless(history: History, services: Sequence[str]) -> Reading:
+    leader = history.nodes.leader
+    total = sum(until - since for since, until, name in leader.spans(0, history.end) if not name)
+    return Reading(total / 1e6, not leader.now)
+
+
+def _lost(history: History, services: Sequence[str]) -> Reading:
+    clients = [client for client in history.clients if client.event.service in services]
+    return Reading(sum(client.sent - client.counts[SERVED] for client in clients))
+
+
+def _starts(history: History, services: Sequence[str]) -> Reading:
+    names = set(services)
+    return Reading(sum(recorded.event.service in names for recorded in history.trace.of(ContainerStarted)))
+
+
+def _false_downs(history: History, services: Sequence[str]) -> Reading:
+    """Count the times that a node was marked DOWN although it was running throughout the heartbeat timeout."""
+    count = 0
+    for node in history.nodes.by_name.values():
+        changes = zip(node.state.times, node.state.times[1:], node.state.values[1:], strict=False)
+        for since, at, state in changes:
+            silent_since = max(since, at - 4 * history.heartbeat.at(at))  # the dispatcher waits about three periods
+            count += state is NodeState.DOWN and all(on for _, _, on in node.on.spans(silent_since, at + 1))
+    return Reading(count)
+
+
+METRICS = {
+    "down": Metric("total time down", "s", _outage(lambda downtime: (downtime.total_down, downtime.ends_down))),
+    "degraded": Metric(
+        "total time degraded", "s", _outage(lambda d: (d.total_degraded, not (d.recovered or d.ends_down)))
+    ),
+    "recovery": Metric("longest recovery time", "s", _outage(lambda d: (d.longest, not d.recovered))),
+    "leaderless": Metric("total time without a leader", "s", _leaderless),
+    "lost": Metric("requests lost", "", _lost),
+    "starts": Metric("container starts", "", _starts),
+    "false-downs": Metric("running nodes marked DOWN", "", _false_downs),
+}
+
+
+def has_recovered(history: History, services: Sequence[str]) -> bool:
+    """Return whether the run ended with a leader and with all replicas of these services."""
+    return bool(history.nodes.leader.now) and all(history.downtime[name].recovered for name in services)
+
+
+__all__ = ["METRICS", "Metric", "Reading", "has_recovered"]

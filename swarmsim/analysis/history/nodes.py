@@ -1,0 +1,275 @@
+"""Tracks each node over time: whether it is on, its Raft role and its state in the store. Also tracks the leader.
+
+Raft membership is tracked from each server's own point of view. A server is a member from its first message from a
+leader until it applies a configuration that excludes it, or until its manager stops.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from enum import StrEnum
+
+from swarmsim.api.states import Availability, NodeRole, NodeState
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import (
+    BecameCandidate,
+    BecameFollower,
+    BecameLeader,
+    ContainerExited,
+    ContainerStarted,
+    FaultEnded,
+    FaultStarted,
+    HostCrashed,
+    HostsReady,
+    HostStarted,
+    ManagerStopped,
+    MembershipChanged,
+    NewClusterForced,
+    NodeChanged,
+    NodeLeft,
+    NodeStopped,
+    RaftRestarted,
+    RoleTaken,
+    SteppedDown,
+    SwarmReady,
+    VoteGranted,
+)
+from swarmsim.trace.recorder import Recorded
+from .member_ids import RaftMemberIds
+from .step_function import StepFunction
+
+Handler = Callable[[Recorded], None]
+
+
+class RaftRole(StrEnum):
+    """A server's role in the Raft group. NONE means that the host is not a member or runs no manager."""
+
+    LEADER = "leader"
+    CANDIDATE = "candidate"
+    FOLLOWER = "follower"
+    NONE = ""
+
+
+class NodeHistory:
+    """The history of one host. `since` is its first appearance in the trace, which is 0 for the initial hosts."""
+
+    def __init__(self, name: str, since: Micros = 0) -> None:
+        self.name = name
+        self.since = since
+        self.on: StepFunction[bool] = StepFunction(True)
+        self.member: StepFunction[bool] = StepFunction(False)  # of the Raft group
+        self.role: StepFunction[RaftRole] = StepFunction(RaftRole.NONE)
+        self.term: StepFunction[int] = StepFunction(0)  # 0 until an event reports it
+        self.state: StepFunction[NodeState | None] = StepFunction(None)  # None while not in the store
+        self.availability: StepFunction[Availability] = StepFunction(Availability.ACTIVE)
+        self.link_fault_count: StepFunction[int] = StepFunction(0)  # the number of active faults on its links
+        self.running: StepFunction[int] = StepFunction(0)  # containers
+        self.event: NodeChanged | None = None  # the latest write; None while not in the store
+        self.has_empty_log: StepFunction[bool] = StepFunction(False)  # its manager runs but knows no members
+        self.was_unavailable = False  # whether it was ever off, DOWN or drained
+
+    @property
+    def is_manager(self) -> bool:
+        """True if the store lists the node as a manager or, without a node object, if it was ever a Raft member."""
+        return self.event.role is NodeRole.MANAGER if self.event is not None else any(self.member.values)
+
+
+class NodeHistories:
+    """The history of all nodes by name, in the cluster's order, followed by nodes that joined later."""
+
+    def __init__(self) -> None:
+        self.by_name: dict[str, NodeHistory] = {}
+        self.former: dict[str, NodeChanged] = {}  # by id: the old node objects of hosts that joined again
+        self.leader: StepFunction[str] = StepFunction("")  # the running leader with the highest term, or ""
+        self.group = RaftMemberIds()  # the node ids of the Raft members
+        self.elected: list[Micros] = []  # the times at which a server became leader
+        self._leading: dict[str, NodeHistory] = {}
+        self._ids: dict[str, str] = {}  # host -> the id of its current or most recent node
+        self._link_faults: dict[str, tuple[NodeHistory, ...]] = {}  # entry -> the nodes whose links it disturbs
+        self.handlers: dict[type, Handler] = {
+            SwarmReady: self._on_swarm_ready,
+            HostsReady: self._on_hosts_ready,
+            HostCrashed: self._on_host_crashed,
+            HostStarted: self._on_host_started,
+            BecameLeader: self._role_handler(RaftRole.LEADER),
+            BecameCandidate: self._role_handler(RaftRole.CANDIDATE),
+            BecameFollower: self._on_became_follower,
+            SteppedDown: self._role_handler(RaftRole.FOLLOWER),
+            VoteGranted: self._on_vote_granted,
+            RaftRestarted: self._on_raft_restarted,
+            MembershipChanged: self._on_membership_changed,
+            RoleTaken: lambda recorded: self.group.set_node_id(recorded.event.node, recorded.event.id),
+            ManagerStopped: self._on_manager_ended,
+            NodeLeft: self._on_manager_ended,
+            NodeStopped: self._on_manager_ended,
+            NewClusterForced: self._on_new_cluster_forced,
+            NodeChanged: self._on_node_changed,
+            FaultStarted: self._on_fault_started,
+            FaultEnded: self._on_fault_ended,
+            ContainerStarted: self._container_handler(1),
+            ContainerExited: self._container_handler(-1),
+        }
+
+    def managers(self) -> list[NodeHistory]:
+        return [node for node in self.by_name.values() if node.is_manager]
+
+    def get(self, name: str, at: Micros = 0) -> NodeHistory:
+        """Return the node with this name. An unknown node is added, with `at` as the time of its first appearance."""
+        node = self.by_name.get(name)
+        if node is None:
+            node = self.by_name[name] = NodeHistory(name, at)
+        return node
+
+    # -- hosts --
+    def _on_hosts_ready(self, recorded: Recorded) -> None:
+        for name in recorded.event.hosts:
+            self.get(name)
+
+    def _on_swarm_ready(self, recorded: Recorded) -> None:
+        e: SwarmReady = recorded.event
+        self.group.on_configuration_changed(e)
+        for name in (*e.managers, *e.workers):
+            self.get(name).state = StepFunction(NodeState.READY)
+        for name in e.managers:
+            self.by_name[name].member = StepFunction(True)
+            self._set_role(self.by_name[name], RaftRole.LEADER if name == e.leader else RaftRole.FOLLOWER, 0)
+
+    def _on_host_crashed(self, recorded: Recorded) -> None:
+        node = self.get(recorded.event.node, recorded.at)
+        node.on.put(recorded.at, False)
+        node.was_unavailable = True
+        node.has_empty_log.put(recorded.at, False)
+        self._set_role(node, RaftRole.NONE, recorded.at)
+
+    def _on_host_started(self, recorded: Recorded) -> None:
+        """Mark the host as on. A manager's role is set by the `RaftRestarted` event in the same microsecond."""
+        self.get(recorded.event.node, recorded.at).on.put(recorded.at, True)
+
+    # -- the Raft group --
+    def _set_role(self, node: NodeHistory, role: RaftRole, at: Micros) -> None:
+        """Set the node's role from `at` on, and update `leader`. A follower that is not a member has no role."""
+        if role is RaftRole.FOLLOWER and not node.member.now:
+            role = RaftRole.NONE
+        node.role.put(at, role)
+        if role is RaftRole.LEADER:
+            self._leading[node.name] = node
+        elif self._leading.pop(node.name, None) is None:
+            return
+        self.leader.put(at, max(self._leading, key=lambda name: self._leading[name].term.now, default=""))
+
+    def _role_handler(self, role: RaftRole) -> Handler:
+        def handle(recorded: Recorded) -> None:
+            e, node = recorded.event, self.get(recorded.event.node, recorded.at)
+            node.term.put(recorded.at, e.term)
+            if role is not RaftRole.FOLLOWER:
+                node.member.put(recorded.at, True)
+            self._set_role(node, role, recorded.at)
+            if role is RaftRole.LEADER:
+                self.elected.append(recorded.at)
+
+        return handle
+
+    def _on_became_follower(self, recorded: Recorded) -> None:
+        e: BecameFollower = recorded.event
+        node = self.get(e.node, recorded.at)
+        node.term.put(recorded.at, e.term)
+        if e.leader:
+            node.member.put(recorded.at, True)
+        self._set_role(node, RaftRole.FOLLOWER, recorded.at)
+
+    def _on_vote_granted(self, recorded: Recorded) -> None:
+        self.get(recorded.event.node, recorded.at).term.put(recorded.at, recorded.event.term)
+
+    def _on_raft_restarted(self, recorded: Recorded) -> None:
+        """Restore a server's term and membership. At 0 s the roles of the pre-formed cluster are already set."""
+        e: RaftRestarted = recorded.event
+        if recorded.at:
+            node = self.get(e.node, recorded.at)
+            node.member.put(recorded.at, e.last_index > 0)  # with an empty log, it is still waiting to be added
+            node.has_empty_log.put(recorded.at, not e.last_index)
+            node.term.put(recorded.at, e.term)
+            self._set_role(node, RaftRole.FOLLOWER, recorded.at)
+        elif e.node in self.by_name:  # a spare server is not one of the initial nodes
+            self.by_name[e.node].term.put(0, e.term)
+
+    def _on_membership_changed(self, recorded: Recorded) -> None:
+        """Update a server's own membership from the configuration that it has applied."""
+        e: MembershipChanged = recorded.event
+        self.group.on_configuration_changed(e)
+        node = self.get(e.node, recorded.at)
+        node.has_empty_log.put(recorded.at, False)
+        node.member.put(recorded.at, e.node in e.members or e.node in e.outgoing)
+        if node.role.now in (RaftRole.FOLLOWER, RaftRole.NONE) and node.on.now:
+            self._set_role(node, RaftRole.FOLLOWER, recorded.at)
+
+    def _on_manager_ended(self, recorded: Recorded) -> None:
+        """Remove the node's Raft role, because its manager has stopped or its engine has left the swarm."""
+        self._leave_raft(self.get(recorded.event.node, recorded.at), recorded.at)
+
+    def _on_new_cluster_forced(self, recorded: Recorded) -> None:
+        self.group.on_configuration_changed(recorded.event)
+        for name in recorded.event.former:
+            self._leave_raft(self.get(name, recorded.at), recorded.at)
+
+    def _leave_raft(self, node: NodeHistory, at: Micros) -> None:
+        node.has_empty_log.put(at, False)
+        node.member.put(at, False)
+        self._set_role(node, RaftRole.NONE, at)
+
+    # -- node objects in the store --
+    def _on_node_changed(self, recorded: Recorded) -> None:
+        e: NodeChanged = recorded.event
+        self.group.on_node_changed(e)
+        if e.id != e.node:
+            self._drop_id_placeholder(e)
+        node = self.get(e.node, recorded.at)
+        if self._ids.get(e.node, e.id) != e.id:
+            if e.state is not NodeState.READY and node.event is not None:
+                self._update_former(e)  # the host's old node, from before it left or lost its disk
+                return
+            if node.event is not None:
+                self.former[node.event.id] = node.event
+        self._ids[e.node] = e.id
+        self.former.pop(e.id, None)
+        self._write(node, e, recorded.at)
+
+    def _write(self, node: NodeHistory, e: NodeChanged, at: Micros) -> None:
+        removed = e.action == "REMOVE"
+        node.event = None if removed else e
+        node.state.put(at, None if removed else e.state)
+        node.availability.put(at, e.availability)
+        node.was_unavailable = node.was_unavailable or e.state is NodeState.DOWN or e.availability is Availability.DRAIN
+        if e.role is NodeRole.WORKER and node.role.now is RaftRole.FOLLOWER:
+            self._leave_raft(node, at)
+
+    def _update_former(self, e: NodeChanged) -> None:
+        if e.action == "REMOVE":
+            self.former.pop(e.id, None)
+        else:
+            self.former[e.id] = e
+
+    def _drop_id_placeholder(self, e: NodeChanged) -> None:
+        """Remove the record that a new node had under its id until it reported its host name."""
+        placeholder = self.by_name.get(e.id)
+        if placeholder is not None and placeholder.event is not None and placeholder.event.id == e.id:
+            del self.by_name[e.id]
+
+    # -- links and containers --
+    def _on_fault_started(self, recorded: Recorded) -> None:
+        e: FaultStarted = recorded.event
+        if e.disturbs_links and not e.at_once:
+            affected = self._link_faults[e.entry] = tuple(self.get(name, recorded.at) for name in e.nodes)
+            for node in affected:
+                node.link_fault_count.put(recorded.at, node.link_fault_count.now + 1)
+
+    def _on_fault_ended(self, recorded: Recorded) -> None:
+        for node in self._link_faults.pop(recorded.event.entry, ()):
+            node.link_fault_count.put(recorded.at, node.link_fault_count.now - 1)
+
+    def _container_handler(self, change: int) -> Handler:
+        def handle(recorded: Recorded) -> None:
+            running = self.get(recorded.event.node, recorded.at).running
+            running.put(recorded.at, running.now + change)
+            assert running.now >= 0, f"{recorded.event.node} runs {running.now} containers at {recorded.at}"
+
+        return handle

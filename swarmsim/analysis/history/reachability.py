@@ -1,0 +1,225 @@
+"""Computes which hosts can reach each other on a port at any time, as a directed networkx graph.
+
+An edge from `a` to `b` means that `a` can reach the port on `b`. The rules are those of `sim.network`:
+
+- A partition without a port drops all packets in its direction. TCP needs packets both ways, so even a one-way
+  partition blocks connections in both directions. UDP, and the messages of a Raft-only cluster, are blocked one way.
+- A partition with a port blocks only traffic to that port, in its direction. Replies come from the port and pass.
+- A loss of 100% is a partition. Lower loss, delays, refused certificates and outdated keys leave the edge in place.
+
+networkx takes longer to import than most runs take, so it is imported only when a graph is built.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, NamedTuple
+
+from swarmsim.api.values import Micros
+from swarmsim.errors import SwarmsimError
+from swarmsim.trace import events as ev
+from swarmsim.trace.recorder import Trace
+from .members import Membership, read_membership
+from .nodes import NodeHistories, RaftRole
+from .step_function import StepFunction
+
+if TYPE_CHECKING:
+    import networkx
+
+CONTROL, GOSSIP = "2377", "7946"
+#: The ports that a partition can name, and their uses. `7946` covers both TCP and UDP.
+PORTS = {
+    CONTROL: "Raft and heartbeats",
+    GOSSIP: "gossip",
+    "7946/tcp": "gossip state sync",
+    "7946/udp": "gossip probes",
+    "4789": "overlay traffic",
+    "esp": "encrypted overlay traffic",
+}
+_TCP = (CONTROL, "7946/tcp")
+_IN_KERNEL = ("4789", "esp")  # this traffic flows while the host has power, even if its engine is dead
+
+
+@dataclass(frozen=True)
+class Block:
+    """One fault that drops all packets between two sets of hosts. `port` is empty if it covers all ports."""
+
+    seq: int
+    nodes: frozenset[str]
+    peers: frozenset[str]
+    inward: bool
+    outward: bool
+    port: str = ""
+
+    def drops(self, src: str, dst: str) -> bool:
+        inward = self.inward and dst in self.nodes and src in self.peers
+        return inward or (self.outward and src in self.nodes and dst in self.peers)
+
+    def covers(self, port: str) -> bool:
+        return not self.port or port.startswith(self.port) or self.port.startswith(port)
+
+
+class Split(NamedTuple):
+    """The effect of the active partitions on one port. Hosts that are off are not listed."""
+
+    port: str
+    cut_off: tuple[str, ...]  # from the quorum on the control port; otherwise from the largest group
+    quorum: tuple[str, ...] = ()  # the managers that are part of a connected majority
+    electable: tuple[str, ...] = ()  # the managers that are directly connected to a majority
+    missing: tuple[tuple[str, str], ...] = ()  # pairs that are not cut off but have no direct link
+    one_way: tuple[tuple[str, str], ...] = ()  # (from, to): blocked, while the opposite direction works
+
+
+class Reachability:
+    """The connectivity between hosts over time."""
+
+    def __init__(self, trace: Trace, nodes: NodeHistories) -> None:
+        # The active partitions over time.
+        self.blocks = _read_blocks(trace)
+        self.membership: StepFunction[Membership] = read_membership(trace)
+        self._nodes = nodes
+        self._is_raft_only = trace.is_raft_only()
+        self._powered: dict[str, StepFunction[bool]] = {}
+        for recorded in trace.of(ev.HostCrashed, ev.HostStarted):
+            e = recorded.event
+            if type(e) is ev.HostStarted or e.how == "power":
+                self._powered.setdefault(e.node, StepFunction(True)).put(recorded.at, type(e) is ev.HostStarted)
+
+    def is_up(self, name: str, at: Micros, port: str = CONTROL) -> bool:
+        if port in _IN_KERNEL:
+            return name not in self._powered or self._powered[name].at(at)
+        return self._nodes.by_name[name].on.at(at)
+
+    def is_blocked(self, src: str, dst: str, at: Micros, port: str = CONTROL) -> bool:
+        """Return whether a partition keeps `src` from reaching the port on `dst`, whether or not the hosts are on."""
+        needs_replies = port in (*_TCP, GOSSIP) and not self._is_raft_only
+        return any(
+            (block.covers(port) and block.drops(src, dst))
+            or (needs_replies and not block.port and block.drops(dst, src))
+            for block in self.blocks.at(at)
+        )
+
+    def hosts(self, at: Micros) -> list[str]:
+        return [name for name, node in self._nodes.by_name.items() if node.since <= at]
+
+    def graph(self, at: Micros, port: int | str = CONTROL, hosts: Iterable[str] | None = None) -> networkx.DiGraph[str]:
+        """Return the graph of all hosts, or of the given ones. A host that is off has no edges.
+
+        Each graph node has the attributes `up`, and `role`: leader, candidate, follower, or "" for all other hosts.
+        """
+        import networkx
+
+        port = checked_port(port)
+        graph: networkx.DiGraph[str] = networkx.DiGraph(at=at / 1e6, port=port)
+        for name in self.hosts(at) if hosts is None else hosts:
+            graph.add_node(name, up=self.is_up(name, at, port), role=self._nodes.by_name[name].role.at(at).value)
+        groups = self.groups([name for name, up in graph.nodes(data="up") if up], at)
+        for sources in groups:
+            for targets in groups:
+                if not self.is_blocked(sources[0], targets[0], at, port):
+                    graph.add_edges_from((src, dst) for src in sources for dst in targets if src != dst)
+        return graph
+
+    def groups(self, hosts: Iterable[str], at: Micros) -> list[list[str]]:
+        """Group the hosts so that the members of a group are on the same side of every active partition."""
+        blocks = self.blocks.at(at)
+        groups: dict[tuple[tuple[bool, bool], ...], list[str]] = {}
+        for name in hosts:
+            groups.setdefault(tuple((name in block.nodes, name in block.peers) for block in blocks), []).append(name)
+        return list(groups.values())
+
+    def changes(self) -> list[Micros]:
+        """Return the times at which the result of `splits` can change."""
+        times = set(self.membership.times)
+        for node in self._nodes.by_name.values():
+            times.update(node.on.times, node.member.times, (node.since,))
+        return sorted({at for at in times if self.blocks.at(at)} | set(self.blocks.times))
+
+    def splits(self, at: Micros) -> list[Split]:
+        """Return a split for each port that an active partition names. A full partition counts as the control port."""
+        ports = {block.port or CONTROL for block in self.blocks.at(at)}
+        return [self.split(at, port) for port in PORTS if port in ports]
+
+    def split(self, at: Micros, port: str = CONTROL) -> Split:
+        up = [name for name in self.hosts(at) if self.is_up(name, at, port)]
+        if port == CONTROL and self.membership.at(at).members:
+            return self._split_by_quorum(up, at)
+        return self._split_by_largest_group(up, at, port)
+
+    def _split_by_quorum(self, up: Sequence[str], at: Micros) -> Split:
+        """Find the hosts that are cut off from the quorum.
+
+        Managers must connect in both directions, while a worker only needs to reach one manager. One worker represents
+        its whole group, so that the cost does not grow with the square of the cluster's size.
+        """
+        membership = self.membership.at(at)
+        members = {*membership.members, *membership.outgoing}
+        managers = [
+            name for name in up if name in members and self._nodes.by_name[name].role.at(at) is not RaftRole.NONE
+        ]
+        workers = self.groups([name for name in up if name not in managers], at)
+        graph = self.graph(at, CONTROL, [*managers, *(group[0] for group in workers)])
+        raft = graph.subgraph(managers).to_undirected(reciprocal=True)
+        electable = tuple(name for name in managers if membership.is_quorum([name, *raft[name]]))
+        quorum = [name for name in managers if name in electable or any(peer in electable for peer in raft[name])]
+        needed = quorum or managers
+        connected = {name for group in workers if any(graph.has_edge(group[0], m) for m in needed) for name in group}
+        connected.update(needed)
+        cut_off = tuple(name for name in up if name not in connected) if managers else ()
+        return Split(
+            CONTROL, cut_off, tuple(quorum), electable, _missing_links(raft, quorum), _one_way_links(graph, managers)
+        )
+
+    def _split_by_largest_group(self, up: Sequence[str], at: Micros, port: str) -> Split:
+        """Find the hosts that are cut off from the largest connected group.
+
+        Two hosts represent each group. The second one shows whether the group's members can reach each other.
+        """
+        import networkx
+
+        groups = self.groups(up, at)
+        graph = self.graph(at, port, [name for group in groups for name in group[:2]])
+        links = graph.to_undirected(reciprocal=True)
+        parts = [
+            [name for group in groups for name in (group if len(part) > 1 else group[:1]) if group[0] in part]
+            for part in networkx.connected_components(links)
+        ]
+        parts.sort(key=len)
+        largest = set(parts[-1] if parts else ())
+        heads = [group[0] for group in groups]
+        missing = _missing_links(links, [name for name in heads if name in largest])
+        return Split(
+            port, tuple(name for name in up if name not in largest), (), (), missing, _one_way_links(graph, heads)
+        )
+
+
+def checked_port(port: int | str) -> str:
+    if str(port) not in PORTS:
+        raise SwarmsimError(f"`{port}` is not a port that a swarm uses; expected one of {', '.join(PORTS)}")
+    return str(port)
+
+
+def _missing_links(links: networkx.Graph[str], names: Sequence[str]) -> tuple[tuple[str, str], ...]:
+    return tuple((a, b) for i, a in enumerate(names) for b in names[i + 1 :] if not links.has_edge(a, b))
+
+
+def _one_way_links(graph: networkx.DiGraph[str], names: Sequence[str]) -> tuple[tuple[str, str], ...]:
+    return tuple((a, b) for a in names for b in names if graph.has_edge(b, a) and not graph.has_edge(a, b))
+
+
+def _read_blocks(trace: Trace) -> StepFunction[tuple[Block, ...]]:
+    """Return the active partitions over time. Their direction is only in `detail`, a stable part of the format."""
+    blocks: StepFunction[tuple[Block, ...]] = StepFunction(())
+    active: dict[int, Block] = {}  # by the seq of FaultStarted, which is the cause of the fault's other events
+    for recorded in trace.of(ev.FaultStarted, ev.PortBlocked, ev.FaultEnded):
+        e = recorded.event
+        if type(e) is ev.PortBlocked:
+            active[recorded.cause] = replace(active[recorded.cause], port=e.port)
+        elif type(e) is ev.FaultEnded:
+            active.pop(recorded.cause, None)
+        elif e.is_partition:
+            inward, outward = not e.detail.endswith("out only"), not e.detail.endswith("in only")
+            active[recorded.seq] = Block(recorded.seq, frozenset(e.nodes), frozenset(e.peers), inward, outward)
+        blocks.put(recorded.at, tuple(active.values()))
+    return blocks

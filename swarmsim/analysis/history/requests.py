@@ -1,0 +1,249 @@
+"""Computes the results of the requests that clients sent (docs/requests.md).
+
+A request goes to a node, whose load balancer picks one of the tasks in its table. Requests are not simulated as events.
+While the table, containers, hosts and links stay unchanged, all requests to one task have the same result, so they are
+counted in bulk. The module `traffic` provides that state.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from itertools import pairwise
+from typing import NamedTuple
+
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import ClientStarted, ConnectionsIdle, ProxyListsTasks
+from swarmsim.trace.recorder import Trace
+from .proxy import ProxyTaskLists
+from .step_function import StepFunction
+from .traffic import CUT, REFUSED, SERVED, TIMED_OUT, RequestResult, TableStep, Traffic
+
+#: Losses that are at most this far apart are reported as one period.
+MAX_LOSS_GAP: Micros = 1_000_000
+
+
+class Span(NamedTuple):
+    since: Micros
+    until: Micros
+
+
+@dataclass
+class InterceptedRequests:
+    """The requests of one client that an eavesdropper saw between nodes, whether or not they were encrypted."""
+
+    tap: int  # the seq of the event that started the `eavesdrop` fault
+    since: Micros
+    links: dict[tuple[str, str], int]  # the number of requests between each pair of nodes
+
+    @property
+    def count(self) -> int:
+        return sum(self.links.values())
+
+
+class ClientRequests:
+    """One client and the results of its requests."""
+
+    def __init__(self, event: ClientStarted, since: Micros, end: Micros) -> None:
+        self.event = event
+        self.since = since
+        self.until = end if event.until is None else min(end, event.until)
+        self.counts: dict[RequestResult, int] = dict.fromkeys(RequestResult, 0)
+        self.proxy: ProxyListsTasks | None = None  # set if the client is a proxy with its own list of tasks
+        self.idle_limit: Micros = 0  # set if it reuses connections, which the load balancer drops when idle
+        self.lost_when_idle = 0
+        self.misdirected = 0  # lost because a client outside the swarm sent them to a failed node
+        self.killed = 0  # cut because the container was killed at the end of its stop grace period
+        self.losses: list[tuple[Span, int]] = []  # periods with unserved requests, and their number
+        self._intercepted: dict[int, InterceptedRequests] = {}
+
+    @property
+    def sent(self) -> int:
+        return sum(self.counts.values())
+
+    @property
+    def lost(self) -> list[Span]:
+        """The periods in which requests were not served."""
+        periods: list[Span] = []
+        for span, _ in sorted(self.losses):
+            if periods and span.since - periods[-1].until <= MAX_LOSS_GAP:
+                span = Span(periods[-1].since, max(span.until, periods.pop().until))
+            periods.append(span)
+        return periods
+
+    def add(self, result: RequestResult, count: int, span: Span) -> None:
+        self.counts[result] += count
+        if result is not SERVED:
+            self.losses.append((span, count))
+
+    @property
+    def intercepted(self) -> list[InterceptedRequests]:
+        return list(self._intercepted.values())
+
+    def record_interception(self, tap: int, entry_node: str, node: str, count: int, span: Span) -> None:
+        """Record requests intercepted between the node that received them and the node of the container."""
+        intercepted = self._intercepted.setdefault(tap, InterceptedRequests(tap, span.since, {}))
+        intercepted.since = min(intercepted.since, span.since)
+        link = min(entry_node, node), max(entry_node, node)
+        intercepted.links[link] = intercepted.links.get(link, 0) + count
+
+    def sent_at(self, number: int) -> Micros:
+        return self.since + number * self.event.per // self.event.count
+
+    def sent_before(self, at: Micros) -> int:
+        """Count the requests sent before `at`. Request i, from 0, is sent i × `per` / `count` after the first."""
+        return -(-(at - self.since) * self.event.count // self.event.per)
+
+
+class RequestOrigins(NamedTuple):
+    """The nodes at which requests originate, in round-robin order, from `since` on. A node may appear several times.
+
+    For a proxy with its own task lists, `nodes` holds the proxy's tasks instead, because each has a separate list.
+    """
+
+    since: Micros
+    nodes: tuple[str, ...]
+
+
+def clients(trace: Trace, end: Micros, leader: StepFunction[str] | None = None) -> list[ClientRequests]:
+    """Return the clients of a run that ended at `end`, in starting order. `leader` is the leader's name over time."""
+    all_clients = [ClientRequests(recorded.event, recorded.at, end) for recorded in trace.of(ClientStarted)]
+    if all_clients:
+        traffic = Traffic(trace)
+        proxies = {r.event.entry: r.event for r in trace.of(ProxyListsTasks)}
+        limits = {r.event.entry: r.event.limit for r in trace.of(ConnectionsIdle)}
+        for client in all_clients:
+            client.proxy, client.idle_limit = proxies.get(client.event.entry), limits.get(client.event.entry, 0)
+            lists = (
+                None
+                if client.proxy is None
+                else ProxyTaskLists(trace, traffic, leader or StepFunction(""), client.proxy)
+            )
+            _count_results(client, traffic, lists)
+    return all_clients
+
+
+def _count_results(client: ClientRequests, traffic: Traffic, lists: ProxyTaskLists | None) -> None:
+    phases = _origins(client, traffic)
+    changes = {*traffic.changes(client.event), *(phase.since for phase in phases)}
+    if _may_idle(client):
+        changes |= {client.sent_at(i) + offset for i in range(client.sent_before(client.until)) for offset in (0, 1)}
+    last_used: dict[str, Micros] = {}  # by origin: when its connection was last used
+    for origin in dict.fromkeys(node for phase in phases for node in phase.nodes):
+        node = origin if lists is None else traffic.containers[origin].node
+        table = BalancerTable(traffic.table(node, client.event) if lists is None else lists.table(origin))
+        for span in _spans({*changes, *(step.at for step in table.steps)}, client.since, client.until):
+            phase = phases[bisect_right(phases, span.since, key=lambda phase: phase.since) - 1]
+            first, last = client.sent_before(span.since), client.sent_before(span.until)
+            table.advance(span.since)
+            count = count_from_node(first, last, phase.nodes, origin)
+            if count and _may_idle(client) and _is_connection_expired(client, last_used, origin, span.since):
+                client.lost_when_idle += count
+                client.add(TIMED_OUT, count, span)
+            else:
+                served_before = client.counts[SERVED]
+                _distribute(client, traffic, node, table, count, span)
+                endpoints = (span.since, span.since + client.event.takes)
+                if count and not client.event.source and any(traffic.has_failed(node, at) for at in endpoints):
+                    client.misdirected += count - (client.counts[SERVED] - served_before)
+
+
+def _may_idle(client: ClientRequests) -> bool:
+    """Return whether a connection can exceed the idle limit, between two requests or while awaiting an answer."""
+    e = client.event
+    return 0 < client.idle_limit < max(e.per // e.count, e.takes)
+
+
+def _is_connection_expired(client: ClientRequests, last_used: dict[str, Micros], origin: str, at: Micros) -> bool:
+    """Return whether the load balancer has dropped this request's connection. The next request then opens a new one."""
+    expired = max(at - last_used.pop(origin, at), client.event.takes) > client.idle_limit
+    if not expired:
+        last_used[origin] = at + client.event.takes
+    return expired
+
+
+def _distribute(
+    client: ClientRequests, traffic: Traffic, node: str, table: BalancerTable, count: int, span: Span
+) -> None:
+    """Distribute a node's requests over the tasks in its table and record the results. Nothing changes in `span`."""
+    if not count:
+        return
+    if traffic.is_off(node, span.since):
+        client.add(TIMED_OUT, count, span)
+        return
+    targets = table.spread(count)
+    if not targets:
+        client.add(REFUSED, count, span)
+    for task, task_count in targets:
+        result = traffic.request_result(node, task, span.since, client.event)
+        client.add(result, task_count, span)
+        if result is CUT and traffic.containers[task].killed:
+            client.killed += task_count
+        for tap in traffic.taps(node, task, span.since, client.event):
+            client.record_interception(tap.seq, node, traffic.containers[task].node, task_count, span)
+
+
+def _origins(client: ClientRequests, traffic: Traffic) -> list[RequestOrigins]:
+    """Return where requests originate over time: at fixed nodes, or at the containers of the client's service."""
+    if not client.event.source:
+        return [RequestOrigins(client.since, client.event.nodes)]
+    tasks = {task: traffic.containers[task] for task in traffic.tasks.get(client.event.source, ())}
+    origins = [(task if client.proxy else container.node, container) for task, container in tasks.items()]
+    times = {
+        at
+        for _, container in origins
+        for at in (container.started, container.ended)
+        if client.since < at < client.until
+    }
+    return [
+        RequestOrigins(at, tuple(origin for origin, container in origins if container.started <= at < container.ended))
+        for at in sorted({client.since, *times})
+    ]
+
+
+def count_from_node(first: int, last: int, nodes: Sequence[str], node: str) -> int:
+    """Count the requests numbered from `first` up to, but excluding, `last` that originate at `node`."""
+    size = len(nodes)
+    positions = [i for i, name in enumerate(nodes) if name == node]
+    return sum((last - i + size - 1) // size - (first - i + size - 1) // size for i in positions)
+
+
+def _spans(times: Iterable[Micros], since: Micros, until: Micros) -> Iterator[Span]:
+    inner = sorted(at for at in times if since < at < until)
+    return (Span(a, b) for a, b in pairwise([since, *inner, until]))
+
+
+class BalancerTable:
+    """The tasks of one service in one node's load balancer, replayed over time.
+
+    Round robin, as in `agent.load_balancer`.
+    """
+
+    def __init__(self, steps: Sequence[TableStep]) -> None:
+        self.steps = steps
+        self.tasks: dict[str, None] = {}
+        self._next = 0  # the index of the task that gets the next request
+        self._steps_applied = 0
+
+    def advance(self, to: Micros) -> None:
+        while self._steps_applied < len(self.steps) and self.steps[self._steps_applied].at <= to:
+            step = self.steps[self._steps_applied]
+            self._steps_applied += 1
+            if step.change == "learn":
+                self.tasks.setdefault(step.task)
+            elif step.change == "drop":
+                self.tasks.pop(step.task, None)
+            else:
+                self.tasks.clear()
+            if not self.tasks:
+                self._next = 0  # the service is removed from the table with its last task
+
+    def spread(self, count: int) -> list[tuple[str, int]]:
+        """Return the tasks that get the next `count` requests, each with its number of requests."""
+        tasks = list(self.tasks)
+        if not tasks:
+            return []
+        first, (rounds, rest) = self._next, divmod(count, len(tasks))
+        self._next = (first + count) % len(tasks)
+        return [(tasks[(first + i) % len(tasks)], rounds + (i < rest)) for i in range(min(count, len(tasks)))]

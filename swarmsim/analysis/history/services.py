@@ -1,0 +1,344 @@
+"""Tracks each service over time: its desired replicas, its state in the store, and its number of serving tasks.
+
+A task *serves* while Docker sends it traffic. That starts when its container runs and has passed its health check, if
+any. It ends when the container exits or when its own node removes it from the load balancers, 2 s before an orderly
+stop. A task does not serve while its container is failing, because it hangs or a service that it needs is not serving.
+It also does not serve before its program accepts connections (`x-sim: {listen}`).
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Callable
+from heapq import heappop, heappush
+from typing import NamedTuple
+
+from swarmsim.api import task_state
+from swarmsim.api.states import TaskState, UpdateState
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import (
+    ContainerBoots,
+    ContainerExited,
+    ContainerFailing,
+    ContainerHealthChanged,
+    ContainerRecovered,
+    ContainerStarted,
+    EndpointDropped,
+    EndpointLearned,
+    ServiceChanged,
+    TaskChanged,
+)
+from swarmsim.trace.recorder import Recorded
+from .step_function import StepFunction
+
+Handler = Callable[[Recorded], None]
+
+
+class ReplicaLevel(NamedTuple):
+    """The numbers of serving and desired replicas from `at` on. `seq` identifies the event that changed them."""
+
+    at: Micros
+    seq: int
+    serving: int
+    desired: int
+
+
+class PendingPeriod(NamedTuple):
+    """A period in which a task that should run had no node, with its error. `end` is None if it has not ended."""
+
+    start: Micros
+    end: Micros | None
+    error: str
+
+
+class ServingPeriod(NamedTuple):
+    """A period in which one task served. `until` is None if it has not ended."""
+
+    service: str
+    node: str
+    since: Micros
+    until: Micros | None
+
+
+class ServiceHistory:
+    """The history of one service name. If the service is recreated, the tasks of its predecessor are not counted."""
+
+    def __init__(self, name: str) -> None:
+        self.name = name
+        self.event: ServiceChanged | None = None  # the latest one
+        self.events: list[Recorded] = []
+        self.stored: StepFunction[bool] = StepFunction(False)  # whether it is in the store, and thus listed by docker
+        self.levels: list[ReplicaLevel] = []
+        self.running: StepFunction[int] = StepFunction(0)  # containers
+        self.serving: StepFunction[int] = StepFunction(0)  # tasks that get traffic
+        self.desired: StepFunction[int] = StepFunction(0)
+        self.listed: StepFunction[int] = StepFunction(0)  # RUNNING in the store, as `docker service ls` counts
+        self.started: list[Micros] = []  # the start times of its containers
+        self.update: StepFunction[UpdateState | None] = StepFunction(None)
+        self.tasks_in: dict[TaskState, StepFunction[int]] = {}  # tasks in the store, by observed state
+        self.completed: StepFunction[int] = StepFunction(0)  # completed tasks of a job's current iteration
+        self.tasks: set[str] = set()  # by id
+        self.former_tasks: set[str] = set()  # tasks of removed services with the same name
+        self._slots: dict[str, int] = {}  # for a global service: task name -> number of tasks that should run
+        self._pending: list[PendingPeriod] = []
+        self._waiting: dict[str, tuple[Micros, str]] = {}  # task without a node -> (since, error)
+
+    @property
+    def mode(self) -> str:
+        return self.event.mode if self.event is not None else ""
+
+    @property
+    def removed(self) -> bool:
+        return self.event is not None and self.event.action == "REMOVE"
+
+    @property
+    def is_job(self) -> bool:
+        return self.mode.endswith("job")
+
+    def at(self, time: Micros) -> ReplicaLevel:
+        """Return the level at the end of the microsecond `time`."""
+        i = bisect_right(self.levels, time, key=lambda level: level.at)
+        return self.levels[i - 1] if i else ReplicaLevel(0, 0, 0, 0)
+
+    def spec_at(self, seq: int) -> ServiceChanged | None:
+        """Return the stored version of the service as of the event `seq`."""
+        i = bisect_right(self.events, seq, key=lambda recorded: recorded.seq)
+        return self.events[i - 1].event if i else None
+
+    def is_updating(self, seq: int) -> bool:
+        """Return whether an update or rollback was in progress as of the event `seq`."""
+        spec = self.spec_at(seq)
+        return spec is not None and spec.update in (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
+
+    def pending(self, error: str = "") -> StepFunction[int]:
+        """Return the number of tasks over time that should run, have no node, and have `error` in their status."""
+        changes: dict[Micros, int] = {}
+        for start, end, text in (
+            *self._pending,
+            *(PendingPeriod(since, None, e) for since, e in self._waiting.values()),
+        ):
+            if error in text:
+                changes[start] = changes.get(start, 0) + 1
+                if end is not None:
+                    changes[end] = changes.get(end, 0) - 1
+        count = StepFunction(0)
+        for at in sorted(changes):
+            count.put(at, count.now + changes[at])
+        return count
+
+    # -- event handlers --
+    def on_service_changed(self, recorded: Recorded) -> None:
+        e: ServiceChanged = recorded.event
+        if e.action == "CREATE" and self.removed:
+            self._reset(recorded.at)
+        if self.event is None or self.event.iteration != e.iteration:
+            self.completed.put(recorded.at, 0)
+        self.event = e
+        self.events.append(recorded)
+        self.update.put(recorded.at, e.update)
+        self.stored.put(recorded.at, e.action != "REMOVE")
+        self._record_level(recorded)
+
+    def _reset(self, at: Micros) -> None:
+        self.former_tasks |= self.tasks
+        self.tasks.clear()
+        self._slots.clear()
+        for since, error in self._waiting.values():
+            self._pending.append(PendingPeriod(since, at, error))
+        self._waiting.clear()
+        for count in (self.running, self.serving, self.listed, *self.tasks_in.values()):
+            count.put(at, 0)
+
+    def count_container(self, recorded: Recorded, change: int) -> None:
+        if recorded.event.task in self.former_tasks:
+            return
+        self.running.put(recorded.at, self.running.now + change)
+        assert self.running.now >= 0, f"{self.running.now} containers of {self.name} run at {recorded.at}"
+        if change > 0:
+            self.started.append(recorded.at)
+
+    def count_serving(self, recorded: Recorded, change: int) -> None:
+        if recorded.event.task in self.former_tasks:
+            return
+        self.serving.put(recorded.at, self.serving.now + change)
+        self._record_level(recorded)
+
+    def on_task_changed(self, recorded: Recorded, before: TaskChanged | None) -> None:
+        """Update the counts after a write to a task. `before` is the task's previous version in the store."""
+        e: TaskChanged = recorded.event
+        if e.task in self.former_tasks:
+            return
+        if before is None:
+            self.tasks.add(e.task)
+        was = None if before is None or before.action == "REMOVE" else before.now
+        now = None if e.action == "REMOVE" else e.now
+        if was is not now:
+            self._count_state_change(recorded.at, e, was, now)
+        if self.mode == "global" and should_run(e) != should_run(before):
+            self._count_slot(e.name, 1 if should_run(e) else -1)
+            self._record_level(recorded)
+        self._track_pending(recorded.at, e)
+
+    def _count_state_change(self, at: Micros, e: TaskChanged, was: TaskState | None, now: TaskState | None) -> None:
+        for state, change in ((was, -1), (now, 1)):
+            if state is not None:
+                count = self.tasks_in.get(state)
+                if count is None:
+                    count = self.tasks_in[state] = StepFunction(0)
+                count.put(at, count.now + change)
+                if state is task_state.RUNNING:
+                    self.listed.put(at, count.now)
+        if now is task_state.COMPLETE and e.iteration is not None and self.event is not None:
+            if e.iteration == self.event.iteration:
+                self.completed.put(at, self.completed.now + 1)
+
+    def _count_slot(self, name: str, change: int) -> None:
+        count = self._slots.get(name, 0) + change
+        if count > 0:
+            self._slots[name] = count
+        else:
+            self._slots.pop(name, None)
+
+    def _track_pending(self, at: Micros, e: TaskChanged) -> None:
+        pending = e.now < task_state.ASSIGNED and should_run(e)
+        waiting = self._waiting.get(e.task)
+        if waiting is not None and (not pending or waiting[1] != e.error):
+            del self._waiting[e.task]
+            self._pending.append(PendingPeriod(waiting[0], at, waiting[1]))
+            waiting = None
+        if pending and waiting is None:
+            self._waiting[e.task] = (at, e.error)
+
+    def _record_level(self, recorded: Recorded) -> None:
+        """Append a level if this event changed the serving or desired count. A job has a desired count of 0.
+
+        A global service that has had tasks needs at least one, so that it counts as down when its last node is gone.
+        """
+        desired = 0
+        if self.event is not None and not self.removed and not self.is_job:
+            desired = (len(self._slots) or int(bool(self.tasks))) if self.mode == "global" else self.event.replicas
+        level = ReplicaLevel(recorded.at, recorded.seq, self.serving.now, desired)
+        if not self.levels or self.levels[-1][2:] != level[2:]:
+            self.levels.append(level)
+            self.desired.put(recorded.at, desired)
+
+
+def should_run(e: TaskChanged | None) -> bool:
+    """Return whether the task is in the store with a desired state before SHUTDOWN."""
+    return e is not None and e.action != "REMOVE" and e.desired < task_state.SHUTDOWN
+
+
+class ServiceHistories:
+    """The history of all services by name, in order of creation."""
+
+    def __init__(self) -> None:
+        self.by_name: dict[str, ServiceHistory] = {}
+        self.served: dict[str, list[ServingPeriod]] = {}  # by task
+        self._awaiting_health: dict[str, None] = {}  # tasks whose health check has no result yet
+        self._shut_down: set[str] = set()  # tasks that should stop, whether or not their container has started
+        self._running: dict[str, ContainerStarted] = {}  # by task
+        self._routed: set[str] = set()  # tasks that get traffic
+        self._failing: set[str] = set()  # tasks whose containers fail any request that they get
+        self._booting: dict[str, Micros] = {}  # task that accepts no connections yet -> its boot time
+        self._listens: list[tuple[Micros, int, Recorded]] = []  # a heap of (listen time, seq, start event)
+        self.handlers: dict[type, Handler] = {
+            ServiceChanged: self._on_service_changed,
+            ContainerBoots: self._on_container_boots,
+            ContainerStarted: self._on_container_started,
+            ContainerExited: self._on_container_exited,
+            ContainerHealthChanged: self._on_health_changed,
+            ContainerFailing: self._on_container_failing,
+            ContainerRecovered: self._on_container_recovered,
+            EndpointDropped: self._on_endpoint_dropped,
+            EndpointLearned: self._on_endpoint_learned,
+            TaskChanged: self._on_task_changed,
+        }
+
+    def get(self, name: str) -> ServiceHistory:
+        service = self.by_name.get(name)
+        if service is None:
+            service = self.by_name[name] = ServiceHistory(name)
+        return service
+
+    def _on_service_changed(self, recorded: Recorded) -> None:
+        self.get(recorded.event.service).on_service_changed(recorded)
+
+    def advance(self, to: Micros) -> None:
+        """Mark the programs that finish booting by `to` as listening. Their start event is used as the cause."""
+        while self._listens and self._listens[0][0] <= to:
+            at, _, started = heappop(self._listens)
+            if self._booting.pop(started.event.task, None) is not None:
+                self._update_serving(started._replace(at=at))
+
+    def _on_container_boots(self, recorded: Recorded) -> None:
+        self._booting[recorded.event.task] = recorded.event.takes
+
+    def _on_container_started(self, recorded: Recorded) -> None:
+        e: ContainerStarted = recorded.event
+        self.get(e.service).count_container(recorded, 1)
+        self._running[e.task] = e
+        if e.task in self._booting:
+            heappush(self._listens, (recorded.at + self._booting[e.task], recorded.seq, recorded))
+        if e.task not in self._awaiting_health:
+            self._routed.add(e.task)
+        self._update_serving(recorded)
+
+    def _on_container_exited(self, recorded: Recorded) -> None:
+        e: ContainerExited = recorded.event
+        self.get(e.service).count_container(recorded, -1)
+        self._routed.discard(e.task)
+        self._update_serving(recorded)
+        self._running.pop(e.task, None)
+        self._awaiting_health.pop(e.task, None)
+        self._booting.pop(e.task, None)
+        self._failing.discard(e.task)
+
+    def _on_container_failing(self, recorded: Recorded) -> None:
+        self._failing.add(recorded.event.task)
+        self._update_serving(recorded)
+
+    def _on_container_recovered(self, recorded: Recorded) -> None:
+        self._failing.discard(recorded.event.task)
+        self._update_serving(recorded)
+
+    def _on_health_changed(self, recorded: Recorded) -> None:
+        e: ContainerHealthChanged = recorded.event
+        if e.health == "starting":
+            self._awaiting_health[e.task] = None
+        elif e.health == "healthy" and self._awaiting_health.pop(e.task, 0) is None and e.task not in self._shut_down:
+            self._routed.add(e.task)
+            self._update_serving(recorded)
+
+    def _on_task_changed(self, recorded: Recorded) -> None:
+        """Remember tasks that should stop. Their nodes do not add them to the load balancers once they are healthy."""
+        e: TaskChanged = recorded.event
+        if e.desired >= task_state.SHUTDOWN:
+            self._shut_down.add(e.task)
+
+    def _on_endpoint_learned(self, recorded: Recorded) -> None:
+        """Route a task that its own node announces. A partitioned node does so even if the task was shut down."""
+        e: EndpointLearned = recorded.event
+        if e.task not in self._routed and e.task in self._running and self._running[e.task].node == e.node:
+            self._routed.add(e.task)
+            self._update_serving(recorded)
+
+    def _on_endpoint_dropped(self, recorded: Recorded) -> None:
+        """Stop routing a task when its own node drops it. The other nodes follow shortly afterwards, by gossip."""
+        e: EndpointDropped = recorded.event
+        if e.task in self._routed and self._running[e.task].node == e.node:
+            self._routed.discard(e.task)
+            self._update_serving(recorded)
+
+    def _update_serving(self, recorded: Recorded) -> None:
+        """Record that the event's task has started or stopped serving, if it has."""
+        task = recorded.event.task
+        is_serving = task in self._routed and task not in self._failing and task not in self._booting
+        periods = self.served.get(task)
+        if periods and periods[-1].until is None:
+            if not is_serving:
+                periods[-1] = periods[-1]._replace(until=recorded.at)
+                self.get(periods[-1].service).count_serving(recorded, -1)
+        elif is_serving:
+            started = self._running[task]
+            self.served.setdefault(task, []).append(ServingPeriod(started.service, started.node, recorded.at, None))
+            self.get(started.service).count_serving(recorded, 1)

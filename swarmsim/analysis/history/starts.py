@@ -1,0 +1,96 @@
+"""Finds the times at which the start of a replica was interrupted (docs/measures.md#when-an-outage-begins).
+
+A replica that is starting for the first time only counts as missing once something interrupts its start.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING
+
+from swarmsim.api.states import TaskState
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import ContainerExited, ContainerFailing, ContainerRecovered, TaskChanged
+from .services import ServiceHistory, should_run
+from .tasks import TaskHistory
+
+if TYPE_CHECKING:
+    from . import History
+
+#: A healthy swarm delivers a new task to a node within this time. The scheduler alone may take a second.
+MAX_DISPATCH_TIME: Micros = 2_000_000
+FOREVER: Micros = 1 << 62
+
+Span = tuple[Micros, Micros]
+Spans = Mapping[str, Sequence[Span]]  # by node
+
+
+def interruptions(history: History, cut_off: Spans) -> dict[str, list[Micros]]:
+    """Return, for each service, the sorted times at which the start of a task was interrupted before it served.
+
+    `cut_off` has the periods in which each node was partitioned from the majority.
+    """
+    stopped = {node: list(spans) for node, spans in cut_off.items()}
+    no_registry: dict[str, list[Span]] = {}
+    for action in history.entries.actions:
+        kind = getattr(action.event, "kind", "")
+        if kind in ("freeze", "registry"):
+            for name in getattr(action.event, "nodes", ()):
+                span = action.at, FOREVER if action.ended_at is None else action.ended_at
+                (stopped if kind == "freeze" else no_registry).setdefault(name, []).append(span)
+    for name, node in history.nodes.by_name.items():
+        stopped.setdefault(name, []).extend((a, b) for a, b, on in node.on.spans(0, history.end) if not on)
+    failed_at: dict[str, Micros] = {}
+    for recorded in history.trace.of(ContainerExited, ContainerFailing, ContainerRecovered):
+        if type(recorded.event) is ContainerRecovered:
+            if failed_at.get(recorded.event.task) == recorded.at:  # its dependency started in the same microsecond
+                del failed_at[recorded.event.task]
+        elif type(recorded.event) is ContainerFailing or recorded.event.why != "stopped":
+            failed_at.setdefault(recorded.event.task, recorded.at)
+    times_by_service: dict[str, list[Micros]] = {}
+    slots: set[str] = set()
+    for task_id, task in history.tasks.by_id.items():
+        service = history.services.by_name[task.last.service]
+        served = history.services.served.get(task_id)
+        requested_at = task.created_at if task.last.name in slots else _requested_at(service, task)
+        slots.add(task.last.name)
+        times = (
+            failed_at.get(task_id, FOREVER),
+            *_interruption_times(service, task, requested_at, stopped, no_registry),
+        )
+        if min(times) < (served[0].since if served else FOREVER):
+            times_by_service.setdefault(service.name, []).append(min(times))
+    return {name: sorted(times) for name, times in times_by_service.items()}
+
+
+def _interruption_times(
+    service: ServiceHistory, task: TaskHistory, requested: Micros, stopped: Spans, no_registry: Spans
+) -> Iterator[Micros]:
+    accepted_at = assigned_at = stopped_at = FOREVER
+    for recorded in task.events:
+        e: TaskChanged = recorded.event
+        assigned_at = min(assigned_at, recorded.at if e.node else FOREVER)
+        accepted_at = min(accepted_at, recorded.at if e.now > TaskState.ASSIGNED else FOREVER)
+        if e.now in (TaskState.FAILED, TaskState.REJECTED):
+            yield recorded.at
+        if not should_run(e):
+            stopped_at = recorded.at
+            if e.desired is TaskState.SHUTDOWN and (service.mode != "global" or service.is_updating(recorded.seq)):
+                yield recorded.at
+            break
+    deadline = requested + MAX_DISPATCH_TIME
+    if deadline < min(accepted_at, stopped_at):
+        yield deadline
+    for since, until in stopped.get(task.last.node, ()):
+        if max(since, assigned_at) < min(until, stopped_at):
+            yield max(since, assigned_at)
+    if any(since <= assigned_at < until for since, until in no_registry.get(task.last.node, ())):
+        yield assigned_at
+
+
+def _requested_at(service: ServiceHistory, task: TaskHistory) -> Micros:
+    """Return when the task was requested. Without a leader, a slot's first task is created long after the command."""
+    times, counts = service.desired.times, service.desired.values
+    i = bisect_right(times, task.created_at) - 1
+    return times[i] if i >= 0 and (not i or counts[i] > counts[i - 1]) and service.mode != "global" else task.created_at

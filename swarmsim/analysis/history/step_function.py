@@ -1,0 +1,64 @@
+"""Represents a value that changes at discrete points in simulated time."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterator
+from typing import Any, Generic, TypeVar
+
+from swarmsim.api.values import Micros
+
+T = TypeVar("T")
+
+
+class StepFunction(Generic[T]):
+    """A piecewise constant value from 0 s on. Of several changes in one microsecond, only the last is kept."""
+
+    __slots__ = ("times", "values")
+
+    def __init__(self, start: T) -> None:
+        self.times: list[Micros] = [0]
+        self.values: list[T] = [start]
+
+    def put(self, at: Micros, value: T) -> None:
+        """Set the value from `at` on."""
+        values = self.values
+        if self.times[-1] == at:
+            values[-1] = value
+            if len(values) > 1 and values[-2] == value:
+                del values[-1], self.times[-1]
+        elif values[-1] != value:
+            self.times.append(at)
+            values.append(value)
+
+    @property
+    def now(self) -> T:
+        return self.values[-1]
+
+    def at(self, time: Micros) -> T:
+        """Return the value at the end of the microsecond `time`."""
+        return self.values[max(0, bisect_right(self.times, time) - 1)]
+
+    def spans(self, start: Micros, end: Micros) -> Iterator[tuple[Micros, Micros, T]]:
+        """Yield (since, until, value) for each period of constant value, in order and clipped to [start, end)."""
+        i = max(0, bisect_right(self.times, start) - 1)
+        while i < len(self.times) and start < end:
+            until = min(self.times[i + 1] if i + 1 < len(self.times) else end, end)
+            if until > start:
+                yield start, until, self.values[i]
+                start = until
+            i += 1
+
+
+def joint_spans(
+    start: Micros, end: Micros, *functions: StepFunction[Any]
+) -> Iterator[tuple[Micros, Micros, tuple[Any, ...]]]:
+    """Yield (since, until, values) for each period in [start, end) in which none of the functions changes."""
+    times = sorted({start, *(at for f in functions for at in f.times if start < at < end)})
+    indexes = [0] * len(functions)
+    for at, until in zip(times, [*times[1:], end], strict=True):
+        for i, f in enumerate(functions):
+            while indexes[i] + 1 < len(f.times) and f.times[indexes[i] + 1] <= at:
+                indexes[i] += 1
+        if at < until:
+            yield at, until, tuple(f.values[index] for f, index in zip(functions, indexes, strict=True))

@@ -1,0 +1,96 @@
+"""Tracks every stored version of each task, and the node on which its container actually runs."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Callable
+
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import ContainerExited, ContainerStarted, RestartScheduled, TaskChanged, TaskNotAllocated
+from swarmsim.trace.recorder import Recorded
+from .services import ServiceHistories
+from .step_function import StepFunction
+
+
+class TaskHistory:
+    """The history of one task."""
+
+    __slots__ = ("container", "events")
+
+    def __init__(self) -> None:
+        # Its `TaskChanged` events, oldest first.
+        self.events: list[Recorded] = []
+        self.container: StepFunction[str] = StepFunction("")
+
+    @property
+    def last(self) -> TaskChanged:
+        event: TaskChanged = self.events[-1].event
+        return event
+
+    @property
+    def created_at(self) -> Micros:
+        return self.events[0].at
+
+    @property
+    def status_since(self) -> Micros:
+        """The time at which its status last changed. `docker service ps` counts from this time."""
+        at, status = self.events[0].at, None
+        for recorded in self.events:
+            e: TaskChanged = recorded.event
+            if (e.now, e.message, e.error) != status:
+                at, status = recorded.at, (e.now, e.message, e.error)
+        return at
+
+    def at(self, time: Micros) -> TaskChanged | None:
+        """Return the task's version in the store at `time`, or None if it was not in the store."""
+        i = bisect_right(self.events, time, key=lambda recorded: recorded.at)
+        version: TaskChanged | None = self.events[i - 1].event if i else None
+        return None if version is None or version.action == "REMOVE" else version
+
+
+class TaskHistories:
+    """The history of all tasks by id. Each change is also passed to `services`, with the task's previous version."""
+
+    def __init__(self, services: ServiceHistories) -> None:
+        self.by_id: dict[str, TaskHistory] = {}
+        self.containers: dict[str, str] = {}  # task -> node, for the containers that are running now
+        self.unallocated: dict[str, str] = {}  # task -> the latest reason why it stayed NEW
+        self.restarts: dict[str, RestartScheduled] = {}  # by the id of the replacement task
+        self._services = services
+        self.handlers: dict[type, Callable[[Recorded], None]] = {
+            TaskChanged: self._on_task_changed,
+            TaskNotAllocated: self._on_task_not_allocated,
+            RestartScheduled: self._on_restart_scheduled,
+            ContainerStarted: self._on_container_started,
+            ContainerExited: self._on_container_exited,
+        }
+
+    def _on_task_changed(self, recorded: Recorded) -> None:
+        e: TaskChanged = recorded.event
+        task = self.by_id.get(e.task)
+        before = None
+        if task is None:
+            task = self.by_id[e.task] = TaskHistory()
+        else:
+            before = task.last
+        task.events.append(recorded)
+        self._services.get(e.service).on_task_changed(recorded, before)
+
+    def _on_task_not_allocated(self, recorded: Recorded) -> None:
+        self.unallocated[recorded.event.task] = recorded.event.explanation
+
+    def _on_restart_scheduled(self, recorded: Recorded) -> None:
+        self.restarts[recorded.event.replacement] = recorded.event
+
+    def _on_container_started(self, recorded: Recorded) -> None:
+        self.containers[recorded.event.task] = recorded.event.node
+        self._set_container_node(recorded, recorded.event.node)
+
+    def _on_container_exited(self, recorded: Recorded) -> None:
+        self.containers.pop(recorded.event.task, None)
+        self._set_container_node(recorded, "")
+
+    def _set_container_node(self, recorded: Recorded, node: str) -> None:
+        task = self.by_id.get(recorded.event.task)
+        if task is not None:
+            task.container.put(recorded.at, node)

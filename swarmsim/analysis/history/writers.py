@@ -1,0 +1,75 @@
+"""Finds containers of one service that could write to the same volume concurrently, which can corrupt a database.
+
+A local volume or a host path is the same storage only on the same node. A shared volume (NFS, a volume plugin) is the
+same everywhere, but is checked only if the service should have a single writer on it. Replicas that all mount one
+shared volume are assumed to be designed for that.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import TYPE_CHECKING, NamedTuple
+
+from swarmsim.api.mounts import shared_data
+from swarmsim.api.specs import Replicated, ServiceSpec
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import ContainerExited, ContainerStarted, DataMounted
+
+if TYPE_CHECKING:
+    from . import History
+
+
+class TwoWriters(NamedTuple):
+    """A period in which the containers of two tasks both had `source` mounted for writing."""
+
+    service: str
+    source: str
+    names: tuple[str, str]  # of the older and the newer task; equal if both belong to one slot
+    nodes: tuple[str, str]
+    since: Micros
+    until: Micros
+    seq: int  # of the start of the newer container
+
+    @property
+    def length(self) -> Micros:
+        return self.until - self.since
+
+
+def two_writers(history: History, specs: Mapping[str, ServiceSpec]) -> list[TwoWriters]:
+    """Return all overlaps in order. Shared volumes are read from `specs`, and local ones from the trace."""
+    local: dict[str, tuple[str, ...]] = {}
+    writing: dict[tuple[str, ...], dict[str, ContainerStarted]] = {}  # storage -> the running containers, by task
+    storages: dict[str, list[tuple[str, ...]]] = {}
+    overlaps: list[TwoWriters] = []
+    still_open: dict[str, list[int]] = {}  # task -> indexes of its overlaps
+    for recorded in history.trace.of(DataMounted, ContainerStarted, ContainerExited):
+        e = recorded.event
+        if type(e) is DataMounted:
+            local[e.task] = e.sources
+        elif type(e) is ContainerStarted:
+            storages[e.task] = list(_storages(e, local.pop(e.task, ()), specs.get(e.service)))
+            for storage in storages[e.task]:
+                others = writing.setdefault(storage, {})
+                if others:
+                    other = next((w for w in others.values() if w.name == e.name), next(iter(others.values())))
+                    for task in (other.task, e.task):
+                        still_open.setdefault(task, []).append(len(overlaps))
+                    pair = (other.name, e.name), (other.node, e.node)
+                    overlaps.append(TwoWriters(e.service, storage[1], *pair, recorded.at, history.end, recorded.seq))
+                others[e.task] = e
+        else:
+            for storage in storages.pop(e.task, ()):
+                del writing[storage][e.task]
+            for i in still_open.pop(e.task, ()):
+                overlaps[i] = overlaps[i]._replace(until=min(overlaps[i].until, recorded.at))
+    return [overlap for overlap in overlaps if overlap.length]
+
+
+def _storages(e: ContainerStarted, local: tuple[str, ...], spec: ServiceSpec | None) -> Iterator[tuple[str, ...]]:
+    """Yield a key (service, source, node, slot) for each volume or path that the container writes to."""
+    for source in dict.fromkeys(local):
+        if "{{.Task.ID}}" not in source.replace(" ", ""):
+            yield e.service, source, e.node, e.name if "{{" in source else ""
+    for source in shared_data(spec.task.container) if spec is not None else ():
+        if (spec is not None and spec.mode == Replicated(1)) or ".Task.Slot" in source:
+            yield e.service, source, "", e.name

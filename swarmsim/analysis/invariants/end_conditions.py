@@ -1,0 +1,200 @@
+"""Checks the conditions, other than convergence, that must hold at the end of a run once all faults have ended.
+
+The *probe* is the last entry of a generated scenario. It creates a service to test whether the swarm still works.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator
+from dataclasses import replace
+from itertools import pairwise
+
+from swarmsim.api.objects import Secret
+from swarmsim.api.states import NodeState, TaskState
+from swarmsim.api.values import Micros
+from swarmsim.swarm.agent.agent import Agent
+from swarmsim.trace.events import (
+    ContainerExited,
+    EntryNotFired,
+    FaultStarted,
+    LeaderUnknown,
+    NodeChanged,
+    StepAnswered,
+    StepSent,
+    TaskChanged,
+)
+from swarmsim.world.cluster import Cluster
+from ..checks.violation import Violation, violation
+from ..history.shortfalls import outages
+from .endpoints import check_endpoints
+from .last_pause import MEMBER_BEHIND, PROBE, creates_probe, lagging_members, snapshot_at_pause
+from .leaks import check_leaks
+from .log_replay import check_log_replay
+from .monitors.placement import check_final_placement
+from .monitors.updates import check_updates_ended
+from .monitors.volumes import check_volumes_released
+from .result import FinishedRun
+from .snapshot import RECOVERY_TIME, TRANSITION_TIME, RunSnapshot
+
+#: The swarm counts as healed if all other entries started at least this long before the probe.
+MIN_TIME_BEFORE_PROBE: Micros = 30_000_000
+
+NODE_DOWN, NEVER_JOINED = "node-not-ready", "node-never-joined"
+
+
+def tasks_in_transition(result: FinishedRun) -> set[str]:
+    """Return the tasks that changed shortly before the end. They are exempt, because a service may restart forever."""
+    return {
+        r.event.task for r in result.trace.of(TaskChanged, ContainerExited) if r.at >= result.ended_at - TRANSITION_TIME
+    }
+
+
+def is_healed(end: RunSnapshot) -> bool:
+    """Return whether the swarm has had time to recover: there is a late probe, or all faults ended long ago."""
+    entries = list(end.events(StepSent, FaultStarted))
+    probes = [r for r in entries if creates_probe(r, end.result)]
+    # The probe of a Raft-only cluster.
+    probes += [r for r in (*entries, *end.events(EntryNotFired)) if r.event.entry == PROBE]
+    if probes and all(r is probes[-1] or r.at <= probes[-1].at - MIN_TIME_BEFORE_PROBE for r in entries):
+        return True
+    return not end.lasting_faults and end.last_disturbance <= end.at - RECOVERY_TIME
+
+
+def end_problems(end: RunSnapshot) -> list[Violation]:
+    """Return the violated end conditions of a swarm with a leader. Their time defaults to the end of the run."""
+    result = end.result
+    exempt = tasks_in_transition(result)
+    problems = [
+        *_check_tasks(result, exempt),
+        *check_final_placement(result, exempt),
+        *_check_secrets(result, exempt),
+        *check_leaks(result, exempt),
+        *check_volumes_released(end.store, exempt),
+        *check_log_replay(result.cluster),
+        *_check_first_command(result),
+        *check_updates_ended(result),
+        *_check_members_caught_up(end),
+        *_check_stores_equal(result.cluster),
+        *check_endpoints(result),
+        *_check_outages_disjoint(result),
+    ]
+    return [problem if problem.at else replace(problem, at=end.at) for problem in problems]
+
+
+def absent_nodes(cluster: Cluster) -> Iterator[Violation]:
+    """Yield the hosts that are on and still in the swarm, but not READY. The swarm must have a leader."""
+    stored = cluster.store().nodes
+    for name, node in cluster.nodes.items():
+        id = node.identity.node_id if node.identity is not None else ""
+        if not cluster.hosts[name].up:
+            continue
+        if id in stored and stored[id].status.state is not NodeState.READY:
+            message = str(node.error) if node.has_given_up else stored[id].status.message
+            facts = {"state": stored[id].status.state.name, "message": message, "at": stored[id].updated_at}
+            yield violation(NODE_DOWN, "{node} is up but is {state}: {message}", node=name, **facts)
+        elif not id and node.has_given_up:
+            ready = {r.event.id for r in cluster.trace.of(NodeChanged) if r.event.state is NodeState.READY}
+            for entry in (n for n in stored.values() if n.id.partition("~")[0] == name and n.id not in ready):
+                template = "{node} is listed, but its host has given up joining: {error}"
+                yield violation(NEVER_JOINED, template, node=entry.id, error=str(node.error), at=entry.updated_at)
+
+
+def _check_tasks(result: FinishedRun, exempt: set[str]) -> Iterator[Violation]:
+    cluster = result.cluster
+    store = cluster.store()
+    running = {container.task for container in cluster.containers()}
+    for task in store.tasks.values():
+        node = store.nodes.get(task.node_id)
+        if node is None or node.status.state is not NodeState.READY or task.id in exempt:
+            continue
+        if task.state is TaskState.ASSIGNED:
+            yield violation("task-not-delivered", "{name} is still ASSIGNED on {node}, which is READY", task)
+        if task.state is TaskState.RUNNING and task.id not in running:
+            yield violation("running-without-container", "{name} is RUNNING on {node}, without a container", task)
+        if task.state is TaskState.RUNNING and task.desired_state > TaskState.COMPLETE:
+            yield violation("task-not-stopped", "{name} on {node} should have stopped, but is still running", task)
+
+
+def _check_secrets(result: FinishedRun, exempt: set[str]) -> Iterator[Violation]:
+    """Check that each node has the secrets of its running tasks. *secrets stay* checks that it has no others."""
+    store = result.cluster.store()
+    for container in result.cluster.containers() if store.secrets else ():
+        task, driver = store.tasks.get(container.task), result.cluster.hosts[container.node].drivers.get("agent")
+        if task is None or task.desired_state is not TaskState.RUNNING or task.id in exempt:
+            continue
+        held = driver.machine.secrets if driver is not None and isinstance(driver.machine, Agent) else {}
+        for secret in (store.by_name(Secret, reference.name) for reference in task.spec.container.secrets):
+            # A secret driver issues a separate secret for each task.
+            if secret is not None and not {secret.id, f"{secret.id}.{task.id}"} & held.keys():
+                template = "{name} runs on {node}, which lacks its secret {secret}"
+                yield violation("secret-missing", template, task, secret=secret.name)
+
+
+def _check_first_command(result: FinishedRun) -> Iterator[Violation]:
+    """Check that the first command, sent before any fault, does not time out. It may be refused."""
+    first = [r.event for r in result.trace.of(FaultStarted, StepSent, StepAnswered) if r.event.entry][:2]
+    network = result.scenario.cluster.network
+    if [*map(type, first)] != [StepSent, StepAnswered] or network.loss or result.scenario.link_overrides:
+        return
+    sent, answer = first
+    is_spare = any(name in result.scenario.spare for name in sent.nodes)
+    if re.search("Timeout was reached|DeadlineExceeded", answer.error) and not is_spare:
+        yield violation("command-timed-out", "`{verb}` timed out, though nothing was wrong", verb=answer.verb)
+
+
+def _check_members_caught_up(end: RunSnapshot) -> Iterator[Violation]:
+    """Check that members which know the leader have applied the entries that were committed long ago."""
+    cluster = end.cluster
+    leader = cluster.leader()
+    raft = cluster.nodes[leader].raft if leader else None
+    members = raft.members() if raft is not None else ()
+    terms = [node.raft.term for node in cluster.nodes.values() if node.raft is not None]
+    if raft is not None and raft.term < max(terms):
+        members = tuple(name for name in members if name != leader)  # it may have been replaced without noticing
+    for problem in (
+        problem for now in (end, snapshot_at_pause(end.result)) if now is not None for problem in lagging_members(now)
+    ):
+        peer = cluster.nodes[problem.node].raft if problem.node in members and cluster.hosts[problem.node].up else None
+        if peer is not None and leader in peer.members():
+            yield problem
+    if raft is not None and not cluster.spec.only:
+        yield from _check_members_know_leader(end, raft.term, members)
+
+
+def _check_members_know_leader(end: RunSnapshot, term: int, members: Collection[str]) -> Iterator[Violation]:
+    """Check that all members know the leader. One that does not is still Reachable, so nothing else shows it."""
+    leader = end.cluster.leader()
+    for name in dict.fromkeys(r.event.node for r in end.events(LeaderUnknown) if r.event.term == term):
+        node = end.cluster.nodes[name]
+        if name in members and node.host.up and node.raft is not None and leader not in node.raft.members():
+            template = "{node} is a member of the Raft group, but cannot answer the leader"
+            yield violation(MEMBER_BEHIND, template, node=name, at=end.at)
+
+
+def _check_stores_equal(cluster: Cluster) -> Iterator[Violation]:
+    """Check that managers that have applied the same entries have the same store, with or without a snapshot."""
+    leader, store = cluster.leader(), cluster.store()
+    for name, node in cluster.nodes.items():
+        if (
+            name == leader
+            or node.raft is None
+            or not cluster.hosts[name].up
+            or name in cluster.store_recorder.former_managers
+        ):
+            continue
+        copy = cluster.store(name)
+        if copy.index == store.index and copy.tables != store.tables:
+            template = "{node} and {leader} have applied the same entries, but their stores differ"
+            yield violation("stores-differ", template, node=name, leader=leader)
+
+
+def _check_outages_disjoint(result: FinishedRun) -> Iterator[Violation]:
+    """Check that a service's outages do not overlap, because reports add them up."""
+    for service in result.history.services.by_name.values():
+        if any(earlier.until > later.since for earlier, later in pairwise(outages(service, result.ended_at))):
+            template = "a period in which {service} was under-replicated is counted twice"
+            yield violation("outage-counted-twice", template, service=service.name)
+
+
+__all__ = ["absent_nodes", "end_problems", "is_healed"]

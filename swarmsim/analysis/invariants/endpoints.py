@@ -1,0 +1,85 @@
+"""Checks at the end of a run that the load balancers list all running containers, and none that have exited."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from swarmsim.api.objects import Task
+from swarmsim.api.states import TaskState
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import (
+    ContainerExited,
+    ContainerStarted,
+    EndpointDropped,
+    EndpointLearned,
+    HostCrashed,
+    RoleTaken,
+)
+from ..checks.violation import Violation, violation
+from .result import FinishedRun
+
+#: Three rounds of NetworkDB's bulk sync, which repairs updates that gossip has lost.
+SYNC_TIME: Micros = 90_000_000
+
+# Kinds of violation. Their fact `host` is the host on which the container runs or ran.
+STALE, MISSING = "stale-endpoint", "missing-endpoint"
+
+
+def check_endpoints(result: FinishedRun) -> Iterator[Violation]:
+    """Yield a violation for each stale or missing endpoint on each node."""
+    tables: dict[str, dict[tuple[str, str], str]] = {}  # node -> (task, network) -> the task's name
+    ids: dict[str, str] = {}
+    for recorded in result.trace.of(EndpointLearned, EndpointDropped, HostCrashed, RoleTaken):
+        e = recorded.event
+        if type(e) is EndpointLearned:
+            tables.setdefault(e.node, {})[e.task, e.network] = e.name
+        elif type(e) is EndpointDropped:
+            tables.get(e.node, {}).pop((e.task, e.network), None)
+        elif type(e) is HostCrashed:
+            tables.pop(e.node, None)
+        elif ids.get(e.node, e.node) != e.id:  # the host has joined again
+            ids[e.node], tables[e.node] = e.id, {}
+    last = {r.event.task: r for r in result.trace.of(ContainerStarted, ContainerExited)}  # a task may start twice
+    ended = {
+        task for task, r in last.items() if type(r.event) is ContainerExited and r.at < result.ended_at - SYNC_TIME
+    }
+    for node, endpoints in tables.items():
+        for (task, _), name in endpoints.items():
+            if task in ended and _is_in_swarm(node, result):
+                template = "{node} still sends traffic to {name}, whose container ended long ago"
+                facts = {"service": last[task].event.service, "task": task, "name": name, "at": last[task].at}
+                yield violation(STALE, template, node=node, host=last[task].event.node, **facts)
+    settled = {
+        r.event.task: r.event.node
+        for r in last.values()
+        if type(r.event) is ContainerStarted and r.at < result.ended_at - SYNC_TIME
+    }
+    yield from _check_missing(result, tables, settled)
+
+
+def _is_in_swarm(name: str, result: FinishedRun) -> bool:
+    node = result.cluster.nodes[name]
+    return node.identity is not None and node.error is None
+
+
+def _check_missing(
+    result: FinishedRun, tables: dict[str, dict[tuple[str, str], str]], settled: dict[str, str]
+) -> Iterator[Violation]:
+    """Check that nodes with long-running tasks on the same network have the endpoints of each other's tasks.
+
+    `settled` maps those tasks to their hosts.
+    """
+    store = result.cluster.store()
+    by_network: dict[str, list[Task]] = {}
+    for task in filter(None, map(store.tasks.get, settled)):
+        if task.state is task.desired_state is TaskState.RUNNING and task.updated_at < result.ended_at - SYNC_TIME:
+            for attachment in task.networks:
+                by_network.setdefault(attachment.network_id, []).extend([task] if attachment.addresses else [])
+    for network, tasks in by_network.items():
+        for node in dict.fromkeys(settled[task.id] for task in tasks):
+            missing = [task for task in tasks if (task.id, network) not in tables.get(node, {})]
+            template = "{node} sends no traffic to {name}, which has long been running"
+            yield from (violation(MISSING, template, task, node=node, host=settled[task.id]) for task in missing)
+
+
+__all__ = ["check_endpoints"]

@@ -1,0 +1,83 @@
+"""Checks that the in-memory state of an idle leader's scheduler and allocator matches the store.
+
+An incorrect record only causes harm when a node or a subnet is nearly full, which most runs never reach.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+
+from swarmsim.api.specs import NO_RESOURCES, PublishMode
+from swarmsim.api.states import TaskState
+from swarmsim.swarm.manager.allocator.allocator import Allocator
+from swarmsim.swarm.manager.scheduler import Scheduler
+from swarmsim.swarm.manager.scheduler.node_info import reservations
+from swarmsim.swarm.store import MemoryStore
+from ..checks.violation import Violation, violation
+
+
+def check_scheduler_cache(scheduler: Scheduler, store: MemoryStore) -> Iterator[Violation]:
+    for node in store.nodes.values():
+        info = scheduler.nodes.infos.get(node.id)
+        if info is None:
+            yield violation("wrong-node-record", "the scheduler does not know {node}", node=node.hostname)
+            continue
+        tasks = [t for t in store.tasks_on_node(node.id) if TaskState.ASSIGNED <= t.state <= TaskState.RUNNING]
+        total = node.description.resources if node.description is not None else NO_RESOURCES
+        active = Counter(task.service_id for task in tasks if task.desired_state <= TaskState.COMPLETE)
+        ports = (port for task in tasks if task.endpoint is not None for port in task.endpoint.ports)
+        taken = {
+            (p.protocol, p.published_port) for p in ports if p.publish_mode is PublishMode.HOST and p.published_port
+        }
+        matches = {
+            "tasks": info.tasks.keys() == {task.id for task in tasks},
+            "replicas": info.active_by_service == dict(active) and info.active == active.total(),
+            "free processors": info.nano_cpus == total.nano_cpus - sum(reservations(t).nano_cpus for t in tasks),
+            "free memory": info.memory_bytes == total.memory_bytes - sum(reservations(t).memory_bytes for t in tasks),
+            "host ports": info.host_ports == taken,
+        }
+        for aspect in [aspect for aspect, is_right in matches.items() if not is_right][:1]:
+            template = "the scheduler's record of the {what} of {node} differs from the store"
+            yield violation("wrong-node-record", template, node=node.hostname, what=aspect)
+
+
+def check_allocator_cache(allocator: Allocator, store: MemoryStore) -> Iterator[Violation]:
+    """Check that the allocator has recorded every address and port in the store, and nothing else.
+
+    An unrecorded one could be allocated twice, and a surplus record is a leak.
+    """
+    live = [task for task in store.tasks.values() if task.state <= TaskState.RUNNING]
+    attached = [("task", t.id, t.networks) for t in live] + [
+        ("node", n.id, n.attachments) for n in store.nodes.values()
+    ]
+    stored = Counter((item.network_id, kind, id) for kind, id, items in attached for item in items if item.addresses)
+    ports = set()
+    for service in store.services.values():
+        if (endpoint := service.endpoint) is not None:
+            stored.update((network, "service", service.id) for network, address in endpoint.virtual_ips if address)
+            ports |= {(p.protocol, p.published_port) for p in endpoint.ports if p.publish_mode is PublishMode.INGRESS}
+    recorded: Counter[tuple[str, str, str]] = Counter()
+    for id, subnets in allocator.networks.networks.items():
+        recorded.update((id, *owner) for pool in (subnets.pools if subnets else ()) for owner in pool.owners())
+    for id, kind, _ in sorted(recorded - stored)[:1]:
+        template = "an address on {network} is still allocated to a {owner} that does not have it"
+        yield violation("address-leaked", template, network=_name(id, store), owner=kind, variant=kind)
+    for id, kind, _ in sorted(key for key in stored - recorded if key[0] in store.networks)[:1]:
+        template = "the allocator takes an address on {network} for free, though a {owner} has it"
+        yield violation("address-not-recorded", template, network=_name(id, store), owner=kind, variant=kind)
+    recorded_ports = allocator.networks.ports.owners().keys()
+    for protocol, port in sorted(recorded_ports - ports)[:1]:
+        template = "port {port}/{protocol} is still allocated, though no service publishes it"
+        yield violation("port-leaked", template, port=port, protocol=protocol)
+    for protocol, port in sorted(ports - recorded_ports)[:1]:
+        template = "the allocator takes port {port}/{protocol} for free, though a service publishes it"
+        yield violation("port-not-recorded", template, port=port, protocol=protocol)
+
+
+def _name(network_id: str, store: MemoryStore) -> str:
+    network = store.networks.get(network_id)
+    return "a network that was removed" if network is None else network.name
+
+
+__all__ = ["check_allocator_cache", "check_scheduler_cache"]

@@ -1,0 +1,413 @@
+"""Lists the SwarmKit limitations that cut a node off from the swarm, or leave the swarm without a working leader.
+
+Each predicate returns whether its limitation explains a problem; the table at the end describes them. A limitation of
+one node explains only that node's problems. One that leaves no leader explains the problems that arose too late for the
+last leader to fix them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from itertools import pairwise
+
+from swarmsim.analysis.checks import roles, slots
+from swarmsim.analysis.checks.violation import Violation
+from swarmsim.api.states import NodeRole, NodeState
+from swarmsim.api.values import Micros
+from swarmsim.errors import EXPIRED
+from swarmsim.swarm.gossip.swim import Gossip
+from swarmsim.swarm.raft.quorum import VoteResult, joint_vote
+from swarmsim.trace.events import (
+    FaultStarted,
+    LeaderUnknown,
+    ManagerStopped,
+    MembershipChanged,
+    NewClusterForced,
+    NodeStopped,
+    RaftRestarted,
+    RoleTaken,
+    SessionFailed,
+    TaskAccepted,
+)
+from swarmsim.world.cluster import Cluster
+from swarmsim.world.node.swarm_node import SwarmNode
+from .. import endpoints
+from ..end_conditions import NEVER_JOINED, NODE_DOWN
+from ..last_pause import MEMBER_BEHIND
+from ..snapshot import TRANSITION_TIME, RunSnapshot
+from .base import Condition, Limitation, derived_from
+
+#: A manager may have asked to join this long before it becomes a member.
+MAX_JOIN_DELAY: Micros = 1_000_000
+
+_ROLE_PROBLEMS = (roles.MEMBER_NOT_MANAGER, roles.WRONG_ROLE, roles.MANAGER_NOT_MEMBER)
+
+NodeTest = Callable[[SwarmNode, RunSnapshot], bool]
+
+
+def _for_cut_off_node(test: NodeTest) -> Condition:
+    """Return a condition that explains the problems of a node that passes `test` and is therefore cut off.
+
+    Such a node is DOWN, keeps its role and falls behind. Its replicas must still be replaced, so those are not excused.
+    """
+
+    def applies(problem: Violation, now: RunSnapshot) -> bool:
+        host = now.host(problem)
+        if host is None:
+            return False
+        node = now.store.nodes.get(problem.node)
+        is_unknown = node is not None and node.status.state is NodeState.UNKNOWN
+        is_task = problem.kind in (slots.NOT_RUNNING, slots.NODE_NOT_READY) and is_unknown
+        return (is_task or problem.kind in (NODE_DOWN, MEMBER_BEHIND, *_ROLE_PROBLEMS)) and test(host, now)
+
+    return applies
+
+
+def _without_leader(problem: Violation, now: RunSnapshot) -> bool:
+    """Return whether there is no leader, and the problem arose too late for the last leader to fix it."""
+    if now.cluster.leader() is not None or can_elect(now.cluster) or not now.had_swarm:
+        return False
+    return problem.kind == slots.NO_LEADER or not now.was_left_unfixed(problem, now.at)
+
+
+def can_elect(cluster: Cluster) -> bool:
+    """Return whether a running manager could win an election among the members that know it and are not ahead."""
+    rafts = {name: node.raft for name, node in _running_managers(cluster).items() if node.raft is not None}
+    ends = {name: (raft.raw.log.last_term(), raft.raw.log.last_index) for name, raft in rafts.items()}
+    for name, raft in rafts.items():
+        voters = [m for m in raft.members() if m in rafts and {m, name} <= {*rafts[m].members()}]
+        voters = [m for m in voters if ends[m] <= ends[name]]
+        conf = raft.raw.conf
+        votes = {id: raft.group.host(id) in voters for id in (*conf.voters, *conf.voters_outgoing)}
+        if name in voters and joint_vote(conf.voters, conf.voters_outgoing, votes) is VoteResult.WON:
+            return True
+    return False
+
+
+def _running_managers(cluster: Cluster) -> dict[str, SwarmNode]:
+    """Return the hosts that run a manager of this swarm."""
+    nodes = {name: node for name, node in cluster.nodes.items() if cluster.hosts[name].up and node.raft is not None}
+    return {name: node for name, node in nodes.items() if name not in cluster.store_recorder.former_managers}
+
+
+def _members(cluster: Cluster) -> tuple[str, ...]:
+    """Return the Raft members according to the manager with the most recent log."""
+    rafts = [node.raft for node in _running_managers(cluster).values() if node.raft is not None]
+    newest = max(rafts, key=lambda raft: (raft.raw.log.last_term(), raft.raw.log.last_index), default=None)
+    return () if newest is None else newest.members()
+
+
+# -- the swarm has no leader --
+def _promotion_was_interrupted(problem: Violation, now: RunSnapshot) -> bool:
+    """Return whether the quorum lacks a member whose host is up but has never started its Raft node."""
+    started = {r.event.node for r in now.events(RaftRestarted)}
+    absent = [now.cluster.nodes[name] for name in _members(now.cluster) if name not in started]
+    is_up = any(node.host.up and node.identity is not None for node in absent)
+    return is_up and _quorum_is_lost(problem, now)
+
+
+def _quorum_is_lost(problem: Violation, now: RunSnapshot) -> bool:
+    """Return whether at most half of the members run. A host that rejoined is listed twice, but counts once."""
+    members = _members(now.cluster)
+    return 2 * len({*members} & {*_running_managers(now.cluster)}) <= len(members) and _without_leader(problem, now)
+
+
+def _has_no_log(node: SwarmNode, now: RunSnapshot) -> bool:
+    return node.raft is not None and not node.raft.group.members and not node.is_joining
+
+
+def _manager_has_no_log(problem: Violation, now: RunSnapshot) -> bool:
+    is_needed = any(_has_no_log(now.cluster.nodes[name], now) for name in _members(now.cluster))
+    return _for_cut_off_node(_has_no_log)(problem, now) or (is_needed and _without_leader(problem, now))
+
+
+def _members_disagree(problem: Violation, now: RunSnapshot) -> bool:
+    rafts = [node.raft for node in _running_managers(now.cluster).values() if node.raft is not None]
+    views = {(frozenset(raft.raw.conf.voters), frozenset(raft.raw.conf.voters_outgoing)) for raft in rafts}
+    return len(views) > 1 and _without_leader(problem, now)
+
+
+# -- a node cannot reach the swarm --
+def _managers(now: RunSnapshot) -> set[str]:
+    return {node.hostname for node in now.store.nodes.values() if node.role is NodeRole.MANAGER}
+
+
+def _is_locked(node: SwarmNode, now: RunSnapshot) -> bool:
+    return node.is_locked
+
+
+def _has_expired(node: SwarmNode, now: RunSnapshot) -> bool:
+    """Return whether the node's certificate has expired, so that it refused to start or the managers refuse it."""
+    identity, was_refused = node.identity, node.error is not None and node.error.text == EXPIRED
+    return identity is not None and (0 < identity.valid[1] < now.at or (was_refused and node.has_given_up))
+
+
+def _failed_to_start(node: SwarmNode, now: RunSnapshot) -> bool:
+    """Return whether its manager could not join or open its log, or a wrong clock made its certificate invalid."""
+    stops = [r.event for r in now.events(ManagerStopped, NodeStopped) if r.event.node == node.host.name]
+    if not (stops and node.has_given_up and node.identity is not None):
+        return False
+    skewed = (r.event.nodes for r in now.events(FaultStarted) if r.event.kind == "clock")
+    return type(stops[-1]) is ManagerStopped or any(node.host.name in nodes for nodes in skewed)
+
+
+def _knows_no_manager(node: SwarmNode, now: RunSnapshot) -> bool:
+    name = node.host.name
+    if now.result.scenario.cluster.only or name == now.cluster.leader():
+        return False
+    return not (_managers(now) & {*_running_managers(now.cluster)} & {*node.remotes.weights}) - {name}
+
+
+def _was_demoted_too_early(node: SwarmNode, now: RunSnapshot) -> bool:
+    return node.raft is not None and node.host.name not in _managers(now) and not node.raft.raw.promotable()
+
+
+def _does_not_know_the_leader(node: SwarmNode, now: RunSnapshot) -> bool:
+    leader = now.cluster.leader()
+    if node.raft is None or leader is None or not node.raft.group.members or leader in node.raft.members():
+        return False
+    return any(r.event.node == node.host.name for r in now.events(LeaderUnknown))
+
+
+def _join_failed(problem: Violation, now: RunSnapshot) -> bool:
+    """Return whether the node object has no engine, because its host gave up or joined again with another ID."""
+
+    def is_left_behind(node: SwarmNode, now: RunSnapshot) -> bool:
+        if node.identity is None or node.error is not None:
+            return problem.kind != NODE_DOWN
+        return problem.kind not in (*_ROLE_PROBLEMS, NODE_DOWN, MEMBER_BEHIND) and problem.node != node.identity.node_id
+
+    return problem.kind == NEVER_JOINED or _for_cut_off_node(is_left_behind)(problem, now)
+
+
+def _has_early_certificate(node: SwarmNode, now: RunSnapshot) -> bool:
+    return node.identity is not None and node.identity.valid[0] > now.at - 3 * TRANSITION_TIME
+
+
+def _certificate_is_early(problem: Violation, now: RunSnapshot) -> bool:
+    """Return whether a certificate that is not valid yet explains the problem. A manager's can affect all nodes."""
+    skewed = [r.at for r in now.events(FaultStarted) if r.event.kind == "clock"]
+    if not skewed:
+        return False
+    members = _members(now.cluster)
+    early = {name for name in members if _has_early_certificate(now.cluster.nodes[name], now)}
+    if now.cluster.leader() in early or (
+        early and 2 * len({*members} & {*_running_managers(now.cluster)} - early) <= len(members)
+    ):
+        return problem.kind == slots.NO_LEADER or not now.was_left_unfixed(problem, skewed[0])
+    return _for_cut_off_node(_has_early_certificate)(problem, now)
+
+
+def _reports_reassigned_task(problem: Violation, now: RunSnapshot) -> bool:
+    """Return whether the node's sessions fail because it reports a task that a forced new cluster has moved."""
+    host, forced = now.host(problem), any(now.events(NewClusterForced))
+    if host is None or host.identity is None or not forced:
+        return False
+    name, node_id = host.host.name, host.identity.node_id
+    accepted = {r.event.task for r in now.events(TaskAccepted) if r.event.node == name}
+    moved = any(id in now.store.tasks and now.store.tasks[id].node_id != node_id for id in accepted)
+    return moved and any(r.event.node == name and r.at >= now.at - TRANSITION_TIME for r in now.events(SessionFailed))
+
+
+def _gossip_is_split(problem: Violation, now: RunSnapshot) -> bool:
+    """Return whether the two hosts are in separate gossip groups, and neither will look for the other group."""
+    if problem.kind != endpoints.MISSING:
+        return False
+    drivers = [now.cluster.hosts[name].drivers.get("gossip") for name in (problem.node, problem.facts["host"])]
+    states = [driver.machine.state for driver in drivers if driver is not None and isinstance(driver.machine, Gossip)]
+    if len(states) != 2:
+        return False
+    for own, other in (states, states[::-1]):
+        contacts = [name for name in own.bootstrap if name != own.node]
+        if own.is_live(other.node) or (any(map(other.is_live, contacts)) and not any(map(own.is_live, contacts))):
+            return False
+    return True
+
+
+# -- a change of role does not finish --
+def _joined_again(host: str, now: RunSnapshot) -> bool:
+    changes: dict[int, tuple[Micros, bool]] = {}  # by index, because a restarted manager applies them again
+    for r in now.events(MembershipChanged):
+        if r.event.node != host:
+            changes.setdefault(r.event.index, (r.at, host in r.event.members))
+    joined = [at for (_, was), (at, is_member) in pairwise(changes.values()) if is_member and not was]
+    requested_at = joined[-1] - MAX_JOIN_DELAY if joined else 0
+    roles_taken = [r.event.role for r in now.events(RoleTaken) if r.event.node == host and r.at <= requested_at]
+    return bool(joined) and roles_taken[-1:] in ([], [NodeRole.MANAGER])  # an empty list: it began as a manager
+
+
+def _demoted_manager_rejoined(problem: Violation, now: RunSnapshot) -> bool:
+    """Return whether demoted managers that rejoined the Raft group explain the problem.
+
+    Such members do not vote, so enough of them keep the leader from committing anything until it steps down.
+    """
+    if problem.kind == roles.MEMBER_NOT_MANAGER:
+        return _joined_again(problem.node, now)
+    cluster, members = now.cluster, _members(now.cluster)
+    workers = [name for name in members if cluster.hosts[name].up and cluster.nodes[name].raft is None]
+    is_stuck = bool(workers) and 2 * len(workers) >= len(members) and all(_joined_again(name, now) for name in workers)
+    last_change = max((r.at for r in now.events(MembershipChanged)), default=0)
+    return is_stuck and not now.was_left_unfixed(problem, last_change)
+
+
+def _demotion_is_blocked(problem: Violation, now: RunSnapshot) -> bool:
+    if problem.signature != f"{roles.WRONG_ROLE}/MANAGER" or now.cluster.leader() is None:
+        return False
+    others = [name for name in _members(now.cluster) if name != problem.node]
+    return 2 * len({*others} & {*_running_managers(now.cluster)}) <= len(others)
+
+
+_RECOVER = "run `docker swarm init --force-new-cluster` on the manager with the newest state"
+_REJOIN = "Run `docker swarm leave --force` on the node, demote it if it is a manager, remove it, and join it again."
+
+LIMITATIONS = (
+    Limitation(
+        "promotion-interrupted",
+        "a new manager that stops while it joins counts for the quorum, and cannot join again without a leader",
+        "There is no leader and no quorum, and a member of the Raft group whose host is up has never started Raft.",
+        f"{_RECOVER[0].upper()}{_RECOVER[1:]}, then let the node leave and join again. "
+        "Do not restart a node during its promotion, especially if it is to become the second manager.",
+        derived_from("`Join` in manager/state/raft/raft.go adds the member before it answers, and needs a leader"),
+        _promotion_was_interrupted,
+        observed_on=("28.2.2", "20.10.24"),
+    ),
+    Limitation(
+        "no-quorum",
+        "managers that are permanently gone still count, so no leader can be elected",
+        "There is no leader, and at most half of the members of the Raft group run a manager.",
+        f"Bring managers back. If that is impossible, {_RECOVER}. Demote a manager before it leaves.",
+        derived_from("a Raft election needs a majority of all members; Docker documents the recovery"),
+        _quorum_is_lost,
+        observed_on=("28.2.2", "20.10.24"),
+    ),
+    Limitation(
+        "manager-without-log",
+        "a new manager that is restarted before it receives the log never catches up, but counts for the quorum",
+        "The node runs a manager with an empty log and is not joining. It is listed as Reachable, and may be Ready. "
+        "Without its vote there may be no leader.",
+        f"{_REJOIN} If there is no leader, first {_RECOVER}.",
+        derived_from("`JoinAndStart` in manager/state/raft/raft.go does not join again once a log exists"),
+        _manager_has_no_log,
+        observed_on=("28.2.2", "20.10.24"),
+    ),
+    Limitation(
+        "members-disagree",
+        "managers that missed membership changes cannot elect a leader together",
+        "There is no leader, the running managers have different member lists, and none of them can win an election.",
+        f"Bring the missing managers back, or {_RECOVER}.",
+        derived_from("manager/state/raft/transport can only answer members that it knows"),
+        _members_disagree,
+        observed_on=("28.2.2",),
+    ),
+    Limitation(
+        "manager-locked",
+        "with autolock, a manager that restarts stays Down until it is unlocked",
+        "The node's engine has restarted and waits for the unlock key.",
+        f"Run `docker swarm unlock` on the node. If the key is lost, {_REJOIN.lower()}",
+        derived_from("`loadSecurityConfig` in node/node.go fails without the unlock key; Docker documents it"),
+        _for_cut_off_node(_is_locked),
+    ),
+    Limitation(
+        "certificate-expired",
+        "a node whose certificate expired while it was away cannot renew it, and stays Down",
+        "The node's certificate has expired, or its engine refused to start because its clock said so.",
+        f"If the node's clock was wrong, correct it and restart the engine. Otherwise {_REJOIN.lower()}",
+        derived_from("`RenewTLSConfigNow` in ca/config.go needs a valid certificate to ask for the next one"),
+        _for_cut_off_node(_has_expired),
+    ),
+    Limitation(
+        "node-start-not-retried",
+        "an engine whose swarm node fails at its start does not try again, so the node stays Down",
+        "The node ended before it was ready, because its manager could not join the Raft group or open its log, or "
+        "because its clock was wrong. The engine has not been restarted since.",
+        "Read the error in `docker info` on the node. Once the swarm has a leader, the disk has room and the clock is "
+        f"right, restart the engine. If the error stays, {_REJOIN.lower()}",
+        derived_from(
+            "`handleNodeExit` in Docker's daemon/cluster/noderunner.go restarts only a node that has been ready"
+        ),
+        _for_cut_off_node(_failed_to_start),
+    ),
+    Limitation(
+        "leader-unknown",
+        "a manager cannot answer a leader that joined while it was away",
+        "The leader is not in the node's member list, and the node knows no other member that it could ask.",
+        _REJOIN,
+        derived_from("`sendUnknownMessage` in manager/state/raft/transport/transport.go"),
+        _for_cut_off_node(_does_not_know_the_leader),
+        observed_on=("28.2.2",),
+    ),
+    Limitation(
+        "demoted-before-joining",
+        "a node that is demoted before its log made it a member never learns of its demotion",
+        "The node runs a manager that is not a member of its own Raft group, and the swarm lists it as a worker.",
+        _REJOIN,
+        derived_from("a server that is not a voter asks for no votes, so no member tells it that it was removed"),
+        _for_cut_off_node(_was_demoted_too_early),
+        observed_on=("28.2.2",),
+    ),
+    Limitation(
+        "known-managers-gone",
+        "a node cannot reconnect when none of the managers that it knows is still a manager",
+        "None of the addresses that the node remembers belongs to a running manager.",
+        f"{_REJOIN} Replace managers only while all nodes are up.",
+        derived_from("node/node.go learns of managers only through an open session"),
+        _for_cut_off_node(_knows_no_manager),
+        observed_on=("28.2.2",),
+    ),
+    Limitation(
+        "gossip-split",
+        "a restarted manager does not rejoin the gossip of the other nodes, so they do not route to each other's tasks",
+        "The node and the task's node are in separate gossip groups, and neither will rejoin the other group. A node "
+        "rejoins only through the managers that it knew at its start, and only if none of them is in its own group.",
+        "Restart the engines of the nodes that used to be managers, one at a time.",
+        derived_from("`rejoinClusterBootStrap` in libnetwork's networkdb rejoins only if no bootstrap node is active"),
+        _gossip_is_split,
+        observed_on=("28.2.2",),
+    ),
+    Limitation(
+        "join-left-unfinished",
+        "a join or promotion that failed leaves a node object behind that no engine uses",
+        "The node's host has given up, or has joined under another node ID.",
+        "Remove the node with `docker node demote` and `docker node rm`, and join the host again.",
+        derived_from("`IssueNodeCertificate` in ca/server.go creates the node before the host has its certificate"),
+        _join_failed,
+        observed_on=("28.2.2",),
+    ),
+    Limitation(
+        "certificate-not-yet-valid",
+        "a leader whose clock is ahead issues certificates that no other node accepts yet",
+        "A clock was wrong, and the node's certificate is not valid yet. If that node is the leader or is needed "
+        "for the quorum, the whole swarm is affected.",
+        f"Correct the clock and wait until the certificate is valid. If you cannot wait, {_REJOIN.lower()}",
+        derived_from("ca/certificates.go dates a certificate by the leader's clock"),
+        _certificate_is_early,
+    ),
+    Limitation(
+        "task-disowned",
+        "after a forced new cluster, a node that reports a task now assigned elsewhere loses every session",
+        "A new cluster was forced, it assigned one of the node's tasks to another node, and the node's sessions fail.",
+        _REJOIN,
+        derived_from("`UpdateTaskStatus` in manager/dispatcher/dispatcher.go refuses the whole report"),
+        _reports_reassigned_task,
+        observed_on=("28.2.2",),
+    ),
+    Limitation(
+        "demoted-manager-rejoins",
+        "a demoted manager joins the Raft group again before it has a worker's certificate",
+        "The node is a worker and a member of the Raft group, which it joined again with its manager's certificate. "
+        "If such members are half of the group, the whole swarm is affected.",
+        f"{_REJOIN} Do not promote it: it would come back without its log. If there is no quorum, {_RECOVER}.",
+        derived_from("`superviseManager` in node/node.go starts the manager again after 32 s"),
+        _demoted_manager_rejoined,
+        observed_on=("28.2.2",),
+    ),
+    Limitation(
+        "demotion-blocked",
+        "a manager is not demoted while the others would have no quorum without it",
+        "The node should be a worker, and at most half of the other members are reachable.",
+        "Bring the other managers back, or demote and remove them first.",
+        derived_from("`CanRemoveMember` in manager/state/raft/raft.go"),
+        _demotion_is_blocked,
+        observed_on=("28.2.2",),
+    ),
+)

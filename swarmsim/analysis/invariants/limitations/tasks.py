@@ -1,0 +1,236 @@
+"""Lists the SwarmKit limitations that leave one slot, or one job, without a running task.
+
+Each predicate returns whether its limitation explains a problem. The table at the end describes them.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from swarmsim.analysis.checks import slots
+from swarmsim.analysis.checks.violation import SlotKey, Violation
+from swarmsim.api.objects import Task
+from swarmsim.api.states import TaskState
+from swarmsim.swarm.manager.allocator.allocator import RETRY_INTERVAL
+from swarmsim.swarm.store import MemoryStore
+from swarmsim.trace.events import (
+    HostCrashed,
+    LeadershipEnded,
+    LeadershipGained,
+    NodeChanged,
+    ObjectChanged,
+    RestartScheduled,
+    ServiceChanged,
+    TaskChanged,
+    TaskNotAllocated,
+    TaskNotPlaced,
+)
+from ..monitors.volumes import state_on
+from ..snapshot import RunSnapshot
+from .base import Limitation, derived_from
+
+
+def _stuck_task(problem: Violation, now: RunSnapshot, state: TaskState) -> Task | None:
+    """Return the problem's task if it is stuck in `state`, or else None."""
+    task = now.task(problem)
+    return task if problem.kind == slots.NOT_RUNNING and task is not None and task.state is state else None
+
+
+def _is_not_retried(problem: Violation, now: RunSnapshot) -> bool:
+    task = _stuck_task(problem, now, TaskState.PENDING)
+    if task is None or task.node_id:
+        return False
+    newer = (r.seq for r in now.service_changes(problem) if r.event.spec_version > (task.spec_version or 0))
+    has_failed_once = any(r.event.task == task.id for r in now.events(TaskNotPlaced))
+    return any(newer) and (has_failed_once or not task.status.err)
+
+
+def _job_waits(problem: Violation, now: RunSnapshot) -> bool:
+    task = now.task(problem)
+    if problem.kind != slots.NOT_RUNNING or task is None or task.job_iteration is None:
+        return False
+    is_unplaced = task.state is TaskState.PENDING and not now.accepts_tasks(task.node_id)
+    return bool(task.node_id) and (is_unplaced or not now.is_ready(task.node_id))
+
+
+def _global_task_waits(problem: Violation, now: RunSnapshot) -> bool:
+    task = _stuck_task(problem, now, TaskState.PENDING)
+    if task is None or not isinstance(problem.slot, str) or now.accepts_tasks(task.node_id):
+        return False
+    return any(r.event.update is not None and r.at <= task.created_at for r in now.service_changes(problem))
+
+
+def _attempts_are_used(problem: Violation, now: RunSnapshot) -> bool:
+    """Return whether every missing task corresponds to an empty slot that has used up its restart attempts."""
+    if problem.kind != slots.NO_TASK and problem.signature != f"{slots.REPLICA_COUNT}/too-few":
+        return False
+    limits = [r.event.max_attempts for r in now.service_changes(problem) if r.event.max_attempts]
+    used = {slot for slot, count in _restarts_by_slot(problem, now).items() if limits and count >= min(limits)}
+    if problem.kind == slots.NO_TASK:
+        return problem.slot in used
+    empty = {key for key, slot in now.watch.services[problem.service].slots.items() if slot.state == slots.UNUSED}
+    return bool(problem.facts["count"] + problem.facts["left_empty"] + len(used & empty) >= problem.facts["desired"])
+
+
+def _restarts_by_slot(problem: Violation, now: RunSnapshot) -> Counter[SlotKey]:
+    """Count the restarts. A new leader counts all but the first task of a spec as restarts (init.go `CheckTasks`)."""
+    restarts: Counter[SlotKey] = Counter()
+    created: Counter[tuple[SlotKey, int | None]] = Counter()
+    slot_of: dict[str, SlotKey] = {}
+    for e in (r.event for r in now.events(TaskChanged, RestartScheduled, LeadershipGained)):
+        if isinstance(e, LeadershipGained):
+            restarts |= Counter({slot: count - 1 for (slot, _), count in created.items()})
+        elif isinstance(e, RestartScheduled):
+            restarts.update([slot_of[e.task]] if e.task in slot_of else [])
+        elif e.action == "CREATE" and e.service == problem.service:
+            slot_of[e.task] = e.slot or e.node
+            created[slot_of[e.task], e.spec_version] += 1
+    return restarts
+
+
+def _was_reaped(problem: Violation, now: RunSnapshot) -> bool:
+    changes = [r.event for r in now.task_changes(problem)]
+    if problem.kind != slots.NO_TASK or not changes:
+        return False
+    newest = max(e.generation for e in changes)
+    return any(
+        e.generation == newest and e.action == "REMOVE" and e.desired <= TaskState.RUNNING < e.now for e in changes
+    )
+
+
+def _waits_for_allocation(problem: Violation, now: RunSnapshot) -> bool:
+    """Return whether the task awaits the allocator's retry, which needs a commit five minutes after the last one."""
+    task, service = _stuck_task(problem, now, TaskState.NEW), now.service(problem)
+    if task is None or service is None or service.previous_spec is None or service.endpoint is None:
+        return False
+    refused = [r.at for r in now.events(TaskNotAllocated) if r.event.task == task.id]
+    last_commit = max(r.at for r in now.events(TaskChanged, ServiceChanged, NodeChanged, ObjectChanged))
+    return bool(refused) and last_commit <= refused[0] + RETRY_INTERVAL and not _lacks_network(problem, now)
+
+
+def _lacks_network(problem: Violation, now: RunSnapshot) -> bool:
+    task = _stuck_task(problem, now, TaskState.NEW)
+    if task is None or now.service(problem) is None:
+        return False
+    written = min(r.seq for r in now.service_changes(problem) if r.event.spec_version >= (task.spec_version or 0))
+    earlier = (r.event for r in now.events(ObjectChanged) if r.seq < written)
+    last = {e.name: e.action for e in earlier if e.kind == "network"}
+    return any(last.get(attachment.target) == "REMOVE" for attachment in task.spec.networks)
+
+
+def _lacks_volume(problem: Violation, now: RunSnapshot) -> bool:
+    task = _stuck_task(problem, now, TaskState.PREPARING)
+    return task is not None and not all(_can_mount(task, attachment.id, now.store) for attachment in task.volumes)
+
+
+def _can_mount(task: Task, volume_id: str, store: MemoryStore) -> bool:
+    node, volume = store.nodes.get(task.node_id), store.volumes.get(volume_id)
+    if node is None or node.description is None or volume is None or volume.spec.driver is None:
+        return False
+    has_plugin = any(csi.plugin == volume.spec.driver.name for csi in node.description.csi)
+    return has_plugin and state_on(volume, node.id) is not None
+
+
+def _job_runs_twice(problem: Violation, now: RunSnapshot) -> bool:
+    """Return whether a task of the slot was created by a manager in its second leadership since it started."""
+    spec = now.spec(problem)
+    if spec is None or not spec.mode.endswith("job") or "jobs-outlive-leadership" in now.result.scenario.without:
+        return False
+    created = {r.seq for r in now.task_changes(problem) if r.event.action == "CREATE"}
+    led_before: set[str] = set()
+    is_doubled = False
+    for recorded in now.events(LeadershipGained, LeadershipEnded, HostCrashed, TaskChanged):
+        event = recorded.event
+        if isinstance(event, LeadershipGained):
+            is_doubled = event.node in led_before
+        elif isinstance(event, LeadershipEnded):
+            led_before.add(event.node)
+        elif isinstance(event, HostCrashed):
+            led_before.discard(event.node)
+        elif is_doubled and recorded.seq in created:
+            return True
+    return False
+
+
+LIMITATIONS = (
+    Limitation(
+        "pending-task-not-retried",
+        "a pending task is never scheduled again once its service has changed",
+        "The task is PENDING without a node, and its service was updated after the task was created.",
+        "Run `docker service update --force`. A change of leader also makes the scheduler try again.",
+        derived_from("`noSuitableNode` in manager/scheduler/scheduler.go does not queue a task of an older spec again"),
+        _is_not_retried,
+        observed_on=("28.2.2", "20.10.24"),
+    ),
+    Limitation(
+        "job-waits-for-node",
+        "a job's task is not moved when its node becomes unavailable",
+        "The task belongs to a job. Either its node is not READY, or it is PENDING and its node takes no new tasks.",
+        "Bring the node back, or start the job again with `docker service update --force`.",
+        derived_from("`handleEvent` in manager/orchestrator/jobs/orchestrator.go ignores node events"),
+        _job_waits,
+        observed_on=("28.2.2", "20.10.24"),
+    ),
+    Limitation(
+        "global-task-waits-for-node",
+        "an update of a global service creates a task for a node that was drained or removed meanwhile",
+        "The task is PENDING, was created after an update began, and its node takes no new tasks.",
+        "Make the node available again, or run `docker service update --force`.",
+        derived_from("manager/orchestrator/update/updater.go keeps the slots that the update began with"),
+        _global_task_waits,
+        observed_on=("28.2.2",),
+    ),
+    Limitation(
+        "attempts-used-up",
+        "a slot that has used its restart attempts stays empty, even if its last task did not fail",
+        "The slot is empty and has been restarted `max_attempts` times.",
+        "Run `docker service update --force`. Set a `window`, or leave `max_attempts` out.",
+        derived_from("`UpdatableTasksInSlot` in manager/orchestrator/restart/restart.go"),
+        _attempts_are_used,
+        observed_on=("28.2.2", "20.10.24"),
+    ),
+    Limitation(
+        "task-reaped-before-restart",
+        "a global service's rejected task is deleted before it is restarted",
+        "The newest task of the slot ended and was deleted while it was still desired to run.",
+        "Run `docker service update --force`, and keep `--task-history-limit` above 1.",
+        derived_from("manager/orchestrator/global/global.go does not notice that the task reaper deleted the task"),
+        _was_reaped,
+        observed_on=("28.2.2", "20.10.24"),
+    ),
+    Limitation(
+        "allocation-not-retried",
+        "a task created during an update of its service's ports or networks stays NEW",
+        "The allocator skipped the task, and nothing was committed after its retry interval of five minutes ended.",
+        "Wait five minutes and change anything in the swarm; the allocator only retries on a commit.",
+        derived_from("`retryInterval` in manager/allocator/network.go"),
+        _waits_for_allocation,
+        observed_on=("28.2.2",),
+    ),
+    Limitation(
+        "network-removed-after-lookup",
+        "a service is accepted although its network was removed at the same time",
+        "The task is NEW, and one of its networks was removed before its service was written.",
+        "Create the network again and update the service, or remove the network from the service.",
+        derived_from("the engine looks networks up before manager/controlapi/service.go stores the service"),
+        _lacks_network,
+        observed_on=("28.2.2",),
+    ),
+    Limitation(
+        "volume-never-published",
+        "a task waits forever for a cluster volume that will not reach its node",
+        "The task is PREPARING, and its node lacks the volume's plugin or is not on the volume's publish list.",
+        "Install the CSI plugin on every node, or constrain the service; then run `docker service update --force`.",
+        derived_from("manager/scheduler/volumes.go does not check that the node has the plugin"),
+        _lacks_volume,
+    ),
+    Limitation(
+        "job-runs-twice",
+        "a manager that leads for the second time runs two job orchestrators, which undo each other's work",
+        "A task of the job's slot was created by a manager that had already been the leader since its engine started.",
+        "Restart the engine of the leader, then start the job again with `docker service update --force`.",
+        "Reported on a real swarm (moby#53632); `becomeFollower` in manager/manager.go does not stop the orchestrator.",
+        _job_runs_twice,
+        observed_on=("28.2.2",),
+    ),
+)

@@ -1,0 +1,145 @@
+"""Lists the SwarmKit limitations that leave a rolling update unfinished.
+
+Each predicate returns whether its limitation explains a problem; the table at the end describes them. They only explain
+outdated tasks of the service that is being updated.
+"""
+
+from __future__ import annotations
+
+from itertools import pairwise
+
+from swarmsim.analysis.checks import slots
+from swarmsim.analysis.checks.convergence import UPDATE_IN_PROGRESS
+from swarmsim.analysis.checks.violation import Violation
+from swarmsim.api.specs import UpdateOrder
+from swarmsim.api.states import TaskState, UpdateState
+from swarmsim.swarm.manager.orchestrator.task import only_placement_differs
+from ..snapshot import TRANSITION_TIME, RunSnapshot
+from ..update_failures import FAILED_UPDATE_KEPT
+from .base import Limitation, derived_from
+
+#: The problems of a slot with an outdated task, either alone or together with its replacement.
+UNFINISHED = (slots.OUTDATED, slots.TOO_MANY)
+
+
+def _is_paused(problem: Violation, now: RunSnapshot) -> bool:
+    spec = now.spec(problem)
+    paused = spec is not None and spec.update in (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
+    return problem.kind in UNFINISHED and paused
+
+
+def _waits_for_task(problem: Violation, now: RunSnapshot) -> bool:
+    """Return whether the update waits for a task. That task is judged separately, so a real hang is reported."""
+    tracked, spec = now.watch.services.get(problem.service), now.spec(problem)
+    if (
+        problem.kind not in UNFINISHED
+        or tracked is None
+        or spec is None
+        or (spec.update is None and not tracked.updating)
+    ):
+        return False
+    tasks = (task for slot in tracked.slots.values() for task in slot.tasks.values())
+    unreachable = (
+        task
+        for task in tracked.unconfirmed_stops.values()
+        if task.now < TaskState.ASSIGNED or not now.is_ready(task.node)
+    )
+    waiting = any(task.template == spec.template and task.now < TaskState.RUNNING for task in (*tasks, *unreachable))
+    return waiting or (tracked.updating and bool(tracked.deleted_task))
+
+
+def _is_retried(problem: Violation, now: RunSnapshot) -> bool:
+    service, spec = now.service(problem), now.spec(problem)
+    if problem.kind not in UNFINISHED or service is None or spec is None:
+        return False
+    starts_first = any(
+        c is not None and c.order is UpdateOrder.START_FIRST for c in (service.spec.update, service.spec.rollback)
+    )
+    since = now.at - spec.update_delay - spec.monitor - spec.start_time - 2 * TRANSITION_TIME
+    recent = (r.event for r in now.slot_changes(problem.service, None) if r.at >= since)
+    return starts_first and any(e.template == spec.template and e.now > TaskState.RUNNING >= e.desired for e in recent)
+
+
+def _was_repeated(problem: Violation, now: RunSnapshot) -> bool:
+    changes = [r.event for r in now.service_changes(problem)]
+    if problem.kind not in UNFINISHED or changes[-1].update is not None:
+        return False
+    current = changes[-1].template
+    return any(
+        a.update in UPDATE_IN_PROGRESS and b.update is None and a.template == b.template == current
+        for a, b in pairwise(changes)
+    )
+
+
+def _keeps_old_ports(problem: Violation, now: RunSnapshot) -> bool:
+    service, task = now.service(problem), now.task(problem)
+    if problem.kind != slots.OUTDATED or service is None or task is None:
+        return False
+    return task.endpoint_spec != service.spec.endpoint and only_placement_differs(service.spec.task, task.spec)
+
+
+LIMITATIONS = (
+    Limitation(
+        "update-paused",
+        "a failed update stays paused, and the remaining tasks keep the old version",
+        "The service's update status is `paused` or `rollback_paused`.",
+        "Fix the spec and update again, or run `docker service rollback`. "
+        "With `failure_action: rollback` the swarm rolls back by itself.",
+        derived_from("`Run` in manager/orchestrator/update/updater.go returns at once for a paused update"),
+        _is_paused,
+        observed_on=("28.2.2", "20.10.24"),
+    ),
+    Limitation(
+        "update-waits-forever",
+        "an update waits without a time limit for a new task that cannot start",
+        "The service has been updated, and one of its new tasks has not started or was deleted before it started. "
+        "That task is judged separately.",
+        "Make room for the task, bring its node back, or run `docker service rollback`.",
+        derived_from("`updateTask` in manager/orchestrator/update/updater.go has no timeout"),
+        _waits_for_task,
+        observed_on=("28.2.2", "20.10.24"),
+    ),
+    Limitation(
+        "start-first-retries-forever",
+        "a start-first update whose new tasks fail starts over again and again",
+        "The order is `start-first`, and a task with the new spec ended within the last round of the update.",
+        "Run `docker service rollback`, and avoid `failure_action: continue` together with `start-first`.",
+        derived_from("`updateTask` in manager/orchestrator/update/updater.go keeps the old task if the new one fails"),
+        _is_retried,
+        observed_on=("28.2.2", "20.10.24"),
+    ),
+    Limitation(
+        "update-misses-failure",
+        "an update overlooks failed tasks, so a broken spec is neither paused nor rolled back",
+        "More new tasks failed within `monitor` than `max_failure_ratio` allows, and the service still has their spec. "
+        "They failed while the update was waiting for its last slots, or the leader changed, was frozen or had a "
+        "wrong clock.",
+        "Run `docker service rollback`. Make `monitor` longer than `delay` plus the time that one slot takes, and "
+        "check the tasks after an update instead of trusting its status.",
+        derived_from(
+            "`Run` in manager/orchestrator/update/updater.go counts failures in memory, and reads none while it "
+            "waits for its last workers"
+        ),
+        lambda problem, now: problem.kind == FAILED_UPDATE_KEPT and bool(problem.variant),
+    ),
+    Limitation(
+        "update-repeated",
+        "sending the same update twice loses its status, and tasks stay outdated",
+        "An update to the current spec was under way when a second update with the same spec cleared its status.",
+        "Run `docker service update --force`.",
+        derived_from(
+            "`completeUpdate` in manager/orchestrator/update/updater.go writes nothing once the status is gone"
+        ),
+        _was_repeated,
+        observed_on=("28.2.2", "20.10.24"),
+    ),
+    Limitation(
+        "ports-not-updated",
+        "new ports do not reach a task whose spec differs only in its placement",
+        "The task's ports differ from its service's, and the only other difference is the placement.",
+        "Run `docker service update --force`.",
+        derived_from("`IsTaskDirty` in manager/orchestrator/task.go returns before it compares the endpoints"),
+        _keeps_old_ports,
+        observed_on=("28.2.2", "20.10.24"),
+    ),
+)

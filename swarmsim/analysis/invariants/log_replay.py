@@ -1,0 +1,35 @@
+"""Checks that a resumed watch would get the changes that produced the store, and an error for any beyond the log."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from swarmsim.errors import ApiError
+from swarmsim.swarm.store.actions import REMOVE
+from swarmsim.world.cluster import Cluster
+from ..checks.violation import Violation, violation
+
+
+def check_log_replay(cluster: Cluster) -> Iterator[Violation]:
+    """Query the leader's log directly at the end of the run, because no Docker command resumes a watch."""
+    leader, store = cluster.leader() or "", cluster.store()
+    raft = cluster.nodes[leader].raft
+    if raft is None or cluster.spec.only or store.index < raft.raw.log.first_index:
+        return
+    past = raft.changes_between(raft.raw.log.first_index - 1, store.index)
+    latest = {(type(action.new), action.new.id): action for _, actions in past for action in actions}
+    for (kind, id), action in latest.items():
+        stored = store.get(kind, id)
+        if (None if action.kind is REMOVE else action.new.spec) != (stored and stored.spec):
+            template = "the log and the store of {node} differ about a {object}"
+            yield violation("log-differs-from-store", template, node=leader, object=kind.__name__.lower())
+    end = raft.raw.log.last_index
+    for after, last in ((store.index, end + 1), (end + 1, store.index)):
+        try:
+            raft.changes_between(after, last)
+        except ApiError:
+            continue
+        yield violation("changes-beyond-log", "{node} returns changes beyond the end of its log", node=leader)
+
+
+__all__ = ["check_log_replay"]

@@ -1,0 +1,140 @@
+"""Checks that each object gets the addresses, ports and VXLAN ids that it asks for, and none is allocated twice."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from swarmsim.api.objects import Endpoint, Network, NetworkAttachment, Node, Service, Task
+from swarmsim.api.specs import EndpointSpec, PortConfig, PublishMode
+from swarmsim.api.states import TaskState
+from swarmsim.swarm.manager.allocator.network import VXLAN_IDS_OPTION
+from swarmsim.trace.events import LeadershipGained, StepAnswered, StepSent
+from swarmsim.trace.recorder import Recorded
+from ..store_view import StoreView
+from .base import Monitor
+
+# The values of `Monitor.situations`.
+NETWORK_REMOVED = "a network is removed"
+PORT_FREED = "a service with a published port is removed"
+PORTS_CHANGED = "an update changes the ports of a service"
+VXLAN_ID_REQUESTED = "a network asks for a VXLAN id"
+
+
+class AllocationMonitor(Monitor):
+    situations = (NETWORK_REMOVED, PORT_FREED, PORTS_CHANGED, VXLAN_ID_REQUESTED)
+
+    def __init__(self, view: StoreView) -> None:
+        super().__init__()
+        self._view = view
+        self._holders: dict[str, str] = {}  # a resource such as `port 8080/tcp` -> its owner's name
+        self._held: dict[str, list[str]] = {}  # object id -> its resources
+        view.watchers[Task].append(self._on_task)
+        view.watchers[Service].append(self._on_service)
+        view.watchers[Node].append(self._on_node)
+        view.watchers[Network].append(self._on_network)
+        self._last_vni = 0  # the last VXLAN id that this leader has chosen
+        self._commands = 0  # the number of commands in progress
+        self._looked_up: set[str] = set()  # networks that an engine may have found just before they were removed
+        self.handlers = {
+            LeadershipGained: self._on_new_leader,
+            StepSent: self._on_command,
+            StepAnswered: self._on_command,
+        }
+
+    def _on_command(self, recorded: Recorded) -> None:
+        self._commands += 1 if isinstance(recorded.event, StepSent) else -1
+        if not self._commands:  # the race is over once the commands that overlapped the removal have been answered
+            self._looked_up.clear()
+
+    def _on_new_leader(self, recorded: Recorded) -> None:
+        self._last_vni = 0
+
+    def _on_task(self, old: Task, new: Task | None) -> None:
+        if new is None or new.state > TaskState.RUNNING:
+            self._release((new or old).id)
+        elif new.state is TaskState.PENDING:
+            self._hold(new.id, new.name, _addresses(new.networks))
+            published = bool(
+                _ingress_ports(new.endpoint_spec) and _ingress_ports(new.endpoint)
+            )  # so it is on `ingress`, too
+            if len(new.networks) < len({n.target for n in new.spec.networks}) + published:
+                self.report("task-lacks-network", "{name} was given to the scheduler without all its networks", new)
+
+    def _on_node(self, old: Node, new: Node | None) -> None:
+        if new is None:
+            self._release(old.id)
+        else:
+            self._hold(new.id, new.hostname, _addresses(new.attachments))
+
+    def _on_service(self, old: Service | None, new: Service | None) -> None:
+        if new is None:
+            assert old is not None
+            self.reach(PORT_FREED, when=_ingress_ports(old.endpoint))
+            self._release(old.id)
+            return
+        self.reach(PORTS_CHANGED, when=old is not None and old.spec.endpoint != new.spec.endpoint)
+        networks = {name for network in self._view.networks.values() for name in (network.id, network.name)}
+        missing = [n.target for n in new.spec.task.networks if n.target not in networks | self._looked_up]
+        for name in missing:
+            template = "{service} was accepted, though there is no network {network}"
+            self.report("unknown-network-accepted", template, service=new.name, network=name)
+        held = []
+        if new.endpoint is not None and new.spec.endpoint in (None, new.endpoint.spec):  # else it is being released
+            held += [_format_port(port) for port in _ingress_ports(new.endpoint)]
+            requested = [_format_port(port) for port in _ingress_ports(new.spec.endpoint) if port.published_port]
+            for port in (port for port in requested if port not in held):
+                self.report(
+                    "port-not-given", "{service} asked for {port} and did not get it", service=new.name, port=port
+                )
+            held += [f"address {address}" for _, address in new.endpoint.virtual_ips if address]
+        self._hold(new.id, new.name, held)
+
+    def _on_network(self, old: Network | None, new: Network | None) -> None:
+        if old is not None:
+            self.reach(NETWORK_REMOVED, when=new is None)
+            self._release(old.id)
+            if new is None and self._commands > 1:  # another command overlaps the one that removes it
+                self._looked_up |= {old.id, old.name}
+        if new is not None and new.vni:
+            pairs = [(new.subnet, new.vni), *((more.subnet, more.vni) for more in new.more_subnets)]
+            self._hold(new.id, new.name, [t for subnet, vni in pairs for t in (f"subnet {subnet}", f"VXLAN id {vni}")])
+            requested = new.spec.driver_opts.get(VXLAN_IDS_OPTION, "").partition(",")[0]
+            self.reach(VXLAN_ID_REQUESTED, when=requested)
+            if requested.lstrip("+0") not in ("", str(new.vni)):
+                template = "{network} asked for VXLAN id {wanted}, and got {got}"
+                self.report("wrong-vxlan-id", template, network=new.name, wanted=requested, got=new.vni)
+            # Ids must ascend, because nodes may still use a freed one.
+            if not requested and old is not None and not old.vni:
+                if new.vni <= self._last_vni:
+                    template = "{network} was given VXLAN id {got}, which should not have been reused yet"
+                    self.report("vxlan-id-reused", template, network=new.name, got=new.vni)
+                self._last_vni = new.vni
+
+    def _hold(self, id: str, name: str, resources: list[str]) -> None:
+        self._release(id)
+        self._held[id] = resources
+        for resource in dict.fromkeys(resources):
+            if resource in self._holders:
+                template = "{owner} was given {what}, which {holder} has"
+                self.report("allocated-twice", template, owner=name, what=resource, holder=self._holders[resource])
+            self._holders[resource] = name
+
+    def _release(self, id: str) -> None:
+        for resource in self._held.pop(id, ()):
+            self._holders.pop(resource, None)
+
+
+def _ingress_ports(endpoint: Endpoint | EndpointSpec | None) -> list[PortConfig]:
+    """Return the ports that are published through the routing mesh."""
+    return [port for port in (endpoint.ports if endpoint else ()) if port.publish_mode is PublishMode.INGRESS]
+
+
+def _format_port(port: PortConfig) -> str:
+    return f"port {port.published_port}/{port.protocol}"
+
+
+def _addresses(attachments: Iterable[NetworkAttachment]) -> list[str]:
+    return [f"address {address}" for attachment in attachments for address in attachment.addresses]
+
+
+__all__ = ["AllocationMonitor"]

@@ -1,0 +1,134 @@
+"""Checks that restart attempts are counted per slot and spec version, within the window, and across leaders."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+
+from swarmsim.api.objects import Task
+from swarmsim.api.specs import RestartCondition, RestartPolicy
+from swarmsim.api.states import TaskState
+from swarmsim.api.values import Micros
+from swarmsim.swarm.store.memory_store import SlotKey, slot_key
+from swarmsim.trace.events import FaultStarted, LeadershipGained, NewClusterForced, RestartRefused, RestartScheduled
+from swarmsim.trace.recorder import Recorded
+from ..store_view import StoreView
+from .base import Monitor
+from .orchestration import MAX_WRITE_DELAY
+
+INHERITED = "a task ends in a slot whose restart attempts an earlier leader counted"
+WINDOW = "a task ends under a restart policy with a window"
+GIVEN_UP = "a slot uses up its restart attempts"
+
+
+class RestartAttemptsMonitor(Monitor):
+    """A monitor of `max_attempts`. Jobs are left out, because SwarmKit does not count their attempts reliably."""
+
+    situations = (INHERITED, WINDOW, GIVEN_UP)
+
+    def __init__(self, view: StoreView) -> None:
+        super().__init__()
+        self._view = view
+        self._tasks: defaultdict[SlotKey, list[Task]] = defaultdict(list)  # every task of each slot, as it was created
+        self._counted: dict[SlotKey, list[Task]] = {}  # the tasks that the leader must count as restarts
+        self._inherited: set[str] = set()  # counted tasks that an earlier leader created
+        self._successors: set[str] = set()
+        self._ended: dict[str, Task] = {}  # tasks as they were when they were shut down
+        self._order_unknown = False
+        self.handlers = {
+            LeadershipGained: self._on_new_leader,
+            RestartScheduled: self._on_restart_scheduled,
+            RestartRefused: self._on_restart_refused,
+            FaultStarted: self._on_fault,
+            NewClusterForced: self._on_fault,
+        }
+        view.watchers[Task].append(self._on_task)
+
+    def _on_fault(self, recorded: Recorded) -> None:
+        """Stop checking after a clock fault or a forced new cluster, because the order of tasks is then unreliable."""
+        self._order_unknown = (
+            self._order_unknown or type(recorded.event) is NewClusterForced or recorded.event.kind == "clock"
+        )
+
+    def _on_new_leader(self, recorded: Recorded) -> None:
+        """Recount as taskinit/init.go does: all but the first task of a slot's newest spec version are restarts."""
+        self._counted = {}
+        for slot, tasks in self._tasks.items():
+            kept = [task for task in tasks if task.id in self._view.tasks]
+            newest = max((task.spec_version or 0 for task in kept), default=0)
+            self._counted[slot] = [task for task in kept if task.spec_version == newest][1:]
+        self._inherited = {task.id for tasks in self._counted.values() for task in tasks}
+
+    def _on_task(self, old: Task | None, new: Task | None) -> None:
+        if new is None or new.job_iteration is not None:
+            return
+        if old is None:
+            self._check_new_task(new)
+            self._tasks[slot_key(new)].append(new)
+        elif old.desired_state < TaskState.SHUTDOWN <= new.desired_state:
+            self._ended[new.id] = new
+
+    def _check_new_task(self, new: Task) -> None:
+        """Check that only an update or a rollback adds a task to a slot whose restart condition forbids one."""
+        view = self._view
+        service, condition = view.services.get(new.service_id), (new.spec.restart or RestartPolicy()).condition
+        if (
+            service is None
+            or service.update_status is not None
+            or condition is RestartCondition.ANY
+            or self._order_unknown
+        ):
+            return
+        before = [view.tasks[task.id] for task in self._tasks[slot_key(new)] if task.id in view.tasks]
+        if len(before) != 1 or ((last := before[0]).spec, last.endpoint_spec) != (new.spec, new.endpoint_spec):
+            return
+        has_ended = last.state is TaskState.COMPLETE or (
+            last.state > TaskState.RUNNING and condition is RestartCondition.NONE
+        )
+        if has_ended and last.desired_state is TaskState.SHUTDOWN and last.updated_at < view.now - MAX_WRITE_DELAY:
+            if service.previous_spec is None or service.previous_spec.task == new.spec:
+                self.report("restart-against-policy", "{name} was started again, against its restart condition", new)
+
+    def _on_restart_scheduled(self, recorded: Recorded) -> None:
+        task, successor = self._ended.pop(recorded.event.task, None), self._view.tasks.get(recorded.event.replacement)
+        self._successors.add(recorded.event.replacement)
+        if task is None or successor is None or self._order_unknown:
+            return
+        slot, policy = slot_key(task), task.spec.restart or RestartPolicy()
+        counted = self._counted_restarts(task, self._counted.get(slot, []))
+        if 0 < policy.max_attempts <= len(counted):
+            self.report("too-many-restarts", "{name} was restarted more often than max_attempts allows", task)
+        same_version = [other for other in self._counted.get(slot, []) if other.spec_version == successor.spec_version]
+        self._counted[slot] = [*same_version, successor]
+
+    def _on_restart_refused(self, recorded: Recorded) -> None:
+        task = self._ended.pop(recorded.event.task, None)
+        if task is None or self._order_unknown:
+            return
+        policy = task.spec.restart or RestartPolicy()
+        is_final = task.state is TaskState.COMPLETE and policy.condition is RestartCondition.ON_FAILURE
+        if is_final or policy.condition is RestartCondition.NONE:
+            return
+        self.reach(GIVEN_UP)
+        self._counted_restarts(task, self._counted.get(slot_key(task), []))
+        possible = [other for other in self._tasks[slot_key(task)] if other.spec_version == task.spec_version]
+        possible = [other for i, other in enumerate(possible) if i or other.id in self._successors]
+        if sum(_is_in_window(other.created_at, task) for other in possible) < policy.max_attempts:
+            self.report("restart-refused", "{name} was not restarted, though its restart policy asks for it", task)
+
+    def _counted_restarts(self, task: Task, restarts: list[Task]) -> list[Task]:
+        """Return the restarts that count against the task. A new leader may miss those that the reaper deleted."""
+        policy = task.spec.restart or RestartPolicy()
+        same_version = [other for other in restarts if other.spec_version == task.spec_version]
+        self.reach(INHERITED, policy.max_attempts and any(other.id in self._inherited for other in same_version))
+        self.reach(WINDOW, policy.max_attempts and policy.window)
+        visible = [other for other in same_version if other.id not in self._inherited or other.id in self._view.tasks]
+        return [other for other in visible if _is_in_window(other.created_at, task)]
+
+
+def _is_in_window(restarted_at: Micros, task: Task) -> bool:
+    """Return whether the time is in the window of the task's policy, which ends at the task's last status change."""
+    window, ended_at = (task.spec.restart or RestartPolicy()).window, task.status.applied_at or task.status.timestamp
+    return not window or ended_at - window < restarted_at < ended_at
+
+
+__all__ = ["RestartAttemptsMonitor"]

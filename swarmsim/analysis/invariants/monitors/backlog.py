@@ -1,0 +1,213 @@
+"""Checks that an idle leader has no work left, other than work that waits for a timer or a node.
+
+The check runs just before each command and fault, because those often repair such a mistake by chance.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+
+from swarmsim.analysis.checks.violation import Violation, violation
+from swarmsim.api.objects import Node, Service, Task
+from swarmsim.api.specs import Global, PublishMode, Replicated, ResolutionMode
+from swarmsim.api.states import Availability, NodeState, TaskState
+from swarmsim.api.values import Micros
+from swarmsim.scenario.faults import BY_VERB
+from swarmsim.swarm.manager.allocator.allocator import Allocator
+from swarmsim.swarm.manager.scheduler import Scheduler
+from swarmsim.swarm.manager.scheduler.volumes import cluster_mounts
+from swarmsim.swarm.store import MemoryStore
+from swarmsim.trace import events
+from swarmsim.trace.recorder import Recorded
+from swarmsim.world.cluster import Cluster
+from ..active_faults import ActiveFaults
+from ..leader_caches import check_allocator_cache, check_scheduler_cache
+from ..store_view import StoreView
+from .base import Monitor
+from .orchestration import MAX_WRITE_DELAY, SETTLE_TIME, TIME_MARGIN
+from .placement import nodes_that_fit
+
+#: Twice the batching delay of the task reaper, which is the slowest part of a leader.
+MIN_IDLE_TIME: Micros = 500_000
+#: A commit takes fewer than this many consecutive packets and disk syncs.
+MAX_COMMIT_HOPS = 6
+#: A write by one part of the leader is queued behind fewer than this many writes by the others.
+MAX_QUEUED_WRITES = 10
+
+#: After any of these the leader may be unable to write.
+_DISRUPTIVE_EVENTS = (
+    events.BecameCandidate,
+    events.HostCrashed,
+    events.LeadershipEnded,
+    events.ManagerStopped,
+    events.MembershipChanged,
+    events.NodeLeft,
+    events.RoleTaken,
+)
+
+IS_IDLE = "a leader is idle before a command or fault"
+NEW_LEADER = "a new leader has rebuilt its records while ended tasks are in the store"
+WAITING = "a task waits for a node while the leader is idle"
+SERVICE_GONE = "a service that has tasks is removed"
+NODE_GONE = "a node that has global tasks is removed"
+
+
+class BacklogMonitor(Monitor):
+    situations = (IS_IDLE, NEW_LEADER, WAITING, SERVICE_GONE, NODE_GONE)
+
+    def __init__(self, cluster: Cluster, view: StoreView, faults: ActiveFaults, default_spread: bool) -> None:
+        super().__init__()
+        self._cluster = cluster
+        self._view = view
+        self._faults = faults
+        self._default_spread = default_spread
+        self._last_disruption: Micros = -TIME_MARGIN
+        self._led_from = 0  # the index of the last write before this leader took over
+        self._checked = 0  # the index at which the store was last checked
+        network = cluster.network
+        self._disabled = bool(network.lossy or network.overrides)
+        self._commit_time = MAX_COMMIT_HOPS * max(*network.latency, *cluster.spec.fsync)
+        self._newest: Counter[str] = Counter()  # the highest spec version that each service has had
+        self._spec_index: dict[str, int] = {}  # service -> the index at which its spec was written
+        self._abandoned: dict[str, tuple[Micros, int]] = {}  # global task -> (time, index) of its node's removal
+        self.handlers = {
+            events.StepSent: self._check,
+            events.FaultStarted: self._on_fault_started,
+            events.FaultEnded: self._on_fault_ended,
+            events.LeadershipGained: self._on_new_leader,
+            events.NewClusterForced: self._disable,
+            **dict.fromkeys(_DISRUPTIVE_EVENTS, self._on_disruption),
+        }
+        view.watchers[Service].append(self._on_service)
+        view.watchers[Node].append(self._on_node)
+
+    def _on_disruption(self, recorded: Recorded) -> None:
+        self._last_disruption = recorded.at
+
+    def _disable(self, recorded: Recorded) -> None:
+        self._disabled = True
+
+    def _on_new_leader(self, recorded: Recorded) -> None:
+        self._last_disruption, self._led_from = recorded.at, self._view.index
+        # Only the leader that saw a node's removal deletes its tasks, so it must have kept writing for a while.
+        until, last = self._view.now - MAX_WRITE_DELAY, self._view.index - MAX_QUEUED_WRITES
+        self._abandoned = {
+            id: (at, index) for id, (at, index) in self._abandoned.items() if at < until and index < last
+        }
+
+    def _on_fault_started(self, recorded: Recorded) -> None:
+        self._check(recorded)
+        fault = BY_VERB[recorded.event.kind]
+        self._disabled = self._disabled or fault.holds_messages or fault.delays_work
+        if not recorded.event.tasks:
+            self._on_disruption(recorded)
+
+    def _on_fault_ended(self, recorded: Recorded) -> None:
+        self._check(recorded)
+        self._on_disruption(recorded)
+
+    def _on_service(self, old: Service | None, new: Service | None) -> None:
+        if new is None:
+            self.reach(SERVICE_GONE, old is not None and any(t.service_id == old.id for t in self._view.tasks.values()))
+        elif old is None or old.spec_version != new.spec_version:
+            self._newest[new.id] = max(self._newest[new.id], new.spec_version)
+            self._spec_index[new.id] = self._view.index
+
+    def _on_node(self, old: Node | None, new: Node | None) -> None:
+        if old is not None and new is None:
+            services = {id for id, service in self._view.services.items() if isinstance(service.spec.mode, Global)}
+            tasks = {t.id for t in self._view.tasks.values() if t.node_id == old.id and t.service_id in services}
+            self.reach(NODE_GONE, tasks)
+            self._abandoned |= dict.fromkeys(tasks, (self._view.now, self._view.index))
+
+    def _check(self, recorded: Recorded) -> None:
+        """Check the store, if the leader is idle and able to write.
+
+        It is able to if it has written since the last disruption, or if all nodes have been on for a minute.
+        """
+        view, leader = self._view, self._cluster.leader()
+        has_written = self._last_disruption + TIME_MARGIN + self._commit_time <= view.now
+        can_write = has_written or (self._last_disruption + SETTLE_TIME <= recorded.at and not self._faults.off_nodes)
+        is_idle = can_write and view.now <= recorded.at - MIN_IDLE_TIME - self._commit_time
+        if not is_idle or leader is None or self._disabled or self._faults.disruptions or self._checked == view.index:
+            return
+        self._checked = view.index
+        self.reach(IS_IDLE)
+        store = self._cluster.store()
+        self.reach(NEW_LEADER, self._led_from and any(task.state > TaskState.RUNNING for task in store.tasks.values()))
+        for task in store.tasks.values():
+            self.violations += self._check_task(task, store)
+        for driver in self._cluster.hosts[leader].drivers.values():
+            if isinstance(driver.machine, Scheduler) and self._default_spread:
+                self.violations += check_scheduler_cache(driver.machine, store)
+            elif isinstance(driver.machine, Allocator):
+                self.violations += check_allocator_cache(driver.machine, store)
+                allocated = (s for s in store.services.values() if s.id not in driver.machine.unallocated_services)
+                self.violations += (problem for service in allocated for problem in _check_endpoint(service, store))
+
+    def _check_task(self, task: Task, store: MemoryStore) -> Iterator[Violation]:
+        service, node = store.services.get(task.service_id), store.nodes.get(task.node_id)
+        is_with_agent = TaskState.ASSIGNED <= task.state <= TaskState.RUNNING
+        if task.desired_state is TaskState.REMOVE:
+            if not is_with_agent:
+                yield violation(
+                    "task-not-deleted", "{name} was removed and does not run, but is still in the store", task
+                )
+        elif service is None:
+            if task.service_id:
+                yield violation("task-outlives-service", "{name} was kept, though its service was removed", task)
+        elif task.id in self._abandoned:
+            yield violation("task-outlives-node", "{name} was kept, though its node was removed", task)
+        elif task.state is TaskState.PENDING:
+            yield from self._check_pending_task(task, service, store) if self._default_spread else ()
+        elif task.desired_state is TaskState.RUNNING and task.state > TaskState.RUNNING:
+            yield violation("ended-task-ignored", "{name} has ended, and was neither restarted nor given up", task)
+        elif task.desired_state is TaskState.RUNNING and is_with_agent and isinstance(service.spec.mode, Replicated):
+            if node is None or node.status.state is NodeState.DOWN or node.spec.availability is Availability.DRAIN:
+                yield violation("task-not-moved", "{name} was left on {node}, which is drained, DOWN or removed", task)
+
+    def _check_pending_task(self, task: Task, service: Service, store: MemoryStore) -> Iterator[Violation]:
+        """Check a PENDING task. One of an older spec is not retried, but may be shut down (`noSuitableNode`)."""
+        version = task.spec_version or 0
+        if task.desired_state > TaskState.COMPLETE:
+            is_seen = self._view.write_index[task.id] > max(self._led_from, self._spec_index[service.id])
+            if (
+                is_seen
+                and not task.node_id
+                and version < service.spec_version
+                and task.updated_at > self._last_disruption
+            ):
+                yield violation("outdated-task-pending", "{name} was replaced by an update, but is still PENDING", task)
+        elif version >= self._newest[service.id] and not cluster_mounts(task):
+            self.reach(WAITING)
+            for node in nodes_that_fit(task, store):
+                # A stopping task no longer counts for `max_replicas`, but only its end wakes the scheduler.
+                if all(other.desired_state <= TaskState.COMPLETE for other in self._view.on_node[node.id].values()):
+                    yield violation(
+                        "task-not-scheduled", "{name} is PENDING, though it fits {free}", task, free=node.hostname
+                    )
+                    return
+
+
+def _check_endpoint(service: Service, store: MemoryStore) -> Iterator[Violation]:
+    """Check that a service has the ports of its spec, and virtual IPs only on the networks that it needs."""
+    spec, endpoint = service.spec.endpoint, service.endpoint
+    desired, actual = spec.ports if spec is not None else (), endpoint.ports if endpoint is not None else ()
+    numbers = {(port.protocol, port.published_port) for port in actual}
+    is_renumbered = any(port.published_port and (port.protocol, port.published_port) not in numbers for port in desired)
+    missing = {(p.publish_mode, p.target_port) for p in desired} - {(p.publish_mode, p.target_port) for p in actual}
+    if len(desired) != len(actual) or missing or is_renumbered:
+        yield violation("wrong-ports", "{service} does not publish the ports of its spec", service=service.name)
+    targets = {attachment.target for attachment in service.spec.task.networks}
+    is_routed = any(port.publish_mode is PublishMode.INGRESS for port in desired)
+    for network in (store.networks.get(id) for id, _ in (endpoint.virtual_ips if endpoint is not None else ())):
+        if network is None:
+            continue
+        is_used = bool(targets & {network.id, network.name}) or (network.spec.ingress and is_routed)
+        if not is_used or (spec is not None and spec.mode is ResolutionMode.DNSRR):
+            template = "{service} keeps a virtual IP on {network}, which it does not need"
+            yield violation("virtual-ip-leaked", template, service=service.name, network=network.name)
+
+
+__all__ = ["BacklogMonitor"]

@@ -1,0 +1,155 @@
+"""Checks that a task does not wait for long while a node has room for it, even if it runs in the end.
+
+A wait is reported when it ends. One that lasts until the end of the run is left to the convergence check.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable
+
+from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT, TimeLimits
+from swarmsim.api.objects import Node, Service, Task
+from swarmsim.api.states import NodeRole, TaskState
+from swarmsim.api.values import Micros
+from swarmsim.swarm.manager.orchestrator.task import restart_delay
+from swarmsim.trace.events import (
+    BecameCandidate,
+    FaultEnded,
+    FaultStarted,
+    LeadershipEnded,
+    LeadershipGained,
+    ManagerStopped,
+    MembershipChanged,
+    NewClusterForced,
+    NodeLeft,
+    NodeStopped,
+    SwarmReady,
+)
+from swarmsim.trace.recorder import Recorded
+from ..active_faults import ActiveFaults
+from ..store_view import StoreView
+from .base import Monitor
+from .orchestration import OLD_TASK_TIMEOUT, TIME_MARGIN
+from .placement import surely_fits
+
+CAPACITY_UNUSED = "capacity-unused"
+#: A scheduler that can write decides within a second, and a leader that cannot write steps down within 25 s.
+MAX_PENDING_TIME: Micros = 30_000_000
+
+GETS_ROOM = "a task that fitted no node gets room"
+
+
+class CapacityMonitor(Monitor):
+    """A monitor of tasks that wait for a node (if `pending`) and of placed tasks that wait to start (if `held`)."""
+
+    def __init__(self, view: StoreView, faults: ActiveFaults, limits: TimeLimits, pending: bool, held: bool) -> None:
+        super().__init__()
+        self.situations = (GETS_ROOM,) if pending else ()
+        self._view = view
+        self._faults = faults
+        self._checks_pending, self._checks_held = pending, held
+        self._min_delay = MAX_COMPONENT_WAIT if limits.own_restart_delay else 0
+        self._delays: dict[str, Micros] = {}  # the longest restart delay that each service has had
+        self._newest: Counter[str] = Counter()  # the highest spec version of each service
+        self._pending: dict[str, dict[str, Micros]] = {}  # task -> node with room -> since when
+        self._held: dict[str, Micros] = {}  # placed task whose desired state is still READY -> since when
+        self._leader = ""
+        self._last: Micros = 0  # the time of the last write or fault
+        self._last_scan: Micros = 0
+        resets = (BecameCandidate, MembershipChanged, NewClusterForced)
+        ends = (LeadershipEnded, ManagerStopped, NodeLeft, NodeStopped)
+        handlers: dict[tuple[type, ...], Callable[[Recorded], None]] = {
+            (SwarmReady, LeadershipGained): self._on_new_leader,
+            (FaultStarted, FaultEnded): self._on_fault,
+            resets: self._reset_waits,
+            ends: self._on_leader_stopped,
+        }
+        self.handlers = {kind: handler for kinds, handler in handlers.items() for kind in kinds}
+        view.watchers[Task].append(self._on_task)
+        view.watchers[Service].append(self._on_service)
+        view.watchers[Node].append(lambda old, new: self._scan_nodes(view.now))
+
+    def _on_new_leader(self, recorded: Recorded) -> None:
+        e = recorded.event
+        self._leader = e.leader if type(e) is SwarmReady else e.node
+        self._reset_waits(recorded)
+
+    def _on_leader_stopped(self, recorded: Recorded) -> None:
+        self._leader = "" if recorded.event.node == self._leader else self._leader
+        self._reset_waits(recorded)
+
+    def _on_fault(self, recorded: Recorded) -> None:
+        self._scan_nodes(recorded.at)
+        for id in (*self._pending, *self._held):
+            self._check_wait(self._view.tasks[id], recorded.at)
+        if not getattr(recorded.event, "at_once", False):
+            self._reset_waits(recorded)
+
+    def _reset_waits(self, recorded: Recorded) -> None:
+        """Restart all waiting times, because the leader may have been unable to write."""
+        self._last = recorded.at
+        self._pending = {id: {} for id in self._pending}
+        self._held = dict.fromkeys(self._held, recorded.at)
+
+    def _on_service(self, old: Service | None, new: Service | None) -> None:
+        self._scan_nodes(self._view.now)
+        if new is not None:
+            self._newest[new.id] = max(self._newest[new.id], new.spec_version)
+
+    def _on_task(self, old: Task | None, new: Task | None) -> None:
+        now, task = self._view.now, new or old
+        self._scan_nodes(now)
+        assert task is not None
+        if old is None:
+            self._delays[task.service_id] = max(self._delays.get(task.service_id, 0), restart_delay(task))
+        should_run = new is not None and new.desired_state <= TaskState.COMPLETE
+        is_pending = should_run and task.state is TaskState.PENDING and self._checks_pending
+        is_held = should_run and task.state is task.desired_state is TaskState.READY and self._checks_held
+        if old is not None and not (is_pending or is_held) and (task.id in self._pending or task.id in self._held):
+            self._check_wait(old, now)
+            if self._pending.pop(task.id, None) is not None:
+                self.reach(GETS_ROOM, old.status.err and task.state is TaskState.ASSIGNED)
+            self._held.pop(task.id, None)
+        if is_pending:
+            self._pending.setdefault(task.id, {})
+        elif is_held:
+            self._held.setdefault(task.id, now)
+
+    def _scan_nodes(self, now: Micros) -> None:
+        """Before a write, record which nodes have had room since the previous one. This runs at most once a second."""
+        since, self._last = self._last, now
+        if not self._pending or now - self._last_scan < TIME_MARGIN or now == since:
+            return
+        self._last_scan, view, can_write = now, self._view, self._can_write()
+        fitting: dict[tuple[str, int | None, str], list[str]] = {}  # the same for all tasks of one spec
+        for id, previous in self._pending.items():
+            task = view.tasks[id]
+            key = task.service_id, task.spec_version, task.node_id
+            if key not in fitting:
+                is_tried = can_write and (task.spec_version or 0) >= self._newest[task.service_id]
+                nodes = (node for node in view.nodes.values() if is_tried and task.node_id in ("", node.id))
+                fitting[key] = [node.id for node in nodes if surely_fits(task, node, view.on_node[node.id].values())]
+            if previous.keys() - fitting[key]:
+                self._check_wait(task, since)
+            self._pending[id] = {node: previous.get(node, since) for node in fitting[key]}
+
+    def _can_write(self) -> bool:
+        managers = [node.hostname for node in self._view.nodes.values() if node.role is NodeRole.MANAGER]
+        off = self._faults.off_nodes
+        has_quorum = 2 * sum(name in off for name in managers) < len(managers)
+        return bool(self._leader) and self._leader not in off and has_quorum and not self._faults.disruptions
+
+    def _check_wait(self, task: Task, until: Micros) -> None:
+        if task.service_id not in self._view.services:
+            return
+        if task.id in self._held:
+            since, node, variant = self._held[task.id], task.node_id, "delayed"
+            allowed = max(self._delays.get(task.service_id, 0), self._min_delay, OLD_TASK_TIMEOUT) + MAX_PENDING_TIME
+            template = "{name} was ready on {node} for {seconds:.0f} s, and was not started"
+        else:
+            since, node = min(((at, node) for node, at in self._pending[task.id].items()), default=(until, ""))
+            allowed, variant = MAX_PENDING_TIME, "pending"
+            template = "{name} was left pending for {seconds:.0f} s while {node} had room for it"
+        if until - since > allowed and self._can_write():
+            self.report(CAPACITY_UNUSED, template, task, node=node, seconds=(until - since) / 1e6, variant=variant)

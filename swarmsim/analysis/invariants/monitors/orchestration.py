@@ -1,0 +1,373 @@
+"""Checks during a run that tasks are replaced, restarted and placed, and nodes marked DOWN, only for a valid reason.
+
+The end state cannot show this: a service that was restarted a hundred times also runs in the end. In doubtful cases,
+such as after a change of leader or on a node that was recently unreachable, no violation is reported.
+
+This module also defines the time tolerances that the other monitors share.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import NamedTuple
+
+from swarmsim.analysis.checks.limits import TimeLimits
+from swarmsim.api.states import Availability, NodeRole, NodeState, TaskState, UpdateState
+from swarmsim.api.values import Micros
+from swarmsim.scenario.faults import BY_VERB as FAULTS_BY_VERB
+from swarmsim.scenario.steps import BY_VERB
+from swarmsim.swarm.manager.orchestrator.task import restart_delay
+from swarmsim.trace.events import (
+    ClusterChanged,
+    ConnectionDelayed,
+    EngineStarting,
+    FaultEnded,
+    FaultStarted,
+    HeartbeatExpired,
+    LeadershipGained,
+    ManagerStopped,
+    NodeChanged,
+    RestartScheduled,
+    ServiceChanged,
+    StepSent,
+    SwarmReady,
+    TaskChanged,
+    TaskPlaced,
+)
+from swarmsim.trace.recorder import Recorded
+from ..active_faults import ActiveFaults
+from ..store_view import StoreView
+from .base import Monitor
+
+#: After a disturbance, a healthy node may still be marked DOWN for this long.
+SETTLE_TIME: Micros = 60_000_000
+#: Messages may arrive this long after the end of a fault that `holds_messages`.
+MAX_MESSAGE_DELAY: Micros = 100_000_000
+#: A write may be based on state that changed up to this long before it.
+TIME_MARGIN: Micros = 1_000_000
+#: A heartbeat period may differ by this much from the configured one (dispatcher/nodes.go).
+HEARTBEAT_JITTER: Micros = 500_000
+#: After a fault, a write may be queued this long behind earlier ones.
+MAX_WRITE_DELAY: Micros = 5_000_000
+#: The longest time that a replacement waits for the old task to stop (orchestrator/restart/restart.go).
+OLD_TASK_TIMEOUT: Micros = 60_000_000
+#: In these states, the updater starts a task with the new spec immediately (update/updater.go `useExistingTask`).
+UPDATE_IN_PROGRESS = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
+#: A node is ranked last if this many tasks of a service failed on it within this window (scheduler/nodeinfo.go).
+MAX_FAILURES, FAILURE_WINDOW = 5, 300_000_000
+
+TOO_SOON = "{name} was restarted after {waited:.1f} s, though its restart delay is {delay:.1f} s"
+
+ServiceSlot = tuple[str, int | str]  # (service, slot number or node)
+
+# The values of `Monitor.situations`.
+EXPIRY = "a node misses its heartbeats"
+UNKNOWN_EXPIRY = "a node does not register with a new leader"
+REPLACED_ALIVE = "a task is replaced while it may still be running"
+DELAYED = "a failed task waits for its restart delay"
+
+
+class Successor(NamedTuple):
+    """The circumstances under which a task replaced the task `old`."""
+
+    old: str
+    #: The old task's state at that time.
+    old_state: TaskState
+    since: Micros  # when the old task ended, or else when it was replaced; a stalled leader writes late
+    drained: bool
+    waits: bool  # whether it must wait for the old task to stop, because that node is not DOWN
+
+
+class OrchestrationMonitor(Monitor):
+    """A monitor of task replacements, restart delays, placements on failing nodes and heartbeat timeouts.
+
+    `may_move` is true if a user's orchestrator may move running tasks, and `default_ranking` if SwarmKit ranks nodes.
+    """
+
+    situations = (EXPIRY, UNKNOWN_EXPIRY, REPLACED_ALIVE, DELAYED)
+
+    def __init__(
+        self, faults: ActiveFaults, view: StoreView, may_move: bool, default_ranking: bool, limits: TimeLimits
+    ) -> None:
+        super().__init__()
+        self._faults = faults
+        self._view = view
+        self._may_move = may_move
+        self._limits = limits
+        self._services: dict[str, ServiceChanged] = {}
+        self._nodes: dict[str, NodeChanged] = {}
+        self._state_since: dict[str, Micros] = {}  # when each node's state last changed
+        self._availability_since: dict[str, Micros] = {}  # when each node's availability last changed
+        self._disturbed_until: dict[str, Micros] = {}  # until when a fault or step affected each node
+        self._expired_at: dict[str, Micros] = {}  # when each node's heartbeat expired, by SwarmKit's own timeout
+        self._tasks: dict[str, TaskChanged] = {}
+        self._pending: dict[str, Micros] = {}  # when each task became PENDING
+        self._ended_at: dict[str, Micros] = {}  # when each task ended
+        self._last_created: dict[ServiceSlot, TaskChanged] = {}  # the latest task created in each slot
+        self._last_shut_down: dict[ServiceSlot, TaskChanged] = {}  # the latest task shut down in each slot
+        self._successors: dict[str, Successor] = {}
+        self._restarts: Counter[tuple[ServiceSlot, int | None]] = Counter()  # by slot and spec version
+        self._failures: dict[tuple[str, int | None, str], list[Micros]] = {}  # by service, spec version and node
+        self._period: Micros = FAILURE_WINDOW  # the shortest heartbeat period so far
+        self._led_since: Micros = 0
+        self._leader = self._previous_leader = ""
+        self._clocks_skewed = False  # a `clock` fault has occurred, so delays cannot be measured
+        self.handlers = {
+            ServiceChanged: self._on_service_changed,
+            NodeChanged: self._on_node_changed,
+            TaskChanged: self._on_task_changed,
+            **({TaskPlaced: self._on_task_placed} if default_ranking else {}),
+            **({RestartScheduled: self._on_restart_scheduled} if limits.own_restart_delay else {}),
+            SwarmReady: self._on_swarm_ready,
+            ClusterChanged: self._on_cluster_changed,
+            HeartbeatExpired: self._on_heartbeat_expired,
+            LeadershipGained: self._on_new_leader,
+            FaultStarted: self._on_fault_started,
+            FaultEnded: self._on_fault_ended,
+            EngineStarting: lambda recorded: self._disturb(recorded.at + recorded.event.takes, (recorded.event.node,)),
+            ConnectionDelayed: lambda r: self._disturb(r.at + r.event.wait, (r.event.node, r.event.peer)),
+            ManagerStopped: self._on_manager_stopped,
+            StepSent: self._on_step_sent,
+        }
+
+    # -- tracking --
+    def _on_service_changed(self, recorded: Recorded) -> None:
+        """Forget the service's waiting tasks. After an update they may get another delay, or be started early."""
+        name = recorded.event.service
+        self._services[name] = recorded.event
+        self._successors = {
+            task: successor for task, successor in self._successors.items() if self._tasks[task].service != name
+        }
+
+    def _on_new_leader(self, recorded: Recorded) -> None:
+        """Reset the state that a new leader lacks: pending restarts, and the counts of restarts and failures.
+
+        All nodes count as disturbed, because each must register again and may first try managers that are off.
+        """
+        self._disturb(recorded.at, tuple(self._nodes))
+        self._led_since = recorded.at
+        self._previous_leader, self._leader = self._leader, recorded.event.node
+        self._successors.clear()
+        self._restarts.clear()
+        self._failures.clear()
+
+    def _on_manager_stopped(self, recorded: Recorded) -> None:
+        """Mark the node as disturbed if its agent stopped too, which happens when a manager cannot start."""
+        if recorded.event.with_node:
+            self._disturb(recorded.at, (recorded.event.node,))
+
+    def _on_step_sent(self, recorded: Recorded) -> None:
+        e: StepSent = recorded.event
+        affects_all = BY_VERB[e.verb].selector_fields[e.verb] == "cluster"
+        self._disturb(recorded.at, tuple(self._nodes) if affects_all else e.nodes)
+
+    def _on_fault_started(self, recorded: Recorded) -> None:
+        """Mark the affected nodes. If a manager goes off, any worker may have been connected through it."""
+        e: FaultStarted = recorded.event
+        self._clocks_skewed = self._clocks_skewed or e.kind == "clock"
+        managers = {node.node for node in self._nodes.values() if node.role is NodeRole.MANAGER}
+        affects_all = e.off and managers & {*e.nodes}
+        self._disturb(recorded.at, tuple(self._nodes) if affects_all else (*e.nodes, *e.peers))
+
+    def _on_fault_ended(self, recorded: Recorded) -> None:
+        e: FaultEnded = recorded.event
+        delay = MAX_MESSAGE_DELAY if FAULTS_BY_VERB[e.kind].holds_messages else 0
+        self._disturb(recorded.at + delay, e.nodes if e.off else tuple(self._nodes))
+
+    def _disturb(self, at: Micros, nodes: tuple[str, ...]) -> None:
+        self._disturbed_until.update({node: max(self._disturbed_until.get(node, 0), at) for node in nodes})
+
+    def _may_be_delayed(self, node: str, at: Micros) -> bool:
+        """Return whether a write at `at` may have been decided long before, because messages are delayed."""
+        return self._faults.disruptions > 0 or at < self._disturbed_until.get(node, -SETTLE_TIME)
+
+    def _accepts_tasks(self, node: str, at: Micros) -> bool:
+        """Return whether the node is READY and active, and has been for longer than `TIME_MARGIN`."""
+        status = self._nodes.get(node)
+        return (
+            status is not None
+            and status.action != "REMOVE"
+            and (status.state, status.availability) == (NodeState.READY, Availability.ACTIVE)
+            and at - max(self._state_since[node], self._availability_since[node]) > TIME_MARGIN
+        )
+
+    # -- nodes --
+    def _on_node_changed(self, recorded: Recorded) -> None:
+        e: NodeChanged = recorded.event
+        previous = self._nodes.get(e.id)
+        if previous is None or previous.state is not e.state:
+            self._state_since[e.id] = recorded.at
+        if previous is None or previous.availability is not e.availability:
+            self._availability_since[e.id] = recorded.at
+        if (
+            previous is not None
+            and previous.state is not e.state
+            and e.state is NodeState.DOWN
+            and not self._faults.disruptions
+        ):
+            decided = self._expired_at.pop(e.id, recorded.at)  # without a quorum, the write comes much later
+            if (
+                e.node not in self._faults.off_nodes
+                and decided - self._disturbed_until.get(e.node, -SETTLE_TIME) > SETTLE_TIME
+            ):
+                self.report(
+                    "healthy-node-down", "{node} was marked DOWN, though nothing was wrong with it", node=e.node
+                )
+        self._nodes[e.id] = e
+
+    def _on_swarm_ready(self, recorded: Recorded) -> None:
+        self._leader = recorded.event.leader
+        self._on_cluster_changed(recorded)
+
+    def _on_cluster_changed(self, recorded: Recorded) -> None:
+        self._period = min(self._period, recorded.event.heartbeat_period)
+
+    def _on_heartbeat_expired(self, recorded: Recorded) -> None:
+        """Check that the dispatcher waited long enough (dispatcher/nodes.go).
+
+        It waits three heartbeat periods, or six for a node that has not yet registered with a new leader. A leader that
+        was frozen may use three for nodes that are UNKNOWN only to its successor, because it had sessions with them.
+        """
+        e: HeartbeatExpired = recorded.event
+        # Beyond SwarmKit's own timeout.
+        extra = 0 if self._limits.grace is None else max(0, e.grace - 3 * self._period)
+        self._expired_at[e.node] = recorded.at - extra
+        status = self._nodes.get(e.node)
+        # The message means that a new leader has marked the node UNKNOWN.
+        is_new = status is not None and status.state is NodeState.UNKNOWN and status.message != ""
+        is_new = is_new and sum(node.node == e.node for node in self._nodes.values()) == 1  # else it has joined again
+        is_new = is_new and recorded.at - e.silent >= self._led_since  # else a cut-off old leader is timing it
+        is_new = is_new and (
+            e.node != self._previous_leader or e.node in self._faults.off_nodes
+        )  # which may also expire itself
+        self.reach(EXPIRY)
+        self.reach(UNKNOWN_EXPIRY, when=is_new)
+        periods = 5 if is_new and recorded.at - e.silent > self._state_since[e.node] - TIME_MARGIN else 2
+        # Jitter matters for short periods.
+        minimum = min(periods * self._period, (periods + 1) * (self._period - HEARTBEAT_JITTER))
+        if e.silent < (minimum if self._limits.grace is None else min(e.grace, minimum)):
+            template = "{node} was marked DOWN after only {seconds:.1f} s without a heartbeat"
+            self.report("node-down-too-soon", template, node=e.node, seconds=e.silent / 1e6)
+
+    # -- tasks --
+    def _on_task_changed(self, recorded: Recorded) -> None:
+        e: TaskChanged = recorded.event
+        service = self._services.get(e.service)
+        before = self._tasks.get(e.task)
+        self._tasks[e.task] = e
+        if service is None or service.mode not in ("replicated", "global"):
+            return
+        if e.now > TaskState.RUNNING and e.was is not e.now:
+            self._ended_at[e.task] = recorded.at
+        if e.now is TaskState.PENDING:
+            self._pending.setdefault(e.task, recorded.at)
+        slot = (e.service, e.slot or e.node)
+        if e.action == "CREATE":
+            if self._last_created.get(slot, e).spec_version != e.spec_version:  # also if a rollback restores a version
+                del self._restarts[slot, e.spec_version]
+            self._last_created[slot] = e
+            self._check_replacement(recorded, service, slot)
+        elif before is not None and before.desired <= TaskState.RUNNING < e.desired:
+            self._last_shut_down[slot] = e
+            self._check_replacement(recorded, service, slot)
+        elif before is not None and before.desired < TaskState.RUNNING <= e.desired:
+            self._check_start(recorded, service)
+        if e.now in (TaskState.FAILED, TaskState.REJECTED) and e.was is not e.now:
+            self._failures.setdefault((e.service, e.spec_version, e.node), []).append(recorded.at)
+
+    def _check_replacement(self, recorded: Recorded, service: ServiceChanged, slot: ServiceSlot) -> None:
+        """Check a task that replaces another one with the same spec. Both are written in the same commit."""
+        new, old = self._last_created.get(slot), self._last_shut_down.get(slot)
+        if new is None or old is None or new.index != old.index or not new.template == old.template == service.template:
+            return
+        if self._may_move and old.now <= TaskState.RUNNING:
+            return
+        is_delayed = self._may_be_delayed(old.node, recorded.at - MAX_WRITE_DELAY)
+        if (
+            old.now is TaskState.RUNNING
+            and not (service.constraints or is_delayed)
+            and self._accepts_tasks(old.node, recorded.at)
+        ):
+            self.report("healthy-task-replaced", "{name} was replaced, though it was running and up to date", old)
+        node = self._nodes.get(old.node)
+        drained = node is not None and node.availability is Availability.DRAIN
+        waits = node is not None and node.state is not NodeState.DOWN
+        self.reach(REPLACED_ALIVE, when=old.now <= TaskState.RUNNING)
+        self._successors[new.task] = Successor(
+            old.task, old.now, self._ended_at.get(old.task, recorded.at), drained, waits
+        )
+        self._restarts[slot, new.spec_version] += old.spec_version == new.spec_version  # else it may be the updater
+        policy = self._view.tasks[new.task].spec.restart if new.task in self._view.tasks else None
+        has_window = policy is not None and bool(policy.window)  # `attempts` checks policies with a window
+        if 0 < service.max_attempts < self._restarts[slot, new.spec_version] and not has_window:
+            self.report("too-many-restarts", "{name} was restarted more often than max_attempts allows", new)
+
+    def _check_start(self, recorded: Recorded, service: ServiceChanged) -> None:
+        """Check that a replacement waited for its restart delay, or for its predecessor to stop, before it started."""
+        e: TaskChanged = recorded.event
+        successor = self._successors.pop(e.task, None)
+        if successor is None or self._clocks_skewed or service.update in UPDATE_IN_PROGRESS:
+            return
+        waited = recorded.at - successor.since
+        if successor.old_state > TaskState.RUNNING:
+            self.reach(DELAYED, when=not successor.drained)
+            if not successor.drained and waited < 0.9 * service.restart_delay:
+                self.report("restart-too-soon", TOO_SOON, e, waited=waited / 1e6, delay=service.restart_delay / 1e6)
+        elif successor.waits and waited < OLD_TASK_TIMEOUT:
+            old = self._tasks[successor.old]
+            node = self._nodes.get(old.node)
+            is_ready = (
+                node is not None
+                and node.state is NodeState.READY
+                and recorded.at - self._state_since[old.node] > TIME_MARGIN
+            )
+            is_running = TaskState.ASSIGNED < old.now <= TaskState.RUNNING and old.action != "REMOVE"
+            if is_ready and is_running and not self._may_be_delayed(old.node, recorded.at):
+                self.report("restart-overlaps", "{name} was restarted while the previous task was still running", e)
+
+    def _on_restart_scheduled(self, recorded: Recorded) -> None:
+        """Check the restart delay of a task whose node is DOWN. It has not ended, so `_check_start` cannot time it."""
+        e: RestartScheduled = recorded.event
+        task = self._view.tasks.get(e.task)
+        node = self._nodes.get(task.node_id) if task is not None else None
+        if task is None or node is None or node.state is not NodeState.DOWN or self._may_move:
+            return
+        is_active = (
+            node.availability is Availability.ACTIVE and self._availability_since[node.id] < self._state_since[node.id]
+        )
+        if is_active and e.delay < 0.9 * restart_delay(task):
+            self.report("restart-too-soon", TOO_SOON, task, waited=e.delay / 1e6, delay=restart_delay(task) / 1e6)
+
+    def _on_task_placed(self, recorded: Recorded) -> None:
+        e: TaskPlaced = recorded.event
+        task = self._tasks.get(e.task)
+        service = self._services.get(task.service) if task is not None else None
+        if task is None or service is None or service.constraints or service.mode != "replicated":
+            return
+        placed = self._view.tasks.get(e.task)
+        if placed is None or (placed.spec.placement is not None and placed.spec.placement.preferences):
+            return  # placement preferences take precedence
+        refused = {name for _, _, names in e.refusals for name in names}
+        if any(count > len(names) for _, count, names in e.refusals):
+            return  # the event does not name all refused nodes
+        if 0 < sum(nodes for *_, nodes in e.ranks) < len(self._view.nodes) - len(refused):
+            return  # tasks of the same batch have filled the other nodes
+
+        def keeps_failing(node: str, since: Micros, until: Micros) -> bool:
+            times = self._failures.get((task.service, task.spec_version, node), [])
+            return sum(since - FAILURE_WINDOW < at <= until for at in times) >= MAX_FAILURES
+
+        pending = self._pending.get(e.task, 0)  # the scheduler decided between this time and now
+        if keeps_failing(e.node, recorded.at, pending) and any(
+            self._accepts_tasks(node, recorded.at) and not keeps_failing(node, pending, recorded.at)
+            for node in {*self._nodes} - refused
+        ):
+            self.report(
+                "placed-on-failing-node",
+                "{name} was placed on {node}, where it keeps failing, though other nodes are free",
+                task,
+                node=e.node,
+            )
+
+
+__all__ = ["OrchestrationMonitor"]

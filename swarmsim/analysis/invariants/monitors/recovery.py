@@ -1,0 +1,113 @@
+"""Checks, while a node is still off, that it has been marked DOWN and that its tasks have been replaced.
+
+The end state cannot show this. The node is back by then, so a swarm that merely waited for it would also look healthy.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from swarmsim.analysis.checks.limits import TimeLimits
+from swarmsim.api.states import NodeState, TaskState
+from swarmsim.api.values import Micros
+from swarmsim.scenario.faults import BY_VERB
+from swarmsim.trace.events import (
+    BecameCandidate,
+    ClusterChanged,
+    FaultEnded,
+    FaultStarted,
+    HostCrashed,
+    LeadershipEnded,
+    LeadershipGained,
+    ManagerStopped,
+    MembershipChanged,
+    NewClusterForced,
+    NodeLeft,
+    RoleTaken,
+    SwarmReady,
+)
+from swarmsim.trace.recorder import Recorded
+from ..active_faults import ActiveFaults
+from ..store_view import StoreView
+from .base import Monitor
+from .orchestration import HEARTBEAT_JITTER, MAX_WRITE_DELAY
+
+#: A leader without a majority steps down within this time.
+MAX_STEP_DOWN_TIME: Micros = 25_000_000
+
+# The values of `Monitor.situations`.
+LONG_OFF = "a node is off for longer than it takes to notice"
+
+
+class DeadNodeMonitor(Monitor):
+    """A monitor of nodes that are off. `grace` returns the leader's longest current heartbeat timeout."""
+
+    situations = (LONG_OFF,)
+
+    def __init__(self, view: StoreView, faults: ActiveFaults, limits: TimeLimits, grace: Callable[[], Micros]) -> None:
+        super().__init__()
+        self._grace = grace
+        self._view = view
+        self._faults = faults
+        self._limits = limits
+        self._leader = ""
+        self._period: Micros = 0  # the longest heartbeat period so far
+        self._last_disruption: Micros = 0  # the time of the last event that may delay a leader
+        self._disabled = False  # once set, for the rest of the run
+        self.handlers = {
+            SwarmReady: self._on_swarm_ready,
+            ClusterChanged: self._on_cluster_changed,
+            LeadershipGained: self._on_new_leader,
+            FaultStarted: self._on_fault,
+            FaultEnded: self._on_fault,
+            NewClusterForced: self._disable,
+            **dict.fromkeys((LeadershipEnded, HostCrashed, NodeLeft, ManagerStopped, RoleTaken), self._on_node_stopped),
+            **dict.fromkeys((BecameCandidate, MembershipChanged), self._on_disruption),
+        }
+
+    def _on_swarm_ready(self, recorded: Recorded) -> None:
+        self._leader = recorded.event.leader
+        self._on_cluster_changed(recorded)
+
+    def _on_cluster_changed(self, recorded: Recorded) -> None:
+        self._period = max(self._period, recorded.event.heartbeat_period)
+
+    def _on_new_leader(self, recorded: Recorded) -> None:
+        self._leader, self._last_disruption = recorded.event.node, recorded.at
+
+    def _on_node_stopped(self, recorded: Recorded) -> None:
+        self._on_disruption(recorded)
+        if recorded.event.node == self._leader:
+            self._leader = ""
+
+    def _on_disruption(self, recorded: Recorded) -> None:
+        self._last_disruption = recorded.at
+
+    def _disable(self, recorded: Recorded) -> None:
+        self._disabled = True
+
+    def _on_fault(self, recorded: Recorded) -> None:
+        detection = self._limits.detection(self._period + HEARTBEAT_JITTER, new_leader=True)
+        due = self._last_disruption + max(detection, self._grace(), MAX_STEP_DOWN_TIME) + MAX_WRITE_DELAY
+        if self._leader and recorded.at > due and not (self._faults.disruptions or self._disabled):
+            self._check_dead_nodes(recorded.at)
+        fault = BY_VERB[recorded.event.kind]
+        self._disabled = self._disabled or fault.holds_messages or fault.delays_work
+        self._on_disruption(recorded)
+
+    def _check_dead_nodes(self, at: Micros) -> None:
+        for node in self._view.nodes.values():
+            if node.hostname not in self._faults.off_nodes or node.created_at > self._last_disruption:
+                continue
+            self.reach(LONG_OFF)
+            facts = {"node": node.hostname, "seconds": (at - self._faults.off_nodes[node.hostname]) / 1e6}
+            if node.status.state is NodeState.READY or (node.status.state is NodeState.UNKNOWN and node.status.message):
+                template = "{node} has been off for {seconds:.0f} s, and is still {state}"
+                self.report("dead-node-not-down", template, state=node.status.state.name, **facts)
+            for task in self._view.on_node[node.id].values():
+                if task.desired_state is TaskState.RUNNING and task.slot:
+                    template = "{node} has been off for {seconds:.0f} s, and {name} has not been replaced"
+                    self.report("task-stays-on-dead-node", template, task, **facts)
+
+
+__all__ = ["DeadNodeMonitor"]

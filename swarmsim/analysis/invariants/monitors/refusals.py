@@ -1,0 +1,80 @@
+"""Checks the content of refusals: an error has SwarmKit's code, and `no suitable node` counts nodes correctly."""
+
+from __future__ import annotations
+
+import re
+
+from swarmsim.analysis.history.traffic import service_of
+from swarmsim.swarm.manager.scheduler.spread import REASON_ONLY_NODE
+from swarmsim.trace.events import StepAnswered, TaskNotPlaced, TaskPlaced
+from swarmsim.trace.recorder import Recorded
+from .base import Monitor
+
+#: Error code -> the messages that have it in SwarmKit's manager/controlapi. A plain error has the code Unknown.
+#: The codes matter because client programs depend on them.
+MESSAGES_BY_CODE = {
+    "Unknown": r"constraint expected one operator|(key|value) '.*' is invalid|update out of sequence",
+    "InvalidArgument": r"invalid (cpu|memory) value|port '\d+' is already in use",
+    "FailedPrecondition": r"network \S+ is in use by|volume is still in use|service \S+ does not have a previous spec"
+    r"|attempting to demote the last manager|can't remove member from the raft"
+    r"|node \S+ is (not down|a cluster manager)",
+}
+
+# The values of `Monitor.situations`.
+REFUSED = "the managers refuse a command"
+LAST_NODE_FILLED = "two tasks of one batch compete for a node"
+
+
+class RefusalMonitor(Monitor):
+    """A monitor of error messages. `check_counts` is true if the scheduler visits nodes in SwarmKit's order."""
+
+    situations: tuple[str, ...] = (REFUSED, LAST_NODE_FILLED)
+
+    def __init__(self, check_counts: bool) -> None:
+        super().__init__()
+        self._placed: list[TaskPlaced] = []  # in the scheduler's latest pass
+        self._at = -1
+        self.handlers = {StepAnswered: self._on_step_answered}
+        self.situations = self.situations if check_counts else (REFUSED,)
+        if check_counts:
+            self.handlers = {**self.handlers, TaskPlaced: self._on_task_placed, TaskNotPlaced: self._on_task_not_placed}
+
+    def _on_step_answered(self, recorded: Recorded) -> None:
+        e: StepAnswered = recorded.event
+        match = re.search(r"code = (\w+) desc = (.*)", e.error)
+        self.reach(REFUSED, when=match)
+        for code, texts in MESSAGES_BY_CODE.items():
+            if match is not None and match[1] != code and re.match(texts, match[2]):
+                template = "`{verb}` was refused with the code {got}, not {code}: {error}"
+                self.report("wrong-error-code", template, verb=e.verb, got=match[1], code=code, error=match[2])
+
+    def _on_task_placed(self, recorded: Recorded) -> None:
+        if recorded.at != self._at:
+            self._placed, self._at = [], recorded.at
+        self._placed.append(recorded.event)
+
+    def _on_task_not_placed(self, recorded: Recorded) -> None:
+        """Check the number of nodes in a `no suitable node` message.
+
+        The counts are reset whenever a node passes the filters (pipeline.go `Process`). So after one task has filled
+        the only node that fitted, the message counts that node and those that came after it.
+        """
+        e: TaskNotPlaced = recorded.event
+        if "max replicas" in e.explanation:  # this message has no count
+            return
+        counted, refused = sum(map(int, re.findall(r"(\d+) node", e.explanation))), sum(n for _, n, _ in e.refusals)
+        if not e.asked_last:
+            is_miscounted = counted != refused
+        else:
+            service = service_of(e.name)
+            placed = [event for event in self._placed if self._at == recorded.at and service_of(event.name) == service]
+            had_one_choice = len(placed) == 1 and placed[0].why == REASON_ONLY_NODE and not placed[0].service_tasks
+            self.reach(LAST_NODE_FILLED, when=placed)
+            is_miscounted = had_one_choice and counted == 1 and placed[0].node != e.asked_last
+        if is_miscounted:
+            template = "`no suitable node` of {name} counts {counted} of the {refused} nodes that were refused"
+            facts = {"service": service_of(e.name), "task": e.task, "name": e.name}
+            self.report("wrong-node-count", template, counted=counted, refused=refused, **facts)
+
+
+__all__ = ["RefusalMonitor"]

@@ -1,0 +1,171 @@
+"""Checks role changes: workers stay out of the Raft group, removals keep the quorum, and promotions finish.
+
+These are checked during the run, because the end state hides them: by then even a manager that was off is back.
+"""
+
+from __future__ import annotations
+
+from swarmsim.api.states import NodeRole, NodeState
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import (
+    BecameCandidate,
+    BecameFollower,
+    FaultEnded,
+    FaultStarted,
+    HostCrashed,
+    LeadershipEnded,
+    LeadershipGained,
+    ManagerStopped,
+    MembershipChanged,
+    NewClusterForced,
+    NodeChanged,
+    NodeLeft,
+    RaftRestarted,
+    RoleTaken,
+    SessionFailed,
+    StepSent,
+    SwarmReady,
+    VoteGranted,
+)
+from swarmsim.trace.recorder import Recorded
+from ..active_faults import ActiveFaults
+from .base import Monitor
+from .orchestration import TIME_MARGIN
+
+#: A manager that has been off this long is certainly unreachable (manager/raft_node: 3 s, plus messages in flight).
+UNREACHABLE_AFTER: Micros = 20_000_000
+#: The longest time that an undisturbed promotion takes: five attempts of 5 s each, and a pause.
+MAX_PROMOTION_TIME: Micros = 40_000_000
+
+# The values of `Monitor.situations`.
+REMOVED = "a manager leaves the Raft group"
+REMOVED_IN_OUTAGE = "a manager leaves the Raft group while another is off"
+PROMOTION = "a worker is promoted"
+
+
+class RoleMonitor(Monitor):
+    situations = (REMOVED, REMOVED_IN_OUTAGE, PROMOTION)
+
+    def __init__(self, faults: ActiveFaults) -> None:
+        super().__init__()
+        self._faults = faults
+        self._members: tuple[str, ...] = ()
+        self._leader = ""
+        self._workers: dict[str, Micros] = {}  # worker -> since when it is one
+        self._promoted: dict[str, None] = {}  # promoted nodes that have no manager's certificate yet
+        self._may_be_stuck: dict[str, None] = {}  # promoted nodes whose request may have gone to a manager that died
+        self._stopped_at: dict[str, Micros] = {}  # when a manager stopped with an error while its node kept running
+        self._last_disturbance: Micros = 0  # the time of the last event that may delay a promotion
+        self.handlers = {
+            SwarmReady: self._on_swarm_ready,
+            LeadershipGained: self._on_new_leader,
+            LeadershipEnded: self._clear_leader,
+            HostCrashed: self._on_host_crashed,
+            NewClusterForced: self._clear_leader,
+            RaftRestarted: self._on_raft_restarted,
+            SessionFailed: self._on_session_failed,
+            NodeLeft: self._on_node_left,
+            NodeChanged: self._on_node_changed,
+            RoleTaken: self._on_role_taken,
+            MembershipChanged: self._on_membership_changed,
+            BecameCandidate: self._check_not_worker,
+            BecameFollower: self._check_not_worker,
+            VoteGranted: self._check_not_worker,
+            ManagerStopped: self._on_manager_stopped,
+            FaultStarted: self._on_disturbance,
+            FaultEnded: self._on_disturbance,
+            StepSent: self._on_disturbance,
+        }
+
+    # -- tracking --
+    def _on_swarm_ready(self, recorded: Recorded) -> None:
+        e: SwarmReady = recorded.event
+        self._members, self._leader = e.managers, e.leader
+        self._workers = dict.fromkeys(e.workers, recorded.at)
+
+    def _on_new_leader(self, recorded: Recorded) -> None:
+        self._leader, self._last_disturbance = recorded.event.node, recorded.at
+
+    def _clear_leader(self, recorded: Recorded) -> None:
+        if recorded.event.node == self._leader:
+            self._leader = ""
+
+    def _on_host_crashed(self, recorded: Recorded) -> None:
+        self._clear_leader(recorded)
+        if recorded.event.node in self._members:
+            self._may_be_stuck |= self._promoted
+
+    def _on_node_left(self, recorded: Recorded) -> None:
+        self._clear_leader(recorded)
+        self._workers.pop(recorded.event.node, None)
+        self._promoted.pop(recorded.event.node, None)
+
+    # -- the Raft group --
+    def _check_not_worker(self, recorded: Recorded) -> None:
+        node = recorded.event.node
+        if recorded.at > self._workers.get(node, recorded.at):
+            self.report("worker-runs-manager", "{node} runs a manager, though it is a worker", node=node)
+
+    def _on_membership_changed(self, recorded: Recorded) -> None:
+        """Check that the leader can reach a majority of the members that remain (raft.go `CanRemoveMember`)."""
+        e: MembershipChanged = recorded.event
+        if e.node != self._leader:
+            return
+        removed, self._members = {*self._members} - {*e.members}, e.members
+        reachable = [
+            m for m in e.members if recorded.at - self._faults.off_nodes.get(m, recorded.at) < UNREACHABLE_AFTER
+        ]
+        self.reach(REMOVED, when=removed)
+        self.reach(REMOVED_IN_OUTAGE, when=removed and len(reachable) < len(e.members))
+        if removed and 2 * len(reachable) <= len(e.members):
+            template = (
+                "{node} was taken out of the Raft group, though only {up} of the other {all} managers can be reached"
+            )
+            self.report("removal-breaks-quorum", template, node=min(removed), up=len(reachable), all=len(e.members))
+
+    # -- a manager that stops while its node keeps running --
+    def _on_manager_stopped(self, recorded: Recorded) -> None:
+        self._check_not_worker(recorded)
+        self._stopped_at[recorded.event.node] = recorded.at
+
+    def _on_raft_restarted(self, recorded: Recorded) -> None:
+        self._stopped_at.pop(recorded.event.node, None)
+
+    def _on_session_failed(self, recorded: Recorded) -> None:
+        """Check that an agent's session with its local manager ends when that manager stops (manager.go `Stop`)."""
+        e: SessionFailed = recorded.event
+        delay = recorded.at - self._stopped_at.get(e.node, recorded.at)
+        if e.node == e.manager and delay > TIME_MARGIN:
+            template = "{node}'s agent kept its session for {seconds:.1f} s with a manager that had stopped"
+            self.report("session-outlives-manager", template, node=e.node, seconds=delay / 1e6)
+
+    # -- promotions --
+    def _on_node_changed(self, recorded: Recorded) -> None:
+        e: NodeChanged = recorded.event
+        is_promoted = e.desired_role is NodeRole.MANAGER and e.role is NodeRole.MANAGER and e.state is NodeState.READY
+        if is_promoted and e.action != "REMOVE" and e.node in self._workers:
+            self.reach(PROMOTION)
+            self._promoted[e.node] = None
+        else:
+            self._promoted.pop(e.node, None)
+
+    def _on_role_taken(self, recorded: Recorded) -> None:
+        e: RoleTaken = recorded.event
+        self._promoted.pop(e.node, None)
+        if e.role is NodeRole.WORKER:
+            self._clear_leader(recorded)
+            self._workers[e.node] = recorded.at
+        else:
+            self._workers.pop(e.node, None)
+
+    def _on_disturbance(self, recorded: Recorded) -> None:
+        if self._leader and not self._faults.disruptions and recorded.at - self._last_disturbance > MAX_PROMOTION_TIME:
+            waited = (recorded.at - self._last_disturbance) / 1e6
+            for node in self._promoted:
+                if node not in self._faults.off_nodes and node not in self._may_be_stuck:
+                    template = "{node} was promoted, but is not a manager after {seconds:.0f} s without a disturbance"
+                    self.report("promotion-hangs", template, node=node, seconds=waited)
+        self._last_disturbance = recorded.at
+
+
+__all__ = ["RoleMonitor"]

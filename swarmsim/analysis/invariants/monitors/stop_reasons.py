@@ -1,0 +1,267 @@
+"""Checks that a task is stopped or evicted only for a reason, and that a scale-down removes the right tasks.
+
+A write may have been decided long before it is committed, so a reason counts if it has held at any time since the task
+was created. The reasons are computed here, independently of the code that acts on them.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from dataclasses import replace
+
+from swarmsim.api.constraints import node_matches
+from swarmsim.api.objects import Node, Service, Task
+from swarmsim.api.specs import NO_RESOURCES, Replicated, UpdateOrder
+from swarmsim.api.states import Availability, Component, NodeState, TaskState, UpdateState
+from swarmsim.api.values import Micros
+from swarmsim.swarm.manager.orchestrator.task import constraints_of
+from swarmsim.swarm.manager.scheduler.node_info import reservations
+from swarmsim.swarm.store.memory_store import SlotKey, slot_key
+from swarmsim.trace.events import LeadershipGained, TaskChanged
+from swarmsim.trace.recorder import Recorded
+from ..store_view import StoreView
+from .base import Monitor
+from .orchestration import MAX_WRITE_DELAY
+
+STOPPED = "a task that has not ended is told to stop"
+EVICTED = "a task is evicted from a node that no longer suits it"
+PLACEMENT_CHANGED = "an update changes only the placement of a task whose node still suits it"
+SCALED_DOWN = "a scale-down chooses among tasks on several nodes"
+SCALED_DOWN_EARLY = "a scale-down chooses between running tasks and others"
+NEVER_RAN = "the new task of a start-first update fails before it runs"
+
+_COMPLETED_STATES = (UpdateState.COMPLETED, UpdateState.ROLLBACK_COMPLETED)
+
+
+class StopReasonMonitor(Monitor):
+    situations = (STOPPED, EVICTED, PLACEMENT_CHANGED, SCALED_DOWN, SCALED_DOWN_EARLY, NEVER_RAN)
+
+    def __init__(self, view: StoreView) -> None:
+        super().__init__()
+        self._view = view
+        self._live_tasks: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # by service: the tasks that should run
+        self._in_slot: defaultdict[SlotKey, set[str]] = defaultdict(set)  # the same tasks, by slot
+        self._tasks_by_node: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # by node: those that have not ended
+        self._may_stop: set[str] = set()
+        self._may_evict: set[str] = set()
+        self._changed_at: dict[str, Micros] = {}  # when a service's spec or a node's state last changed
+        self._scaled_down_ids: set[str] = set()  # services that have been scaled down
+        self._scaling: dict[str, list[Task]] = {}  # the tasks that a scale-down has removed, until another task changes
+        self._before_write: Task | None = None  # the task's previous version, if the current write changed its state
+        self._unstarted: dict[SlotKey, Task] = {}  # new tasks of start-first updates that have not run
+        self._overtaken: set[SlotKey] = set()  # slots whose outdated task was restarted before the updater reached it
+        self.handlers = {TaskChanged: self._check_eviction, LeadershipGained: lambda recorded: self._unstarted.clear()}
+        view.watchers[Service].append(self._on_service)
+        view.watchers[Node].append(self._on_node_written)
+        view.watchers[Task].append(self._on_task)
+
+    def _on_service(self, old: Service | None, new: Service | None) -> None:
+        if new is not None and not _is_still_updating(old, new):  # the next updater may use any task that is current
+            self._unstarted = {slot: task for slot, task in self._unstarted.items() if task.service_id != new.id}
+        if new is not None and new.update_status is not None and new.update_status.state in _COMPLETED_STATES:
+            self._overtaken -= {slot_key(task) for task in self._live_tasks[new.id].values()}
+        if old is None or (new is not None and (old.spec, old.job_iteration) == (new.spec, new.job_iteration)):
+            return
+        self._changed_at[old.id] = self._view.now
+        self._scaling.pop(old.id, None)
+        tasks = self._live_tasks[old.id]
+        if new is not None and _replicas(new) < _replicas(old):
+            self._scaled_down_ids.add(new.id)
+            self._scaling[new.id] = []
+        for task in tasks.values():
+            self._note_reasons(task, new, self._view.nodes.get(task.node_id))
+
+    def _on_node_written(self, old: Node | None, new: Node | None) -> None:
+        if old is None:
+            return
+        if new is None or (old.spec.availability, old.status.state) != (new.spec.availability, new.status.state):
+            self._changed_at[old.id] = self._view.now
+        tasks = self._tasks_by_node[old.id]
+        if new is not None and old.description != new.description:
+            self._may_evict.update(tasks)
+        for task in tasks.values():
+            self._note_reasons(task, self._view.services.get(task.service_id), new)
+
+    def _note_reasons(self, task: Task, service: Service | None, node: Node | None) -> None:
+        placement = (task.spec if service is None else service.spec.task).placement
+        matches = node is not None and node_matches(constraints_of(placement), node)
+        if task.node_id and not matches:
+            self._may_evict.add(task.id)
+        if service is None or (task.node_id and (_is_unavailable(node) or not matches)):
+            self._may_stop.add(task.id)
+            return
+        is_outdated = service.spec.task != task.spec
+        if is_outdated and matches and replace(service.spec.task, placement=task.spec.placement) == task.spec:
+            self.reach(PLACEMENT_CHANGED)
+            is_outdated = False
+        is_of_earlier_run = task.job_iteration is not None and task.job_iteration != service.job_iteration
+        if is_outdated or is_of_earlier_run or service.spec.endpoint != task.endpoint_spec:
+            self._may_stop.add(task.id)
+
+    def _on_task(self, old: Task | None, new: Task | None) -> None:
+        task = new or old
+        assert task is not None
+        live, slot = self._live_tasks[task.service_id], self._in_slot[slot_key(task)]
+        self._before_write = old if old is not None and new is not None and old.state is not new.state else None
+        self._check_start_first(old, task)
+        if new is not None and new.node_id and new.state < TaskState.COMPLETE >= new.desired_state:
+            self._tasks_by_node[task.node_id][task.id] = new
+        else:
+            self._tasks_by_node[task.node_id].pop(task.id, None)
+        if new is not None and new.desired_state <= TaskState.COMPLETE:
+            live[task.id] = new
+            slot.add(task.id)
+            self._scaling.pop(task.service_id, None)
+            if old is None or old.node_id != new.node_id:
+                self._on_task_added(new, slot, is_created=old is None)
+        elif old is not None and live.pop(task.id, None) is not None:
+            slot.discard(task.id)
+            self._on_task_stopped(old, new)
+            service = self._view.services.get(old.service_id)
+            if not slot and service is not None and not _has_spec(old, service):
+                self._overtaken.add(slot_key(old))
+        elif new is None or new.desired_state is TaskState.REMOVE:
+            self._scaling.pop(task.service_id, None)  # a slot whose task was not restarted also affects the choice
+
+    def _check_start_first(self, old: Task | None, task: Task) -> None:
+        """Check that the old task stays if the new one fails without having run (updater.go `updateTask`)."""
+        slot, service = slot_key(task), self._view.services.get(task.service_id)
+        if service is None or service.spec.update is None or service.spec.update.order is not UpdateOrder.START_FIRST:
+            return
+        new = self._unstarted.get(slot)
+        if old is None:
+            is_updating = service.update_status is not None and service.update_status.state is UpdateState.UPDATING
+            if (
+                new is None
+                and is_updating
+                and len(self._in_slot[slot]) == 1
+                and task.spec_version == service.spec_version
+            ):
+                self._unstarted[slot] = task
+        elif new is not None and task.id == new.id:
+            self.reach(NEVER_RAN, old.state < TaskState.RUNNING < task.state)
+            if task.state is TaskState.RUNNING:
+                del self._unstarted[slot]
+        elif new is not None and task.state is old.desired_state is TaskState.RUNNING and task.spec != new.spec:
+            node, failed = self._view.nodes.get(task.node_id), self._view.tasks.get(new.id)
+            # Any write of a node makes the global orchestrator replace the outdated tasks on it.
+            changed = (
+                self._changed_at.get(task.node_id, -MAX_WRITE_DELAY) if task.slot or node is None else node.updated_at
+            )
+            must_stay = not _is_unavailable(node) and changed < new.created_at - MAX_WRITE_DELAY
+            if service.spec.task != new.spec:  # a rollback keeps the only task that is current
+                others = (self._view.tasks[id] for id in self._in_slot[slot] - {task.id})
+                is_current = _has_spec(task, service)
+                must_stay = must_stay and is_current and all(other.spec != task.spec for other in others)
+            has_failed = failed is not None and failed.state > TaskState.RUNNING
+            if task.desired_state is TaskState.SHUTDOWN and must_stay and has_failed:
+                template = "the old {name} was stopped, though the new one failed to start, despite start-first"
+                self.report("start-first-ignored", template, task)
+
+    def _on_task_added(self, task: Task, slot: set[str], is_created: bool) -> None:
+        """Note the reasons to stop a newly created or assigned task.
+
+        An orchestrator may still use the previous spec.
+        """
+        view = self._view
+        if is_created and (
+            len(slot) > 1 or view.now - self._changed_at.get(task.service_id, -MAX_WRITE_DELAY) < MAX_WRITE_DELAY
+        ):
+            # A task that an updater has just replaced needs a reason of its own.
+            self._may_stop.update([task.id] if task.desired_state is TaskState.READY else slot)
+        if is_created and len(slot) > 1 and slot_key(task) in self._overtaken:
+            # updater.go `Run` lists its slots once, so it adds a second current task. Its next run keeps either one.
+            self._overtaken.remove(slot_key(task))
+            self._may_stop.update(id for id in slot - {task.id} if view.tasks[id].spec == task.spec)
+        node, on_node = view.nodes.get(task.node_id), self._tasks_by_node[task.node_id]
+        if is_created and node is not None and task.desired_state is not TaskState.READY:
+            self._check_bound_node(task, node)
+        if node is not None and task.spec.resources is not None and _is_overcommitted(node, list(on_node.values())):
+            self._may_evict.update(on_node)  # the enforcer also counts global tasks that the scheduler has not accepted
+        self._note_reasons(task, view.services.get(task.service_id), node)
+
+    def _check_bound_node(self, task: Task, node: Node) -> None:
+        """Check that a changed global service gets no task on a node that became unavailable well before the change."""
+        service = self._view.services.get(task.service_id)
+        is_known = service is not None and self._changed_at.get(node.id, 0) < service.updated_at - MAX_WRITE_DELAY
+        if is_known and (node.status.state is NodeState.DOWN or node.spec.availability is not Availability.ACTIVE):
+            template = "{name} was created for {node}, which is drained, paused or DOWN"
+            self.report("created-for-unavailable-node", template, task)
+
+    def _on_task_stopped(self, old: Task, new: Task | None) -> None:
+        self.reach(STOPPED, old.state <= TaskState.RUNNING)
+        is_removed = new is not None and new.desired_state is TaskState.REMOVE
+        is_surplus = is_removed and old.service_id in self._scaled_down_ids
+        if old.state <= TaskState.RUNNING and old.id not in self._may_stop and not is_surplus:
+            template = "{name} was stopped, though it is up to date and its node suits it"
+            self.report("stopped-without-reason", template, old)
+        removed = self._scaling.get(old.service_id)
+        if removed is None or not is_removed:
+            self._scaling.pop(old.service_id, None)
+            return
+        removed.append(old)
+        if len(self._live_tasks[old.service_id]) == _replicas(self._view.services[old.service_id]):
+            del self._scaling[old.service_id]
+            kept = list(self._live_tasks[old.service_id].values())
+            if len({task.slot for task in (*kept, *removed)}) == len(kept) + len(removed):
+                self._check_scale_down(kept, removed)
+
+    def _check_scale_down(self, kept: list[Task], removed: list[Task]) -> None:
+        """Check the order in which a scale-down removes tasks (replicated/services.go `reconcile`).
+
+        Tasks without a node go first, then those on the most crowded nodes. Next, a task that is not running goes
+        before one that is. Within a node, the highest slot number goes first.
+        """
+        self.reach(SCALED_DOWN, kept and len({task.node_id for task in (*kept, *removed)}) > 1)
+        self.reach(SCALED_DOWN_EARLY, kept and len({task.state is TaskState.RUNNING for task in (*kept, *removed)}) > 1)
+        on_node: Counter[str] = Counter()
+        rank = {}
+        for task in sorted((*kept, *removed), key=lambda task: (task.state is not TaskState.RUNNING, task.slot)):
+            on_node[task.node_id] += bool(task.node_id)
+            rank[task.id] = not task.node_id, on_node[task.node_id], task.state is not TaskState.RUNNING
+        best_removed = min(removed, key=lambda task: rank[task.id])
+        worst_kept = max(kept, key=lambda task: rank[task.id], default=best_removed)
+        if rank[worst_kept.id] > rank[best_removed.id]:
+            template = "a scale-down removed {name} and kept {other}, which should have gone first"
+            self.report("wrong-task-scaled-down", template, best_removed, other=worst_kept.name)
+
+    def _check_eviction(self, recorded: Recorded) -> None:
+        task, self._before_write = self._before_write, None
+        if task is None or recorded.event.component is not Component.ENFORCER or task.volumes:
+            return
+        self.reach(EVICTED)
+        if task.id not in self._may_evict:
+            template = "{name} was evicted from {node}, which meets its constraints and has room for it"
+            self.report("evicted-without-reason", template, task)
+
+
+def _is_still_updating(old: Service | None, new: Service) -> bool:
+    """Return whether the same update as before is still in progress, is paused, or has just started to roll back."""
+    state = new.update_status.state if new.update_status is not None else None
+    if old is not None and state is UpdateState.ROLLBACK_STARTED:
+        return old.update_status is not None and old.update_status.state is UpdateState.UPDATING
+    return old is not None and old.spec == new.spec and state in (UpdateState.UPDATING, UpdateState.PAUSED)
+
+
+def _has_spec(task: Task, service: Service) -> bool:
+    return (task.spec, task.endpoint_spec) == (service.spec.task, service.spec.endpoint)
+
+
+def _replicas(service: Service) -> int:
+    return service.spec.mode.replicas if isinstance(service.spec.mode, Replicated) else 0
+
+
+def _is_unavailable(node: Node | None) -> bool:
+    return node is None or node.status.state is NodeState.DOWN or node.spec.availability is Availability.DRAIN
+
+
+def _is_overcommitted(node: Node, tasks: list[Task]) -> bool:
+    total = node.description.resources if node.description is not None else NO_RESOURCES
+    reserved = [reservations(task) for task in tasks]
+    return (
+        sum(r.nano_cpus for r in reserved) > total.nano_cpus
+        or sum(r.memory_bytes for r in reserved) > total.memory_bytes
+    )
+
+
+__all__ = ["StopReasonMonitor"]

@@ -1,0 +1,139 @@
+"""Checks that a user's component stops no more healthy replicas of a service at a time than an update would."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from swarmsim.api.constraints import node_matches
+from swarmsim.api.objects import Service, Task
+from swarmsim.api.specs import Replicated, UpdateConfig
+from swarmsim.api.states import Availability, NodeState, TaskState
+from swarmsim.api.values import Micros
+from swarmsim.swarm.manager.orchestrator.task import constraints_of, is_task_dirty
+from swarmsim.swarm.store.memory_store import SlotKey, slot_key
+from swarmsim.trace.events import FaultEnded, LeadershipGained, NodeChanged, ServiceChanged, StepSent
+from swarmsim.trace.recorder import Recorded
+from ..active_faults import ActiveFaults
+from ..store_view import StoreView
+from .base import Monitor
+from .orchestration import MAX_WRITE_DELAY, TIME_MARGIN
+
+TOO_MANY_STOPPED = "too-many-stopped"
+STOPS_ONE = "a component stops a healthy replica of a service that has more than it may stop"
+
+
+class StoppedReplicasMonitor(Monitor):
+    """A monitor that compares the number of stopped slots of a service with its update `parallelism`.
+
+    A slot counts as stopped until its next task runs or is given up, or until the service has all its replicas again.
+    The tasks that leave a node because a component has drained or relabeled it count as one unit, as they do for an
+    operator who works on one node at a time. `is_moved` returns whether `Orchestrator.move` created a task.
+    """
+
+    def __init__(self, view: StoreView, faults: ActiveFaults, may_move: bool, is_moved: Callable[[Task], bool]) -> None:
+        super().__init__()
+        self.situations = (STOPS_ONE,) if may_move else ()
+        self._view = view
+        self._faults = faults
+        self._is_moved = is_moved
+        self._stopped: dict[str, dict[SlotKey, SlotKey | str]] = {}  # service -> slot -> its unit (slot or node)
+        self._steps: set[int] = set()
+        self._nodes: dict[str, NodeChanged] = {}
+        self._changed_by_component: set[str] = (
+            set()
+        )  # nodes whose availability or labels were last changed by a component
+        self._versions: dict[str, int] = {}
+        self._changed_at: dict[str, Micros] = {}  # when a command changed a node, or its state or a spec changed
+        self._healed_at: Micros = -MAX_WRITE_DELAY
+        self.handlers = {
+            StepSent: lambda recorded: self._steps.add(recorded.seq),
+            NodeChanged: self._on_node_changed,
+            ServiceChanged: self._on_service_changed,
+            FaultEnded: self._on_fault_ended,
+            LeadershipGained: lambda recorded: self._stopped.clear(),  # a new leader's component has no state
+        }
+        view.watchers[Task].append(self._on_task)
+
+    def _on_fault_ended(self, recorded: Recorded) -> None:
+        self._healed_at = self._healed_at if recorded.event.off else recorded.at
+
+    def _on_node_changed(self, recorded: Recorded) -> None:
+        e: NodeChanged = recorded.event
+        previous, self._nodes[e.id] = self._nodes.get(e.id, e), e
+        if previous.state is not e.state:
+            self._changed_at[e.id] = recorded.at
+        if (previous.availability, previous.labels) != (e.availability, e.labels):
+            if recorded.cause in self._steps:
+                self._changed_at[e.id] = recorded.at
+                self._changed_by_component.discard(e.id)
+            else:
+                self._changed_by_component.add(e.id)
+
+    def _on_service_changed(self, recorded: Recorded) -> None:
+        e: ServiceChanged = recorded.event
+        if self._versions.setdefault(e.id, e.spec_version) != e.spec_version:
+            self._versions[e.id], self._changed_at[e.id] = e.spec_version, recorded.at
+
+    def _on_task(self, old: Task | None, new: Task | None) -> None:
+        if old is None or old.job_iteration is not None or old.desired_state > TaskState.RUNNING:
+            return
+        is_stopping = new is None or new.desired_state > TaskState.RUNNING
+        if old.state < TaskState.RUNNING:
+            if is_stopping or (new is not None and new.state >= TaskState.RUNNING):
+                self._stopped.get(old.service_id, {}).pop(slot_key(old), None)
+        elif _is_running(old) and (is_stopping or (new is not None and new.state is TaskState.REJECTED)):
+            service = self._view.services.get(old.service_id)
+            if service is not None and (unit := self._unit(old, service, is_rejected=not is_stopping)):
+                self._count_stop(old, service, unit)
+
+    def _unit(self, task: Task, service: Service, is_rejected: bool) -> SlotKey | str:
+        """Return the slot or node that the stop counts for, or "" if SwarmKit itself may have had a reason for it."""
+        node, now = self._view.nodes.get(task.node_id), self._view.now
+        if node is None or node.status.state is not NodeState.READY or node.hostname in self._faults.off_nodes:
+            return ""
+        is_recent = any(now - self._changed_at.get(id, -MAX_WRITE_DELAY) <= TIME_MARGIN for id in (node.id, service.id))
+        is_late = is_recent or self._faults.disruptions or now - self._healed_at < MAX_WRITE_DELAY
+        is_eligible = node_matches(constraints_of(service.spec.task.placement), node)
+        is_outdated = is_task_dirty(service, task, node)
+        if node.spec.availability is Availability.DRAIN or not is_eligible:
+            return node.id if node.id in self._changed_by_component and not (is_late or is_outdated) else ""
+        is_moved = any(
+            slot_key(other) == slot_key(task) and self._is_moved(other) for other in self._waiting_tasks(service)
+        )
+        return slot_key(task) if is_moved or not (is_late or is_outdated or is_rejected) else ""
+
+    def _waiting_tasks(self, service: Service) -> list[Task]:
+        tasks = self._view.tasks.values()
+        return [task for task in tasks if task.service_id == service.id and task.desired_state is TaskState.READY]
+
+    def _count_stop(self, task: Task, service: Service, unit: SlotKey | str) -> None:
+        others = (t for t in self._view.tasks.values() if t.service_id == service.id and t.id != task.id)
+        running = {slot_key(other) for other in others if _is_running(other)}
+        stopped = self._stopped.setdefault(service.id, {})
+        if isinstance(service.spec.mode, Replicated):
+            missing = service.spec.mode.replicas - len(running)
+        else:
+            missing = len(self._view.nodes)
+        if missing <= 1:
+            stopped.clear()
+        if missing <= 0 or slot_key(task) in running:
+            return
+        stopped[slot_key(task)] = unit
+        units = {key for slot, key in stopped.items() if slot not in running and self._still_counts(slot, key, task)}
+        limit = (service.spec.update or UpdateConfig()).parallelism
+        if self.situations:
+            self.reach(STOPS_ONE, 0 < limit <= len(running))
+        if 0 < limit < min(len(units), missing):
+            template = "{count} healthy replicas of {service} were stopped at once; its update parallelism is {limit}"
+            self.report(TOO_MANY_STOPPED, template, task, count=min(len(stopped), missing), limit=limit)
+
+    def _still_counts(self, slot: SlotKey, unit: SlotKey | str, task: Task) -> bool:
+        """Return whether a stop still counts. A global service's closed node only counts while it is drained."""
+        if task.slot or unit == slot:
+            return True
+        node = self._view.nodes.get(str(unit))
+        return node is not None and (node.id == task.node_id or node.spec.availability is Availability.DRAIN)
+
+
+def _is_running(task: Task) -> bool:
+    return task.state is TaskState.RUNNING and task.desired_state is TaskState.RUNNING

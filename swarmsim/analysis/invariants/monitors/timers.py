@@ -1,0 +1,91 @@
+"""Checks two of the leader's timers: the scheduler's debounce delay, and the orphaning of a dead node's tasks."""
+
+from __future__ import annotations
+
+from swarmsim.api.states import NodeState, TaskState
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import (
+    EntriesApplied,
+    FaultEnded,
+    FaultStarted,
+    LeadershipGained,
+    NodeChanged,
+    TaskChanged,
+    TaskPlaced,
+)
+from swarmsim.trace.recorder import Recorded
+from ..active_faults import ActiveFaults
+from .base import Monitor
+from .orchestration import SETTLE_TIME, TIME_MARGIN
+
+#: The time for which the scheduler waits for further commits (scheduler.go `commitDebounceGap`).
+DEBOUNCE: Micros = 50_000
+#: The tasks of a node that is DOWN for this long become ORPHANED (dispatcher.go `defaultNodeDownPeriod`).
+DOWN_PERIOD: Micros = 24 * 3_600_000_000
+
+# The values of `Monitor.situations`.
+UNDISTURBED_PLACEMENT = "a task is placed in an undisturbed swarm"
+
+
+class TimerMonitor(Monitor):
+    situations = (UNDISTURBED_PLACEMENT,)
+
+    def __init__(self, faults: ActiveFaults) -> None:
+        super().__init__()
+        self._faults = faults
+        self._disturbed: Micros = -SETTLE_TIME  # the last start or end of a fault, or change of leader
+        self._applied: Micros = 0  # the time of the last commit
+        self._burst: Micros = -TIME_MARGIN  # the time of the first commit after a pause
+        self._created: dict[str, Micros] = {}
+        self._down: dict[str, Micros] = {}  # node that is DOWN -> since when
+        self._tasks: dict[str, TaskChanged] = {}
+        self.handlers = {
+            EntriesApplied: self._on_commit,
+            TaskChanged: self._on_task_changed,
+            TaskPlaced: self._on_task_placed,
+            NodeChanged: self._on_node_changed,
+            LeadershipGained: self._on_disturbance,
+            FaultStarted: self._on_disturbance,
+            FaultEnded: self._on_fault_ended,
+        }
+
+    def _on_disturbance(self, recorded: Recorded) -> None:
+        self._disturbed = recorded.at
+
+    def _on_commit(self, recorded: Recorded) -> None:
+        if recorded.at - self._applied > 2 * TIME_MARGIN:
+            self._burst = recorded.at
+        self._applied = recorded.at
+
+    def _on_task_changed(self, recorded: Recorded) -> None:
+        self._created.setdefault(recorded.event.task, recorded.at)
+        self._tasks[recorded.event.task] = recorded.event
+
+    def _on_task_placed(self, recorded: Recorded) -> None:
+        e: TaskPlaced = recorded.event
+        is_undisturbed = not self._faults.disruptions and recorded.at - self._disturbed > SETTLE_TIME
+        self.reach(UNDISTURBED_PLACEMENT, when=is_undisturbed)
+        if is_undisturbed and self._created.get(e.task, -SETTLE_TIME) >= self._burst > recorded.at - DEBOUNCE:
+            template = "{name} was placed without waiting for more commits"
+            self.report("placed-without-debounce", template, self._tasks[e.task], node=e.node)
+
+    def _on_node_changed(self, recorded: Recorded) -> None:
+        if recorded.event.state is NodeState.DOWN:
+            self._down.setdefault(recorded.event.id, recorded.at)
+        else:
+            self._down.pop(recorded.event.id, None)
+
+    def _on_fault_ended(self, recorded: Recorded) -> None:
+        """Check that tasks were orphaned in time, if there was a commit after the deadline. A new leader resets it."""
+        for node, since in self._down.items():
+            due = max(since, self._disturbed) + DOWN_PERIOD + SETTLE_TIME
+            if due < self._applied:
+                tasks = (task for task in self._tasks.values() if task.node == node and task.action != "REMOVE")
+                alive = [task for task in tasks if TaskState.ASSIGNED <= task.now <= TaskState.RUNNING]
+                for task in alive:
+                    template = "{name} is still {state} on {node}, which has been DOWN for a day"
+                    self.report("task-not-orphaned", template, task, state=task.now.name)
+        self._on_disturbance(recorded)
+
+
+__all__ = ["TimerMonitor"]

@@ -1,0 +1,336 @@
+"""Checks that a rolling update follows its `update_config`: parallelism, delay, order and failure action.
+
+An update is checked from the write that starts it, for as long as its spec and the leader stay the same.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+from math import inf
+
+from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT
+from swarmsim.analysis.checks.violation import Violation, violation
+from swarmsim.api.objects import Node, Service, Task
+from swarmsim.api.specs import FailureAction, Replicated, UpdateConfig, UpdateOrder, monitor_period
+from swarmsim.api.states import Availability, NodeState, TaskState, UpdateState
+from swarmsim.api.values import Micros
+from swarmsim.swarm.manager.orchestrator.task import is_task_dirty
+from swarmsim.swarm.store.memory_store import SlotKey, slot_key
+from swarmsim.trace.events import FaultEnded, FaultStarted, LeadershipGained, TaskChanged
+from swarmsim.trace.recorder import Recorded
+from ..active_faults import ActiveFaults
+from ..result import FinishedRun
+from ..snapshot import TRANSITION_TIME
+from ..store_view import StoreView
+from ..update_failures import CLOCK_FAULTS, FAILURE_IGNORED, UpdateFailures
+from .base import Monitor
+from .orchestration import MAX_WRITE_DELAY, OLD_TASK_TIMEOUT, UPDATE_IN_PROGRESS
+
+#: The failure actions that lead to each status. A rollback is never rolled back.
+ACTIONS_BY_STATE = {
+    UpdateState.PAUSED: (FailureAction.PAUSE,),
+    UpdateState.ROLLBACK_STARTED: (FailureAction.ROLLBACK,),
+    UpdateState.ROLLBACK_PAUSED: (FailureAction.PAUSE, FailureAction.ROLLBACK),
+}
+#: An update must not end with the status of a rollback, or the reverse.
+INVALID_END_STATES = {
+    UpdateState.UPDATING: (UpdateState.ROLLBACK_PAUSED, UpdateState.ROLLBACK_COMPLETED),
+    UpdateState.ROLLBACK_STARTED: (UpdateState.PAUSED, UpdateState.COMPLETED),
+}
+
+STOPPED_TOO_SOON = "update-stopped-too-soon"
+
+FAILS_LAST = "a task fails after its update has taken the last slot"
+TOLERATED = "an update completes with failures within its max_failure_ratio"
+EXCEEDED = "the failures of an update exceed a max_failure_ratio above 0"
+FAILS_LATE = "a task of an update in progress fails after its monitor period"
+ROLLED_BACK = "a rollback follows a failed task"
+ROLLBACK_FAILS = "a task of a rollback fails"
+
+
+@dataclass
+class TrackedUpdate:
+    config: UpdateConfig
+    version: int  # of the spec
+    index: int  # the spec's Raft index; any later write of a node replaces its global task immediately
+    failures: UpdateFailures
+    is_rollback: bool
+    started: dict[str, float] = field(default_factory=dict)  # its tasks -> when they ran or ended; inf until then
+    busy: list[str] = field(default_factory=list)  # those tasks that may still count against `parallelism`
+    replaces: dict[str, str] = field(default_factory=dict)  # new task -> old one
+    replaced_by: dict[str, str] = field(default_factory=dict)
+    failed: str = ""  # the name of the task whose failure should end it
+    ended: set[str] = field(default_factory=set)  # its tasks that have failed or finished
+    in_flight: int = 0  # the number of further tasks that may have been decided before that failure
+
+
+class UpdateMonitor(Monitor):
+    """A monitor of rolling updates. `is_moved` tells the tasks of a user's orchestrator from the updater's."""
+
+    situations = (FAILS_LAST, TOLERATED, EXCEEDED, FAILS_LATE, ROLLED_BACK, ROLLBACK_FAILS)
+
+    def __init__(self, view: StoreView, faults: ActiveFaults, is_moved: Callable[[Task], bool]) -> None:
+        super().__init__()
+        self._is_moved = is_moved
+        self._moved: dict[SlotKey, int] = {}  # slot -> the index at which a component last moved its task
+        self._view = view
+        self._faults = faults
+        self._updates: dict[str, TrackedUpdate] = {}  # by service
+        self._spec_index: dict[str, int] = {}  # service -> the index at which its spec was written
+        self._live_tasks: defaultdict[SlotKey, dict[str, None]] = defaultdict(dict)
+        self._shut_down: dict[SlotKey, int] = {}  # slot -> the index at which its last task was shut down
+        self._slots: dict[str, set[SlotKey]] = {}  # service -> the slots that were outdated when it was written
+        self._time_shifts: set[str] = set()  # the active faults that shift the updater's clock
+        self._last_fault: Micros = 0
+        self.handlers = {
+            LeadershipGained: lambda recorded: self._updates.clear(),
+            FaultStarted: self._on_fault,
+            FaultEnded: self._on_fault,
+        }
+        view.watchers[Service].append(self._on_service)
+        view.watchers[Task].append(self._on_task)
+
+    def _on_fault(self, recorded: Recorded) -> None:
+        e, self._last_fault = recorded.event, recorded.at
+        if type(e) is FaultEnded:
+            self._time_shifts.discard(e.entry)
+        elif e.kind in CLOCK_FAULTS:
+            self._time_shifts.add(e.entry)
+            for update in self._updates.values():
+                update.failures.is_timed = False
+
+    def _on_service(self, old: Service | None, new: Service | None) -> None:
+        if old is None or new is None or (old.update_status, old.spec_version) == (new.update_status, new.spec_version):
+            return
+        if old.spec_version != new.spec_version:
+            self._spec_index[new.id] = self._view.index
+            self._slots[new.id] = self._outdated_slots(new)
+        ended, status = self._updates.pop(new.id, None), new.update_status
+        if status is None:
+            return
+        if (before := old.update_status) is not None and status.state in INVALID_END_STATES.get(before.state, ()):
+            template = "the update of {service} went from {was} to {now}"
+            self.report("wrong-update-status", template, service=new.name, was=before.state.name, now=status.state.name)
+        blamed = status.message.rpartition(" ")[2]
+        if ended is not None and status.state in ACTIONS_BY_STATE and blamed in ended.started:
+            self._check_failure_action(ended, old, status.state, blamed)
+        if ended is not None and status.state is UpdateState.COMPLETED:
+            self._check_old_tasks_stopped(ended)
+        if ended is not None and status.state in (UpdateState.COMPLETED, UpdateState.ROLLBACK_COMPLETED):
+            self._check_completion(ended, new)
+        # The running updater keeps its own pace.
+        continues = old.spec == new.spec and old.spec_version != new.spec_version
+        if status.state in UPDATE_IN_PROGRESS and not continues:
+            is_rollback = status.state is UpdateState.ROLLBACK_STARTED
+            config = (new.spec.rollback if is_rollback else new.spec.update) or UpdateConfig()
+            slots = len(self._slots.get(new.id, set()) | self._outdated_slots(new))
+            failures = UpdateFailures(config, slots, is_timed=not self._time_shifts)
+            self._updates[new.id] = TrackedUpdate(
+                config, new.spec_version, self._spec_index.get(new.id, 0), failures, is_rollback
+            )
+
+    def _outdated_slots(self, service: Service) -> set[SlotKey]:
+        """Return the slots that an updater may consider outdated: all but those with a single, up-to-date task."""
+        by_slot: dict[SlotKey, list[Task]] = {}
+        for task in self._view.tasks.values():
+            if task.service_id == service.id and task.desired_state < TaskState.REMOVE:
+                by_slot.setdefault(slot_key(task), []).extend([task] if task.desired_state <= TaskState.RUNNING else [])
+        return {slot for slot, tasks in by_slot.items() if len(tasks) != 1 or self._is_outdated(tasks[0], service)}
+
+    def _is_outdated(self, task: Task, service: Service) -> bool:
+        return is_task_dirty(service, task, self._view.nodes.get(task.node_id))
+
+    def _min_slot_count(self, update: TrackedUpdate, service: Service) -> int:
+        """Count the slots that the update has replaced, plus those that have been outdated since it was requested."""
+        tasks = [task for task in self._view.tasks.values() if task.service_id == service.id]
+        old = [
+            t for t in tasks if t.desired_state is TaskState.RUNNING and self._view.write_index[t.id] <= update.index
+        ]
+        remaining = {slot_key(t) for t in old if self._runs_undisturbed(t, update) and self._is_outdated(t, service)}
+        remaining -= {slot_key(task) for task in tasks if task.id in update.started}
+        count = len(update.started) + len(remaining)
+        return min(count, service.spec.mode.replicas) if isinstance(service.spec.mode, Replicated) else count
+
+    def _check_completion(self, update: TrackedUpdate, service: Service) -> None:
+        failures, now = update.failures, self._view.now
+        if not failures.is_timed:
+            return
+        subject = {"service": service.name, "what": "rollback" if update.is_rollback else "update"}
+        counted = failures.certainly_counted(now)
+        self.reach(TOLERATED, counted and update.config.failure_action is not FailureAction.CONTINUE)
+        if failures.exceeds_ratio(len(counted), failures.slots):
+            template = "the {what} of {service} completed, though {count} of {slots} new tasks failed "
+            template += "and its failure action is {action}"
+            facts = {"count": len(counted), "slots": failures.slots, "action": _action(update)}
+            self.report(FAILURE_IGNORED, template, variant="completed", **subject, **facts)
+        elif task := failures.unmonitored_task(now):
+            template = "the {what} of {service} completed before the monitor period of {name} was over"
+            self.report("update-not-monitored", template, name=task.name, **subject)
+
+    def _check_not_stalled(self, update: TrackedUpdate, task: Task) -> None:
+        """Check that an update with too many failures and no task to wait for ends within `delay` plus `monitor`."""
+        failures, service = update.failures, self._view.services.get(task.service_id)
+        due = (
+            max(failures.last_change, self._last_fault)
+            + OLD_TASK_TIMEOUT
+            + MAX_WRITE_DELAY
+            + update.config.delay
+            + failures.last_monitor
+        )
+        if self._view.now <= due or self._faults.disruptions or inf in update.started.values() or service is None:
+            return
+        if service.previous_spec is not None or update.is_rollback:  # else the rollback fails, and nothing is written
+            template = "the update of {service} is still in progress, though {failed} failed long ago "
+            template += "and its failure action is {action}"
+            facts = {"failed": update.failed, "action": _action(update)}
+            self.report(FAILURE_IGNORED, template, service=service.name, variant="in-progress", **facts)
+
+    def _check_old_tasks_stopped(self, update: TrackedUpdate) -> None:
+        tasks = self._view.tasks
+        for new, old in update.replaces.items():
+            both = [tasks[id] for id in (new, old) if id in tasks and tasks[id].state is TaskState.RUNNING]
+            if [task.desired_state for task in both] == [TaskState.RUNNING] * 2:
+                template = "an update is complete, and the old {name} runs beside the new one"
+                self.report("old-task-after-update", template, tasks[old])
+
+    def _check_failure_action(self, update: TrackedUpdate, service: Service, state: UpdateState, blamed: str) -> None:
+        task = self._view.tasks.get(blamed)
+        if task is None:
+            return
+        prefix = "the rollback of {service} was " if update.is_rollback else "the update of {service} was "
+        prefix += "rolled back" if state is UpdateState.ROLLBACK_STARTED else "paused"
+        self.reach(ROLLED_BACK, state is UpdateState.ROLLBACK_STARTED)
+        count, slots = update.failures.possibly_counted(), self._min_slot_count(update, service)
+        ratio = update.config.max_failure_ratio
+        is_next = self._view.write_index[blamed] == self._view.index - 1 and task.status.applied_at == task.updated_at
+        if task.state <= TaskState.RUNNING:
+            self.report("update-stopped-without-failure", prefix + ", though {name} has not failed", task)
+        elif update.config.failure_action not in ACTIONS_BY_STATE[state]:
+            template = prefix + ", though its failure action is {action}"
+            self.report("wrong-failure-action", template, task, action=_action(update))
+        elif not count:
+            self.report(
+                STOPPED_TOO_SOON, prefix + ", though {name} failed after its monitor period", task, variant="monitor"
+            )
+        elif count / max(slots, 1) <= ratio:
+            template = prefix + " after {count} of {slots} tasks had failed, though its max_failure_ratio is {ratio:g}"
+            self.report(STOPPED_TOO_SOON, template, task, count=count, slots=slots, ratio=ratio, variant="ratio")
+        elif update.is_rollback:
+            return
+        elif is_next and task.slot and task.desired_state is TaskState.RUNNING and update.ended == {blamed}:
+            # An updater that still has earlier failures to process is already awake, and writes first.
+            self.report("update-stopped-before-restart", prefix + " before {name}, which failed, was restarted", task)
+
+    def _on_task(self, old: Task | None, new: Task | None) -> None:
+        task = new or old
+        assert task is not None
+        slot, update = slot_key(task), self._updates.get(task.service_id)
+        if update is not None and new is not None:
+            if old is not None:
+                self._on_task_updated(update, old, new)
+            elif self._is_moved(new):
+                self._moved[slot] = self._view.index
+            elif self._shut_down.get(slot) != self._view.index:  # a restart shuts the old task down first
+                self._on_task_created(update, new)
+            if update.failed:
+                self._check_not_stalled(update, new)
+        if new is not None and new.desired_state <= TaskState.RUNNING:
+            self._live_tasks[slot][task.id] = None
+        elif task.id in self._live_tasks[slot]:
+            del self._live_tasks[slot][task.id]
+            self._shut_down[slot] = self._view.index
+
+    def _on_task_created(self, update: TrackedUpdate, task: Task) -> None:
+        if task.desired_state is not TaskState.READY or task.spec_version != update.version:
+            return
+        config = update.config
+        if config.parallelism:
+            update.busy = [id for id in update.busy if update.started[id] + config.delay > self._view.now]
+        if 0 < config.parallelism <= len(update.busy):
+            self.report("update-too-fast", "{name} was updated sooner than parallelism and delay allow", task)
+        update.in_flight -= 1
+        if update.failed and config.parallelism and update.in_flight < 0:
+            template = "{name} was updated, though the new {failed} had failed"
+            self.report(FAILURE_IGNORED, template, task, failed=update.failed)
+        update.started[task.id] = inf
+        update.failures.add(task)
+        update.failures.slots = max(update.failures.slots, len(update.started))
+        update.busy.append(task.id)
+        if len(before := self._live_tasks[slot_key(task)]) == 1:
+            (old,) = before
+            if self._view.tasks[old].spec_version != update.version:  # else it is too new for the updater to know
+                update.replaces[task.id], update.replaced_by[old] = old, task.id
+
+    def _on_task_updated(self, update: TrackedUpdate, old: Task, task: Task) -> None:
+        config, now, tasks = update.config, self._view.now, self._view.tasks
+        if task.id in update.started and task.state >= TaskState.RUNNING:
+            update.started[task.id] = min(update.started[task.id], now)
+            update.failures.record_state(task.id, task.state, now)
+            if task.state > TaskState.RUNNING and task.id not in update.ended:
+                self._on_task_failed(update, task)
+        if old.desired_state is task.desired_state or self._moved.get(slot_key(task)) == self._view.index:
+            return
+        if config.order is UpdateOrder.STOP_FIRST and task.desired_state is TaskState.RUNNING:
+            before = tasks.get(update.replaces.get(task.id, ""))
+            if (
+                before is not None
+                and self._runs_undisturbed(before, update)
+                and now - task.created_at < OLD_TASK_TIMEOUT
+            ):
+                template = "the new {name} was started while the old one ran, despite stop-first"
+                self.report("stop-first-ignored", template, task)
+        elif config.order is UpdateOrder.START_FIRST and task.desired_state is TaskState.SHUTDOWN:
+            after = tasks.get(update.replaced_by.get(task.id, ""))
+            if after is not None and after.state < TaskState.RUNNING and self._runs_undisturbed(task, update):
+                template = "the old {name} was stopped before the new one ran, despite start-first"
+                self.report("start-first-ignored", template, task)
+
+    def _on_task_failed(self, update: TrackedUpdate, task: Task) -> None:
+        config, failures = update.config, update.failures
+        update.ended.add(task.id)
+        if config.failure_action is FailureAction.CONTINUE:
+            return
+        is_early = failures.early[-1:] == [failures.tasks[task.id]]
+        self.reach(FAILS_LATE, not is_early)
+        self.reach(FAILS_LAST, is_early and len(update.started) == failures.slots)
+        self.reach(ROLLBACK_FAILS, is_early and update.is_rollback)
+        if is_early and not update.failed and failures.are_too_many and not self._faults.disruptions:
+            self.reach(EXCEEDED, config.max_failure_ratio > 0)
+            update.failed, update.in_flight = task.name, config.parallelism
+
+    def _runs_undisturbed(self, task: Task, update: TrackedUpdate) -> bool:
+        """Return whether the task runs on a node that has not changed since the update was requested."""
+        is_running = task.state is TaskState.RUNNING and _is_in_use(self._view.nodes.get(task.node_id))
+        return is_running and self._view.write_index[task.node_id] <= update.index
+
+
+def check_updates_ended(result: FinishedRun) -> Iterator[Violation]:
+    """Yield the updates that are still UPDATING at the end of a run, although they have long had nothing to do."""
+    store = result.cluster.store()
+    for service in store.services.values():
+        status, config = service.update_status, service.spec.update or UpdateConfig()
+        if status is None or status.state is not UpdateState.UPDATING or service.previous_spec is None:
+            continue  # without a previous spec a rollback fails, and SwarmKit leaves the status as it is
+        changes = [r for r in result.trace.of(TaskChanged) if r.event.service == service.name]
+        states = {r.event.task: r.event.now for r in changes}  # an updater waits even for a task that was deleted
+        tasks = [task for task in store.tasks_of_service(service.id) if task.desired_state <= TaskState.RUNNING]
+        if not any(_is_in_use(store.nodes.get(t.node_id)) for t in tasks) or min(states.values()) < TaskState.RUNNING:
+            continue
+        last = max(service.updated_at, *(r.at for r in (changes[-1], *result.trace.of(LeadershipGained))))
+        delay = MAX_COMPONENT_WAIT if result.limits.own_update_delay else config.delay
+        if result.ended_at - last > monitor_period(config) + (len(states) + 1) * delay + TRANSITION_TIME:
+            template = "the update of {service} waits for no task, and never ends"
+            yield violation("update-never-ends", template, service=service.name, at=last)
+
+
+def _action(update: TrackedUpdate) -> str:
+    return update.config.failure_action.name.lower()
+
+
+def _is_in_use(node: Node | None) -> bool:
+    return node is not None and node.status.state is NodeState.READY and node.spec.availability is Availability.ACTIVE
+
+
+__all__ = ["UpdateMonitor", "check_updates_ended"]

@@ -1,0 +1,162 @@
+"""Passes each event of a run to the built-in monitors and to the user's own invariants.
+
+The first violation that a built-in monitor finds ends the run.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+
+from swarmsim.api.objects import Task
+from swarmsim.api.values import Micros
+from swarmsim.components.invariant import Invariant
+from swarmsim.scenario.loader import Scenario
+from swarmsim.swarm.manager.dispatcher import Dispatcher
+from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
+from swarmsim.swarm.store import MemoryStore
+from swarmsim.trace.events import StepSent
+from swarmsim.trace.recorder import Recorded
+from swarmsim.world.cluster import Cluster
+from ..checks import RaftSafety, TaskTransitions
+from ..checks.limits import MAX_COMPONENT_WAIT
+from ..checks.verdict import Verdict, merge_handlers
+from ..checks.violation import Violation
+from .active_faults import ActiveFaults
+from .last_pause import MIN_PAUSE
+from .monitors.allocation import AllocationMonitor
+from .monitors.attempts import RestartAttemptsMonitor
+from .monitors.backlog import BacklogMonitor
+from .monitors.base import Monitor
+from .monitors.capacity import CapacityMonitor
+from .monitors.churn import ChurnMonitor
+from .monitors.elections import ElectionMonitor
+from .monitors.orchestration import OrchestrationMonitor
+from .monitors.placement import PlacementMonitor
+from .monitors.recovery import DeadNodeMonitor
+from .monitors.refusals import RefusalMonitor
+from .monitors.restarts import RestartMonitor
+from .monitors.roles import RoleMonitor
+from .monitors.stability import StabilityMonitor
+from .monitors.stop_reasons import StopReasonMonitor
+from .monitors.stops import StoppedReplicasMonitor
+from .monitors.timers import TimerMonitor
+from .monitors.updates import UpdateMonitor
+from .monitors.volumes import VolumeMonitor
+from .scope import Scope, swarm_components
+from .store_view import StoreView
+from .user_invariants import UserInvariantRunner
+
+
+class InvariantObserver:
+    """The dispatcher of events to all invariants of one run."""
+
+    def __init__(self, scenario: Scenario, cluster: Cluster) -> None:
+        # Those of the first event that had any.
+        self.violations: list[Violation] = []
+        # The most recent command that followed a long pause, and a copy of the store from just before it.
+        self.last_pause: tuple[Recorded, MemoryStore] | None = None
+        self._cluster = cluster
+        self._last_step = 0
+        self._user_invariants = [
+            UserInvariantRunner(kind, scenario, cluster) for kind in scenario.components if issubclass(kind, Invariant)
+        ]
+        self._monitors: list[Monitor] = []
+        self._checks: list[RaftSafety | TaskTransitions] = []
+        self._handlers: Mapping[type, list[Callable[[Recorded], None]]] = {}
+        self._scope = Scope.of(scenario)
+        if scenario.by_invariants:
+            self._add_monitors(scenario, self._scope)
+        self._violation_lists = [
+            *(monitor.violations for monitor in self._monitors),
+            *(check.violations for check in self._checks),
+        ]
+
+    def _add_monitors(self, scenario: Scenario, scope: Scope) -> None:
+        faults, view = ActiveFaults(), StoreView(self._cluster.store_recorder)
+        self._monitors = [ElectionMonitor(scenario.cluster)]
+        if not scenario.cluster.only:
+            self._monitors.append(PlacementMonitor(view, scope.default_spread))
+            self._monitors[:0] = [
+                OrchestrationMonitor(faults, view, scope.may_move_tasks, scope.default_ranking, scope.limits),
+                RoleMonitor(faults),
+                TimerMonitor(faults),
+                DeadNodeMonitor(view, faults, scope.limits, self._component_grace),
+                UpdateMonitor(view, faults, self._is_moved),
+                RestartMonitor(view, scope.default_restarts, scope.may_move_tasks),
+                ChurnMonitor(view, faults),
+                AllocationMonitor(view),
+                VolumeMonitor(view),
+                CapacityMonitor(view, faults, scope.limits, scope.must_place, scope.must_start),
+                *(
+                    [StoppedReplicasMonitor(view, faults, scope.may_move_tasks, self._is_moved)]
+                    if swarm_components(scenario)
+                    else ()
+                ),
+                RefusalMonitor(scope.default_spread and "unlevelled-batches" not in scenario.without),
+                StabilityMonitor(view),
+                BacklogMonitor(self._cluster, view, faults, scope.default_spread),
+                *([] if scope.may_move_tasks else [StopReasonMonitor(view)]),
+                *([RestartAttemptsMonitor(view)] if scope.default_restarts and not scope.may_move_tasks else []),
+            ]
+        self._checks = [RaftSafety(), TaskTransitions()]
+        self._handlers = merge_handlers([view, *self._monitors, *self._checks, faults])
+
+    def on_event(self, recorded: Recorded) -> bool:
+        """Process one event, and return whether an invariant has been violated."""
+        kind = type(recorded.event)
+        handlers = self._handlers.get(kind, ())
+        for handler in handlers:
+            handler(recorded)
+        for invariant in self._user_invariants:
+            invariant.on_event(recorded)
+        if kind is StepSent:
+            self._on_step_sent(recorded)
+        if handlers and not self.violations and any(self._violation_lists):
+            self._collect(recorded)
+        return bool(self.violations)
+
+    def finish(self, at: Micros) -> None:
+        for invariant in self._user_invariants:
+            invariant.finish(at, is_complete=not self.violations)
+
+    def verdicts(self) -> list[Verdict]:
+        """Return the verdicts of the user's own invariants."""
+        return [invariant.verdict() for invariant in self._user_invariants]
+
+    def situations(self) -> dict[str, int]:
+        """Return how often the run has reached each situation that its invariants declare, including zeros."""
+        counts = {name: monitor.reached[name] for monitor in self._monitors for name in monitor.situations}
+        return counts | {
+            name: count for invariant in self._user_invariants for name, count in invariant.situations().items()
+        }
+
+    def _is_moved(self, task: Task) -> bool:
+        """Return whether a user's orchestrator created the task. Its own restart supervisor then holds the task."""
+        hosts = self._cluster.hosts.values() if self._scope.may_move_tasks else ()
+        machines = (driver.machine for host in hosts for driver in host.drivers.values())
+        return any(isinstance(machine, Orchestrator) and task.id in machine.restarts.delays for machine in machines)
+
+    def _component_grace(self) -> Micros:
+        leader = self._cluster.leader() if self._scope.limits.grace is not None else None
+        driver = None if leader is None else self._cluster.hosts[leader].drivers.get("dispatcher")
+        if driver is None or not isinstance(driver.machine, Dispatcher):
+            return 0
+        return max((s.grace for s in driver.machine.sessions.values() if s.grace <= MAX_COMPONENT_WAIT), default=0)
+
+    def _on_step_sent(self, recorded: Recorded) -> None:
+        if recorded.at - self._last_step >= MIN_PAUSE:
+            store = MemoryStore()
+            store.restore(self._cluster.store().save())
+            self.last_pause = recorded, store
+        self._last_step = recorded.at
+
+    def _collect(self, recorded: Recorded) -> None:
+        self.violations += [check.violations[0].violation(check.name) for check in self._checks if check.violations]
+        for monitor in self._monitors:
+            unwaived = (problem for problem in monitor.violations if problem.kind not in self._scope.waived)
+            self.violations += [replace(problem, at=recorded.at, cause=recorded.seq) for problem in unwaived]
+            monitor.violations.clear()
+
+
+__all__ = ["InvariantObserver"]

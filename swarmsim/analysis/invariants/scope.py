@@ -1,0 +1,103 @@
+"""Decides which invariants and time limits apply to a run, given what the user's components override."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import NamedTuple
+
+from swarmsim.api.values import Micros
+from swarmsim.components.invariant import Invariant
+from swarmsim.components.loader import name_of
+from swarmsim.scenario.loader import Scenario
+from swarmsim.swarm.manager.dispatcher import Dispatcher
+from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
+from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
+from swarmsim.swarm.manager.orchestrator.update import Updater
+from swarmsim.swarm.manager.scheduler import Scheduler
+from swarmsim.swarm.manager.scheduler.placement import Placement
+from swarmsim.swarm.manager.scheduler.spread import Spread
+from swarmsim.swarm.store import MemoryStore
+from ..checks import CHECKS
+from ..checks.limits import TimeLimits
+
+_STOP_REASON_KINDS = (
+    "stopped-without-reason, evicted-without-reason, wrong-task-scaled-down, created-for-unavailable-node"
+)
+#: These violations fail a standard check, so a waiver must not hide them from the outcome.
+_ALWAYS_CHECKED = frozenset(check.name.replace(" ", "-") for check in CHECKS)
+
+
+class Scope(NamedTuple):
+    """The assumptions about the swarm's behavior that still hold with the user's components loaded."""
+
+    default_spread: bool  # tasks are spread as SwarmKit spreads them
+    default_ranking: bool  # SwarmKit ranks the nodes, so it avoids those on which a service fails
+    may_move_tasks: bool  # a user's orchestrator may move running tasks
+    default_restarts: bool  # SwarmKit decides whether a task is restarted
+    waived: frozenset[str]  # kinds of violation that a component declares to be intended
+    limits: TimeLimits
+    disabled: tuple[str, ...]  # descriptions of the disabled invariants, for reports
+    must_place: bool  # a task must get a node that has room for it
+    must_start: bool  # a task that has a node must be started
+
+    @classmethod
+    def of(cls, scenario: Scenario) -> Scope:
+        components = swarm_components(scenario)
+        spreading = [kind for kind in components if issubclass(kind, Placement | Spread | Scheduler)]
+        ranking = [kind for kind in components if issubclass(kind, Placement)]
+        moving = [kind for kind in components if issubclass(kind, Orchestrator)]
+        refusing = _overriding(components, RestartSupervisor, "refusal")
+        waived = [
+            (kind, name) for kind in components for name in getattr(kind, "waives", ()) if name not in _ALWAYS_CHECKED
+        ]
+        disabled = (
+            *(f"placed-on-crowded-node, wrong-node-count ({name_of(kind)} chooses nodes)" for kind in spreading),
+            *(f"placed-on-failing-node ({name_of(kind)} chooses nodes)" for kind in ranking),
+            *(f"task-not-scheduled, wrong-node-record ({name_of(kind)} chooses nodes)" for kind in spreading),
+            *(f"{_STOP_REASON_KINDS} ({name_of(kind)} may move tasks)" for kind in moving),
+            *(f"healthy-task-replaced ({name_of(kind)} may move tasks)" for kind in moving),
+            *(f"restart-against-policy ({name_of(kind)} decides on restarts)" for kind in refusing),
+            *(f"{name} ({name_of(kind)} waives it)" for kind, name in waived),
+        )
+        kinds = frozenset(name for _, name in waived)
+        declaring = [kind for kind in components if getattr(kind, "leaves_slots_empty", False)]
+        disabled += tuple(f"capacity-unused ({name_of(kind)} leaves slots empty)" for kind in declaring)
+        may_wait = "task-not-running" in kinds
+        places = not (may_wait or any(not issubclass(kind, RestartSupervisor) for kind in declaring))
+        starts = not (may_wait or any(not issubclass(kind, Placement) for kind in declaring))
+        limits = limits_of(scenario)
+        return cls(not spreading, not ranking, bool(moving), not refusing, kinds, limits, disabled, places, starts)
+
+
+def swarm_components(scenario: Scenario) -> list[type]:
+    """Return the user's components that change the swarm's behavior, as opposed to those that only check it."""
+    return [kind for kind in scenario.components if not issubclass(kind, Invariant)]
+
+
+def limits_of(scenario: Scenario) -> TimeLimits:
+    components = swarm_components(scenario)
+    dispatchers = _overriding(components, Dispatcher, "grace") + _overriding(components, Dispatcher, "unknown_period")
+    return TimeLimits(
+        _grace_function(dispatchers) if dispatchers else None,
+        bool(_overriding(components, RestartSupervisor, "delay_of")),
+        bool(_overriding(components, Updater, "delay_after")),
+    )
+
+
+def _overriding(components: list[type], base: type, method: str) -> list[type]:
+    return [
+        kind for kind in components if issubclass(kind, base) and getattr(kind, method) is not getattr(base, method)
+    ]
+
+
+def _grace_function(dispatchers: list[type]) -> Callable[[Micros], tuple[Micros, Micros]]:
+    """Return a function that queries a spare dispatcher for its timeouts, so that the queries cannot affect the run."""
+    spare: Dispatcher = type("Spare", tuple(dict.fromkeys(dispatchers)), {})("", MemoryStore(), tuple)
+
+    def grace(period: Micros) -> tuple[Micros, Micros]:
+        try:
+            return spare.grace(period), spare.grace(spare.unknown_period(period))
+        except Exception:  # it needs a real swarm; the timeouts that it uses during the run still count
+            return 0, 0
+
+    return grace

@@ -1,0 +1,171 @@
+"""Provides the state of a run at one point in time, with the queries that are used to explain a problem."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from functools import cached_property
+from itertools import pairwise, takewhile
+
+from swarmsim.api.objects import Node, Service, Task
+from swarmsim.api.states import Availability, NodeState, TaskState
+from swarmsim.api.values import Micros
+from swarmsim.swarm.store import MemoryStore
+from swarmsim.trace.events import (
+    BecameLeader,
+    FaultEnded,
+    FaultStarted,
+    LeadershipEnded,
+    MembershipChanged,
+    NewClusterForced,
+    NodeChanged,
+    ServiceChanged,
+    StepAnswered,
+    StepSent,
+    SwarmReady,
+    TaskChanged,
+)
+from swarmsim.trace.recorder import Recorded
+from swarmsim.world.node.swarm_node import SwarmNode
+from ..checks import ConvergenceWatch
+from ..checks.violation import SlotKey, Violation
+from .result import FinishedRun
+
+#: A task that changed this recently may still be in transition: restart delay, pull and start usually take less.
+TRANSITION_TIME: Micros = 10_000_000
+#: A swarm that has a leader and is undisturbed for this long has had time to fix whatever it can.
+RECOVERY_TIME: Micros = 90_000_000
+
+
+class RunSnapshot:
+    """The state at the end of a run or, given `before` and the `store` of that time, just before that event."""
+
+    def __init__(self, result: FinishedRun, before: Recorded | None = None, store: MemoryStore | None = None) -> None:
+        self.result = result
+        self.cluster = result.cluster
+        self.at = result.ended_at if before is None else before.at
+        self.store = result.cluster.store() if store is None else store
+        self._end = len(result.trace) + 1 if before is None else before.seq
+
+    def events(self, *kinds: type) -> Iterator[Recorded]:
+        return takewhile(lambda recorded: recorded.seq < self._end, self.result.trace.of(*kinds))
+
+    @cached_property
+    def watch(self) -> ConvergenceWatch:
+        watch = ConvergenceWatch()
+        for recorded in self.events(*watch.event_types):
+            watch.on_event(recorded)
+        return watch
+
+    @property
+    def had_swarm(self) -> bool:
+        """False if the hosts began outside any swarm and none of them has created one."""
+        return any(self.events(SwarmReady, BecameLeader))
+
+    # -- the subject of a problem --
+    def service(self, problem: Violation) -> Service | None:
+        service: Service | None = self.store.by_name(Service, problem.service)
+        return service
+
+    def task(self, problem: Violation) -> Task | None:
+        return self.store.tasks.get(problem.task)
+
+    def spec(self, problem: Violation) -> ServiceChanged | None:
+        """Return the latest event about the problem's service, or None if the service has been removed."""
+        tracked = self.watch.services.get(problem.service)
+        return tracked.event if tracked is not None else None
+
+    def desired_tasks(self, service: Service) -> list[Task]:
+        return [task for task in self.store.tasks_of_service(service.id) if task.desired_state <= TaskState.COMPLETE]
+
+    def service_changes(self, problem: Violation) -> list[Recorded]:
+        return [r for r in self.events(ServiceChanged) if r.event.service == problem.service]
+
+    def task_changes(self, problem: Violation) -> list[Recorded]:
+        """Return the writes to the tasks in the problem's slot or, if it has no slot, to all tasks of its service."""
+        return self.slot_changes(problem.service, problem.slot)
+
+    def slot_changes(self, service: str, slot: SlotKey | None) -> list[Recorded]:
+        changes = self._task_changes.get(service, [])
+        if slot is None:
+            return changes
+        return [r for r in changes if (r.event.node if isinstance(slot, str) else r.event.slot) == slot]
+
+    @cached_property
+    def _task_changes(self) -> dict[str, list[Recorded]]:
+        by_service: dict[str, list[Recorded]] = {}
+        for recorded in self.events(TaskChanged):
+            by_service.setdefault(recorded.event.service, []).append(recorded)
+        return by_service
+
+    def host(self, problem: Violation) -> SwarmNode | None:
+        """Return the host of the problem's node. A host that joins again gets a node ID such as `w1~2`."""
+        return self.cluster.nodes.get(problem.node.partition("~")[0])
+
+    def is_ready(self, node_id: str) -> bool:
+        node = self.store.nodes.get(node_id)
+        return node is not None and node.status.state is NodeState.READY
+
+    def accepts_tasks(self, node_id: str) -> bool:
+        return self.is_ready(node_id) and self.store.nodes[node_id].spec.availability is Availability.ACTIVE
+
+    @cached_property
+    def changed_nodes(self) -> dict[str, tuple[Node, Micros]]:
+        """The nodes whose availability or labels changed without a command: id -> (original node, time of change)."""
+        commanded: dict[str, NodeChanged] = {}
+        changed: dict[str, Micros] = {}
+        for recorded in self.events(NodeChanged, NewClusterForced):
+            e = recorded.event
+            if isinstance(e, NewClusterForced):  # the store may have gone back to an older state
+                commanded.clear()
+                changed.clear()
+                continue
+            if recorded.cause and isinstance(self.result.trace[recorded.cause].event, StepSent):
+                commanded[e.id] = e
+            before = commanded.setdefault(e.id, e)
+            if (before.availability, before.labels) == (e.availability, e.labels):
+                changed.pop(e.id, None)
+            else:
+                changed.setdefault(e.id, recorded.at)
+        nodes = self.store.nodes
+        return {id: (_restored(nodes[id], commanded[id]), at) for id, at in changed.items() if id in nodes}
+
+    # -- disturbances --
+    @cached_property
+    def lasting_faults(self) -> list[FaultStarted]:
+        """The faults that have not been undone, including those that cannot be, such as a wiped disk."""
+        lasting: dict[str, FaultStarted] = {}
+        for event in (r.event for r in self.events(FaultStarted, FaultEnded)):
+            if isinstance(event, FaultEnded):
+                lasting.pop(event.entry, None)
+            elif not event.tasks:
+                lasting[event.entry] = event
+        return list(lasting.values())
+
+    @cached_property
+    def last_disturbance(self) -> Micros:
+        return max((r.at for r in self.events(FaultStarted, FaultEnded, StepSent)), default=0)
+
+    def was_left_unfixed(self, problem: Violation, until: Micros) -> bool:
+        """Return whether the problem existed at the end of a long undisturbed period with a leader, before `until`."""
+        kinds = (FaultStarted, FaultEnded, StepSent, StepAnswered, BecameLeader, LeadershipEnded)
+        marks = [r for r in self.events(*kinds) if r.at <= until]
+        marks += [r for r in self.events(MembershipChanged) if r.at == until][:1]  # it ends the last period
+        leader, faults, last = self.result.history.nodes.leader, 0, None
+        for start, stop in pairwise(marks):
+            event = start.event
+            if isinstance(event, FaultStarted) and not event.at_once:
+                faults += 1
+            elif isinstance(event, FaultEnded):
+                faults -= 1
+            if not faults and stop.at - start.at >= RECOVERY_TIME and leader.at(stop.at - 1):
+                last = stop
+        earlier = [] if last is None else RunSnapshot(self.result, last).watch.problems()
+        return any(
+            (p.kind, p.service, p.slot, p.node) == (problem.kind, problem.service, problem.slot, problem.node)
+            for p in earlier
+        )
+
+
+def _restored(node: Node, commanded: NodeChanged) -> Node:
+    return node.evolve(spec=replace(node.spec, availability=commanded.availability, labels=dict(commanded.labels)))

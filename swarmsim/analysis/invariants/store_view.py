@@ -1,0 +1,71 @@
+"""Mirrors the store's objects as of the latest event, because events carry neither addresses nor whole specs."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable
+from typing import Any
+
+from swarmsim.api.objects import Network, Node, Service, Task, Volume
+from swarmsim.api.states import TaskState
+from swarmsim.api.values import Micros
+from swarmsim.swarm.store.recorder import StoreRecorder
+from swarmsim.trace.events import NodeChanged, ObjectChanged, ServiceChanged, StoreTurnedBack, TaskChanged
+from swarmsim.trace.recorder import Recorded
+from ..checks.verdict import Handlers
+
+#: A callback that gets the old and the new version of an object. A version that does not exist is None.
+Watcher = Callable[[Any, Any], None]
+
+
+class StoreView:
+    """A copy of the store for the monitors. `watchers` are called before each write is applied to this copy."""
+
+    def __init__(self, recorder: StoreRecorder) -> None:
+        self.tasks: dict[str, Task] = {}
+        self.services: dict[str, Service] = {}
+        self.nodes: dict[str, Node] = {}
+        self.networks: dict[str, Network] = {}
+        self.volumes: dict[str, Volume] = {}
+        self.on_node: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # the tasks from ASSIGNED to RUNNING
+        self.write_index: dict[str, int] = {}  # object id -> the Raft index of its last write
+        self.now: Micros = 0
+        self.index = 0  # the Raft index of the current write
+        self.previous_index = 0  # that of the previous write, which may be in the same commit
+        self.watchers: defaultdict[type, list[Watcher]] = defaultdict(list)
+        self._recorder = recorder
+        self.handlers: Handlers = {
+            TaskChanged: self._on_task_changed,
+            ServiceChanged: lambda r: self._write(r, Service, r.event.id, self.services),
+            NodeChanged: lambda r: self._write(r, Node, r.event.id, self.nodes),
+            ObjectChanged: self._on_object_changed,
+            StoreTurnedBack: lambda r: self.watchers.clear(),  # their state is invalid after a rollback
+        }
+
+    def _on_task_changed(self, recorded: Recorded) -> None:
+        e: TaskChanged = recorded.event
+        self._write(recorded, Task, e.task, self.tasks)
+        if e.task in self.tasks and TaskState.ASSIGNED <= e.now <= TaskState.RUNNING:
+            self.on_node[e.node][e.task] = self.tasks[e.task]
+        else:
+            self.on_node[e.node].pop(e.task, None)
+
+    def _on_object_changed(self, recorded: Recorded) -> None:
+        if recorded.event.kind == "network":
+            self._write(recorded, Network, recorded.event.id, self.networks)
+        elif recorded.event.kind == "volume":
+            self._write(recorded, Volume, recorded.event.id, self.volumes)
+
+    def _write(self, recorded: Recorded, kind: type, id: str, table: dict[str, Any]) -> None:
+        self.now, self.previous_index, self.index = recorded.at, self.index, recorded.event.index
+        new = self._recorder.last_recorded(kind, id)
+        for watcher in self.watchers[kind]:
+            watcher(table.get(id), new)
+        self.write_index[id] = self.index
+        if new is None:
+            table.pop(id, None)
+        else:
+            table[id] = new
+
+
+__all__ = ["StoreView"]

@@ -1,0 +1,226 @@
+"""Draws a lane for each manager, with its Raft role as the height of a bar and its term as a number.
+
+A leader's bar has full height, a candidate's is half as high and hatched, and a follower's is thin. Gray means that the
+host is off, and no bar means that it is not a Raft member. Two full bars at the same time are leaders of different
+terms, one of which has not noticed yet. A dashed line under a lane marks a fault on that manager's links.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from matplotlib.axes import Axes
+
+from swarmsim.api.values import Micros
+from swarmsim.trace.recorder import Trace
+from ..history import History, read
+from ..history.nodes import NodeHistory, RaftRole
+from ..history.step_function import joint_spans
+from .entries import EntryWindow, entry_windows, shade_faults
+from .names import short_names
+from .steps import thin_out
+from .style import (
+    BLUE,
+    INK,
+    OFF,
+    ORANGE,
+    SKY,
+    SMALL,
+    VERMILLION,
+    LegendKey,
+    Props,
+    draw_header,
+    draw_placeholder,
+    draw_row_lines,
+    panel_axes,
+    row_height,
+    set_up_rows,
+    styled,
+    text_width,
+    width_of,
+)
+from .time_axis import draw_time_axis, plot_end
+
+
+class BarShape(NamedTuple):
+    height: float
+    color: str
+    hatch: str
+
+
+#: The bar for each role, and for None, which means that the host is off. A host that is not a member has no bar.
+SHAPES: dict[RaftRole | None, BarShape] = {
+    RaftRole.LEADER: BarShape(0.8, BLUE, ""),
+    RaftRole.CANDIDATE: BarShape(0.5, ORANGE, "/////"),
+    RaftRole.FOLLOWER: BarShape(0.2, SKY, ""),
+    None: BarShape(0.8, OFF, ""),
+}
+KEYS = (
+    LegendKey("leader", BLUE),
+    LegendKey("candidate", ORANGE, hatch="/////", height=0.7),
+    LegendKey("follower", SKY, height=0.35),
+)
+OFF_KEY = LegendKey("off", OFF, OFF)
+LINK_FAULT_KEY = LegendKey("network fault", VERMILLION, line="--")
+
+
+class RolePeriod(NamedTuple):
+    """A period in one role. It covers one term, or several for a candidate that keeps failing to win."""
+
+    start: Micros
+    until: Micros
+    #: None while the host is off.
+    role: RaftRole | None
+    first_term: int
+    last_term: int
+
+
+def raft_members(history: History) -> list[NodeHistory]:
+    """Return the nodes that were ever Raft members."""
+    return [node for node in history.nodes.by_name.values() if any(node.role.values)]
+
+
+def role_periods(node: NodeHistory, end: Micros) -> list[RolePeriod]:
+    """Split a node's history into one period for each bar. A candidate's repeated elections form one period."""
+    periods: list[RolePeriod] = []
+    for start, until, (on, role, term) in joint_spans(0, end, node.on, node.role, node.term):
+        bar_role = role if on else None
+        if bar_role is RaftRole.NONE:
+            continue
+        previous = periods[-1] if periods else None
+        if (
+            previous is not None
+            and previous.until == start
+            and previous.role is bar_role
+            and _continues(previous, term)
+        ):
+            periods[-1] = previous._replace(until=until, last_term=term)
+        else:
+            periods.append(RolePeriod(start, until, bar_role, term, term))
+    return periods
+
+
+def _continues(previous: RolePeriod, term: int) -> bool:
+    """Return whether a period continues in this term. Leaders and followers get a new bar with each term."""
+    return previous.role in (RaftRole.CANDIDATE, None) or previous.last_term == term
+
+
+def lanes_height(managers: int) -> float:
+    """Return the height of the panel in inches."""
+    return max(1, managers) * (0.3 if managers <= 9 else max(0.12, 2.7 / managers))
+
+
+# ---- drawing ----------------------------------------------------------------------------------------------
+
+
+@styled
+def lanes(trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True) -> Axes:
+    """Plot each manager's Raft role and term over time, in one lane per manager."""
+    history = read(trace)
+    until = plot_end(history, end)
+    managers = raft_members(history)
+    axes = panel_axes(axes, lanes_height(len(managers)))
+    spans, names = entry_windows(history, until), short_names(history)
+    draw_time_axis(axes, history, until, labels)
+    if not managers:
+        draw_placeholder(axes, "no managers in this trace")
+    shade_faults(axes, spans)
+    if managers:
+        set_up_rows(axes, [names.get(node.name, node.name) for node in managers])
+    draw_row_lines(axes, len(managers))
+    bars = {node.name: role_periods(node, until) for node in managers}
+    for row, (name, lane) in enumerate(bars.items()):
+        _draw_lane(axes, row, lane, until)
+        draw_link_faults(axes, row, name, spans)
+    roles = {bar.role for lane in bars.values() for bar in lane}
+    has_link_fault = any(w.disturbs_links and name in w.nodes for name in bars for w in spans)
+    keys = [key for key in KEYS if key.label in roles]
+    keys += [OFF_KEY] if None in roles else []
+    keys += [LINK_FAULT_KEY] if has_link_fault else []
+    draw_header(axes, "Managers: Raft role and term", keys)
+    return axes
+
+
+def draw_link_faults(axes: Axes, row: int, name: str, spans: Sequence[EntryWindow]) -> None:
+    """Draw a dashed line at the bottom of a row while a fault affects the node's links."""
+    for w in spans:
+        if w.disturbs_links and name in w.nodes and w.until is not None:
+            span = [w.start / 1e6, w.until / 1e6]
+            axes.plot(span, [row + 0.95] * 2, color=VERMILLION, linestyle=(0, (4, 1.5)), linewidth=1.3, zorder=2.5)
+
+
+def _draw_lane(axes: Axes, row: int, lane: list[RolePeriod], end: Micros) -> None:
+    for role, shape in SHAPES.items():
+        spans = [(period.start / 1e6, (period.until - period.start) / 1e6) for period in lane if period.role is role]
+        if spans:
+            edge = "none" if role is None else INK
+            box = (row + 0.5 - shape.height / 2, shape.height)
+            props: Props = {"facecolor": shape.color, "edgecolor": edge, "hatch": shape.hatch or None, "linewidth": 0.5}
+            axes.broken_barh(spans, box, zorder=1.5 if role is None else 2, **props)
+    _mark_brief_candidates(axes, row, lane, end)
+    _draw_terms(axes, row, lane, end)
+
+
+def _mark_brief_candidates(axes: Axes, row: int, lane: list[RolePeriod], end: Micros) -> None:
+    """Draw a marker for each candidacy whose bar is too short to be visible."""
+    min_visible = end / (width_of(axes) * 40)
+    brief = [
+        period.start
+        for period in lane
+        if period.role is RaftRole.CANDIDATE and period.until - period.start < min_visible
+    ]
+    if brief:
+        at = [t / 1e6 for t in thin_out(brief, end, round(width_of(axes) * 12))]
+        props: Props = {"color": ORANGE, "markersize": 4.5, "markeredgecolor": INK, "markeredgewidth": 0.5}
+        axes.plot(at, [row + 0.68] * len(at), "^", zorder=3, **props)
+
+
+def _draw_terms(axes: Axes, row: int, lane: list[RolePeriod], end: Micros) -> None:
+    """Label each bar with its term, where there is room."""
+    us_per_inch = end / width_of(axes)
+    free_from: Micros | float = -1
+    for period in lane:
+        if period.role is None:
+            continue
+        room = period.until - period.start - 0.08 * us_per_inch
+        text = next(
+            (choice for choice in _label_choices(period) if text_width(choice, SMALL) * us_per_inch <= room), None
+        )
+        start = period.start + 0.04 * us_per_inch
+        if text is None or start < free_from:
+            continue
+        free_from = start + text_width(text, SMALL) * us_per_inch
+        _draw_term(axes, start / 1e6, row, text, period.role)
+
+
+def _label_choices(period: RolePeriod) -> list[str]:
+    """Return the possible labels for a bar, most informative first. Term 0 means that the trace does not record it."""
+    if not period.last_term:
+        return ["leader"] if period.role is RaftRole.LEADER else []
+    number = (
+        str(period.first_term)
+        if period.first_term == period.last_term
+        else f"{period.first_term} to {period.last_term}"
+    )
+    if period.role is RaftRole.LEADER:
+        return [f"leader, term {number}", number]
+    if period.role is RaftRole.CANDIDATE:
+        return [
+            f"candidate, terms {number}" if period.first_term != period.last_term else f"candidate, term {number}",
+            number,
+        ]
+    return [number]
+
+
+def _draw_term(axes: Axes, x: float, row: int, text: str, role: RaftRole) -> None:
+    if role is RaftRole.LEADER:
+        axes.text(x, row + 0.52, text, size=SMALL, va="center", color="white", weight="bold", zorder=4)
+    elif role is RaftRole.CANDIDATE:
+        box = {"facecolor": "white", "edgecolor": "none", "pad": 0.6, "alpha": 0.9}
+        axes.text(x, row + 0.52, text, size=SMALL, va="center", zorder=4, bbox=box)
+    elif row_height(axes) < 0.25:  # no room above the bar
+        box = {"facecolor": "white", "edgecolor": "none", "pad": 0.3}
+        axes.text(x, row + 0.52, text, size=min(SMALL, row_height(axes) * 60), va="center", zorder=4, bbox=box)
+    else:
+        axes.text(x, row + 0.38, text, size=SMALL - 0.5, va="bottom", zorder=4)

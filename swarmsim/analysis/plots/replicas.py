@@ -1,0 +1,271 @@
+"""Draws a strip for each service, with its serving tasks, its desired tasks, and the count in the store.
+
+The store's count, which `docker service ls` shows, is often too high or too low for a while. For example, a dead node's
+tasks stay RUNNING in the store until the node returns and reports them. The outages come from `history.downtime`. If
+there are many services, only those that were under-replicated or changed get a strip, and the others are counted.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from itertools import compress
+from typing import Any, NamedTuple
+
+from matplotlib.axes import Axes
+from matplotlib.collections import PolyCollection
+
+from swarmsim.api.values import Micros
+from swarmsim.trace.recorder import Trace
+from ..history import History, ServiceOutage, StepFunction, read
+from ..history.downtime import read_downtime
+from ..history.services import ServiceHistory
+from ..history.step_function import joint_spans
+from .entries import entry_windows, shade_faults
+from .steps import Slab, downsample, line_width, min_visible_time, to_polygons
+from .style import (
+    BLACK,
+    GREEN,
+    INK,
+    ORANGE,
+    PURPLE,
+    SMALL,
+    SOFT,
+    VERMILLION,
+    LegendKey,
+    Props,
+    draw_header,
+    draw_placeholder,
+    draw_row_lines,
+    panel_axes,
+    set_up_rows,
+    styled,
+    text_width,
+    truncate,
+    width_of,
+)
+from .time_axis import draw_time_axis, format_time, plot_end
+
+MAX_STRIPS = 6
+MAX_LABELS = 8  # a service with more outages gets one summary label
+SERVING_FILL = "#BFE5D8"  # pale green, for serving tasks
+UNREACHABLE_FILL = "#F7DFAA"  # pale orange, for tasks that serve on a node that is cut off
+TOP_MARGIN = 0.16  # the fraction of a strip that stays free above the highest count
+LABEL_SIZE, SCALE_SIZE = SMALL + 0.5, SMALL - 0.5
+DOTTED, DASHED = (0, (1, 0.7)), (0, (3, 2))
+
+KEYS = (
+    LegendKey("serving", SERVING_FILL, GREEN),
+    LegendKey("desired", BLACK, line=DASHED),
+    LegendKey("RUNNING in the store", PURPLE, line=DOTTED),
+    LegendKey("under-replicated", "white", VERMILLION, hatch="//////"),
+    LegendKey("unreachable", UNREACHABLE_FILL, ORANGE),
+)
+
+
+class TaskCounts(NamedTuple):
+    serving: int  # not counting unreachable tasks
+    desired: int
+    listed: int  # tasks whose state in the store is RUNNING
+    unreachable: int = 0
+
+
+Outages = Mapping[str, Sequence[ServiceOutage]]  # by service
+CountSpan = tuple[Micros, Micros, TaskCounts]
+CountToY = Callable[[float], float]  # maps a count to its y position in the service's row
+
+
+def count_spans(service: ServiceHistory, unreachable: StepFunction[int], end: Micros) -> list[CountSpan]:
+    spans = joint_spans(0, end, service.serving, service.desired, service.listed, unreachable)
+    return [(a, b, TaskCounts(serving - cut, desired, listed, cut)) for a, b, (serving, desired, listed, cut) in spans]
+
+
+def outage_label(outage: ServiceOutage) -> str:
+    """Return a label such as `4 of 6 for 16.3 s`."""
+    number = f"{outage.lowest} of {outage.desired} for {format_time(outage.length)}"
+    return number if outage.is_over else f"{number}, until the end"
+
+
+def choose_services(
+    services: Sequence[ServiceHistory], outages: Outages, limit: int = MAX_STRIPS
+) -> list[ServiceHistory]:
+    """Return the services that get a strip.
+
+    If not all fit, prefer the largest outages, then the most scaling changes.
+    """
+    if len(services) <= limit:
+        return list(services)
+    lost_task_time = {s.name: sum(x.length * (x.desired - x.lowest) for x in outages[s.name]) for s in services}
+    ranked = sorted(services, key=lambda s: (-lost_task_time[s.name], -len(s.desired.values)))
+    kept = {s.name for s in ranked[: limit - 1]}
+    return [s for s in services if s.name in kept]
+
+
+def describe_others(services: Sequence[ServiceHistory], shown: Sequence[ServiceHistory], outages: Outages) -> str:
+    """Summarize the services without a strip: `24 other services: never under-replicated`."""
+    names = {s.name for s in shown}
+    others = [s for s in services if s.name not in names]
+    if not others:
+        return ""
+    affected = sum(bool(outages[s.name]) for s in others)
+    plural = "s" if len(others) > 1 else ""
+    summary = f"{affected} under-replicated at some time" if affected else "never under-replicated"
+    return f"{len(others)} other service{plural}: {summary}"
+
+
+def replicas_height(services: int) -> float:
+    """Return the height of the panel in inches, including a line for the services that have no strip."""
+    shown = min(services, MAX_STRIPS)
+    each = {0: 0.4, 1: 1.5, 2: 1.0, 3: 0.8}.get(shown, 0.62)
+    return max(1, shown) * each if services <= MAX_STRIPS else (MAX_STRIPS - 1) * each + 0.25
+
+
+# ---- drawing ----------------------------------------------------------------------------------------------
+
+
+@styled
+def replicas(trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True) -> Axes:
+    """Plot each service's serving tasks, desired tasks, and tasks that are RUNNING in the store."""
+    history = read(trace)
+    until = plot_end(history, end)
+    services = list(history.services.by_name.values())
+    axes = panel_axes(axes, replicas_height(len(services)))
+    draw_time_axis(axes, history, until, labels)
+    shade_faults(axes, entry_windows(history, until))
+    outages = {name: downtime.outages for name, downtime in read_downtime(history, until).items()}
+    shown = choose_services(services, outages)
+    if not shown:
+        draw_placeholder(axes, "no services in this run")
+        draw_header(axes, "Services")
+        return axes
+    set_up_rows(axes, [s.name for s in shown], max(text_width(str(_scale_max(s)), SCALE_SIZE) for s in shown) + 0.04)
+    draw_row_lines(axes, len(shown))
+    spans = [count_spans(service, history.unreachable[service.name], until) for service in shown]
+    for row, service in enumerate(shown):
+        _draw_strip(axes, row, service, spans[row], outages[service.name], until)
+    _draw_others(axes, describe_others(services, shown, outages), len(shown))
+    store_differs = any(_store_differs(service, until) for service in shown)
+    has_unreachable = any(level.unreachable for strip in spans for _, _, level in strip)
+    keys = list(compress(KEYS, (True, True, store_differs, any(outages[s.name] for s in shown), has_unreachable)))
+    draw_header(axes, "Services: serving and desired tasks", keys)
+    return axes
+
+
+def _store_differs(service: ServiceHistory, end: Micros) -> bool:
+    """Return whether the store's count differs from the real one for long enough to be visible."""
+    counts = joint_spans(0, end, service.running, service.listed)
+    return any(running != listed and b - a > min_visible_time(end) for a, b, (running, listed) in counts)
+
+
+def _draw_others(axes: Axes, text: str, count: int) -> None:
+    """Draw a line of text below the strips, about the services that have none."""
+    if text:
+        below = 0.25 / ((replicas_height(MAX_STRIPS + 1) - 0.25) / count)
+        axes.set_ylim(count + below, 0)
+        axes.axhline(count, color=SOFT, linewidth=0.6)
+        axes.text(0.005, count + below / 2, text, transform=axes.get_yaxis_transform(), size=LABEL_SIZE, va="center")
+
+
+def _draw_strip(
+    axes: Axes, row: int, service: ServiceHistory, spans: list[CountSpan], outages: Sequence[ServiceOutage], end: Micros
+) -> None:
+    peak = max(1, *(max(*level, level.serving + level.unreachable) for _, _, level in spans))
+
+    def y(number: float) -> float:
+        return row + 1 - 0.06 - (1 - TOP_MARGIN - 0.06) * number / peak
+
+    spans = downsample(spans, end)
+    _fill(axes, [Slab(a, b, y(0), y(level.serving)) for a, b, level in spans], SERVING_FILL, "none")
+    unreachable = [Slab(a, b, y(n.serving), y(n.serving + n.unreachable)) for a, b, n in spans if n.unreachable]
+    _fill(axes, unreachable, UNREACHABLE_FILL, "none")
+    _fill(axes, list(_missing_slabs(spans, outages, y)), "none", VERMILLION, "//////")
+    if _store_differs(service, end):
+        _draw_line(axes, [(a, b, y(level.listed)) for a, b, level in spans], PURPLE, DOTTED, 2.4)
+    _draw_line(axes, [(a, b, y(level.serving)) for a, b, level in spans], GREEN, "-", 1.6)
+    if not service.is_job:
+        _draw_line(axes, [(a, b, y(level.desired)) for a, b, level in spans], BLACK, DASHED, 0.9)
+    _draw_scale(axes, y, service)
+    _draw_labels(axes, row, service, outages, end)
+
+
+def _fill(axes: Axes, slabs: list[Slab], face: str, edge: str, hatch: str = "") -> None:
+    shapes = to_polygons(slabs)
+    if shapes:
+        props: Props = {"facecolor": face, "edgecolor": edge, "hatch": hatch or None, "linewidth": 0.0}
+        axes.add_collection(PolyCollection(shapes, zorder=1.6 if face == "none" else 1.2, **props), autolim=False)
+
+
+def _missing_slabs(spans: Sequence[CountSpan], outages: Sequence[ServiceOutage], y: CountToY) -> Iterator[Slab]:
+    """Yield the area between the serving and the desired count during each outage."""
+    for a, b, level in spans:
+        during = [outage for outage in outages if outage.since < b and a < outage.until]
+        if during and level.serving < level.desired:
+            yield Slab(max(a, during[0].since), min(b, during[-1].until), y(level.serving), y(level.desired))
+
+
+def _draw_line(axes: Axes, levels: list[tuple[Micros, Micros, float]], color: str, style: Any, width: float) -> None:
+    x = [t / 1e6 for a, b, _ in levels for t in (a, b)]
+    heights = [y for _, _, y in levels for _ in (0, 1)]
+    axes.plot(
+        x,
+        heights,
+        color=color,
+        linestyle=style,
+        linewidth=line_width(width, len(levels)),
+        zorder=2.2,
+        solid_joinstyle="miter",
+    )
+
+
+def _scale_max(service: ServiceHistory) -> int:
+    return max(service.desired.values) or max(service.running.values)
+
+
+def _draw_scale(axes: Axes, y: CountToY, service: ServiceHistory) -> None:
+    """Label the left edge with zero and with the highest desired count."""
+    for number in (0, _scale_max(service)):
+        axes.text(
+            -0.006,
+            y(number),
+            str(number),
+            transform=axes.get_yaxis_transform(),
+            size=SCALE_SIZE,
+            color=SOFT,
+            ha="right",
+            va="center",
+        )
+
+
+def _draw_labels(axes: Axes, row: int, service: ServiceHistory, outages: Sequence[ServiceOutage], end: Micros) -> None:
+    """Label the outages that have room, longest first. For a job, also show how many tasks have completed."""
+    inches_per_us = width_of(axes) / end
+    taken: list[tuple[float, float]] = []
+    for middle, label in _outage_labels(outages):
+        text = truncate(label, 4.0, LABEL_SIZE)
+        needed = text_width(text, LABEL_SIZE) + 0.1
+        left = middle * inches_per_us
+        left = min(max(left - needed / 2, 0.03), max(width_of(axes) - needed, 0.03))
+        if any(left < b and a < left + needed for a, b in taken):
+            continue
+        taken.append((left, left + needed))
+        _draw_text(axes, (left + 0.05) / inches_per_us / 1e6, row + 0.78, text, "left")
+    if service.is_job:
+        done = service.completed.at(end)
+        total = f" of {service.event.completions}" if service.event is not None and service.event.completions else ""
+        _draw_text(
+            axes, (width_of(axes) - 0.08) / inches_per_us / 1e6, row + 0.5, f"job: {done}{total} completed", "right"
+        )
+
+
+def _outage_labels(outages: Sequence[ServiceOutage]) -> list[tuple[float, str]]:
+    """Return (middle time, text) for each outage, longest first, or one summary if there are too many."""
+    if len(outages) > MAX_LABELS:
+        longest, worst = max(o.length for o in outages), min(outages, key=lambda o: o.lowest)
+        text = f"under-replicated {len(outages)} times: longest {format_time(longest)}, lowest {worst.lowest} of {worst.desired}"
+        return [((outages[0].since + outages[-1].until) / 2, text)]
+    ranked = sorted(outages, key=lambda o: -o.length)
+    return [((o.since + o.until) / 2, outage_label(o)) for o in ranked]
+
+
+def _draw_text(axes: Axes, x: float, y: float, text: str, align: str) -> None:
+    box = {"facecolor": "white", "edgecolor": "none", "pad": 1.0, "alpha": 0.9}
+    axes.text(x, y, text, size=LABEL_SIZE, ha=align, va="center", color=INK, bbox=box, zorder=4)

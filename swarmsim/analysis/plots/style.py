@@ -1,0 +1,300 @@
+"""Defines the colors, font and layout that all figures use, and fits text into the available space.
+
+The color-blind-safe palette is Okabe and Ito's (Wong, Nature Methods 8:441, 2011). Color is never the only signal: a
+height, hatch, word or marker repeats it. The font is matplotlib's bundled DejaVu Sans, and text in an SVG is stored as
+outlines, so a figure is byte-for-byte the same on every computer.
+"""
+
+from __future__ import annotations
+
+import io
+import warnings
+from collections.abc import Callable, Sequence
+from functools import cache, wraps
+from pathlib import Path
+from typing import Any, NamedTuple, ParamSpec, TypeVar
+
+from matplotlib import style
+from matplotlib.artist import Artist
+from matplotlib.axes import Axes
+from matplotlib.figure import Figure
+from matplotlib.font_manager import FontProperties
+from matplotlib.lines import Line2D
+from matplotlib.patches import Rectangle
+from matplotlib.text import Text
+from matplotlib.textpath import text_to_path
+
+from swarmsim._compat import accepts_old_names
+from swarmsim.errors import printable
+
+P = ParamSpec("P")
+R = TypeVar("R")
+Props = dict[str, Any]  # keyword arguments for a matplotlib artist, or rcParams
+
+ORANGE, SKY, GREEN, YELLOW = "#E69F00", "#56B4E9", "#009E73", "#F0E442"
+BLUE, VERMILLION, PURPLE, BLACK = "#0072B2", "#D55E00", "#CC79A7", "#000000"
+INK, SOFT, PALE, OFF = "#222222", "#595959", "#E6E6E6", "#C4C4C4"
+
+FONT = "DejaVu Sans"
+MISSING_GLYPH = "(?s)Glyph .* missing"  # matplotlib's warning for a character that the font lacks
+#: Font sizes in points. Text is measured at the last size, and the result is scaled.
+SMALL, NORMAL, LARGE, MEASURING_SIZE = 7.0, 8.5, 12.0, 100.0
+
+#: The width and margins of a figure, in inches. All panels have the same margins, so their time axes line up.
+WIDTH, LEFT, RIGHT = 9.6, 1.2, 0.2
+
+STYLE: Props = {
+    "font.family": [FONT],
+    "font.size": NORMAL,
+    "text.color": INK,
+    "text.hinting": "none",  # keeps text widths the same in every file format
+    "text.parse_math": False,  # a scenario's question may contain a $
+    "axes.edgecolor": SOFT,
+    "axes.labelcolor": INK,
+    "axes.linewidth": 0.6,
+    "axes.spines.top": False,
+    "axes.spines.right": False,
+    "xtick.color": SOFT,
+    "xtick.labelcolor": INK,
+    "xtick.labelsize": NORMAL,
+    "ytick.labelsize": NORMAL,
+    "ytick.labelcolor": INK,
+    "hatch.linewidth": 0.6,
+    "figure.facecolor": "white",
+    "savefig.facecolor": "white",
+    "svg.fonttype": "path",
+    "svg.hashsalt": "swarmsim",
+    "path.simplify": False,
+}
+
+
+def styled(draw: Callable[P, R]) -> Callable[P, R]:
+    """Decorate a function so that it draws in swarmsim's style, without using or changing the user's settings."""
+
+    @wraps(draw)
+    def wrapper(*args: P.args, **kwargs: P.kwargs) -> R:
+        with style.context(["default", STYLE]):
+            return draw(*args, **kwargs)
+
+    return wrapper
+
+
+@accepts_old_names
+class Picture(Figure):
+    """A figure that displays in a notebook and always saves to the same bytes. It needs no window and no pyplot."""
+
+    alt_text = ""  # a description of the figure, for readers who cannot see it
+
+    @styled
+    def savefig(self, fname: Any, *, transparent: bool | None = None, **settings: Any) -> None:
+        """Save the figure as matplotlib does, in swarmsim's style and without metadata that varies between runs."""
+        kind = settings.pop("format", None) or Path(str(fname)).suffix.lstrip(".").lower() or "svg"
+        settings.setdefault("metadata", _metadata(kind, printable(self.alt_text)))
+        for text in self.findobj(Text):  # an SVG file repeats each text in a comment
+            text.set_text(printable(text.get_text()))
+        with warnings.catch_warnings():
+            warnings.filterwarnings("ignore", MISSING_GLYPH)
+            super().savefig(fname, format=kind, transparent=transparent, **settings)
+
+    def _repr_png_(self) -> bytes:
+        out = io.BytesIO()
+        self.savefig(out, format="png")
+        return out.getvalue()
+
+    def __repr__(self) -> str:
+        return f"<{self.alt_text or 'a figure'}>"
+
+
+def _metadata(kind: str, title: str) -> dict[str, Any]:
+    """Return the file metadata for a format, without the dates and versions that would vary between runs."""
+    if kind == "svg":
+        return {"Date": None, "Creator": "swarmsim", "Title": title}
+    if kind == "png":
+        return {"Software": "swarmsim", "Title": title}
+    if kind == "pdf":
+        return {"CreationDate": None, "Creator": "swarmsim", "Producer": None, "Title": title}
+    return {}
+
+
+def panel_axes(axes: Axes | None, height: float) -> Axes:
+    """Return `axes`, or if it is None, the axes of a new figure with a panel that is `height` inches high."""
+    if axes is not None:
+        return axes
+    above, below = 0.35, 0.45
+    total = above + height + below
+    figure = Picture(figsize=(WIDTH, total), dpi=100)
+    box = (LEFT / WIDTH, below / total, 1 - (LEFT + RIGHT) / WIDTH, height / total)
+    return figure.add_axes(box)
+
+
+# ---- fitting text -----------------------------------------------------------------------------------------
+
+
+def text_width(text: str, size: float = NORMAL, weight: str = "normal") -> float:
+    """Estimate a text's width in inches. For speed, this ignores kerning, which makes some texts a little narrower."""
+    return sum(_char_width(letter, weight) for letter in text) * size / 72
+
+
+@cache
+def _char_width(letter: str, weight: str) -> float:
+    """Return a character's width as a multiple of the font size, measured between bars because they have no kerning."""
+    return (_measure(f"|{letter}|", weight) - _measure("||", weight)) / MEASURING_SIZE
+
+
+def _measure(text: str, weight: str) -> float:
+    font = FontProperties(family=FONT, size=MEASURING_SIZE, weight=weight)
+    with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", MISSING_GLYPH)
+        width, _, _ = text_to_path.get_text_width_height_descent(text, font, ismath=False)
+    return float(width)
+
+
+def truncate(text: str, max_width: float, size: float = NORMAL, weight: str = "normal") -> str:
+    """Shorten a text to `max_width` inches, replacing its end with an ellipsis."""
+    if text_width(text, size, weight) <= max_width:
+        return text
+    kept = text
+    while kept and text_width(kept + "…", size, weight) > max_width:
+        kept = kept[:-1]
+    return kept.rstrip() + "…"
+
+
+def truncate_start(text: str, max_width: float, size: float = NORMAL) -> str:
+    """Shorten a text to `max_width` inches, keeping its end, because long names often differ only there."""
+    kept = text
+    while text_width(kept if kept == text else "…" + kept, size) > max_width and len(kept) > 1:
+        kept = kept[1:]
+    return kept if kept == text else "…" + kept
+
+
+def wrap_name(text: str, max_width: float, max_lines: int, size: float = NORMAL) -> str:
+    """Wrap a long name into at most `max_lines` lines, breaking after a hyphen or similar character if possible."""
+    out: list[str] = []
+    while text and len(out) < max_lines - 1:
+        length = next((n for n in range(len(text), 1, -1) if text_width(text[:n], size) <= max_width), 1)
+        breaks = [i + 1 for i, letter in enumerate(text[:length]) if letter in "-_. "]
+        length = breaks[-1] if breaks and length < len(text) else length
+        out.append(text[:length])
+        text = text[length:]
+    return "\n".join([*out, truncate_start(text, max_width, size)] if text else out)
+
+
+def wrap_text(text: str, max_width: float, max_lines: int, size: float = NORMAL, weight: str = "normal") -> list[str]:
+    """Wrap a text into at most `max_lines` lines. If it does not fit, the last line ends in an ellipsis."""
+    out: list[str] = []
+    tokens = text.split()
+    while tokens and len(out) < max_lines - 1:
+        n = next(
+            (i for i in range(len(tokens), 0, -1) if text_width(" ".join(tokens[:i]), size, weight) <= max_width), 0
+        )
+        if not n:
+            break
+        out.append(" ".join(tokens[:n]))
+        tokens = tokens[n:]
+    return [*out, truncate(" ".join(tokens), max_width, size, weight)] if tokens else out
+
+
+def width_of(axes: Axes) -> float:
+    """Return the width of the axes in inches."""
+    figure = axes.get_figure(root=True)
+    assert figure is not None, "axes without a figure"
+    return float(axes.get_position().width * figure.get_figwidth())
+
+
+def row_height(axes: Axes) -> float:
+    """Return the height of one row of the panel in inches."""
+    figure = axes.get_figure(root=True)
+    assert figure is not None, "axes without a figure"
+    low, high = sorted(axes.get_ylim())
+    return float(axes.get_position().height * figure.get_figheight() / (high - low))
+
+
+# ---- headers, rows and legends ----------------------------------------------------------------------------
+
+
+class LegendKey(NamedTuple):
+    """One entry of a panel's legend. It is drawn as a patch, unless it has a `line` style or a `marker`."""
+
+    label: str
+    color: str
+    edge: str = INK
+    hatch: str = ""
+    line: Any = ""
+    marker: str = ""
+    height: float = 1.0
+
+
+def draw_header(axes: Axes, title: str, keys: Sequence[LegendKey] = ()) -> None:
+    """Draw the panel's title, with the legend to its right. Legend entries that do not fit are left out."""
+    # `inch_x` and `inch_y` are one inch in axes coordinates.
+    inch_x = 1 / width_of(axes)
+    figure = axes.get_figure(root=True)
+    assert figure is not None
+    inch_y = 1 / (axes.get_position().height * figure.get_figheight())
+    y = 1 + 0.13 * inch_y
+    placement: Props = {"transform": axes.transAxes, "clip_on": False}
+    axes.text(0, y, title, weight="bold", va="center", **placement)
+    x = 1.0
+    for key in reversed(keys):
+        x -= text_width(key.label, SMALL + 0.5) * inch_x
+        if x - 0.3 * inch_x < text_width(title, NORMAL, "bold") * inch_x + 0.15 * inch_x:
+            break
+        axes.text(x, y, key.label, size=SMALL + 0.5, va="center", **placement)
+        x -= 0.3 * inch_x
+        axes.add_artist(_legend_swatch(key, x, y, inch_x, inch_y, axes))
+        x -= 0.14 * inch_x
+
+
+def marker_props(key: LegendKey) -> Props:
+    """Return the properties of a marker. Its dark edge keeps it visible on any background and in grayscale."""
+    return {
+        "marker": key.marker,
+        "markersize": 5.0,
+        "markerfacecolor": key.color,
+        "markeredgecolor": INK,
+        "markeredgewidth": 0.6,
+    }
+
+
+def _legend_swatch(key: LegendKey, x: float, y: float, inch_x: float, inch_y: float, axes: Axes) -> Artist:
+    placement: Props = {"transform": axes.transAxes, "clip_on": False}
+    if key.marker:
+        return Line2D([x + 0.17 * inch_x], [y], linestyle="", **marker_props(key), **placement)
+    if key.line:
+        return Line2D([x, x + 0.25 * inch_x], [y, y], color=key.color, linestyle=key.line, linewidth=1.3, **placement)
+    height = 0.11 * inch_y * key.height
+    props: Props = {
+        "facecolor": key.color,
+        "edgecolor": key.edge,
+        "hatch": key.hatch or None,
+        "linewidth": 0.5,
+    }
+    return Rectangle((x, y - height / 2), 0.25 * inch_x, height, **props, **placement)
+
+
+def set_up_rows(axes: Axes, names: Sequence[str], scale_width: float = 0.0) -> None:
+    """Set up one labeled row for each name, from the top down: row `i` reaches from y = i to y = i + 1.
+
+    `scale_width` inches are left free between the labels and the axes.
+    """
+    axes.set_ylim(max(len(names), 1), 0)
+    size = min(NORMAL, row_height(axes) * 72 * 0.8)
+    max_lines = 1 if row_height(axes) < 0.5 else 3
+    shown = [wrap_name(name, LEFT - 0.2 - scale_width, max_lines, size) for name in names]
+    axes.set_yticks([i + 0.5 for i in range(len(names))], shown, size=size)
+    axes.tick_params(axis="y", length=0, pad=4 + scale_width * 72)
+    axes.spines["left"].set_visible(False)
+
+
+def draw_row_lines(axes: Axes, count: int) -> None:
+    """Draw thin lines between the rows."""
+    for i in range(1, count):
+        axes.axhline(i, color=PALE, linewidth=0.6, zorder=0.6)
+
+
+def draw_placeholder(axes: Axes, text: str) -> None:
+    """Show a message in the middle of a panel that has no data."""
+    axes.set_ylim(1, 0)
+    axes.set_yticks([])
+    axes.spines["left"].set_visible(False)
+    axes.text(0.5, 0.5, text, transform=axes.transAxes, ha="center", va="center", color=SOFT, style="italic")

@@ -1,0 +1,289 @@
+"""Draws a row for each node, with its tasks stacked by state. All rows have the same scale.
+
+The plot separates what the store says from what really happens. A task counts as running while its container runs. If
+the store still says RUNNING after the container is gone, the task is hatched. Tasks that have ended leave the stack: a
+cross marks a failure, and a ring marks a completion. Tasks without a node have their own row.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple, TypeVar
+
+from matplotlib.axes import Axes
+from matplotlib.collections import PolyCollection
+
+from swarmsim.api.states import NodeState
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import FaultStarted
+from swarmsim.trace.recorder import Trace
+from ..history import History, StepFunction, read
+from ..history.nodes import NodeHistory
+from ..history.tasks_by_node import NO_NODE, ZERO_COUNTS, Counts, NodeTasks, TaskActivity
+from .entries import entry_windows, shade_faults
+from .lanes import LINK_FAULT_KEY, OFF_KEY, draw_link_faults
+from .names import short_names
+from .steps import Slab, downsample, line_width, min_visible_time, thin_out, to_polygons
+from .style import (
+    GREEN,
+    INK,
+    OFF,
+    SMALL,
+    VERMILLION,
+    YELLOW,
+    LegendKey,
+    Props,
+    draw_header,
+    draw_placeholder,
+    draw_row_lines,
+    marker_props,
+    panel_axes,
+    row_height,
+    set_up_rows,
+    styled,
+    text_width,
+    width_of,
+)
+from .time_axis import draw_time_axis, plot_end
+
+T = TypeVar("T")
+NEVER: Micros = 1 << 62
+
+#: The look of each task state, from the bottom of the stack to the top.
+KEYS = {
+    TaskActivity.RUNNING: LegendKey("running", GREEN),
+    TaskActivity.STALE: LegendKey("RUNNING in the store only", "white", VERMILLION, hatch="xxxxxx"),
+    TaskActivity.STOPPING: LegendKey("stopping", "#A8A8A8", hatch="------"),
+    TaskActivity.STARTING: LegendKey("starting", YELLOW, hatch="//////"),
+    TaskActivity.WAITING: LegendKey("unassigned", "white", hatch="||||||"),
+}
+FAILED = LegendKey("failed", VERMILLION, marker="X")
+COMPLETED = LegendKey("completed", "white", marker="o")
+
+MAX_ROWS = 40
+
+
+class StatusLabel(NamedTuple):
+    """A one-word label for a change in a node's status."""
+
+    at: Micros
+    word: str
+    #: If two labels overlap, the one with the lower rank is drawn.
+    rank: int
+
+
+class NodeRow:
+    """The data for one node's row: its tasks, and the changes in its status."""
+
+    def __init__(self, name: str, tasks: NodeTasks | None = None, node: NodeHistory | None = None) -> None:
+        self.name = name
+        self.tasks = NodeTasks() if tasks is None else tasks
+        self.off = [] if node is None else [(a, b) for a, b, on in node.on.spans(0, NEVER) if not on]
+        self.labels = [] if node is None else status_labels(node)
+        self.has_fault = False  # a fault targeted the node
+
+    def visible_counts(self, end: Micros) -> list[Counts]:
+        """Return the task counts that last long enough to be visible, unlike those between creation and placement."""
+        threshold = min_visible_time(end)
+        return [counts for start, until, counts in self.tasks.counts.spans(0, end) if until - start > threshold]
+
+    def peak(self, end: Micros) -> int:
+        return max(map(sum, self.visible_counts(end)), default=0)
+
+
+def status_labels(node: NodeHistory) -> list[StatusLabel]:
+    """Return a label such as off, on, DOWN, READY or drain for each change in the node's status."""
+    labels = [StatusLabel(at, "on" if on else "off", 4 if on else 0) for at, on in changes(node.on)]
+    for at, state in changes(node.state):
+        if state is not None:
+            labels.append(StatusLabel(at, state.name, {NodeState.DOWN: 1, NodeState.READY: 3}.get(state, 5)))
+    labels += [StatusLabel(at, availability.name.lower(), 2) for at, availability in changes(node.availability)]
+    return sorted(labels)
+
+
+def changes(function: StepFunction[T]) -> list[tuple[Micros, T]]:
+    """Return (time, new value) for each change. The initial value is not a change."""
+    return list(zip(function.times, function.values, strict=True))[1:]
+
+
+def choose_rows(all_rows: Sequence[NodeRow], limit: int = MAX_ROWS) -> tuple[list[NodeRow], list[NodeRow]]:
+    """Split the rows into those to draw separately and those to merge. The least eventful rows are merged."""
+    if len(all_rows) <= limit:
+        return list(all_rows), []
+
+    def uneventfulness(row: NodeRow) -> tuple[bool, ...]:
+        return not row.has_fault, not row.labels, not row.tasks.failed, len(row.tasks.counts.values) < 2
+
+    ranked = sorted(all_rows, key=uneventfulness)
+    kept = {row.name for row in ranked[: limit - 1]}
+    return [r for r in all_rows if r.name in kept], [r for r in all_rows if r.name not in kept]
+
+
+def merge_rows(sources: Sequence[NodeRow]) -> NodeRow:
+    """Merge many nodes into one row with their mean counts, rounded up so that a single task stays visible."""
+    row = NodeRow(f"mean of {len(sources)}")
+    updates: list[tuple[Micros, int, Counts]] = []
+    for i, source in enumerate(sources):
+        totals = source.tasks.counts
+        updates += [(at, i, counts) for at, counts in zip(totals.times, totals.values, strict=True)]
+        row.tasks.failed += source.tasks.failed
+        row.tasks.completed += source.tasks.completed
+    latest: list[Counts] = [ZERO_COUNTS] * len(sources)
+    total = list(ZERO_COUNTS)
+    for at, i, counts in sorted(updates):
+        total = [t + new - old for t, new, old in zip(total, counts, latest[i], strict=True)]
+        latest[i] = counts
+        row.tasks.counts.put(at, tuple(-(-t // len(sources)) for t in total))
+    row.tasks.failed.sort()
+    row.tasks.completed.sort()
+    return row
+
+
+def build_rows(history: History) -> list[NodeRow]:
+    """Return the rows of the panel, from top to bottom."""
+    tasks = history.tasks_by_node
+    node_rows = [NodeRow(name, tasks.get(name), node) for name, node in history.nodes.by_name.items()]
+    faulted = {
+        name for act in history.entries.actions if isinstance(act.event, FaultStarted) for name in act.event.nodes
+    }
+    for row in node_rows:
+        row.has_fault = row.name in faulted
+    shown, others = choose_rows(node_rows)
+    unassigned = NodeRow(NO_NODE, tasks.get(NO_NODE))
+    has_unassigned = unassigned.tasks.failed or unassigned.peak(plot_end(history))
+    return [*([unassigned] if has_unassigned else []), *shown, *([merge_rows(others)] if others else [])]
+
+
+def tasks_height(count: int) -> float:
+    """Return the height in inches of a panel with `count` rows."""
+    return max(1, count) * (0.3 if count <= 8 else max(0.135, 2.4 / count))
+
+
+# ---- drawing ----------------------------------------------------------------------------------------------
+
+
+@styled
+def tasks_by_node(
+    trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True
+) -> Axes:
+    """Plot each node's tasks by state over time, and the changes in its status."""
+    history = read(trace)
+    until = plot_end(history, end)
+    node_rows = build_rows(history)
+    axes = panel_axes(axes, tasks_height(len(node_rows)))
+    spans, names = entry_windows(history, until), short_names(history)
+    draw_time_axis(axes, history, until, labels)
+    shade_faults(axes, spans)
+    peak = full_row_count(node_rows, until)
+    if not node_rows:
+        draw_placeholder(axes, "no nodes in this trace")
+        draw_header(axes, "Nodes")
+        return axes
+    set_up_rows(axes, [names.get(row.name, row.name) or "no node" for row in node_rows])
+    draw_row_lines(axes, len(node_rows))
+    for i, row in enumerate(node_rows):
+        _draw_off_periods(axes, i, row, until)
+        _draw_stack(axes, i, row, peak, until)
+        draw_link_faults(axes, i, row.name, spans)
+        _draw_task_ends(axes, i, row, until)
+        _draw_labels(axes, i, [*row.labels, *_overflow_label(row, peak, until)], until)
+    has_link_fault = any(w.disturbs_links and row.name in w.nodes for w in spans for row in node_rows)
+    draw_header(axes, _title(peak), [*_legend_keys(node_rows, until), *([LINK_FAULT_KEY] if has_link_fault else [])])
+    return axes
+
+
+def full_row_count(node_rows: Sequence[NodeRow], end: Micros) -> int:
+    """Return the number of tasks that fill a row: the peak on any node. The row of unassigned tasks may exceed it."""
+    on_nodes = max((row.peak(end) for row in node_rows if row.name != NO_NODE), default=0)
+    return on_nodes or max((row.peak(end) for row in node_rows), default=0)
+
+
+def _title(peak: int) -> str:
+    if not peak:
+        return "Nodes: no tasks"
+    return f"Nodes: tasks by state (full height: {peak} task{'s' if peak > 1 else ''})"
+
+
+def _legend_keys(node_rows: list[NodeRow], end: Micros) -> list[LegendKey]:
+    visible = [
+        state for state in TaskActivity if any(counts[state] for row in node_rows for counts in row.visible_counts(end))
+    ]
+    has_unassigned = any(row.name == NO_NODE for row in node_rows)
+    keys = [KEYS[state] for state in visible if has_unassigned or state is not TaskActivity.WAITING]
+    keys += [FAILED] if any(row.tasks.failed for row in node_rows) else []
+    keys += [COMPLETED] if any(row.tasks.completed for row in node_rows) else []
+    return keys + ([OFF_KEY] if any(row.off for row in node_rows) else [])
+
+
+def _draw_off_periods(axes: Axes, i: int, row: NodeRow, end: Micros) -> None:
+    spans = [(a / 1e6, (b - a) / 1e6) for a, b in ((a, min(b, end)) for a, b in row.off) if a < b]
+    if spans:
+        axes.broken_barh(spans, (i + 0.06, 0.88), facecolor=OFF, edgecolor="none", zorder=0.8)
+
+
+def _draw_stack(axes: Axes, i: int, row: NodeRow, peak: int, end: Micros) -> None:
+    spans = downsample(list(row.tasks.counts.spans(0, end)), end)
+    scale = 0.82 / max(peak, 1)
+    for state, key in KEYS.items():
+        slabs = [
+            Slab(
+                a,
+                b,
+                i + 0.92 - scale * min(peak, sum(counts[:state])),
+                i + 0.92 - scale * min(peak, sum(counts[: state + 1])),
+            )
+            for a, b, counts in spans
+        ]
+        shapes = to_polygons(slabs)
+        if shapes:
+            props: Props = {
+                "facecolor": key.color,
+                "edgecolor": key.edge,
+                "hatch": key.hatch or None,
+                "linewidth": line_width(0.3, len(spans)),
+            }
+            axes.add_collection(PolyCollection(shapes, zorder=1.2, **props), autolim=False)
+
+
+def _draw_task_ends(axes: Axes, i: int, row: NodeRow, end: Micros) -> None:
+    """Mark the tasks that ended on their own: a cross for a failure, and a ring for a completion."""
+    dots = round(width_of(axes) * 9)
+    for times, key, y in ((row.tasks.failed, FAILED, 0.72), (row.tasks.completed, COMPLETED, 0.5)):
+        at = [t / 1e6 for t in thin_out(times, end, dots)]
+        if at:
+            axes.plot(at, [i + y] * len(at), linestyle="", zorder=3, clip_on=False, **marker_props(key))
+
+
+def _overflow_label(row: NodeRow, peak: int, end: Micros) -> list[StatusLabel]:
+    """Return a label with the peak number of tasks, if the row is too low to show them all."""
+    row_peak = row.peak(end)
+    at = next(start for start, _, counts in row.tasks.counts.spans(0, end) if sum(counts) >= row_peak)
+    return [StatusLabel(at, f"{row_peak} tasks", 0)] if row_peak > peak else []
+
+
+def _draw_labels(axes: Axes, i: int, labels: Sequence[StatusLabel], end: Micros) -> None:
+    """Draw the status labels that fit, starting with the most important ones."""
+    inches_per_us = width_of(axes) / end
+    size = SMALL if row_height(axes) > 0.14 else SMALL - 1.5
+    taken: list[tuple[float, float]] = []
+    lasting = _drop_brief_unknown(labels, (text_width("UNKNOWN", size) + 0.1) / inches_per_us)
+    for label in sorted(lasting, key=lambda label: (label.rank, label.at)):
+        needed = text_width(label.word, size) + 0.08
+        left = min(label.at * inches_per_us, width_of(axes) - needed)
+        if label.at > end or any(left < b and a < left + needed for a, b in taken):
+            continue
+        taken.append((left, left + needed))
+        box = {"facecolor": "white", "edgecolor": "none", "pad": 0.4, "alpha": 0.85}
+        x = (left + 0.04) / inches_per_us / 1e6
+        axes.text(x, i + 0.48, label.word, size=size, va="center", color=INK, bbox=box, zorder=4)
+
+
+def _drop_brief_unknown(labels: Sequence[StatusLabel], min_duration: float) -> list[StatusLabel]:
+    """Drop the labels for the short time after each election in which a node is UNKNOWN until it registers again."""
+    kept: list[StatusLabel] = []
+    for label in sorted(labels):
+        if kept and label.word == "READY" and kept[-1].word == "UNKNOWN" and label.at - kept[-1].at < min_duration:
+            kept.pop()
+        else:
+            kept.append(label)
+    return kept

@@ -1,0 +1,76 @@
+"""Draws the time axis, in seconds or, for long runs, in minutes, hours or days. Also formats durations."""
+
+from __future__ import annotations
+
+from matplotlib.axes import Axes
+
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import HostsReady
+from ..history import History
+from .style import PALE
+
+SECOND: Micros = 1_000_000
+MINUTE, HOUR, DAY = 60, 3_600, 86_400
+#: The possible intervals between ticks, in seconds. Shorter intervals are 1, 2 or 5 times a power of ten.
+TICK_INTERVALS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, HOUR, 2 * HOUR, 3 * HOUR, 6 * HOUR, 12 * HOUR]
+TICK_INTERVALS += [days * DAY for days in (1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000)]
+MAX_TICKS = 12
+
+
+def plot_end(history: History, end: float | None = None) -> Micros:
+    """Return the time at which a plot ends: `end` (in seconds) if given, or else the last event. Never returns 0."""
+    return (history.end if end is None else round(end * 1e6)) or SECOND
+
+
+def draw_time_axis(axes: Axes, history: History, end: Micros, labels: bool = True) -> None:
+    """Set up the x-axis from 0 s to `end`. Without `labels`, draw only the grid lines."""
+    seconds = end / 1e6
+    axes.set_xlim(0, seconds)
+    step = tick_interval(seconds)
+    ticks = [i * step for i in range(int(seconds / step + 1e-9) + 1)]
+    axes.set_xticks(ticks, [tick_label(t, step, seconds) for t in ticks] if labels else [""] * len(ticks))
+    axes.tick_params(axis="x", length=3 if labels else 0)
+    axes.grid(axis="x", color=PALE, linewidth=0.6)
+    axes.set_axisbelow(True)
+    if labels:
+        since = "the hosts started" if type(history.ready) is HostsReady else "the swarm was ready"
+        axes.set_xlabel(f"{axis_unit(seconds)} since {since}", labelpad=2)
+
+
+def tick_interval(seconds: float) -> float:
+    """Return the smallest round interval that divides the axis into at most `MAX_TICKS` parts."""
+    small = [m * 10.0**p for p in range(-6, 0) for m in (1, 2, 5)]
+    return next((s for s in [*small, *map(float, TICK_INTERVALS)] if seconds / s <= MAX_TICKS), TICK_INTERVALS[-1] * 10)
+
+
+def axis_unit(seconds: float) -> str:
+    if seconds <= 10 * MINUTE:
+        return "seconds"
+    if seconds <= 2 * HOUR:
+        return "minutes"
+    return "hours : minutes" if seconds <= 3 * DAY else "days"
+
+
+def tick_label(at: float, step: float, seconds: float) -> str:
+    """Return the label of the tick at `at`, in the unit of an axis that is `seconds` long."""
+    kind = axis_unit(seconds)
+    if kind == "seconds":
+        return f"{at:g}" if step < 1 else f"{at:.0f}"
+    if kind == "minutes":
+        return f"{at / MINUTE:g}"
+    if kind == "days":
+        return f"{at / DAY:g}"
+    return f"{int(at // HOUR)}:{round(at % HOUR / MINUTE):02}"
+
+
+def format_time(time: Micros) -> str:
+    """Format a duration: `0.3 s`, `16.4 s`, `12 min 5 s`, `2 h 3 min` or `40 d 1 h`."""
+    seconds = time / 1e6
+    if seconds < 100:
+        return f"{seconds:.3g} s" if seconds < 0.1 else f"{seconds:.1f} s"
+    whole = round(seconds)
+    if whole < HOUR:
+        return f"{whole // MINUTE} min {whole % MINUTE} s"
+    if whole < 3 * DAY:
+        return f"{whole // HOUR} h {whole % HOUR // MINUTE} min"
+    return f"{whole // DAY} d {whole % DAY // HOUR} h"

@@ -1,0 +1,180 @@
+"""Explains the state of a task, node, service, leader or check, for `swarmsim why`.
+
+Finds the event that led to that state, and follows its causes back to a fault, a step or the start of the run.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from swarmsim.api.values import Micros
+from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.vocabulary import count_of, did_you_mean, format_names
+from swarmsim.trace import events as ev
+from swarmsim.trace.recorder import Recorded
+from ..checks import FailingContainers
+from ..checks.verdict import Verdict, format_seconds
+from ..history import History
+from ..history.missing import Shortfall, shortfall
+from ..history.stages import Stage
+from .chain import chain
+from .columns import WIDTH, wrap
+from .partitions import MAX_NAMES, explain_partitions
+from .phrases import join_and
+from .pipeline import task_table
+
+#: The events that can explain the state of each kind of subject.
+NODE_EVENTS = (
+    ev.HostCrashed,
+    ev.EngineStarting,
+    ev.HostStarted,
+    ev.NodeLeft,
+    ev.NodeChanged,
+    ev.RoleTaken,
+    ev.ManagerStopped,
+    ev.NodeStopped,
+    ev.LeaderUnknown,
+    ev.GossipKeysOutdated,
+)
+#: In a Raft-only cluster a server is described by its role.
+RAFT_SERVER_EVENTS = (ev.RaftRestarted, ev.BecameFollower, ev.BecamePreCandidate, ev.BecameCandidate, ev.BecameLeader)
+TASK_EVENTS = (
+    ev.TaskChanged,
+    ev.TaskPlaced,
+    ev.TaskNotPlaced,
+    ev.TaskNotAllocated,
+    ev.RestartScheduled,
+    ev.RestartRefused,
+    ev.ContainerStarted,
+    ev.ContainerExited,
+    ev.ContainerRecovered,
+)
+SERVICE_EVENTS = (ev.ServiceChanged, ev.ContainerStarted, ev.ContainerExited, ev.ContainerRecovered)
+LEADER_EVENTS = (ev.SwarmReady, ev.BecameLeader, ev.SteppedDown, ev.HostCrashed, ev.ManagerStopped, ev.NodeLeft)
+#: The maximum number of groups of missing replicas that get a chain of causes. Further groups get one line each.
+MAX_CHAINS = 5
+
+
+def explain_causes(history: History, verdicts: Iterable[Verdict], subject: str, at: Micros | None = None) -> list[str]:
+    """Return the lines that explain a task, node, service, check or `leader` at time `at` (default: the end)."""
+    at = history.end if at is None else at
+    violation = _find_violation(history, verdicts, subject)
+    if violation is None and subject not in history.nodes.by_name and (missing := shortfall(history, subject, at)):
+        return [*_missing_lines(history, subject, missing, at), *_network_lines(history, at)]
+    latest = violation or _find_latest_event(history, subject, at)
+    if latest is None:
+        raise SwarmsimError(_no_answer_message(history, verdicts, subject, at))
+    lines = [*_chain_lines(history, subject, latest, at), *_network_lines(history, at)]
+    task = history.tasks.by_id.get(getattr(latest.event, "task", ""))
+    if task is not None and subject in (task.last.name, task.last.task):
+        lines += ["", *task_table(history, task, at)]
+    return lines
+
+
+def _chain_lines(history: History, subject: str, recorded: Recorded, at: Micros) -> list[str]:
+    first, *earlier = chain(history, recorded.seq)
+    lines = [f"{subject} at {format_seconds(at)}: {first.text} (at {format_seconds(first.at)})"]
+    for cause in earlier:
+        lines += wrap(cause.text, WIDTH, f"{cause.at / 1e6:9.3f}  because ", " " * 19)
+    if not earlier:
+        lines.append("           the trace records no earlier cause")
+    return lines
+
+
+def _network_lines(history: History, at: Micros) -> list[str]:
+    texts = explain_partitions(history, at)
+    return [line for text in texts for line in wrap(f"network at {format_seconds(at)}: {text}", WIDTH, then="  ")]
+
+
+def _missing_lines(history: History, service: str, missing: Shortfall, at: Micros) -> list[str]:
+    """Return a chain for each group of missing replicas, and one for the leader if the swarm has none."""
+    lines = [
+        f"{service} at {format_seconds(at)}: {missing.available} of {count_of(missing.desired, 'replica')} available"
+    ]
+    without_task = missing.desired - missing.available - sum(len(group.names) for group in missing.groups)
+    for number, (reason, event, names) in enumerate(missing.groups):
+        heading = f"{len(names)} missing ({join_and(names, MAX_NAMES)})" if names else f"{without_task} missing"
+        lines += ["", f"{heading}: {reason}"] if number <= MAX_CHAINS else [f"{heading}: {reason}"]
+        if number < MAX_CHAINS:
+            lines += _chain_lines(history, names[0] if names else service, event, at)
+    if not history.nodes.leader.at(at) and (leader_lost := _find_leader_event(history, at)):
+        lines += ["", "no task is created or replaced while the swarm has no leader"]
+        lines += _chain_lines(history, "leader", leader_lost, at)
+    return lines
+
+
+def _find_latest_event(history: History, subject: str, at: Micros) -> Recorded | None:
+    """Return the last event up to `at` that determined the state of the subject."""
+    if subject == "leader":
+        return _find_leader_event(history, at)
+    failing = _find_failure(history, subject, at)
+    if failing is not None:
+        return failing
+    tasks = [t for t in history.tasks.by_id.values() if subject in (t.last.name, t.last.task) and t.created_at <= at]
+    if tasks:  # a name such as `web.1` means the newest task in that slot
+        newest = max(tasks, key=lambda task: (task.created_at, task.last.generation)).last.task
+        return _find_last(history, TASK_EVENTS, at, lambda e: e.task == newest)
+    if subject in history.nodes.by_name:
+        return _find_node_event(history, subject, at)
+    if subject in history.services.by_name:
+        return _find_last(history, SERVICE_EVENTS, at, lambda e: e.service == subject)
+    return None
+
+
+def _find_failure(history: History, subject: str, at: Micros) -> Recorded | None:
+    """Return the event at which a running container of this task or service began to fail, if it still fails."""
+    containers = FailingContainers()
+    for recorded in history.trace.of(*containers.handlers):
+        if recorded.at <= at:
+            containers.handlers[type(recorded.event)](recorded)
+    return next(
+        (r for r in containers.by_task.values() if subject in (r.event.task, r.event.name, r.event.service)), None
+    )
+
+
+def _find_last(history: History, kinds: tuple[type, ...], at: Micros, matches: Any) -> Recorded | None:
+    return next((r for r in reversed(list(history.trace.of(*kinds))) if r.at <= at and matches(r.event)), None)
+
+
+def _find_node_event(history: History, name: str, at: Micros) -> Recorded | None:
+    """Return the last event that changed the node, or its first event if none changed anything visible."""
+    kinds = (*NODE_EVENTS, *RAFT_SERVER_EVENTS) if history.is_raft_only else NODE_EVENTS
+    events = [r for r in history.trace.of(*kinds) if r.at <= at and r.event.node == name]
+    changes = [r for r in events if r.seq not in history.actions or history.actions[r.seq].stage is not Stage.STORE]
+    return next(reversed(changes or events[:1]), None)
+
+
+def _find_leader_event(history: History, at: Micros) -> Recorded | None:
+    """Return the event that gave the swarm the leader it has at `at`, or that removed the last leader."""
+    leader = history.nodes.leader
+    since = max((time for time in leader.times if time <= at), default=0)
+    name = leader.at(at) or leader.at(since - 1)
+    return _find_last(
+        history, LEADER_EVENTS, since, lambda e: name in (getattr(e, "node", ""), getattr(e, "leader", ""))
+    )
+
+
+def _find_violation(history: History, verdicts: Iterable[Verdict], subject: str) -> Recorded | None:
+    """Return the first event that violated the check named `subject`."""
+    violations = [violation for verdict in verdicts if verdict.name == subject for violation in verdict.broken]
+    return history.trace[min(violations, key=lambda violation: violation.seq).seq] if violations else None
+
+
+def _no_answer_message(history: History, verdicts: Iterable[Verdict], subject: str, at: Micros) -> str:
+    failed = next((verdict for verdict in verdicts if verdict.name == subject and not verdict.passed), None)
+    if failed is not None:
+        return (
+            f"`{subject}` is {failed.state} ({failed.seen}), but no single event caused that; "
+            "ask about a task, a node, a service or `leader`"
+        )
+    if any(verdict.name == subject for verdict in verdicts):
+        return f"`{subject}`: no event violated this check; ask about a task, a node, a service or `leader`"
+    tasks = [task.last.name for task in history.tasks.by_id.values()]
+    known = ["leader", *history.nodes.by_name, *history.services.by_name, *dict.fromkeys(tasks)]
+    if subject in known or subject in history.tasks.by_id:
+        hint = "; ask about a later time" if at < history.end else ""
+        return f"nothing has happened to `{subject}` by {format_seconds(at)}{hint}"
+    suggestion = did_you_mean(subject, known)
+    hint = f"did you mean `{suggestion}`?" if suggestion else f"choose from {format_names(known)}"
+    return f"`{subject}` is not in this run; {hint}"

@@ -1,0 +1,57 @@
+"""Builds the causal chain of an event, as `why` and the HTML report show it.
+
+The chain consists of the recorded causes, plus the links that the trace implies: the dispatcher's message before an
+agent acts, the restart delay before a replacement starts, and the election timeout before a candidacy. A partition is
+shown with its effect: which nodes are cut off, and which managers keep the quorum.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from swarmsim.api.values import Micros
+from ..checks.verdict import format_seconds
+from ..history import History
+from ..history.elections import Timeout
+from .partitions import explain_partitions
+from .sentences import describe
+
+
+class ChainLink(NamedTuple):
+    at: Micros
+    text: str
+
+
+def chain(history: History, seq: int) -> list[ChainLink]:
+    """Return the event `seq` and its causes, latest first."""
+    links: list[ChainLink] = []
+    for recorded in history.trace.chain(seq):
+        links += [ChainLink(recorded.at, text) for text in partition_effects(history, recorded.seq) if links]
+        links.append(link(history, recorded.seq))
+        if recorded.seq in history.pipeline.via:
+            links.append(link(history, history.pipeline.via[recorded.seq]))
+        if recorded.seq in history.election_timeouts:
+            links.append(ChainLink(recorded.at, timeout_text(history.election_timeouts[recorded.seq])))
+    return links
+
+
+def link(history: History, seq: int) -> ChainLink:
+    recorded = history.trace[seq]
+    return ChainLink(recorded.at, describe(recorded.event, history.actions.get(seq)))
+
+
+def partition_effects(history: History, seq: int) -> list[str]:
+    """Describe the state of the network after an event that starts a partition. Other events get an empty list."""
+    at = history.trace[seq].at
+    starts_partition = any(block.seq == seq for block in history.reachability.blocks.at(at))
+    return explain_partitions(history, at) if starts_partition else []
+
+
+def timeout_text(timeout: Timeout) -> str:
+    expires = f"{timeout.node}'s election timeout expires"
+    if timeout.failed_term:
+        return f"{expires}: its election in term {timeout.failed_term} got no majority"
+    if not timeout.leader:
+        return f"{expires}: it knows of no leader"
+    duration = f" for at least {format_seconds(timeout.silent)}" if timeout.silent else ""
+    return f"{expires}: no heartbeat from the leader {timeout.leader}{duration}"

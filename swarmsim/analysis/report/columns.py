@@ -1,0 +1,242 @@
+"""Lays out the printed timeline, with a column for each node that fits (docs/running.md#what-run-prints).
+
+A cell shows a node's state only when that state changes. Otherwise the column has a vertical line, or a gap while the
+node is off. Lines are at most 100 characters wide. The module also wraps text and aligns tables for other reports.
+"""
+
+from __future__ import annotations
+
+import re
+import textwrap
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from swarmsim.api.states import NodeState
+from swarmsim.api.values import Micros
+from swarmsim.scenario.selectors import NodeNames, SelectorList
+from swarmsim.trace.events import FaultStarted
+from ..history import History
+from ..history.nodes import RaftRole
+
+if TYPE_CHECKING:
+    from swarmsim.scenario.loader import Scenario
+
+
+WIDTH = 100
+MIN_TEXT_WIDTH = 48  # characters reserved for the text to the right of the node columns
+SHORT_NAME_WIDTH, MAX_NAME_WIDTH = 8, 12  # headings are abbreviated above the first length, and cut at the second
+#: Drawn in a column whose state is unchanged: normally, during a network fault, and while the node is off.
+SOLID_LINE, DOTTED_LINE, GAP = "│", "┊", " "
+OFF, DOWN, UNKNOWN = "×", "D", "?"
+_MARKS = {NodeState.DOWN: DOWN, NodeState.UNKNOWN: UNKNOWN}
+
+
+_SPACE_BEFORE_UNIT = re.compile(r"(?<=\d) (?=(s|ms|min|h|d)\b)")
+
+
+def wrap(text: str, width: int, first: str = "", then: str = "") -> list[str]:
+    """Wrap text, keeping each number with its unit. `first` and `then` indent the first and the later lines."""
+    protected = _SPACE_BEFORE_UNIT.sub("\u00a0", text)
+    lines = textwrap.wrap(protected, width, initial_indent=first, subsequent_indent=then, break_on_hyphens=False)
+    return [line.replace("\u00a0", " ") for line in lines]
+
+
+def align_table(rows: Sequence[Sequence[str]], gap: int = 2, right: bool = False, min_width: int = 0) -> list[str]:
+    """Return the lines of a table. `right` right-aligns all columns but the first; `min_width` includes the gap."""
+    widths = [max(min_width - gap, *map(len, column)) for column in zip(*rows, strict=True)]
+    pads = [str.rjust if right and i else str.ljust for i in range(len(widths))]
+    cells = ((pad(cell, width) for pad, cell, width in zip(pads, row, widths, strict=True)) for row in rows)
+    return [(" " * gap).join(row).rstrip() for row in cells]
+
+
+def align_with_remarks(rows: Sequence[Sequence[str]], gap: int = 2) -> list[str]:
+    """Return the lines of a table of numbers. Its last column is free text, and moves below the row if too long."""
+    out = []
+    for text, (*_, remark) in zip(align_table([row[:-1] for row in rows], gap, right=True), rows, strict=True):
+        fits = len(text) + 3 + len(remark) <= WIDTH
+        out += [f"{text}   {remark}".rstrip()] if fits else [text, *wrap(remark, WIDTH, "    ", "    ")]
+    return out
+
+
+class Line(NamedTuple):
+    """One printed line."""
+
+    text: str
+    #: The position at which the node columns end, for coloring them. 0 if the line has none.
+    cells: int = 0
+
+
+class NodeGrid:
+    """A renderer of timeline rows. Rows must be added in order of time, because cells show only changes."""
+
+    def __init__(self, history: History, scenario: Scenario | None, min_text_width: int = MIN_TEXT_WIDTH) -> None:
+        self.history = history
+        names = list(history.nodes.by_name)
+        self.time_width = max(8, len(f"{history.end / 1e6:.3f}"))
+        heads = dict(zip(names, short_names(names), strict=True))
+        numbers = [n.term if history.is_raft_only else n.running for n in history.nodes.by_name.values()]
+        digits = max((len(str(max(s.values))) for s in numbers), default=1)
+        self._digits = digits
+        available_width = WIDTH - self.time_width - 2 - min_text_width
+        self.shown = choose_columns(
+            names, nodes_by_relevance(history, scenario), lambda n: self._width(heads[n]), available_width
+        )
+        self.hidden = [n for n in names if n not in self.shown]
+        self.headings = [heads[n] for n in self.shown] + ([f"+{len(self.hidden)}"] if self.hidden else [])
+        self.widths = [self._width(head) for head in self.headings]
+        self.text_start = self.time_width + 2 + sum(self.widths)
+        self._last_cells: dict[str, str] = {}
+        self._at: Micros = 0
+        self.used_marks: dict[str, None] = {}  # which of `UNKNOWN` and `DOTTED_LINE` have appeared, for the legend
+
+    def _width(self, head: str) -> int:
+        """Return a column's width: its heading plus two spaces, or a cell such as `DL2` plus one."""
+        return max(5, len(head) + 2, 3 + self._digits)
+
+    def heading_line(self) -> Line:
+        heads = "".join(h.ljust(w) for h, w in zip(self.headings, self.widths, strict=True))
+        return Line(f"{'seconds':>{self.time_width}}  {heads}".rstrip())
+
+    def row(self, at: Micros, state_at: Micros, mark: str, texts: Sequence[str], full: bool = False) -> list[Line]:
+        """Return the lines for one event: its time, the cells that changed up to `state_at`, and its texts."""
+        self._at = max(self._at, at, state_at)
+        cells = [self._cell(name, full) for name in self.shown]
+        if self.hidden:
+            cells.append(self._hidden_cell(full))
+        first, *more = texts
+        wrapped = self._wrap(f"{mark} {first}" if mark else first, "    ")
+        out = [self._line(f"{at / 1e6:.3f}", cells, wrapped[0])]
+        fillers = self._fillers()
+        out += [self._line("", fillers, part) for part in wrapped[1:]]
+        for text in more:
+            out += [self._line("", fillers, part) for part in self._wrap("  " + text, "    ")]
+        return out
+
+    def _wrap(self, text: str, indent: str) -> list[str]:
+        start = re.match(r" *", text)
+        first_indent = start[0] if start else ""
+        width = WIDTH - self.text_start
+        return wrap(text.strip(), width, first_indent, indent) or [""]
+
+    def _line(self, time: str, cells: list[str], text: str) -> Line:
+        body = "".join(c.ljust(w) for c, w in zip(cells, self.widths, strict=True))
+        return Line(f"{time:>{self.time_width}}  {body}{text}".rstrip(), self.text_start)
+
+    def _fillers(self) -> list[str]:
+        return [self._filler(name) for name in self.shown] + ([SOLID_LINE] if self.hidden else [])
+
+    def _filler(self, name: str) -> str:
+        node = self.history.nodes.by_name[name]
+        if self._at < node.since or not node.on.at(self._at):
+            return GAP
+        if node.link_fault_count.at(self._at):
+            self.used_marks[DOTTED_LINE] = None
+            return DOTTED_LINE
+        return SOLID_LINE
+
+    def _cell(self, name: str, full: bool) -> str:
+        text = format_cell(self.history, name, self._at)
+        if self._last_cells.get(name) == text and not full:
+            return self._filler(name)
+        self._last_cells[name] = text
+        if UNKNOWN in text:
+            self.used_marks[UNKNOWN] = None
+        return text
+
+    def _hidden_cell(self, full: bool) -> str:
+        """Return the cell of the last column: the number of containers on all nodes that have no column."""
+        text = f" {sum(self.history.nodes.by_name[n].running.at(self._at) for n in self.hidden)}"
+        if self._last_cells.get("") == text and not full:
+            return SOLID_LINE
+        self._last_cells[""] = text
+        return text
+
+
+def format_cell(history: History, name: str, at: Micros) -> str:
+    """Return a node's cell, such as `L2`, ` 4`, `×` or `D`.
+
+    The number counts running containers. In a Raft-only cluster it is the term.
+    """
+    node = history.nodes.by_name[name]
+    if at < node.since:
+        return GAP  # the node joins later
+    role = node.role.at(at)
+    letter = role[0].upper() if role is not RaftRole.NONE else ""
+    if history.is_raft_only:
+        if not node.on.at(at):
+            return OFF
+        return f"{letter}{node.term.at(at)}" if letter else GAP
+    state = node.state.at(at)
+    mark = "" if state is None else _MARKS.get(state, "")
+    number = node.running.at(at)
+    if not node.on.at(at):
+        return (DOWN if mark == DOWN else OFF) + (str(number) if number else "")  # containers outlive a stopped engine
+    return f"{mark}{letter}{number}" if letter else f"{mark or ' '}{number}"
+
+
+# ---- choice of nodes and headings -------------------------------------------------------------------------
+
+
+def choose_columns(names: list[str], priority: list[str], width: Any, available: int) -> list[str]:
+    """Return as many nodes as fit, chosen by `priority` and listed in cluster order."""
+    if sum(width(n) for n in names) <= available:
+        return names
+    # Reserve a column for the sum of the remaining nodes.
+    available -= max(5, len(f"+{len(names)}") + 2)
+    selected = []
+    for name in priority:
+        needed = width(name)
+        if needed > available:
+            break
+        selected.append(name)
+        available -= needed
+    return [n for n in names if n in selected]
+
+
+def nodes_by_relevance(history: History, scenario: Scenario | None) -> list[str]:
+    """Return all nodes, starting with managers, then nodes that the scenario names, then targets of faults."""
+    managers = [m.name for m in history.nodes.managers()]
+    named = named_nodes(scenario) if scenario is not None else []
+    faulted = [n for r in history.trace.of(FaultStarted) if not r.event.tasks for n in r.event.nodes]
+    order = dict.fromkeys([*managers, *named, *faulted, *history.nodes.by_name])
+    return [n for n in order if n in history.nodes.by_name]
+
+
+def named_nodes(scenario: Scenario) -> list[str]:
+    """Return the nodes that the scenario's timeline entries and expectations mention by name."""
+    names: list[str] = []
+    for entry in scenario.timeline:
+        for selector in entry.targets.values():
+            names += _selected_names(selector)
+    for expectation in scenario.expect:
+        names += _selected_names(expectation.target)
+    return names
+
+
+def _selected_names(selector: Any) -> list[str]:
+    if isinstance(selector, SelectorList):
+        return [name for part in selector.parts for name in _selected_names(part)]
+    return list(selector.names) if isinstance(selector, NodeNames) else []
+
+
+def short_names(names: list[str]) -> list[str]:
+    """Abbreviate long host names for headings: drop the domain and the common prefix, then keep only the end."""
+    if max(map(len, names), default=0) <= SHORT_NAME_WIDTH:
+        return names
+    short = [n.split(".")[0] for n in names]
+    if len(set(short)) < len(names):
+        short = names
+    prefix_length = len(_common_prefix([re.findall(r"[^-.]*[-.]?", n) for n in short]))
+    short = ["…" + n[prefix_length:] if prefix_length > 1 else n for n in short]
+    truncated = [n if len(n) <= MAX_NAME_WIDTH else "…" + n[1 - MAX_NAME_WIDTH :] for n in short]
+    return truncated if len(set(truncated)) == len(names) else [f"node{i + 1}" for i in range(len(names))]
+
+
+def _common_prefix(split_names: list[list[str]]) -> str:
+    """Return the leading parts that all names have in common. A name's last part is never included."""
+    prefix = ""
+    for parts in zip(*split_names, strict=False):
+        if len(set(parts)) > 1 or not parts[0].endswith(("-", ".")):
+            break
+        prefix += parts[0]
+    return prefix

@@ -1,0 +1,54 @@
+"""Describes the services that end a run in an unintended state, whether or not they had an outage."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from swarmsim.api.states import UpdateState
+from ..history import History
+from ..history.services import ServiceHistory
+from .phrases import join_and, with_short_digests
+
+PAUSED = {UpdateState.PAUSED: "its update is paused", UpdateState.ROLLBACK_PAUSED: "its rollback is paused"}
+
+
+def end_states(history: History) -> dict[str, str]:
+    """Map each such service to a description, such as `it runs web:1 and web:2; its update is paused`."""
+    images: dict[str, set[str]] = {}
+    for task in history.tasks.containers.keys() & history.tasks.by_id.keys():
+        last = history.tasks.by_id[task].last
+        images.setdefault(last.service, set()).add(last.image.partition("@")[0])
+    services = [service for service in history.services.by_name.values() if not service.removed and not service.is_job]
+    updated: dict[int, list[str]] = {}
+    for service in services:
+        if service.update.now is UpdateState.COMPLETED:
+            updated.setdefault(_last_update(history, service), []).append(service.name)
+    texts = {
+        service.name: "; ".join(_problems(history, service, images.get(service.name, set()), updated))
+        for service in services
+    }
+    return {name: with_short_digests(text) for name, text in texts.items() if text}
+
+
+def _problems(
+    history: History, service: ServiceHistory, images: set[str], updated: dict[int, list[str]]
+) -> Iterator[str]:
+    """Yield each problem of a service. `updated` maps a command to the services whose update it completed."""
+    if service.serving.now > service.desired.now:
+        yield f"more tasks run than desired ({service.serving.now}/{service.desired.now})"
+    if len(images) > 1:
+        yield f"it runs {join_and(sorted(images))}"
+    if service.update.now in PAUSED:
+        yield PAUSED[service.update.now]
+    if service.update.now is UpdateState.ROLLBACK_COMPLETED:
+        others = updated.get(_last_update(history, service))
+        mixed = (
+            f" while the same command updated {join_and(others, 3)}, so the stack runs two releases" if others else ""
+        )
+        yield f"it was rolled back{mixed}"
+
+
+def _last_update(history: History, service: ServiceHistory) -> int:
+    """Return the sequence number of the command that started the service's last update."""
+    starts = (change.seq for change in reversed(service.events) if change.event.update is UpdateState.UPDATING)
+    return history.roots[next(starts, 0)]

@@ -1,0 +1,379 @@
+"""Assembles and prints the report of `swarmsim run` (docs/running.md#what-run-prints).
+
+The report reads like an incident report: a header, the timeline, the verdicts, the under-replicated services, Docker's
+tables and a footer. All facts come from the trace, through `swarmsim.analysis.history`. Color is used only on a
+terminal, and never shows anything that the text does not.
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Sequence
+from typing import Any, Protocol, TextIO
+
+from swarmsim.api.objects import LINUX
+from swarmsim.api.values import Micros
+from swarmsim.errors import printable
+from swarmsim.scenario.vocabulary import count_of
+from swarmsim.trace.events import HostsReady, RunEnded, SteadyReached, SwarmReady
+from ..checks.outcome import Judgement
+from ..history import History
+from .columns import DOTTED_LINE, UNKNOWN, WIDTH, Line, NodeGrid, wrap
+from .memory_limits import overcommitted
+from .outages import main_phase
+from .outcomes import outcome_lines
+from .phrases import format_exact, join_and
+from .requests import request_lines
+from .summary import docker_lines, service_lines
+from .timeline.collect import collect_notes, violation_notes
+from .timeline.lines import group_notes
+from .timeline.wording import format_group, group_mark
+from .unused import Unused
+from .verdicts import STATE_WIDTH, verdict_lines
+
+MAX_WARNINGS = 5
+
+
+class ReportableResult(Protocol):
+    """The part of `swarmsim.Result` that a report needs."""
+
+    scenario: Any
+    seed: int
+    ended_at: Micros
+    took: float
+
+    @property
+    def history(self) -> History: ...
+
+    @property
+    def state(self) -> str: ...
+
+    @property
+    def verdicts(self) -> Sequence[Any]: ...
+
+    @property
+    def judgement(self) -> Judgement: ...
+
+    @property
+    def unused(self) -> Sequence[Unused]: ...
+
+    @property
+    def digest(self) -> str: ...
+
+    @property
+    def again(self) -> str: ...
+
+
+def print_run(
+    result: ReportableResult, *, quiet: bool = False, figure: str | None = None, file: TextIO | None = None
+) -> None:
+    """Print the report of a run. With `quiet`, print only the problems and the footer."""
+    out = sys.stdout if file is None else file
+    page = quiet_lines(result, figure) if quiet else full_lines(result, figure)
+    texts = [Line(make_encodable(printable(line.text), out), line.cells) for line in page]
+    if out.isatty() and not os.environ.get("NO_COLOR"):
+        _print_colored(texts, out)
+    else:
+        out.writelines(line.text + "\n" for line in texts)
+
+
+def full_lines(result: ReportableResult, figure: str | None = None) -> list[Line]:
+    history = result.history
+    sections = [
+        *_header_and_timeline(result, history),
+        [*verdict_lines(result.verdicts, result.scenario.file), *_outcome_section(result)],
+        service_lines(history, result.scenario.services),
+        _memory_warning(result),
+        _unused_warnings(result),
+        request_lines(history),
+        docker_lines(history),
+        _replay_lines(result),
+        footer_lines(result, figure),
+    ]
+    return _join_sections([section for section in sections if section])
+
+
+def _memory_warning(result: ReportableResult) -> list[Line]:
+    warnings = overcommitted(result.scenario, result.history.trace)
+    return [Line(line) for text in warnings for line in wrap(f"warning: {text}", WIDTH, then="  ")]
+
+
+def _unused_warnings(result: ReportableResult) -> list[Line]:
+    return [Line(line) for unused in result.unused for line in wrap(unused.warning, WIDTH, then="  ")]
+
+
+def replay_notes(result: ReportableResult) -> list[str]:
+    """Return notes on how a replay adjusted a session, and on a non-passing file saved by another release."""
+    stamp, changes = result.scenario.stamp, result.scenario.adjustments
+    more = [f"{len(changes) - MAX_WARNINGS} more adjustments"] if len(changes) > MAX_WARNINGS else []
+    notes = [f"the replay differs from the recording: {'; '.join([*changes[:MAX_WARNINGS], *more])}"] if changes else []
+    if stamp is not None and result.state != "PASS":
+        notes.append(stamp.release_note(result.digest))
+    return [f"note: {note}" for note in notes if note]
+
+
+def _replay_lines(result: ReportableResult) -> list[Line]:
+    return [Line(line) for note in replay_notes(result) for line in wrap(note, WIDTH, then="  ")]
+
+
+def story(result: ReportableResult) -> str:
+    """Return the header and the timeline of a run, without verdicts and tables. Meant for notebooks."""
+    return "\n".join(line.text for line in _join_sections(_header_and_timeline(result, result.history)))
+
+
+def quiet_lines(result: ReportableResult, figure: str | None = None) -> list[Line]:
+    not_passed = [v for v in result.verdicts if not v.passed]
+    reasons = _outcome_section(result) if result.judgement.findings or result.judgement.disabled else []
+    return [
+        *verdict_lines(not_passed, result.scenario.file),
+        *reasons,
+        *_unused_warnings(result),
+        *_replay_lines(result),
+        *footer_lines(result, figure),
+    ]
+
+
+def _outcome_section(result: ReportableResult) -> list[Line]:
+    texts = outcome_lines(result.judgement, result.verdicts)
+    indents = ((text.lstrip(), " " * (len(text) - len(text.lstrip()))) for text in texts)
+    return [Line(line) for text, indent in indents for line in wrap(text, WIDTH, indent, indent + "    ")]
+
+
+def _join_sections(sections: list[list[Line]]) -> list[Line]:
+    """Join the sections with a blank line between them."""
+    out: list[Line] = []
+    for section in sections:
+        out += [Line(""), *section] if out else section
+    return out
+
+
+# ---- header -----------------------------------------------------------------------------------------------
+
+
+def header_lines(result: ReportableResult) -> list[Line]:
+    scenario = result.scenario
+    question = wrap(scenario.question[:1].upper() + scenario.question[1:], WIDTH)
+    rules = [line for text in describe_modifications(result) for line in wrap(text, WIDTH, then="  ")]
+    shown = scenario.warnings[:MAX_WARNINGS]
+    warnings = [line for text in shown for line in wrap(f"warning: {text}", WIDTH, then="  ")]
+    if len(scenario.warnings) > len(shown):
+        warnings.append(f"warning: {len(scenario.warnings) - len(shown)} more; `swarmsim validate` lists them all")
+    texts = [
+        *question,
+        *wrap(" · ".join(facts(result)), WIDTH),
+        *_node_assumptions(scenario),
+        *_image_assumptions(scenario),
+        *rules,
+        *warnings,
+    ]
+    return [Line(text) for text in texts]
+
+
+def _node_assumptions(scenario: Any) -> list[str]:
+    """Describe the nodes that were assumed for a stack file, as options that the user can copy and edit."""
+    if not scenario.assumed:
+        return []
+    out = ["assuming nodes that satisfy the stack's constraints; edit these options or use --nodes FILE:"]
+    for option in scenario.assumed:
+        if len(out) > 1 and len(out[-1]) + 1 + len(option) <= WIDTH:
+            out[-1] += f" {option}"
+        else:
+            out.append(f"  {option}")
+    return out
+
+
+def _image_assumptions(scenario: Any) -> list[str]:
+    """State the assumptions about images, and how to override them.
+
+    The images of a user's stack are assumed to exist, so a misspelled tag goes unnoticed. If some nodes are not
+    linux/amd64, the images are also assumed to support the platforms of those nodes.
+    """
+    assumed_to_exist = scenario.stack.name and not scenario.cluster.images
+    out = ["all images are assumed to exist; use --missing IMAGE for one that does not"] if assumed_to_exist else []
+    platforms = dict.fromkeys(host.platform for host in scenario.hosts if host.platform != LINUX)
+    platform_names = list(map(str, platforms))
+    images = dict.fromkeys(spec.task.container.image for spec in scenario.services.values())
+    undeclared = [image for image in images if image not in scenario.cluster.images]
+    if platform_names and undeclared:
+        text = f"images are assumed to support {join_and(platform_names)} as well; if one does not, write for example"
+        example = f'cluster: {{images: {{"{undeclared[0]}": linux/amd64}}}}'
+        example += " in the file that you pass to --nodes" if scenario.stack.name else ""
+        out += wrap(f"{text} {example}", WIDTH, then="  ")
+    return out
+
+
+def facts(result: ReportableResult) -> list[str]:
+    """Return the parts of the run's one-line summary: name, seed, duration, nodes and services."""
+    scenario = result.scenario
+    parts = [scenario.name, f"seed {result.seed}", format_run_time(result.ended_at), _describe_nodes(scenario)]
+    return [*parts, *_describe_services(result)]
+
+
+def remarks(result: ReportableResult) -> list[str]:
+    """Return the remarks for an HTML report: how the swarm was modified, and why it did not recover."""
+    judgement = result.judgement
+    is_plain = not (judgement.findings or judgement.disabled)
+    reasons = () if is_plain else map(str.strip, outcome_lines(judgement, result.verdicts))
+    return [*describe_modifications(result), *reasons, *replay_notes(result)]
+
+
+def describe_modifications(result: ReportableResult) -> list[str]:
+    """Describe how the simulated swarm differs from SwarmKit.
+
+    Lists the user's components, the purpose of each disabled rule, and the effect that the scenario's author expects.
+    """
+    from swarmsim.components.loader import describe_component
+    from swarmsim.swarm.ablation import RULES
+
+    scenario = result.scenario
+    texts = [f"with {describe_component(kind)}" for kind in scenario.components]
+    texts += [f"without {name}: {RULES[name].description}" for name in scenario.without]
+    texts += [f"with {name}, which the file disables: {RULES[name].description}" for name in scenario.restored]
+    if scenario.without and scenario.expectation and not scenario.restored:
+        texts.append(f"expected: {scenario.expectation}")
+    return texts
+
+
+def _describe_nodes(scenario: Any) -> str:
+    managers, workers = len(scenario.managers), len(scenario.workers)
+    if scenario.cluster.only:
+        return f"Raft-only cluster, {count_of(managers, 'server')}"
+    return f"{count_of(managers, 'manager')}, {count_of(workers, 'worker')}"
+
+
+def _describe_services(result: ReportableResult) -> list[str]:
+    from swarmsim.scenario.steps.create import describe
+
+    specs = result.scenario.services
+    if not specs:
+        return []
+    texts = [f"{name} {_service_size(describe(spec))}" for name, spec in specs.items()]
+    return [", ".join(texts) if len(texts) <= 4 else f"{len(texts)} services"]
+
+
+def _service_size(description: str) -> str:
+    """Shorten a service's description to its size: `×12`, `global` or `job of 5`."""
+    size = description.split(" × ", maxsplit=1)[0]
+    return f"×{size}" if size.isdigit() else size
+
+
+def format_run_time(us: int) -> str:
+    """Format a simulated duration: `60 s`, `47.6 s` or `1 h 30 min`."""
+    return f"{us / 1e6:.1f}".removesuffix(".0") + " s" if us < 600_000_000 else format_exact(us - us % 1_000_000)
+
+
+def legend(grid: NodeGrid) -> list[Line]:
+    raft_only = grid.history.is_raft_only
+    items = ["number: term" if raft_only else "number: running containers"]
+    items += ["L leader  F follower  C candidate", "× off", *([] if raft_only else ["D marked DOWN"])]
+    items += ["? UNKNOWN"] if UNKNOWN in grid.used_marks else []
+    items += [f"{DOTTED_LINE} network fault"] if DOTTED_LINE in grid.used_marks else []
+    out = [items[0]]
+    for item in items[1:]:
+        if len(out[-1]) + 3 + len(item) <= WIDTH:
+            out[-1] += f" · {item}"
+        else:
+            out.append(item)
+    return [Line(text) for text in out]
+
+
+# ---- timeline ---------------------------------------------------------------------------------------------
+
+
+def _header_and_timeline(result: ReportableResult, history: History) -> list[list[Line]]:
+    """Return the header and the timeline. They are built together because the legend depends on the rows."""
+    if history.ready is None:
+        return [header_lines(result)]
+    grid = NodeGrid(history, result.scenario)
+    rows: list[Line] = []
+    violations = [violation for verdict in result.verdicts for violation in verdict.broken]
+    for group in group_notes([*collect_notes(history), *violation_notes(violations)]):
+        state_at = min(group.last_at, group.at + 100_000)
+        all_cells = group.kind in (SwarmReady, HostsReady, SteadyReached, RunEnded)
+        rows += grid.row(group.at, state_at, group_mark(group), format_group(group, history), all_cells)
+    return [[*header_lines(result), *legend(grid)], [grid.heading_line(), *rows]]
+
+
+# ---- footer -----------------------------------------------------------------------------------------------
+
+
+def footer_lines(result: ReportableResult, figure: str | None) -> list[Line]:
+    passed = sum(v.passed for v in result.verdicts)
+    facts = [
+        f"{passed} of {count_of(len(result.verdicts), 'check')}",
+        *describe_worst_outage(result.history),
+        f"{format_run_time(result.ended_at)} in {result.took:.2f} s",
+        f"digest {result.digest[:12]}",
+        *([f"figure {figure}"] if figure else []),
+    ]
+    out = [f"{result.state:<{STATE_WIDTH}}{facts[0]}"]
+    for fact in facts[1:]:
+        if len(out[-1]) + 3 + len(fact) <= WIDTH:
+            out[-1] += f"   {fact}"
+        else:
+            out.append(" " * STATE_WIDTH + fact)
+    file, overrides, _ = result.scenario.origin
+    return [Line(text) for text in [*out, f"again: {result.again}", *overrides.input_note(file)]]
+
+
+def describe_worst_outage(history: History) -> list[str]:
+    """Describe the worst outage, which a PASS would hide: `worst: web 0/1 for 1 d, mostly restart delay`."""
+    worst = history.worst_outage
+    if worst is None:
+        return []
+    name, outage = worst
+    until = "" if outage.is_over else " until the end"
+    phase = main_phase(history, outage)
+    text = f"worst: {name} {outage.lowest}/{outage.desired} for {format_run_time(outage.length)}{until}"
+    return [f"{text}, mostly {phase}" if phase else text]
+
+
+# ---- encoding and colors ----------------------------------------------------------------------------------
+
+#: Each replacement is one character, to keep columns aligned. Arrows may be longer: they appear only in sentences.
+_ASCII_FALLBACKS = str.maketrans({"│": "|", "┊": ":", "×": "x", "✗": "X", "·": "-", "…": "~", "→": "->", "↔": "<->"})
+
+
+def make_encodable(text: str, out: TextIO) -> str:
+    """Return the text, converted to ASCII if the encoding of `out` cannot represent it."""
+    encoding = getattr(out, "encoding", None) or "utf-8"
+    try:
+        text.encode(encoding)
+    except (UnicodeEncodeError, LookupError):
+        return text.translate(_ASCII_FALLBACKS).encode("ascii", "replace").decode("ascii")
+    return text
+
+
+_VERDICT_STYLES = {"PASS": "green", "FAIL": "bold red", "UNKNOWN": "yellow"}
+
+
+def _print_colored(page: Sequence[Line], out: TextIO) -> None:
+    from rich.console import Console
+
+    console = Console(file=out, highlight=False, soft_wrap=True)
+    for line in page:
+        console.print(_colorize(line), markup=False)
+
+
+def _colorize(line: Line) -> Any:
+    """Color the verdict at the start of a line, and the symbols of a timeline row."""
+    from rich.text import Text
+
+    text = Text(line.text)
+    state = line.text.split(" ", 1)[0]
+    if state in _VERDICT_STYLES:
+        text.stylize(_VERDICT_STYLES[state], 0, len(state))
+    if line.cells:
+        _colorize_row(text, line)
+    return text
+
+
+def _colorize_row(text: Any, line: Line) -> None:
+    for i, letter in enumerate(line.text[: line.cells]):
+        style = {"│": "dim", "┊": "yellow", "×": "bold red", "D": "red", "?": "yellow", "L": "green"}.get(letter)
+        if style:
+            text.stylize(style, i, i + 1)
+    style = {">": "cyan", "!": "bold red", "✗": "bold red"}.get(line.text[line.cells : line.cells + 1], "")
+    if style:
+        text.stylize(style, line.cells, line.cells + 1)

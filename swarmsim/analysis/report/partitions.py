@@ -1,0 +1,73 @@
+"""Describes the effect of the active partitions: which nodes are cut off, and which managers keep the quorum."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from swarmsim.api.values import Micros
+from ..history import History
+from ..history.reachability import CONTROL, PORTS, Split
+from .phrases import join_and, join_commas
+from .tables import natural_key
+
+#: The maximum number of hosts, and of links, that one sentence names.
+MAX_NAMES, MAX_LINKS = 5, 3
+
+
+def explain_partitions(history: History, at: Micros) -> list[str]:
+    """Return one sentence for each port that a partition affects at the time `at`."""
+    if not history.reachability.blocks.at(at):
+        return []
+    splits = history.reachability.splits(at)
+    texts = [
+        _control_text(history, split, at) if split.port == CONTROL else _other_port_text(split) for split in splits
+    ]
+    if splits[0].port != CONTROL:
+        texts[-1] += f"; {'Raft is' if history.is_raft_only else 'Raft and heartbeats are'} not affected"
+    elif all(block.port == CONTROL for block in history.reachability.blocks.at(at)) and not history.is_raft_only:
+        texts[-1] += "; gossip and overlay traffic are not affected"
+    return texts
+
+
+def _control_text(history: History, split: Split, at: Micros) -> str:
+    members = history.reachability.membership.at(at).members
+    if not members:
+        return _connectivity(split)
+    kind = "server" if history.is_raft_only else "manager"
+    if not split.quorum:
+        parts = [f"no {kind} can reach a quorum ({len(members) // 2 + 1} of {len(members)} {kind}s)"]
+        parts += [f"{_cut_off_text(split)} from all {kind}s"] if split.cut_off else []
+    else:
+        quorum_text = f"{_names(split.quorum)} {'keeps' if len(split.quorum) == 1 else 'keep'} the quorum"
+        if split.electable != split.quorum:
+            quorum_text = f"only {_names(split.electable)} can reach a majority directly"
+        parts = [_cut_off_text(split) if split.cut_off else f"no node is cut off from the {kind}s", quorum_text]
+    missing = [(a, b) for a, b in split.missing if (a, b) not in split.one_way and (b, a) not in split.one_way]
+    if missing:
+        parts.append(f"blocked links: {_links([sorted(pair, key=natural_key) for pair in missing], '↔')}")
+    if split.one_way:
+        parts.append(f"blocked in one direction: {_links(split.one_way, '→')}")
+    return "; ".join(parts)
+
+
+def _other_port_text(split: Split) -> str:
+    port = "ESP" if split.port == "esp" else f"port {split.port}"
+    return f"{PORTS[split.port]} ({port}): {_connectivity(split)}"
+
+
+def _connectivity(split: Split) -> str:
+    if split.cut_off:
+        return _cut_off_text(split) + (" (some links still work in one direction)" if split.one_way else "")
+    return "no node is cut off" + (", but some links are blocked" if split.missing else "")
+
+
+def _cut_off_text(split: Split) -> str:
+    return f"{_names(split.cut_off)} {'is' if len(split.cut_off) == 1 else 'are'} cut off"
+
+
+def _names(hosts: Iterable[str]) -> str:
+    return join_and(sorted(hosts, key=natural_key), MAX_NAMES)
+
+
+def _links(pairs: Iterable[Iterable[str]], arrow: str) -> str:
+    return join_commas(sorted(map(arrow.join, pairs), key=natural_key), MAX_LINKS)

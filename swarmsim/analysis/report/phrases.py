@@ -1,0 +1,91 @@
+"""Formats the small phrases that reports have in common: durations, lists of names, and names of causes."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from typing import Any
+
+from swarmsim.api.values import Micros, format_duration
+from swarmsim.trace.events import FaultEnded, FaultStarted, StepSent
+from ..checks.verdict import format_seconds
+from ..history import History
+from .tables import natural_key
+from .timeline.lines import NoteGroup
+
+
+def format_exact(us: Micros) -> str:
+    """Format a configured duration, such as `30 s` or `1 h 30 min`. From 10 ms up, it is rounded to milliseconds."""
+    us = us if us < 10_000 else round(us, -3)
+    parts = re.findall(r"([\d.]+)([a-z]+)", format_duration(us))
+    return " ".join(f"{number} {'min' if unit == 'm' else unit}" for number, unit in parts)
+
+
+def format_range(times: Sequence[Micros]) -> str:
+    """Format the range of some durations: `14.2 s` or `13.6 s to 16.1 s`."""
+    low, high = format_seconds(min(times)), format_seconds(max(times))
+    return low if low == high else f"{low} to {high}"
+
+
+def join_and(names: Sequence[str], limit: int = 3) -> str:
+    """Join distinct names as `a and b`, or as `a, b and 9 more` if there are more than `limit`."""
+    names = list(dict.fromkeys(names))
+    if len(names) <= 1:
+        return "".join(names)
+    if len(names) <= limit:
+        return f"{', '.join(names[:-1])} and {names[-1]}"
+    return f"{', '.join(names[: limit - 1])} and {len(names) - limit + 1} more"
+
+
+def join_commas(names: Sequence[str], limit: int = 4) -> str:
+    """Join distinct names as `a, b`, or as `a, b and 9 more` if there are more than `limit`."""
+    names = list(dict.fromkeys(names))
+    return ", ".join(names) if len(names) <= limit else join_and(names, limit)
+
+
+def strip_error(error: str) -> str:
+    """Return Docker's error message on one line, without the prefixes that the engine and gRPC add."""
+    return re.sub(r"(Error response from daemon: )?(rpc error: code = \w+ desc = )?", "", error).replace("\n", "; ")
+
+
+#: Docker also shows only the first 12 digits of an image ID.
+_DIGEST = re.compile(r"(sha256:[0-9a-f]{12})[0-9a-f]{52}")
+
+
+def with_short_digests(text: str) -> str:
+    return _DIGEST.sub(r"\1", text)
+
+
+def label_suffix(entry: str, verb: str) -> str:
+    """Return a timeline entry's label in parentheses, or "" if the label is just its verb."""
+    return f" ({entry})" if entry and entry != verb else ""
+
+
+_FAULT_NOUNS = {"unhealthy": "hang", "oom": "memory leak", "memory": "memory shortage", "storage": "storage outage"}
+
+
+def cause_name(history: History, root: int) -> str:
+    """Name the fault or step with the sequence number `root`, or return "" for any other event.
+
+    Examples: `the crash`, `the end of the partition`, `the scale command`, or the entry's label in backticks.
+    """
+    event = history.trace[root].event if root else None
+    if isinstance(event, FaultStarted | FaultEnded):
+        name = f"the {_FAULT_NOUNS.get(event.kind, event.kind)}" if event.entry == event.kind else f"`{event.entry}`"
+        return f"the end of {name}" if isinstance(event, FaultEnded) else name
+    if isinstance(event, StepSent):
+        return f"the {event.verb} command" if event.entry in ("", event.verb) else f"`{event.entry}`"
+    return ""
+
+
+def format_times(count: int) -> str:
+    return "once" if count == 1 else f"{count} times"
+
+
+def last_suffix(group: NoteGroup[Any]) -> str:
+    """Return the time of a line's last note as a suffix, if its notes span more than a second."""
+    return f", the last at {group.last_at / 1e6:.1f} s" if group.last_at - group.at > 1_000_000 else ""
+
+
+def task_names(group: NoteGroup[Any]) -> str:
+    return join_and(sorted((note.fact.name for note in group.notes), key=natural_key))

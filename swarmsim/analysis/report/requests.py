@@ -1,0 +1,71 @@
+"""Formats the table of simulated clients and the results of their requests, which `history.requests` counts."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from swarmsim.api.values import format_duration
+from swarmsim.scenario.vocabulary import count_of
+from swarmsim.trace.events import ClientStarted
+from ..checks.verdict import format_seconds
+from ..history import History
+from ..history.requests import ClientRequests, Span
+from ..history.traffic import SERVED, RequestResult
+from .columns import WIDTH, Line, align_with_remarks, wrap
+
+#: The maximum number of periods with lost requests that are listed for a client.
+MAX_LOSS_PERIODS = 3
+
+
+def request_lines(history: History) -> list[Line]:
+    """Return the table as text, followed by notes on why requests were lost."""
+    out = align_with_remarks(request_table(history), gap=3)
+    notes = (note for client in history.clients for note in _loss_reasons(client, history))
+    return [Line(text) for text in [*out, *(line for note in notes for line in wrap(note, WIDTH, then="    "))]]
+
+
+def _loss_reasons(client: ClientRequests, history: History) -> Iterator[str]:
+    """Yield the reasons for lost requests that the table does not show."""
+    name = client.event.service
+    spec = history.services.by_name[name].event if name in history.services.by_name else None
+    if client.killed and spec is not None:
+        grace = f"stop_grace_period ({format_duration(spec.stop_grace)})"
+        yield f"{count_of(client.killed, 'request')} to {name} cut: its containers were killed when {grace} was over"
+    if client.misdirected:
+        lost = f"{client.misdirected} of the lost requests to {name}"
+        yield f"{lost} went to a failed node, which a load balancer in front of the swarm would avoid"
+
+
+def request_table(history: History) -> list[list[str]]:
+    """Return the headings and one row per client. A result that no request had gets no column."""
+    clients = history.clients
+    results = [
+        result for result in RequestResult if result is SERVED or any(client.counts[result] for client in clients)
+    ]
+    rows = [["requests", "sent", *results, ""]] if clients else []
+    for client in clients:
+        counts = (str(client.counts[result]) for result in results)
+        rows.append([describe_client(client.event), str(client.sent), *counts, describe_losses(client)])
+    return rows
+
+
+def describe_client(event: ClientStarted) -> str:
+    """Describe a client's requests: `50/s to web:8080`, or `50/s from api to db`."""
+    unit = {1_000_000: "s", 60_000_000: "m"}.get(event.per, "h")
+    route = f"from {event.source} to {event.service}" if event.source else f"to {event.service}:{event.port}"
+    return f"{event.count}/{unit} {route}"
+
+
+def describe_losses(client: ClientRequests) -> str:
+    """List the longest periods with lost requests, such as `lost from 30.0 s to 36.1 s`, and count the others."""
+    spans = client.lost
+    if not spans:
+        return ""
+    shown = sorted(sorted(spans, key=lambda span: span.since - span.until)[:MAX_LOSS_PERIODS])
+    more = f" and {count_of(len(spans) - len(shown), 'more time')}" if len(spans) > len(shown) else ""
+    return f"lost {', '.join(_format_period(span) for span in shown)}{more}"
+
+
+def _format_period(span: Span) -> str:
+    since, until = format_seconds(span.since), format_seconds(span.until)
+    return f"at {since}" if since == until else f"from {since} to {until}"

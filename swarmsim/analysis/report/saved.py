@@ -1,0 +1,155 @@
+"""Writes the result of a run to its trace file, and reads it back, allowing for files that lack it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import Any
+
+from swarmsim.trace.recorder import Trace
+from swarmsim.trace.saved import SavedTrace, file_lines
+from swarmsim.version import __version__
+from ..checks import verdicts_of
+from ..checks.raft_safety import RaftSafety
+from ..checks.task_transitions import TaskTransitions
+from ..checks.verdict import FAIL, UNKNOWN, Broken, Verdict, VerdictState, format_seconds
+from ..checks.violation import Violation
+from .page import ReportableResult, facts, remarks
+
+
+def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
+    """Convert a verdict to plain data. Add any new field of `Verdict` here and in `verdict_from_json`."""
+    return {
+        "name": verdict.name,
+        "state": str(verdict.state),
+        "seen": verdict.seen,
+        "line": verdict.line,
+        "details": list(verdict.details),
+        "always": verdict.always,
+        "broken": [item._asdict() for item in verdict.broken],
+        "at": verdict.at,
+        "violations": [item.to_json() for item in verdict.violations],
+        "tolerated": [item.to_json() for item in verdict.tolerated],
+        "undisturbed": verdict.undisturbed,
+        "violates": verdict.violates,
+    }
+
+
+def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
+    """Reverse `verdict_to_json`. Keys that were added later must be optional, so that older traces still open."""
+    return Verdict(
+        name=str(data["name"]),
+        state=VerdictState(data["state"]),
+        seen=str(data["seen"]),
+        line=int(data["line"]),
+        details=tuple(map(str, data["details"])),
+        always=bool(data["always"]),
+        broken=tuple(
+            Broken(int(item["at"]), int(item["seq"]), str(item["property"]), str(item["text"]))
+            for item in data["broken"]
+        ),
+        at=None if data["at"] is None else int(data["at"]),
+        violations=tuple(map(Violation.from_json, data["violations"])),
+        tolerated=tuple(map(Violation.from_json, data["tolerated"])),
+        undisturbed=bool(data.get("undisturbed")),
+        violates=str(data.get("violates", "")),
+    )
+
+
+def trace_lines(result: ReportableResult) -> Iterator[str]:
+    """Return the lines of a run's trace file, including their newlines."""
+    scenario = result.scenario
+    recorded = {
+        "state": result.state,
+        "verdicts": [verdict_to_json(verdict) for verdict in result.verdicts],
+        "ended_at": result.ended_at,
+        "digest": result.digest,
+        "name": scenario.name,
+        "seed": result.seed,
+        "stack": scenario.stack.name,
+        "question": scenario.question,
+        "facts": facts(result),
+        "remarks": remarks(result),
+        **result.judgement.to_json(),
+        "again": result.again,
+    }
+    return (line + "\n" for line in file_lines(result.history.trace, __version__, recorded))
+
+
+@dataclass(frozen=True)
+class SavedResult:
+    """The result of a run as read from its trace file, for `replay` and `why`. Fields that the file lacks are empty."""
+
+    state: str
+    verdicts: tuple[Verdict, ...]
+    digest: str = ""
+    stack: str = ""
+    question: str = ""
+    facts: tuple[str, ...] = ()
+    remarks: tuple[str, ...] = ()
+    again: str = ""
+    is_truncated: bool = False
+    warnings: tuple[str, ...] = ()
+
+
+def saved_result(trace: Trace) -> SavedResult:
+    """Return the recorded result. If there is none, the state is UNKNOWN and no verdict is PASS."""
+    if not isinstance(trace, SavedTrace):
+        return replace(_unknown_result(trace, "the events alone do not include them"), digest=trace.digest())
+    warnings = []
+    result = _read_result(trace)
+    if trace.is_truncated:
+        warnings.append(
+            f"the trace is truncated: it breaks off after event {len(trace)}, at {format_seconds(trace.events[-1].at)}; "
+            "the rest of the run and its verdicts are missing"
+        )
+        result = replace(_unknown_result(trace, "the trace is truncated"), is_truncated=True)
+    elif result is None:
+        reason = "they cannot be read" if trace.version else "an older version of swarmsim did not record them"
+        warnings.append(f"the run's verdicts are unknown, because {reason}; run the scenario again to see them")
+        result = replace(_unknown_result(trace, "the trace has no verdicts"), digest=trace.run_digest)
+    elif result.digest != trace.digest():
+        other = "" if trace.version == __version__ else ", or its version recorded events differently"
+        warnings.append(
+            f"the events do not match the digest of the run, so the file was changed after it was written{other}; "
+            "the verdicts are those of the original run"
+        )
+    if trace.version and trace.version != __version__:
+        warnings.append(
+            f"the trace was written by swarmsim {trace.version}, and this is {__version__}; "
+            "running the scenario again may give another result"
+        )
+    if trace.ignored_from:
+        warnings.append(f"the text after the end of the run, from line {trace.ignored_from} on, is ignored")
+    return replace(result, warnings=tuple(warnings))
+
+
+def _read_result(trace: SavedTrace) -> SavedResult | None:
+    data = trace.result
+    if data is None:
+        return None
+    try:
+        result = SavedResult(
+            state=str(VerdictState(data["state"])),
+            verdicts=tuple(map(verdict_from_json, data["verdicts"])),
+            facts=tuple(map(str, data["facts"])),
+            remarks=tuple(map(str, data["remarks"])),
+            digest=str(data["digest"]),
+            stack=str(data["stack"]),
+            question=str(data["question"]),
+            again=str(data["again"]),
+        )
+    except (KeyError, TypeError, ValueError, OverflowError):
+        return None
+    return result if all(0 < item.seq <= len(trace) for v in result.verdicts for item in v.broken) else None
+
+
+def _unknown_result(trace: Trace, reason: str) -> SavedResult:
+    """Return an UNKNOWN result with any violations that the events show. Finding none does not prove a PASS."""
+    by_event = (RaftSafety.name, TaskTransitions.name)
+    failed = [verdict for verdict in verdicts_of(trace) if verdict.name in by_event and verdict.state is FAIL]
+    unknown = Verdict("expectations and convergence", UNKNOWN, f"not judged, because {reason}")
+    return SavedResult(str(UNKNOWN), (unknown, *failed))
+
+
+__all__ = ["SavedResult", "saved_result", "trace_lines", "verdict_from_json", "verdict_to_json"]

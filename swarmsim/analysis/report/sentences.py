@@ -1,0 +1,197 @@
+"""Defines a sentence for each kind of event, as a template that both Python and the browser fill in.
+
+`{node}` inserts a field, and `{silent:s}` inserts a duration. A part in brackets is left out if one of its fields is
+empty or 0. An event without a template is printed as its name and its fields.
+
+If a stage of the control plane (API, orchestrator, allocator, scheduler, dispatcher or agent) caused the event, the
+template has no subject. The stage is put in front of it, as in "the scheduler assigns web.2 to w2".
+"""
+
+from __future__ import annotations
+
+import re
+from enum import Enum
+from functools import cache
+from typing import Any, get_type_hints
+
+from swarmsim.api.values import Micros
+from swarmsim.trace import events as ev
+from ..checks.verdict import format_seconds
+from ..history.stages import StageAction, StoreChange
+
+SENTENCES: dict[type, str] = {
+    ev.SwarmReady: "the cluster is ready[; {leader} is the leader]",
+    ev.HostsReady: "the hosts are on, and none is in a swarm yet: {hosts}",
+    ev.SteadyReached: "steady: every service has converged",
+    ev.EndlessLoopFound: "{name} was replaced {times} times within {within:s} and never ran",
+    ev.RunEnded: "the run ends: {why}",
+    ev.DrawMade: "{entry}: {what} {value}, chosen at random from the seed",
+    ev.EntryNotFired: "{entry} is skipped: {reason}",
+    ev.StepSent: "the operator runs {verb} {target}[ ({detail})][ on {via}]",
+    ev.StepAnswered: "the command {verb} {target} returns[: {error}]",
+    ev.ClientSaid: "the client prints: {text}",
+    ev.ClientStarted: "clients[ in {source}] start sending requests to {service}",
+    ev.NodeLeft: "{node} leaves the swarm",
+    ev.RoleTaken: "{node} gets a certificate for the role {role}",
+    ev.FaultStarted: "a fault starts: {kind} {nodes}[, tasks {tasks}][ from {peers}][ ({detail})][ for {duration:s}]",
+    ev.PortBlocked: "only packets to port {port} are dropped",
+    ev.FaultEnded: "the fault ends: {kind} {nodes}",
+    ev.HostCrashed: "{node} goes down ({how})",
+    ev.EngineStarting: "{node}'s engine is launched and takes {takes:s} to start",
+    ev.HostStarted: "{node} restarts",
+    ev.WriteTorn: "{node} loses power during a disk write, which is left incomplete",
+    ev.DiskWiped: "the disk of {node} is wiped ({machines})",
+    ev.ProcessPanicked: "{node}'s engine panics: {why}",
+    ev.MessageDropped: "messages from {src} to {dst} are dropped by `{why}`",
+    ev.NewClusterForced: "{node} forces a new cluster[, without {former}]",
+    ev.ConnectionDelayed: "{node} cannot send to {peer} until it {how} in {wait:s}",
+    ev.ConnectionRefused: "{peer} refuses a connection from {node}: {why}",
+    ev.BecameCandidate: "{node} asks for votes in term {term}",
+    ev.BecamePreCandidate: "{node} starts a pre-vote in term {term}",
+    ev.BecameLeader: "{node} becomes leader in term {term}",
+    ev.BecameFollower: "{node} becomes a follower[ of {leader}] in term {term}",
+    ev.SteppedDown: "{node} steps down as leader of term {term}: {why}",
+    ev.VoteGranted: "{node} votes for {candidate} in term {term}",
+    ev.VoteRefused: "{node} refuses to vote for {candidate} in term {term}: {why}",
+    ev.EntriesAppended: "{node} appends log entries starting at index {first} (terms {terms})",
+    ev.EntriesApplied: "{node} applies log entries starting at index {first} (terms {terms})",
+    ev.SnapshotInstalled: "{node} installs a snapshot up to index {index}",
+    ev.RaftRestarted: "{node} loads its Raft state: term {term}, log up to index {last_index}[, voted for {voted_for}]",
+    ev.LogRepaired: "{node} truncates a torn record from its log: {lost}",
+    ev.SnapshotBroken: "{node} cannot read its snapshot at index {index}",
+    ev.MembershipChanged: "{node} applies index {index}: the members are {members}",
+    ev.ReadAsked: "{node} receives read request {request}",
+    ev.ReadAnswered: "{node} answers read request {request} at index {index}",
+    ev.StoreWedged: "{node}'s store has been locked for more than 30 s[; it transfers leadership to {to}]",
+    ev.LeaderUnknown: "{node} cannot catch up: the leader of term {term} is not in its member list",
+    ev.TicksDiffer: "{node} uses tick settings that differ from the cluster's",
+    ev.ManagerStopped: "{node}'s manager stops: {why}",
+    ev.LeadershipGained: "{node} has applied its whole log and starts the components that run on the leader",
+    ev.LeadershipEnded: "{node} stops the components that run on the leader",
+    ev.NodeStopped: "{node} is on but not active in the swarm: {why}",
+    ev.SecretsUsed: "the new task mounts the secrets {secrets}",
+    ev.SecretsHeld: "the secrets in {node}'s memory change[ to {secrets}]",
+    ev.StoreTurnedBack: "the store goes back to {node}'s state at index {index}",
+    ev.TagFollowed: "the image tag of {name} resolves to {image} on {node}",
+    ev.ContainerBoots: "{name} on {node} will accept connections {takes:s} after it starts",
+    ev.DataMounted: "{name} mounts data that exists only on {node}: {sources}",
+    ev.ContainerHealthChanged: "the container of {name} on {node} is {health}",
+    ev.ContainerFailing: "{name} on {node} fails its requests[: it needs {needs}, which is not serving]",
+    ev.ContainerRecovered: "{name} on {node} works again[: {needs} is serving]",
+    ev.OutOfMemory: "{name} on {node} is out of memory: the {scope} allows {size} bytes",
+    ev.PullDenied: "the registry denies {node} the image {image}: {why}",
+    ev.ProxyListsTasks: "{proxy} keeps its own list of the tasks of {service}, and refreshes it every {refresh:s}",
+    ev.ConnectionsIdle: "the load balancer forgets connections that are idle for {limit:s}",
+    ev.ContainerExited: "the container of {name} on {node} exits[ with code {code}] ({why})",
+    ev.PeerSuspected: "gossip: {node} suspects {peer}",
+    ev.PeerDeclaredDead: "gossip: {node} declares {peer} dead",
+    ev.PeerRecovered: "gossip: {node} sees {peer} alive again",
+    ev.GossipKeysOutdated: "{node} and the other nodes cannot decrypt each other's gossip: its keys are {silent:s} old",
+    ev.GossipKeysRenewed: "{node} has the current gossip keys again",
+    ev.EndpointLearned: "{node} starts sending traffic to {name} on network {network}",
+    ev.EndpointDropped: "{node} stops sending traffic to {name} on network {network}",
+    # The subject of the following patterns is a stage.
+    ev.RequestRefused: "refuses {request} on {node}: {error}",
+    ev.RestartScheduled: "schedules the replacement of {name} ({reason})[, with a restart delay of {delay:s}]",
+    ev.RestartRefused: "does not replace {name}: {reason}",
+    ev.NodeNotAllocated: "cannot give {node} an address: {explanation}",
+    ev.TaskNotAllocated: "leaves {name} in state NEW: {explanation}",
+    ev.TaskPlaced: "chooses {node} for {name}: {why}",
+    ev.TaskNotPlaced: "cannot place {name}: {explanation}[; the old task on {holder} holds the resources it needs]",
+    ev.NodeRegistered: "opens a session with {node} on {leader}",
+    ev.HeartbeatExpired: "gets no heartbeat from {node} for {silent:s} (limit {grace:s})",
+    ev.AssignmentsSent: "sends {node} its assignments[, {tasks} new or changed][, {removed} removed]",
+    ev.SessionFailed: "loses the session of {node} with {manager}: {why}",
+    ev.TaskAccepted: "accepts {name} on {node}",
+    ev.ImagePulled: "finishes pulling {image} on {node}",
+    ev.ContainerStarted: "starts the container of {name} on {node}",
+}
+
+#: Templates for writes to the store, by the kind of change. The subject is the stage that wrote.
+WRITES: dict[type, dict[StoreChange, str]] = {
+    ev.TaskChanged: {
+        StoreChange.CREATED: "creates task {name}[ for {node}] ({now}, desired state {desired})",
+        StoreChange.DELETED: "deletes task {name}[ on {node}] ({now})",
+        StoreChange.STATE: "moves {name}[ on {node}] from {was} to {now}[ ({error})]",
+        StoreChange.ASSIGNED: "assigns {name} to {node} and moves it from {was} to {now}",
+        StoreChange.REPORTED: "records the agent's report that {name} on {node} is {now}[ ({error})]",
+        StoreChange.DESIRED_STATE: "sets the desired state of {name}[ on {node}] to {desired}",
+        StoreChange.OTHER: "updates {name}[ on {node}], which stays {now}[: {message}][ ({error})]",
+    },
+    ev.ServiceChanged: {
+        StoreChange.CREATED: "creates service {service} ({mode}[, replicas: {replicas}][, image: {image}])",
+        StoreChange.DELETED: "removes service {service}",
+        StoreChange.SPEC: "updates service {service} ({mode}[, replicas: {replicas}][, image: {image}])",
+        StoreChange.STATE: "sets the update status of {service} to {update}",
+        StoreChange.ROLLED_BACK: "restores the previous spec of {service} ({update})",
+        StoreChange.ALLOCATED: "allocates the network resources of service {service}[ ({ports})]",
+        StoreChange.OTHER: "records service {service}[, update status {update}]",
+    },
+    ev.NodeChanged: {
+        StoreChange.CREATED: "registers the new node {node} as {role}",
+        StoreChange.DELETED: "removes node {node}",
+        StoreChange.SPEC: "updates node {node} (availability {availability}, desired role {desired_role})",
+        StoreChange.STATE: "marks {node} {state}[: {message}]",
+        StoreChange.ROLE: "sets the role of {node} to {role}",
+        StoreChange.CERTIFICATE: "sets the certificate status of {node} to {certificate}",
+        StoreChange.OTHER: "records node {node} as {state}, {availability}, {role}[: {message}]",
+    },
+    ev.ObjectChanged: {
+        StoreChange.CREATED: "creates {kind} {name}",
+        StoreChange.DELETED: "removes {kind} {name}",
+        StoreChange.SPEC: "updates {kind} {name}",
+        StoreChange.ALLOCATED: "allocates {kind} {name}",
+        StoreChange.OTHER: "records {kind} {name}",
+    },
+    ev.ClusterChanged: {
+        StoreChange.CREATED: "creates the cluster object",
+        StoreChange.SPEC: "updates the cluster's settings",
+        StoreChange.OTHER: "records the cluster's settings and keys",
+    },
+}
+
+FIELD = re.compile(r"\{(\w+)(?::(\w))?\}")
+_OPTIONAL = re.compile(r"\[([^\[\]]*)\]")
+
+
+@cache
+def predicate(kind: Any, action: StageAction | None = None) -> str:
+    """Return the template for a class of events, without the stage as its subject."""
+    if kind in WRITES:
+        return WRITES[kind].get(
+            action.change if action and action.change else StoreChange.OTHER, WRITES[kind][StoreChange.OTHER]
+        )
+    return SENTENCES.get(kind) or " ".join([kind.__name__, *(f"[{name} {{{name}}}]" for name in kind._fields)])
+
+
+def sentence(kind: Any, action: StageAction | None = None) -> str:
+    """Return the whole template, with the stage as its subject if a stage acted."""
+    return f"the {action.stage} {predicate(kind, action)}" if action else predicate(kind)
+
+
+@cache
+def fields(kind: Any) -> tuple[tuple[int, bool], ...]:
+    """Return the position of each field that the browser needs, and whether that field is a number."""
+    hints = get_type_hints(kind)
+    patterns = " ".join([*WRITES[kind].values(), "{index}"]) if kind in WRITES else predicate(kind)
+    names = dict.fromkeys(name for name, _ in FIELD.findall(patterns))
+    return tuple((kind._fields.index(name), hints[name] in (int, Micros, Micros | None)) for name in names)
+
+
+def describe(event: Any, action: StageAction | None = None) -> str:
+    """Return the sentence for one event."""
+
+    def keep_if_filled(part: re.Match[str]) -> str:
+        values = [getattr(event, name) for name, _ in FIELD.findall(part[1])]
+        return part[1] if all(isinstance(value, Enum) or value for value in values) else ""
+
+    pattern = _OPTIONAL.sub(keep_if_filled, sentence(type(event), action))
+    return FIELD.sub(lambda field: _format_value(getattr(event, field[1]), field[2]), pattern)
+
+
+def _format_value(value: Any, unit: str | None) -> str:
+    if unit == "s":
+        return format_seconds(value)
+    if isinstance(value, tuple):
+        return ", ".join(_format_value(item, None) for item in value)
+    return str(getattr(value, "name", "" if value is None else value))

@@ -1,0 +1,227 @@
+"""Writes the summary at the end of a report: the outages of each service, and Docker's tables.
+
+The tables come from `tables`, and are reduced to the notable rows, because thousands of similar rows help no reader.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping
+
+from swarmsim.api.specs import ServiceSpec
+from swarmsim.api.states import Availability, NodeState, TaskState
+from swarmsim.scenario.vocabulary import count_of
+from swarmsim.trace.events import TaskChanged
+from ..checks.verdict import format_seconds
+from ..history import Downtime, History
+from ..history.nodes import NodeHistory
+from ..history.services import ServiceHistory
+from ..history.tasks import TaskHistory
+from ..history.traffic import service_of
+from ..history.writers import TwoWriters, two_writers
+from . import tables
+from .columns import WIDTH, Line, align_with_remarks, wrap
+from .end_states import end_states
+from .images import describe_mixed_versions
+from .outages import outage_phases, why_under_replicated
+from .phrases import join_and, join_commas
+
+#: The maximum number of services that are listed individually.
+MAX_SERVICES = 12
+#: The maximum number of names in a list within a sentence.
+MAX_LISTED_NAMES = 6
+#: Row limits for one `docker service ps`, for an unabridged `docker node ls`, and for all task tables together.
+MAX_TASKS, MAX_NODES, MAX_ROWS = 20, 12, 30
+
+# ---- under-replicated services ------------------------------------------------------------------------------
+
+
+def service_lines(history: History, specs: Mapping[str, ServiceSpec] | None = None) -> list[Line]:
+    """Return a table of how long each service was down or degraded and why, and a line for the other services."""
+    affected = {name: downtime for name, downtime in history.downtime.items() if downtime.outages}
+    others = [s.name for s in history.services.by_name.values() if s.event is not None and s.name not in affected]
+    at_end = end_states(history)
+    uncounted = [name for name in others if history.outages[name]]
+    unaffected = [name for name in others if not history.outages[name] and name not in at_end]
+    shown = sorted(affected, key=lambda name: -affected[name].longest)[:MAX_SERVICES]
+    rows = [_outage_row(history, name, downtime) for name, downtime in affected.items() if name in shown]
+    columns = ("service", "desired", "lowest", "down", "degraded", "recovery", "")
+    headings = [("", "", "", "longest", "longest", "longest", ""), columns]
+    out = align_with_remarks([*headings, *rows]) if rows else []
+    if len(affected) > len(shown):
+        times = [affected[name].longest for name in affected if name not in shown]
+        low, high = format_seconds(min(times)), format_seconds(max(times))
+        out.append(f"and {count_of(len(affected) - len(shown), 'more service')}, recovered after {low} to {high}")
+    if uncounted:
+        names = join_commas(uncounted, MAX_LISTED_NAMES)
+        out += wrap(f"under-replicated only during the first start or after exiting with code 0: {names}", WIDTH)
+    for name in list(at_end)[:MAX_SERVICES]:
+        out += wrap(f"{name} at the end: {at_end[name]}", WIDTH, then="    ")
+    if len(at_end) > MAX_SERVICES:
+        out.append(f"and {count_of(len(at_end) - MAX_SERVICES, 'more service')} in such a state")
+    if history.why_not_measured and (unaffected or not history.services.by_name) and not history.is_raft_only:
+        scope = f" for {join_commas(unaffected, MAX_LISTED_NAMES)}" if unaffected else ""
+        out += wrap(f"outages not measured{scope}: {history.why_not_measured}", WIDTH, then="    ")
+    elif unaffected:
+        named = f": {', '.join(unaffected)}" if affected and len(unaffected) <= 3 else ""
+        out.append(f"{count_of(len(unaffected), 'service')} unaffected{named}")
+    return [Line(text) for text in [*out, *_data_warnings(history, specs or {})]]
+
+
+def describe_writers(overlap: TwoWriters) -> str:
+    """Describe two writers on one volume: `the old and the new db.1 on w1 for 3.1 s (volume data)`."""
+    older, newer = overlap.names
+    writers = f"the old and the new {newer}" if older == newer else f"{older} and {newer}"
+    return f"{writers} on {join_and(list(dict.fromkeys(overlap.nodes)))} for {format_seconds(overlap.length)} ({overlap.source})"
+
+
+def describe_left_behind(history: History) -> list[str]:
+    """Describe the data that tasks left behind when they moved: `db.1 on w1 (volume data)`."""
+    return list(
+        dict.fromkeys(f"{data.name} on {data.old_node} ({join_and(data.sources)})" for data in history.data.left_behind)
+    )
+
+
+def _data_warnings(history: History, specs: Mapping[str, ServiceSpec]) -> list[str]:
+    """Warn about data left behind, volumes with two writers, data on a single node, and mixed image versions."""
+    moved = {data.name for data in history.data.left_behind}
+    volumes: dict[tuple[str, str], list[str]] = {}
+    for (name, source), node in history.data.locations.items():
+        if name not in moved and history.services.by_name[service_of(name)].mode == "replicated":
+            volumes.setdefault((name, node), []).append(source)
+    single_node = [f"{name} on {node} ({join_and(sources)})" for (name, node), sources in volumes.items()]
+    warnings = {
+        "data left behind": describe_left_behind(history),
+        "two writers on one volume": [describe_writers(overlap) for overlap in two_writers(history, specs)],
+        "data on one node only": single_node,
+        "different versions of one image": describe_mixed_versions(history),
+    }
+    return [
+        line
+        for text, items in warnings.items()
+        if items
+        for line in wrap(f"{text}: {join_commas(items, MAX_LISTED_NAMES)}", WIDTH, then="    ")
+    ]
+
+
+def _outage_row(history: History, name: str, downtime: Downtime) -> tuple[str, ...]:
+    """Return a service's row. Its last cell has the longest outage's phases, the count, and why one is not over."""
+    outages = downtime.outages
+    longest, worst, last = max(outages, key=lambda o: o.length), min(outages, key=lambda o: o.lowest), outages[-1]
+    phases = round_phases(outage_phases(history, longest), longest.length) if longest.is_over else []
+    total = format_seconds(downtime.total_down + downtime.total_degraded)
+    times = f"{len(outages)} outages, {total} in total" if len(outages) > 1 else ""
+    why = "" if last.is_over else why_under_replicated(history, history.services.by_name[name])
+    unresolved = f"at the end: {why}" if why and longest.is_over else why
+    return (
+        name,
+        str(worst.desired),
+        str(worst.lowest),
+        format_seconds(downtime.down) if downtime.down else "-",
+        format_seconds(downtime.degraded) if downtime.degraded else "-",
+        format_seconds(longest.length) if last.is_over else "never",
+        "; ".join(filter(None, (", ".join(f"{tenths} {phase}" for phase, tenths in phases), times, unresolved))),
+    )
+
+
+def round_phases(phases: list[tuple[str, int]], total: int) -> list[tuple[str, str]]:
+    """Round the phases to tenths of a second that add up to the printed total. Phases that round to 0 are left out."""
+    total_tenths = round(total / 1e5)
+    tenths_by_phase = {name: us // 100_000 for name, us in phases}
+    by_remainder = sorted(phases, key=lambda part: -(part[1] % 100_000))
+    for name, _ in by_remainder[: max(0, total_tenths - sum(tenths_by_phase.values()))]:
+        tenths_by_phase[name] += 1
+    return [(name, f"{tenths / 10:.1f}") for name, tenths in tenths_by_phase.items() if tenths]
+
+
+# ---- Docker's tables at the end -----------------------------------------------------------------------------
+
+
+def docker_lines(history: History) -> list[Line]:
+    """Return `docker node ls`, and `docker service ps` for services that were disturbed or have not converged."""
+    if all(node.event is None for node in history.nodes.by_name.values()):
+        return []  # `only: raft`: there is no swarm
+    out = ["$ docker node ls"]
+    error = tables.daemon_error(history)
+    if error:
+        out += [*wrap(error, WIDTH), "last state in the store:"]
+    out += _node_table(history)
+    rows, omitted = 0, []
+    for service in _services_by_priority(history):
+        table = _task_table(history, service)
+        if table and rows + len(table) > MAX_ROWS and rows:
+            omitted.append(service.name)
+        elif table:
+            rows += len(table)
+            out += ["", f"$ docker service ps {service.name}", *table]
+    if omitted:
+        out += ["", f"and {count_of(len(omitted), 'more service')} with task changes: {join_commas(omitted, 8)}"]
+    return [Line(text) for text in out]
+
+
+def _services_by_priority(history: History) -> list[ServiceHistory]:
+    """Return the services in the store, starting with those that do not have their desired number of tasks."""
+    stored = [s for s in history.services.by_name.values() if s.event is not None and not s.removed]
+    return sorted(stored, key=lambda s: s.serving.now == s.desired.now)
+
+
+def _node_table(history: History) -> list[str]:
+    nodes = [n for n in history.nodes.by_name.values() if n.event is not None]
+    shown = nodes
+    if len(nodes) > MAX_NODES:
+        shown = [
+            n for n in nodes if n.is_manager or _is_unavailable(n) or len(n.on.values) > 1 or len(n.state.values) > 1
+        ]
+        shown = shown[:MAX_TASKS]
+    rest = [n for n in nodes if n not in shown]
+    out = tables.format_table(tables.NODE_COLUMNS, tables.node_rows(history, shown), WIDTH)
+    if rest:
+        unavailable = sum(_is_unavailable(n) for n in rest)
+        status = f"{unavailable} not Ready and Active" if unavailable else "Ready and Active"
+        out.append(f"and {count_of(len(rest), 'more node')}, {status}")
+    return out
+
+
+def _is_unavailable(node: NodeHistory) -> bool:
+    assert node.event is not None, f"{node.name} is not in the store"
+    return node.event.state is not NodeState.READY or node.event.availability is not Availability.ACTIVE
+
+
+def _task_table(history: History, service: ServiceHistory) -> list[str]:
+    """Return the table of slots with a notable or replaced task, and a count of the others. Empty if there are none."""
+    tasks = tables.tasks_of(history, service.name)
+    tasks_per_slot = Counter(task.last.name for task in tasks)
+    slots = {name for name, n in tasks_per_slot.items() if n > 1} | {
+        t.last.name for t in tasks if _is_notable(t, history)
+    }
+    shown = [task for task in tasks if task.last.name in slots][:MAX_TASKS]
+    if not shown:
+        return []
+    out = tables.format_table(tables.TASK_COLUMNS, tables.task_rows(history, shown), WIDTH)
+    states = Counter(task.last.now.name.capitalize() for task in tasks if task not in shown)
+    if states:
+        counts = ", ".join(f"{n} {state}" for state, n in states.items())
+        status = counts if len(states) > 1 else f"all {next(iter(states))}"
+        out.append(f"and {count_of(states.total(), 'more task')}, {status}")
+    return [*out, *_stale_task_lines(history, shown)]
+
+
+def _is_notable(task: TaskHistory, history: History) -> bool:
+    """Return whether the task is not in its desired state, has an error, or is stale in the store."""
+    event = task.last
+    finished = event.now is TaskState.COMPLETE and event.iteration is not None
+    return not (finished or event.now is event.desired) or bool(event.error) or _is_stale(event, history)
+
+
+def _is_stale(event: TaskChanged, history: History) -> bool:
+    return event.now is TaskState.RUNNING and event.task not in history.tasks.containers
+
+
+def _stale_task_lines(history: History, shown: list[TaskHistory]) -> list[str]:
+    """Name the tasks that the store lists as running although their containers exited, which Docker cannot know."""
+    names = [f"{task.last.name} on {task.last.node}" for task in shown if _is_stale(task.last, history)]
+    return (
+        wrap(f"listed as Running, but the container has exited: {join_commas(names, 4)}", WIDTH, then="  ")
+        if names
+        else []
+    )

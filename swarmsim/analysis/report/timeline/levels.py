@@ -1,0 +1,104 @@
+"""Creates the timeline notes for a service that has too few tasks, too many, or the desired number again.
+
+A level is the number of serving and of desired tasks from some time on. The root of an event is the fault, step or
+other event at the start of its chain of causes.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from swarmsim.analysis.history import History
+from swarmsim.analysis.history.services import ReplicaLevel, ServiceHistory
+from swarmsim.analysis.history.shortfalls import required_replicas
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import ContainerExited, StepSent, TaskChanged
+from .notes import Note, ServiceRecovered, TooFewTasks, TooManyTasks
+
+#: A service that reaches its desired level up to this long after `steady` is covered by the `steady` line.
+STEADY_TOLERANCE: Micros = 100_000
+
+
+def level_notes(history: History, service: ServiceHistory) -> Iterator[Note[Any]]:
+    """Yield the service's notes, except for updates and the initial startup, which have their own lines."""
+    if service.is_job:
+        return
+    previous = ReplicaLevel(0, 0, 0, 0)
+    # The current deviation from the desired count: its start, its root, and the highest count reported during it.
+    since = origin = reported_peak = 0
+    own_exit = False  # the deviation began with a container that exited on its own
+    for level, required in required_replicas(service.levels):
+        root = history.roots[level.seq]
+        was_equal = previous.serving == previous.desired
+        if (was_equal or not previous.desired) and level.serving != level.desired:
+            since, origin = level.at, _canonical_root(history, root)
+            reported_peak, own_exit = level.desired, _is_own_exit(history, level.seq)
+        if _is_part_of_update(history, service, level.seq):
+            pass
+        elif level.serving < previous.serving and level.serving < required:
+            yield _too_few_note(history, service, level)
+        elif level.serving > max(level.desired, previous.serving, reported_peak):
+            reported_peak = level.serving
+            yield Note(level.at, level.seq, TooManyTasks(service.name, level), root, service.name)
+        elif (
+            level.serving == level.desired
+            and not was_equal
+            and (own_exit or not _is_initial_startup(history, origin, level.at))
+        ):
+            yield from _recovered_note(history, service, (previous, level), since, 0 if own_exit else origin)
+        previous = level
+
+
+def _too_few_note(history: History, service: ServiceHistory, level: ReplicaLevel) -> Note[TooFewTasks]:
+    """Return the note for a drop. Containers that exit on their own are grouped by exit code, others by root."""
+    fact = TooFewTasks(service.name, level)
+    if _is_own_exit(history, level.seq):
+        return Note(level.at, level.seq, fact, 0, f"{service.name} {history.trace[level.seq].event.code}")
+    return Note(level.at, level.seq, fact, history.roots[level.seq])
+
+
+def _recovered_note(
+    history: History, service: ServiceHistory, change: tuple[ReplicaLevel, ReplicaLevel], since: Micros, origin: int
+) -> Iterator[Note[ServiceRecovered]]:
+    """Yield a note if the desired level was reached by a start, an orderly stop, or a lower desired count."""
+    previous, level = change
+    event = history.trace[level.seq].event
+    if type(event) is ContainerExited and event.why != "stopped":
+        return  # the count matches, but the remaining containers are not the desired ones
+    vacated_node = event.node if type(event) is TaskChanged and level.desired < previous.desired else ""
+    key = "" if origin else service.name
+    if vacated_node:
+        key = "gone"
+    yield Note(level.at, level.seq, ServiceRecovered(service.name, since, vacated_node), origin, key)
+
+
+def _canonical_root(history: History, root: int) -> int:
+    """Return the root to group by. All steps that create objects at 0 s count as one root."""
+    event = history.trace[root].event
+    if type(event) is StepSent and not event.entry:
+        return next(r.seq for r in history.trace.of(StepSent) if not r.event.entry)
+    return root
+
+
+def _is_own_exit(history: History, seq: int) -> bool:
+    """Return whether the event `seq` is a container exiting on its own."""
+    event = history.trace[seq].event
+    return type(event) is ContainerExited and event.why == "exited"
+
+
+def _is_part_of_update(history: History, service: ServiceHistory, seq: int) -> bool:
+    """Return whether an update caused this start or stop. A container that fails during an update does not count."""
+    event, root = history.trace[seq].event, history.root(seq)
+    if type(event) is ContainerExited and event.why != "stopped":
+        return False
+    step = root.event
+    return service.is_updating(seq) or (type(step) is StepSent and step.updates and service.stored.at(root.at))
+
+
+def _is_initial_startup(history: History, root: int, at: Micros) -> bool:
+    """Return whether this is the first startup of the initial services, which the `steady` line reports."""
+    steady = history.entries.steady_at
+    event = history.trace[root].event
+    is_creation = type(event) is StepSent and (event.verb == "create" or not event.entry)
+    return is_creation and steady is not None and at <= steady + STEADY_TOLERANCE

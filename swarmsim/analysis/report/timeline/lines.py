@@ -1,0 +1,137 @@
+"""Groups notes, the facts to report, into the lines of the printed timeline.
+
+Notes of the same kind, root cause and key go on one line if they occur within 100 ms. While the timeline has too many
+lines, the time window is widened for the combination that has the most.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import Any, Generic, TypeVar
+
+from swarmsim.analysis.checks.verdict import Broken
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import (
+    BecameCandidate,
+    ConnectionRefused,
+    ContainerExited,
+    ManagerStopped,
+    NodeStopped,
+    ProcessPanicked,
+)
+from .notes import FaultNote, Leaderless, NodeReady, Note, StepNote, TooFewTasks
+
+T = TypeVar("T")
+GroupKey = tuple[type, int, str]  # note kind, root cause, note key
+
+#: Similar notes within this time go on one line.
+DEFAULT_WINDOW: Micros = 100_000
+#: Windows are widened if there are more lines than this: for one `GroupKey`, and in total.
+MAX_SIMILAR_LINES, MAX_LINES = 4, 40
+#: Wider default windows for notes that trickle in from many nodes.
+WINDOW_BY_KIND: dict[type, Micros] = {
+    NodeReady: 2_000_000,
+    BecameCandidate: 60_000_000,
+    ManagerStopped: 3_600_000_000,
+    NodeStopped: 3_600_000_000,
+    ConnectionRefused: 3_600_000_000,
+    ProcessPanicked: 3_600_000_000,
+    Broken: 3_600_000_000,
+}
+#: The smallest window after widening.
+WIDE_WINDOW: Micros = 100_000_000
+
+
+@dataclass
+class NoteGroup(Generic[T]):
+    """The notes that make up one line."""
+
+    notes: list[Note[T]]
+    #: Groups that are reported at the end of this line instead of on their own.
+    attached: list[NoteGroup[Any]] = field(default_factory=list)
+    is_repeat: bool = False  # an earlier line has the same `GroupKey`
+
+    @property
+    def kind(self) -> type[T]:
+        return type(self.notes[0].fact)
+
+    @property
+    def first(self) -> T:
+        return self.notes[0].fact
+
+    @property
+    def root(self) -> int:
+        return self.notes[0].root
+
+    @property
+    def key(self) -> str:
+        return self.notes[0].key
+
+    @property
+    def at(self) -> Micros:
+        return self.notes[0].at
+
+    @property
+    def last_at(self) -> Micros:
+        return self.notes[-1].at
+
+
+def group_notes(notes: list[Note[Any]]) -> list[NoteGroup[Any]]:
+    """Return one group for each line, in order of time."""
+    notes.sort(key=lambda note: (note.at, note.seq))
+    windows: dict[GroupKey, Micros] = {}
+    while True:
+        groups = _attach_groups(_group_by_window(notes, windows))
+        counts: dict[GroupKey, int] = {}
+        for group in groups:
+            key = (group.kind, group.root, group.key)
+            counts[key] = counts.get(key, 0) + 1
+        busiest = max(counts, key=lambda key: counts[key], default=None)
+        if (
+            busiest is None
+            or counts[busiest] < 3
+            or (counts[busiest] <= MAX_SIMILAR_LINES and len(groups) <= MAX_LINES)
+        ):
+            return groups
+        windows[busiest] = max(WIDE_WINDOW, windows.get(busiest, 0) * 10)
+
+
+def _group_by_window(notes: list[Note[Any]], windows: dict[GroupKey, Micros]) -> list[NoteGroup[Any]]:
+    """Group the notes. The first line for each key keeps the default window, so one occurrence is shown in full."""
+    open_groups: dict[GroupKey, NoteGroup[Any]] = {}
+    groups: list[NoteGroup[Any]] = []
+    for note in notes:
+        kind = type(note.fact)
+        key = (kind, note.root, note.key)
+        group = open_groups.get(key)
+        default_window = WINDOW_BY_KIND.get(kind, DEFAULT_WINDOW)
+        window = windows.get(key, default_window) if group is not None and group.is_repeat else default_window
+        if group is not None and note.at - group.at <= window:
+            group.notes.append(note)
+            continue
+        group = open_groups[key] = NoteGroup([note], is_repeat=group is not None)
+        groups.append(group)
+    return groups
+
+
+#: For each kind, the kinds of lines that it is appended to. That line must have the same root (for exits, also the same
+#: key) and be at most `DEFAULT_WINDOW` older.
+_ATTACHES_TO: dict[type, tuple[type, ...]] = {
+    TooFewTasks: (FaultNote, ContainerExited, StepNote),
+    Leaderless: (FaultNote,),
+}
+
+
+def _attach_groups(groups: list[NoteGroup[Any]]) -> list[NoteGroup[Any]]:
+    out: list[NoteGroup[Any]] = []
+    parents: dict[GroupKey, NoteGroup[Any]] = {}
+    for group in groups:
+        keys = [(kind, group.root, group.key) for kind in _ATTACHES_TO.get(group.kind, ())]
+        candidates = [parents[key] for key in keys if key in parents]
+        parent = next((other for other in candidates if group.at - other.last_at <= DEFAULT_WINDOW), None)
+        if parent is not None:
+            parent.attached.append(group)
+            continue
+        parents[group.kind, group.root, group.key if group.kind is ContainerExited else ""] = group
+        out.append(group)
+    return out

@@ -1,0 +1,118 @@
+"""Writes the timeline text about applications: missing dependencies, hangs, memory, denied pulls and proxies.
+
+Each `format_` function takes a group of notes (the facts on one line), and returns that line and any lines below it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from swarmsim.analysis.history import History
+from swarmsim.api.values import format_size
+from swarmsim.trace.events import (
+    ConnectionsIdle,
+    ContainerFailing,
+    ContainerHealthChanged,
+    ContainerRecovered,
+    OutOfMemory,
+    ProxyListsTasks,
+    PullDenied,
+)
+from swarmsim.trace.recorder import Recorded
+from ..phrases import format_exact, join_and, last_suffix, task_names
+from .lines import NoteGroup
+
+
+def instant_failures(history: History) -> set[int]:
+    """Return the `seq` of each failure and recovery that take no time, as when services start together."""
+    failures: dict[str, Recorded] = {}
+    seqs: set[int] = set()
+    for recorded in history.trace.of(ContainerFailing, ContainerRecovered):
+        if type(recorded.event) is ContainerFailing:
+            failures.setdefault(recorded.event.task, recorded)
+        elif (first := failures.pop(recorded.event.task)).at == recorded.at:
+            seqs |= {first.seq, recorded.seq}
+    return seqs
+
+
+def line_key(event: Any) -> str | None:
+    """Return the key by which events of one class are grouped into a line, or None if the event gets no line."""
+    match event:
+        case ContainerFailing():
+            return f"{event.service} {event.needs} {event.reaction}"
+        case ContainerRecovered():
+            return f"{event.service} {event.needs}"
+        case ContainerHealthChanged():
+            return event.service if event.health == "unhealthy" else None
+        case OutOfMemory():
+            return f"{event.service} {event.scope} {event.size}"
+        case PullDenied():
+            return f"{event.image} {event.why}"
+    return str(event.entry)
+
+
+def _subject(group: NoteGroup[Any], singular: str, plural: str) -> str:
+    """Return the task names with the matching form of a verb: `api.1 fails`, or `api.1 and api.2 fail`."""
+    return f"{task_names(group)} {plural if len({note.fact.name for note in group.notes}) > 1 else singular}"
+
+
+def _repeat_suffix(group: NoteGroup[Any]) -> str:
+    repeats = len(group.notes) > len({note.fact.name for note in group.notes})
+    return (f", {len(group.notes)} times" if repeats else "") + last_suffix(group)
+
+
+def format_failing(group: NoteGroup[ContainerFailing], history: History) -> list[str]:
+    event = group.first
+    if event.needs:
+        affected = "requests and health probes" if event.reaction == "unhealthy" else "requests"
+        return [f"{_subject(group, 'fails', 'fail')} {affected}: {event.needs} is not serving{_repeat_suffix(group)}"]
+    effect = "no health check will notice" if event.reaction == "fail" else "requests and health probes fail"
+    return [f"{_subject(group, 'hangs', 'hang')}: {effect}{_repeat_suffix(group)}"]
+
+
+def format_recovered(group: NoteGroup[ContainerRecovered], history: History) -> list[str]:
+    why = f": {group.first.needs} is serving" if group.first.needs else ""
+    return [f"{_subject(group, 'recovers', 'recover')}{why}{_repeat_suffix(group)}"]
+
+
+def format_unhealthy(group: NoteGroup[ContainerHealthChanged], history: History) -> list[str]:
+    return [f"{_subject(group, 'is', 'are')} declared unhealthy{_repeat_suffix(group)}"]
+
+
+def format_out_of_memory(group: NoteGroup[OutOfMemory], history: History) -> list[str]:
+    event = group.first
+    why = f"over the memory limit of {format_size(event.size)}"
+    if event.scope == "node":
+        why = f"out of memory on {join_and([note.fact.node for note in group.notes])}"
+    return [f"the kernel kills {task_names(group)}: {why}{_repeat_suffix(group)}"]
+
+
+def format_pull_denied(group: NoteGroup[PullDenied], history: History) -> list[str]:
+    event = group.first
+    nodes = join_and([note.fact.node for note in group.notes])
+    line = f"the registry denies {nodes} the image {event.image.partition('@')[0]}: {event.why}{last_suffix(group)}"
+    return [line] if group.is_repeat else [line, "nodes get credentials only from a command with --with-registry-auth"]
+
+
+def format_proxy(group: NoteGroup[ProxyListsTasks], history: History) -> list[str]:
+    event = group.first
+    return [
+        f"{event.proxy} bypasses the virtual IP: it lists the tasks of {event.service} every {format_exact(event.refresh)}",
+        "with Traefik, the label traefik.swarm.lbswarm=true avoids that",
+    ]
+
+
+def format_idle(group: NoteGroup[ConnectionsIdle], history: History) -> list[str]:
+    return [f"the load balancer silently drops connections that are idle for {format_exact(group.first.limit)}"]
+
+
+FORMATTERS: dict[type, Callable[[NoteGroup[Any], History], list[str]]] = {
+    ContainerFailing: format_failing,
+    ContainerRecovered: format_recovered,
+    ContainerHealthChanged: format_unhealthy,
+    OutOfMemory: format_out_of_memory,
+    PullDenied: format_pull_denied,
+    ProxyListsTasks: format_proxy,
+    ConnectionsIdle: format_idle,
+}

@@ -1,0 +1,315 @@
+"""Writes the timeline text about the start and end of the run, operators' commands, faults and violations.
+
+Each `format_` function takes a group of notes (the facts on one line), and returns that line and any lines below it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from swarmsim.analysis.checks.convergence import describe_loop
+from swarmsim.analysis.checks.verdict import Broken, format_seconds
+from swarmsim.analysis.history import History
+from swarmsim.analysis.history.entries import format_step, format_targets
+from swarmsim.analysis.history.members import gone_members
+from swarmsim.api.states import Availability, NodeState, TaskState
+from swarmsim.api.values import Micros
+from swarmsim.scenario.faults import BY_VERB, Fault
+from swarmsim.scenario.vocabulary import count_of
+from swarmsim.trace.events import (
+    ClientSaid,
+    ClientStarted,
+    ContainerExited,
+    DrawMade,
+    EndlessLoopFound,
+    EngineStarting,
+    FaultEnded,
+    FaultStarted,
+    HostsReady,
+    NodeChanged,
+    RunEnded,
+    ServiceChanged,
+    SteadyReached,
+    StepSent,
+    SwarmReady,
+)
+from swarmsim.trace.recorder import Recorded
+from ..images import describe_digest_changes
+from ..partitions import explain_partitions
+from ..phrases import format_exact, format_range, join_and, join_commas, label_suffix, strip_error, with_short_digests
+from ..requests import describe_client as requested
+from .collect import INITIAL_CREATE_KEY, SLOW_ANSWER_TIME
+from .lines import NoteGroup
+from .notes import FaultNote, LateAnswer, NotFired, StepNote, TooFewTasks
+from .text_services import NOTICE_DELAY, attached_suffix, format_level
+
+# ---- the run ---------------------------------------------------------------------------------------------
+
+
+def format_swarm_ready(group: NoteGroup[SwarmReady], history: History) -> list[str]:
+    e = group.first
+    if history.is_raft_only:
+        return [f"{e.leader or 'nobody'} is the leader; the members are {', '.join(e.managers)}"]
+    nodes = len(e.managers) + len(e.workers)
+    readiness = "its only node is READY" if nodes == 1 else f"all {nodes} nodes are READY"
+    return [f"swarm ready: {e.leader} is the leader, {readiness}" + _unavailable_suffix(history)]
+
+
+def format_hosts_ready(group: NoteGroup[HostsReady], history: History) -> list[str]:
+    return [f"{count_of(len(group.first.hosts), 'host')} running, no swarm yet"]
+
+
+def _unavailable_suffix(history: History) -> str:
+    """Name the nodes that are drained or paused from the start."""
+    out = ""
+    for setting in (Availability.DRAIN, Availability.PAUSE):
+        names = [r.event.node for r in history.trace.of(NodeChanged) if not r.at and r.event.availability is setting]
+        if names:
+            out += f"; {join_and(names)} {'drained' if setting is Availability.DRAIN else 'paused'}"
+    return out
+
+
+def format_steady(group: NoteGroup[SteadyReached], history: History) -> list[str]:
+    desired = [s for s in history.services.by_name.values() if s.at(group.at).desired]
+    services = [s for s in desired if s.event is not None and not s.event.ends_alone]
+    if not desired:
+        return ["steady: no tasks are desired yet"]
+    if not services:
+        return [f"steady: the containers of {join_and([s.name for s in desired])} are expected to exit on their own"]
+    if len(services) > 3:
+        running = sum(s.running.at(group.at) for s in services)
+        return [f"steady: {len(services)} services, {running} containers running"]
+    return [f"steady: {', '.join(format_level(s.name, s.at(group.at)) for s in services)}" if services else "steady"]
+
+
+def format_loop(group: NoteGroup[EndlessLoopFound], history: History) -> list[str]:
+    return [describe_loop(group.first)]
+
+
+def format_end(group: NoteGroup[RunEnded], history: History) -> list[str]:
+    why = group.first.why
+    texts = ["end" if why == "duration" else f"end: {why}"]
+    if history.entries.steady_at is None:
+        texts.append("`steady` was never reached")
+    idle = _nodes_left_empty(history)
+    if idle:
+        texts.append(f"no tasks were moved back to {join_and(idle)}")
+    return ["; ".join(texts)]
+
+
+def _nodes_left_empty(history: History) -> list[str]:
+    """Return the nodes that lost their containers and are available again, but run none (Swarm never rebalances)."""
+    names = []
+    for node in history.nodes.by_name.values():
+        available = node.on.now and node.state.now is NodeState.READY and node.availability.now is Availability.ACTIVE
+        if available and node.was_unavailable and not node.running.now and max(node.running.values):
+            names.append(node.name)
+    return names
+
+
+def format_violation(group: NoteGroup[Broken], history: History) -> list[str]:
+    """Report the first violation of a property. The verdicts list all of them."""
+    first, more = group.first, len(group.notes) - 1
+    suffix = f"; {more} more listed below" if more else ""
+    return [f"{first.property}: {first.text}{suffix}"]
+
+
+# ---- timeline entries ------------------------------------------------------------------------------------
+
+
+def format_command(group: NoteGroup[StepNote], history: History) -> list[str]:
+    if group.key == INITIAL_CREATE_KEY:
+        return _initial_creates(group)
+    e, at, answer, draws = group.first
+    text = f"{format_step(e)}{label_suffix(e.entry, e.verb)}; {_describe_answer(e, at, answer)}{attached_suffix(group, history)}"
+    is_forced_leave = e.verb == "leave" and e.detail == "force"
+    gone = gone_members(history.trace, answer.seq) if answer is not None and is_forced_leave else ""
+    return [
+        text,
+        *_update_pace(e, at, history),
+        *_draw_lines(draws),
+        *_client_output(e, group.notes[0].seq, history),
+        *describe_digest_changes(history, group.notes[0].seq),
+        *([gone] if gone else []),
+    ]
+
+
+def _update_pace(e: StepSent, at: Micros, history: History) -> list[str]:
+    """Describe the pace of a rolling update: `2 tasks at a time, 5 s apart`."""
+    service = history.services.by_name.get(e.target)
+    if not e.updates or service is None:
+        return []
+    spec: ServiceChanged | None = next((r.event for r in service.events if r.at >= at and r.event.update), None)
+    if spec is None or spec.replicas < 2 or (spec.parallelism == 1 and not spec.update_delay):
+        return []
+    tasks = f"{count_of(spec.parallelism, 'task')} at a time" if spec.parallelism else "all tasks at once"
+    return [tasks + (f", {format_seconds(spec.update_delay)} apart" if spec.update_delay else "")]
+
+
+#: The verbs of the lines that Docker's client prints for each object.
+_CLIENT_VERBS = ("Creating", "Updating", "Removing")
+#: A short form of the client's warning about an image.
+NO_DIGEST = "no digest, so each node resolves the tag itself and may run a different version:"
+
+
+def _client_output(e: StepSent, seq: int, history: History) -> list[str]:
+    """Return the client's output. Lines about objects of one kind are merged, and all others are kept as they are."""
+    objects: dict[str, list[str]] = {}
+    other_lines: list[str] = []
+    for recorded in history.trace.of(ClientSaid):
+        line: ClientSaid = recorded.event
+        verb = line.text.split(" ", 1)[0]
+        if history.roots[recorded.seq] != seq:
+            continue
+        if line.kind == "image":
+            objects.setdefault(NO_DIGEST, []).append(line.name)
+        elif line.kind and verb in _CLIENT_VERBS:
+            objects.setdefault(f"{verb} {line.kind}", []).append(line.name)
+        else:
+            other_lines.append(with_short_digests(line.text))
+    merged = [
+        f"{action}{'s' if len(names) > 1 and action[0].isupper() else ''} {join_commas(names, 4)}"
+        for action, names in objects.items()
+    ]
+    return [*merged, *other_lines]
+
+
+def _describe_answer(e: StepSent, at: Micros, answer: Recorded | None) -> str:
+    node = e.via or "the client"
+    if answer is None:
+        return f"{node} does not answer before the run ends"
+    took = answer.at - at
+    if took > SLOW_ANSWER_TIME:
+        return f"waiting for {node}"
+    error = answer.event.error
+    when = f"in {format_seconds(took)}" if took else "immediately"
+    return f"{node} refuses {when}: {strip_error(error)}" if error else f"{node} answers {when}"
+
+
+def _initial_creates(group: NoteGroup[StepNote]) -> list[str]:
+    """Summarize the objects created at 0 s: how many of each kind, and how long the answers took."""
+    kinds: dict[str, list[str]] = {}
+    for note in group.notes:
+        e = note.fact.event
+        kind = e.detail if e.detail in ("network", "secret", "config") else "service"
+        kinds.setdefault(kind, []).append(e.target)
+    counts = [f"{count_of(len(names), kind)} ({join_commas(names, 3)})" for kind, names in kinds.items()]
+    times = [n.fact.answer.at - n.fact.at for n in group.notes if n.fact.answer is not None]
+    via = join_and([n.fact.event.via for n in group.notes])
+    return [f"create {', '.join(counts)}" + (f"; {via} answers in {format_range(times)}" if times else "")]
+
+
+def format_client(group: NoteGroup[ClientStarted], history: History) -> list[str]:
+    e = group.first
+    via = "" if e.source or len(e.nodes) == len(history.nodes.by_name) else f" via {join_commas(e.nodes, 6)}"
+    duration = "" if e.until is None else f" for {format_exact(e.until - group.at)}"
+    return [f"requests: {requested(e)}{via}{duration}"]
+
+
+def format_late_answer(group: NoteGroup[LateAnswer], history: History) -> list[str]:
+    answer, sent = group.first
+    took = format_seconds(group.at - sent.at)
+    command = f"{sent.event.verb} {format_targets(sent.event.target)}"
+    verb = f"is refused after {took}: {strip_error(answer.error)}" if answer.error else f"succeeds after {took}"
+    return [f"{command} {verb}"]
+
+
+def format_fault(group: NoteGroup[FaultNote], history: History) -> list[str]:
+    e, draws = group.first
+    text = f"{e.kind} {fault_targets(e, history)}{_duration_suffix(e)}{f': {e.detail}' if e.detail else ''}{label_suffix(e.entry, e.kind)}"
+    if e.off and group.at and not any(history.nodes.by_name[n].on.at(group.at - 1) for n in e.nodes):
+        text += "; already off"
+    details = _draw_lines(draws)
+    if not history.is_raft_only and (history.entries.steady_at is None or group.at < history.entries.steady_at):
+        details.append(_before_steady(group, history))
+    network = _partition_lines(e, group.notes[0].seq, history)
+    return [text + attached_suffix(group, history), *network, *details, *_undetected_lines(group, history)]
+
+
+def _partition_lines(e: FaultStarted | FaultEnded, seq: int, history: History) -> list[str]:
+    """Describe the active partitions if this fault starts or ends one, or stops or starts a manager during one.
+
+    If several partitions start together, only the last one gets the description.
+    """
+    reachability, recorded = history.reachability, history.trace[seq]
+    at = recorded.at
+    starts = [block.seq for block in reachability.blocks.at(at)][-1:] == [seq]
+    ends = type(e) is FaultEnded and any(block.seq == recorded.cause for block in reachability.blocks.at(at - 1))
+    managers = e.off and any(name in reachability.membership.at(at).members for name in e.nodes)
+    return explain_partitions(history, at) if starts or ends or managers else []
+
+
+def _before_steady(group: NoteGroup[FaultNote], history: History) -> str:
+    """Name the services that are not fully running yet when a fault starts before `steady`."""
+    levels = [(s.name, s.at(group.at - 1)) for s in history.services.by_name.values() if not s.is_job]
+    texts = [format_level(name, level) for name, level in levels if level.serving < level.desired]
+    return "starts before `steady`" + (f": only {join_commas(texts, 3)} so far" if texts else "")
+
+
+def fault_targets(e: FaultStarted, history: History) -> str:
+    nodes = join_commas(e.tasks or e.nodes, 6)
+    if not e.peers:
+        return nodes
+    others = "all others" if len(set(e.nodes) | set(e.peers)) == len(history.nodes.by_name) else join_commas(e.peers, 6)
+    return f"{nodes} from {others}" if e.kind == "partition" else f"between {nodes} and {others}"
+
+
+def _duration_suffix(e: FaultStarted) -> str:
+    if e.at_once:
+        return ""
+    return f" for {format_exact(e.duration)}" if e.duration is not None else " until the end"
+
+
+def _draw_lines(draws: Sequence[DrawMade]) -> list[str]:
+    if not draws:
+        return []
+    return [f"chosen at random: {', '.join(f'{d.what} {d.value}' for d in draws)}"]
+
+
+def _undetected_lines(group: NoteGroup[FaultNote], history: History) -> list[str]:
+    """Report the counts in the store a second after the fault, if they still include containers that exited."""
+    drops = [note for other in group.attached if other.kind is TooFewTasks for note in other.notes]
+    later = min(group.at + NOTICE_DELAY, history.end)
+    names = dict.fromkeys(note.fact.service for note in drops if _still_listed(history, note.seq, later))
+    stale_counts = []
+    for name in names:
+        service = history.services.by_name[name]
+        if service.stored.at(later):
+            text = f"{service.listed.at(later)}/{service.at(later).desired}"
+            stale_counts.append(text if len({note.fact.service for note in drops}) == 1 else f"{name} {text}")
+    return [f"not detected yet: docker service ls shows {join_commas(stale_counts, 3)}"] if stale_counts else []
+
+
+def _still_listed(history: History, seq: int, at: Micros) -> bool:
+    """Return whether the store still has a task as RUNNING although its container exited in the event `seq`."""
+    event = history.trace[seq].event
+    task = history.tasks.by_id.get(event.task) if type(event) is ContainerExited else None
+    stored = task.at(at) if task is not None else None
+    return stored is not None and stored.now is TaskState.RUNNING
+
+
+def format_fault_end(group: NoteGroup[FaultEnded], history: History) -> list[str]:
+    e = group.first
+    name = e.entry if e.entry.startswith(e.kind) else f"{e.kind} ({e.entry})"
+    network = _partition_lines(e, group.notes[0].seq, history)
+    if not e.off:
+        recovery = BY_VERB.get(e.kind, Fault).recovery_text[len(e.nodes) != 1]
+        effect = "" if network else f": {join_and(e.nodes)} {recovery}"
+        return [
+            f"{name} ends{effect}" + attached_suffix(group, history),
+            *(f"still partitioned: {text}" for text in network),
+        ]
+    starting = {r.event.node: r.event.takes for r in history.trace.of(EngineStarting) if r.at == group.at}
+    on = [n for n in e.nodes if n in starting or history.nodes.by_name[n].on.at(group.at)]
+    off = [n for n in e.nodes if n not in on]
+    texts = [f"{join_and(on)} {'restarts' if len(on) == 1 else 'restart'}"] if on else []
+    if takes := [starting[n] for n in on if n in starting]:
+        texts.append(f"which takes {'up to ' if len(takes) > 1 else ''}{format_seconds(max(takes))}")
+    if off:
+        texts.append(f"{join_and(off)} {'stays' if len(off) == 1 else 'stay'} off because of another fault")
+    return [f"{name} ends: {', '.join(texts)}", *network]
+
+
+def format_not_fired(group: NoteGroup[NotFired], history: History) -> list[str]:
+    e, draws = group.first
+    return [f"`{e.entry}` is skipped: {e.reason}", *_draw_lines(draws)]

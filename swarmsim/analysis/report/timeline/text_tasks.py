@@ -1,0 +1,117 @@
+"""Writes the timeline text about tasks: their replacement, their placement, and the reason for either.
+
+Each `format_` function takes a group of notes (the facts on one line), and returns that line and any lines below it.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+
+from swarmsim.analysis.history import History
+from swarmsim.analysis.history.local_data import LeftBehind
+from swarmsim.analysis.history.traffic import service_of
+from swarmsim.api.states import TaskState
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import RestartRefused, RestartScheduled, TaskNotAllocated, TaskNotPlaced, TaskPlaced
+from ..phrases import format_exact, join_and, join_commas, last_suffix, task_names, with_short_digests
+from ..tables import natural_key
+from .lines import NoteGroup
+
+#: Starts the restart reason if a user's orchestrator moved a running task (swarm/manager/orchestrator/custom.py).
+MOVED_PREFIX = "moved by "
+
+
+def format_replaced(group: NoteGroup[RestartScheduled], history: History) -> list[str]:
+    restarts = [note.fact for note in group.notes]
+    delay = restarts[0].delay
+    old = "the old one has" if len(restarts) == 1 else "the old ones have"
+    when = f"after a {format_exact(delay)} restart delay" if delay else f"once {old} stopped"
+    ends = {_describe_end(r, history, note.at) for r, note in zip(restarts, group.notes, strict=True)}
+    ending = ends.pop() if len(ends) == 1 else ""
+    names = dict.fromkeys(r.name for r in restarts)
+    times = f" {len(restarts)} times" if len(restarts) > len(names) else ""
+    action = restarts[0].reason if restarts[0].reason.startswith(MOVED_PREFIX) else "replaced"
+    return [f"{task_names(group)} {ending}{action}{times}, to start {when}{last_suffix(group)}"]
+
+
+def _describe_end(event: RestartScheduled, history: History, at: Micros) -> str:
+    """Describe how the old task ended, if it did: `FAILED (task: non-zero exit (1)), `."""
+    old = history.tasks.by_id[event.task].at(at) if event.task in history.tasks.by_id else None
+    if old is None or old.now <= TaskState.RUNNING:
+        return ""
+    error = with_short_digests(old.error.replace(f": {event.task}", ""))
+    return f"{old.now.name} ({error}), " if error else f"{old.now.name}, "
+
+
+def format_not_replaced(group: NoteGroup[RestartRefused], history: History) -> list[str]:
+    return [f"{task_names(group)} not replaced: {group.first.reason}{last_suffix(group)}"]
+
+
+def format_placed(group: NoteGroup[TaskPlaced], history: History) -> list[str]:
+    placed = sorted((note.fact for note in group.notes), key=lambda p: natural_key(p.name))
+    if len(placed) <= 4:
+        text = ", ".join(f"{p.name} → {p.node}" for p in placed)
+    else:
+        text = _count_by_node(placed, history)
+    return [f"{text}: {_placement_reason(placed)}{last_suffix(group)}"]
+
+
+def _count_by_node(placed: list[TaskPlaced], history: History) -> str:
+    """Summarize placements as `12 tasks → m1 3, w1 4, w2 5`, or as `12 tasks → 3 each on m1, w1 and 2 more`."""
+    counts: dict[str, int] = {}
+    for placement in placed:
+        counts[placement.node] = counts.get(placement.node, 0) + 1
+    nodes = [n for n in history.nodes.by_name if n in counts]
+    services = {service_of(p.name) for p in placed}
+    tasks = f"{len(placed)} {services.pop()} tasks" if len(services) == 1 else f"{len(placed)} tasks"
+    if len(set(counts.values())) == 1 and len(nodes) > 1:
+        return f"{tasks} → {counts[nodes[0]]} each on {join_and(nodes, 4)}"
+    return f"{tasks} → " + join_commas([f"{n} {counts[n]}" for n in nodes], 6)
+
+
+def _placement_reason(placed: list[TaskPlaced]) -> str:
+    """Return the scheduler's reason with the service's name filled in, and the filter if one decided the choice."""
+    services = {service_of(p.name) for p in placed}
+    fewest = f"fewest {services.pop()} tasks" if len(services) == 1 else "fewest tasks of its service"
+    reasons = list(dict.fromkeys(_SPREAD_REASON.sub(fewest, p.why) for p in placed))
+    ties = sorted({p.tied for p in placed if p.tied > 1})
+    if ties:
+        tied = f"{ties[0]} to {ties[-1]}" if len(ties) > 1 else f"{ties[0]}"
+        return f"{join_and(reasons)}, {tied} nodes tied"
+    rejections = dict.fromkeys(p.refused for p in placed if p.refused)
+    filter_decided = len(placed) == 1 or not any(why.endswith(fewest) for why in reasons)
+    return (
+        f"{join_and(reasons)} ({next(iter(rejections))})"
+        if len(rejections) == 1 and filter_decided
+        else join_and(reasons)
+    )
+
+
+#: The reasons that the scheduler gives when it spreads tasks (swarm/manager/scheduler/spread.py).
+_SPREAD_REASON = re.compile("fewest tasks of the service, then fewest tasks|the next node is not better|next in turn")
+
+
+def format_not_placed(group: NoteGroup[TaskNotPlaced], history: History) -> list[str]:
+    event = group.first
+    rejections = [f"`{name}` rejected {_refused_nodes(count, nodes)}" for name, count, nodes in event.refusals]
+    text = f"{task_names(group)} cannot be placed: {group.key}{last_suffix(group)}"
+    holds = list(dict.fromkeys(note.fact.holder_explanation for note in group.notes if note.fact.holder))
+    return [text, *([f"filters: {'; '.join(rejections)}"] if len(rejections) > 1 else []), *holds[:3]]
+
+
+def format_not_allocated(group: NoteGroup[TaskNotAllocated], history: History) -> list[str]:
+    return [f"{task_names(group)} {'stays' if len(group.notes) == 1 else 'stay'} NEW: {group.key}{last_suffix(group)}"]
+
+
+def _refused_nodes(count: int, nodes: Sequence[str]) -> str:
+    """Name up to three of the nodes that a filter rejected, and count the rest."""
+    shown = nodes[:3]
+    return join_and(shown) if count == len(shown) else f"{', '.join(shown)} and {count - len(shown)} more"
+
+
+def format_left_behind(group: NoteGroup[LeftBehind], history: History) -> list[str]:
+    data = group.first
+    if len(group.notes) > 1:
+        return [f"{task_names(group)} start without their data, which stayed on {data.old_node}"]
+    return [f"{data.name} starts on {data.node} without its data: {join_and(data.sources)} stayed on {data.old_node}"]

@@ -1,0 +1,102 @@
+"""Answers `swarmsim why`, and explains why the scheduler placed a task on its node or could not place it.
+
+The placement is read from the events `TaskPlaced` and `TaskNotPlaced`. It shows the ranking of the nodes that passed
+the filters, best first, and which filter rejected each of the others. A name such as `web.3` covers all tasks that this
+slot has had.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from swarmsim.scenario.vocabulary import count_of
+from swarmsim.trace.events import TaskNotPlaced, TaskPlaced
+from swarmsim.trace.recorder import Recorded, Trace
+from ..checks.verdict import Verdict
+from ..history import History
+from ..history.missing import shortfall
+from .causes import explain_causes
+
+#: One rank of equally good nodes: recent failures, tasks of the service, all tasks, and the number of nodes.
+Rank = tuple[int, int, int, int]
+
+
+def explain_placement(trace: Trace, task: str, at: int | None = None) -> str:
+    """Describe the scheduler's decisions up to `at` about a task, given by name, ID or ID prefix."""
+    decisions = [r for r in trace.of(TaskPlaced, TaskNotPlaced) if at is None or r.at <= at]
+    texts = [_format_decision(r) for r in decisions if r.event.name == task]
+    texts = texts or [_format_decision(r) for r in decisions if r.event.task.startswith(task)]
+    return "\n".join(texts) if texts else f"the scheduler has made no decision about {task}"
+
+
+def explain(history: History, verdicts: Iterable[Verdict], stack: str, subject: str, at: int | None = None) -> str:
+    """Return the output of `why` and `run --why`: the chain of causes, and for a task also its placement."""
+    name = full_name(history, stack, subject)
+    if not _is_task(history, name):
+        return "\n".join([*explain_causes(history, verdicts, name, at), *_pending_placement(history, name, at)])
+    tasks = [task.last for task in history.tasks.by_id.values()]
+    if all(task.name != name for task in tasks):
+        name = next(task.task for task in tasks if task.task.startswith(name))
+    return "\n".join(
+        [*explain_causes(history, verdicts, name, at), "", "placement:", explain_placement(history.trace, name, at)]
+    )
+
+
+def _pending_placement(history: History, service: str, at: int | None) -> list[str]:
+    """Describe the scheduler's last decision about each group of a service's replicas that cannot be placed."""
+    if service in history.nodes.by_name:  # a node of that name takes precedence
+        return []
+    missing = shortfall(history, service, history.end if at is None else at)
+    events = [group.event for group in missing.groups] if missing else []
+    decisions = [_format_decision(recorded) for recorded in events if isinstance(recorded.event, TaskNotPlaced)]
+    return ["", "placement:", *decisions] if decisions else []
+
+
+def placement_or_causes(history: History, verdicts: Iterable[Verdict], stack: str, subject: str) -> str:
+    """Return the answer for `Cluster.why`: the placement of a task, or the chain of causes of anything else."""
+    name = full_name(history, stack, subject)
+    return (
+        explain_placement(history.trace, name)
+        if _is_task(history, name)
+        else "\n".join(explain_causes(history, verdicts, name))
+    )
+
+
+def full_name(history: History, stack: str, name: str) -> str:
+    """Add the stack prefix if a service or task name lacks it: `web.1` in the stack shop becomes `shop_web.1`."""
+    known = {*history.services.by_name, *(task.last.name for task in history.tasks.by_id.values())}
+    prefixed = f"{stack}_{name}"
+    if name in known or prefixed in known:
+        return name if name in known else prefixed
+    matches = [full for full in known if full.endswith(f"_{name}")]  # in another stack of the cluster
+    return matches[0] if len(matches) == 1 and name not in history.nodes.by_name else name
+
+
+def _is_task(history: History, name: str) -> bool:
+    """Return whether `name` refers to a task. Node and service names take precedence over an ID prefix."""
+    if name in ("", "leader") or name in history.nodes.by_name or name in history.services.by_name:
+        return False
+    return any(name == task.last.name or task.last.task.startswith(name) for task in history.tasks.by_id.values())
+
+
+def _format_decision(recorded: Recorded) -> str:
+    event, at = recorded.event, f"{recorded.at / 1e6:.3f}"
+    if isinstance(event, TaskPlaced):
+        lines = [f"{at}  {event.name} → {event.node}: {event.why}"]
+        lines += [_format_rank(rank, i, event.tied) for i, rank in enumerate(event.ranks)]
+    else:
+        lines = [f"{at}  {event.name} cannot be placed: {event.explanation}"]
+    lines += [_format_rejection(*refusal) for refusal in event.refusals]
+    return "\n          ".join(lines)
+
+
+def _format_rank(rank: Rank, position: int, tied: int) -> str:
+    failures, service_tasks, tasks, nodes = rank
+    text = f"{count_of(nodes, 'node')} with {count_of(service_tasks, 'task')} of the service, {tasks} in total"
+    text += f", {count_of(failures, 'recent failure')}" if failures else ""
+    return text + (f"; {tied} nodes tied" if position == 0 and tied > 1 else "")
+
+
+def _format_rejection(name: str, count: int, nodes: tuple[str, ...]) -> str:
+    more = f" and {count - len(nodes)} more" if count > len(nodes) else ""
+    return f"the `{name}` filter rejected {', '.join(nodes)}{more}"

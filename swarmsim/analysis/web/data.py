@@ -1,0 +1,404 @@
+"""Converts the history of a run to compact JSON values for the viewer. The same run gives the same bytes.
+
+A value that changes over time is encoded as `[times, values]`, where each time is the number of microseconds since the
+previous one. Frequent texts are stored once, in `strings`, and referred to by index. The "picture" is the viewer's
+animated view of the cluster.
+"""
+
+from __future__ import annotations
+
+import json
+from bisect import bisect_left
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from enum import IntEnum
+from functools import lru_cache
+from operator import sub
+from typing import Any, TypeVar
+
+from swarmsim.api.states import NodeRole
+from swarmsim.errors import NO_DAEMON
+from swarmsim.trace import events as ev
+from swarmsim.trace.events import (
+    FaultStarted,
+    HostCrashed,
+    MembershipChanged,
+    NewClusterForced,
+    NodeChanged,
+    StepSent,
+    SwarmReady,
+)
+from swarmsim.trace.recorder import Recorded, Trace
+from ..checks.verdict import Verdict
+from ..history import History, StepFunction
+from ..history.entries import TimelineAction, format_step
+from ..history.nodes import NodeHistories, NodeHistory
+from ..history.reachability import Block, Reachability
+from ..history.requests import ClientRequests
+from ..history.services import ServiceHistory
+from ..history.shortfalls import ServiceOutage
+from ..history.stages import StageAction
+from ..history.tasks import TaskHistory
+from ..history.traffic import SERVED
+from ..report.chain import partition_effects, timeout_text
+from ..report.columns import nodes_by_relevance
+from ..report.partitions import explain_partitions
+from ..report.requests import describe_client as asked_for
+from ..report.sentences import fields, predicate
+from ..report.tables import NO_LEADER, STREAM_TIMEOUT
+from ..report.timeline.collect import collect_notes, violation_notes
+from ..report.timeline.lines import group_notes
+from ..report.timeline.text_run import fault_targets
+from ..report.timeline.wording import format_group, group_mark
+
+T = TypeVar("T")
+Plain = dict[str, Any]
+
+#: The maximum number of violations of one check that the picture can show.
+MAX_VIOLATIONS = 20
+
+#: Fields that the picture needs in addition to those in an event's sentence.
+_EXTRA_FIELDS: Mapping[type, tuple[str, ...]] = {
+    ev.TaskChanged: ("template",),
+    ev.ServiceChanged: ("template", "image", "service"),
+    ev.TaskPlaced: ("task", "refusals", "tied"),
+    ev.TaskNotPlaced: ("task", "refusals"),
+    ev.TaskNotAllocated: ("task",),
+    ev.TaskAccepted: ("task",),
+    ev.ContainerStarted: ("task",),
+    ev.ContainerExited: ("task",),
+    ev.EndpointLearned: ("task",),
+    ev.EndpointDropped: ("task",),
+    ev.ClientStarted: ("nodes", "port", "host_mode", "until"),
+}
+
+
+class StringTable(dict[str, int]):
+    """A table of interned strings. `strings[text]` returns the index of a text, and adds the text if it is new."""
+
+    def __missing__(self, text: str) -> int:
+        number = self[text] = len(self)
+        return number
+
+
+@lru_cache(typed=True)  # enums of different classes compare equal if their numbers do
+def enum_name(value: IntEnum) -> str:
+    return value.name
+
+
+def format_value(value: Any) -> str:
+    """Format an event's field as `RUNNING` or `w1, w2`. None becomes "", and a tuple of tuples becomes JSON."""
+    if value is None:
+        return ""
+    if isinstance(value, IntEnum):
+        return enum_name(value)
+    if isinstance(value, tuple):
+        return json.dumps(value) if value and isinstance(value[0], tuple) else ", ".join(map(format_value, value))
+    return str(value)
+
+
+def run_data(history: History, verdicts: Sequence[Verdict] = (), scenario: Any = None) -> Plain:
+    """Return all data that the page shows, apart from its header."""
+    strings = StringTable()
+    raft_only = history.is_raft_only
+    order = {name: i for i, name in enumerate(nodes_by_relevance(history, scenario))}
+    nodes = sorted(history.nodes.by_name.values(), key=lambda node: order[node.name])
+    listed = {} if raft_only else store_nodes(history.trace)
+    return {
+        "end": history.end,
+        "raft": raft_only,
+        "leader": encode_steps(history.nodes.leader),
+        "nodes": [node_data(node) | _node_details(history, node) for node in nodes],
+        "listed": {
+            name: encode_steps(listed[name])
+            for name in dict.fromkeys([*history.nodes.by_name, *listed])
+            if name in listed
+        },
+        "refusals": {"daemon": NO_DAEMON, "leader": NO_LEADER},
+        "marks": [{"server": m.server, "at": m.at, "index": m.first, "kind": m.kind} for m in history.logs.anomalies],
+        "services": [
+            service_data(service, history.downtime[name].outages, history.unreachable[name])
+            for name, service in history.services.by_name.items()
+        ],
+        "clients": [_client_data(client) for client in history.clients],
+        "tasks": [task_data(task, strings, history.pipeline.steps[id]) for id, task in history.tasks.by_id.items()],
+        "acts": [act_data(act, history) for act in history.entries.actions],
+        "story": sorted([*_timeline_lines(history, verdicts), *_join_lines(history.trace)], key=lambda line: line[0]),
+        "verdicts": _verdicts_data(verdicts),
+        "events": events_data(history.trace.events, history.actions, strings),
+        "via": {seq: seq - step for seq, step in history.pipeline.via.items()},
+        "timeouts": {seq: strings[timeout_text(timeout)] for seq, timeout in history.election_timeouts.items()},
+        "effects": {
+            act.seq: texts for act in history.entries.actions if (texts := partition_effects(history, act.seq))
+        },
+        "network": _partition_texts(history),
+        **links_data(history.reachability),
+        "stall": STREAM_TIMEOUT,
+        "strings": list(strings),
+    }
+
+
+def encode_steps(function: StepFunction[T], convert: Callable[[T], Any] | None = None, since: int = 0) -> list[Any]:
+    """Encode a value over time as `[times, values]`, starting with the last value before the time `since`."""
+    first = max(0, bisect_left(function.times, since) - 1)
+    values = function.values[first:]
+    return [deltas(function.times[first:]), values if convert is None else list(map(convert, values))]
+
+
+def deltas(numbers: Sequence[int]) -> list[int]:
+    """Return the first number, followed by the difference between each number and the previous one."""
+    return [*numbers[:1], *map(sub, numbers[1:], numbers)]
+
+
+# ---- nodes ------------------------------------------------------------------------------------------------
+
+
+def node_data(node: NodeHistory, since: int = 0) -> Plain:
+    return {
+        "name": node.name,
+        "since": node.since,
+        "manager": node.is_manager or any(node.member.values),
+        "on": encode_steps(node.on, int, since),
+        "role": encode_steps(node.role, lambda role: role[:1].upper(), since),
+        "term": encode_steps(node.term, None, since),
+        "state": encode_steps(node.state, format_value, since),
+        "availability": encode_steps(node.availability, format_value, since),
+        "running": encode_steps(node.running, None, since),
+        "empty_log": encode_steps(node.has_empty_log, int, since),
+    }
+
+
+def _node_details(history: History, node: NodeHistory) -> Plain:
+    log = history.logs.logs.get(node.name)
+    return {
+        "log": [
+            [span.first, span.last, span.term, span.start, span.until, span.applied, int(span.snapshot)]
+            for span in sorted(log.spans)
+        ]
+        if log is not None
+        else [],
+    }
+
+
+def store_nodes(trace: Trace) -> dict[str, StepFunction[Any]]:
+    """Map each host to its node objects in the store over time: the current object first, then any former ones."""
+    nodes = NodeHistories()
+    by_host: dict[str, StepFunction[Any]] = {}
+    for recorded in trace.of(*nodes.handlers):
+        e = recorded.event
+        nodes.handlers[type(e)](recorded)
+        hosts = [e.node, e.id] if type(e) is NodeChanged else []
+        if type(e) in (SwarmReady, MembershipChanged, NewClusterForced):
+            hosts = list(by_host)
+        for name in hosts:
+            rows = _node_objects(nodes, name)
+            if rows or name in by_host:
+                by_host.setdefault(name, StepFunction([])).put(recorded.at, rows)
+    return by_host
+
+
+def _node_objects(nodes: NodeHistories, name: str) -> list[list[Any]]:
+    node = nodes.by_name.get(name)
+    if node is None or node.event is None:
+        return []
+    former = [e for e in nodes.former.values() if e.node == name]
+    return [
+        [
+            e.id,
+            e.hostname,
+            format_value(e.state),
+            format_value(e.availability),
+            int(e.role is NodeRole.MANAGER),
+            e.engine,
+            int(e.id in nodes.group),
+        ]
+        for e in (node.event, *former)
+    ]
+
+
+def _partition_texts(history: History) -> list[Any]:
+    """Return the sentences that describe the partitions over time."""
+    texts = StepFunction[Any]([])
+    for at in history.reachability.changes():
+        texts.put(at, explain_partitions(history, at))
+    return encode_steps(texts)
+
+
+def links_data(reachability: Reachability, since: int = 0) -> Plain:
+    """Return the active partitions and the Raft members over time."""
+
+    def block_data(block: Block) -> Plain:
+        sides = {"nodes": sorted(block.nodes), "peers": sorted(block.peers)}
+        return {"seq": block.seq, **sides, "inward": block.inward, "outward": block.outward, "port": block.port}
+
+    return {
+        "blocks": encode_steps(reachability.blocks, lambda blocks: list(map(block_data, blocks)), since),
+        "members": encode_steps(reachability.membership, lambda raft: sorted({*raft.members, *raft.outgoing}), since),
+    }
+
+
+# ---- services and tasks -----------------------------------------------------------------------------------
+
+
+def service_data(
+    service: ServiceHistory, outages: Iterable[ServiceOutage], unreachable: StepFunction[int], since: int = 0
+) -> Plain:
+    stored = StepFunction[Any](None)
+    for recorded in service.events:
+        e = recorded.event
+        row = [
+            e.id,
+            e.mode,
+            e.replicas,
+            e.completions,
+            e.iteration,
+            e.image,
+            ", ".join(e.ports),
+            format_value(e.update),
+        ]
+        stored.put(recorded.at, None if e.action == "REMOVE" else row)
+    return {
+        "name": service.name,
+        "held": encode_steps(stored, None, since),
+        "serving": encode_steps(service.serving, None, since),
+        "wanted": encode_steps(service.desired, None, since),
+        "listed": encode_steps(service.listed, None, since),
+        "unreachable": encode_steps(unreachable, None, since),
+        "short": [[outage.since, outage.until] for outage in outages],
+    }
+
+
+def _client_data(client: ClientRequests) -> Plain:
+    return {
+        "name": client.event.service,
+        "asked": asked_for(client.event),
+        "since": client.since,
+        "until": client.until,
+        "sent": client.sent,
+        "served": client.counts[SERVED],
+        "lost": [[span.since, span.until] for span in client.lost],
+        "losses": [[span.since, span.until, count] for span, count in client.losses],
+    }
+
+
+def task_data(task: TaskHistory, strings: StringTable, pipeline: Iterable[int] = ()) -> list[Any]:
+    """Return a task's constant fields, the `seq` of each event that changed it, and its container over time.
+
+    The `seq` of a removal is negated. The last item lists the task's other steps in the pipeline, which are not writes
+    to the task.
+    """
+    last = task.last
+    changes = [-recorded.seq if recorded.event.action == "REMOVE" else recorded.seq for recorded in task.events]
+    fixed = [strings[last.task], strings[last.service], last.generation, last.iteration, strings[last.image]]
+    writes = {recorded.seq for recorded in task.events}
+    others = [seq for seq in pipeline if seq not in writes]
+    return [*fixed, changes, encode_steps(task.container, strings.__getitem__), deltas(others)]
+
+
+# ---- timeline entries, timeline lines and verdicts ------------------------------------------------------------
+
+
+def act_data(act: TimelineAction, history: History) -> Plain:
+    e = act.event
+    plain = {"at": act.at, "until": act.ended_at, "seq": act.seq, "error": act.error}
+    if isinstance(e, StepSent):
+        return plain | {"step": 1, "kind": e.verb, "text": format_step(e), "nodes": list(e.nodes)}
+    if isinstance(e, HostCrashed):
+        return plain | {"step": 0, "text": f"crash {e.node}", "nodes": [e.node]}
+    text = f"{e.kind} {fault_targets(e, history)}{f': {e.detail}' if e.detail else ''}"
+    return plain | {"step": 0, "text": text, "nodes": list(e.nodes), "once": int(e.at_once)} | _fault_data(e)
+
+
+def _fault_data(e: FaultStarted) -> Plain:
+    """Return a fault's details. Only a lasting link fault has `peers`; `blocks` has the links that are blocked."""
+    peers = {"peers": list(e.peers)} if e.disturbs_links and not e.at_once else {}
+    return {"entry": e.entry, "kind": e.kind, "off": bool(e.off), **peers}
+
+
+def _timeline_lines(history: History, verdicts: Sequence[Verdict]) -> list[list[Any]]:
+    """Return the time, event number, mark and texts of each line of the printed timeline."""
+    if history.ready is None:
+        return []
+    violations = [violation for verdict in verdicts for violation in verdict.broken]
+    groups = group_notes([*collect_notes(history), *violation_notes(violations)])
+    return [[group.at, group.notes[0].seq, group_mark(group), format_group(group, history)] for group in groups]
+
+
+def _join_lines(trace: Trace) -> Iterable[list[Any]]:
+    """Yield lines about join tokens and certificates, which the printed timeline leaves out."""
+    for recorded in trace.of(NodeChanged, ev.RoleTaken):
+        e, role = recorded.event, recorded.event.role.name.lower()
+        cause = trace[recorded.cause].event if recorded.cause else None
+        if type(e) is ev.RoleTaken:
+            yield [recorded.at, recorded.seq, "", [f"{e.node} receives a {role} certificate, signed by the swarm's CA"]]
+        elif e.action == "CREATE" and isinstance(cause, StepSent) and cause.verb == "join":
+            yield [recorded.at, recorded.seq, "", [f"the CA accepts the {role} join token of {e.node}"]]
+
+
+def _verdicts_data(verdicts: Sequence[Verdict]) -> list[Plain]:
+    """Encode the verdicts. `link` points to the violating event, matched by its text, or else to the verdict's time."""
+    links = {
+        violation.describe(verdict.name): f"#e={violation.seq}" for verdict in verdicts for violation in verdict.broken
+    }
+    return [
+        {
+            "state": str(v.state),
+            "name": v.name,
+            "seen": v.seen,
+            "quiet": v.is_quiet,
+            "broken": [[violation.at, violation.text] for violation in v.broken[:MAX_VIOLATIONS]],
+            "of_violation": bool(v.violates) or any(other.violates == v.name for other in verdicts),
+            "link": links.get(v.seen, "" if v.at is None else f"#t={v.at / 1e6:.6f}"),
+            "more": [[text, links.get(text, "")] for text in v.details],
+        }
+        for v in verdicts
+    ]
+
+
+# ---- events -----------------------------------------------------------------------------------------------
+
+
+class _ValueIndexes(dict[Any, int]):
+    """A cache from the values of one field to their indexes in the string table, so that each is formatted once."""
+
+    def __init__(self, strings: StringTable) -> None:
+        self._strings = strings
+
+    def __missing__(self, value: Any) -> int:
+        number = self[value] = self._strings[format_value(value)]
+        return number
+
+
+def _fields(kind: Any) -> list[tuple[int, bool]]:
+    more = [(kind._fields.index(name), False) for name in _EXTRA_FIELDS.get(kind, ())]
+    return list(dict.fromkeys([*fields(kind), *more]))
+
+
+def events_data(trace: Sequence[Recorded], actions: Mapping[int, StageAction], strings: StringTable) -> Plain:
+    """Encode the events as columns. `cause` is the distance back to the cause, and `values` has each kind's fields.
+
+    A kind is a class of events together with the stage's action, because each action has its own sentence.
+    """
+    keys = [(type(recorded.event), actions.get(recorded.seq)) for recorded in trace]
+    kinds: dict[tuple[Any, StageAction | None], list[Any]] = {}
+    for key, recorded in zip(keys, trace, strict=True):
+        kinds.setdefault(key, []).append(recorded.event)
+    number = {kind: i for i, kind in enumerate(kinds)}
+    values: list[list[Sequence[Any]]] = []
+    for (kind, _), events in kinds.items():
+        columns = list(zip(*events, strict=True))
+        shown = ((columns[place], is_number) for place, is_number in _fields(kind))
+        values.append(
+            [column if is_number else [*map(_ValueIndexes(strings).__getitem__, column)] for column, is_number in shown]
+        )
+    names = [
+        [kind.__name__, predicate(kind, action), *([kind._fields[i], int(is_number)] for i, is_number in _fields(kind))]
+        for kind, action in kinds
+    ]
+    return {
+        "at": deltas([recorded.at for recorded in trace]),
+        "kind": [number[key] for key in keys],
+        "cause": [recorded.seq - recorded.cause if recorded.cause else 0 for recorded in trace],
+        "values": values,
+        "kinds": names,
+        "stages": [action.stage if action else "" for _, action in kinds],
+    }

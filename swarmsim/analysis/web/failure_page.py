@@ -1,0 +1,21 @@
+"""Builds the HTML report for a run of a programming lab that stopped at a failure."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from swarmsim.trace.recorder import Trace
+from ..checks.verdict import FAIL, Broken, Verdict
+from ..history import History
+from .data import Plain, run_data
+from .html import Page, _render_report
+
+
+def page_of_failure(trace: Trace, rule: str, observation: str, remarks: Sequence[str], picture: Plain) -> Page:
+    """Return a page that opens at the failure, which is the last event of the trace."""
+    history, last = History(trace), trace.events[-1]
+    violation = Broken(last.at, last.seq, rule, observation)
+    verdicts = [Verdict(rule, FAIL, violation.describe(rule), broken=(violation,))]
+    failure = {"failed": True, "mistake": f"The mistake: {observation}."}
+    data = run_data(history, verdicts) | {"picture": picture | failure}
+    return _render_report(data, history, rule, [FAIL], verdicts, remarks, {})

@@ -1,0 +1,273 @@
+"""Assembles the viewer's page from the HTML of its header and timeline, the run's data, and the browser's code.
+
+Nothing in the page depends on when or where it was written. Its content security policy allows only this code and this
+style, by their hashes, so no other script runs and nothing is loaded. The "picture" is the page's animated view of the
+cluster.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from base64 import b64encode
+from collections.abc import Mapping, Sequence
+from functools import cache
+from hashlib import sha256
+from html import escape
+from importlib.resources import files
+from string import Template
+from typing import Any, NamedTuple
+
+from swarmsim.trace.recorder import Trace
+from swarmsim.world.cluster import ClusterDescription
+from ..checks.verdict import NOTHING_SEEN, Verdict
+from ..history import History
+from ..report.columns import format_cell as cell_of
+from ..report.columns import short_names
+from ..report.page import ReportableResult, describe_worst_outage, facts, format_run_time, remarks
+from ..report.requests import request_table
+from ..report.saved import saved_result
+from .data import Plain, run_data
+from .pace import initial_pace
+from .recording import Recording
+
+#: The JavaScript modules of every page. Each module comes after those that it imports.
+SHARED_MODULES = (
+    "dom.js", "model.js", "docker.js", "state.js", "recording.js", "captions.js", "lanes.js", "ring.js", "raft_logs.js",
+    "raft_clients.js", "view_raft.js", "view_cluster.js", "view_pipeline.js", "view_gossip.js", "picture.js",
+    "inspector.js", "details.js", "page.js",
+)  # fmt: skip
+MODULES = (*SHARED_MODULES, "main.js")
+LIVE_MODULES = (*SHARED_MODULES, "actions.js", "shortcuts.js", "live.js")
+#: The maximum number of nodes that get a column in the timeline table.
+MAX_COLUMNS = 8
+#: The height of the page in a notebook, in pixels.
+NOTEBOOK_HEIGHT = 760
+
+
+class Extension(NamedTuple):
+    """Code and style to add to a live page.
+
+    `code` runs in the scope of the page's own modules, and must start the page with `openLive(transport)`. `policy`
+    holds the content security policy directives that its transport needs.
+    """
+
+    code: str
+    style: str = ""
+    policy: str = "connect-src 'self'"
+
+
+#: The page of `swarmsim play`, which sends its requests to the relative URL `api`.
+LOCAL = Extension("openLocal();")
+
+
+class Page(str):
+    """The HTML of a page, as a string that a notebook displays in a frame."""
+
+    __slots__ = ()
+
+    def _repr_html_(self) -> str:
+        return (
+            f'<iframe srcdoc="{escape(self)}" sandbox="allow-scripts" title="swarmsim" '
+            f'style="width: 100%; height: {NOTEBOOK_HEIGHT}px; border: 0"></iframe>'
+        )
+
+    def __repr__(self) -> str:
+        return f"Page({len(self):,} characters)"
+
+
+def page(
+    result: ReportableResult, cluster: ClusterDescription | None = None, recording: Recording | None = None
+) -> Page:
+    """Return the page of a run. Without a `recording` of the run, the picture shows no messages and no timers."""
+    scenario = result.scenario
+    data = run_data(result.history, result.verdicts, scenario)
+    data["picture"] = _picture_settings(result.history, result.state, cluster, recording)
+    disabled_rules = scenario.data.get("without") if scenario.without else None
+    commands = {"Again": result.again}
+    if disabled_rules and "--with" not in result.again and result.again.endswith(f"--seed {result.seed}"):
+        commands["With the rule enabled"] = f"{result.again} --with {disabled_rules[0]}"
+    question = scenario.question[:1].upper() + scenario.question[1:]
+    summary = [result.state, *describe_worst_outage(result.history), *facts(result), f"digest {result.digest[:12]}"]
+    return _render_report(
+        data, result.history, question or scenario.name, summary, result.verdicts, remarks(result), commands
+    )
+
+
+def _picture_settings(
+    history: History, state: str, cluster: ClusterDescription | None, recording: Recording | None
+) -> Plain:
+    """Return the initial settings of the picture. A run without services opens in the Raft view."""
+    return {
+        "recording": None if recording is None else recording.rows_since(),
+        "pace": {"speed": history.end / 60e6 or 1} if cluster is None else initial_pace(cluster),
+        "view": "cluster" if history.services.by_name else "raft",
+        "heartbeats": cluster is not None and cluster.probes == "exact",
+        "failed": state != "PASS",
+    }
+
+
+def live_page(extension: Extension = LOCAL, error: str = "", entries: Sequence[str] = ()) -> Page:
+    """Return the page for a live simulation, whose data comes from a session. `entries` appear without JavaScript."""
+    listed = "".join(f"<li><code>{escape(entry)}</code></li>" for entry in entries)
+    return _fill_template(
+        bundle_script(LIVE_MODULES, extension.code),
+        extension,
+        kind="live",
+        title="swarmsim",
+        outcome=f'<span class="bad" role="alert">{escape(error)}</span>' if error else "",
+        result=f"<p>This page needs JavaScript.</p><ol>{listed}</ol>",
+        heads="<th>seconds</th><th>event</th>",
+    )
+
+
+def _fill_template(code: str, extension: Extension | None = None, **parts: str) -> Page:
+    style = read_static("style.css") + read_static("picture.css") + (extension.style if extension else "")
+    policy = f"default-src 'none'; script-src {csp_hash(code)}; style-src {csp_hash(style)}; base-uri 'none'; "
+    policy += "form-action 'none'" + (f"; {extension.policy}" if extension else "")
+    template = Template(read_static("page.html"))
+    empty = dict.fromkeys(template.get_identifiers(), "")
+    return Page(template.substitute(empty | parts, policy=policy, style=style, script=code))
+
+
+def page_of_trace(trace: Trace, name: str) -> Page:
+    """Return the page of a saved trace, with the verdicts that it records, or a warning if it has none."""
+    history, saved = History(trace), saved_result(trace)
+    worst = [] if saved.is_truncated else describe_worst_outage(history)  # an outage may last longer than the trace
+    summary = [saved.state, *worst, *(saved.facts or [format_run_time(history.end)])]
+    summary += [f"digest {saved.digest[:12]}"] if saved.digest else []
+    summary.append(f"replayed from {name}")
+    question = saved.question[:1].upper() + saved.question[1:]
+    commands = {"Again": saved.again} if saved.again else {}
+    data = run_data(history, saved.verdicts) | {"picture": _picture_settings(history, saved.state, None, None)}
+    return _render_report(
+        data, history, question or name, summary, saved.verdicts, saved.remarks, commands, saved.warnings
+    )
+
+
+def _render_report(
+    data: Plain,
+    history: History,
+    question: str,
+    summary: Sequence[str],
+    verdicts: Sequence[Verdict],
+    remarks: Sequence[str],
+    commands: Mapping[str, str],
+    warnings: Sequence[str] = (),
+) -> Page:
+    names = [node["name"] for node in data["nodes"]][:MAX_COLUMNS]
+    headings = ["seconds", *short_names(names), "event"]
+    badges = _badges(summary[0], verdicts)
+    result = [
+        f'<h2>Result</h2><p class="facts">{escape(" · ".join(summary))}</p>',
+        *(f'<p class="remark">{escape(text)}</p>' for text in remarks),
+        f'<ul class="verdicts" aria-label="Verdicts">{"".join(map(_verdict_html, _merge_passed(data["verdicts"])))}</ul>',
+        *(f"<p>{label}: <code>{escape(command)}</code></p>" for label, command in commands.items()),
+    ]
+    return _fill_template(
+        bundle_script(),
+        title=escape(f"{question} · swarmsim"),
+        kind="raft" if data["raft"] else "",
+        question=escape(question),
+        outcome="".join(f'<a class="badge {escape(kind)}" href="#details">{escape(text)}</a>' for kind, text in badges),
+        warnings="".join(f'<p class="bad remark">Warning: {escape(text)}.</p>' for text in warnings),
+        result="\n".join(result),
+        heads="".join(f"<th>{escape(heading)}</th>" for heading in headings),
+        story="".join(_timeline_row(history, names, *line) for line in data["story"]),
+        requests=_table(request_table(history)),
+        legend=escape(_legend(data["raft"])),
+        data=embed_json(data),
+    )
+
+
+def _badges(state: str, verdicts: Sequence[Verdict]) -> list[tuple[str, str]]:
+    """Return the badges next to the question, as (the state that sets the color, text).
+
+    A scenario that expects a violation passes when a check is violated. Its badge says what happened to that check, and
+    the run's own state is added only if something else did not pass.
+    """
+    expected = [verdict for verdict in verdicts if verdict.violates and verdict.state != "UNKNOWN"]
+    badges = []
+    for verdict in expected:
+        if verdict.state == "PASS":
+            badges.append(("FAIL", f"VIOLATED: {verdict.violates}, as expected"))
+        else:
+            badges.append(("PASS", f"SAFE: {verdict.violates} is not violated"))
+    other_states = {str(verdict.state) for verdict in verdicts if verdict not in expected} - {"PASS"}
+    return badges if expected and not other_states else [*badges, (state, state)]
+
+
+def _table(rows: Sequence[Sequence[str]]) -> str:
+    """Return an HTML table whose first row has the headings, or "" if there are no rows."""
+    if not rows:
+        return ""
+    headings, *cells = (
+        "".join(f"<{tag}>{escape(text)}</{tag}>" for text in row)
+        for tag, row in zip(["th", *["td"] * (len(rows) - 1)], rows, strict=True)
+    )
+    body = "".join(f"<tr>{row}</tr>" for row in cells)
+    return f'<table class="requests"><thead><tr>{headings}</tr></thead><tbody>{body}</tbody></table>'
+
+
+def _legend(raft: bool) -> str:
+    marks = "! a fault, > a command, ✗ a violated property"
+    roles = "L leader, F follower, C candidate"
+    if raft:
+        return f"{roles}; T2 in term 2; × off; {marks}"
+    return f"{roles}; ▪2 two running containers; × off; D marked DOWN; ? UNKNOWN; {marks}"
+
+
+def _merge_passed(verdicts: Sequence[Plain]) -> list[Plain]:
+    """Combine the standard checks that passed into one line."""
+    quiet = [v for v in verdicts if v["quiet"]]
+    names = ", ".join(v["name"] for v in quiet)
+    combined = {"state": "PASS", "name": names, "seen": NOTHING_SEEN, "more": [], "link": ""}
+    return [v for v in verdicts if v not in quiet] + ([combined] if quiet else [])
+
+
+def _verdict_html(verdict: Plain) -> str:
+    text = _linked(f"{verdict['name']}: {verdict['seen']}", verdict["link"])
+    more = "".join(f'<div class="more">{_linked(*detail)}</div>' for detail in verdict["more"])
+    has_link = verdict["link"] or any(link for _, link in verdict["more"])
+    is_expected = verdict["state"] == "PASS" and has_link and verdict["of_violation"]
+    return f'<li class="{verdict["state"]}"><b>{"EXPECTED" if is_expected else verdict["state"]}</b>{text}{more}</li>'
+
+
+def _linked(text: str, link: str) -> str:
+    return f'<a href="{link}">{escape(text)}</a>' if link else escape(text)
+
+
+def _timeline_row(history: History, names: Sequence[str], at: int, seq: int, mark: str, texts: Sequence[str]) -> str:
+    first, *more = texts
+    text = f'<a href="#e={seq}">{escape(f"{mark} {first}" if mark else first)}</a>'
+    text += "".join(f'<div class="more">{escape(line)}</div>' for line in more)
+    cells = "".join(f'<td class="cell">{escape(_cell(history, name, at))}</td>' for name in names)
+    return f'<tr data-at="{at}" data-seq="{seq}"><td>{at / 1e6:.3f}</td>{cells}<td>{text}</td></tr>'
+
+
+def _cell(history: History, name: str, at: int) -> str:
+    """Return a node's cell, with `T` before a term (in a Raft-only cluster) or `▪` before a container count."""
+    return re.sub(r"(?=\d)", " T" if history.is_raft_only else " ▪", cell_of(history, name, at), count=1).strip()
+
+
+def embed_json(data: Any) -> str:
+    """Serialize data as JSON that is safe to embed in HTML."""
+    text = json.dumps(data, ensure_ascii=False, check_circular=False, separators=(",", ":"))
+    return text.replace("<", "\\u003c").replace("\u2028", "\\u2028").replace("\u2029", "\\u2029")
+
+
+def csp_hash(text: str) -> str:
+    return f"'sha256-{b64encode(sha256(text.encode()).digest()).decode()}'"
+
+
+@cache
+def read_static(name: str) -> str:
+    return files(__package__).joinpath("static", name).read_text(encoding="utf-8")
+
+
+@cache
+def bundle_script(modules: Sequence[str] = MODULES, more: str = "") -> str:
+    """Join the modules into one script. Their top-level names are unique, so imports and exports can be dropped."""
+    joined = "\n".join([*map(read_static, modules), more, ""])
+    joined = re.sub(r"^import [^;]*;\n", "", joined, flags=re.MULTILINE)
+    return '"use strict";\n{\n' + re.sub(r"^export ", "", joined, flags=re.MULTILINE) + "}\n"

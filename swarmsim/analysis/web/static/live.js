@@ -1,0 +1,339 @@
+// @ts-check
+// The page of a live simulation. `swarmsim.tools.play.viewer` describes its requests and their responses. A simulation is
+// "driven" if other code, such as `swarmsim serve`, advances its clock. The page then only polls it.
+
+import { Actions } from "./actions.js";
+import { find, h, patch, prefersReducedMotion } from "./dom.js";
+import { Model, bisectRight, formatTime } from "./model.js";
+import { Page } from "./page.js";
+import { VIEWS } from "./picture.js";
+import { Recording } from "./recording.js";
+import { addShortcuts } from "./shortcuts.js";
+
+/** @typedef {{ request: (request: Record<string, any>) => Promise<any> }} Transport */
+
+/** In real time: how far the simulation runs ahead of the cursor, and how often a driven simulation is polled. */
+const [LOOK_AHEAD_MS, POLL_INTERVAL_MS] = [80, 100];
+
+/** @returns {Transport} */
+export function httpTransport(url) {
+  return {
+    async request(request) {
+      const response = await fetch(url, { method: "POST", body: JSON.stringify(request) });
+      if (!response.ok) throw new Error(`it answered with status ${response.status}`);
+      return response.json();
+    },
+  };
+}
+
+/**
+ * Connect a new page to a session and return the page, which starts paused.
+ * @param {Transport} transport
+ */
+export async function openLive(transport) {
+  const page = new LivePage(transport);
+  await page.request({ op: "open" });
+  return page;
+}
+
+/** Open the page of `swarmsim play`. Start playing, unless the URL has a time or the user prefers reduced motion. */
+export async function openLocal() {
+  const formError = find("violation").textContent; // set if a form that was posted to the server was invalid
+  const page = await openLive(httpTransport("api"));
+  page.notify(formError, true);
+  const hash = window.location.hash;
+  const requestedTime = Number(new URLSearchParams(hash.slice(1)).get("t")) * 1e6;
+  for (let previousEnd = -1; !page.setup.driven && previousEnd < page.model.end && page.model.end < requestedTime; ) {
+    previousEnd = page.model.end;
+    await page.request({ op: "advance", to: Math.round(requestedTime) });
+  }
+  if (!page.follow(hash) && !prefersReducedMotion()) page.play();
+}
+
+/** A page that can change its run. It also dispatches the event `action` after each accepted action. */
+export class LivePage extends Page {
+  /** @param {Transport} transport */
+  constructor(transport) {
+    super(new Model());
+    this.transport = transport;
+    /** @type {any} */
+    this.setup = { verbs: [] };
+    /** @type {string[] | null} */
+    this.allowed = null;
+    this.position = null;
+    this.revision = null;
+    /** True if the cursor is at the present, not counting the time that was simulated in advance. */
+    this.following = true;
+    /** @type {Promise<any>} */
+    this.queue = Promise.resolve();
+    this.pending = 0;
+    /** The actions of this run, in the format of the `resume` operation. */
+    this.journal = { done: [], lifted: [] };
+    this.scaleQueue = Promise.resolve();
+    this.polledAt = 0;
+    this.detailsVersion = "";
+    this.detailsDueAt = 0;
+    this.detailsCost = 0;
+    this.details.isLazy = true;
+    this.actions = new Actions(this);
+    addShortcuts(this);
+    setInterval(() => this.refreshDetails(), 300);
+  }
+
+  /** Queue a request, and update the page from its response. The returned promise is never rejected. */
+  request(request) {
+    this.pending++;
+    this.queue = this.queue.then(async () => {
+      try {
+        const response = await this.transport.request({
+          since: this.position,
+          revision: this.revision ?? undefined,
+          ...request,
+        });
+        this.applyResponse(response);
+        return response;
+      } catch (error) {
+        console.error(error);
+        const text = `The simulator does not answer (${error instanceof Error ? error.message : error}). Is it still running?`;
+        this.stop();
+        this.notify(text, true);
+        return { ok: false, error: text };
+      } finally {
+        this.pending--;
+      }
+    });
+    return this.queue;
+  }
+
+  applyResponse(response) {
+    if (!response.position) return;
+    const { setup, details, data } = response;
+    const pendingSteps = this.model.acts.filter((act) => act.step && act.until === null).map((act) => act.seq);
+    const previousCount = this.model.count;
+    const { spare } = setup ?? this.setup;
+    if (setup || details) this.model = this.lanes.model = this.recording.model = new Model(details, spare);
+    if (setup) this.recording = this.lanes.recording = new Recording(this.model);
+    if (data) this.model.extend(data);
+    this.model.end = response.now;
+    this.recording.extend(response.recording);
+    this.position = response.position;
+    this.revision = response.revision;
+    if (setup) this.startOver(setup);
+    if (response.actions) this.actions.renderHistory(response.actions, response.branches);
+    if (response.journal) this.journal = response.journal;
+    if (response.stopped) this.stop();
+    if (response.stopped) this.notify(`The simulation has stopped because of ${response.stopped}.`, true);
+    this.lanes.end = Math.max(response.now + this.setup.pace.window / 2, this.setup.pace.window);
+    if (data || details) this.lanes.arrange();
+    if (details) this.showDetails();
+    const rejected = this.model.acts.find(
+      (act) => act.error && (pendingSteps.includes(act.seq) || act.seq > previousCount),
+    );
+    if (rejected && data && !setup) this.actions.reportRejection(rejected);
+  }
+
+  /** Reset the page for a different simulation: the first one, another branch, or another scenario. */
+  startOver(setup) {
+    const isNew = setup.title !== this.setup.title || setup.pace.speed !== this.setup.pace.speed;
+    this.setup = setup;
+    this.sendsHeartbeats = setup.heartbeats;
+    this.time = this.model.end;
+    this.following = true;
+    this.seq = 0;
+    this.selected = null;
+    this.lanes.actRows = 0;
+    document.body.classList.toggle("raft", this.model.raft);
+    patch(find("question"), setup.title);
+    patch(find("violation"), null);
+    this.actions.updateTools();
+    if (isNew) {
+      this.setSpeed(setup.pace.speed);
+      this.lanes.end = this.lanes.until = setup.pace.window;
+      this.lanes.from = 0;
+    }
+    this.setView(isNew ? "cluster" : this.view);
+  }
+
+  /** Fetch the details. That takes a pass over the whole run, so do it only if it is cheap or they are needed. */
+  async refreshDetails() {
+    const progress = () => String([this.position?.slice(0, 2), this.model.clients.length && this.model.end]);
+    const state = progress();
+    const countsRequests = this.view === "gossip" && this.model.byKind.has("ClientStarted");
+    const isNeeded =
+      this.details.isVisible ||
+      this.setup.without?.length ||
+      countsRequests ||
+      (this.model.raft && this.detailsCost < 40);
+    const startedAt = performance.now();
+    if (!this.position || state === this.detailsVersion || !isNeeded || startedAt < this.detailsDueAt) return;
+    this.detailsDueAt = Infinity;
+    await this.request({ op: "details" });
+    this.detailsVersion = progress();
+    this.detailsCost = performance.now() - startedAt;
+    this.detailsDueAt = startedAt + Math.max(700, 10 * this.detailsCost);
+  }
+
+  showDetails() {
+    const { story, verdicts } = this.model;
+    const line = ({ at, seq, mark, words: [first, ...otherLines] }) =>
+      h(
+        "tr",
+        { "data-at": at, "data-seq": seq },
+        h("td", null, formatTime(at)),
+        h(
+          "td",
+          null,
+          h("a", { href: `#e=${seq}` }, `${mark} ${first}`.trim()),
+          otherLines.map((text) => h("div.more", null, text)),
+        ),
+      );
+    patch(find("lines"), story.map(line));
+    const link = (verdict) => verdict.link || verdict.more.find((detail) => detail[1])?.[1];
+    patch(
+      find("violation"),
+      verdicts.map((verdict) =>
+        h("a.badge.FAIL", { href: link(verdict), title: verdict.seen }, `${verdict.name} violated`),
+      ),
+    );
+    this.redraw();
+  }
+
+  // ---- time ----
+
+  get horizon() {
+    return this.following || this.hidesFuture ? this.time : this.model.end;
+  }
+
+  nextTime(elapsed) {
+    const { model, speed } = this;
+    const time = this.time + elapsed * 1000 * speed;
+    const ahead = LOOK_AHEAD_MS * 1000 * speed;
+    this.following ||= time >= model.end;
+    if (!this.setup.driven) {
+      const to = Math.min(Math.ceil(time + 2 * ahead), this.stopAt);
+      if (model.end - time < ahead && to > model.end && !this.pending) this.request({ op: "advance", to });
+      return Math.min(time, model.end);
+    }
+    if (!this.pending && performance.now() - this.polledAt > POLL_INTERVAL_MS) {
+      this.polledAt = performance.now();
+      this.request({ op: "open" });
+    }
+    return this.following ? this.time + (model.end - this.time) * Math.min(1, elapsed / (2 * POLL_INTERVAL_MS)) : time;
+  }
+
+  go(time, seq = 0, remember = false) {
+    if (time >= this.model.end) this.following = true;
+    else if (time < this.time) this.following = false;
+    super.go(time, seq, remember);
+  }
+
+  /** Do not store the time in the URL, because reloading a live page should continue at the present. */
+  updateUrl() {}
+
+  toggle() {
+    if (this.playing) this.stop();
+    else this.play();
+    this.actions.closeMenu(false);
+  }
+
+  /** Move to the next or previous time at which an event happens or a message is sent. */
+  async step(direction) {
+    this.stop();
+    const neighbors = () =>
+      [this.model.at, this.recording.times]
+        .map((times) => times[direction > 0 ? bisectRight(times, this.time) : bisectRight(times, this.time - 1) - 1])
+        .filter((time) => time !== undefined);
+    if (direction > 0 && !neighbors().length) await this.request({ op: this.setup.driven ? "open" : "step" });
+    this.go(direction > 0 ? Math.min(this.model.end, ...neighbors()) : Math.max(0, ...neighbors()));
+  }
+
+  /** Move to the next or previous event that the current view lists as notable. */
+  async stepToImportant(direction) {
+    this.stop();
+    const search = () => {
+      const { model } = this;
+      for (
+        let seq = direction > 0 ? model.lastSeq(this.time) + 1 : model.lastSeq(this.time - 1);
+        seq >= 1 && seq <= model.count;
+        seq += direction
+      ) {
+        if (VIEWS[this.view].notable.test(model.kindOf(seq))) return seq;
+      }
+      return 0;
+    };
+    for (let tries = 0; direction > 0 && !search() && !this.setup.driven && tries < 40; tries++) {
+      await this.request({ op: "advance", to: Math.ceil(this.model.end + this.setup.pace.window / 80) });
+    }
+    const seq = search();
+    this.go(seq ? this.model.time(seq) : direction > 0 ? this.model.end : 0, seq);
+  }
+
+  // ---- actions ----
+
+  /** Allow only these verbs (kinds of action, including `end`, `undo`, `configure` and `reset`). null allows all. */
+  allow(verbs) {
+    this.allowed = verbs;
+    this.actions.updateTools();
+    this.redraw();
+  }
+
+  can(verb) {
+    const { verbs, driven } = this.setup;
+    const exists = { end: true, drop_message: true, undo: !driven, configure: !driven, reset: !driven, save: !driven }[
+      verb
+    ];
+    return Boolean(
+      verbs.length &&
+        (exists ?? verbs.some((option) => option.verb === verb)) &&
+        (this.allowed?.includes(verb) ?? true),
+    );
+  }
+
+  pick(selection, event) {
+    const wasPlaying = this.playing;
+    super.pick(selection, event);
+    this.actions.openMenu(selection, event, wasPlaying);
+  }
+
+  dismiss() {
+    this.actions.closeMenu(true);
+    super.dismiss();
+  }
+
+  /** Change a service's replica count. Each call waits for the previous one, so that rapid clicks add up. */
+  scale(name, delta) {
+    this.scaleQueue = this.scaleQueue.then(() => {
+      const service = this.model.services.find((candidate) => candidate.name === name);
+      const desired = service?.wanted.at(this.following ? this.model.end : this.time) ?? 0;
+      return this.act({ scale: name, replicas: Math.max(0, desired + delta), ...this.actions.viaSetting() });
+    });
+  }
+
+  /** Perform an action at the cursor's time. `action` is a timeline entry without `at`. */
+  act(action) {
+    return this.change({ op: "act", action });
+  }
+
+  /**
+   * Send a request that changes the run, and move the cursor to its effect. If the cursor is in the past, the change
+   * happens just after it. A message is always dropped at the cursor's time, because it may have arrived by the
+   * present.
+   */
+  async change(request, reportsError = true) {
+    const atCursor = !this.following || request.action?.drop_message;
+    const previousEnd = this.model.end;
+    const response = await this.request(atCursor ? { at: this.time + 1, ...request } : request);
+    if (response.stale || (!response.ok && reportsError)) this.notify(response.error, true);
+    if (response.ok) {
+      this.seq = 0;
+      this.clockUpdatedAt = 0;
+      this.lanes.isDrawn = false;
+      this.following = true;
+      this.go(
+        this.playing && !response.setup ? Math.max(previousEnd + 1, this.model.acts.at(-1)?.at ?? 0) : response.now,
+      );
+      this.dispatchEvent(new CustomEvent("action", { detail: request }));
+    } else this.show();
+    return response;
+  }
+}

@@ -1,0 +1,88 @@
+"""Produces the viewer's data for a live run in increments, so that the browser receives only what is new.
+
+An increment has the shape of `data.run_data`, without the parts that need a pass over the whole run. Its cost depends
+on what has happened since the last increment, and hardly at all on the length of the run.
+"""
+
+from __future__ import annotations
+
+from swarmsim.api.values import Micros
+from swarmsim.trace import events as ev
+from swarmsim.trace.recorder import Trace
+from ..history import Downtime, History, StepFunction
+from ..history.downtime import read_downtime, read_unreachable
+from ..history.elections import read_timeouts
+from ..history.reachability import Reachability
+from ..history.stages import ActionReader
+from ..report.chain import timeout_text
+from ..report.tables import STREAM_TIMEOUT
+from .data import (
+    Plain,
+    StringTable,
+    act_data,
+    encode_steps,
+    events_data,
+    links_data,
+    node_data,
+    service_data,
+    task_data,
+)
+
+#: The end time of an ongoing outage. It is later than any run, and exact as a JavaScript number.
+OPEN_END: Micros = 2**52
+_LINK_EVENTS = {ev.FaultStarted, ev.FaultEnded, ev.MembershipChanged, ev.NewClusterForced, ev.SwarmReady}
+
+
+class LiveUpdates:
+    def __init__(self, trace: Trace) -> None:
+        self._trace = trace
+        self._history = History(trace)
+        self._actions = ActionReader(trace)
+        self._actions.read(trace)
+        self._events_read = len(trace)
+        self._measured_version = (-1, -1)
+        self._downtime: dict[str, Downtime] = {}
+        self._unreachable: dict[str, StepFunction[int]] = {}
+
+    def _services(self, since: Micros) -> list[Plain]:
+        """Return the services' data. Outages are recomputed only if a count changed or an entry started or ended."""
+        history = self._history
+        services = history.services.by_name
+        acts = sum(1 + (act.ended_at is not None) for act in history.entries.actions)
+        version = sum(1 + len(service.levels) for service in services.values()), acts
+        if version != self._measured_version:
+            self._measured_version = version
+            self._downtime, self._unreachable = read_downtime(history, OPEN_END), read_unreachable(history)
+        return [
+            service_data(service, self._downtime[name].outages, self._unreachable[name], since)
+            for name, service in services.items()
+        ]
+
+    def changes_after(self, seq: int) -> Plain | None:
+        """Return the changes caused by the events after `seq`, or None if there are no such events."""
+        trace, history = self._trace, self._history
+        unread, self._events_read = trace.events[self._events_read :], len(trace)
+        self._actions.read(unread)
+        for recorded in unread:
+            history.on_event(recorded)
+        events = trace.events[seq:]
+        if not events:
+            return None
+        since, strings = trace[seq].at if seq else 0, StringTable()
+        kinds = {type(recorded.event) for recorded in events}
+        touched = dict.fromkeys(getattr(recorded.event, "task", "") for recorded in events)
+        acts = [act for act in history.entries.actions if max(act.at, act.ended_at or 0) >= since]
+        timeouts = {} if kinds.isdisjoint((ev.BecameCandidate, ev.BecamePreCandidate)) else read_timeouts(trace)
+        return {
+            "raft": history.is_raft_only,
+            "stall": STREAM_TIMEOUT,
+            "leader": encode_steps(history.nodes.leader, None, since),
+            "nodes": [node_data(node, since) for node in history.nodes.by_name.values()],
+            "services": self._services(since),
+            "tasks": [task_data(history.tasks.by_id[id], strings) for id in touched if id in history.tasks.by_id],
+            "acts": [act_data(act, history) for act in acts],
+            "events": events_data(events, self._actions.actions, strings),
+            "timeouts": {key: strings[timeout_text(timeout)] for key, timeout in timeouts.items() if key > seq},
+            **({} if kinds.isdisjoint(_LINK_EVENTS) else links_data(Reachability(trace, history.nodes), since)),
+            "strings": list(strings),
+        }

@@ -1,0 +1,266 @@
+"""Registers the commands of the command line, and turns their errors into messages and exit codes.
+
+Slow imports are left to the command that needs them, so that `swarmsim --help` is quick. The exit codes
+(docs/running.md#exit-codes) are 0 for PASS, 1 for FAIL or UNKNOWN, 2 for a user error, 3 for a bug in swarmsim, 4 if
+two runs of one seed differed, 130 for Ctrl-C, and 141 for a broken pipe.
+"""
+
+from __future__ import annotations
+
+import atexit
+import copy
+import errno
+import gc
+import os
+import shlex
+import sys
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from typing import Annotated, Any
+
+import typer
+
+from swarmsim.errors import SwarmsimError, shell_quote
+from swarmsim.files import is_standard_output, tracking_inputs
+from .commands.diff import diff
+from .commands.docs import docs
+from .commands.examples import examples
+from .commands.experiment import experiment
+from .commands.explore import explore
+from .commands.import_ import import_
+from .commands.inject import ANY_OPTIONS, EvalSafeCommand, env, inject
+from .commands.lab import lab
+from .commands.learn import learn
+from .commands.list import list_
+from .commands.output import Force, echo, write_new
+from .commands.parsing import CliCommand, CliGroup
+from .commands.play import play
+from .commands.replay import replay
+from .commands.run import run
+from .commands.serve import serve
+from .commands.shrink import shrink
+from .commands.site import site
+from .commands.survive import survive
+from .commands.sweep import sweep
+from .commands.test import test
+from .commands.validate import validate
+from .commands.why import why
+
+EXIT_USER_ERROR, EXIT_BUG, EXIT_INTERRUPTED, EXIT_BROKEN_PIPE = 2, 3, 130, 141
+
+app = typer.Typer(
+    name="swarmsim",
+    cls=CliGroup,
+    help="A deterministic simulator of Docker Swarm's control plane.",
+    no_args_is_help=True,
+    add_completion=False,
+    pretty_exceptions_enable=False,
+    rich_markup_mode=None,
+    context_settings={"help_option_names": ["-h", "--help"]},
+)
+
+
+def _print_version(requested: bool) -> None:
+    if requested:
+        from swarmsim import __version__
+
+        print(f"swarmsim {__version__}, Python {sys.version.split()[0]}")
+        raise typer.Exit
+
+
+@app.callback()
+def global_options(
+    version: Annotated[
+        bool, typer.Option("--version", callback=_print_version, is_eager=True, help="Show the version.")
+    ] = False,
+) -> None:
+    """A deterministic simulator of Docker Swarm's control plane."""
+
+
+def new(file: Annotated[str, typer.Argument(metavar="FILE", help="The file to create.")], force: Force = False) -> int:
+    """Create a commented scenario."""
+    if is_standard_output(file):
+        print(STARTER_SCENARIO, end="")
+        return 0
+    path = Path(file)
+    if path.suffix not in (".yaml", ".yml"):
+        raise SwarmsimError(f"{file}: a scenario file needs the extension .yaml; write {file}.yaml")
+    write_new(file, STARTER_SCENARIO, force)
+    print(f"{file} created; run it: swarmsim run {shlex.quote(file)}")
+    return 0
+
+
+def schema() -> int:
+    """Print the JSON Schema of scenario files, for editors."""
+    import json
+
+    from swarmsim.scenario.schema import json_schema
+
+    print(json.dumps(json_schema(), indent=2, sort_keys=True))
+    return 0
+
+
+#: The commands with their summaries, in the order of `--help`.
+COMMANDS: dict[str, dict[Callable[..., Any], str]] = {
+    "Test a stack or a swarm": {
+        survive: "Try the failures that matter on a stack file.",
+        run: "Run a scenario or a stack file.",
+        test: "Run scenarios and stack files with many seeds, in parallel.",
+        validate: "Check files without running them.",
+        import_: "Turn a real swarm into a scenario.",
+        new: "Create a commented scenario.",
+    },
+    "Understand a run": {
+        why: "Explain the state of a task, node, service or check.",
+        diff: "Show where two runs differ.",
+        sweep: "Compare settings over many seeds.",
+        replay: "Write an HTML report from a saved trace.",
+    },
+    "Test scripts and tools that use Docker": {
+        serve: "Run a swarm that the docker CLI can talk to.",
+        env: "Point Docker's clients at a served swarm.",
+        inject: "Break a served swarm, or control its clock.",
+    },
+    "Learn and teach": {
+        learn: "Learn Raft and Docker Swarm in a browser.",
+        play: "Break a swarm by hand, in a browser.",
+        experiment: "Reproduce a published experiment with Raft or gossip.",
+        site: "Build the lessons and the playground as a static website.",
+    },
+    "Find bugs in SwarmKit or in your own components": {
+        explore: "Search for scenarios that a swarm does not recover from.",
+        shrink: "Minimize a failing scenario.",
+    },
+    "Look things up": {
+        docs: "Print a page of the manual.",
+        list_: "List faults, steps, checks, rules, events and more.",
+        examples: "Copy the example scenarios and notebooks into a folder.",
+        schema: "Print the JSON Schema of scenario files, for editors.",
+    },
+}
+_COMMAND_CLASSES: dict[object, type[CliCommand]] = {env: EvalSafeCommand}
+for _heading, _summaries in COMMANDS.items():
+    for _function, _summary in _summaries.items():
+        app.command(
+            _function.__name__.rstrip("_"),
+            cls=_COMMAND_CLASSES.get(_function, CliCommand),
+            short_help=_summary,
+            rich_help_panel=_heading,
+            context_settings=ANY_OPTIONS if _function is inject else None,
+        )(_function)
+app.add_typer(lab, name="lab", rich_help_panel="Learn and teach")
+
+
+STARTER_SCENARIO = (
+    "# Question: what do you want to know?\n# Expect:   what should happen, and when.\n# Source:   why you "
+    "expect it: a paper, SwarmKit's code, an incident.\n#\n# Syntax: `swarmsim docs scenarios`. Check this "
+    "file with `swarmsim validate`; run it with `swarmsim run`.\nduration: 60s\ncluster:\n  managers: "
+    "3                   # m1 m2 m3; m1 leads at 0s\n  workers: 3                    # w1 w2 "
+    "w3\nservices:                       # Compose services, created at 0s\n  web:\n    image: "
+    "nginx:1.27\n    deploy: {replicas: 6}\n    x-sim: {pull: 1s..3s}       # how its containers behave: "
+    "pull, start, stop, run, exit, stop_exit\ntimeline:                       # what operators do and what "
+    "fails; each entry has one verb\n  - {at: steady + 5s, crash: one of workers, for: 20s}\n  # - {at: "
+    "crash.end + 2s, scale: web, replicas: 9}\nexpect:                         # what must hold, besides "
+    "the checks that always run\n  - {service: web, restored_within: 30s}\n  - "
+    "{leader_changes: 0}\n"
+)
+
+
+# ---- entry point -----------------------------------------------------------------------------------------
+
+
+def main(arguments: Sequence[str] | None = None) -> int:
+    """Run a command and return its exit code; never show a traceback."""
+    arguments = list(sys.argv[1:] if arguments is None else arguments)
+    gc.set_threshold(500_000, 10, 10)  # imports create no garbage, and scanning them costs a tenth of the startup time
+    os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")  # plugin discovery reads all installed packages
+    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy's threads would only spin while a figure is drawn
+    atexit.register(gc.freeze)  # the final garbage collection would take a sixth of a short command
+    try:
+        with tracking_inputs():
+            code = _dispatch(arguments)
+        sys.stdout.flush()
+        return code
+    except SwarmsimError as error:
+        if isinstance(error.__cause__, Exception):  # an exception raised by a user's class
+            _show_traceback(error.__cause__)
+        echo(error, file=sys.stderr)
+        return EXIT_USER_ERROR
+    except KeyboardInterrupt:
+        print(("\r\033[K" if sys.stderr.isatty() else "") + "interrupted", file=sys.stderr)
+        return EXIT_INTERRUPTED
+    except BrokenPipeError:  # `swarmsim run … | head`: the reader has stopped
+        _discard_stdout()
+        return EXIT_BROKEN_PIPE
+    except OSError as error:
+        if error.filename is not None or error.errno not in _DISK_FULL_ERRORS:
+            return _report_bug(error, arguments)
+        _discard_stdout()
+        print(f"the output cannot be written: {error.strerror}", file=sys.stderr)
+        return EXIT_USER_ERROR
+    except Exception as error:
+        return _report_bug(error, arguments)
+
+
+#: Errors from a redirected stdout. Errors from output files differ in that they carry the name of the file.
+_DISK_FULL_ERRORS = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
+
+
+def _discard_stdout() -> None:
+    """Discard the rest of the stdout buffer, because flushing it would fail again when Python exits."""
+    os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+
+
+#: The base class of all usage errors. It is found through typer, because some versions of typer bring their own click.
+_UsageError: Any = next(c for c in typer.BadParameter.__mro__ if c.__name__ == "ClickException")
+
+
+def _app_for(arguments: list[str]) -> typer.Typer:
+    """Return the app with only the requested command, if any, so that typer does not parse the options of all."""
+    requested = [command for command in app.registered_commands if command.name in arguments[:1]]
+    smaller = copy.copy(app)
+    smaller.registered_commands = requested or app.registered_commands
+    smaller.registered_groups = [] if requested else app.registered_groups
+    return smaller
+
+
+def _dispatch(arguments: list[str]) -> int:
+    try:
+        code = int(_app_for(arguments)(arguments, prog_name="swarmsim", standalone_mode=False) or 0)
+        if code == EXIT_INTERRUPTED:  # typer caught Ctrl-C
+            raise KeyboardInterrupt
+        return code
+    except typer.Exit as error:
+        return error.exit_code
+    except typer.Abort:
+        raise KeyboardInterrupt from None
+    except SystemExit:  # typer noticed that the reader has stopped
+        raise BrokenPipeError from None
+    except _UsageError as error:
+        context = getattr(error, "ctx", None)
+        command = context.command_path if context is not None else "swarmsim"
+        text = error.format_message()
+        if type(error).__name__ == "NoArgsIsHelpError":
+            print(text)
+        else:
+            print(f"{command}: {text.rstrip('.')}; see {command} --help", file=sys.stderr)
+        return EXIT_USER_ERROR
+
+
+def _show_traceback(error: Exception) -> None:
+    """Print the traceback if `SWARMSIM_TRACEBACK` is set."""
+    if os.environ.get("SWARMSIM_TRACEBACK"):
+        import traceback
+
+        traceback.print_exception(error)
+
+
+def _report_bug(error: Exception, arguments: list[str]) -> int:
+    """Report an unexpected exception as a bug, with the command that repeats it."""
+    from swarmsim.bugs import describe_bug
+
+    _show_traceback(error)
+    echo(f"a bug in swarmsim: {describe_bug(error)}", file=sys.stderr)
+    print("please report it together with the file; SWARMSIM_TRACEBACK=1 shows the traceback", file=sys.stderr)
+    echo(f"again: swarmsim {' '.join(map(shell_quote, arguments))}", file=sys.stderr)
+    return EXIT_BUG

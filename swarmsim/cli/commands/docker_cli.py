@@ -1,0 +1,54 @@
+"""Reads a real swarm through the user's `docker` CLI. Every command here only lists or inspects."""
+
+from __future__ import annotations
+
+import re
+import shutil
+import subprocess
+from collections.abc import Iterator, Sequence
+
+from swarmsim.errors import SwarmsimError
+
+#: IDs per command, to stay below the length limit of a command line on Windows.
+_BATCH_SIZE = 250
+_TIMEOUT = 300
+_NOT_FOUND = re.compile(r"no such (object|node|service|task|network)|not found", re.IGNORECASE)
+
+
+def inspect_swarm() -> Iterator[tuple[str, str]]:
+    """Yield each command together with its JSON output. Secrets and configs are not read."""
+    nodes = _docker("node", "ls", "--quiet").split()
+    yield from _for_each(("node", "inspect"), nodes)
+    yield "docker info", _docker("info", "--format", "{{json .Swarm}}")
+    services = _docker("service", "ls", "--quiet").split()
+    yield from _for_each(("service", "inspect"), services)
+    listed = _for_each(("service", "ps", "--quiet", "--no-trunc"), services)
+    yield from _for_each(("inspect", "--type", "task"), [id for _, text in listed for id in text.split()])
+    networks = _docker("network", "ls", "--quiet", "--no-trunc", "--filter", "scope=swarm").split()
+    yield from _for_each(("network", "inspect"), networks)
+
+
+def _for_each(command: Sequence[str], ids: Sequence[str]) -> Iterator[tuple[str, str]]:
+    if not all(id.isalnum() for id in ids):
+        raise SwarmsimError(f"docker printed something other than IDs, so `docker {' '.join(command)}` was not run")
+    for start in range(0, len(ids), _BATCH_SIZE):
+        yield f"docker {' '.join(command)}", _docker(*command, ids=ids[start : start + _BATCH_SIZE])
+
+
+def _docker(*command: str, ids: Sequence[str] = ()) -> str:
+    """Run a `docker` command and return its output. Ignore objects that were removed after they were listed."""
+    program, name = shutil.which("docker"), f"`docker {' '.join(command[:2])}`"
+    if program is None:
+        raise SwarmsimError("--from-docker: `docker` is not on the PATH; install it, or import saved files")
+    try:
+        process = subprocess.run(
+            [program, *command, *ids], stdin=subprocess.DEVNULL, capture_output=True, timeout=_TIMEOUT, check=False
+        )
+    except subprocess.TimeoutExpired:
+        raise SwarmsimError(f"{name} did not finish within {_TIMEOUT} seconds") from None
+    except OSError as error:
+        raise SwarmsimError(f"{name} cannot be run: {error.strerror}") from None
+    errors = [line for line in process.stderr.decode(errors="replace").splitlines() if line.strip()]
+    if process.returncode and not (ids and errors and all(map(_NOT_FOUND.search, errors))):
+        raise SwarmsimError(f"{name} failed: {' '.join(errors)[:500] or f'exit code {process.returncode}'}")
+    return process.stdout.decode(errors="replace")

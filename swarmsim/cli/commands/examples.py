@@ -1,0 +1,50 @@
+"""`swarmsim examples`: copy the shipped scenarios, notebooks and scripts into a folder."""
+
+from __future__ import annotations
+
+import os
+import shlex
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from swarmsim.errors import SwarmsimError
+from .output import checked_folder, echo, ensure_writable, write_new
+
+
+def examples(
+    folder: Annotated[str, typer.Argument(metavar="DIR", help="The folder to copy to; it is created if necessary.")],
+) -> int:
+    """Copy the example scenarios, notebooks and scripts into a folder. Existing files are never overwritten."""
+    from swarmsim.scenario.shipped import FOLDER, example_files
+    from swarmsim.scenario.vocabulary import count_of, format_names
+
+    if not folder:
+        raise SwarmsimError("the name of the folder is empty; write . for the current one")
+    sources = {os.path.join(checked_folder(folder), path.relative_to(FOLDER)): path for path in example_files()}
+    new = [target for target in sources if not os.path.lexists(target)]
+    changed = [
+        target for target in sources if target not in new and not _has_same_content(Path(target), sources[target])
+    ]
+    for parent in dict.fromkeys(map(os.path.dirname, new)):
+        ensure_writable(parent)
+    for target in new:
+        write_new(target, sources[target].read_text(encoding="utf-8"))
+
+    unchanged = len(sources) - len(new) - len(changed)
+    echo(f"copied {count_of(len(new), 'file')} to {folder}" + (f"; {unchanged} already there" if unchanged else ""))
+    if changed:
+        echo(f"kept your version of {format_names(changed, 5)}")
+
+    def path(name: str) -> str:
+        return shlex.quote(os.path.normpath(os.path.join(folder, name)))
+
+    echo(f"  swarmsim run {path('scenarios/worker-crash.yaml')}")
+    echo(f"  python {path('examples/autoscaler.py')}")
+    echo(f"  jupyter lab {path('notebooks')}    # needs pip install '/path/to/swarmsim[notebooks]'")
+    return 0
+
+
+def _has_same_content(target: Path, source: Path) -> bool:
+    return target.is_file() and os.access(target, os.R_OK) and target.read_bytes() == source.read_bytes()

@@ -1,0 +1,44 @@
+"""`swarmsim experiment`: reproduce a published experiment with Raft or gossip."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import typer
+
+from swarmsim.errors import SwarmsimError
+from .parallelism import Jobs
+from .progress import progress_line
+
+
+def experiment(
+    name: Annotated[
+        str,
+        typer.Argument(
+            metavar="NAME", help="A name from `swarmsim list experiments`, or `gossip` for all gossip experiments."
+        ),
+    ],
+    runs: Annotated[
+        int | None, typer.Option(min=1, max=1_000_000, help="Number of runs per curve; the default takes minutes.")
+    ] = None,
+    jobs: Jobs = None,
+) -> int:
+    """Reproduce a published experiment with Raft or gossip, and print the results next to the published ones."""
+    from swarmsim.tools.experiments import EXPERIMENTS
+
+    requested = name.lower()
+    chosen = [item for id, item in EXPERIMENTS.items() if id.lower() == requested or id.startswith(f"{requested}-")]
+    if not chosen:
+        raise SwarmsimError(f"unknown experiment `{name}`; choose from {', '.join(EXPERIMENTS)}")
+    all_match = True
+    for selected in chosen:
+        with progress_line() as show:
+            samples = selected.samples(
+                runs, workers=jobs, told=lambda curve, done, total: show(f"{curve}: {done} of {total} runs")
+            )
+        table = selected.table(samples)
+        if selected is not chosen[0]:
+            print()
+        print(f"{table}\nsource: {selected.source}", flush=True)
+        all_match = all_match and table.held
+    return 0 if all_match else 1

@@ -1,0 +1,329 @@
+"""`swarmsim explore`: search for scenarios that a swarm does not recover from (docs/fuzzing.md#explore)."""
+
+from __future__ import annotations
+
+import json
+import time
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from swarmsim.errors import SwarmsimError, shell_path
+from swarmsim.runner.batch.record import EXIT_FAILED, exit_code, format_seeds
+from swarmsim.scenario.overrides import Overrides
+from .option_groups import FILE_OPTIONS, with_overrides
+from .output import Force, Outputs, echo, ensure_writable, write_numbered
+from .parallelism import Dask, Jobs, runs_on
+from .progress import progress_bar
+from .report_options import Json, LogFile, Strict
+from .script import XSim, script_of, with_images
+from .seeds import parse_seeds
+from .times import parse_time
+
+if TYPE_CHECKING:
+    from swarmsim.runner.batch.log import RunLog
+    from swarmsim.scenario.loader import Scenario
+    from swarmsim.tools.explore.generators.scripts import Script
+    from swarmsim.tools.explore.matrix import MatrixRun
+    from swarmsim.tools.explore.search import GeneratedRun
+
+
+@with_overrides(*FILE_OPTIONS, "missing", "without", "with_", "with_component")
+def explore(
+    ctx: typer.Context,
+    overrides: Overrides,
+    file: Annotated[
+        str | None,
+        typer.Argument(
+            metavar="[FILE]", help="Take the cluster, services and rules from this file. Default: generate them."
+        ),
+    ] = None,
+    seeds: Annotated[
+        str, typer.Option("--seeds", "--seed", metavar="A..B", help="Generate one scenario for each of these seeds.")
+    ] = "1..200",
+    for_: Annotated[
+        str | None, typer.Option("--for", metavar="TIME", help="Stop starting new runs after this time, such as 10m.")
+    ] = None,
+    first: Annotated[bool, typer.Option("--first", help="Stop at the first failure.")] = False,
+    strict: Strict = False,
+    compare: Annotated[
+        bool | None,
+        typer.Option(help="Also report differences from unmodified SwarmKit. Default: if a quirk is disabled."),
+    ] = None,
+    out: Annotated[
+        str, typer.Option(metavar="DIR", help="Write a minimal scenario for each cause to this folder.")
+    ] = "out",
+    matrix: Annotated[
+        bool, typer.Option("--matrix", help="Crash a node of each role at each step of a service's creation instead.")
+    ] = False,
+    log: LogFile = None,
+    json_: Json = None,
+    force: Force = False,
+    jobs: Jobs = None,
+    dask: Dask = None,
+    x_sim: XSim = None,
+) -> int:
+    """Generate random scenarios, run them, and report those that the swarm does not recover from.
+
+    With `-- COMMAND`, it runs a deploy script under random faults, and reports when its exit code is misleading.
+    """
+    from swarmsim.analysis.checks.outcome import OutcomeTally
+    from swarmsim.analysis.report.outcomes import tally_lines
+    from swarmsim.analysis.report.unused import Unused, unused_in_all
+    from swarmsim.scenario.run_spec import script_suffix
+    from swarmsim.scenario.vocabulary import count_of
+    from swarmsim.tools.explore.search import open_log, search, with_comparison
+    from swarmsim.tools.explore.situations import SituationCounts, unrelated_to
+
+    started = time.perf_counter()
+    seed_list = parse_seeds(seeds)
+    limit = parse_time("--for", for_)
+    command = script_of(ctx)
+    overrides = with_images(overrides, x_sim, command)
+    if command:
+        flags = {"--matrix": matrix, "--log": log, "--dask": dask, "--compare": compare, "--strict": strict}
+        if any(flags.values()):
+            raise SwarmsimError(f"{next(name for name in flags if flags[name])} cannot be used with a command")
+    base = _load_script_base(command, file, overrides) if command else _load_base(file, overrides)
+    outputs = Outputs({"log": log, "explore json": json_}, force)
+    ensure_writable(out)
+    script = None
+    if command and base is not None:
+        base, script = _try_without_faults(base, seed_list[0], command)
+        seed_list = seed_list if script.requests else seed_list[:1]
+    elif file is not None and base is not None:
+        _report_ignored(file, base)
+    options = {"--json": json_, "--log": log, "--strict": strict}
+    if matrix and any(options.values()):
+        raise SwarmsimError(f"{next(name for name in options if options[name])} cannot be used with --matrix")
+    if matrix:
+        with runs_on(dask, jobs):
+            return _run_matrix(base or _default_scenario(overrides), seed_list, jobs, out, started)
+    base = base if script else with_comparison(base, compare)
+    run_log = None if log is None else open_log(log, base)
+    if run_log is not None and run_log.outdated:
+        _report_outdated(run_log)
+    causes: dict[str, list[GeneratedRun]] = {}
+    uncalled: tuple[Unused, ...] | None = None
+    done, tally, situations = 0, OutcomeTally(), SituationCounts()
+    with runs_on(dask, jobs), progress_bar() as progress:
+        for record in search(base, seed_list, jobs, run_log, None if limit is None else limit / 1e6, script):
+            done += 1
+            progress(done, len(seed_list))
+            tally.add(record.judgement, record.seed)
+            situations.add(record.situations)
+            if record.unused is not None:
+                uncalled = unused_in_all([uncalled, record.unused])
+            if record.fails(strict):
+                causes.setdefault(record.cause, []).append(record)
+                if first:
+                    break
+    if not done:
+        raise SwarmsimError(f"--for: nothing ran within {for_}; allow more time")
+    for unused in uncalled or ():
+        echo(unused.warning)
+    if base is not None and base.compares and causes:
+        searched = f"{count_of(done, 'scenario')} compared with unmodified SwarmKit"
+        echo(f"{searched}; minimizing what failed takes many more runs, which are not counted below")
+    for records in sorted(causes.values(), key=len, reverse=True):
+        if records[0].worker_died:  # minimizing this failure would kill the main process too
+            for failure in records:
+                again = f"{_command(file, overrides)} --seeds {failure.seed}{script_suffix(command or ())}"
+                echo("\n".join(failure.report(again)))
+        elif script is not None and base is not None:
+            _report_script(records, base, script, out)
+        else:
+            _report_cause(records, base, out)
+    components = [] if base is None else [kind.__name__ for kind in base.components]
+    # Coverage is not reported for a search that stopped early.
+    coverage = [] if first and causes else situations.lines(components, unrelated_to(base))
+    for line in () if script else (*coverage, *tally_lines(tally, _command(file, overrides))):
+        echo(line)
+    failures = [failure for records in causes.values() for failure in records]
+    if json_ is not None:
+        methods = [item.to_json() for item in uncalled or ()]
+        listed = [failure.to_json() for failure in failures]
+        summary = {**tally.to_json(), "situations": situations.to_json(), "unused": methods, "failures": listed}
+        outputs.write("explore json", [json.dumps(summary, indent=2), "\n"])
+    code = exit_code(failures) or (EXIT_FAILED if failures else 0)  # with --strict, a run that passed can be a failure
+    scenarios = count_of(done, "generated scenario")
+    verdict = f"FAIL: {len(failures)} of {scenarios} failed" if failures else f"PASS: no violation in {scenarios}"
+    if run_log is not None and run_log.reused:
+        verdict += f" · {run_log.reused} taken from {log}"
+        done -= run_log.reused
+    return _finish(verdict, code, done, started)
+
+
+def _report_ignored(file: str, base: Scenario) -> None:
+    """Name the keys of the file that are ignored, because the search generates its own timelines."""
+    ignored = [key for key in ("timeline", "expect", "duration", "stop_at", "seed") if base.data.get(key)]
+    if ignored:
+        keys = ", ".join(f"`{key}`" for key in ignored)
+        echo(f"{file}: ignoring {keys}, because `explore` generates its own timelines")
+    if "expect" in ignored:
+        echo("  to check a rule of your own in every run, write an Invariant: swarmsim docs components")
+
+
+def _command(file: str | None, overrides: Overrides) -> str:
+    """Return the command that generates the same scenarios, without its seeds."""
+    return " ".join(["swarmsim explore", *([shell_path(file)] if file else []), *overrides.arguments()])
+
+
+def _report_outdated(log: RunLog[GeneratedRun]) -> None:
+    """Mention the results that another version of swarmsim wrote to the log. They are not counted."""
+    from swarmsim.scenario.vocabulary import count_of
+
+    failed = list(dict.fromkeys(line["seed"] for line in log.outdated if line.get("wrong") and "seed" in line))
+    results = f"{count_of(len(log.outdated), 'result')} from another version of swarmsim"
+    failures = f"failed: {format_seeds(failed)}" if failed else "none failed"
+    echo(f"{log.path}: {results} ({failures}); they stay in the file but are not used")
+
+
+def _run_matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, started: float) -> int:
+    """Run and print the crash matrix, with a row for each step, and then the cases that did not recover."""
+    from swarmsim.scenario.vocabulary import count_of
+    from swarmsim.scenario.writer import as_file, relocate_paths
+    from swarmsim.tools.explore.matrix import matrix as cells
+
+    rows: dict[str, dict[str, MatrixRun]] = {}
+    for cell in cells(base, seeds, jobs):
+        rows.setdefault(cell.step, {})[cell.role] = cell
+    roles = list(dict.fromkeys(role for row in rows.values() for role in row))
+    echo((f"{'crash after':<20}" + "".join(f"{role:<12}" for role in roles)).rstrip())
+    failed = []
+    for step, row in rows.items():
+        shown = ["" if role not in row else _outcome(row[role]) for role in roles]
+        echo((f"{step:<20}" + "".join(f"{text:<12}" for text in shown)).rstrip())
+        failed += [cell for cell in row.values() if cell.state != "PASS"]
+    failed.sort(key=lambda cell: cell.rank, reverse=True)
+    for cell in failed[:MAX_MATRIX_FAILURES]:
+        path = str(Path(out) / f"explore-{cell.step.replace(' ', '-')}-{cell.role.replace(' ', '-')}.yaml")
+        question = f"Question: does the swarm recover when {cell.role} crashes right after: {cell.step}?"
+        keys = {**(cell.spec.keys or {}), "seed": cell.seed}
+        path = write_numbered(path, as_file(relocate_paths(keys, base.file, path), [question]))
+        command = f"swarmsim run {shell_path(path)}"
+        for line in cell.report(command) if cell.worker_died else [f"{_outcome(cell)}: {command}"]:
+            echo(line)
+    crashes = sum(map(len, rows.values()))
+    verdict = f"FAIL: {len(failed)} of {count_of(crashes, 'case')} did not recover" if failed else "PASS: all recovered"
+    return _finish(verdict, exit_code(failed), crashes * len(seeds), started)
+
+
+def _finish(verdict: str, code: int, runs: int, started: float) -> int:
+    """Print the final line, and return the exit code."""
+    from swarmsim.scenario.vocabulary import count_of
+
+    echo(f"{verdict} · {count_of(runs, 'run')} in {time.perf_counter() - started:.1f} s · exit {code}")
+    return code
+
+
+def _outcome(cell: MatrixRun) -> str:
+    if cell.worker_died:
+        return cell.state
+    return "-" if cell.recovery is None else cell.recovery.name.lower()
+
+
+def _load_base(file: str | None, overrides: Overrides) -> Scenario | None:
+    """Return the scenario that the search starts from, or None if the cluster and services are generated too."""
+    from swarmsim.scenario.run_spec import RunSpec
+
+    if file is None and (unused := overrides.dropping("without", "with_component").arguments()):
+        raise SwarmsimError(f"{' '.join(unused)}: these options need a stack file, but no file is named")
+    if overrides.deploy:
+        raise SwarmsimError("--deploy cannot be used here, because `explore` generates its own timeline")
+    if file is None:
+        return _default_scenario(overrides) if overrides.given() else None
+    return RunSpec(file, overrides).load()
+
+
+def _default_scenario(overrides: Overrides) -> Scenario:
+    from swarmsim.scenario.run_spec import RunSpec
+
+    return RunSpec("drawn", overrides, {"cluster": {"managers": 3, "workers": 3}, "services": DEFAULT_SERVICES}).load()
+
+
+#: The maximum number of failed matrix cases that are saved, each with the command that repeats it.
+MAX_MATRIX_FAILURES = 3
+#: The services to use if no file is named, with the matrix, with disabled rules or with components.
+DEFAULT_SERVICES = {
+    "web": {"image": "nginx:1.27", "deploy": {"replicas": 4}},
+    "db": {"image": "postgres:16", "deploy": {"replicas": 1}},
+}
+
+
+def _report_cause(failures: list[GeneratedRun], base: Scenario | None, out: str) -> None:
+    """Report the failures with one cause: their number, their description, and the smallest scenario for them."""
+    from swarmsim.scenario.vocabulary import count_of
+    from swarmsim.scenario.writer import as_file, relocate_paths
+    from swarmsim.tools.explore.smallest import smallest_failure
+
+    failure, data = smallest_failure(base, failures)
+    text = failure.judgement.findings[0].text
+    echo(f"{count_of(len(failures), 'time')}: {text}")
+    path = str(Path(out) / f"explore-{failure.seed}.yaml")
+    comments = [
+        f"Question: {COMPARISON_QUESTION if base is not None and base.compares else RECOVERY_QUESTION}",
+        f"Found:    {text}",
+    ]
+    path = write_numbered(path, as_file(data if base is None else relocate_paths(data, base.file, path), comments))
+    echo(f"  swarmsim run {shell_path(path)}" + ("" if failure.lines else " --strict"))
+
+
+def _load_script_base(command: tuple[str, ...], file: str | None, overrides: Overrides) -> Scenario:
+    from swarmsim.tools.serve.initial_scenario import starting_scenario
+
+    return starting_scenario(file, overrides, command)
+
+
+def _try_without_faults(base: Scenario, seed: int, command: tuple[str, ...]) -> tuple[Scenario, Script]:
+    from swarmsim.tools.explore.generators.scripts import first_run
+
+    base, script, run = first_run(base, seed, command)
+    if script.requests:
+        echo(f"without generated faults, the command {run.verdict.seen}")
+    else:
+        echo("the command fails without any generated fault, so no others are tried")
+    for note in run.notes:
+        echo(note)
+    return base, script
+
+
+def _report_script(failures: list[GeneratedRun], base: Scenario, script: Script, out: str) -> None:
+    """Report one way in which the script fails: the fewest faults that show it, its output, and how to repeat it."""
+    from swarmsim.scenario.run_spec import RunSpec
+    from swarmsim.scenario.vocabulary import count_of
+    from swarmsim.scenario.writer import as_file, as_flow, relocate_paths, with_recorded_command
+    from swarmsim.tools.explore.generators.scripts import confirm_failure, violations_of
+
+    generated = [script.generate(failure.seed, base) for failure in failures]
+    minimal = confirm_failure(
+        script, min(generated, key=lambda data: len(data["timeline"])), base.file, failures[0].cause
+    )
+    run, seed = next(iter(minimal.failed), None), minimal.data["seed"]
+    if run is not None:
+        text = next(violations_of(run)).text
+    else:
+        text = next(failure for failure in failures if failure.seed == seed).lines[0]
+    echo(f"{count_of(len(failures), 'time')}: {text}")
+    for line in (
+        *(() if run is None else (f"also: {violation.text}" for violation in list(violations_of(run))[1:])),
+        *(f"with {as_flow(entry)}" for entry in minimal.data["timeline"]),
+        *(() if run is None else run.last_lines),
+    ):
+        echo(f"  {line}")
+    if not minimal.is_deterministic or run is None:
+        rate = f"{len(minimal.failed)} of {len(minimal.runs)} repetitions failed in this way"
+        echo(f"  the command is not deterministic: its requests differ from run to run; {rate}")
+    path = str(Path(out) / f"explore-{seed}.yaml")
+    comments = ["Question: does the command's exit code tell the truth?", f"Found:    {text}"]
+    path = write_numbered(
+        path, as_file(relocate_paths(with_recorded_command(minimal.data, script.command), base.file, path), comments)
+    )
+    echo(f"  {RunSpec(path, script=script.command).command()}")
+
+
+RECOVERY_QUESTION = "does the swarm recover from this?"
+COMPARISON_QUESTION = "does the swarm recover, and end as it does with unmodified SwarmKit?"
+
+__all__ = ["explore"]

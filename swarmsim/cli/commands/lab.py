@@ -1,0 +1,154 @@
+"""`swarmsim lab`: start, check and grade the programming labs for a course (docs/labs.md)."""
+
+from __future__ import annotations
+
+import os
+import re
+from enum import StrEnum
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from swarmsim.errors import SwarmsimError, describe_value, shell_quote
+from swarmsim.files import note_input
+from .output import Force, Outputs, checked_folder, echo, output_option, safe_file_name, write_new
+from .parallelism import Jobs
+from .parsing import CliCommand
+from .seeds import parse_seeds
+
+lab = typer.Typer(
+    help="Write your own Raft or reconciler, and check it under faults.", no_args_is_help=True, rich_markup_mode=None
+)
+
+
+class LabChoice(StrEnum):
+    RAFT = "raft"
+    RECONCILER = "reconciler"
+
+
+LabName = Annotated[LabChoice, typer.Argument(metavar="LAB", help=" or ".join(LabChoice) + ".")]
+Stage = Annotated[str | None, typer.Option(metavar="NAME", help="Only this stage, by its name or number.")]
+Seeds = Annotated[str | None, typer.Option(metavar="A..B", help="The seeds of each stage's runs.")]
+
+
+@lab.command(cls=CliCommand)
+def start(name: LabName, folder: Annotated[str, typer.Argument(metavar="[DIR]", help="Where to write.")] = ".") -> int:
+    """Write a lab's skeleton and handout. Existing files are kept."""
+    handouts = Path(__file__).parents[2] / "lab" / "handouts"
+    code, handout = (os.path.normpath(os.path.join(checked_folder(folder), f"{name}{end}")) for end in (".py", ".md"))
+    for path, source in ((code, f"{name}.py.txt"), (handout, f"{name}.md")):
+        if os.path.lexists(path):
+            echo(f"kept your {path}")
+        else:
+            write_new(path, (handouts / source).read_text(encoding="utf-8"))
+            echo(f"wrote {path}")
+    echo(f"read {handout}, edit {code}, and run: swarmsim lab check {shell_quote(code)}")
+    return 0
+
+
+@lab.command(cls=CliCommand)
+def check(
+    file: Annotated[
+        str | None, typer.Argument(metavar="[FILE]", help="Default: the lab's file in this folder.")
+    ] = None,
+    stage: Stage = None,
+    seeds: Seeds = None,
+    out: Annotated[str, typer.Option(metavar="DIR", help="The folder for the animations of failures.")] = "out",
+    jobs: Jobs = None,
+    force: Force = False,
+) -> int:
+    """Score each stage of your solution, and explain what fails. This executes the file."""
+    from swarmsim.lab.check import check as check_file
+
+    file = file or _find_solution()
+    name = _lab_of(file)
+    stages = _select_stages(name, stage)
+    passed = 0
+    explained: dict[str, str] = {}  # the first stage that violated each rule
+    for result in check_file(name, file, stages, parse_seeds(seeds) if seeds else None, jobs, explain=True):
+        echo(f"{result.state:<5} {result.stage:<14} {result.passed} of {result.runs} runs pass")
+        passed += result.state == "PASS"
+        if result.lines and explained.setdefault(result.lines[0], result.stage) != result.stage:
+            echo(f"      as in {explained[result.lines[0]]}: {result.lines[0]}")
+        else:
+            for line in result.lines:
+                echo(f"      {line}")
+            if result.page:
+                path = os.path.join(checked_folder(out), safe_file_name(f"{Path(file).stem}-{result.stage}"))
+                Outputs({"html": f"{path}.html"}, force).write("html", [result.page])
+                echo(f"      animation: {path}.html")
+            if result.log:
+                Outputs({"lab log": f"{path}.txt"}, force).write("lab log", [result.log])
+                echo(f"      every call, and what you printed: {path}.txt")
+        for line in result.again_lines():
+            echo(f"      {line}")
+    echo(f"score: {passed} of {len(stages)} stages")
+    return int(passed < len(stages))
+
+
+@lab.command(cls=CliCommand)
+def grade(
+    name: LabName,
+    folder: Annotated[str, typer.Argument(metavar="DIR", help="Has a NAME.py or NAME/LAB.py for each student.")],
+    stage: Stage = None,
+    seeds: Seeds = None,
+    csv: Annotated[str | None, output_option(help="Write a row for each submission and stage.")] = None,
+    junit: Annotated[str | None, output_option(help="Write a JUnit report.")] = None,
+    jobs: Jobs = None,
+    force: Force = False,
+) -> int:
+    """Grade a folder of submissions. This executes the students' code with your permissions: use a container or VM."""
+    from swarmsim.lab.check import check as check_file
+    from swarmsim.lab.grades import as_csv, submissions, summary
+    from swarmsim.runner.batch.junit import junit as as_junit
+
+    files, stages = submissions(folder, name), _select_stages(name, stage)
+    numbers = parse_seeds(seeds) if seeds else None
+    for file in files.values():
+        note_input(file)
+    outputs = Outputs({"grades": csv, "junit": junit}, force)
+    echo("Grading executes the students' code with your permissions. It is not a sandbox.")
+    grades = {}
+    for student, file in files.items():
+        grades[student] = list(check_file(name, file, stages, numbers, jobs, explain=False))
+        for line in summary(student, grades[student]):
+            echo(line)
+    records = [record for results in grades.values() for record in results]
+    if "grades" in outputs:
+        outputs.write("grades", [as_csv(grades)])
+    if "junit" in outputs:
+        outputs.write("junit", [as_junit(records)])
+    return int(any(record.state != "PASS" for record in records))
+
+
+def _find_solution() -> str:
+    files = [f"{name}.py" for name in LabChoice if os.path.exists(f"{name}.py")]
+    if not files:
+        raise SwarmsimError("this folder has no solution; name its file, or begin with `swarmsim lab start raft`")
+    if len(files) > 1:
+        raise SwarmsimError(f"name the file to check: {' or '.join(files)}")
+    return files[0]
+
+
+def _lab_of(file: str) -> str:
+    """Return the name of the lab whose interface the file imports, without executing the file."""
+    note_input(file)
+    try:
+        source = Path(file).read_text(encoding="utf-8", errors="replace")
+    except OSError as error:
+        raise SwarmsimError(f"{file}: cannot be read: {error.strerror}") from None
+    match = re.search(rf"swarmsim\.lab(?:\.| import )({'|'.join(LabChoice)})\b", source)
+    if match is None:
+        raise SwarmsimError(f"{file}: imports no lab from swarmsim.lab; `swarmsim lab start` writes a skeleton")
+    return match[1]
+
+
+def _select_stages(name: str, requested: str | None) -> list[str]:
+    from swarmsim.lab.check import lab_named
+
+    stages = list(lab_named(name).stages)
+    chosen = [stage for number, stage in enumerate(stages, 1) if requested in (None, stage, str(number))]
+    if not chosen:
+        raise SwarmsimError(f"--stage: {describe_value(requested)} is not a stage; the stages are {', '.join(stages)}")
+    return chosen

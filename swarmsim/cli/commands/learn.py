@@ -1,0 +1,80 @@
+"""`swarmsim learn`: serve interactive lessons to a browser (docs/lessons.md)."""
+
+from __future__ import annotations
+
+import os
+from typing import Annotated
+from urllib.parse import quote
+
+import typer
+
+from swarmsim.errors import SwarmsimError, describe_value, missing_extra_message
+from .output import echo
+
+
+def learn(
+    lesson: Annotated[
+        str | None,
+        typer.Argument(metavar="[LESSON]", help="A number or a name from --list, or your own lesson file or folder."),
+    ] = None,
+    list_: Annotated[bool, typer.Option("--list", help="List the lessons.")] = False,
+    check: Annotated[
+        bool, typer.Option("--check", help="Without a browser, verify each lesson's facts, solution and mistakes.")
+    ] = False,
+    port: Annotated[int, typer.Option(min=0, max=65_535, help="Port on this machine; 0 picks a free one.")] = 0,
+    browser: Annotated[bool, typer.Option(help="Open the page in your browser.")] = True,
+) -> int:
+    """Learn Raft and Docker Swarm in a browser: predict, watch, and solve a challenge. Ctrl-C stops the server."""
+    from swarmsim.tools.play.classroom import Classroom, extension
+    from swarmsim.tools.play.lessons import lesson_files, load_lesson
+
+    is_own = lesson is not None and os.path.lexists(lesson)
+    files = lesson_files([lesson] if lesson and is_own else [])
+    first = None if lesson is None or is_own else _resolve_lesson(lesson, list(files))
+    if check:
+        return _check({first: files[first]} if first else files)
+    lessons = [load_lesson(file) for file in files.values()]
+    if list_:
+        width = max(map(len, files))
+        for item in lessons:
+            echo(f"{item.name:<{width}}  {item.keys.summary}")
+        return 0
+    try:
+        from swarmsim.tools.play.server import serve
+    except ModuleNotFoundError as error:
+        raise SwarmsimError(missing_extra_message("`swarmsim learn`", error, "play")) from None
+
+    def on_started(address: str) -> None:
+        import webbrowser
+
+        address += f"#lesson={quote(first)}" if first else ""
+        print(f"The lessons are at {address} (Ctrl-C stops the server)", flush=True)
+        if browser:
+            webbrowser.open(address)
+
+    serve(Classroom(files, first), port, on_started, extension(lessons))
+    return 0
+
+
+def _resolve_lesson(requested: str, names: list[str]) -> str:
+    """Return the full name of a shipped lesson: `3` and `partitions` both give `03-partitions`."""
+    for name in names:
+        number, _, title = name.partition("-")
+        if requested in (name, title, number, number.lstrip("0")):
+            return name
+    raise SwarmsimError(
+        f"{describe_value(requested)} is not a file, a folder or a lesson; the lessons are {', '.join(names)}"
+    )
+
+
+def _check(files: dict[str, str]) -> int:
+    from swarmsim.tools.play.classroom import verify
+
+    failed = 0
+    for name, file in files.items():
+        problems = verify(name, file)
+        failed += bool(problems)
+        echo(f"{'FAIL' if problems else 'PASS'}  {name}")
+        for problem in problems:
+            echo(f"  {problem}")
+    return 1 if failed else 0

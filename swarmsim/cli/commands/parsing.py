@@ -1,0 +1,87 @@
+"""Extends typer's commands with headings in `--help`, and with checks for missing and repeated option values."""
+
+from __future__ import annotations
+
+import sys
+from copy import copy
+from itertools import pairwise, takewhile
+from typing import Any
+
+from typer.core import TyperCommand, TyperGroup
+
+from swarmsim.errors import shell_quote
+from swarmsim.files import is_yaml
+from .output import echo
+
+
+def _write_sections(formatter: Any, rows: list[tuple[str, tuple[str, str]]], last: str = "") -> None:
+    for heading in sorted(dict.fromkeys(heading for heading, _ in rows), key=lambda heading: heading == last):
+        with formatter.section(heading):
+            formatter.write_dl([row for row_heading, row in rows if row_heading == heading])
+
+
+#: The heading of the options that only a stack file takes.
+STACK_HEADING = "Options for stack files"
+#: The commands that accept a user's command after `--`. It is stored in `ctx.meta`; see `script.py`.
+SCRIPT_COMMANDS = ("serve", "run", "test", "explore", "shrink")
+
+
+class CliCommand(TyperCommand):
+    """A command that groups its options by `rich_help_panel`, which typer does only in help drawn by Rich."""
+
+    def format_options(self, ctx: Any, formatter: Any) -> None:
+        rows = []
+        for param in self.get_params(ctx):
+            if (record := param.get_help_record(ctx)) is not None:
+                rows.append((getattr(param, "rich_help_panel", None) or f"{param.param_type_name.title()}s", record))
+        _write_sections(formatter, rows, last=STACK_HEADING)
+
+    def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
+        """Parse the arguments. Reject `--fix --all`, where the parser would take `--all` as the name of a file."""
+        if self.name in SCRIPT_COMMANDS and "--" in args and self._ends_in_command(ctx, args):
+            args, ctx.meta["command"] = args[: args.index("--")], args[args.index("--") + 1 :]
+        options = [param for param in self.get_params(ctx) if param.param_type_name == "option"]
+        takes_value = {flag: not getattr(param, "is_flag", False) for param in options for flag in param.opts}
+        own_args = list(takewhile(lambda arg: arg != "--", args))
+        for flag, value in pairwise(own_args):
+            if takes_value.get(flag) and (value.startswith("--") or value.rstrip("0123456789") in takes_value):
+                ctx.fail(f"{flag} needs a value, but is followed by the option {value}")
+        for option, values in self._repeated_options(
+            ctx, args, [param for param in options if takes_value[param.opts[0]]]
+        ):
+            if "--seeds" in option.opts and any(arg.partition("=")[0] == "--seed" for arg in own_args):
+                args = [*own_args, f"--seeds={','.join(values)}", *args[len(own_args) :]]
+            else:
+                flag, last = max(option.opts, key=len), shell_quote(values[-1])
+                echo(f"warning: {flag} is given more than once; only the last value, {last}, is used", file=sys.stderr)
+        return super().parse_args(ctx, args)
+
+    def _ends_in_command(self, ctx: Any, args: list[str]) -> bool:
+        """Return whether `--` is followed by a command. As in other programs, it may also precede a file name."""
+        separator = args.index("--")
+        values = self.make_parser(ctx).parse_args(args[:separator])[0]
+        files = [param for param in self.get_params(ctx) if param.param_type_name == "argument" and param.required]
+        has_file = all(isinstance(value := values.get(param.name), str | tuple) and value for param in files)
+        return self.name == "serve" or (has_file and not any(map(is_yaml, args[separator + 1 : separator + 2])))
+
+    def collect_usage_pieces(self, ctx: Any) -> list[str]:
+        return [*super().collect_usage_pieces(ctx), *(["[-- COMMAND...]"] if self.name in SCRIPT_COMMANDS else [])]
+
+    def _repeated_options(self, ctx: Any, args: list[str], options: list[Any]) -> list[tuple[Any, list[str]]]:
+        """Return each single-value option that was given several different values, together with those values."""
+        parser = self.make_parser(ctx)
+        single = [copy(option) for option in options if not option.multiple]
+        for option in single:
+            option.multiple = True
+            option.add_to_parser(parser, ctx)
+        values = parser.parse_args(list(args))[0]
+        return [(option, values[option.name]) for option in single if len(set(values.get(option.name, ()))) > 1]
+
+
+class CliGroup(TyperGroup):
+    """The top-level command, whose help lists the subcommands under headings by purpose."""
+
+    def format_commands(self, ctx: Any, formatter: Any) -> None:
+        commands: dict[str, Any] = dict(self.commands)
+        rows = [(command.rich_help_panel, (name, command.get_short_help_str(80))) for name, command in commands.items()]
+        _write_sections(formatter, rows)

@@ -1,0 +1,53 @@
+"""`swarmsim play`: break a swarm by hand, in a browser (docs/viewer.md)."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import typer
+
+from swarmsim.errors import SwarmsimError, missing_extra_message
+from swarmsim.scenario.overrides import Overrides
+from .option_groups import with_overrides
+from .seeds import Seed
+
+
+@with_overrides()
+def play(
+    overrides: Overrides,
+    file: Annotated[str | None, typer.Argument(metavar="[FILE]", help="A scenario or a stack file.")] = None,
+    raft: Annotated[
+        bool,
+        typer.Option("--raft", help="Start Raft servers (five by default), slowed down so that you can follow them."),
+    ] = False,
+    seed: Seed = None,
+    port: Annotated[int, typer.Option(min=0, max=65_535, help="Port on this machine; 0 picks a free one.")] = 0,
+    browser: Annotated[bool, typer.Option(help="Open the page in your browser.")] = True,
+) -> None:
+    """Watch a live swarm in your browser: crash, partition, scale, rewind, and save it as a scenario."""
+    import webbrowser
+
+    try:
+        from swarmsim.tools.play.server import serve
+    except ModuleNotFoundError as error:
+        raise SwarmsimError(missing_extra_message("`swarmsim play`", error, "play")) from None
+    from swarmsim.scenario.run_spec import RunSpec
+    from swarmsim.scenario.vocabulary import number_word
+    from swarmsim.tools.play.session import DOWNLOAD_NAME, EXAMPLE, RAFT, Session, with_heartbeats
+
+    def on_started(address: str) -> None:
+        print(f"Ctrl-C stops the server. The swarm is at {address}", flush=True)
+        if browser:
+            webbrowser.open(address)
+
+    if file is not None and raft:
+        raise SwarmsimError("--raft starts a cluster of its own; leave out either --raft or the file")
+    if file is not None:
+        scenario = RunSpec(file, overrides).load()
+    else:
+        scenario = RunSpec(DOWNLOAD_NAME, overrides, RAFT if raft else EXAMPLE).load()
+        servers = number_word(len(scenario.managers))
+        scenario.question = (
+            f"how do {servers} Raft servers agree?" if raft else "how does a swarm keep a service running?"
+        )
+    serve(Session(with_heartbeats(scenario), seed), port, on_started)

@@ -1,0 +1,82 @@
+"""Shows progress as a line on the standard error, if that is a terminal. The line disappears at the end."""
+
+from __future__ import annotations
+
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from swarmsim.trace.recorder import Recorded
+
+#: Seconds between updates of a run's progress. A shorter run shows none.
+UPDATE_INTERVAL = 1.0
+
+
+@contextmanager
+def progress_bar() -> Iterator[Callable[[int, int], None]]:
+    """Yield a callback `(done, total)` that updates a progress bar. Without a terminal, the callback does nothing."""
+    if not sys.stderr.isatty():
+        yield lambda done, total: None
+        return
+    from rich.console import Console
+    from rich.progress import BarColumn, MofNCompleteColumn, Progress, TimeElapsedColumn
+
+    columns = (BarColumn(), MofNCompleteColumn(), TimeElapsedColumn())
+    with Progress(*columns, console=Console(stderr=True), transient=True) as bar:
+        runs = bar.add_task("runs", total=None)
+        yield lambda done, total: bar.update(runs, completed=done, total=total)
+
+
+@contextmanager
+def progress_line() -> Iterator[Callable[[str], None]]:
+    """Yield a function that replaces the progress line with a new text. Without a terminal, it does nothing."""
+    is_shown = False
+
+    def show(text: str) -> None:
+        nonlocal is_shown
+        if sys.stderr.isatty():
+            is_shown = True
+            print(f"\r\033[K{text}", end="", file=sys.stderr, flush=True)
+
+    try:
+        yield show
+    finally:
+        if is_shown:
+            show("")
+
+
+@contextmanager
+def run_progress(duration: int | None) -> Iterator[Callable[[Recorded], None] | None]:
+    """Yield an event listener that shows a run's progress, or None without a terminal.
+
+    `duration` is the length of the run in microseconds, or None if that is unknown.
+    """
+    if not sys.stderr.isatty():
+        yield None
+        return
+    at, started, finished = 0, time.perf_counter(), threading.Event()
+
+    def on_event(recorded: Recorded) -> None:
+        nonlocal at
+        at = recorded.at
+
+    def tick(show: Callable[[str], None]) -> None:
+        total = "" if duration is None else f" of {duration / 1e6:.0f} s"
+        while not finished.wait(UPDATE_INTERVAL):
+            show(f"{at / 1e6:.1f} s{total} simulated in {time.perf_counter() - started:.0f} s")
+
+    with progress_line() as show:
+        thread = threading.Thread(target=tick, args=(show,), daemon=True)
+        thread.start()
+        try:
+            yield on_event
+        finally:
+            finished.set()
+            thread.join()
+
+
+__all__ = ["progress_bar", "progress_line", "run_progress"]

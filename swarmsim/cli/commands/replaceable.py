@@ -1,0 +1,139 @@
+"""Decides whether an output may replace an existing file: only if that is empty, or an output of the same kind."""
+
+from __future__ import annotations
+
+import csv
+import json
+import os
+import re
+from collections.abc import Collection
+from contextlib import suppress
+
+from swarmsim.errors import describe_value
+from swarmsim.files import OUTPUT_KINDS, encoding_of, is_yaml, output_kind
+
+#: The name of each kind of output in messages. Scenarios are never recognized as outputs, because people edit them.
+NAMES = {
+    **{kind: OUTPUT_KINDS[kind] for kind in ("trace", "recording", "log", "baseline")},
+    "html": "the HTML report of a run",
+    "junit": "a JUnit report",
+    "figure": "a figure of swarmsim",
+    "csv": "a CSV file of sweep",
+    "grades": "a CSV file of lab grade",
+    "lab log": "a log of lab check",
+    "markdown": "a Markdown report of survive",
+    "survive html": "an HTML report of survive",
+    "sarif": "a SARIF report of survive",
+    "override": "an override that changes nothing",
+    **{f"{command} json": f"a JSON report of {command}" for command in ("run", "test", "explore", "survive", "sweep")},
+}
+#: Patterns for the start of each kind of report, in all releases. `output_kind` recognizes traces, recordings, logs and
+#: baselines.
+_SIGNATURES = {
+    "html": r'<!DOCTYPE html>.{0,20000}?<title>[^<]*· swarmsim</title>.*?<script type="application/json" id="data">',
+    "survive html": r"<!doctype html>.{0,20000}?<title>[^<]*swarmsim survive</title>",
+    "junit": r"(<\?xml[^>]*>\s*)?<testsuites?\b",
+    "figure": r"<\?xml.{0,20000}?<dc:title>swarmsim</dc:title>"
+    r"|.PNG\r\n.{0,1000}?Software\0swarmsim|%PDF.*/Creator \(swarmsim\)",
+    "markdown": r"## (PASS|FAIL)\\?: \d+ outage, \d+ data, ",
+    "csv": r"[^\n]*\bseed,state,recovered\b",
+    "grades": r"submission,stage,state,passed,runs,failure,again(,score)?\r?\n",
+    "lab log": r"swarmsim lab check: every call",
+    "override": r"# Written by `swarmsim survive --fix`\.\n# Deploy with[^\n]*\n(# Saved by swarmsim [^\n]*\n)?"
+    r"(version:[^\n]*\n)?services: \{\}\s*\Z",
+}
+#: A JSON report has all these keys, in any order, because it may have been reformatted.
+_JSON_KEYS = {
+    "run json": {"file", "seed", "state", "lines", "digest"},
+    "test json": {"outcomes", "expected", "reasons", "runs"},
+    "explore json": {"outcomes", "expected", "reasons", "failures"},
+    "survive json": {"file", "seeds", "assumed", "failures"},
+    "sarif": {"version", "$schema", "runs"},
+    "sweep json": {"name", "runs_per_variant", "variants"},
+}
+#: The other top-level keys that any release has written. A key beyond these was added by the user.
+_OTHER_JSON_KEYS = {
+    "run json": {"outcome", "findings", "disabled", "unused", "downtime", "error", "again"},
+    "test json": {"disabled", "unused"},
+    "explore json": {"disabled", "situations", "unused"},
+    "survive json": {"nodes", "state", "comes_up", "warnings", "counts", "findings", "accepted", "fixed"}
+    | {"roles", "dependencies", "entry_points", "assumptions", "update_alternatives", "file_kind", "swarmsim"},
+    "sarif": set(),
+    "sweep json": {"runs"},
+}
+#: Top-level keys that identify a scenario, a stack file or a file for `--nodes`, whatever the file is called.
+_YAML_KEYS = r"""(^|\A\{\s*)["']?(cluster|services|managers)["']?:"""
+#: Placeholder contents that scripts write before the run, as in `echo {} > result.json`.
+_EMPTY = r"(\{\}|\[\]|<\w+ ?/>)?\s*"
+_MAX_BYTES = 1 << 22
+
+
+def reason_to_keep(path: str, kind: str, measures: Collection[str] = ()) -> str | None:
+    """Return the reason why an output of this kind must not replace the existing file, or None if it may.
+
+    `measures` are the columns that a CSV file is about to get, which may include the user's own functions.
+    """
+    kind = "survive json" if kind == "survive baseline" else kind
+    with open(path, "rb") as stream:
+        data = stream.read(_MAX_BYTES)
+    text, is_complete = data.decode(encoding_of(data), "replace").lstrip(), len(data) < _MAX_BYTES
+    existing = _detect_kind(text, is_complete)
+    if existing == kind == "log" and encoding_of(data) == "utf-16":
+        return "is UTF-16 and cannot be appended to; save it as UTF-8"
+    if existing == kind and (added := _find_user_addition(path, kind, encoding_of(data), measures)):
+        return f"has {added}, which this command does not write, and is not overwritten"
+    if existing == kind or (is_complete and re.fullmatch(_EMPTY, text)):
+        return None
+    if kind not in NAMES or kind == "override":
+        return "already exists and is not overwritten"
+    if existing is not None:
+        return f"is {NAMES[existing]} and is not overwritten by {NAMES[kind]}"
+    if is_yaml(path) or is_yaml(os.path.realpath(path)) or re.search(_YAML_KEYS, text, re.MULTILINE):
+        return "is a YAML file and is not overwritten; is the name of the output file missing?"
+    if kind in ("log", "baseline"):  # the code that reads these files reports more precise errors
+        return None
+    return f"is not {NAMES[kind]} and is not overwritten"
+
+
+def _find_user_addition(path: str, kind: str, encoding: str, measures: Collection[str]) -> str | None:
+    """Describe the first column or top-level key that a user added to a report, or return None."""
+    with open(path, encoding=encoding, errors="replace", newline="") as stream:
+        if kind == "csv":
+            with suppress(csv.Error):
+                rows = csv.reader(stream)
+                header = next(filter(None, rows), [])
+                if added := _added_columns(header, measures):
+                    return f"the column {describe_value(added[0])}" if added[0] else "a column without a name"
+                if any(any(row[len(header) :]) for row in rows):
+                    return "a column without a name"
+        elif kind in _JSON_KEYS:
+            with suppress(ValueError, RecursionError):
+                keys = json.load(stream, object_hook=tuple)  # keeps no values, because a report can be large
+                known = _JSON_KEYS[kind] | _OTHER_JSON_KEYS[kind]
+                return next((f"the key {describe_value(key)}" for key in keys if key not in known), None)
+    return None
+
+
+def _added_columns(header: list[str], measures: Collection[str]) -> list[str]:
+    """Return the columns that a sweep does not write: all but its settings, `seed,state,recovered` and its measures."""
+    from swarmsim.analysis.history.metrics import METRICS
+    from swarmsim.scenario.file_kinds import TOP_KEYS
+
+    state_index = header.index("state") if "state" in header else 0
+    paths = [name for name in header[:state_index] if re.split(r"[.\[]", name)[0] not in TOP_KEYS]
+    return paths + [name for name in header[state_index + 2 :] if name not in (*METRICS, *measures)]
+
+
+def _detect_kind(text: str, is_complete: bool) -> str | None:
+    if (kind := output_kind(text)) in NAMES:
+        return kind
+    if not text.startswith("{"):
+        return next((kind for kind, pattern in _SIGNATURES.items() if re.match(pattern, text, re.DOTALL)), None)
+    keys = set() if is_complete else set(re.findall(r'"(\w+)" ?:', text))
+    with suppress(ValueError, RecursionError):
+        keys = set(json.loads(text))
+    json_kind = next((kind for kind, needed in _JSON_KEYS.items() if needed <= keys), None)
+    return None if json_kind == "sarif" and '"swarmsim survive"' not in text else json_kind
+
+
+__all__ = ["reason_to_keep"]

@@ -1,0 +1,148 @@
+"""`swarmsim run`: run a scenario or a stack file once (docs/running.md)."""
+
+from __future__ import annotations
+
+import json
+import sys
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.overrides import Overrides
+from .option_groups import with_overrides
+from .output import Force, Outputs, echo, figure_path, output_option, safe_file_name, write_figure
+from .progress import run_progress
+from .report_options import FigureFile, FigureFolder, Json, Strict
+from .script import XSim, script_of, with_images
+from .seeds import Seed
+
+if TYPE_CHECKING:
+    from swarmsim.runner.result import Result
+
+
+@with_overrides()
+def run(
+    ctx: typer.Context,
+    file: Annotated[str, typer.Argument(metavar="FILE", help="A scenario or a stack file.")],
+    overrides: Overrides,
+    seed: Seed = None,
+    out: FigureFolder = None,
+    figure: FigureFile = None,
+    record: Annotated[
+        str | None, output_option(help="Write the store's changes in the format used for recordings of real clusters.")
+    ] = None,
+    trace: Annotated[str | None, output_option(help="Write the trace: one JSON line per event.")] = None,
+    html: Annotated[str | None, output_option(help="Write an interactive HTML report.")] = None,
+    json_: Json = None,
+    force: Force = False,
+    strict: Strict = False,
+    quiet: Annotated[
+        bool, typer.Option("--quiet", "-q", help="Print only the summary and the checks that did not pass.")
+    ] = False,
+    why: Annotated[
+        list[str] | None,
+        typer.Option(
+            metavar="WHAT",
+            help="Also explain a task (web.3, or its ID), a node, a service, a check or `leader`, as `why` does.",
+        ),
+    ] = None,
+    pipeline: Annotated[
+        list[str] | None,
+        typer.Option(
+            metavar="SERVICE",
+            help="Also print how the tasks of a service, or one task (web.3), passed through the stages.",
+        ),
+    ] = None,
+    x_sim: XSim = None,
+) -> int:
+    """Run a scenario or a stack file, and report what happened.
+
+    With `-- COMMAND`, it runs a deploy script against the swarm, on simulated time, and judges its exit code.
+    """
+    from swarmsim.scenario.run_spec import RunSpec
+
+    script = script_of(ctx)
+    spec = RunSpec(file, with_images(overrides, x_sim, script), script=script)
+    scenario = spec.load()
+    seed = scenario.seed if seed is None else seed
+    if not quiet or out is not None or figure is not None:
+        figure = figure_path(figure, out, f"{safe_file_name(scenario.name)}-{seed}.svg", force)
+    outputs = Outputs({"trace": trace, "recording": record, "html": html, "run json": json_, "figure": figure}, force)
+    from swarmsim.runner.run import run as run_scenario
+
+    if script:
+        from swarmsim.tools.scripts.command import run_command
+
+        script_run = run_command(scenario, seed, script, capture=quiet)
+        result = script_run.result
+        for note in script_run.notes:
+            echo(note, sys.stderr)
+    else:
+        with run_progress(scenario.duration) as on_event:
+            result = run_scenario(scenario, seed, on_event=on_event)
+    result.strict = strict
+    if overrides.failure:
+        from swarmsim.tools.survive.runs import verdicts_of_survive
+
+        result.verdicts.extend(verdicts_of_survive(result, overrides.failure[0]))
+    if trace is not None:
+        from swarmsim.analysis.report.saved import trace_lines
+
+        outputs.write("trace", trace_lines(result))
+    if record is not None:
+        from swarmsim.analysis.report import recording
+
+        outputs.write("recording", (line + "\n" for line in recording.lines(result.trace, scenario.name)))
+    if html is not None:
+        outputs.write("html", [result.html()])
+    if json_ is not None:
+        from swarmsim.runner.batch.record import RunRecord
+
+        outputs.write("run json", [json.dumps(RunRecord.of(spec, result).to_json(), indent=2), "\n"])
+    _print_explanations(result, why or [])
+    _print_pipelines(result, pipeline or [])
+    _report(result, outputs, quiet)
+    return result.exit_code
+
+
+def _print_explanations(result: Result, subjects: list[str]) -> None:
+    from swarmsim.analysis.report.why import explain
+
+    for subject in subjects:
+        try:
+            echo(explain(result.history, result.verdicts, result.scenario.stack.name, subject) + "\n")
+        except SwarmsimError as error:
+            raise SwarmsimError(f"--why: {error}") from None
+
+
+def _print_pipelines(result: Result, subjects: list[str]) -> None:
+    from swarmsim.analysis.report.pipeline import pipeline
+    from swarmsim.analysis.report.why import full_name
+
+    for subject in subjects:
+        echo("\n".join((*pipeline(result.history, full_name(result.history, result.scenario.stack.name, subject)), "")))
+
+
+def _report(result: Result, outputs: Outputs, quiet: bool) -> None:
+    """Print the report before drawing the figure, because drawing takes longer than the run."""
+    from swarmsim.analysis.report import page as report
+
+    try:
+        report.print_run(result, quiet=quiet, figure=outputs.paths.get("figure"))
+        sys.stdout.flush()
+    finally:  # also if the output pipe is closed early
+        if "figure" in outputs:
+            _draw(result, outputs)
+
+
+def _draw(result: Result, outputs: Outputs) -> None:
+    from matplotlib import artist
+
+    # matplotlib spends half of its import time listing the properties of each class for its docstrings.
+    kwdoc, artist.kwdoc = artist.kwdoc, lambda artist: ""
+    try:
+        from swarmsim.analysis import plots
+    finally:
+        artist.kwdoc = kwdoc
+    write_figure(outputs, plots.save_run_figure(result))

@@ -1,0 +1,54 @@
+"""Supports the commands that run a user's deploy script, which is given after `--` (docs/scripts.md)."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any
+
+import typer
+
+from swarmsim.errors import SwarmsimError, missing_extra_message
+from swarmsim.scenario.overrides import Overrides
+
+XSim = Annotated[
+    list[str] | None,
+    typer.Option(
+        metavar="IMAGE=SETTINGS", help="How containers behave that a command deploys, such as 'web:2=run: 3s, exit: 1'."
+    ),
+]
+
+
+def script_of(ctx: typer.Context) -> tuple[str, ...] | None:
+    """Return the arguments after `--`, or None if there is no `--`."""
+    arguments: list[str] | None = ctx.meta.get("command")
+    if arguments == []:
+        example = f"swarmsim {ctx.info_name}{'' if ctx.info_name == 'serve' else ' shop.yml'} -- ./deploy.sh"
+        raise SwarmsimError(f"a command is missing after --; write for instance: {example}")
+    if arguments is None:
+        return None
+    try:
+        from swarmsim.tools.serve import server  # noqa: F401
+    except ModuleNotFoundError as error:
+        raise SwarmsimError(missing_extra_message(f"`swarmsim {ctx.info_name} -- COMMAND`", error, "serve")) from None
+    return tuple(arguments)
+
+
+def with_images(overrides: Overrides, x_sim: list[str] | None, script: tuple[str, ...] | None) -> Overrides:
+    """Add `--x-sim` to the overrides as a setting, so that saved scenarios and printed commands include it."""
+    if x_sim and script is None:
+        raise SwarmsimError("--x-sim applies to the images that a command deploys; add -- COMMAND")
+    return overrides.adding(set={"command.images": parse_x_sim(x_sim)}) if x_sim else overrides
+
+
+def parse_x_sim(options: list[str]) -> dict[str, Any]:
+    from swarmsim.tools.serve.initial_scenario import check_images
+    from .inject import read_value
+
+    images: dict[str, Any] = {}
+    for text in options:
+        image, _, value = text.partition("=")
+        settings = read_value(value if value.lstrip().startswith("{") else f"{{{value}}}")
+        if not image or not value or not isinstance(settings, dict):
+            raise SwarmsimError(f"--x-sim: `{text}` is not IMAGE=SETTINGS; write for instance 'web:2=run: 3s, exit: 1'")
+        images[image] = {**images.get(image, {}), **settings}
+    check_images(images)
+    return images

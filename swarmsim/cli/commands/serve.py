@@ -1,0 +1,186 @@
+"""`swarmsim serve`: run a simulated swarm that Docker's clients can talk to (docs/serve.md)."""
+
+from __future__ import annotations
+
+import os
+import shlex
+import sys
+from functools import partial
+from typing import TYPE_CHECKING, Annotated, Any
+
+import typer
+
+from swarmsim.errors import SwarmsimError, missing_extra_message, shell_path
+from swarmsim.scenario.overrides import Overrides
+from .option_groups import with_overrides
+from .output import Force, Outputs, echo, output_option, write_numbered
+from .report_options import Strict
+from .script import XSim, parse_x_sim, script_of
+from .seeds import Seed
+
+if TYPE_CHECKING:
+    from swarmsim.tools.scripts.command_verdict import FinishedCommand
+    from swarmsim.tools.serve.server import Server
+
+#: The file in which a failed run is saved.
+FAILED_RUN_PATH = os.path.join("out", "served.yaml")
+
+
+@with_overrides()
+def serve(
+    ctx: typer.Context,
+    overrides: Overrides,
+    file: Annotated[
+        str | None, typer.Argument(metavar="[FILE]", help="A scenario or a stack file to start from.")
+    ] = None,
+    hosts: Annotated[
+        str | None, typer.Option(metavar="N|NAMES", help="Start hosts outside any swarm, such as manager1,worker1.")
+    ] = None,
+    speed: Annotated[
+        float | None,
+        typer.Option(help="Simulated seconds per real second. Default: 1, or with a command as fast as possible."),
+    ] = None,
+    paused: Annotated[bool, typer.Option("--paused", help="Start with the clock stopped.")] = False,
+    socket_dir: Annotated[
+        str | None, typer.Option(metavar="DIR", help="Create DIR/NAME.sock for each host; default: a temporary folder.")
+    ] = None,
+    port: Annotated[
+        int | None,
+        typer.Option(min=0, max=65_535, help="Use this loopback TCP port and the next ones instead; 0: any."),
+    ] = None,
+    x_sim: XSim = None,
+    save: Annotated[
+        str | None, output_option("-o", "--output", "--save", help="At the end, save what happened as a scenario.")
+    ] = None,
+    force: Force = False,
+    strict: Strict = False,
+    view: Annotated[bool, typer.Option("--view", help="Also serve the live viewer, and print its address.")] = False,
+    seed: Seed = None,
+) -> int:
+    """Run a swarm in real time, with a Docker Engine API endpoint for each host. Ctrl-C stops it.
+
+    Without FILE, --managers and --workers (3 each by default) give the size of a swarm that has no services.
+
+    With `-- COMMAND`, it runs the command against a new swarm, on simulated time, prints the report, and fails if the
+    command or a check fails.
+    """
+    import asyncio
+
+    try:
+        from swarmsim.tools.scripts.command import use_command_clock
+        from swarmsim.tools.serve.server import Server
+    except ModuleNotFoundError as error:
+        raise SwarmsimError(missing_extra_message("`swarmsim serve`", error, "serve")) from None
+
+    from swarmsim.runner.unused import unused_images
+    from swarmsim.tools.serve.initial_scenario import prepare_for_serving, starting_scenario
+
+    command = script_of(ctx)
+    if strict and command is None:
+        raise SwarmsimError("--strict applies to the report after a command; add -- COMMAND")
+    scenario = prepare_for_serving(starting_scenario(file, overrides, command or (), hosts))
+    outputs = Outputs({"scenario": save}, force)
+    server = Server(
+        scenario,
+        seed,
+        warn=lambda text: echo(f"swarmsim: {text}", sys.stderr),
+        speed=1 if speed is None else speed,
+        paused=paused,
+        socket_dir=socket_dir,
+        port=port,
+        listed=command is None,
+        view=view,
+        images=parse_x_sim(x_sim or []),
+    )
+    try:
+        if command:
+            use_command_clock(server)
+        work = partial(_run_command, server, command, speed is not None) if command else partial(_until_stopped, server)
+        ended = asyncio.run(server.run(work))
+    except KeyboardInterrupt:
+        if save is not None:
+            _save(server, outputs)
+        raise
+    if save is not None:
+        _save(server, outputs)
+    if ended is not None:
+        return _report(ended, strict)
+    for unused in unused_images(server.images, server.simulation.cluster):
+        echo(unused.warning, sys.stderr)
+    return 0
+
+
+def _show_viewer(server: Server) -> None:
+    if server.view_url:
+        echo(f"Watch the swarm at {server.view_url}")
+
+
+def _on_termination(stop: Any) -> None:
+    import asyncio
+    import signal
+
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        if signal.getsignal(number) is not signal.SIG_IGN:  # respect nohup
+            asyncio.get_running_loop().add_signal_handler(number, stop)
+
+
+async def _until_stopped(server: Server) -> FinishedCommand | None:
+    import asyncio
+
+    stopped = asyncio.Event()
+    _on_termination(stopped.set)
+    names = list(server.listeners)
+    width = max(map(len, names[:10]))
+    for name in names[:10]:
+        echo(f"{name:<{width}}  {server.listeners[name].url}")
+    if len(names) > 10:
+        echo(f"and {len(names) - 10} more hosts")
+    _show_viewer(server)
+    echo(f'Ready. In another terminal, run: eval "$(swarmsim env {names[0]})"    Ctrl-C stops the swarm.')
+    sys.stdout.flush()
+    await stopped.wait()
+    return None
+
+
+async def _run_command(server: Server, command: tuple[str, ...], paced: bool) -> FinishedCommand | None:
+    from swarmsim.tools.scripts.command import open_session
+
+    _show_viewer(server)
+    sys.stdout.flush()
+    async with open_session(server, paced) as session:
+        await session.await_services()
+        _on_termination(session.terminate)
+        return await session.run(command, interactive=True)
+
+
+def _save(server: Server, outputs: Outputs) -> None:
+    from swarmsim.tools.serve.control import scenario_text
+
+    path = outputs.paths["scenario"]
+    result = server.simulation.result(path)
+    outputs.write("scenario", [scenario_text(result)])
+    echo(f"saved {path} (digest {result.digest[:12]}); replay it with: swarmsim run {shell_path(path)}", sys.stderr)
+
+
+def _report(ended: FinishedCommand, strict: bool) -> int:
+    from swarmsim.analysis.report.page import make_encodable, print_run
+    from swarmsim.scenario.writer import with_recorded_command
+    from swarmsim.tools.serve.control import report_lines, scenario_text
+
+    script_run = ended.judge(FAILED_RUN_PATH, as_test=True)
+    result = script_run.result
+    result.strict = strict
+    for note in script_run.notes:
+        echo(note, sys.stderr)
+    if result.passed:
+        echo(make_encodable("\n".join(report_lines(result)), sys.stdout))
+        return 0
+    images = {"images": ended.server.images} if ended.server.images else {}
+    data = with_recorded_command(result.scenario.data, script_run.command, exit=script_run.returncode, **images)
+    result.scenario = result.scenario.saved_as(write_numbered(FAILED_RUN_PATH, scenario_text(result, data)))
+    if not ended.judge().verdict.violations and (script_run.returncode or ended.is_swarm_dissolved):
+        result.repeated_by = "serve"  # `run` accepts a failure that the command reports itself
+    print_run(result)
+    if script_run.returncode:
+        echo(f"FAIL     `{shlex.join(script_run.command)}` exited with code {script_run.returncode}")
+    return 1

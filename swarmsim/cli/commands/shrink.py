@@ -1,0 +1,97 @@
+"""`swarmsim shrink`: minimize a failing scenario (docs/fuzzing.md)."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.overrides import Overrides
+from .option_groups import with_overrides
+from .output import Force, Outputs, divert_text, echo, is_file_name, output_option
+from .progress import progress_line
+from .report_options import Strict
+from .script import XSim, script_of, with_images
+from .seeds import MAX_SEED
+
+#: The folder for scenarios that are kept as regression tests.
+REGRESSIONS_FOLDER = "scenarios/regressions"
+
+
+@with_overrides()
+def shrink(
+    ctx: typer.Context,
+    file: Annotated[str, typer.Argument(metavar="FILE", help="A failing scenario or stack file.")],
+    overrides: Overrides,
+    seed: Annotated[
+        int | None, typer.Option(min=0, max=MAX_SEED, help="A seed that fails; default: the seed in the file.")
+    ] = None,
+    output: Annotated[
+        str | None, output_option("-o", "--output", help="Output file; default: NAME.small.yaml next to the input.")
+    ] = None,
+    out: Annotated[
+        str | None,
+        typer.Option(
+            metavar="DIR",
+            help="Write NAME.small.yaml to this folder. Unless it exists or ends in /, this is the same as --output.",
+            callback=divert_text,
+        ),
+    ] = None,
+    save: Annotated[
+        bool,
+        typer.Option("--regression", "--save", help=f"Save the result in {REGRESSIONS_FOLDER} as a regression test."),
+    ] = False,
+    force: Force = False,
+    strict: Strict = False,
+    x_sim: XSim = None,
+) -> int:
+    """Minimize a failing scenario by removing everything that the failure does not need.
+
+    With `-- COMMAND`, it minimizes the timeline under which a deploy script fails.
+    """
+    from swarmsim.scenario.run_spec import RunSpec, script_suffix
+    from swarmsim.scenario.writer import as_file, relocate_paths, with_recorded_command
+    from swarmsim.tools.explore.shrink import describe_reduction
+    from swarmsim.tools.explore.shrink import shrink as smaller
+
+    script = script_of(ctx)
+    scenario = RunSpec(file, with_images(overrides, x_sim, script), script=script).load()
+    if not script and scenario.command is not None and scenario.command.run:
+        raise SwarmsimError(f"{file}: fails with a command; to run it, add{script_suffix(scenario.command.run)}")
+    if len(flags := [flag for flag, value in (("--save", save), ("--out", out), ("--output", output)) if value]) > 1:
+        raise SwarmsimError(f"{flags[0]} and {flags[1]} cannot be used together")
+    name = Path(file).name if Path(file).suffix else f"{Path(file).name}.yaml"
+    default_path = Path(file).with_suffix(".small.yaml")
+    if out and (os.path.isdir(out) or out.endswith(("/", os.sep))):
+        out = os.path.join(out, default_path.name)
+    path = str(Path(REGRESSIONS_FOLDER) / name) if save else output or out or str(default_path)
+    outputs = Outputs({"scenario": path}, force)
+    # Paths in a scenario written to a stream are relative to the current folder.
+    path = path if is_file_name(path) else "-"
+    # Fails early if a component cannot be found from there.
+    scenario.from_data(relocate_paths(scenario.data, scenario.file, path), path)
+    seed = scenario.seed if seed is None else seed
+    with progress_line() as show:
+        minimal = smaller(
+            scenario, seed, lambda runs, entries: show(f"{runs} runs, {entries} entries left"), strict, script or ()
+        )
+    if minimal is None:
+        raise SwarmsimError(f"{file}: does not fail with seed {seed}; use --seed to give a seed that fails")
+    summary = describe_reduction(scenario.data, minimal.data)
+    question = [f"Question: {scenario.question}"] if scenario.question else []
+    failure = next((str(verdict) for verdict in minimal.result.verdicts if not verdict.passed), "")
+    source = " ".join([file, *overrides.arguments()])
+    comments = [*question, f"Source:   {source} with seed {seed}, {summary}", f"Failed:   {' '.join(failure.split())}"]
+    outputs.write(
+        "scenario",
+        [as_file(relocate_paths(with_recorded_command(minimal.data, script), scenario.file, path), comments)],
+    )
+    for verdict in minimal.result.verdicts:
+        if not verdict.passed:
+            echo(verdict)
+    print(f"{path} written after {minimal.runs} runs: {summary}")
+    print(f"again: {RunSpec(path).command(seed)}{' --strict' if strict else ''}{script_suffix(script or ())}")
+    return 0

@@ -1,0 +1,269 @@
+"""`swarmsim survive`: find out which failures a stack survives (docs/survive.md)."""
+
+from __future__ import annotations
+
+import functools
+import json
+import os
+import re
+import time
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from swarmsim.errors import SwarmsimError
+from swarmsim.files import note_input
+from swarmsim.scenario.overrides import Overrides
+from .option_groups import FILE_OPTIONS, with_overrides
+from .output import Force, Outputs, echo, ensure_writable, is_file_name, output_option, safe_file_name
+from .parallelism import Dask, Jobs, runs_on
+from .progress import progress_bar
+from .report_options import Json, Junit
+from .seeds import parse_seeds
+from .times import parse_time
+
+if TYPE_CHECKING:
+    from swarmsim.scenario.compose.findings import Category
+    from swarmsim.scenario.failure_cases import FailureCase, Placement
+    from swarmsim.scenario.loader import Scenario
+    from swarmsim.scenario.run_spec import RunSpec
+    from swarmsim.tools.survive.report import Report
+
+
+@with_overrides(*FILE_OPTIONS, "request", "without", "with_", "with_component")
+def survive(
+    file: Annotated[
+        str, typer.Argument(metavar="FILE", help="A stack file or an imported swarm; - reads the standard input.")
+    ],
+    overrides: Overrides,
+    within: Annotated[
+        str | None,
+        typer.Option(
+            metavar="TIME", help="How long a service may be down or degraded, such as 30s; default: any time."
+        ),
+    ] = None,
+    fail_on: Annotated[
+        list[str] | None,
+        typer.Option(
+            metavar="CATEGORIES",
+            help="Exit with 1 for findings of these categories: outage, data, quorum, release, all or none. "
+            "Default: only if data is lost, a service stays down, an update never ends, or --within is exceeded.",
+        ),
+    ] = None,
+    fix: Annotated[
+        str | None,
+        output_option(help="Write the fixes as a new Compose override, and run all failures with it."),
+    ] = None,
+    role: Annotated[
+        list[str] | None,
+        typer.Option(
+            metavar="SERVICE=ROLE", help="Say what a service is: stateless, singleton, stateful, member or job."
+        ),
+    ] = None,
+    baseline: Annotated[
+        str | None,
+        output_option(help="Fail only for findings that are new or worse than in this file; created if missing."),
+    ] = None,
+    update_baseline: Annotated[
+        bool, typer.Option("--update-baseline", help="Overwrite the baseline with the current results.")
+    ] = False,
+    all_: Annotated[bool, typer.Option("--all", help="Show every fix, and a table of all failures.")] = False,
+    seeds: Annotated[
+        str | None,
+        typer.Option(
+            "--seeds",
+            "--seed",
+            metavar="A..B",
+            help="Seeds for each failure; default: 1..3, and 1 for those that only warn.",
+        ),
+    ] = None,
+    failure: Annotated[
+        list[str] | None, typer.Option(metavar="NAME", help="Try only these, such as gone:w1, or gone for every node.")
+    ] = None,
+    junit: Junit = None,
+    json_: Json = None,
+    markdown: Annotated[str | None, output_option(help="Write a Markdown summary for CI.")] = None,
+    sarif: Annotated[str | None, output_option(help="Write the findings as SARIF, for code review.")] = None,
+    html: Annotated[
+        str | None, output_option(help="Write a matrix of services and failures, with the worst runs.")
+    ] = None,
+    force: Force = False,
+    jobs: Jobs = None,
+    dask: Dask = None,
+) -> int:
+    """Try common failures on a stack file, report what each does to the services, and test fixes."""
+    from swarmsim.runner.batch.junit import junit as as_junit
+    from swarmsim.scenario.failure_cases import cases_by_name, check_starting_state
+    from swarmsim.scenario.loader import is_stack
+    from swarmsim.scenario.run_spec import RunSpec
+    from swarmsim.scenario.shipped import resolve_file
+    from swarmsim.tools.survive import text
+    from swarmsim.tools.survive.baseline import compare, read_baseline
+    from swarmsim.tools.survive.findings import Surveyor
+    from swarmsim.tools.survive.json_report import report_as_json
+    from swarmsim.tools.survive.markdown import markdown as as_markdown
+    from swarmsim.tools.survive.repair import repair
+    from swarmsim.tools.survive.report import Report
+    from swarmsim.tools.survive.sarif import sarif as as_sarif
+    from swarmsim.tools.survive.sensitivity import alternatives
+    from swarmsim.tools.survive.trial import Policy
+
+    started = time.perf_counter()
+    if role:
+        overrides = overrides.adding(
+            set=_role_settings(role, RunSpec(resolve_file(file, stack=True), overrides).load())
+        )
+    typed, spec = RunSpec(file, overrides), RunSpec(resolve_file(file, stack=True), overrides)
+    seed_list = parse_seeds("1..3" if seeds is None else seeds)
+    policy = Policy(parse_time("--within", within), _parse_categories(fail_on), all_kinds_decide=bool(failure))
+    if fix is not None and not is_stack(spec.file):
+        raise SwarmsimError(f"--fix writes an override for a stack file, and {file} is a scenario; leave it out")
+    scenario = spec.load()
+    if not is_stack(spec.file):
+        check_starting_state(scenario)
+    cases_by_name(scenario, failure or [])
+    paths = {"junit": junit, "survive json": json_, "markdown": markdown, "survive html": html, "override": fix}
+    if update_baseline and baseline is None:
+        raise SwarmsimError("--update-baseline needs --baseline; for example, write --baseline baseline.json")
+    if baseline is not None and not is_file_name(baseline):
+        raise SwarmsimError(f"--baseline is read as well as written, so it needs a file, not {baseline}")
+    old_baseline = None if baseline is None else read_baseline(baseline)
+    write_baseline = baseline is not None and (old_baseline is None or update_baseline)
+    if baseline is not None and not write_baseline:
+        note_input(baseline)
+    outputs = Outputs({**paths, "sarif": sarif, "survive baseline": baseline if write_baseline else None}, force)
+    if html is not None and is_file_name(html):
+        _check_runs_folder(_runs_folder(html), failure or [], seed_list, force)
+
+    def spec_of(failure: str) -> RunSpec:
+        """Return the run for a failure. Without one, avoid a name that `run` would take for a shipped scenario."""
+        if failure:
+            return typed.adding(failure=failure)
+        return typed if typed.path == spec.file else spec
+
+    with progress_bar() as progress:
+        all_seeds = seeds is not None or bool(failure) or bool(policy.fail_on)
+        surveyor = Surveyor(
+            seed_list, policy, functools.partial(_select_failures, failure or []), progress, jobs, all_seeds
+        )
+        with runs_on(dask, jobs):
+            survey = surveyor.survey(spec.load, spec_of, scenario)
+        # The override is in a temporary file, so the fixes are tested on this machine.
+        repaired = repair(survey, surveyor, functools.partial(_load_fixed, spec), fix is not None)
+    report = Report(survey, seed_list, policy, repaired, fix or "", alternatives(survey))
+    if write_baseline:
+        outputs.write("survive baseline", [_as_text(report_as_json(report))])
+        echo(f"{baseline} written; from now on, only findings that are new or worse fail")
+    elif old_baseline is not None:
+        compare(report, old_baseline)
+    if fix is not None and repaired.after is not None:
+        outputs.write("override", [report.override_text([file, *overrides.over], fix, overrides.stack)])
+    echo("\n".join(text.lines(report, time.perf_counter() - started, everything=all_, table=bool(failure))))
+    if junit is not None:
+        outputs.write("junit", [as_junit(survey.trials)])
+    if json_ is not None:
+        outputs.write("survive json", [_as_text(report_as_json(report))])
+    if sarif is not None:
+        outputs.write("sarif", [_as_text(as_sarif(report))])
+    if markdown is not None:
+        outputs.write("markdown", [as_markdown(report)])
+    if html is not None:
+        _write_html(report, outputs, spec_of)
+    return report.exit_code
+
+
+def _as_text(data: object) -> str:
+    return json.dumps(data, indent=2, ensure_ascii=False) + "\n"
+
+
+def _role_settings(texts: list[str], scenario: Scenario) -> Iterator[str]:
+    """Yield `--role` as `--set` values, so that the commands that repeat a run include the roles."""
+    from swarmsim.scenario.compose.findings import read_role
+
+    stack = scenario.stack
+    names = [stack.short_name(name) for name in scenario.services if stack.part_defining(name).name == stack.name]
+    for text in texts:
+        name, _, role = text.partition("=")
+        if name not in names or not role:
+            raise SwarmsimError(f"--role: `{text}` is not SERVICE=ROLE; the services are {', '.join(names)}")
+        try:
+            yield f"services.{name}.x-sim.role={read_role(role)}"
+        except ValueError as error:
+            raise SwarmsimError(f"--role: {error}") from None
+
+
+def _parse_categories(texts: list[str] | None) -> frozenset[Category] | None:
+    from swarmsim.scenario.compose.findings import Category
+
+    if not texts:
+        return None
+    choices = {**{str(category): {category} for category in Category}, "all": set(Category), "none": set()}
+    names = [name.strip() for text in texts for name in text.split(",")]
+    for name in names:
+        if name not in choices:
+            raise SwarmsimError(f"--fail-on: `{name}` is not a category; choose from {', '.join(choices)}")
+    return frozenset(category for name in names for category in choices[name])
+
+
+def _select_failures(names: list[str], scenario: Scenario, placement: Placement) -> list[FailureCase]:
+    from swarmsim.scenario.failure_cases import cases_by_name, default_cases
+
+    return cases_by_name(scenario, names) if names else default_cases(scenario, placement)
+
+
+def _load_fixed(spec: RunSpec, path: str, labels: tuple[str, ...]) -> Scenario:
+    """Load the stack with an override. An assumed cluster gets the labels that the override needs automatically."""
+    from swarmsim.scenario.loader import is_stack
+
+    if not is_stack(spec.file):
+        return _with_override(spec.load(), path, labels)
+    return spec.adding(over=path, label=None if spec.overrides.nodes is None else labels).load()
+
+
+def _with_override(scenario: Scenario, path: str, labels: tuple[str, ...]) -> Scenario:
+    """Apply an override to a scenario. As with `-c`, its constraints are added to those of the service."""
+    from swarmsim.scenario.compose.reader import read_yaml
+
+    override = {key: value for key, value in read_yaml(path, version="1.1")[0].items() if key != "version"}
+    for name, body in override["services"].items():
+        placement = body.get("deploy", {}).get("placement", {})
+        original = scenario.data.get("services", {}).get(name, {}).get("deploy", {}).get("placement", {})
+        if "constraints" in placement:
+            placement["constraints"] = [*original.get("constraints", ()), *placement["constraints"]]
+    return scenario.but(cluster={"nodes": Overrides(label=labels).node_keys()}, **override)
+
+
+def _runs_folder(html: str) -> Path:
+    return Path(f"{os.path.splitext(html)[0]}-runs")
+
+
+def _check_runs_folder(folder: Path, failures: list[str], seeds: list[int], force: bool) -> None:
+    """Check every file that the page of a run could replace, because it is not known yet which runs get a page."""
+    from swarmsim.scenario.failure_cases import KINDS
+
+    ensure_writable(str(folder))
+    names = "|".join(
+        re.escape(safe_file_name(name)) for name in ["start", *(failures or (kind.prefix for kind in KINDS))]
+    )
+    for page in sorted(folder.iterdir()):
+        if (match := re.fullmatch(rf"(?:{names})(?:-.*)?-(\d+)\.html", page.name)) and int(match[1]) in seeds:
+            Outputs({"html": str(page)}, force)
+
+
+def _write_html(report: Report, outputs: Outputs, spec_of: Callable[[str], RunSpec]) -> None:
+    """Write the HTML report, and the viewer pages of the worst runs in a folder next to it."""
+    from swarmsim.tools.survive.html import html, worst_runs
+    from swarmsim.tools.survive.runs import run_until_settled
+
+    path, pages = outputs.paths["survive html"], {}
+    for trial in worst_runs(report) if is_file_name(path) else []:
+        result = run_until_settled(spec_of(trial.failure).load(), trial.seed)
+        page = _runs_folder(path) / f"{safe_file_name(trial.failure or 'start')}-{trial.seed}.html"
+        Outputs({"html": str(page)}, outputs.force).write("html", [result.html()])
+        pages[trial.failure, trial.seed] = f"{page.parent.name}/{page.name}"
+    outputs.write("survive html", [html(report, pages)])
+
+
+__all__ = ["survive"]

@@ -1,0 +1,236 @@
+"""`swarmsim sweep`: measure how the results depend on a setting (docs/sweeps.md)."""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Callable, Iterator
+from decimal import Decimal
+from itertools import chain
+from math import inf, isinf, isnan
+from typing import TYPE_CHECKING, Annotated, Any
+
+import typer
+
+from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.overrides import Overrides
+from .option_groups import with_overrides
+from .output import Force, Outputs, echo, figure_path, output_option, safe_file_name, write_figure
+from .parallelism import Dask, Jobs, runs_on
+from .progress import progress_bar
+from .report_options import FigureFile, FigureFolder, Json, LogFile
+from .seeds import parse_seeds
+
+if TYPE_CHECKING:
+    from swarmsim.runner.result import Result
+    from swarmsim.tools.sweep.grid_results import SweepGrid
+    from swarmsim.tools.sweep.intervals import Estimate
+
+Measures = Annotated[
+    list[str] | None,
+    typer.Option(
+        metavar="NAME",
+        help="Measure only this: down, degraded, recovery, leaderless, lost, starts, false-downs, or MODULE:FUNCTION.",
+    ),
+]
+
+
+@with_overrides()
+def sweep(
+    file: Annotated[str, typer.Argument(metavar="FILE", help="A scenario or a stack file.")],
+    overrides: Overrides,
+    seeds: Annotated[
+        str, typer.Option("--seeds", "--seed", metavar="A..B", help="Run every variant with these seeds.")
+    ] = "1..100",
+    measure: Measures = None,
+    service: Annotated[str | None, typer.Option(metavar="NAME", help="Measure only this service.")] = None,
+    out: FigureFolder = None,
+    figure: FigureFile = None,
+    csv: Annotated[str | None, output_option(help="Write one row for each run.")] = None,
+    json_: Json = None,
+    log: LogFile = None,
+    force: Force = False,
+    jobs: Jobs = None,
+    dask: Dask = None,
+) -> int:
+    """Run every combination of some settings on the same seeds, and compare the results.
+
+    Give each --set a list or a range: --set cluster.managers=3,5,7 --set cluster.network.latency=10ms..50ms:20ms
+    """
+    from swarmsim.runner.batch.record import exit_code
+    from swarmsim.scenario.run_spec import RunSpec
+    from swarmsim.scenario.vocabulary import count_of
+    from swarmsim.tools.sweep.axes import Axis
+    from swarmsim.tools.sweep.grid import SweepPlan
+
+    started = time.perf_counter()
+    names = [name.strip() for text in measure or () for name in text.split(",")]
+    measures = [_UserMeasure(name, file) if ":" in name else name for name in dict.fromkeys(names)]
+    axes = [Axis.parse(text) for text in overrides.set]
+    plan = SweepPlan(RunSpec(file, overrides.dropping("set")), axes, parse_seeds(seeds), measures, service)
+    figure = figure_path(figure, out, f"{safe_file_name(plan.name)}-sweep.svg", force)
+    outputs = Outputs({"log": log, "figure": figure, "csv": csv, "sweep json": json_}, force, plan.measures)
+    run_log = None if log is None else plan.open_log(log)
+    if run_log is not None and run_log.outdated:
+        echo(f"{log}: {count_of(len(run_log.outdated), 'result')} from another version of swarmsim, kept but not used")
+    with runs_on(dask, jobs), progress_bar() as progress:
+        grid = plan.run(jobs, run_log, progress)
+    if csv is not None:
+        outputs.write("csv", grid.csv_lines())
+    if json_ is not None:
+        outputs.write("sweep json", _json_chunks(grid))
+    if figure:
+        write_figure(outputs, grid.plot())
+    for line in chain(_report(grid, plan.has_clients), _warnings(grid), *(record.report() for record in grid.died)):
+        echo(line)
+    reused = run_log.reused if run_log is not None else 0
+    runs = count_of(len(grid.variants) * len(grid.seeds) - reused, "run")
+    parts = [
+        f"{count_of(len(grid.variants), 'variant')} × {count_of(len(grid.seeds), 'seed')}",
+        f"{reused} taken from {log}" if reused else "",
+        f"{runs} in {time.perf_counter() - started:.1f} s",
+        figure and f"figure: {figure}",
+    ]
+    echo(" · ".join(filter(None, parts)))
+    return exit_code(grid.died)
+
+
+class _UserMeasure:
+    """A `--measure MODULE:FUNCTION`. It is pickled by name, and each process imports it as it would a component."""
+
+    def __init__(self, name: str, file: str) -> None:
+        from swarmsim.components.modules import load_module
+
+        self.name, self.file = name, file
+        module, _, self.__name__ = name.partition(":")
+        try:
+            if not all(part.isidentifier() for part in (*module.split("."), self.__name__)):
+                raise ValueError(f"`{name}` is not MODULE:FUNCTION; for example, write mine:moves")
+            function = getattr(load_module(module, file), self.__name__, None)
+            if not callable(function):
+                raise ValueError(f"`{module}` has no function `{self.__name__}`")
+        except ValueError as error:
+            raise SwarmsimError(f"--measure: {str(error).replace('module:Class', 'module:function')}") from None
+        self.function: Callable[[Result], float] = function
+        self.__module__ = module  # for `fingerprint`
+
+    def __call__(self, result: Result) -> float:
+        return self.function(result)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return _UserMeasure, (self.name, self.file)
+
+
+def _json_chunks(grid: SweepGrid) -> Iterator[str]:
+    """Yield the JSON report one run at a time, so that the runs are never all in memory as objects."""
+    from swarmsim.tools.sweep.grid_results import to_json_data
+
+    yield json.dumps(grid.summary(), indent=2).removesuffix("\n}") + ',\n  "runs": ['
+    for n, record in enumerate(grid.runs()):
+        yield f"{',' if n else ''}\n    {json.dumps(to_json_data(record))}"
+    yield "\n  ]\n}\n"
+
+
+# ---- the tables ------------------------------------------------------------------------------------------
+
+
+def _report(grid: SweepGrid, has_clients: bool) -> Iterator[str]:
+    from swarmsim.tools.sweep.grid_results import title
+
+    zero = [measure for measure in grid.measures if grid.is_zero(measure)]
+    for measure, rows in grid.rows.items():
+        if measure not in zero:
+            headings = ["median", "95th percentile", "worst", "not recovered", "not measured"]
+            headings += ["difference", "higher/lower"]
+            cells = [
+                [
+                    _format_estimate(row.median),
+                    _format_estimate(row.p95),
+                    _format_number(row.worst),
+                    str(row.never or ""),
+                    str(row.not_measured or ""),
+                    _format_estimate(row.difference, "+"),
+                    f"{row.higher}/{row.lower}" if row.difference else "",
+                ]
+                for row in rows
+            ]
+            yield from _table(grid, title(measure), headings, cells, [row.again for row in rows])
+    rates = grid.pass_rates
+    if all(rate.rate.value == 1 and not rate.not_recovered for rate in rates):
+        yield f"Every run passed and recovered. Pass rate (%) of each variant: {_format_estimate(rates[0].rate, scale=100)}."
+    else:
+        headings = ["passed", "not recovered", "difference"]
+        cells = [
+            [
+                _format_estimate(rate.rate, scale=100),
+                str(rate.not_recovered),
+                _format_estimate(rate.difference, "+", 100),
+            ]
+            for rate in rates
+        ]
+        yield from _table(grid, "pass rate (%)", headings, cells, [rate.again for rate in rates])
+    if "lost" in zero and not has_clients:
+        zero.remove("lost")
+        yield "No requests were sent. To count lost ones, add a client: --request SERVICE@50/s."
+    if zero:
+        yield f"Zero in every run: {', '.join(title(measure).removesuffix(' (s)') for measure in zero)}."
+    if any(sum(row.not_measured for row in rows) > len(grid.died) for rows in grid.rows.values()):
+        yield "Not measured: there was no outage, but an entry did not fire or a service could not be created."
+    yield "In brackets: the 95% confidence interval; ? means too few seeds. Below each table: each row's worst run."
+    if len(grid.variants) > 1:
+        yield "Differences are relative to the first row, paired by seed; * marks an interval that excludes zero."
+
+
+def _warnings(grid: SweepGrid) -> Iterator[str]:
+    """Warn about input that no run used, and then about input that only some variants did not use.
+
+    A setting without effect in some variants is normal, because one value of a `--set` is often the file's own.
+    """
+    from swarmsim.analysis.report.unused import SETTING, unused_in_all
+
+    common = unused_in_all(variant.unused for variant in grid.variants)
+    others: dict[str, list[str]] = {}
+    for variant in grid.variants:
+        for unused in variant.unused:
+            if unused.kind != SETTING and all(unused.subject != other.subject for other in common):
+                others.setdefault(unused.warning, []).append(" ".join(grid.labels(variant)))
+    yield from (item.warning for item in common)
+    for warning, labels in others.items():
+        more = f" and {len(labels) - 3} more" if len(labels) > 3 else ""
+        yield f"{warning} (only with {', '.join(labels[:3])}{more})"
+
+
+def _table(
+    grid: SweepGrid, title: str, headings: list[str], cells: list[list[str]], commands: list[str]
+) -> Iterator[str]:
+    """Yield a table with a row for each variant, followed by the commands. Empty columns are left out."""
+    from swarmsim.analysis.report.columns import align_table
+
+    short_names = [path.rpartition(".")[2] for path in grid.axes]
+    names = short_names if len(set(short_names)) == len(short_names) else list(grid.axes)
+    rows = [[*names, *headings]]
+    rows += [[*grid.labels(variant), *row] for variant, row in zip(grid.variants, cells, strict=True)]
+    columns = [column for column in zip(*rows, strict=True) if any(column[1:])]
+    yield title
+    yield from (f"  {line}" for line in align_table(list(zip(*columns, strict=True))))
+    yield from (f"    {command}" for command in commands)
+    yield ""
+
+
+def _format_estimate(estimate: Estimate | None, sign: str = "", scale: int = 1) -> str:
+    if estimate is None or isnan(estimate.value):
+        return ""
+    value, low, high = ("?" if number is None else _format_number(number * scale, sign) for number in estimate)
+    return f"{value} [{low}, {high}]" + (" *" if sign and estimate.excludes_zero else "")
+
+
+def _format_number(value: float, sign: str = "") -> str:
+    if isnan(value):
+        return ""
+    if isinf(value):
+        return "never" if value == inf and not sign else f"{value:+}"
+    text = f"{abs(value):.0f}" if abs(value) >= 100 else f"{Decimal(f'{abs(value):.3g}'):f}"
+    return ("-" if value < 0 else sign if value else "") + text
+
+
+__all__ = ["sweep"]

@@ -1,0 +1,197 @@
+"""`swarmsim test`: run scenarios and stack files with many seeds, for CI (docs/ci.md#what-test-prints)."""
+
+from __future__ import annotations
+
+import time
+from contextlib import suppress
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from swarmsim.errors import SwarmsimError
+from swarmsim.files import note_input
+from swarmsim.scenario.overrides import Overrides
+from .option_groups import with_overrides
+from .output import Force, Outputs, echo, is_file_name, output_option
+from .parallelism import Dask, Jobs, runs_on
+from .progress import progress_bar
+from .report_options import Json, Junit, Strict
+from .script import XSim, script_of, with_images
+from .seeds import parse_seeds
+
+if TYPE_CHECKING:
+    from swarmsim.tools.suite.baseline import Baseline
+    from swarmsim.tools.suite.results import FileReport
+
+
+@with_overrides()
+def test(
+    ctx: typer.Context,
+    paths: Annotated[
+        list[str], typer.Argument(metavar="PATHS", help="Scenarios, stack files, or folders that contain them.")
+    ],
+    overrides: Overrides,
+    seeds: Annotated[
+        str | None,
+        typer.Option(
+            "--seeds",
+            "--seed",
+            metavar="A..B",
+            help="Seeds such as 1..5, or a single seed; default: the seed in each file.",
+        ),
+    ] = None,
+    twice: Annotated[
+        bool, typer.Option("--twice", help="Check determinism: run each file's first seed again in another process.")
+    ] = False,
+    mutate: Annotated[
+        bool,
+        typer.Option(
+            "--mutate", help="Also run each scenario on broken swarms, and fail if an expectation never fails."
+        ),
+    ] = False,
+    junit: Junit = None,
+    json_: Json = None,
+    force: Force = False,
+    strict: Strict = False,
+    jobs: Jobs = None,
+    dask: Dask = None,
+    baseline: Annotated[
+        str | None,
+        output_option(
+            help="Fail if a service is under-replicated for longer than this file records. A missing file is created.",
+        ),
+    ] = None,
+    tolerance: Annotated[str, typer.Option(metavar="PERCENT", help="Allowed increase over the baseline.")] = "20%",
+    update_baseline: Annotated[
+        bool, typer.Option("--update-baseline", help="Overwrite the baseline with the current results.")
+    ] = False,
+    x_sim: XSim = None,
+) -> int:
+    """Run scenarios and stack files with many seeds, in parallel.
+
+    With `-- COMMAND`, each run executes a deploy script against the swarm, as `run` does.
+    """
+    from swarmsim.analysis.report.outcomes import tally_lines
+    from swarmsim.runner.batch.junit import junit as as_junit
+    from swarmsim.runner.batch.record import exit_code
+    from swarmsim.scenario.discovery import is_stack_file, select_files
+    from swarmsim.scenario.shipped import resolve_file
+    from swarmsim.tools.suite.reports import as_json, summary, tally
+    from swarmsim.tools.suite.runs import run_all
+
+    script = script_of(ctx)
+    overrides = with_images(overrides, x_sim, script)
+    flags = {"--twice": twice, "--mutate": mutate, "--dask": dask}
+    if script and any(flags.values()):
+        raise SwarmsimError(f"{next(name for name in flags if flags[name])} cannot be used with a command")
+    seed_list = parse_seeds(seeds) if seeds is not None else None
+    check = _BaselineCheck.from_options(baseline, seed_list, tolerance, update_baseline)
+    updated = baseline if check.writes else None
+    if baseline is not None and not check.writes:
+        note_input(baseline)
+    chosen = select_files([resolve_file(path) for path in paths])
+    if not chosen.files:
+        raise SwarmsimError(f"nothing to run: no scenario and no stack file in {', '.join(paths)}")
+    if not any(map(is_stack_file, chosen.files)):
+        overrides.check_no_stack_options()
+    started = time.perf_counter()
+    if any(path is not None and Path(path).is_file() for path in (junit, json_, updated)):
+        _note_inputs(chosen.files, overrides)
+    outputs = Outputs({"baseline": updated, "junit": junit, "test json": json_}, force)
+    width = max(map(len, chosen.files)) + 2
+    reports = []
+    with runs_on(dask, jobs), progress_bar() as progress:
+        runs = run_all(chosen.files, seed_list, twice, progress, overrides, jobs, chosen.parts, strict, mutate, script)
+        for report in runs:
+            check.judge(report)
+            _print_report(report, width)
+            reports.append(report)
+    for file in chosen.deployed:
+        echo(f"skipped because a scenario deploys it: {file}")
+    check.finish(reports, outputs)
+    records = [record for report in reports for record in report.runs]
+    code = exit_code(records)
+    for line in tally_lines(tally(records)):
+        echo(line)
+    print(summary(reports, time.perf_counter() - started, code))
+    if junit is not None:
+        outputs.write("junit", [as_junit(records)])
+    if json_ is not None:
+        outputs.write("test json", [as_json(records)])
+    return code
+
+
+class _BaselineCheck:
+    """The work of `--baseline`: compare the outage times with those in the file, or write them to it."""
+
+    def __init__(self, baseline: Baseline | None, tolerance: float, writes: bool) -> None:
+        self.baseline = baseline
+        self.tolerance = tolerance
+        self.writes = writes
+        self.missing_files: list[str] = []
+        self.undecided: list[tuple[str, str]] = []  # (file, service) for which the baseline is too old to compare
+
+    @classmethod
+    def from_options(cls, path: str | None, seeds: list[int] | None, tolerance: str, update: bool) -> _BaselineCheck:
+        from swarmsim.runner.batch.record import seeds_argument
+        from swarmsim.scenario.faults.loss import parse_percentage
+        from swarmsim.tools.suite.baseline import Baseline, read_baseline
+
+        try:
+            fraction = parse_percentage(tolerance)
+        except ValueError as error:
+            raise SwarmsimError(f"--tolerance: {error}") from None
+        if path is None:
+            if update:
+                raise SwarmsimError("--update-baseline needs --baseline; for example, write --baseline baseline.json")
+            return cls(None, fraction, False)
+        seeds_text = seeds_argument(seeds or ())
+        existing = read_baseline(path) if is_file_name(path) and Path(path).exists() else None
+        if existing is None or (update and existing.seeds != seeds_text):
+            return cls(Baseline(path, seeds_text), fraction, True)
+        if existing.seeds != seeds_text:
+            instead = f"write --seeds {existing.seeds}" if existing.seeds else "omit --seeds"
+            raise SwarmsimError(f"{path}: was recorded with different seeds; {instead}, or use --update-baseline")
+        return cls(existing, fraction, update)
+
+    def judge(self, report: FileReport) -> None:
+        if self.baseline is None or self.writes:
+            return
+        if not self.baseline.judge(report, self.tolerance):
+            self.missing_files.append(report.file)
+        self.undecided += [(report.file, service) for service in self.baseline.undecided(report)]
+
+    def finish(self, reports: list[FileReport], outputs: Outputs) -> None:
+        if self.baseline is None:
+            return
+        if self.writes:
+            self.baseline.record(reports)
+            outputs.write("baseline", [self.baseline.text()])
+            echo(f"{self.baseline.path} written")
+        for file in self.missing_files:
+            echo(f"not in {self.baseline.path}: {file}; --update-baseline adds it")
+        for file, service in self.undecided:
+            old = f"{self.baseline.path} is too old to say whether it did before"
+            echo(f"warning: {file}: {service} never recovered, and {old}; if that is expected, use --update-baseline")
+
+
+def _note_inputs(files: list[str], overrides: Overrides) -> None:
+    """Register the inputs by loading the files here too, because normally only the worker processes read them."""
+    from swarmsim.scenario.run_spec import RunSpec
+
+    for path in overrides.files():
+        note_input(path)
+    for file in files:
+        with suppress(Exception):  # the worker reports it as the result of that file
+            RunSpec.for_one_of_many_files(file, overrides).load()
+
+
+def _print_report(report: FileReport, width: int) -> None:
+    echo(f"{report.file:<{width}}{report.state:<9}{report.head()}".rstrip())
+    details = report.details()
+    for line in [*details, *(unused.warning for unused in report.unused if unused.text not in details)]:
+        echo(f"  {line}")
+
+
+__all__ = ["test"]

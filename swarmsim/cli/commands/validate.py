@@ -1,0 +1,87 @@
+"""`swarmsim validate`: check files without running them."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+from itertools import product
+from typing import TYPE_CHECKING, Annotated, Any
+
+import typer
+
+from swarmsim.errors import ApiError, ScenarioError, SwarmsimError
+from swarmsim.scenario.overrides import Overrides
+from .option_groups import with_overrides
+from .output import echo
+
+if TYPE_CHECKING:
+    from swarmsim.scenario.loader import Scenario
+
+
+@with_overrides()
+def validate(
+    files: Annotated[
+        list[str], typer.Argument(metavar="FILES", help="Scenarios, stack files, or folders that contain them.")
+    ],
+    overrides: Overrides,
+) -> int:
+    """Check files without running them, and report all errors."""
+    from swarmsim.runner.batch.record import EXIT_USER_ERROR
+    from swarmsim.scenario.discovery import collect_files
+    from swarmsim.scenario.run_spec import RunSpec
+    from swarmsim.scenario.shipped import resolve_file
+
+    scenarios, stacks = collect_files([resolve_file(file) for file in files])
+    if not scenarios and not stacks:
+        raise SwarmsimError(f"nothing to check: no file in {', '.join(files)}")
+    invalid = 0
+    for file in [*scenarios, *stacks]:
+        try:
+            scenario = RunSpec.for_one_of_many_files(file, overrides).load()
+            _check_deployment(scenario)
+        except SwarmsimError as error:
+            echo(error, file=sys.stderr)
+            invalid += 1
+            continue
+        for warning in scenario.warnings:
+            echo(f"{file}: warning: {warning}")
+        echo(f"{file}: OK, {_summarize(scenario)}" + (" (a stack file)" if file in stacks else ""))
+    return EXIT_USER_ERROR if invalid else 0
+
+
+def _check_deployment(scenario: Scenario) -> None:
+    """Raise `ScenarioError` for specs that a manager would reject at the first deployment, in any state."""
+    from swarmsim.swarm.manager.validation import CONFIGS, SECRETS, check_file_spec, check_name, check_service_spec
+
+    def check_service(spec: Any) -> None:
+        container = replace(spec.task.container, secrets=(), configs=())  # these get their IDs only at deployment
+        check_service_spec(replace(spec, task=replace(spec.task, container=container)))
+
+    checks: dict[str, Callable[[Any], None]] = {
+        "network": lambda spec: check_name(spec.name),
+        "secret": partial(check_file_spec, SECRETS),
+        "config": partial(check_file_spec, CONFIGS),
+        "service": check_service,
+    }
+    problems = []
+    for stack, kind in product(scenario.stack.parts, checks):
+        for spec in getattr(stack, f"{kind}s"):
+            try:
+                if spec.name not in stack.external.get(kind, ()):
+                    checks[kind](spec)
+            except ApiError as error:
+                path = (f"{kind}s", spec.name.removeprefix(f"{stack.name}_"))
+                problems.append(stack.problem_at(path, f"Docker refuses to create {kind} {spec.name}: {error.text}"))
+    if problems:
+        raise ScenarioError(problems)
+
+
+def _summarize(scenario: Scenario) -> str:
+    from swarmsim.scenario.vocabulary import count_of
+
+    nodes = f"{count_of(len(scenario.managers), 'manager')}, {count_of(len(scenario.workers), 'worker')}"
+    count = len(scenario.timeline)
+    entries = f"{count} entr{'y' if count == 1 else 'ies'}, {count_of(len(scenario.expect), 'expectation')}"
+    return f"{nodes}, {count_of(len(scenario.services), 'service')}, {entries}"

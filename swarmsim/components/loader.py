@@ -1,0 +1,240 @@
+"""Loads and validates components from names like `mypackage:BinPack`, and attributes exceptions to them.
+
+A mistake in a name raises `ValueError`. A mistake in the user's file raises `ComponentError`, with a line number.
+"""
+
+from __future__ import annotations
+
+import inspect
+import re
+import sys
+import traceback
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from difflib import get_close_matches
+from types import CodeType
+from typing import Any
+
+from swarmsim.bugs import SOURCE_PREFIX, describe_bug
+from swarmsim.errors import ComponentError, Problem, SwarmsimError, describe_value, display_path
+from swarmsim.swarm.ablation import REPLACEABLE, replaced_class
+from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
+from swarmsim.swarm.manager.scheduler.placement import Placement
+from .invariant import Invariant
+from .modules import error_text, load_module
+
+_NAME = re.compile(r"([A-Za-z_]\w*(?:\.[A-Za-z_]\w*)*):([A-Za-z_]\w*)")
+
+#: The method that a subclass of each of these classes must override.
+REQUIRED_METHODS: dict[type, str] = {Placement: "choose", Orchestrator: "handle"}
+
+
+def load_components(names: Sequence[Any], file: str) -> tuple[type, ...]:
+    """Return the validated classes for a list of names or classes. `file` is the scenario that lists them."""
+    classes = tuple([load_component(name, file) for name in names])
+    check_compatible(classes)
+    return classes
+
+
+def load_component(name: Any, file: str) -> type:
+    """Return the validated class for a name or a class."""
+    cls = name if isinstance(name, type) else _find_class(name, file)
+    validate_component(cls)
+    return cls
+
+
+def name_of(cls: type) -> str:
+    """Return a name like `mypackage:BinPack`, using the outermost package that exports the class."""
+    parts = cls.__module__.split(".")
+    modules = (".".join(parts[:n]) for n in range(1, len(parts)))
+    home = next((m for m in modules if getattr(sys.modules.get(m), cls.__name__, None) is cls), cls.__module__)
+    return f"{home}:{cls.__qualname__}"
+
+
+def describe_component(cls: type) -> str:
+    """Return the component's name and the first line of its docstring."""
+    text = (cls.__doc__ or "").strip().split("\n")[0]
+    return name_of(cls) + (f": {text}" if text else "")
+
+
+def is_importable(cls: type) -> bool:
+    """Return whether another process can import the class by name."""
+    return cls.__module__ != "__main__" and "<locals>" not in cls.__qualname__
+
+
+# ---- finding the class -----------------------------------------------------------------------------------
+
+
+def _find_class(reference: Any, file: str) -> type:
+    match = _NAME.fullmatch(reference) if isinstance(reference, str) else None
+    if match is None:
+        raise ValueError(
+            f"{describe_value(reference)} is not a valid component name; write module:Class, such as mypackage:BinPack"
+        )
+    module, name = match.groups()
+    loaded = load_module(module, file)
+    cls = getattr(loaded, name, None)
+    if isinstance(cls, type):
+        return cls
+    classes = [key for key, value in vars(loaded).items() if isinstance(value, type) and value.__module__ == module]
+    close = get_close_matches(name, classes, n=1)
+    hint = f"did you mean `{close[0]}`?" if close else f"it has {', '.join(classes) or 'no class at all'}"
+    raise ValueError(f"`{module}` has no class `{name}`; {hint}")
+
+
+# ---- validating the class --------------------------------------------------------------------------------
+
+
+def base_of(cls: type) -> type:
+    """Return the swarmsim class that the component derives from, or `object` if there is none."""
+    return next((base for base in (Orchestrator, Invariant) if issubclass(cls, base)), replaced_class(cls) or object)
+
+
+def hooks_of(base: type) -> list[str]:
+    return [name for name, _ in inspect.getmembers(base, inspect.isfunction) if not name.startswith("_")]
+
+
+def validate_component(cls: type) -> None:
+    """Raise `ComponentError` if the class would have no effect, or would fail when it is first called."""
+    base = base_of(cls)
+    if base is object or cls is base:
+        bases = "Placement, RestartSupervisor, Orchestrator, Updater, Dispatcher, Invariant or RawNode"
+        raise ComponentError.at(
+            cls, f"`{cls.__name__}` is not a component; derive it from {bases} of swarmsim.components"
+        )
+    defined = user_attributes(cls, base)
+    overrides = {name: method for name, method in defined.items() if hasattr(base, name)}
+    needed = REQUIRED_METHODS.get(base)
+    if needed and needed not in overrides:
+        raise ComponentError.at(cls, f"`{cls.__name__}` has no method `{needed}`; write {_def_line(base, needed)}")
+    if not overrides or (base is Invariant and overrides.keys() == {"__init__"}):
+        methods = hooks_of(base)
+        close = [match for name in defined for match in get_close_matches(name, methods, n=1)]
+        hint = f"did you mean `{close[0]}`?" if close else f"override one of its methods: {', '.join(methods[:8])} …"
+        raise ComponentError.at(cls, f"`{cls.__name__}` overrides nothing in {base.__name__}; {hint}")
+    if base is Invariant and (typo := _find_misspelled_hook(defined, base)):
+        raise ComponentError.at(cls, f"`{typo[0]}` of `{cls.__name__}` is never called; did you mean `{typo[1]}`?")
+    if isinstance(getattr(cls, "waives", ()), str):
+        raise ComponentError.at(cls, f"`waives` of `{cls.__name__}` must be a list of names; write it in brackets")
+    for name, method in overrides.items():
+        if name == "__init__" and base is Invariant:
+            continue
+        if inspect.iscoroutinefunction(method) or inspect.isasyncgenfunction(method):
+            raise ComponentError.at(method, f"`{name}` may not be `async`; write {_def_line(base, name)}")
+        if not _has_compatible_signature(method, getattr(base, name)):
+            raise ComponentError.at(method, f"`{name}` has the wrong signature; write {_def_line(base, name)}")
+
+
+def _find_misspelled_hook(defined: dict[str, Any], base: type) -> tuple[str, str] | None:
+    """Return an unused method whose name resembles a hook's, and that hook. Such a typo would pass silently."""
+    hooks = [name for name in vars(base) if not name.startswith("_") and name not in defined]
+    unused = [name for name in unreferenced_methods(defined) if not name.startswith("_") and not hasattr(base, name)]
+    close = ((name, get_close_matches(name, hooks, n=2, cutoff=0.5)) for name in unused)
+    return next(((name, "` or `".join(matches)) for name, matches in close if matches), None)
+
+
+def unreferenced_methods(defined: dict[str, Any]) -> list[str]:
+    """Return the names of the methods that no method of the class refers to."""
+    methods = {name: value for name, value in defined.items() if callable(value) or isinstance(value, classmethod)}
+    functions = [method for method in map(inspect.unwrap, methods.values()) if inspect.isfunction(method)]
+    used = {name for function in functions for name in _names_in(function.__code__)}
+    return [name for name in methods if name not in used]
+
+
+def _names_in(code: CodeType) -> Iterator[str]:
+    yield from code.co_names
+    for inner in code.co_consts:
+        if isinstance(inner, CodeType):
+            yield from _names_in(inner)
+
+
+def user_attributes(cls: type, base: type) -> dict[str, Any]:
+    """Return the attributes defined in `cls` and its superclasses below `base`. The most derived class wins."""
+    user_classes = cls.__mro__[: cls.__mro__.index(base)]
+    return {
+        name: value
+        for user_class in reversed(user_classes)
+        for name, value in vars(user_class).items()
+        if name == "__init__" or not name.startswith("__")
+    }
+
+
+def _has_compatible_signature(method: Any, original: Any) -> bool:
+    """Return whether `method` accepts the positional arguments of `original`."""
+    if not callable(method) or not callable(original) or isinstance(original, type):
+        return True
+    positional = (inspect.Parameter.POSITIONAL_ONLY, inspect.Parameter.POSITIONAL_OR_KEYWORD)
+    parameters = [p for p in inspect.signature(original).parameters.values() if p.kind in positional]
+    try:
+        inspect.signature(method).bind(*parameters)
+    except TypeError:
+        return False
+    return True
+
+
+def _def_line(base: type, name: str) -> str:
+    """Return the first line of a method's definition, such as `def choose(self, task, nodes):`."""
+    return f"def {name}({', '.join(inspect.signature(getattr(base, name)).parameters)}):"
+
+
+def check_compatible(classes: Sequence[type]) -> None:
+    """Raise `ValueError` if two components share a name or override one method, which would hide one of them."""
+    for i, cls in enumerate(classes):
+        for other in classes[:i]:
+            base = replaced_class(cls)
+            if cls.__name__ == other.__name__:
+                raise ValueError(f"two components are called `{cls.__name__}`; use only one, or rename one of them")
+            if base is None or base is not replaced_class(other):
+                continue
+            conflicts = [
+                name
+                for name in user_attributes(cls, base)
+                if name in user_attributes(other, base) and hasattr(base, name)
+            ]
+            if conflicts:
+                raise ValueError(
+                    f"both `{other.__name__}` and `{cls.__name__}` define `{conflicts[0]}`; use only one of them"
+                )
+
+
+# ---- attributing errors ----------------------------------------------------------------------------------
+
+
+@contextmanager
+def attribute_errors_to(classes: Sequence[type]) -> Iterator[None]:
+    """Report an unexpected exception as an error of the user's components, with the line in the user's file."""
+    user_classes = [cls for cls in classes if not cls.__module__.startswith("swarmsim.")]
+    try:
+        yield
+    except SwarmsimError:
+        raise
+    except (Exception, SystemExit) as error:
+        if not user_classes:
+            raise
+        raise _component_error(error, user_classes) from error
+
+
+def _component_error(error: BaseException, classes: Sequence[type]) -> SwarmsimError:
+    files = {_user_file(base): cls for cls in reversed(classes) for base in cls.__mro__ if base not in REPLACEABLE}
+    cause: BaseException | None = error
+    while cause is not None:
+        frames = [f for f in traceback.extract_tb(cause.__traceback__) if f.filename in files]
+        if frames:
+            frame, name = frames[-1], files[frames[-1].filename].__name__
+            return ComponentError(
+                Problem(display_path(frame.filename), frame.lineno or 0, f"`{name}`: {error_text(cause)}")
+            )
+        cause = cause.__cause__ or cause.__context__
+    names = ", ".join(name_of(cls) for cls in classes)
+    return SwarmsimError(
+        f"{names} caused a state that swarmsim treats as impossible, or swarmsim has a bug: {describe_bug(error)}"
+    )
+
+
+def _user_file(cls: type) -> str:
+    """Return the class's source file, or "" if the class is part of swarmsim or was typed at a prompt."""
+    try:
+        file = inspect.getfile(cls)
+    except (OSError, TypeError):
+        return ""
+    return "" if file.startswith(SOURCE_PREFIX) else file

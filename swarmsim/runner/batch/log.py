@@ -1,0 +1,151 @@
+"""Implements `--log FILE`: saves results as they arrive, so that an interrupted command can resume.
+
+The file has one JSON object per line: a header that describes what was run and with which code, then one record per
+run. Lines are only appended. A log for a different scenario, input files or components is rejected. A log from another
+version of swarmsim is accepted and keeps its lines, but its runs are repeated below a new header.
+
+The first releases wrote the header `{"draws": ..., "explored": ...}`, without hashes. It counts as another version.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Hashable, Iterable, Iterator
+from pathlib import Path
+from typing import Any, Generic, TypeVar
+
+from swarmsim.errors import SwarmsimError
+from .fingerprint import NO_SOURCE, Fingerprint, source_version
+from .record import RunRecord
+
+R = TypeVar("R", bound=RunRecord)
+Json = dict[str, Any]
+
+_ADVICE = "name another file, or delete this one"
+
+
+class RunLog(Generic[R]):
+    """The log file of one command.
+
+    `subject` describes what is run, as JSON data. `key` identifies the run that a record belongs to. `encode` and
+    `decode` convert between a record and a JSON object, which must not have the key `log`.
+    """
+
+    def __init__(
+        self,
+        path: str,
+        command: str,
+        subject: Any,
+        inputs: Fingerprint,
+        *,
+        key: Callable[[R], Hashable],
+        encode: Callable[[R], Json],
+        decode: Callable[[Json], R],
+    ) -> None:
+        self.path = path
+        self.reused = 0  # how many results were taken from the file instead of being run
+        self.outdated: list[Json] = []  # raw records from other versions of swarmsim
+        self._key, self._encode = key, encode
+        self._records: dict[Hashable, R] = {}
+        for name, digest in inputs.modules.items():
+            if digest == NO_SOURCE:
+                raise SwarmsimError(f"{path}: a log cannot detect changes in `{name}`; move your code to a .py file")
+        header = {"log": command, "swarmsim": source_version(), "subject": subject, "inputs": inputs._asdict()}
+        self._header: Json = json.loads(json.dumps(header, default=str))
+        current = False
+        for number, line in self._read_lines():
+            try:
+                if number == 1 or "log" in line:
+                    current = self._is_current(line)
+                elif current:
+                    record = decode(line)
+                    self._records[key(record)] = record
+                else:
+                    self.outdated.append(line)
+            except (LookupError, TypeError, ValueError):
+                raise self._damage_error(number) from None
+        self._append("" if current else json.dumps(self._header) + "\n")
+
+    def get(self, key: Hashable) -> R | None:
+        """Return the record that the file had for this run, if any."""
+        return self._records.get(key)
+
+    def save_new(self, results: Iterable[R]) -> Iterator[R]:
+        """Yield the results, saving the new ones. A run whose process died is not saved, so it is retried later."""
+        for record in results:
+            if self._key(record) in self._records:
+                self.reused += 1
+            elif not record.worker_died:
+                self._append(json.dumps(self._encode(record)) + "\n")
+            yield record
+
+    def _is_current(self, header: Json) -> bool:
+        """Return whether this version of swarmsim wrote the header. Raise if it describes different runs."""
+        expected = self._header
+        if "log" not in header:
+            command, same = "explore", _without_cluster(header["explored"]) == _without_cluster(expected["subject"])
+        else:  # compared as text, because the order of services matters
+            command, same = header["log"], json.dumps(header["subject"]) == json.dumps(expected["subject"])
+        if command != expected["log"]:
+            raise SwarmsimError(f"{self.path}: is a log of `swarmsim {command}`; {_ADVICE}")
+        if not same:
+            raise SwarmsimError(f"{self.path}: was written for another scenario or other options; {_ADVICE}")
+        if "log" not in header:
+            return False
+        changed = Fingerprint(**header["inputs"]).differences(Fingerprint(**expected["inputs"]))
+        if changed:
+            raise SwarmsimError(f"{self.path}: was written before a change to {', '.join(changed)}; {_ADVICE}")
+        return bool(header["swarmsim"] == expected["swarmsim"])
+
+    def _read_lines(self) -> Iterator[tuple[int, Json]]:
+        """Yield each line's number and JSON object. Truncate a last record that was only partly written."""
+        try:
+            with Path(self.path).open("rb") as file:
+                text, size = b"\n", 0
+                for number, text in enumerate(file, 1):
+                    line = _parse_line(text)
+                    if line is not None:
+                        yield number, line
+                    elif number > 1 and not text.endswith(b"\n"):
+                        break
+                    elif number == 1 or text.strip():
+                        raise self._damage_error(number)
+                    size += len(text)
+            if not text.endswith(b"\n"):
+                with Path(self.path).open("r+b") as writable:
+                    writable.truncate(size)
+                self._append("\n" if line is not None else "")
+        except FileNotFoundError:
+            return
+        except OSError as error:
+            raise SwarmsimError(f"{self.path}: cannot be used as a log: {error.strerror}") from None
+
+    def _damage_error(self, number: int) -> SwarmsimError:
+        if number == 1:
+            return SwarmsimError(f"{self.path}: is not a swarmsim log; name another file")
+        return SwarmsimError(f"{self.path}:{number}: this line of the log is damaged; {_ADVICE}")
+
+    def _append(self, text: str) -> None:
+        try:
+            with Path(self.path).open("ab") as file:
+                file.write(text.encode())
+        except OSError as error:
+            raise SwarmsimError(f"{self.path}: cannot be written: {error.strerror}") from None
+
+
+def _without_cluster(subject: Any) -> Any:
+    """Drop the assumed cluster of a stack file, because the first releases assumed different node labels."""
+    if isinstance(subject, dict) and "stack" in subject:
+        return {key: value for key, value in subject.items() if key != "cluster"}
+    return subject
+
+
+def _parse_line(text: bytes) -> Json | None:
+    try:
+        line = json.loads(text)
+    except (ValueError, RecursionError):
+        return None
+    return line if isinstance(line, dict) else None
+
+
+__all__ = ["RunLog"]

@@ -1,0 +1,135 @@
+"""Creates pools of worker processes that never outlive the parent process.
+
+A plain `concurrent.futures` pool would finish all submitted runs after Ctrl-C, and its workers would wait forever if
+the parent were killed. Here only the parent handles Ctrl-C and kills the workers immediately. Each worker also exits
+when the parent does.
+
+Inside `with on_dask(address):`, all pools use a Dask cluster instead, without any change to their callers.
+"""
+
+from __future__ import annotations
+
+import gc
+import multiprocessing
+import os
+import signal
+import sys
+import threading
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import Executor, Future, ProcessPoolExecutor
+from contextlib import contextmanager
+from multiprocessing.connection import wait
+from typing import Any
+
+from swarmsim.scenario.compose.reader import _PIPED, set_standard_input
+from .fingerprint import ScenarioLoader
+
+#: Python allows no more processes in one pool on Windows.
+MAX_PROCESSES_ON_WINDOWS = 61
+
+_dask_clients: list[Any] = []  # the last one is in use
+
+
+@contextmanager
+def on_dask(address: str | None) -> Iterator[None]:
+    """Send all pools in the block to the Dask scheduler at `address`, or keep them local if it is None."""
+    if address is None:
+        yield
+        return
+    from .dask_pool import connect_to_dask
+
+    with connect_to_dask(address) as client:
+        _dask_clients.append(client)
+        try:
+            yield
+        finally:
+            _dask_clients.remove(client)
+
+
+def available_processors() -> int:
+    """Return how many runs can execute in parallel: the number of usable processors, or of Dask workers."""
+    if _dask_clients:
+        return max(1, len(_dask_clients[-1].nthreads()))
+    if hasattr(os, "sched_getaffinity"):
+        return len(os.sched_getaffinity(0))
+    return os.cpu_count() or 1
+
+
+@contextmanager
+def worker_pool(
+    processes: int,
+    prepare: Callable[[], object] | None = None,
+    loaders: Sequence[ScenarioLoader] = (),
+    code: Sequence[Any] = (),
+) -> Iterator[Executor]:
+    """Yield a pool of worker processes. It is shut down when the block ends, or killed if the block raises.
+
+    Each worker calls `prepare` first. On a Dask cluster `processes` is ignored, and each worker checks that it has the
+    same files and source code for `loaders` and `code` (see `fingerprint`).
+    """
+    pool: Executor
+    if _dask_clients:
+        from .dask_pool import DaskPool
+
+        pool = DaskPool(_dask_clients[-1], prepare, loaders, code, piped_input())
+    elif sys.platform == "emscripten":
+        pool = _InlineExecutor(prepare)
+    else:
+        processes = min(processes, MAX_PROCESSES_ON_WINDOWS) if sys.platform == "win32" else processes
+        pool = ProcessPoolExecutor(processes, initializer=_init_worker, initargs=(prepare, piped_input()))
+    try:
+        yield pool
+    except BaseException:
+        _kill_pool(pool)
+        raise
+    pool.shutdown()
+
+
+class _InlineExecutor(Executor):
+    """An executor for the browser, where Python cannot start processes or threads."""
+
+    def __init__(self, prepare: Callable[[], object] | None) -> None:
+        if prepare is not None:
+            prepare()
+
+    def submit(self, work: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Future[Any]:
+        future: Future[Any] = Future()
+        future.set_result(work(*args, **kwargs))
+        return future
+
+
+def piped_input() -> bytes | None:
+    """Return the contents of standard input, if a stack file was read from it."""
+    return _PIPED[0] if _PIPED else None
+
+
+def _kill_pool(pool: Executor) -> None:
+    """Kill the running work and drop the queued work. `shutdown` alone would wait for running work to finish."""
+    if isinstance(pool, ProcessPoolExecutor):
+        for process in list((pool._processes or {}).values()):
+            process.kill()
+    pool.shutdown(cancel_futures=True)
+
+
+# ---- in a worker -----------------------------------------------------------------------------------------
+
+
+def _init_worker(prepare: Callable[[], object] | None, piped: bytes | None) -> None:
+    """Set up a worker. Without `fork`, as on macOS and Windows, it inherits nothing but these arguments."""
+    from ..gc_tuning import GC_THRESHOLDS
+
+    gc.freeze()  # imported modules are never freed, so the collector can skip them
+    gc.set_threshold(*GC_THRESHOLDS)  # also applies between runs
+    signal.signal(signal.SIGINT, signal.SIG_IGN)  # a terminal sends Ctrl-C to all processes
+    parent = multiprocessing.parent_process()
+    if parent is not None:
+        threading.Thread(target=_exit_with_parent, args=(parent.sentinel,), daemon=True).start()
+    if piped is not None:
+        set_standard_input(piped)
+    if prepare is not None:
+        prepare()
+
+
+def _exit_with_parent(parent: int) -> None:
+    wait([parent])
+    os._exit(1)

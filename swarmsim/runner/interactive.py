@@ -1,0 +1,474 @@
+"""Provides `Cluster`, a live swarm for notebooks and scripts: create a service, crash a node, and see the effect.
+
+    swarm = swarmsim.Cluster(managers=3, workers=3, seed=1)
+    swarm.create("web", image="nginx:1.27", replicas=6)
+    swarm.run_until(lambda: swarm.running("web") == 6)
+    swarm.partition("leader", for_="30s")
+    swarm.run_for("20s")
+    swarm.plot()
+
+Every fault and step of a scenario file is also a method, with the same settings: `partition`, `delay`, `update`,
+`promote`, `rollback` and so on (docs/python.md). Time passes only in `run_for` and `run_until`, and while a step waits
+for its answer. `Cluster` is a thin layer over `runner.live.Simulation`.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Generator, Mapping, Sequence
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from swarmsim.analysis.report import raft_state, tables
+from swarmsim.analysis.report.why import placement_or_causes
+from swarmsim.api.specs import ClusterSpec, Platform
+from swarmsim.api.values import Micros, parse_duration
+from swarmsim.errors import SwarmsimError, describe_value, relative_path
+from swarmsim.files import replace_file
+from swarmsim.scenario.faults.base import HostFault
+from swarmsim.scenario.faults.crash import Crash
+from swarmsim.scenario.selectors import flatten, parse_nodes
+from swarmsim.scenario.steps.base import DirectStep
+from swarmsim.scenario.vocabulary import VERBS, did_you_mean, format_names
+from swarmsim.scenario.writer import as_file, as_flow, relocate_paths
+from swarmsim.trace.events import StepSent
+from swarmsim.world.cluster import HostSpec
+from swarmsim.world.sim.links import Normal
+from .live import Simulation
+from .replay import adjust_session
+from .run import Result, Scenario, load
+
+if TYPE_CHECKING:
+    from swarmsim.analysis.web import Page
+    from swarmsim.swarm.raft.raft import RawNode
+    from .timeline import EntryState
+
+#: How often `run_until` evaluates its condition.
+POLL_INTERVAL: Micros = 10_000
+
+ProcessGenerator = Generator[Any, Any, Any]
+
+#: Settings that are top-level keys of a scenario. All other settings are keys of its `cluster:`.
+_TOP_LEVEL_KEYS = ("without", "components", "checks", "env")
+
+
+class Cluster:
+    """A swarm that runs while you act on it.
+
+    `managers` and `workers` are numbers (3 each by default) or lists of names. `settings` are the other keys of a
+    scenario's `cluster:`, such as `network="wan"` or `only="raft"`, and also `without`, `components`, `checks` and
+    `env`. With `scenario=`, it starts from a `Scenario`, a scenario file or a stack file instead.
+
+    Other attributes, such as `trace`, `env`, `hosts` and `leader()`, are those of the simulated `cluster.Cluster`.
+    """
+
+    def __init__(
+        self,
+        managers: int | Sequence[str] | None = None,
+        workers: int | Sequence[str] | None = None,
+        seed: int | None = None,
+        *,
+        scenario: Scenario | str | os.PathLike[str] | None = None,
+        gossip: bool = True,
+        **settings: Any,
+    ) -> None:
+        if _looks_like_a_scenario(managers):
+            raise SwarmsimError("`managers` is a number or a list of names; for a scenario, write scenario=...")
+        self._overrides = {key: settings.pop(key) for key in list(settings) if _is_internal(key, settings[key])}
+        data = _to_scenario_data({"managers": managers, "workers": workers, **settings}, seed)
+        if scenario is None:
+            defaults = {"managers": 3, "workers": 0 if settings.get("only") else 3}
+            cluster = {**defaults, **({} if settings.get("only") else {"digests": True}), **data.pop("cluster", {})}
+            initial = Scenario(cluster=cluster, **data)
+        elif not _looks_like_a_scenario(scenario):
+            raise SwarmsimError(f"`scenario` must be a Scenario, a path or a name, not {describe_value(scenario)}")
+        else:
+            initial = scenario if isinstance(scenario, Scenario) else load(scenario, set=_env_settings(data.get("env")))
+            if data.keys() - {"seed"} or not isinstance(seed, int | None):  # `but` reports an invalid seed
+                initial = initial.but(**data)
+        if initial.by_invariants:  # invariants are checked on a second run, of the exported scenario
+            self._check_exportable()
+        self.simulation = Simulation(adjust_session(initial, seed), seed, gossip=gossip, overrides=self._overrides)
+
+    def __getattr__(self, name: str) -> Any:
+        if name in VERBS:
+            act = partial(self.do, name)
+            act.__doc__ = VERBS[name].__doc__
+            return act
+        if name == "simulation" or name.startswith("__"):
+            raise AttributeError(name)
+        if hasattr(self.simulation.cluster, name):
+            return getattr(self.simulation.cluster, name)
+        suggestion = "" if name.startswith("_") else did_you_mean(name, dir(self))
+        raise AttributeError(f"a cluster has no `{name}`" + (f"; did you mean `{suggestion}`?" if suggestion else ""))
+
+    def __dir__(self) -> list[str]:
+        inner = [name for name in dir(self.simulation.cluster) if not name.startswith("_")]
+        return sorted({*super().__dir__(), *inner, *VERBS})
+
+    # -- time --
+    @property
+    def now(self) -> float:
+        """Seconds since the swarm was ready."""
+        return self.simulation.now / 1e6
+
+    def run_for(self, duration: str) -> None:
+        """Advance the simulation by a duration such as "30s"."""
+        self.simulation.advance(_duration(duration))
+        self.simulation.check_running()
+
+    step = run_for  # the name that `ServedSwarm` and `swarmsim inject` use
+
+    def run_until(self, condition: Callable[[], bool], within: str = "10m") -> float:
+        """Run until `condition()` is true, and return the elapsed seconds. Raise `SwarmsimError` after `within`."""
+        if not callable(condition):
+            raise SwarmsimError("the condition must be a function; write lambda: swarm.running('web') == 6")
+        simulation = self.simulation
+        started = simulation.now
+        limit = started + _duration(within)
+        while not condition():
+            if simulation.now >= limit:
+                raise SwarmsimError(f"the condition did not hold within {within}")
+            simulation.advance(POLL_INTERVAL)
+            simulation.check_running()
+        return (simulation.now - started) / 1e6
+
+    # -- your own SimPy processes --
+    def process(self, generator: ProcessGenerator) -> Any:
+        """Add a SimPy process and return it. Inside it, `yield swarm.sleep("10s")` and `yield swarm.crash("w1")`."""
+        if not isinstance(generator, Generator):
+            raise SwarmsimError("a process is a generator; write swarm.process(autoscaler(swarm)), with `yield` in it")
+        return self.simulation.env.process(generator)
+
+    def sleep(self, duration: str) -> Any:
+        """Return a SimPy timeout for a process to yield."""
+        if self.simulation.env.active_process is None:
+            raise SwarmsimError(f"`sleep` is for processes; outside of one, write swarm.run_for({duration!r})")
+        return self.simulation.env.timeout(_duration(duration))
+
+    def _perform(self, steps: ProcessGenerator) -> Any:
+        """Carry out an action and return its value. Inside a process, return a process to yield instead."""
+        env = self.simulation.env
+        if env.active_process is not None:
+            return env.process(_with_plain_errors(steps))
+        while True:
+            try:
+                event = next(steps)
+            except StopIteration as end:
+                return end.value
+            self.simulation.wait(event)
+            self.simulation.check_running()
+
+    # -- faults and commands --
+    def do(self, verb: str, target: Any = None, **kwargs: Any) -> Any:
+        """Start a fault, or send a command and wait for its answer. Return the names of the affected nodes.
+
+        `swarm.do("crash", "one of workers", for_="30s")` is `{crash: one of workers, for: 30s}` in a scenario file, and
+        the same as `swarm.crash("one of workers", for_="30s")`.
+        """
+        settings = {key.rstrip("_"): value for key, value in kwargs.items() if value is not None}
+        if verb == "deploy":
+            target = self._from_scenario_folder(target)
+        return self._perform(self._act({verb: target, **settings}))
+
+    def _act(self, entry_data: Mapping[str, Any]) -> ProcessGenerator:
+        simulation = self.simulation
+        yield simulation.next_turn()
+        state = simulation.act(entry_data)
+        if not state.entry.is_fault:
+            yield state.ended
+            if state.error:
+                raise SwarmsimError(state.error + self._via_hint(state))
+        return simulation.timeline.targets.get(state.entry.label, ())
+
+    def _via_hint(self, state: EntryState) -> str:
+        """Suggest `via=` if the command went to a manager that is cut off from the leader, or else return ""."""
+        trace, leader = self.simulation.trace, self.simulation.cluster.leader()
+        via = [recorded.event.via for recorded in trace.of(StepSent) if recorded.event.entry == state.entry.label][-1:]
+        if not via or leader is None or isinstance(state.entry.action, DirectStep):
+            return ""
+        raft = self.simulation.cluster.nodes[via[0]].raft if via[0] else None
+        if raft is None or raft.leader_host() == leader:
+            return ""
+        return f'\n{via[0]} was asked, but it is not in contact with the leader, {leader}; add via="{leader}"'
+
+    def _from_scenario_folder(self, path: Any) -> Any:
+        """Convert a path relative to the working directory into one relative to the scenario file."""
+        if isinstance(path, list | tuple):
+            return [self._from_scenario_folder(item) for item in path]
+        if not isinstance(path, str | os.PathLike):
+            return path
+        folder = Path(self.simulation.scenario.file).parent
+        return os.fspath(path) if folder == Path() or os.path.isabs(path) else relative_path(os.fspath(path), folder)
+
+    def create(
+        self, name: str, image: str | None = None, replicas: int | None = None, via: str | None = None, **compose: Any
+    ) -> Any:
+        """Run `docker service create`.
+
+        `compose` holds the keys of a Compose service (`deploy`, `ports`, `x_sim` ...).
+
+        Without an image, this creates a service that the scenario or an earlier call has defined.
+        """
+        step_keys = [field.alias or key for key, field in VERBS["create"].model_fields.items()]
+        settings = {key: compose.pop(key) for key in step_keys if key in compose}
+        service = {"x-sim" if key == "x_sim" else key: value for key, value in compose.items()}
+        if image is not None:
+            service = {"image": image, **service}
+        if replicas is not None and isinstance(service.get("deploy", {}), Mapping):
+            service["deploy"] = {**service.get("deploy", {}), "replicas": replicas}
+        return self.do("create", name, service=service or None, via=via, **settings)
+
+    def scale(self, name: str, replicas: int, via: str | None = None, **settings: Any) -> Any:
+        """Run `docker service scale`."""
+        return self.do("scale", name, replicas=replicas, via=via, **settings)
+
+    def join(self, name: Any, role: str | None = None, via: str | None = None, **settings: Any) -> Any:
+        """Run `docker swarm join` on a new host, or on one that is in no swarm. `role` is `worker` or `manager`."""
+        return self.do("join", name, **{"as_": role, "via": via, **settings})
+
+    def availability(self, node: str, value: str, via: str | None = None, **settings: Any) -> Any:
+        """Run `docker node update --availability active|pause|drain`."""
+        verbs = {"active": "activate", "pause": "pause", "drain": "drain"}
+        if value not in verbs:
+            raise SwarmsimError(f"`{value}` is not a valid availability; write {', '.join(verbs)}")
+        return self.do(verbs[value], node, via=via, **settings)
+
+    def crash(self, node: Any, how: str | None = None, for_: str | None = None, **settings: Any) -> Any:
+        """Cut the host's power (`how="power"`, the default), or kill only its engine (`how="process"`)."""
+        return self.do("crash", node, how=how, for_=for_, **settings)
+
+    def heal(self, host: str | None = None) -> Any:
+        """End the faults that have no duration: all of them, or those that affect one host."""
+        return self._perform(self._heal(host))
+
+    def _heal(self, host: str | None) -> ProcessGenerator:
+        yield self.simulation.heal(host)
+
+    def start(self, node: Any) -> Any:
+        """Start hosts that are off, given as a name, list, range or group. The other hosts of a fault stay off."""
+        parts = flatten(_as_user_error(lambda: parse_nodes(node, self.simulation.known)))
+        if not all(hasattr(part, "names") for part in parts):
+            raise SwarmsimError(f"`start` needs names of nodes, a range or a group, not {describe_value(node)}")
+        return self._perform(self._start([name for part in parts for name in part.names]))
+
+    def _start(self, names: Sequence[str]) -> ProcessGenerator:
+        simulation = self.simulation
+        yield simulation.next_turn()
+        targets = simulation.timeline.targets
+        faults = [
+            state
+            for state in simulation.timeline.states.values()
+            if isinstance(state.entry.action, HostFault) and state.fired_at is not None and state.ended_at is None
+            if any(name in names for name in targets[state.entry.label])
+        ]
+        for state in faults:
+            if state.entry.duration_range is not None:
+                name = next(name for name in names if name in targets[state.entry.label])
+                raise SwarmsimError(f"`{name}` starts by itself when its fault is over, because that has a duration")
+        for state in faults:  # a fault ends for all its nodes, so a new one keeps the others off
+            others = [name for name in targets[state.entry.label] if name not in names]
+            if others:
+                settings = {"how": state.entry.action.how} if isinstance(state.entry.action, Crash) else {}
+                simulation.act({state.entry.verb: others, **settings})
+        yield simulation.end(faults)
+
+    # -- state --
+    def running(self, service: str) -> int:
+        """Return the number of the service's containers that really run, which may differ from the managers' count."""
+        return len(self.containers(service))
+
+    def containers(self, service: str | None = None) -> list[Any]:
+        """Return the containers that really run, for one service or for all, oldest first."""
+        return self.simulation.cluster.containers(None if service is None else self._service(service))
+
+    def _service(self, name: str) -> str:
+        return str(_as_user_error(lambda: self.simulation.service_name(name)))
+
+    def store(self, manager: str | None = None) -> Any:
+        """Return a manager's copy of the replicated store. The default is the leader's copy."""
+        cluster = self.simulation.cluster
+        if manager is not None and (manager not in cluster.nodes or cluster.nodes[manager].store is None):
+            raise SwarmsimError(
+                f"{describe_value(manager)} is not a manager; the managers are {format_names(cluster.managers)}"
+            )
+        return cluster.store(manager)
+
+    def token_for(self, role: str) -> str:
+        """Return the current join token for `worker` or `manager`."""
+        cluster = self.simulation.cluster
+        if role not in ("worker", "manager"):
+            raise SwarmsimError(f"{describe_value(role)} is not a valid role; write worker or manager")
+        if cluster.store_recorder.swarm is None:
+            raise SwarmsimError("there is no swarm yet, and so no join token")
+        return cluster.token_for(role)
+
+    def term(self, manager: str | None = None) -> int:
+        """Return a manager's Raft term. The default is the highest term of all managers that are up."""
+        if manager is not None:
+            return self._raft(manager).current_term
+        return max(
+            (raft.current_term for _, raft in raft_state.list_servers(self.simulation.cluster) if raft), default=0
+        )
+
+    def log(self, manager: str) -> list[raft_state.LogEntry]:
+        """Return a manager's Raft log since its last snapshot. Each entry has `index`, `term` and `committed`."""
+        return raft_state.log_of(self._raft(manager))
+
+    def _raft(self, manager: str) -> RawNode:
+        servers = dict(raft_state.list_servers(self.simulation.cluster))
+        if manager not in servers:
+            raise SwarmsimError(
+                f"{describe_value(manager)} is not a manager; the managers are {format_names(list(servers))}"
+            )
+        raft = servers[manager]
+        if raft is None:
+            raise SwarmsimError(f"`{manager}` is not running Raft now; start it first")
+        return raft
+
+    # -- tables and explanations --
+    def __repr__(self) -> str:
+        """Show the swarm as its managers see it, or the servers of a Raft-only cluster."""
+        cluster = self.simulation.cluster
+        status = f"at {self.now:.1f} s, {cluster.leader() or 'nobody'} leads"
+        if cluster.spec.only:
+            return f"Raft-only cluster {status}\n\n{self.raft_ls()}"
+        return "\n\n".join([f"swarm {status}", self.node_ls(), self.service_ls()])
+
+    def raft_ls(self) -> str:
+        """Return a table of each manager's Raft role, term, vote, commit index and log."""
+        return raft_state.table(self.simulation.cluster)
+
+    def node_ls(self) -> str:
+        """Return the output of `docker node ls`."""
+        return tables.node_ls(self._swarm_trace())
+
+    def service_ls(self) -> str:
+        """Return the output of `docker service ls`."""
+        return tables.service_ls(self._swarm_trace())
+
+    def service_ps(self, service: str) -> str:
+        """Return the output of `docker service ps`."""
+        return tables.service_ps(self._swarm_trace(), self._service(service), now=self.simulation.now)
+
+    def _swarm_trace(self) -> Any:
+        if self.simulation.cluster.spec.only:
+            raise SwarmsimError("a Raft-only cluster has no Docker nodes or services; use raft_ls()")
+        return self.simulation.trace
+
+    def why(self, task: str) -> str:
+        """Explain why the scheduler placed a task (`web.3`, or an ID) on its node.
+
+        For `leader`, a node, a service or a check, return the chain of causes that `swarmsim why` prints.
+        """
+        result = self.result()
+        return placement_or_causes(result.history, result.verdicts, result.scenario.stack.name, str(task))
+
+    def settings(self) -> Mapping[str, Any]:
+        cluster = self.simulation.cluster
+        return {"managers": list(cluster.managers), "workers": list(cluster.workers), "seed": cluster.seed}
+
+    # -- results --
+    def result(self) -> Result:
+        """Return the `Result` of the run so far, as `swarmsim.run` would. The cluster can continue afterwards."""
+        return self.simulation.result()
+
+    @property
+    def verdicts(self) -> list[Any]:
+        """The verdict of each check and expectation so far."""
+        return self.result().verdicts
+
+    def html(self) -> Page:
+        """Return the HTML report of the run so far, which a notebook can display."""
+        return self.result().html()
+
+    def plot(self, path: str | Path | None = None) -> Any:
+        """Return the figure of the run so far, and save it to `path` if one is given."""
+        from swarmsim.analysis.plots import run_figure
+
+        figure = run_figure(self.simulation.trace, end=max(self.now, 1.0))
+        if path is not None:
+            figure.savefig(path)
+        return figure
+
+    def export(self) -> Scenario:
+        """Return all actions so far as a scenario. Running that scenario gives the digest of `result()`."""
+        self._check_exportable()
+        return self.simulation.export()
+
+    def _check_exportable(self) -> None:
+        if self._overrides:
+            raise SwarmsimError(
+                f"a scenario cannot express how {format_names([f'`{key}`' for key in self._overrides])} was given; "
+                'use the keys of `cluster:`, such as network={"latency": "1ms"}'
+            )
+
+    def save(self, path: str | os.PathLike[str], overwrite: bool = False) -> None:
+        """Write `export()` as a scenario file for `swarmsim run`."""
+        file, scenario = os.fspath(path), self.export()
+        if os.path.lexists(file) and not overwrite:
+            raise SwarmsimError(f"{file} exists; choose another name, or pass overwrite=True")
+        comments = [f"Question: {scenario.question or 'what happens?'}", "Recorded from a live simulation."]
+        Path(file).parent.mkdir(parents=True, exist_ok=True)
+        data = relocate_paths(scenario.data, scenario.file, file, same_digest=True)
+        replace_file(file, [as_file(data, comments, self.simulation.result().stamp)])
+
+
+def _looks_like_a_scenario(value: object) -> bool:
+    return isinstance(value, Scenario | os.PathLike | str)
+
+
+def _is_internal(key: str, value: Any) -> bool:
+    """Return whether a setting is given as internal objects, which makes it a field of `ClusterDescription`."""
+    match key, value:
+        case ("latency" | "fsync", (int(), int())) | ("latency", Normal()) | ("loss", int() | float()):
+            return True
+        case ("swarm", ClusterSpec()) | ("newcomer", HostSpec()) | ("ways", tuple()):
+            return True
+        case ("latency" | "loss" | "fsync", _):
+            owner = "raft" if key == "fsync" else "network"
+            raise SwarmsimError(f'`{key}` is a setting of `{owner}`; write {owner}={{"{key}": {value!r}}}')
+        case ("images", Mapping()):
+            return any(platforms is None or _are_platforms(platforms) for platforms in value.values())
+    return False
+
+
+def _are_platforms(value: object) -> bool:
+    return isinstance(value, tuple) and all(isinstance(item, Platform) for item in value)
+
+
+def _to_scenario_data(settings: dict[str, Any], seed: int | None) -> dict[str, Any]:
+    """Arrange the settings of a `Cluster` under the keys that they have in a scenario."""
+    cluster = {key: value for key, value in settings.items() if value is not None and (key, value) != ("only", "")}
+    top_level = {key: cluster.pop(key) for key in _TOP_LEVEL_KEYS if key in cluster}
+    if cluster.pop("bare", False):
+        swarm = cluster.get("swarm", {})
+        cluster["swarm"] = {**swarm, "ready": False} if isinstance(swarm, Mapping) else swarm
+    return {**({"cluster": cluster} if cluster else {}), **top_level, **({} if seed is None else {"seed": seed})}
+
+
+def _env_settings(env: object) -> list[str]:
+    """Convert `env` to `--set` values, because loading a file may need its variables. `but` validates `env` later."""
+    items = env.items() if isinstance(env, Mapping) else ()
+    return [f"env.{name}={as_flow(value)}" for name, value in items if str(name).isidentifier() and value is not None]
+
+
+def _with_plain_errors(steps: ProcessGenerator) -> ProcessGenerator:
+    """Re-raise errors as plain `SwarmsimError`, because SimPy rebuilds an exception from its arguments."""
+    try:
+        return (yield from steps)
+    # Subclasses have other constructor arguments.
+    except SwarmsimError as error:
+        raise SwarmsimError(str(error)) from None
+
+
+def _as_user_error(read: Callable[[], Any]) -> Any:
+    try:
+        return read()
+    except ValueError as error:
+        raise SwarmsimError(str(error)) from None
+
+
+def _duration(text: str) -> Micros:
+    return int(_as_user_error(lambda: parse_duration(text)))

@@ -1,0 +1,34 @@
+"""Sets up the invariants for a run. Most runs need none, so the `invariants` package is imported only on demand."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from swarmsim.analysis.checks.limits import SWARMKIT_LIMITS, TimeLimits
+from swarmsim.components.invariant import Invariant
+from swarmsim.scenario.loader import Scenario
+
+if TYPE_CHECKING:
+    from swarmsim.analysis.invariants import InvariantObserver
+    from swarmsim.world.cluster import Cluster
+
+
+def is_observed(scenario: Scenario) -> bool:
+    """Return True if invariants must observe the run from its start."""
+    return scenario.by_invariants or any(issubclass(kind, Invariant) for kind in scenario.components)
+
+
+def observer_of(scenario: Scenario, cluster: Cluster) -> InvariantObserver | None:
+    if not is_observed(scenario):
+        return None
+    from swarmsim.analysis.invariants import InvariantObserver
+
+    return InvariantObserver(scenario, cluster)
+
+
+def limits_of(scenario: Scenario) -> TimeLimits:
+    if not scenario.components:
+        return SWARMKIT_LIMITS
+    from swarmsim.analysis.invariants import scope
+
+    return scope.limits_of(scenario)

@@ -1,0 +1,80 @@
+"""Tracks pending work that the managers cannot see, so that a run without `duration` does not end too early.
+
+The run waits for engines and programs that are still starting, for connections between managers that are backing off,
+and for the first crash of a new version whose containers are known to fail later.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import ConnectionDelayed, ContainerBoots, ContainerStarted, EngineStarting, ServiceChanged
+from swarmsim.trace.recorder import Recorded
+
+if TYPE_CHECKING:
+    from swarmsim.analysis.checks import ConvergenceBound
+    from swarmsim.world.cluster import Cluster
+
+#: How long the run continues after the last awaited event.
+GRACE_TIME: Micros = 1_000_001
+
+
+class PendingWork:
+    """The times of the awaited events, collected from the trace.
+
+    Only containers that start within the convergence bound count, so that a crash loop cannot prolong a run forever.
+    """
+
+    def __init__(self, cluster: Cluster, bound: ConvergenceBound) -> None:
+        self.listening_at: Micros = 0  # when the last program starts to accept connections
+        self._others_done_at: Micros = 0  # the latest time of all other awaited events
+        self._cluster = cluster
+        self._bound = bound
+        self._long_running: set[str] = set()  # services that have had a version that never exits on its own
+        self._watched: set[tuple[str, str]] = set()  # slots and images whose first crash is awaited
+        self.handlers: dict[type, Callable[[Recorded], None]] = {
+            ServiceChanged: self._on_service_changed,
+            ContainerBoots: self._on_container_boots,
+            ContainerStarted: self._on_container_started,
+            EngineStarting: self._on_engine_starting,
+            ConnectionDelayed: self._on_connection_delayed,
+        }
+
+    @property
+    def until(self) -> Micros:
+        latest = max(self.listening_at, self._others_done_at)
+        return latest + GRACE_TIME if latest else 0
+
+    def _on_service_changed(self, recorded: Recorded) -> None:
+        e: ServiceChanged = recorded.event
+        if not e.ends_alone:
+            self._long_running.add(e.service)
+        elif e.action == "CREATE":  # convergence does not wait for containers that exit on their own
+            self._others_done_at = max(self._others_done_at, recorded.at + e.start_time)
+
+    def _on_container_boots(self, recorded: Recorded) -> None:
+        listens_at = recorded.at + recorded.event.takes
+        if listens_at > self.listening_at and recorded.at <= self._bound.last + self._bound.total:
+            self.listening_at = listens_at
+
+    def _on_engine_starting(self, recorded: Recorded) -> None:
+        self._others_done_at = max(
+            self._others_done_at, recorded.at + recorded.event.takes + self._bound.quiet - GRACE_TIME
+        )
+
+    def _on_connection_delayed(self, recorded: Recorded) -> None:
+        """Wait for a delayed connection, because its first messages may depose the leader."""
+        self._others_done_at = max(self._others_done_at, recorded.at + recorded.event.wait)
+
+    def _on_container_started(self, recorded: Recorded) -> None:
+        e: ContainerStarted = recorded.event
+        spec = self._bound.services.get(e.service)
+        if spec is None or not spec.ends_alone or e.service not in self._long_running:
+            return
+        container = self._cluster.engines[e.node].containers[e.task].spec.spec.container
+        run = container.behaviour.run
+        if run is not None and container.behaviour.exit and (e.name, container.image) not in self._watched:
+            self._watched.add((e.name, container.image))
+            self._others_done_at = max(self._others_done_at, recorded.at + run[1])

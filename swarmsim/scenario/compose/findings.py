@@ -1,0 +1,96 @@
+"""Lists the causes of `survive`'s findings and the roles of services, which `accept` and `role` in `x-sim` can name."""
+
+from __future__ import annotations
+
+import difflib
+from enum import StrEnum
+from typing import Any
+
+from swarmsim.errors import describe_value
+
+
+class WorkloadRole(StrEnum):
+    STATELESS = "stateless"
+    SINGLETON = "singleton"
+    STATEFUL = "stateful"
+    MEMBER = "member"
+    JOB = "job"
+    UNKNOWN = "unknown"
+
+
+class Category(StrEnum):
+    OUTAGE = "outage"
+    DATA = "data"
+    QUORUM = "quorum"
+    RELEASE = "release"
+
+
+class Cause(StrEnum):
+    """The cause of a finding. Its string value is the name that `accept` uses."""
+
+    category: Category
+    summary: str
+
+    def __new__(cls, key: str, category: Category = Category.OUTAGE, summary: str = "") -> Cause:
+        cause = str.__new__(cls, key)
+        cause._value_, cause.category, cause.summary = key, category, summary
+        return cause
+
+    NO_ADDRESS = "no-address", Category.OUTAGE, "the network runs out of addresses"
+    START_PERIOD = "start-period", Category.OUTAGE, "killed as unhealthy while still starting"
+    PEERS = "peers", Category.OUTAGE, "peers wait for each other to become healthy"
+    NO_START = "no-start", Category.OUTAGE, "does not start"
+    NO_RECOVERY = "no-recovery", Category.OUTAGE, "does not recover"
+    NO_MANAGER = "no-manager", Category.OUTAGE, "no manager can replace lost tasks"
+    CLUSTER_DOWN = "cluster-down", Category.OUTAGE, "a cluster loses its quorum"
+    PINNED = "pinned", Category.OUTAGE, "pinned to the node with its data"
+    ONE_NODE = "one-node", Category.OUTAGE, "the constraints allow only one node"
+    NO_ROOM = "no-room", Category.OUTAGE, "no other node has room"
+    RESTART_POLICY = "restart-policy", Category.OUTAGE, "the restart policy gives up"
+    RESTART_DELAY = "restart-delay", Category.OUTAGE, "long restart delay"
+    CRASH_LOOP = "crash-loop", Category.OUTAGE, "the containers keep crashing"
+    DEPENDENCY = "dependency", Category.OUTAGE, "down with a service that it needs"
+    ONE_REPLICA = "one-replica", Category.OUTAGE, "only one replica"
+    ONE_WRITER = "one-writer", Category.OUTAGE, "only one replica can have the data"
+    NOT_SPREAD = "not-spread", Category.OUTAGE, "all replicas can fail together"
+    STOP_FIRST = "stop-first", Category.OUTAGE, "updates stop the old task first"
+    SLOW_RECOVERY = "slow-recovery", Category.OUTAGE, "degraded for longer than --within"
+    KILLED = "killed", Category.OUTAGE, "killed before it has shut down"
+    PORT_MOVES = "port-moves", Category.OUTAGE, "a host-mode port changes its address"
+    SHARED_STORAGE = "shared-storage", Category.OUTAGE, "down while its shared storage is away"
+    CLEAN_EXIT = "clean-exit", Category.OUTAGE, "on-failure does not restart after exit code 0"
+    NO_HEALTHCHECK = "no-healthcheck", Category.OUTAGE, "no health check in the file"
+    EMPTY_VOLUME = "empty-volume", Category.DATA, "a new task starts empty"
+    TWO_WRITERS = "two-writers", Category.DATA, "two writers on one volume"
+    TWO_INSTANCES = "two-instances", Category.DATA, "a singleton runs twice"
+    STALE_WRITER = "stale-writer", Category.DATA, "a replaced container still writes"
+    QUORUM_LOST = "quorum-lost", Category.QUORUM, "losing one manager loses the quorum"
+    QUORUM_IN_ZONE = "quorum-in-zone", Category.QUORUM, "losing one zone loses the quorum"
+    NO_ROLLBACK = "no-rollback", Category.RELEASE, "no rollback"
+    SHORT_MONITOR = "short-monitor", Category.RELEASE, "no rollback after monitor ends"
+    UPDATE_STUCK = "update-stuck", Category.RELEASE, "an update never finishes"
+    ROLLBACK_FAILS = "rollback-fails", Category.RELEASE, "the rollback does not restore the service"
+    SLOW_ROLLBACK = "slow-rollback", Category.RELEASE, "outage before the rollback"
+
+
+def read_accepted(value: Any) -> tuple[str, ...]:
+    """Parse `x-sim: {accept: ...}`: the categories or causes of the findings that a service tolerates."""
+    names = value if isinstance(value, list | tuple) else [value]
+    known = [*map(str, Category), *map(str, Cause)]
+    for name in names:
+        if name not in known:
+            close = difflib.get_close_matches(str(name), known, n=1)
+            hint = f"did you mean `{close[0]}`?" if close else "write outage, data, release, or a cause from --all"
+            raise ValueError(f"{describe_value(name)} is not a category or cause of findings; {hint}")
+    return tuple(names)
+
+
+def read_role(value: Any) -> WorkloadRole:
+    """Parse `x-sim: {role: ...}`."""
+    if value not in list(WorkloadRole):
+        raise ValueError(f"{describe_value(value)} is not a role; write one of {', '.join(WorkloadRole)}")
+    return WorkloadRole(value)
+
+
+#: The keys of `x-sim` that only `survive` reads.
+SURVIVE_KEY_PARSERS = {"accept": read_accepted, "role": read_role}

@@ -1,0 +1,381 @@
+"""Loads stack files, or the Compose sections of a scenario, into a `Stack` of specs and warnings.
+
+The steps follow docker/cli cli/compose/loader: read each file, check its version and forbidden keys, substitute
+variables, check the schema, then decode, merge and convert. Docker stops at the first error, which can differ from run
+to run. We report all errors up to the schema check together, and then all errors of the remaining steps.
+"""
+
+from __future__ import annotations
+
+import copy
+import os
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import reduce
+from pathlib import Path
+from typing import Any
+
+from swarmsim.api.behaviour import settings_from_labels
+from swarmsim.api.empty_values import apply_empty_values
+from swarmsim.api.specs import ConfigSpec, NetworkSpec, SecretSpec, ServiceSpec
+from swarmsim.errors import Problem, ScenarioError
+from . import schema
+from .convert import Converter, Naming, external_warning
+from .decode import ComposeConfig, Decoder
+from .edits import edit_sources
+from .interpolation import how_to_set, interpolate
+from .merge import merge
+from .source import KeyPath, LineLookup, Source, raise_problems
+
+
+class Stack:
+    """The specs that `docker stack deploy` would create, each list in the order of creation.
+
+    `external` has the names, by kind, of the objects that a service uses but the stack does not create. They are in the
+    lists too, because the simulation assumes that they exist. A stack keeps its Compose keys, so that `update` can
+    merge more keys over a service.
+
+    `combined_with` returns a `Stack` that represents several. Its lists have the objects of all its `parts`.
+    """
+
+    def __init__(self, loaded: LoadedSources, naming: Naming) -> None:
+        self._loaded = loaded
+        self._naming = naming
+        self.name = naming.stack
+        self.others: tuple[Stack, ...] = ()
+        self._first_part: Stack | None = None  # for a combined stack: the first stack without the others
+        self._depends_on_as_needs = False
+        if naming.stack:
+            # As recorded, `docker stack deploy` does not send this key, unlike `docker service create` and `update`.
+            for body in loaded.config.services.values():
+                body.pop("oom_score_adj", None)
+        self.warnings: list[str] = loaded.warnings()
+        converter = self._converter(loaded)
+        self.services: tuple[ServiceSpec, ...] = converter.services()
+        self.networks: tuple[NetworkSpec, ...] = converter.networks()
+        self.secrets: tuple[SecretSpec, ...] = converter.secrets()
+        self.configs: tuple[ConfigSpec, ...] = converter.configs()
+        self.external: dict[str, tuple[str, ...]] = {kind: tuple(names) for kind, names in converter.external.items()}
+        raise_problems(loaded.sources)
+
+    def combined_with(self, others: Sequence[Stack]) -> Stack:
+        """Combine this stack with others on the same cluster. An object that any of them creates is not external."""
+        if not others:
+            return self
+        combined = copy.copy(self)
+        combined._first_part, combined.others = self, tuple(others)
+        parts = (self, *others)
+        combined.services = tuple(spec for part in parts for spec in part.services)
+        combined.external, shared = {}, set()
+        for kind in self.external:
+            created = {spec.name: spec for part in parts for spec in part._objects(kind, external=False)}
+            external = {spec.name: spec for part in parts for spec in part._objects(kind, external=True)}
+            setattr(combined, f"{kind}s", tuple((external | created).values()))
+            combined.external[kind] = tuple(name for name in external if name not in created)
+            shared |= {external_warning(kind, name) for name in external if name in created}
+        combined.warnings = list(dict.fromkeys(text for part in parts for text in part.warnings if text not in shared))
+        return combined
+
+    def _objects(self, kind: str, external: bool) -> list[Any]:
+        return [spec for spec in getattr(self, f"{kind}s") if (spec.name in self.external[kind]) == external]
+
+    @property
+    def parts(self) -> list[Stack]:
+        """The individual stacks in deployment order: each after the stacks that create its external objects."""
+        waiting = [self._first_part or self, *self.others]
+        ordered = []
+        while waiting:
+            ready = (stack for stack in waiting if not any(stack._uses(other) for other in waiting))
+            ordered.append(next(ready, waiting[0]))
+            waiting.remove(ordered[-1])
+        return ordered
+
+    def _uses(self, other: Stack) -> bool:
+        created = ((kind, spec.name) for kind in self.external for spec in other._objects(kind, external=False))
+        return any(name in self.external[kind] for kind, name in created)
+
+    def part_defining(self, service: str) -> Stack:
+        """Return the individual stack that defines the service with this full name."""
+        matches = (other for other in self.others if any(spec.name == service for spec in other.services))
+        return next(matches, self._first_part or self)
+
+    def treat_depends_on_as_needs(self) -> None:
+        """Make a service exit while a service that it `depends_on` is not serving, unless its `needs` override that."""
+        if self._first_part is not None:
+            for part in self.parts:
+                part.treat_depends_on_as_needs()
+            self.services = tuple(spec for part in (self._first_part, *self.others) for spec in part.services)
+        elif not self._depends_on_as_needs:
+            self._depends_on_as_needs = True
+            self.services = self._converter(self._loaded).services()
+
+    def ignored_depends_on(self) -> list[tuple[str, str]]:
+        """Return the (service, dependency) pairs from `depends_on` that have no effect on the run."""
+        return [
+            (name, needed)
+            for part in self.parts
+            if not part._depends_on_as_needs
+            for name, body in part._loaded.config.services.items()
+            if "needs" not in (body.get("x-sim") or {})
+            for needed in body.get("depends_on") or ()
+        ]
+
+    def declares_needs(self, service: str) -> bool:
+        """Return True if the service has `x-sim: {needs: ...}` as a key or as a label, even if it is empty."""
+        part = self.part_defining(service)
+        body = part._loaded.config.services.get(part.short_name(service), {})
+        labels = {**((body.get("deploy") or {}).get("labels") or {}), **(body.get("labels") or {})}
+        return "needs" in (body.get("x-sim") or {}) or "needs" in settings_from_labels(labels)
+
+    def problem_with_needs(self, service: str, text: str) -> Problem:
+        """Return a problem that points at the service's `needs` or `depends_on`."""
+        part = self.part_defining(service)
+        name = part.short_name(service)
+        has_needs = "needs" in (part._loaded.config.services[name].get("x-sim") or {})
+        return part.problem_at(("services", name, *(("x-sim", "needs") if has_needs else ("depends_on",))), text)
+
+    def problem_at(self, path: KeyPath, text: str) -> Problem:
+        source = max(reversed(self._loaded.sources), key=lambda source: source.depth(path))
+        return Problem(source.file, source.line(path), text)
+
+    def without(self, services: Iterable[str]) -> Stack:
+        """Return a copy without the services that have these full names."""
+        excluded = set(services)
+        rest = copy.copy(self)
+        rest.services = tuple(spec for spec in self.services if spec.name not in excluded)
+        return rest
+
+    def with_specs(self, change: Callable[[ServiceSpec], ServiceSpec]) -> Stack:
+        """Return a copy with `change` applied to the spec of every service."""
+        changed = copy.copy(self)
+        changed.services = tuple(map(change, self.services))
+        changed.others = tuple(other.with_specs(change) for other in self.others)
+        changed._first_part = self._first_part and self._first_part.with_specs(change)
+        return changed
+
+    def short_name(self, name: str) -> str:
+        """Return a service's name in the file, without the stack prefix. Services of `others` keep their full names."""
+        return next((n for n in self._loaded.config.services if self._naming.scope(n) == name), name)
+
+    def update(self, name: str, patch: Mapping[str, Any], earlier: Sequence[Mapping[str, Any]] = ()) -> ServiceSpec:
+        """Return the spec of the service `name` with `patch` merged over its original keys, like a second `-c` file.
+
+        Unlike in a second file, a zero, false or empty value replaces the old value, as in `docker service update`.
+        `earlier` has the individual updates that `patch` accumulates. A list or mapping that one of them emptied starts
+        empty. Problems have no line number, because only the caller knows where the patch is.
+        """
+        if self._first_part is not None:
+            return self.part_defining(name).update(name, patch, earlier)
+        original = self._loaded
+        first = original.sources[0]
+        short_name = self.short_name(name)
+        if short_name not in original.config.services:
+            message = f"unknown service `{name}`; name a service that the file defines"
+            raise ScenarioError([Problem(first.file, 0, message)])
+        patch_source = Source.of_sections({"services": {short_name: patch}}, first.file, None, first.base)
+        loaded = _load([patch_source], original.env, original.stand_in)
+        base = reduce(apply_empty_values, earlier, original.config.services[short_name])
+        config = replace(original.config, services={**original.config.services, short_name: base})
+        loaded.config = _merge_update(config, loaded.config, patch_source.data)
+        loaded.sources = [*original.sources, patch_source]
+        try:
+            spec = self._converter(loaded).service(short_name)
+            raise_problems(loaded.sources)
+        finally:
+            for source in original.sources:
+                source.clear_problems()
+        self._warn(*loaded.warnings())
+        return spec
+
+    def _converter(self, loaded: LoadedSources) -> Converter:
+        converter = Converter(loaded.config, self._naming, loaded.stand_in, loaded.report, self._warn)
+        converter.depends_on_as_needs = self._depends_on_as_needs
+        return converter
+
+    def _warn(self, *texts: str) -> None:
+        self.warnings += [text for text in texts if text not in self.warnings]
+
+
+@dataclass
+class LoadedSources:
+    """The sources of a stack, and the configuration that results from merging them."""
+
+    sources: list[Source]
+    env: Mapping[str, str]
+    stand_in: bool
+    config: ComposeConfig = field(default_factory=ComposeConfig)
+    #: The keys that occur in any service.
+    keys: list[str] = field(default_factory=list)
+    #: The warnings that Docker's client prints while decoding.
+    client_warnings: list[str] = field(default_factory=list)
+    #: The name of each unset variable, and its warning.
+    unset: dict[str, str] = field(default_factory=dict)
+
+    def report(self, path: KeyPath, text: str) -> None:
+        """Record a problem in the last source that has the longest part of its path."""
+        best = self.sources[0]
+        for source in self.sources:
+            if source.depth(path) >= best.depth(path):
+                best = source
+        best.report(path, text)
+
+    def warnings(self) -> list[str]:
+        """Return the warnings of Docker's client, followed by our own about unset variables."""
+        warnings = list(dict.fromkeys(self.client_warnings))
+        unsupported = sorted({*schema.UNSUPPORTED} & {*self.keys})
+        if unsupported:
+            warnings.append(f"Ignoring unsupported options: {', '.join(unsupported)}")
+        for key in sorted({*schema.DEPRECATED} & {*self.keys}):
+            warnings.append(f"Ignoring deprecated options: {key}: {schema.DEPRECATED[key]}")
+        return warnings + list(self.unset.values())
+
+
+# ---- the steps -------------------------------------------------------------------------------------------
+
+
+def _load(sources: list[Source], env: Mapping[str, str], stand_in: bool) -> LoadedSources:
+    """Validate, decode and merge the sources. The caller must raise any problems from decoding."""
+    raise_problems(sources)
+    loaded = LoadedSources(sources, env, stand_in)
+    _check_versions(sources)
+    validated = [_validate_source(source, loaded) for source in sources]
+    raise_problems(sources)
+    for source, data in zip(sources, validated, strict=True):
+        decoder = Decoder(source, env, stand_in)
+        loaded.config = merge(loaded.config, decoder.config(data))
+        loaded.client_warnings += decoder.warnings
+    return loaded
+
+
+def _merge_update(base: ComposeConfig, override: ComposeConfig, data: Mapping[str, Any]) -> ComposeConfig:
+    """Merge the Compose keys of an update, including empty values. `data` has the keys before decoding."""
+    services = dict(base.services)
+    for name, body in override.services.items():
+        if name in services:
+            # Only the decoded form shows that `0s` is zero. But an empty `env_file` decodes to an empty `environment`.
+            decoded = {key: value for key, value in body.items() if value or key != "environment"}
+            services[name] = apply_empty_values(apply_empty_values(services[name], data["services"][name]), decoded)
+    return merge(replace(base, services=services), override)
+
+
+def _check_versions(sources: list[Source]) -> None:
+    """Check that all files have the same version. A scenario's inline sections always use the newest version."""
+    files = [source for source in sources if not source.inline]
+    for source in files:
+        source.minor = schema.minor_version(source.data, source.report)
+        if source.minor != files[0].minor and None not in (source.minor, files[0].minor):
+            text = f"version mismatched between two composefiles : 3.{files[0].minor} and 3.{source.minor}"
+            source.report(("version",), f'{text}; write version: "3.{files[0].minor}"')
+
+
+def _validate_source(source: Source, loaded: LoadedSources) -> Mapping[str, Any]:
+    """Return a source's data with variables substituted, after checking it against its version's schema."""
+    schema.check_forbidden(source.data, source.report)
+
+    def on_unset(path: KeyPath, name: str) -> None:
+        line = source.line(path)
+        location = f" ({Path(source.file).name}:{line})" if line else ""
+        text = (
+            f"variable {name} is not set and defaults to an empty string, as in docker stack deploy{location}; "
+            f"write {how_to_set(name)}"
+        )
+        loaded.unset.setdefault(name, text)
+        source.unset.setdefault(path, f"{name} is not set, write {how_to_set(name)}")
+
+    data = interpolate(source.data, loaded.env, source.report, on_unset)
+    reported = set(source.problem_paths)
+
+    def report(path: KeyPath, text: str) -> None:
+        if not any(path[:steps] in reported for steps in range(len(path) + 1)):
+            source.report(path, text)
+
+    if source.minor is not None:
+        schema.check(data, source.minor, report)
+    services = data.get("services")
+    for body in services.values() if isinstance(services, Mapping) else ():
+        loaded.keys += [key for key in body if isinstance(key, str)] if isinstance(body, Mapping) else []
+    return data
+
+
+# ---- entry points ----------------------------------------------------------------------------------------
+
+
+def load_stack(
+    files: Sequence[str],
+    *,
+    name: str,
+    env: Mapping[str, str],
+    stand_in: bool = False,
+    overlay: Mapping[str, Any] | None = None,
+    file: str = "",
+    lines: LineLookup | None = None,
+    is_redeploy: bool = False,
+    edits: Mapping[str, Any] | None = None,
+) -> Stack:
+    """Load stack files as `docker stack deploy -c … NAME` would, or raise `ScenarioError`.
+
+    With `stand_in`, missing env, secret and config files are treated as empty. `edits` maps paths to values that
+    replace those in the files.
+
+    `overlay` has the Compose sections of the scenario `file`, which are merged like a last `-c` file. `lines` maps
+    their paths to line numbers, and the files that they name are relative to the scenario. With `is_redeploy`, the
+    overlay and edits were written for an earlier version of the stack, so they are skipped for services that it no
+    longer has.
+    """
+    assert files, "a stack has at least one file"
+    if not name.strip(" \t\n'\""):
+        raise ScenarioError([Problem(files[0], 0, f'invalid stack name: "{name}"; write stack: {{name: shop}}')])
+    sources = _read_sources(files)
+    if overlay and is_redeploy:
+        overlay = _without_dropped_services(overlay, sources)
+    if overlay:
+        sources.append(Source.of_sections(overlay, file, lines, Path(file).parent))
+    if edits:
+        raise_problems(sources)
+        edit_sources(sources, edits, is_redeploy)
+    return Stack(_load(sources, env, stand_in), Naming(name))
+
+
+def _without_dropped_services(overlay: Mapping[str, Any], sources: list[Source]) -> dict[str, Any]:
+    """Return the overlay without the services that are in no file, unless the overlay gives them an image."""
+    sections = [source.data.get("services") for source in sources if isinstance(source.data, Mapping)]
+    defined = {name for section in sections if isinstance(section, Mapping) for name in section}
+    services = overlay.get("services")
+    if not isinstance(services, Mapping):
+        return dict(overlay)
+    kept = {
+        name: body
+        for name, body in services.items()
+        if name in defined or (isinstance(body, Mapping) and body.get("image"))
+    }
+    return {**overlay, "services": kept}
+
+
+def load_inline(
+    sections: Mapping[str, Any],
+    *,
+    file: str,
+    base: str | os.PathLike[str],
+    env: Mapping[str, str],
+    lines: LineLookup | None = None,
+    stand_in: bool = False,
+) -> Stack:
+    """Load the Compose sections that a scenario defines inline. Names get no stack prefix or stack labels."""
+    source = Source.of_sections(sections, file, lines, Path(base))
+    return Stack(_load([source], env, stand_in), Naming())
+
+
+def _read_sources(files: Sequence[str]) -> list[Source]:
+    """Read all files, and report their YAML errors together. Files that they name are relative to the first."""
+    sources, problems = [], []
+    for file in files:
+        try:
+            sources.append(Source.of_file(file, Path(files[0]).parent))
+        except ScenarioError as error:
+            problems += error.problems
+    if problems:
+        raise ScenarioError(problems)
+    return sources
+
+
+__all__ = ["Stack", "load_inline", "load_stack"]

@@ -1,0 +1,90 @@
+"""Looks up a stack's keys and their locations in its files, for tools that cite a line or write an override file."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from swarmsim.api.behaviour import settings_from_labels
+from . import schema
+from .findings import SURVIVE_KEY_PARSERS, WorkloadRole
+from .loader import Stack
+from .reader import STANDARD_INPUT
+from .source import KeyPath
+
+
+class Location(NamedTuple):
+    file: str
+    line: int
+    name: str  # the file's base name, or its path if another file of the stack has the same name
+
+    def __str__(self) -> str:
+        return f"{self.name}:{self.line}" if self.line else self.name
+
+
+def locate(stack: Stack, path: KeyPath) -> Location:
+    """Return a key's location in the last file that sets it, or else the location of its closest parent."""
+    sources = stack._loaded.sources
+    exact = [source for source in sources if source.depth(path) == len(path)]
+    source = exact[-1] if exact else max(sources, key=lambda source: source.depth(path))
+    depth = source.depth(path)
+    line = source.line(path[:depth]) if depth else 0
+    # A key that comes from a YAML anchor has the anchor's line, which is where it has to be changed.
+    name = "stdin" if source.file == STANDARD_INPUT else Path(source.file).name
+    is_unique = all(other.file == source.file or Path(other.file).name != name for other in sources)
+    return Location(source.file, line, name if is_unique else source.file)
+
+
+def version(stack: Stack) -> str | None:
+    """Return the `version` that an override file must have, or None if it must have none."""
+    declared: str | None = stack._loaded.sources[0].data.get("version")
+    return declared
+
+
+def required_version(stack: Stack, data: Mapping[str, Any]) -> str:
+    """Return the lowest file version that allows these keys if the stack's version is too old, and otherwise ""."""
+    current = stack._loaded.sources[0].minor or 0
+    for minor in range(current, schema.NEWEST_MINOR + 1):
+        problems: list[str] = []
+        schema.check(data, minor, lambda path, text, problems=problems: problems.append(text))  # type: ignore[misc]
+        if not problems:
+            return "" if minor == current else f"3.{minor}"
+    raise AssertionError(f"no file version allows {data}")
+
+
+def network_keys(stack: Stack, full_name: str) -> tuple[str, dict[str, Any]] | None:
+    """Return a network's name under `networks:` and its raw keys, or None if the stack does not create it."""
+    declared = stack._loaded.config.networks
+    for key in [*declared, "default"]:
+        body = declared.get(key, {})
+        if not body.get("external") and (body.get("name") or stack._naming.scope(key)) == full_name:
+            written = [(source.data.get("networks") or {}) for source in stack._loaded.sources]
+            return key, next((dict(section[key] or {}) for section in reversed(written) if key in section), {})
+    return None
+
+
+def service_keys(stack: Stack, service: str) -> Mapping[str, Any]:
+    """Return the keys that the files set for a service, without defaults."""
+    return stack._loaded.config.services.get(stack.short_name(service), {})
+
+
+def x_sim_settings(stack: Stack, service: str) -> dict[str, Any]:
+    """Return a service's `x-sim` settings. Settings given as labels take precedence."""
+    body = service_keys(stack, service)
+    labels = {**((body.get("deploy") or {}).get("labels") or {}), **(body.get("labels") or {})}
+    return {**(body.get("x-sim") or {}), **settings_from_labels(labels, **SURVIVE_KEY_PARSERS)}
+
+
+def accepted_findings(stack: Stack, service: str) -> tuple[str, ...]:
+    """Return the findings of `survive` that a service accepts with `x-sim: {accept: ...}`."""
+    return tuple(x_sim_settings(stack, service).get("accept", ()))
+
+
+def declared_role(stack: Stack, service: str) -> WorkloadRole | None:
+    return x_sim_settings(stack, service).get("role")
+
+
+def external_volumes(stack: Stack) -> set[str]:
+    """Return the names of the volumes that the stack does not create. Their driver is unknown."""
+    return {body.get("name") or key for key, body in stack._loaded.config.volumes.items() if body.get("external")}

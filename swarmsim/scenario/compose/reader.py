@@ -1,0 +1,608 @@
+"""Parses stack files and scenario files into plain data, and records the line of every key path.
+
+ruamel.yaml scans and parses, but we resolve scalars ourselves to match Docker (gopkg.in/yaml.v3 `resolve`): only true
+and false are booleans, `0440` and `0o440` are octal, `22:22` is a string, and `1_000` is a number. Scenario files
+contain Compose keys, so they follow the same rules, with two exceptions. A second document is an error, whereas Docker
+ignores it, and a date stays a string, whereas Docker makes it a timestamp.
+
+A file is UTF-8, or UTF-16 with a byte order mark, which `>` in Windows PowerShell writes. `-` is the standard input.
+
+Every defect in a file becomes a `Problem` with a line number, including duplicate keys, alias bombs, excessive depth or
+size, and invalid bytes. Nodes are built from the parser's events without recursion.
+"""
+
+from __future__ import annotations
+
+import datetime
+import json
+import math
+import os
+import re
+import sys
+import zlib
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from functools import lru_cache, partial
+from pathlib import Path
+from typing import Any, NoReturn
+
+from ruamel.yaml import YAML
+from ruamel.yaml.error import MarkedYAMLError, YAMLError
+from ruamel.yaml.events import (
+    AliasEvent,
+    DocumentEndEvent,
+    DocumentStartEvent,
+    MappingEndEvent,
+    MappingStartEvent,
+    ScalarEvent,
+    SequenceEndEvent,
+    SequenceStartEvent,
+    StreamEndEvent,
+)
+from ruamel.yaml.scanner import Scanner
+
+from swarmsim.errors import Problem, ScenarioError
+from swarmsim.files import OUTPUT_KINDS, encoding_of, note_input, output_kind
+from .yaml_hints import with_yaml_hint
+
+KeyPath = tuple[Any, ...]
+Lines = dict[KeyPath, int]
+
+MAX_BYTES = 1 << 20
+#: The file name that means the standard input, as in Docker's client.
+STANDARD_INPUT = "-"
+#: The maximum nesting depth of lists and mappings, after expanding aliases.
+MAX_DEPTH = 64
+#: The maximum number of nodes that aliases may add.
+MAX_ALIASED = 50_000
+
+_SCALAR, _LIST, _MAP = range(3)
+_YAML_TAG = "tag:yaml.org,2002:"
+_MERGE = object()
+
+
+class _Node:
+    """A node of the document. `value` is a scalar, a list of (line, node), or a list of (key, line, node)."""
+
+    __slots__ = ("kind", "line", "seen", "value")
+
+    def __init__(self, kind: int, line: int, value: Any) -> None:
+        self.kind = kind
+        self.line = line
+        self.value = value
+        # For a mapping: the line of each key so far, to detect duplicates.
+        self.seen: dict[Any, int] | None = None
+
+
+def read_yaml(path: str | os.PathLike[str], *, version: str = "1.2") -> tuple[Any, Lines]:
+    """Return a file's data and the line of each key path, or raise `ScenarioError`.
+
+    `version` is "1.1" for a stack file and "1.2" for a scenario. The path `()` has the first line with content.
+    """
+    file = os.fspath(path)
+    return parse_yaml(read_text(file), file=file, version=version)
+
+
+def parse_yaml(text: str, *, file: str, version: str = "1.2") -> tuple[Any, Lines]:
+    """Parse a string like `read_yaml`. `file` is the name to show in errors."""
+    return _Reader(text, file, version).data(_document(text, file, version))
+
+
+def line_in(lines: Lines) -> Callable[[KeyPath], int]:
+    """Return a function that gives the line of a path or, if the path does not exist, of its closest parent."""
+
+    return partial(_line_in, lines)
+
+
+def _line_in(lines: Lines, path: KeyPath) -> int:
+    while path and path not in lines:
+        path = path[:-1]
+    return lines.get(path, 1)
+
+
+@lru_cache(maxsize=8)
+def _document(text: str, file: str, version: str) -> _Node | None:
+    """Parse a text, with caching, because a file is read to find its kind, to load it, and again for each seed."""
+    return _Reader(text, file, version).document()
+
+
+class _Reader:
+    """A single-use parser for one text."""
+
+    def __init__(self, text: str, file: str, version: str) -> None:
+        assert version in ("1.1", "1.2"), version
+        self.text = text
+        self.file = file
+        self.is_stack_file = version == "1.1"
+        self.lines: Lines = {}
+        self._invalid_key: _Node | None = None
+        self.node_count = 0
+
+    def document(self) -> _Node | None:
+        """Return the document's root node, or None if it is empty."""
+        try:
+            yaml = YAML(typ="safe", pure=True)
+            yaml.Scanner = _Scanner
+            return self._build(yaml.parse(self.text))
+        except MarkedYAMLError as error:
+            self._fail_on_syntax_error(error)
+        except (YAMLError, ValueError, OverflowError, AssertionError, IndexError, AttributeError) as error:
+            # ruamel reports an invalid character by its position. Garbage input can also crash its scanner.
+            position = getattr(error, "position", None)
+            line = self.text.count("\n", 0, position) + 1 if isinstance(position, int) else 0
+            message = "control characters are not allowed" if line else "this cannot be read as YAML"
+            self._fail(line, f"{'yaml' if self.is_stack_file else 'invalid YAML'}: {message}; write plain UTF-8 text")
+
+    def data(self, root: _Node | None) -> tuple[Any, Lines]:
+        """Convert the nodes to fresh data that the caller may modify, and return it with the lines."""
+        if root is None:
+            self.lines[()] = 1
+            return None, self.lines
+        self.lines[()] = root.line
+        return self._expand(root, (), 0, False), self.lines
+
+    # -- events to nodes --
+    def _build(self, events: Iterator[Any]) -> _Node | None:
+        """Build the nodes of the first document and return its root, or None if there is none."""
+        anchors: dict[str, _Node] = {}
+        open_nodes: list[_Node] = []
+        keys: list[Any] = []  # for each open mapping, the key whose value comes next, or _NO_KEY
+        root: _Node | None = None
+        for event in events:
+            kind = type(event)
+            if kind is ScalarEvent:
+                node = self._scalar(event)
+            elif kind is AliasEvent:
+                target = anchors.get(event.anchor)
+                if target is None:
+                    message = f"unknown anchor '{event.anchor}' referenced"
+                    self._fail(event.start_mark.line + 1, f"yaml: {message}; write &{event.anchor} before it")
+                if any(target is node for node in open_nodes):
+                    message = f"anchor '{event.anchor}' value contains itself"
+                    self._fail(event.start_mark.line + 1, f"yaml: {message}; write the value without the alias")
+                node = target
+            elif kind is MappingStartEvent or kind is SequenceStartEvent:
+                self._check_tag(event, ("map",) if kind is MappingStartEvent else ("seq",))
+                node = _Node(_MAP if kind is MappingStartEvent else _LIST, event.start_mark.line + 1, [])
+                if len(open_nodes) >= MAX_DEPTH:
+                    self._fail(node.line, f"nested more than {MAX_DEPTH} levels deep; reduce the nesting")
+            elif kind is MappingEndEvent or kind is SequenceEndEvent:
+                self._check_key(open_nodes.pop())
+                keys.pop()
+                continue
+            elif kind is DocumentEndEvent:
+                self._check_no_more_documents(events)
+                break
+            elif kind is DocumentStartEvent:
+                self._check_version(event)
+                continue
+            else:
+                continue
+            if event.anchor and kind is not AliasEvent:
+                anchors[event.anchor] = node
+            if open_nodes:
+                self._attach(open_nodes[-1], keys, node, event)
+            else:
+                root = node
+            if kind is MappingStartEvent or kind is SequenceStartEvent:
+                open_nodes.append(node)
+                keys.append(_NO_KEY)
+        return root
+
+    def _check_version(self, event: Any) -> None:
+        """Reject any `%YAML` directive other than 1.1, as Docker's parser does."""
+        if self.is_stack_file and event.version not in (None, (1, 1)):
+            text = "yaml: found incompatible YAML document; remove the %YAML line"
+            self._fail(event.start_mark.line + 1, text)
+
+    def _attach(self, parent: _Node, keys: list[Any], node: _Node, event: Any) -> None:
+        """Attach a node to its parent as a list item, a key, or a key's value."""
+        if parent.kind == _LIST:
+            parent.value.append((event.start_mark.line + 1, node))
+        elif keys[-1] is _NO_KEY:
+            keys[-1] = self._key(parent, node, event)
+        else:
+            key, line = keys[-1]
+            parent.value.append((key, line, node))
+            keys[-1] = _NO_KEY
+
+    def _key(self, parent: _Node, node: _Node, event: Any) -> tuple[Any, int]:
+        line = event.start_mark.line + 1
+        if node.kind != _SCALAR:
+            self._invalid_key = node  # reported once the whole node has been read
+            if isinstance(event, AliasEvent):
+                self._check_key(node)
+            return None, line
+        plain = isinstance(event, ScalarEvent) and event.implicit[0]
+        key = _MERGE if plain and event.value == "<<" else node.value
+        if parent.seen is None:
+            parent.seen = {}
+        # 1, 1.0 and True are one key to Python, three to YAML.
+        identity = key if isinstance(key, str) or key is _MERGE else (type(key), key)
+        first_line = parent.seen.setdefault(identity, line)
+        if first_line != line or len(parent.seen) == len(parent.value):
+            self._fail_on_duplicate("<<" if key is _MERGE else key, line, first_line)
+        return key, line
+
+    def _check_key(self, node: _Node) -> None:
+        """Reject a list or mapping that is used as a key, as in an unquoted `hostname: {{.Node.Hostname}}`."""
+        if node is self._invalid_key:
+            shown = _format_as_go(node) if self.is_stack_file else "a list or a mapping"
+            hint = "use a string as the key, or quote values that start with {{"
+            self._fail(
+                node.line, f"{'yaml' if self.is_stack_file else 'invalid YAML'}: invalid map key: {shown}; {hint}"
+            )
+
+    def _fail_on_duplicate(self, key: Any, line: int, first_line: int) -> NoReturn:
+        shown = f'"{key}"' if isinstance(key, str) else key
+        text = f"line {line}: mapping key {shown} already defined at line {first_line}"
+        self._fail(line, f"{'yaml: unmarshal errors' if self.is_stack_file else 'invalid YAML'}: {text}; write it once")
+
+    def _check_no_more_documents(self, events: Iterator[Any]) -> None:
+        """Reject a second document in a scenario. Docker never reads past the first document."""
+        if self.is_stack_file:
+            return
+        line = 0
+        for event in events:
+            if isinstance(event, DocumentStartEvent):
+                line = event.start_mark.line + 1
+            elif line and not (isinstance(event, DocumentEndEvent | StreamEndEvent) or _is_empty(event)):
+                self._fail(line, "a second YAML document starts here; a file can have only one, so remove the ---")
+
+    # -- scalars --
+    def _scalar(self, event: Any) -> _Node:
+        line = event.start_mark.line + 1
+        text = event.value
+        if event.tag is not None and self._ignores(event.tag):
+            return _Node(_SCALAR, line, text)
+        if event.tag is not None:
+            self._check_tag(event, ("str", "int", "float", "bool", "null"))
+            plain = event.tag != _YAML_TAG + "str" and event.tag != "!"
+        else:
+            plain = event.implicit[0]
+        if not plain:
+            return _Node(_SCALAR, line, text)
+        value = resolve(text)
+        if self.is_stack_file and value is text and _DATE.fullmatch(text):
+            value = _format_date(text)
+        return _Node(_SCALAR, line, value)
+
+    def _check_tag(self, event: Any, known: tuple[str, ...]) -> None:
+        tag = event.tag
+        if tag is None or tag == "!" or tag in [_YAML_TAG + k for k in known] or self._ignores(tag):
+            return
+        shown = tag.replace(_YAML_TAG, "!!")[:40]
+        text = f"the tag `{shown}` is not supported; remove it, or put the value in quotes"
+        self._fail(event.start_mark.line + 1, text)
+
+    def _ignores(self, tag: str) -> bool:
+        """Return True for a local tag such as `!reset` or `!override`, which Docker's parser skips."""
+        return self.is_stack_file and tag.startswith("!") and len(tag) > 1
+
+    # -- nodes to data --
+    def _expand(self, node: _Node, path: KeyPath, depth: int, aliased: bool) -> Any:
+        """Convert a node to plain data, copying aliases, resolving merge keys and filling `lines`."""
+        if depth > MAX_DEPTH:
+            self._fail(node.line, f"nested more than {MAX_DEPTH} levels deep; reduce the nesting")
+        if node.seen is not None and _MERGE in node.seen:
+            return self._merged(node, path, depth, aliased)
+        if node.kind == _SCALAR:
+            return node.value
+        lines, expand = self.lines, self._expand
+        if node.kind == _MAP:
+            data = {}
+            for key, line, child in node.value:
+                child_path = (*path, key)
+                lines[child_path] = line
+                data[key] = child.value if child.kind == _SCALAR else expand(child, child_path, depth + 1, aliased)
+            self._count(len(data))
+            return data
+        items = []
+        for index, (line, child) in enumerate(node.value):
+            child_path = (*path, index)
+            lines[child_path] = line
+            items.append(child.value if child.kind == _SCALAR else expand(child, child_path, depth + 1, aliased))
+        self._count(len(items))
+        return items
+
+    def _merged(self, node: _Node, path: KeyPath, depth: int, aliased: bool) -> dict[Any, Any]:
+        """Expand a mapping with `<<`. Its own keys win, then those of earlier sources (yaml.v3 decode.go, `merge`)."""
+        pairs: dict[Any, tuple[int, _Node]] = {k: (line, child) for k, line, child in node.value if k is not _MERGE}
+        for key, line, child in node.value:
+            if key is _MERGE:
+                for source_key, source_line, source in self._sources(child, line, depth):
+                    pairs.setdefault(source_key, (source_line, source))
+        data = {}
+        for key, (line, child) in pairs.items():
+            child_path = (*path, key)
+            self.lines[child_path] = line
+            data[key] = self._expand(child, child_path, depth + 1, aliased)
+        self._count(len(data))
+        return data
+
+    def _sources(self, node: _Node, line: int, depth: int) -> Iterator[tuple[Any, int, _Node]]:
+        """Yield the pairs that `<<` merges in, from the highest precedence to the lowest."""
+        if depth > MAX_DEPTH:
+            self._fail(line, f"nested more than {MAX_DEPTH} levels deep; reduce the nesting")
+        maps = [item for _, item in node.value] if node.kind == _LIST else [node]
+        for source in maps:
+            if source.kind != _MAP:
+                self._fail(line, "map merge requires map or sequence of maps as the value; write <<: *name")
+            self._count(len(source.value))
+            yield from ((k, at, child) for k, at, child in source.value if k is not _MERGE)
+            for key, at, child in source.value:
+                if key is _MERGE:
+                    yield from self._sources(child, at, depth + 1)
+
+    def _count(self, nodes: int) -> None:
+        """Count expanded nodes to detect alias bombs. Only aliases can make more nodes than the text has characters."""
+        self.node_count += nodes
+        if self.node_count > MAX_ALIASED + len(self.text):
+            self._fail(0, "yaml: document contains excessive aliasing; use fewer aliases")
+
+    # -- errors --
+    def _fail(self, line: int, text: str) -> NoReturn:
+        raise ScenarioError([with_yaml_hint(Problem(self.file, line, text), self.text)])
+
+    def _fail_on_syntax_error(self, error: MarkedYAMLError) -> NoReturn:
+        """Raise a ruamel syntax error with libyaml's message, which Docker shows, and a suggested fix."""
+        problem, context = error.problem or "", error.context or ""
+        mark = error.problem_mark or error.context_mark
+        line = min(mark.line, max(self.text.count("\n") - self.text.endswith("\n"), 0)) + 1 if mark else 0
+        start = error.context_mark.line + 1 if error.context_mark else line
+        known = (row[1:] for row in _SYNTAX_ERRORS if re.search(row[0], f"{context}: {problem}"))
+        message, hint = next(known, (problem, ""))
+        if "'\\t'" in problem and _ends_with_plain_scalar(self.text.splitlines()[: line - 1]):
+            message = "found a tab character that violates indentation"
+        if not message:
+            message = "could not find what should be here"
+        prose = _leading_prose_line(self.text)
+        if prose and prose < line:
+            prefix = f"yaml: line {line}" if self.is_stack_file else "invalid YAML"
+            self._fail(prose, f"{prefix}: {message}; line {prose} is text without a key, so comment it out with #")
+        hint = hint.format(start=start) if hint else "compare this line with the one before it"
+        self._fail(line, f"{f'yaml: line {line}' if self.is_stack_file else 'invalid YAML'}: {message}; {hint}")
+
+
+_NO_KEY = object()
+
+
+class _Scanner(Scanner):
+    """A ruamel scanner that, like libyaml's scanner.c, treats tabs as spaces wherever no key can start."""
+
+    def scan_to_next_token(self) -> Any:
+        while True:
+            super().scan_to_next_token()
+            if self.reader.peek() != "\t" or (self.allow_simple_key and not self.flow_level):
+                return
+            self.reader.forward()
+
+    def scan_plain_spaces(self, indent: Any, start_mark: Any) -> Any:
+        peek, length = self.reader.peek, 0
+        while peek(length) in " \t":
+            length += 1
+        if length and peek(length) not in "\0\r\n\x85\u2028\u2029":
+            blanks = self.reader.prefix(length)
+            self.reader.forward(length)
+            return [blanks]
+        self.reader.forward(length)
+        return super().scan_plain_spaces(indent, start_mark)
+
+
+def _is_empty(event: Any) -> bool:
+    return isinstance(event, ScalarEvent) and event.value == "" and event.implicit[0]
+
+
+def _leading_prose_line(text: str) -> int:
+    """Return the line number of prose that was written above the YAML, or 0."""
+    for number, line in enumerate(text.splitlines(), 1):
+        content = line.strip()
+        if content and content[0] not in "#%" and content != "---":
+            return 0 if ":" in content or content[0] in "-{[\"'&!|>?" else number
+    return 0
+
+
+def _format_as_go(node: _Node) -> str:
+    """Format a node like Go's %#v."""
+    if node.kind == _LIST:
+        return f"[]interface {{}}{{{', '.join(_format_as_go(item) for _, item in node.value)}}}"
+    if node.kind == _MAP:
+        has_string_keys = all(isinstance(key, str) for key, _, _ in node.value)
+        pairs = sorted(f"{_format_scalar_as_go(key)}:{_format_as_go(child)}" for key, _, child in node.value)
+        return f"map[{'string' if has_string_keys else 'interface {}'}]interface {{}}{{{', '.join(pairs)}}}"
+    return _format_scalar_as_go(node.value)
+
+
+def _format_scalar_as_go(value: Any) -> str:
+    if value is None:
+        return "interface {}(nil)"
+    if isinstance(value, bool):
+        return str(value).lower()
+    return json.dumps(value, ensure_ascii=False) if isinstance(value, str) else str(value)
+
+
+def _ends_with_plain_scalar(lines: list[str]) -> bool:
+    """Return True if the last non-empty line ends with a plain scalar, which could continue on the next line."""
+    last = next((line.strip() for line in reversed(lines) if line.strip()), "")
+    return bool(last) and "#" not in last and last[-1] not in ":\"'>|-]},[{"
+
+
+#: A pattern for ruamel's context and problem, libyaml's message for the same error, and the suggested fix.
+_SYNTAX_ERRORS = [
+    (r"found character '\\t'", "found character that cannot start any token", "indent with spaces, not with tabs"),
+    (r"found character '%'", "found character that cannot start any token", "quote values that start with %"),
+    (
+        r"found character '",
+        "found character that cannot start any token",
+        "quote values that start with this character",
+    ),
+    (
+        r"flow sequence.*(expected ',' or '\]'|end of stream|<stream end>)",
+        "did not find expected ',' or ']'",
+        "close the [ of line {start}, or separate the items with commas",
+    ),
+    (
+        r"flow mapping.*(expected ',' or '\}'|end of stream|<stream end>)",
+        "did not find expected ',' or '}'",
+        "close the {{ of line {start}, or separate the items with commas",
+    ),
+    (r"unknown escape character", "found unknown escape character", "write \\\\ for a backslash, or use single quotes"),
+    (r"node content", "did not find expected node content", "quote values that start with a bracket or comma"),
+    (r"flow node", "did not find expected node content", "close the bracket of line {start}"),
+    (
+        r"mapping values are not allowed",
+        "mapping values are not allowed in this context",
+        "quote values that contain `: `, or fix the indentation",
+    ),
+    (r"quoted scalar", "found unexpected end of stream", "close the quotation mark of line {start}"),
+    (r"block mapping: expected <block end>", "did not find expected key", "fix the indentation of this line"),
+    (
+        r"block (collection|sequence): expected <block end>",
+        "did not find expected '-' indicator",
+        "fix the indentation of this line",
+    ),
+    (r"simple key", "could not find expected ':'", "write key: value"),
+    (r"block scalar", "did not find expected comment or line break", "quote values that start with > or |"),
+    (r"document start", "did not find expected <document start>", "fix the indentation of this line"),
+    (
+        r"(anchor|alias)",
+        "did not find expected alphabetic or numeric character",
+        "quote values that start with & or *",
+    ),
+]
+
+
+# ---- resolving plain scalars -----------------------------------------------------------------------------
+
+_KEYWORDS: dict[str, Any] = {
+    **dict.fromkeys(("", "~", "null", "Null", "NULL")),
+    **dict.fromkeys(("true", "True", "TRUE"), True),
+    **dict.fromkeys(("false", "False", "FALSE"), False),
+    **dict.fromkeys((".nan", ".NaN", ".NAN"), float("nan")),
+    **dict.fromkeys((".inf", ".Inf", ".INF", "+.inf", "+.Inf", "+.INF"), float("inf")),
+    **dict.fromkeys(("-.inf", "-.Inf", "-.INF"), float("-inf")),
+}
+_NUMBERISH = frozenset("0123456789+-.")
+_INT = re.compile(r"[-+]?(?:0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO]?[0-7]+|[1-9][0-9]*|0)")
+_FLOAT = re.compile(r"[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?")
+_DATE = re.compile(r"\d{4}-\d{1,2}-\d{1,2}")
+#: Longer numbers cannot be 64-bit integers, and Python refuses to parse very long ones.
+_MAX_DIGITS = 80
+
+
+def resolve(text: str) -> Any:
+    """Resolve an unquoted scalar to a string, a number, a boolean or None (yaml.v3 resolve.go)."""
+    if text in _KEYWORDS:
+        return _KEYWORDS[text]
+    if text[0] not in _NUMBERISH:
+        return text
+    plain = text.replace("_", "")
+    if _INT.fullmatch(plain) and len(plain) <= _MAX_DIGITS:
+        number = _integer(plain)
+        if -(1 << 63) <= number < 1 << 64:
+            return number
+    if not _FLOAT.fullmatch(plain):
+        return text
+    real = float(plain)
+    if plain.endswith("0") and "." in plain:
+        real = SpelledFloat(plain)
+        real.written = text
+    return real if math.isfinite(real) else text
+
+
+class SpelledFloat(float):
+    """A float that remembers its spelling, because `3.10` parses as 3.1 but may have been meant as a string."""
+
+    written: str
+
+
+def _integer(text: str) -> int:
+    """Parse an integer like Go's strconv.ParseInt with base 0, where a leading 0 means octal."""
+    sign = -1 if text[0] == "-" else 1
+    digits = text.lstrip("+-").lower()
+    if digits[:2] in ("0x", "0b", "0o"):
+        return sign * int(digits, 0)
+    return sign * int(digits, 8 if digits[0] == "0" else 10)
+
+
+def _format_date(text: str) -> str:
+    """Format a date as Go prints a time.Time, which is what Docker's parser makes of it."""
+    try:
+        day = datetime.date(*map(int, text.split("-")))
+    except ValueError:
+        return text
+    return f"{day.isoformat()} 00:00:00 +0000 UTC"
+
+
+# ---- bytes -----------------------------------------------------------------------------------------------
+
+
+#: The content of the standard input, once this process or its parent has read it.
+_PIPED: list[bytes] = []
+
+
+def standard_input(limit: int = MAX_BYTES) -> bytes:
+    """Return the whole standard input. It is cached, because a file is read more than once."""
+    if not _PIPED:
+        _PIPED.append(sys.stdin.buffer.read(limit + 1))
+    return _PIPED[0]
+
+
+def set_standard_input(data: bytes) -> None:
+    """Set the cached standard input in a worker process, which cannot read its parent's."""
+    _PIPED[:] = [data]
+
+
+def read_text(file: str, limit: int = MAX_BYTES) -> str:
+    """Return the text of a file. Raise `ScenarioError` for every reason why it cannot be read."""
+
+    def fail(text: str, line: int = 0) -> NoReturn:
+        raise ScenarioError([Problem(file, line, text)])
+
+    note_input(file)
+    try:
+        path = Path(file)
+        if file == STANDARD_INPUT:
+            data = standard_input(limit)
+        elif path.is_dir():
+            fail("is a folder; name a file in it")
+        elif path.exists() and not path.is_file():
+            fail("is not a regular file; name a YAML file")
+        else:
+            with path.open("rb") as stream:
+                data = stream.read(limit + 1)
+    except FileNotFoundError:
+        fail("no such file; check the path")
+    except (OSError, ValueError) as error:
+        fail(f"cannot be read ({getattr(error, 'strerror', None) or error}); check the path and its permissions")
+    encoding = encoding_of(data)
+    kind = output_kind(_beginning(data))
+    if kind is not None:
+        hint = "open it with `swarmsim replay` or `swarmsim why`" if kind == "trace" else "name a YAML file instead"
+        fail(f"this is {OUTPUT_KINDS[kind]}, not a scenario or a stack file; {hint}")
+    if len(data) > limit:
+        fail(f"larger than the limit of {limit >> 20} MiB; shorten or split it")
+    try:
+        return data.decode(encoding)
+    except UnicodeDecodeError as error:
+        fail("not UTF-8 text; save it as UTF-8", data.count(b"\n", 0, error.start) + 1)
+
+
+def _beginning(data: bytes) -> str:
+    """Return the start of a file as text, decompressing it if it is gzipped, as traces often are."""
+    with suppress(zlib.error):
+        data = zlib.decompressobj(16 + zlib.MAX_WBITS).decompress(data, 8192) or data
+    return data[:8192].decode(encoding_of(data), "ignore")
+
+
+__all__ = [
+    "MAX_BYTES",
+    "STANDARD_INPUT",
+    "KeyPath",
+    "Lines",
+    "line_in",
+    "parse_yaml",
+    "read_text",
+    "read_yaml",
+    "resolve",
+]

@@ -1,0 +1,5 @@
+"""Turns a real swarm into a scenario, for `swarmsim import` and `--nodes`. Read `convert.py` first.
+
+`inspect_output.py` parses what Docker prints. `nodes.py` and `services.py` convert the objects, and `redaction.py`
+keeps credentials out of the result. `nodes_file.py` reads only the nodes.
+"""

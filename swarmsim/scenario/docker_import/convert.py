@@ -1,0 +1,357 @@
+"""Turns the objects of a real swarm into a scenario file (docs/stacks.md#import-a-real-swarm).
+
+Nodes become `cluster`, services and networks become Compose keys, and the current placement becomes `starts_on`.
+Everything that is changed or omitted is listed in `ImportedScenario.notes`.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from ipaddress import ip_network
+from textwrap import wrap
+from typing import Any
+
+from swarmsim.api import docker_json
+from swarmsim.api.constraints import parse_constraint
+from swarmsim.api.docker_json.formats import omit_empty
+from swarmsim.api.docker_json.shapes import Json
+from swarmsim.api.specs import ClusterSpec, NetworkSpec, Replicated, ReplicatedJob, ServiceSpec
+from swarmsim.api.values import format_duration
+from swarmsim.errors import ApiError, ScenarioError, SwarmsimError, printable
+from swarmsim.swarm.manager.allocator.network import free_subnet
+from ..compose.export import escaped, network_keys
+from ..compose.reader import MAX_BYTES, parse_yaml
+from ..failure_cases import LOCATION_LABEL
+from ..loader import Scenario
+from ..stamp import Stamp
+from ..vocabulary import count_of, format_names
+from ..writer import as_flow
+from .inspect_output import SAVE_COMMANDS, InspectedObjects
+from .nodes import ImportedNodes
+from .redaction import REDACTED, Redactor, is_plain, needed_labels, needed_options
+from .services import NotImported, ServiceImport, import_service
+
+#: Keys of `cluster.swarm`, and the fields of `ClusterSpec` that they set.
+_SWARM_FIELDS = {
+    "dispatcher_heartbeat": "heartbeat_period",
+    "cert_expiry": "node_cert_expiry",
+    "default_addr_pool": "default_addr_pool",
+    "default_addr_pool_mask_length": "subnet_size",
+    **{key: key for key in ("task_history_limit", "heartbeat_tick", "election_tick", "autolock", "snapshot_interval")},
+    **{key: key for key in ("keep_old_snapshots", "log_entries_for_slow_followers")},
+}
+_ACTIVE_STATES = ("assigned", "accepted", "preparing", "ready", "starting", "running")
+_WIDTH = 100
+
+
+@dataclass(frozen=True)
+class ImportedScenario:
+    text: str  # the scenario file
+    summary: str
+    notes: list[str]
+
+
+def import_swarm(inspected: InspectedObjects, keep_text: bool = False) -> ImportedScenario:
+    """Convert a swarm, or raise `SwarmsimError` if it cannot be simulated. `keep_text` keeps commands and labels."""
+    if not inspected.objects["node"]:
+        raise SwarmsimError(f"there are no nodes to import; save them on a manager with: {SAVE_COMMANDS['node']}")
+    return _SwarmImporter(inspected, keep_text).result()
+
+
+class _SwarmImporter:
+    def __init__(self, inspected: InspectedObjects, keep_text: bool) -> None:
+        self.keep_text = keep_text
+        self.objects = inspected.objects
+        self.notes: list[str] = []
+        self.nodes = ImportedNodes(self.objects["node"], self.notes.append)
+        self.swarm = self._swarm()
+        self.networks = self._networks()
+        self.tasks: dict[str, list[Json]] = {}
+        for task in self.objects["task"]:
+            self.tasks.setdefault(task["ServiceID"], []).append(task)
+        self.placed_replicas = 0
+        self.timeline: list[Json] = [{"at": "0s", "name": "down", "crash": self.nodes.down}] if self.nodes.down else []
+        self.services = list(self._services())
+        if not keep_text:
+            self._drop_free_text()
+        self._note_omissions(inspected.other)
+
+    def result(self) -> ImportedScenario:
+        images = {image: platforms for service in self.services for image, platforms in service.platforms.items()}
+        settings = {key: getattr(self.swarm, name) for key, name in _SWARM_FIELDS.items()}
+        settings = {
+            key: value for key, value in settings.items() if value != getattr(ClusterSpec(), _SWARM_FIELDS[key])
+        }
+        settings |= {
+            key: format_duration(settings[key]) for key in ("dispatcher_heartbeat", "cert_expiry") & settings.keys()
+        }
+        sections = {key: self._section(key) for key in ("volumes", "secrets", "configs")}
+        networks = self._network_section()
+        data = omit_empty(
+            cluster={**self.nodes.cluster(), **omit_empty(swarm=dict(sorted(settings.items())), images=images)},
+            services=escaped({service.spec.name: service.keys for service in self.services}),
+            networks=escaped(networks),
+            **escaped(sections),
+            timeline=self.timeline,
+        )
+        counts = {"node": len(self.nodes.names), "service": len(self.services), "network": len(networks)}
+        summary = ", ".join(count_of(count, noun) for noun, count in counts.items())
+        summary += f" and the placement of {count_of(self.placed_replicas, 'replica')}"
+        text = _format_file(data, summary, self.notes)
+        _check_loads(text)
+        return ImportedScenario(text, summary, self.notes)
+
+    def _drop_free_text(self) -> None:
+        """Drop labels and options that the simulation does not need, because they may contain credentials.
+
+        Nodes keep the labels that a service uses for placement, or that a future service is likely to use.
+        """
+        placements = [service.spec.task.placement for service in self.services if service.spec.task.placement]
+        used = {parse_constraint(text).key.lower() for placement in placements for text in placement.constraints}
+        used |= {text.lower() for placement in placements for text in placement.preferences}
+        dropped_labels = self.nodes.keep_labels(
+            lambda key, text: key.lower() in used or LOCATION_LABEL.search(key.split(".", 2)[2]) or is_plain(key, text)
+        )
+        networks = {
+            id: replace(spec, labels=needed_labels(spec.labels), driver_opts=needed_options(spec.driver_opts))
+            for id, spec in self.networks.items()
+        }
+        if dropped_labels or networks != self.networks or any(service.dropped_text for service in self.services):
+            self.notes.append(
+                "commands, health-check commands and labels that nothing simulated depends on are left out, because "
+                "they may hold credentials; --keep-text copies them"
+            )
+        self.networks = networks
+
+    def _swarm(self) -> ClusterSpec:
+        if len(self.objects["swarm"]) > 1:
+            raise SwarmsimError("the files describe more than one swarm; import one at a time")
+        for data in self.objects["swarm"]:
+            try:
+                spec = docker_json.init_request_from_json({**data, "ListenAddr": "0.0.0.0"}).spec
+            except ApiError as error:
+                self.notes.append(f"the swarm's settings are replaced by the defaults: {error}")
+                break
+            if spec.external_cas:
+                self.notes.append("the external CA is left out; the simulated swarm signs its own certificates")
+            return spec
+        return ClusterSpec()
+
+    # -- networks --
+    def _networks(self) -> dict[str, NetworkSpec]:
+        """Return the networks by ID. If a network was not saved, use its description in a task's attachment."""
+        attached = (item["Network"] for task in self.objects["task"] for item in task.get("NetworksAttachments", ()))
+        described = {network["ID"]: _as_inspected(network) for network in attached}
+        described |= {network["Id"]: network for network in self.objects["network"] if network["Scope"] != "local"}
+        specs = {}
+        for id, data in described.items():
+            if data.get("Name") == "ingress" and "com.docker.swarm.internal" in (data.get("Labels") or {}):
+                data["Ingress"] = True  # from before Docker 17.05
+            try:
+                specs[id] = docker_json.network_spec_from_json(data)
+            except ApiError:
+                self.notes.append(f"network {data.get('Name')}: its subnet is not valid, and is left out")
+                specs[id] = docker_json.network_spec_from_json({**data, "IPAM": None})
+        return specs
+
+    def _network_name(self, target: str) -> str:
+        if target not in self.networks and all(spec.name != target for spec in self.networks.values()):
+            name = f"network-{target[:12]}" if re.fullmatch(r"[0-9a-z]{25}", target) else target
+            self.networks[target] = NetworkSpec(name)
+            self.notes.append(f"network {target} was not saved; it is simulated as an overlay network called {name}")
+        return self.networks[target].name if target in self.networks else target
+
+    def _network_section(self) -> Json:
+        ingress = ip_network(free_subnet(self.swarm))
+        used = {attachment.target for service in self.services for attachment in service.spec.task.networks}
+        section: Json = {}
+        for spec in sorted(self.networks.values(), key=lambda spec: spec.name):
+            subnets = [ip_network(pool.subnet, strict=False) for pool in spec.ipam]
+            if spec.ingress:
+                if subnets and subnets[0].prefixlen != ingress.prefixlen:
+                    self.notes.append(f"the ingress network is simulated as {ingress}, not {subnets[0]}")
+            elif spec.name in ("host", "bridge"):
+                section |= {spec.name: {"external": True}} if spec.name in used else {}
+            elif not re.fullmatch(r"[a-zA-Z0-9._-]+", spec.name):
+                self.notes.append(f"network {spec.name} is left out: its name is not valid in a Compose file")
+            else:
+                section[spec.name] = network_keys(
+                    self._simplify_network(
+                        spec, [subnet.overlaps(ingress) or subnet.version == 6 for subnet in subnets]
+                    )
+                )
+        # Networks without a subnet come last, so that they do not take the subnet of another.
+        return dict(sorted(section.items(), key=lambda item: "ipam" not in item[1]))
+
+    def _simplify_network(self, spec: NetworkSpec, unusable: list[bool]) -> NetworkSpec:
+        redactor = Redactor()
+        spec = replace(spec, labels=redactor.labels(spec.labels), driver_opts=redactor.labels(spec.driver_opts))
+        if redactor.has_redacted:
+            self.notes.append(f"network {spec.name}: text that looks like a credential is replaced by {REDACTED}")
+        if spec.driver not in ("", "overlay"):
+            self.notes.append(f"network {spec.name}: the driver {spec.driver} is simulated as overlay")
+            return replace(spec, driver="", driver_opts={}, ipam=())
+        if any(unusable):
+            dropped = ", ".join(pool.subnet for pool, bad in zip(spec.ipam, unusable, strict=True) if bad)
+            self.notes.append(
+                f"network {spec.name}: {dropped} is left out; it is IPv6 or overlaps the simulated ingress"
+            )
+        pools = (pool for pool, bad in zip(spec.ipam, unusable, strict=True) if not bad)
+        # Engines before 25.0 accepted a subnet with host bits.
+        return replace(
+            spec, ipam=tuple(replace(pool, subnet=str(ip_network(pool.subnet, strict=False))) for pool in pools)
+        )
+
+    # -- services --
+    def _services(self) -> Iterator[ServiceImport]:
+        by_name = {data["Spec"].get("Name", ""): data for data in self.objects["service"]}
+        if len(by_name) < len(self.objects["service"]):
+            raise SwarmsimError("two services have the same name; import the files of one swarm at one time")
+        for name, data in sorted(by_name.items()):
+            try:
+                service = import_service(data["Spec"], self.nodes, self._network_name, self.keep_text)
+            except NotImported as error:
+                self.notes.append(f"service {name} is left out: {error}")
+                continue
+            self.notes += [f"service {name}: {note}" for note in service.notes]
+            state = data["UpdateStatus"].get("State", "")
+            tasks, mode = self.tasks.get(data["ID"], []), service.spec.mode
+            if state not in ("", "completed", "rollback_completed"):
+                self.notes.append(f"service {name}: its update is unfinished ({state}); all tasks get the current spec")
+            if isinstance(mode, ReplicatedJob) and mode.max_concurrent != mode.total_completions:
+                entry = {"at": "0s", "name": f"job-{len(self.timeline) + 1}", "create": name}
+                self.timeline.append({**entry, "max_concurrent": mode.max_concurrent})
+            if isinstance(mode, Replicated) and self.objects["task"]:
+                self._record_placement(service, tasks, mode.replicas)
+            self._note_failures(service.spec, tasks)
+            self._note_paused(service.spec, tasks)
+            yield service
+
+    def _record_placement(self, service: ServiceImport, tasks: list[Json], replicas: int) -> None:
+        """Record the nodes of the service's tasks as `starts_on`, with the slots renumbered from 1.
+
+        During a start-first update a slot has two tasks, and the running task counts.
+        """
+        live = [
+            task
+            for task in tasks
+            if task["DesiredState"] in ("ready", "running") and task["Status"]["State"] in _ACTIVE_STATES
+        ]
+        live.sort(key=lambda task: (task["Slot"], _ACTIVE_STATES.index(task["Status"]["State"])))
+        slots = {task["Slot"]: name for task in live if (name := self.nodes.name_if_up(task["NodeID"]))}
+        nodes = list(slots.values())[:replicas]
+        self.placed_replicas += len(nodes)
+        if nodes:
+            service.keys.setdefault("x-sim", {})["starts_on"] = nodes
+        if len(nodes) < replicas:
+            missing = f"{replicas - len(nodes)} of {count_of(replicas, 'replica')}"
+            self.notes.append(f"service {service.spec.name}: the scheduler places {missing} that had no working node")
+
+    def _note_paused(self, spec: ServiceSpec, tasks: list[Json]) -> None:
+        """Note the tasks on paused nodes. A real node keeps them, but the simulated node is paused from the start."""
+        running = (
+            task for task in tasks if task["DesiredState"] == "running" and task["Status"]["State"] in _ACTIVE_STATES
+        )
+        if nodes := sorted({name for task in running if (name := self.nodes.name_if_paused(task["NodeID"]))}):
+            effect = "start elsewhere, if they can" if isinstance(spec.mode, Replicated) else "are lost"
+            self.notes.append(f"service {spec.name}: its tasks on paused nodes {effect}: {format_names(nodes)}")
+
+    def _note_failures(self, spec: ServiceSpec, tasks: list[Json]) -> None:
+        """Note the tasks that failed or were rejected, and have not been replaced yet."""
+
+        def slot_key(task: Json) -> Any:
+            return task["Slot"] or task["NodeID"]
+
+        working = {slot_key(task) for task in tasks if task["Status"]["State"] in ("running", "complete")}
+        failed = [t for t in tasks if t["Status"]["State"] in ("failed", "rejected") and slot_key(t) not in working]
+        if failed:
+            nodes = format_names(sorted({self.nodes.names.get(task["NodeID"], "a removed node") for task in failed}))
+            error = Redactor(spec.task.container.env).text(failed[-1]["Status"].get("Err", "no message"))[:200]
+            if not self.keep_text:  # the rest may quote a command or the options of a mount
+                error = ": ".join(re.split(r"""[=/"']""", error)[0].split(": ")[:2])
+            self.notes.append(f"service {spec.name}: tasks fail on {nodes} ({error}); the simulated ones do not")
+
+    def _section(self, key: str) -> Json:
+        return dict(sorted((name, body) for service in self.services for name, body in service.sections[key].items()))
+
+    def _note_omissions(self, ignored: int) -> None:
+        if any(service.spec.task.container.env for service in self.services):
+            self.notes.append("the values of environment variables are left out")
+        if self._section("secrets") or self._section("configs"):
+            self.notes.append("the contents of secrets and configs are left out; they are declared as external")
+        running = (
+            task for task in self.objects["task"] if task["DesiredState"] == task["Status"]["State"] == "running"
+        )
+        unsaved = {task["NodeID"] for task in running} - {"", *(node.get("ID") for node in self.objects["node"])}
+        if unsaved:
+            nodes = count_of(len(unsaved), "node")
+            self.notes.append(
+                f"tasks run on {nodes} missing from the files; to save all nodes: {SAVE_COMMANDS['node']}"
+            )
+        if not self.objects["service"]:
+            self.notes.append(f"no services were found; to add them: {SAVE_COMMANDS['service']}")
+        elif not self.objects["task"]:
+            self.notes.append(
+                f"no tasks were found, so the scheduler places them; to add them: {SAVE_COMMANDS['task']}"
+            )
+        if not self.objects["swarm"]:
+            self.notes.append(f"the swarm's settings are the defaults; to add them: {SAVE_COMMANDS['swarm']}")
+        if ignored:
+            self.notes.append(f"ignored: {count_of(ignored, 'object')} other than nodes, services, tasks and networks")
+
+
+def _as_inspected(network: Json) -> Json:
+    """Convert a network from a task's attachment to the format of `docker network inspect`."""
+    spec, driver = network["Spec"], network["Spec"]["DriverConfiguration"]
+    ipam = {"Config": network["IPAMOptions"].get("Configs")}
+    return {**spec, "Driver": driver.get("Name"), "Options": driver.get("Options"), "IPAM": ipam}
+
+
+def _format_file(data: Json, summary: str, notes: list[str]) -> str:
+    lines = [f"# Imported from a real swarm: {summary}.", f"# {Stamp().comment}"]
+    if notes:
+        lines += ["#", "# Changed or left out:"]
+    for note in notes:
+        lines += wrap(
+            printable(note),
+            _WIDTH,
+            initial_indent="# - ",
+            subsequent_indent="#   ",
+            break_on_hyphens=False,
+            break_long_words=False,
+        )
+    for key, value in data.items():
+        lines += ["", *_format_block(key, value, "")]
+    return "\n".join(lines) + "\n"
+
+
+def _format_block(key: str, value: Any, indent: str) -> Iterator[str]:
+    """Yield the YAML lines of a key. Short nested values stay on one line, and long lists of names are wrapped."""
+    head = f"{indent}{as_flow(key)}:"
+    line = f"{head} {as_flow(value)}"
+    if (indent and len(line) <= _WIDTH) or not value or not isinstance(value, Mapping | list | tuple):
+        yield line
+    elif isinstance(value, Mapping):
+        yield head
+        for name, item in value.items():
+            yield from _format_block(name, item, indent + "  ")
+    elif key in ("managers", "workers", "starts_on", "environment") and " " not in "".join(value):
+        yield from wrap(line, _WIDTH, subsequent_indent=indent + "  ", break_on_hyphens=False, break_long_words=False)
+    else:
+        yield head
+        yield from (f"{indent}  - {as_flow(item)}" for item in value)
+
+
+def _check_loads(text: str) -> None:
+    """Raise `SwarmsimError` unless the generated text loads as a scenario."""
+    if len(text.encode()) > MAX_BYTES:
+        raise SwarmsimError(f"the scenario would exceed the limit of {MAX_BYTES >> 20} MiB; import fewer services")
+    try:
+        Scenario.from_data(parse_yaml(text, file="scenario", version="1.2")[0], "scenario")
+    except ScenarioError as error:
+        raise SwarmsimError(f"this swarm cannot be simulated: {error.problems[0].text}") from None
+
+
+__all__ = ["ImportedScenario", "import_swarm"]

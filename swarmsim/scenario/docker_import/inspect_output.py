@@ -1,0 +1,234 @@
+"""Reads the output of `docker ... inspect` and responses of the Engine API, and checks every field that swarmsim uses.
+
+Several JSON documents may follow each other, as from a loop or from `--format '{{json .}}'`. Each object is recognised
+by its fields, so files may have any name and may mix kinds. The text between documents may be what a terminal adds:
+prompts, comments, warnings and HTTP headers.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple
+
+from swarmsim.api.docker_json import responses
+from swarmsim.api.docker_json.shapes import IntegerType, Json, Map, Mismatch, read_all
+from swarmsim.errors import Problem, ScenarioError, describe_value
+from ..compose.reader import MAX_BYTES, KeyPath, line_in, parse_yaml
+from ..problems import MAX_PROBLEMS
+
+#: The command that saves each kind of object.
+SAVE_COMMANDS = {
+    "node": "docker node inspect $(docker node ls -q) > nodes.json",
+    "service": "docker service inspect $(docker service ls -q) > services.json",
+    "task": "docker inspect $(docker service ps -q $(docker service ls -q)) > tasks.json",
+    "network": "docker network inspect $(docker network ls -q) > networks.json",
+    "swarm": "docker info --format json > info.json",
+}
+NODES_COMMAND = SAVE_COMMANDS["node"]
+
+_SHAPES = {
+    "node": responses.NODE,
+    "service": responses.SERVICE,
+    "task": responses.TASK,
+    "network": responses.NETWORK,
+    "swarm": responses.SWARM,
+}
+#: Patterns for the first line of Docker's tables and of `--pretty` output.
+_TABLE_HEADERS = {
+    "node": r"ID\s+HOSTNAME\s|ID:\s+\w{25}\s+(Labels|Hostname):",
+    "service": r"ID\s+NAME\s+MODE\s|ID:\s+\w{25}\s+Name:",
+    "task": r"ID\s+NAME\s+IMAGE\s+NODE\s",
+    "network": r"NETWORK ID\s+NAME\s",
+}
+#: For each kind, a field that only the JSON output of `ls` or `ps` has.
+_SUMMARY_FIELDS = {"node": "Hostname", "service": "Replicas", "task": "CurrentState", "network": "IPv6"}
+#: The limit for one file; the tasks of a large swarm take much more space than any scenario.
+MAX_JSON_BYTES = 256 << 20
+_EXPECTED = {str: "a string", bool: "true or false without quotes", float: "a number without quotes"}
+_SKIPPED = re.compile(
+    r"(?:[\s\ufeff]+|(?:#|//|```|HTTP/\d|WARNING|[A-Z][\w -]{0,60}: |[^\n\"{]{0,200}?\b(?:docker|curl) ).*)*"
+)
+
+
+@dataclass
+class InspectedObjects:
+    """The objects read so far, by kind, in the shapes of `docker_json.answers`. `other` counts ignored objects."""
+
+    objects: dict[str, list[Json]] = field(default_factory=lambda: {kind: [] for kind in _SHAPES})
+    other: int = 0
+
+    def add(self, text: str, file: str) -> None:
+        """Add the objects in the text, or raise `ScenarioError`. An object replaces an earlier one with the same ID."""
+        _reject_tables(text, file)
+        problems = []
+        for document in _documents(text, file):
+            errors = []
+            for path, item in _objects_in(document.data):
+                kind = _kind(item, file)
+                if kind is None:
+                    self.other += 1
+                    continue
+                parsed, mismatches = read_all(item, _SHAPES[kind])
+                self.objects[kind].append(parsed)
+                errors += [(kind, path, mismatch) for mismatch in mismatches]
+            problems += _problems(errors[:MAX_PROBLEMS], document, file)
+        if problems:
+            raise ScenarioError(problems[:MAX_PROBLEMS])
+        for kind, objects in self.objects.items():
+            by_id = {item.get("ID") or item.get("Id") or index: item for index, item in enumerate(objects)}
+            self.objects[kind] = list(by_id.values())
+
+
+class _Document(NamedTuple):
+    data: Any
+    text: str
+    lines_before: int
+
+
+def inspected_nodes(text: str, file: str) -> list[Any] | None:
+    """Return the nodes in the text, or None if it is not from `docker node inspect`. May raise `ScenarioError`."""
+    _reject_tables(text, file)
+    has_key = r"(?<![\w.-])({})[\"']?\s*:"
+    is_cluster = re.search(has_key.format("managers"), text) and not re.search(has_key.format("Spec"), text)
+    if is_cluster or not re.search(has_key.format("Spec|Description|Hostname"), text):
+        return None
+    inspected = InspectedObjects()
+    inspected.add(text, file)
+    return inspected.objects["node"] or None
+
+
+def _reject_tables(text: str, file: str) -> None:
+    for kind, pattern in _TABLE_HEADERS.items():
+        if re.match(rf"\s*(?:{pattern})", text):
+            raise ScenarioError(
+                [Problem(file, 0, f"this is Docker's output for people, not JSON; run: {SAVE_COMMANDS[kind]}")]
+            )
+
+
+def _documents(text: str, file: str) -> list[_Document]:
+    """Split the text into JSON documents. Text that is only valid as YAML, such as JSON with comments, is one."""
+    documents: list[_Document] = []
+    decoder, end, lines, start = json.JSONDecoder(parse_float=_number), 0, 0, 0
+    while (skipped := _SKIPPED.match(text, end)) and skipped.end() < len(text):
+        lines, start = lines + text.count("\n", start, skipped.end()), skipped.end()
+        try:
+            data, end = decoder.raw_decode(text, start)
+        except (ValueError, RecursionError) as error:
+            return [_Document(_as_yaml(text, file, error), text, 0)]
+        documents.append(_Document(data, text[start:end], lines))
+    if not documents and text.strip():
+        documents.append(_Document(_as_yaml(text, file, None), text, 0))
+    return documents
+
+
+def _as_yaml(text: str, file: str, error: Exception | None) -> Any:
+    """Parse the text as YAML. On failure, report the position of the JSON `error` without quoting the data."""
+    try:
+        data = parse_yaml(text, file=file)[0] if len(text) <= MAX_BYTES else None
+    except ScenarioError:
+        data = None
+    if isinstance(data, list | dict) and any(_kind(item, file) for _, item in _objects_in(data)):
+        return data
+    if isinstance(data, dict) and data.keys() & {"services", "cluster"}:
+        message = "a scenario" if "cluster" in data else "a stack file"
+        hint = "`swarmsim run` and `swarmsim survive` read it as it is"
+        raise ScenarioError([Problem(file, 0, f"this is {message}, not output of `docker ... inspect`; {hint}")])
+    message, line = "this is not JSON", 0
+    if isinstance(error, json.JSONDecodeError):
+        line = error.lineno
+        message = f"this is not valid JSON ({error.msg.removesuffix(' at').lower()} at column {error.colno})"
+        if not text[error.pos :].strip() or (error.msg.startswith("Unterminated") and "\n" not in text[error.pos :]):
+            message = "the JSON ends too early, so the file is incomplete"
+    elif text.lstrip().startswith(("Error", "Cannot connect")):
+        message = f"this is an error message from Docker: {text.strip().splitlines()[0][:200]}"
+    raise ScenarioError([Problem(file, line, f"{message}; save it again, for example with: {NODES_COMMAND}")])
+
+
+def _number(text: str) -> float:
+    """Parse a float, and return an int if it is whole, because some tools write integers as 2.0 or 2e9."""
+    number = float(text)
+    return int(number) if number.is_integer() else number
+
+
+def _objects_in(data: Any, path: KeyPath = ()) -> Iterator[tuple[KeyPath, Any]]:
+    """Yield a document's objects, looking inside nested lists, `docker info` and wrappers like {"nodes": [...]}."""
+    inner: Any = None
+    if isinstance(data, list):
+        inner = enumerate(data)
+    elif isinstance(data, Mapping) and ("Swarm" in data or "Cluster" in data):
+        inner = [(key, data[key]) for key in ("Swarm", "Cluster") if key in data]
+    elif isinstance(data, Mapping) and not {"id", "spec", "name"} & {str(key).lower() for key in data}:
+        inner = [(key, value) for key, value in data.items() if isinstance(value, list | Mapping)] or None
+    if inner is None or len(path) > 3:
+        yield path, data
+        return
+    for key, value in inner:
+        yield from _objects_in(value, (*path, key))
+
+
+def _kind(item: Any, file: str) -> str | None:
+    """Return the kind of an object, or None for secrets, configs, containers and others that are not imported."""
+    if not isinstance(item, Mapping):
+        return None
+    fields = {str(key).lower(): value for key, value in item.items()}
+    if set(fields) == {"message"}:
+        raise ScenarioError(
+            [Problem(file, 0, f"this is an error response from Docker: {str(item.get('message'))[:300]}")]
+        )
+    for kind, key in _SUMMARY_FIELDS.items():
+        if key in item and not {"spec", "ipam"} & set(fields):
+            ls = "service ps" if kind == "task" else f"{kind} ls"
+            text = f"this is the output of `docker {ls}`, which lacks most fields; run: {SAVE_COMMANDS[kind]}"
+            raise ScenarioError([Problem(file, 0, text)])
+    spec = {str(key).lower() for key in fields["spec"]} if isinstance(fields.get("spec"), Mapping) else set()
+    if "desiredstate" in fields or "serviceid" in fields:
+        return "task"
+    if "tasktemplate" in spec or "endpoint" in fields:
+        return "service"
+    if "description" in fields or "managerstatus" in fields or "role" in spec:
+        return "node"
+    if "ipam" in fields:
+        return "network"
+    return "swarm" if "raft" in spec else None
+
+
+def _problems(errors: list[tuple[str, KeyPath, Mismatch]], document: _Document, file: str) -> list[Problem]:
+    if not errors:
+        return []
+    try:
+        lines = parse_yaml(document.text.replace("\t", " "), file=file)[1] if len(document.text) <= MAX_BYTES else {}
+    except ScenarioError:
+        lines = {}
+    problems = []
+    for kind, path, mismatch in errors:
+        line = document.lines_before + (line_in(lines)((*path, *mismatch.path)) or 1)
+        problems.append(
+            Problem(
+                file, line, f"`{'.'.join(map(str, mismatch.path))}` of a {kind} {_describe_mismatch(kind, mismatch)}"
+            )
+        )
+    return problems
+
+
+def _describe_mismatch(kind: str, mismatch: Mismatch) -> str:
+    path, value, shape = mismatch
+    if value is None:
+        return f"is missing; save the {kind}s with: {SAVE_COMMANDS[kind]}"
+    actual = (
+        f"the string {json.dumps(value[:60], ensure_ascii=False)}" if isinstance(value, str) else describe_value(value)
+    )
+    if "Env" in path or (isinstance(value, str) and {"Command", "Args", "Test", "Options"}.intersection(path)):
+        actual = "of the wrong type"  # the value may be a password
+    if isinstance(shape, set):
+        return f"is {actual}; expected one of {', '.join(sorted(shape))}"
+    if isinstance(shape, IntegerType):
+        return f"is {actual}; expected a whole number{' from 0' if shape.low == 0 else ''} without quotes"
+    if isinstance(shape, dict | Map | list):
+        return f"is {actual}; expected {'a list' if isinstance(shape, list) else 'an object'}"
+    return f"is {actual}; expected {_EXPECTED[shape]}"
+
+
+__all__ = ["NODES_COMMAND", "SAVE_COMMANDS", "InspectedObjects", "inspected_nodes"]

@@ -1,0 +1,319 @@
+"""Base classes for faults: how a fault is configured, started and ended.
+
+A fault is a pydantic model, selected by its verb (docs/scenarios.md#faults). The keys `at`, `for` and `name` of its
+timeline entry apply to all faults. `runner.timeline` waits for the entry's time, resolves its targets, and then runs:
+
+    with fault.active(cluster, injection):
+        yield env.timeout(injection.duration)
+
+The Raft, manager and agent code does not depend on faults. A *seq* is the sequence number of an event in the trace.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from contextlib import AbstractContextManager, contextmanager
+from dataclasses import dataclass, field
+from random import Random
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Literal, Self
+
+from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, WithJsonSchema, model_validator
+
+from swarmsim.api.values import Micros, format_duration, parse_times
+from swarmsim.trace.events import FaultEnded, FaultStarted
+from swarmsim.world.sim import rng
+from swarmsim.world.sim.links import PORT_GOSSIP
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+    from swarmsim.world.sim.host import Host
+
+
+Times = Annotated[
+    tuple[Micros, Micros],
+    BeforeValidator(parse_times),
+    WithJsonSchema({"type": "string", "description": "TIMES: 30s, or a range 1s..3s", "examples": ["30s", "1s..3s"]}),
+]
+RawSelector = Annotated[
+    Any,  # a selector as written (docs/scenarios.md#selectors); scenario.selectors parses it
+    WithJsonSchema(
+        {"anyOf": [{"type": "string"}, {"type": "array"}], "description": "a selector, docs/scenarios.md#selectors"}
+    ),
+]
+Direction = Literal["both", "in", "out"]
+
+
+def format_times(times: tuple[Micros, Micros]) -> str:
+    """Format a time range as `1s..3s`, or as `30s` if both ends are equal."""
+    low, high = times
+    return format_duration(low) if low == high else f"{format_duration(low)}..{format_duration(high)}"
+
+
+@dataclass
+class Injection:
+    """One application of a fault in one run, with its targets and duration already chosen."""
+
+    #: The name of the timeline entry.
+    entry: str
+    seed: int
+    nodes: tuple[str, ...] = ()
+    peers: tuple[str, ...] = ()
+    tasks: tuple[tuple[str, str, str], ...] = ()  # (node, task id, name)
+    duration: Micros | None = None  # None if the fault lasts until the end of the run
+    cause: int = 0
+    #: The number of faults that keep each node off. All injections of a run share it, because faults can overlap.
+    hold_counts: dict[str, int] = field(default_factory=dict)
+    start_seq: int = 0  # the seq of the FaultStarted event, once the fault has started
+    state: Any = None  # the return value of `Fault.begin`
+
+
+class Fault(BaseModel):
+    """Base class of all faults. `verb` is the fault's key in a scenario file."""
+
+    model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True)
+
+    verb: ClassVar[str]
+    #: Field that holds a selector -> the kind of object it selects.
+    selector_fields: ClassVar[dict[str, str]]
+    stops_containers: ClassVar[bool] = False  # the fault can cause containers to be stopped gracefully
+    includes_internal_links: ClassVar[bool] = False  # the links between the target nodes are affected too
+    #: True if gossip has no side effects under this fault, so that `test` can skip it. False for a fault that draws a
+    #: random number for each packet, or that puts all packets of a host into one queue.
+    independent_of_gossip: ClassVar[bool] = False
+    delays_work: ClassVar[bool] = False  # messages or writes take longer while the fault is active
+    holds_messages: ClassVar[bool] = False  # messages can still arrive late after the fault has ended
+    needs_swarm: ClassVar[bool] = False  # the fault has no effect on a Raft-only cluster
+    generated: ClassVar[bool] = True  # `explore` uses the fault in generated scenarios
+    in_raft_viewer: ClassVar[bool] = False  # `play` offers the fault for a Raft-only cluster
+    #: The text that the report prints after the node names when the fault ends: (singular, plural).
+    recovery_text: ClassVar[tuple[str, str]] = ("is back to normal", "are back to normal")
+
+    @property
+    def duration_range(self) -> tuple[Micros, Micros] | None:
+        """The value of `for`, or None if the fault is instant or lasts until the end of the run."""
+        times: tuple[Micros, Micros] | None = getattr(self, "for_", None)
+        return times
+
+    @property
+    def is_instant(self) -> bool:
+        """True if the fault ends as soon as it has been applied."""
+        return "for_" not in type(self).model_fields
+
+    @property
+    def crash_kind(self) -> str:
+        """The way the fault ends its nodes' engines (`HostCrashed.how`), or "" if they keep running."""
+        return ""
+
+    def detail(self) -> str:
+        """Format the fault's settings for reports."""
+        return ""
+
+    def why_not_applicable(self, cluster: Cluster, injection: Injection) -> str:
+        """Return the reason why the fault cannot be applied now, or "". An inapplicable fault does not fire."""
+        return ""
+
+    def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
+        """Return the reason why the fault had no effect, or "". Called at the end of the run, if the fault fired."""
+        return ""
+
+    @property
+    def stops_traffic(self) -> bool:
+        """True if the fault can affect traffic between containers, which is not simulated packet by packet."""
+        return False
+
+    def begin(self, cluster: Cluster, injection: Injection) -> Any:
+        """Apply the fault. The return value is passed to `undo` as `state`."""
+        raise NotImplementedError
+
+    def undo(self, cluster: Cluster, injection: Injection, state: Any, cause: int) -> None:
+        """Revert the fault."""
+
+    def active(self, cluster: Cluster, injection: Injection) -> AbstractContextManager[None]:
+        """Apply the fault for the duration of a `with` block. If the run ends first, the fault stays active."""
+        return _active(self, cluster, injection)
+
+
+@contextmanager
+def _active(fault: Fault, cluster: Cluster, injection: Injection) -> Iterator[None]:
+    trace, env = cluster.trace, cluster.env
+    nodes = injection.nodes or tuple(dict.fromkeys(node for node, _, _ in injection.tasks))
+    tasks = tuple(name for _, _, name in injection.tasks)
+    details = fault.detail(), fault.is_instant, tasks, fault.stops_containers, fault.crash_kind
+    started = FaultStarted(injection.entry, fault.verb, nodes, injection.peers, injection.duration, *details)
+    injection.start_seq = trace.record(started, int(env.now), injection.cause)
+    state = injection.state = fault.begin(cluster, injection)
+    yield  # no `try`: a finished run closes its processes and must not undo its faults
+    if fault.is_instant:
+        return
+    seq = trace.record(
+        FaultEnded(injection.entry, fault.verb, nodes, fault.crash_kind), int(env.now), injection.start_seq
+    )
+    fault.undo(cluster, injection, state, seq)
+
+
+def count_disk_reads(cluster: Cluster, injection: Injection) -> int:
+    return sum(cluster.hosts[name].disk.reads for name in injection.nodes)
+
+
+@dataclass
+class HostOutage:
+    """The state of one injection of a `HostFault`."""
+
+    #: Nodes that the fault turned off, or was the last to keep off.
+    effect_count: int = 0
+    is_over: bool = False
+
+
+class HostFault(Fault):
+    """Base class of faults that turn engines off. An engine starts again when the last such fault on it ends."""
+
+    for_: Times | None = Field(None, alias="for")
+
+    def turn_off(self, host: Host, injection: Injection) -> None:
+        """Apply the fault to a host whose engine is running."""
+        raise NotImplementedError
+
+    def keep_off(self, host: Host, injection: Injection) -> None:
+        """Apply the fault to a host whose engine is already off."""
+        host.stay_off()
+
+    def begin(self, cluster: Cluster, injection: Injection) -> HostOutage:
+        outage = HostOutage()
+        for name in injection.nodes:
+            injection.hold_counts[name] = injection.hold_counts.get(name, 0) + 1
+            host = cluster.hosts[name]
+            if host.up or injection.hold_counts[name] == 1 or (self.crash_kind == "power" and host.refuses_connections):
+                outage.effect_count += 1
+            if host.up:
+                self.turn_off(host, injection)
+            else:
+                self.keep_off(host, injection)
+        return outage
+
+    def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
+        """Count keeping a node off for longer as an effect, even if the node was already off."""
+        outage: HostOutage = injection.state
+        if outage.effect_count or (
+            not outage.is_over and any(injection.hold_counts[name] == 1 for name in injection.nodes)
+        ):
+            return ""
+        return f"{', '.join(injection.nodes)} {'was' if len(injection.nodes) == 1 else 'were'} already off"
+
+    def undo(self, cluster: Cluster, injection: Injection, state: HostOutage, cause: int) -> None:
+        state.is_over = True
+        for name in injection.nodes:
+            injection.hold_counts[name] -= 1
+            if not injection.hold_counts[name] and not cluster.hosts[name].up:
+                state.effect_count += 1
+                cluster.hosts[name].start(cause)
+
+
+class SlowFault(Fault):
+    """Base class of faults whose `is` key selects a failure mode. With `is: slow`, `by` gives the delay."""
+
+    model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True, populate_by_name=True)
+
+    slowed_operation: ClassVar[str]  # the operation that takes longer, for error messages
+    is_: str = Field(alias="is")
+    by: Times | None = None
+    for_: Times | None = Field(None, alias="for")
+
+    @model_validator(mode="after")
+    def _check_by(self) -> Self:
+        if self.is_ == "slow" and self.by is None:
+            raise ValueError(
+                f"`by` is missing in `{self.verb}`; write by: 50ms..200ms, the extra time that {self.slowed_operation} takes"
+            )
+        if self.is_ != "slow" and self.by is not None:
+            raise ValueError(f"`by` sets how slow a {self.verb} is and has no effect with is: {self.is_}; remove it")
+        return self
+
+    def detail(self) -> str:
+        return f"slow by {format_times(self.by)}" if self.by is not None else self.is_
+
+
+class LinkFault(Fault):
+    """Base class of faults that affect packets between the target nodes and `peers` (default: all others)."""
+
+    for_: Times | None = Field(None, alias="for")
+    peers: RawSelector = None
+    direction: Direction = "both"
+
+    def make_rule(self, cluster: Cluster, injection: Injection) -> LinkRule:
+        raise NotImplementedError
+
+    def begin(self, cluster: Cluster, injection: Injection) -> LinkRule:
+        rule = self.make_rule(cluster, injection)
+        if not cluster.spec.gossip and rule.port in (0, PORT_GOSSIP) and getattr(self, "share", 1) != 0:
+            rule.may_affect_skipped_gossip = rule.affects([name for name, host in cluster.hosts.items() if host.up])
+        cluster.network.install(rule)
+        return rule
+
+    def undo(self, cluster: Cluster, injection: Injection, state: LinkRule, cause: int) -> None:
+        cluster.network.remove(state, cause)
+
+    @property
+    def stops_traffic(self) -> bool:
+        return True
+
+    def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
+        rule: LinkRule = injection.state
+        return "" if rule.effect_count or rule.may_affect_skipped_gossip else "it affected no packet"
+
+    def format_direction(self) -> str:
+        return {"both": "", "in": "in only", "out": "out only"}[self.direction]
+
+
+class LinkRule:
+    """The rule that a link fault installs in `sim.network`. Direction `in` selects packets sent to the nodes."""
+
+    def __init__(
+        self, injection: Injection, names: list[str], direction: str, port: int = 0, protocol: str = ""
+    ) -> None:
+        self.effect_count = 0
+        self.may_affect_skipped_gossip = False  # gossip packets cannot be counted in a run that skips gossip
+        self.port = port
+        self.protocol = protocol
+        self.entry = injection.entry
+        self.cause = injection.start_seq
+        self.seed = injection.seed
+        self.nodes = frozenset(injection.nodes)
+        self.peers = frozenset(injection.peers or (n for n in names if n not in self.nodes))
+        self.inward = direction in ("both", "in")
+        self.outward = direction in ("both", "out")
+        self._streams: dict[tuple[str, str], Random] = {}
+
+    def random_stream(self, stream_name: str, src: str, dst: str) -> Random:
+        """Return the random stream for packets from `src` to `dst`. Each direction has its own."""
+        random_source = self._streams.get((src, dst))
+        if random_source is None:
+            random_source = self._streams[src, dst] = rng.stream(self.seed, stream_name, self.entry, src, dst)
+        return random_source
+
+    def applies_to(self, src: str, dst: str) -> bool:
+        return bool(
+            (self.inward and dst in self.nodes and src in self.peers)
+            or (self.outward and src in self.nodes and dst in self.peers)
+        )
+
+    def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, Any] | None:
+        raise NotImplementedError
+
+    def blocks(self, src: str, dst: str) -> bool:
+        return False
+
+    def affects(self, nodes: Collection[str]) -> bool:
+        return not (self.nodes.isdisjoint(nodes) or self.peers.isdisjoint(nodes))
+
+
+__all__ = [
+    "RawSelector",
+    "Direction",
+    "Fault",
+    "Injection",
+    "HostFault",
+    "LinkFault",
+    "LinkRule",
+    "Times",
+    "format_times",
+]

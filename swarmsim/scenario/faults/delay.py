@@ -1,0 +1,43 @@
+"""The `delay` fault: adds latency to each packet, drawn separately for each link (docs/scenarios.md#faults)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from swarmsim.api.values import Micros
+from .base import Injection, LinkFault, LinkRule, RawSelector, Times, format_times
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+class Delay(LinkFault):
+    """Add the latency given in `by` to each packet between the nodes and their peers."""
+
+    verb: ClassVar[str] = "delay"
+    in_raft_viewer: ClassVar[bool] = True
+    selector_fields: ClassVar[dict[str, str]] = {"delay": "nodes", "peers": "nodes"}
+    delays_work: ClassVar[bool] = True
+    holds_messages: ClassVar[bool] = True
+
+    delay: RawSelector
+    by: Times
+
+    def detail(self) -> str:
+        return " ".join(filter(None, (f"by {format_times(self.by)}", self.format_direction())))
+
+    def make_rule(self, cluster: Cluster, injection: Injection) -> DelayRule:
+        return DelayRule(injection, cluster.names, self.direction, self.by)
+
+
+class DelayRule(LinkRule):
+    def __init__(self, injection: Injection, names: list[str], direction: str, by: tuple[Micros, Micros]) -> None:
+        super().__init__(injection, names, direction)
+        self.low, self.high = by
+
+    def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, Micros] | None:
+        if not self.applies_to(src, dst):
+            return None
+        if self.low == self.high:
+            return ("delay", self.low)
+        return ("delay", self.random_stream("delay", src, dst).randint(self.low, self.high))

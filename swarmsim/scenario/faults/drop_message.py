@@ -1,0 +1,49 @@
+"""The `drop_message` fault: drops one Raft or gossip message that is in flight (docs/scenarios.md#faults).
+
+Clicking a message in `swarmsim play` records this fault. The message is not retransmitted. SwarmKit's Raft transport
+loses messages in the same way when a peer's queue is full.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Annotated, ClassVar, Literal
+
+from pydantic import Field, StrictInt
+
+from swarmsim.api.messages import RaftEnvelope
+from swarmsim.api.values import Micros
+from .base import Fault, Injection, RawSelector
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+    from swarmsim.world.sim.network import Packet
+
+
+class DropMessage(Fault):
+    """Drop one message that is in flight from the nodes to their peers."""
+
+    verb: ClassVar[str] = "drop_message"
+    selector_fields: ClassVar[dict[str, str]] = {"drop_message": "nodes", "peers": "nodes"}
+    generated: ClassVar[bool] = False  # at a random time there is rarely a message to drop
+
+    drop_message: RawSelector
+    peers: RawSelector = None
+    protocol: Literal["raft", "gossip"] = "raft"
+    position: Annotated[StrictInt, Field(ge=1)] = 1  # in the order of arrival
+
+    def detail(self) -> str:
+        return self.protocol
+
+    def _in_flight(self, cluster: Cluster, injection: Injection) -> list[tuple[Micros, Packet]]:
+        arrivals = cluster.network.in_flight(self.protocol, injection.nodes, injection.peers)
+        return [arrival for arrival in arrivals if self.protocol == "gossip" or type(arrival[1].body) is RaftEnvelope]
+
+    def why_not_applicable(self, cluster: Cluster, injection: Injection) -> str:
+        if len(self._in_flight(cluster, injection)) >= self.position:
+            return ""
+        senders, receivers = ", ".join(injection.nodes), ", ".join(injection.peers)
+        return f"no such {self.protocol} message is on its way from {senders} to {receivers}"
+
+    def begin(self, cluster: Cluster, injection: Injection) -> None:
+        due, packet = self._in_flight(cluster, injection)[self.position - 1]
+        cluster.network.discard(packet, due)

@@ -1,0 +1,33 @@
+"""The `eavesdrop` fault: an attacker reads the traffic on some links (docs/scenarios.md#faults).
+
+The check *nothing in clear* (`checks.nothing_in_clear`) works out what the attacker could read.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
+
+from .base import Fault, Injection, RawSelector, Times
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+class Eavesdrop(Fault):
+    """Capture the traffic on the links of these nodes."""
+
+    verb: ClassVar[str] = "eavesdrop"
+    recovery_text: ClassVar[tuple[str, str]] = ("is no longer eavesdropped on", "are no longer eavesdropped on")
+    selector_fields: ClassVar[dict[str, str]] = {"eavesdrop": "nodes", "peers": "nodes"}
+    includes_internal_links: ClassVar[bool] = True
+    independent_of_gossip: ClassVar[bool] = True
+    generated: ClassVar[bool] = False  # it does no harm
+
+    eavesdrop: RawSelector
+    peers: RawSelector = None
+    for_: Times | None = Field(None, alias="for")
+
+    def begin(self, cluster: Cluster, injection: Injection) -> None:
+        """Do nothing, because eavesdropping does not change any packet."""

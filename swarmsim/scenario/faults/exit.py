@@ -1,0 +1,28 @@
+"""The `exit` fault: containers exit with code 0, as after a handled signal (docs/scenarios.md#faults)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from .base import Fault, Injection, RawSelector
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+class Exit(Fault):
+    """Make the containers of tasks exit with code 0, which `condition: on-failure` does not restart."""
+
+    verb: ClassVar[str] = "exit"
+    selector_fields: ClassVar[dict[str, str]] = {"exit": "tasks"}
+    independent_of_gossip: ClassVar[bool] = True
+    generated: ClassVar[bool] = False  # `x-sim: {run: ...}` covers this, and seeds must keep their scenarios
+
+    exit: RawSelector
+
+    def detail(self) -> str:
+        return "code 0"
+
+    def begin(self, cluster: Cluster, injection: Injection) -> None:
+        for node, task, _ in injection.tasks:
+            cluster.engines[node].kill(task, code=0, cause=injection.start_seq)

@@ -1,0 +1,45 @@
+"""The `freeze` fault: suspends the engine's process, as SIGSTOP does (docs/scenarios.md#faults).
+
+Connections stay open, the kernel buffers incoming packets, and containers keep running. The engine resumes unaware of
+the pause: its timers fire late, and it answers requests that timed out long ago.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
+
+from .base import Fault, Injection, RawSelector, Times
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+class Freeze(Fault):
+    """Suspend engines; after `for` they resume where they left off."""
+
+    verb: ClassVar[str] = "freeze"
+    recovery_text: ClassVar[tuple[str, str]] = ("resumes", "resume")
+    in_raft_viewer: ClassVar[bool] = True
+    selector_fields: ClassVar[dict[str, str]] = {"freeze": "nodes"}
+    stops_containers: ClassVar[bool] = True  # a node marked DOWN stops its tasks when it resumes, if they were replaced
+
+    freeze: RawSelector
+    for_: Times | None = Field(None, alias="for")
+
+    def why_not_applicable(self, cluster: Cluster, injection: Injection) -> str:
+        off = [name for name in injection.nodes if not cluster.hosts[name].up]
+        return f"{off[0]} is off" if off else ""
+
+    def begin(self, cluster: Cluster, injection: Injection) -> None:
+        from swarmsim.world.sim.throttle import Throttle
+
+        for name in injection.nodes:
+            Throttle.of(cluster.hosts[name]).freeze(injection.start_seq)
+
+    def undo(self, cluster: Cluster, injection: Injection, state: None, cause: int) -> None:
+        for name in injection.nodes:
+            tempo = cluster.hosts[name].throttle
+            assert tempo is not None, f"{name} was never frozen"
+            tempo.thaw(cause)

@@ -1,0 +1,29 @@
+"""The `kill` fault: containers exit with code 137, as after `docker kill` (docs/scenarios.md#faults)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from .base import Fault, Injection, RawSelector
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+SIGKILL_EXIT_CODE = 137  # 128 + SIGKILL
+
+
+class Kill(Fault):
+    """Kill the containers of tasks (exit code 137)."""
+
+    verb: ClassVar[str] = "kill"
+    selector_fields: ClassVar[dict[str, str]] = {"kill": "tasks"}
+    independent_of_gossip: ClassVar[bool] = True
+
+    kill: RawSelector
+
+    def detail(self) -> str:
+        return f"exit {SIGKILL_EXIT_CODE}"
+
+    def begin(self, cluster: Cluster, injection: Injection) -> None:
+        for node, task, _ in injection.tasks:
+            cluster.engines[node].kill(task, code=SIGKILL_EXIT_CODE, cause=injection.start_seq)

@@ -1,0 +1,44 @@
+"""The `memory` fault: nodes run out of memory (docs/scenarios.md#faults)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Annotated, ClassVar
+
+from pydantic import BeforeValidator, Field, WithJsonSchema
+
+from swarmsim.api.values import format_size, parse_size
+from .base import Fault, Injection, RawSelector, Times
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+Size = Annotated[int, BeforeValidator(parse_size), WithJsonSchema({"type": "string", "examples": ["1GiB"]})]
+
+
+class MemoryShortage(Fault):
+    """Use up the memory of nodes with a process outside the swarm; the kernel kills containers that no longer fit."""
+
+    verb: ClassVar[str] = "memory"
+    recovery_text: ClassVar[tuple[str, str]] = ("has enough memory again", "have enough memory again")
+    independent_of_gossip: ClassVar[bool] = True
+    selector_fields: ClassVar[dict[str, str]] = {"memory": "nodes"}
+    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and seeds must keep their scenarios
+
+    memory: RawSelector
+    free: Size = 0
+    for_: Times | None = Field(None, alias="for")
+
+    def detail(self) -> str:
+        return f"{format_size(self.free) if self.free else 'nothing'} is left for containers"
+
+    def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
+        has_killed = any(injection.start_seq in cluster.engines[node].memory.killed_by for node in injection.nodes)
+        return "" if has_killed else "no container ran out of memory"
+
+    def begin(self, cluster: Cluster, injection: Injection) -> None:
+        for node in injection.nodes:
+            cluster.engines[node].memory.shrink(self.free, injection.start_seq)
+
+    def undo(self, cluster: Cluster, injection: Injection, state: None, cause: int) -> None:
+        for node in injection.nodes:
+            cluster.engines[node].memory.restore(injection.start_seq)

@@ -1,0 +1,26 @@
+"""The `oom` fault: containers run out of memory and are killed immediately (docs/scenarios.md#faults)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from .base import Fault, Injection, RawSelector
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+class Oom(Fault):
+    """Make the containers of tasks leak memory until the kernel kills them."""
+
+    verb: ClassVar[str] = "oom"
+    independent_of_gossip: ClassVar[bool] = True
+    selector_fields: ClassVar[dict[str, str]] = {"oom": "tasks"}
+    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and seeds must keep their scenarios
+
+    oom: RawSelector
+
+    def begin(self, cluster: Cluster, injection: Injection) -> None:
+        for node, task, _ in injection.tasks:
+            engine = cluster.engines[node]
+            engine.memory.leak(engine.containers[task], injection.start_seq)

@@ -1,0 +1,60 @@
+"""The `reorder` fault: delays some packets so that later ones overtake them (docs/scenarios.md#faults).
+
+Datagrams arrive out of order. TCP restores the order, so a late segment delays the segments behind it.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from swarmsim.api.values import Micros
+from .base import Injection, LinkFault, LinkRule, RawSelector, Times, format_times
+from .loss import Percentage, format_percentage
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+class Reorder(LinkFault):
+    """Delay a percentage of the packets between the nodes and their peers, so that they arrive out of order."""
+
+    verb: ClassVar[str] = "reorder"
+    in_raft_viewer: ClassVar[bool] = True
+    selector_fields: ClassVar[dict[str, str]] = {"reorder": "nodes", "peers": "nodes"}
+    holds_messages: ClassVar[bool] = True
+
+    reorder: RawSelector
+    share: Percentage
+    by: Times
+
+    def detail(self) -> str:
+        return " ".join(
+            filter(None, (f"{format_percentage(self.share)} by {format_times(self.by)}", self.format_direction()))
+        )
+
+    def make_rule(self, cluster: Cluster, injection: Injection) -> SamplingRule:
+        return SamplingRule(injection, cluster.names, self.direction, "delay", self.share, self.by)
+
+
+class SamplingRule(LinkRule):
+    """A rule that applies `action` (delay or duplicate) to a random sample of packets, with a random delay."""
+
+    def __init__(
+        self,
+        injection: Injection,
+        names: list[str],
+        direction: str,
+        action: str,
+        probability: float,
+        by: tuple[Micros, Micros],
+    ) -> None:
+        super().__init__(injection, names, direction)
+        self.action = action
+        self.probability = probability
+        self.by = by
+
+    def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> tuple[str, Micros] | None:
+        if not self.applies_to(src, dst):
+            return None
+        random_source = self.random_stream(self.action, src, dst)
+        return (self.action, random_source.randint(*self.by)) if random_source.random() < self.probability else None

@@ -1,0 +1,75 @@
+"""The `slow` fault: a node's engine is starved of CPU time (docs/scenarios.md#faults).
+
+Every message is handled late but in order, including messages within the engine. Containers are not slowed down.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
+
+from swarmsim.api.values import Micros
+from swarmsim.world.sim import rng
+from .base import Fault, Injection, LinkRule, RawSelector, Times, format_times
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+    from swarmsim.world.sim.throttle import Slowdown, Throttle
+
+
+class Slow(Fault):
+    """Make engines handle each message later, by the time given in `by`."""
+
+    verb: ClassVar[str] = "slow"
+    recovery_text: ClassVar[tuple[str, str]] = ("is back to normal speed", "are back to normal speed")
+    in_raft_viewer: ClassVar[bool] = True
+    selector_fields: ClassVar[dict[str, str]] = {"slow": "nodes"}
+    delays_work: ClassVar[bool] = True
+    holds_messages: ClassVar[bool] = True
+
+    slow: RawSelector
+    by: Times
+    for_: Times | None = Field(None, alias="for")
+
+    def detail(self) -> str:
+        return f"by {format_times(self.by)}"
+
+    def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
+        slowdowns: list[tuple[Throttle, Slowdown]] = injection.state[1]
+        return (
+            ""
+            if any(slowness.effect_count and slowness.by[1] for _, slowness in slowdowns)
+            else "it delayed no message"
+        )
+
+    def begin(self, cluster: Cluster, injection: Injection) -> tuple[PassThroughRule, list[tuple[Throttle, Slowdown]]]:
+        from swarmsim.world.sim.throttle import Throttle
+
+        rule = PassThroughRule(injection, cluster.names, "both")
+        slowdowns = []
+        for name in injection.nodes:
+            tempo = Throttle.of(cluster.hosts[name])
+            random_source = rng.stream(injection.seed, "slow", injection.entry, name)
+            slowdowns.append((tempo, tempo.slow_down(self.by, random_source)))
+        cluster.network.install(rule)
+        return rule, slowdowns
+
+    def undo(
+        self,
+        cluster: Cluster,
+        injection: Injection,
+        state: tuple[PassThroughRule, list[tuple[Throttle, Slowdown]]],
+        cause: int,
+    ) -> None:
+        rule, slowdowns = state
+        for tempo, slowness in slowdowns:
+            tempo.speed_up(slowness)
+        cluster.network.remove(rule, cause)
+
+
+class PassThroughRule(LinkRule):
+    """A rule that passes every packet. Its presence stops the nodes from skipping heartbeats and probes."""
+
+    def verdict(self, src: str, dst: str, stream: bool, now: Micros) -> None:
+        return None

@@ -1,0 +1,57 @@
+"""The `storage` fault: nodes lose a file server or a mount (docs/failures.md#shared-storage-is-away)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
+
+from swarmsim.api.mounts import StorageOutage
+from .base import Fault, Injection, RawSelector, Times
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+    from swarmsim.world.sim.program import Program
+
+
+class StorageFault(Fault):
+    """Take shared storage, or one `path` or volume, away from nodes: its users hang, and new tasks are rejected."""
+
+    verb: ClassVar[str] = "storage"
+    recovery_text: ClassVar[tuple[str, str]] = ("has its storage again", "have their storage again")
+    independent_of_gossip: ClassVar[bool] = True
+    selector_fields: ClassVar[dict[str, str]] = {"storage": "nodes"}
+    stops_containers: ClassVar[bool] = True
+    needs_swarm: ClassVar[bool] = True
+    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and seeds must keep their scenarios
+
+    storage: RawSelector
+    path: str = ""
+    for_: Times | None = Field(None, alias="for")
+
+    def detail(self) -> str:
+        return f"{self.path or 'shared storage'} is away"
+
+    def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
+        storage = self.path or "an NFS or plugin volume, or a path in x-sim: {shared: PATH}"
+        outage: StorageOutage = injection.state[0]
+        return "" if outage.effect_count else f"no task on these nodes mounted {storage}"
+
+    def begin(self, cluster: Cluster, injection: Injection) -> tuple[StorageOutage, list[Program]]:
+        outage, programs = StorageOutage(self.path), []
+        for engine in (cluster.engines[node] for node in injection.nodes):
+            engine.storage_outages.append(outage)
+            users = [container for container in engine.running() if outage.blocks(container.spec.spec.container)]
+            programs += [engine.program(container.task) for container in users]
+        for program in programs:
+            program.hang(f"fault {injection.start_seq}", injection.start_seq)
+        return outage, programs
+
+    def undo(
+        self, cluster: Cluster, injection: Injection, state: tuple[StorageOutage, list[Program]], cause: int
+    ) -> None:
+        outage, programs = state
+        for node in injection.nodes:
+            cluster.engines[node].storage_outages.remove(outage)
+        for program in programs:
+            program.recover(f"fault {injection.start_seq}", "", cause)

@@ -1,0 +1,50 @@
+"""The `unhealthy` fault: containers keep running but stop working (docs/scenarios.md#faults)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import Field
+
+from .base import Fault, Injection, RawSelector, Times
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+    from swarmsim.world.sim.program import Program
+
+
+class Unhealthy(Fault):
+    """Make the containers of tasks hang, so that their requests and health checks fail."""
+
+    verb: ClassVar[str] = "unhealthy"
+    recovery_text: ClassVar[tuple[str, str]] = (
+        "has no hanging container any more",
+        "have no hanging container any more",
+    )
+    independent_of_gossip: ClassVar[bool] = True
+    selector_fields: ClassVar[dict[str, str]] = {"unhealthy": "tasks"}
+    stops_containers: ClassVar[bool] = True
+    generated: ClassVar[bool] = False  # the swarm sees only a failed task, and seeds must keep their scenarios
+
+    unhealthy: RawSelector
+    for_: Times | None = Field(None, alias="for")
+
+    @property
+    def is_instant(self) -> bool:
+        """True without `for`: the hang then lasts until the container exits, so there is nothing to undo."""
+        return self.for_ is None
+
+    def begin(self, cluster: Cluster, injection: Injection) -> list[Program]:
+        programs = [cluster.engines[node].program(task) for node, task, _ in injection.tasks]
+        for program in programs:
+            program.hang(_problem_key(injection), injection.start_seq)
+        return programs
+
+    def undo(self, cluster: Cluster, injection: Injection, state: list[Program], cause: int) -> None:
+        for program in state:
+            program.recover(_problem_key(injection), "", cause)
+
+
+def _problem_key(injection: Injection) -> str:
+    """Return a key that differs from those of overlapping faults, and from service names, which have no spaces."""
+    return f"fault {injection.start_seq}"

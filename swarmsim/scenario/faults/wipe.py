@@ -1,0 +1,68 @@
+"""The `wipe` fault: erases data on a node's disk, with effect from its next start (docs/scenarios.md#faults).
+
+* `what: raft` erases the log and snapshots. The node keeps its certificate, so the other managers recognize its ID when
+  it asks to join. It returns as the same member with an empty log (raft.go `Join`).
+* `what: swarm` erases /var/lib/docker/swarm. The engine starts outside any swarm, and `join` makes it a new node and a
+  new member.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar, Literal
+
+from swarmsim.trace.events import DiskWiped
+from .base import Fault, Injection, RawSelector, count_disk_reads
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+def machines_stored_in(directory: str) -> tuple[str, ...]:
+    """Return the names of the state machines that store their data in the `raft` or `swarm` directory."""
+    from swarmsim.world.node import SWARM_STATE
+
+    return SWARM_STATE if directory == "swarm" else ("raft",)
+
+
+class Wipe(Fault):
+    """Erase a manager's log and snapshots (`what: raft`), or all of a node's swarm state (`what: swarm`)."""
+
+    verb: ClassVar[str] = "wipe"
+    in_raft_viewer: ClassVar[bool] = True
+    selector_fields: ClassVar[dict[str, str]] = {"wipe": "nodes"}
+    independent_of_gossip: ClassVar[bool] = True
+
+    wipe: RawSelector
+    what: Literal["raft", "swarm"] = "raft"
+
+    def detail(self) -> str:
+        return {"raft": "its Raft log and snapshots", "swarm": "all that it knew of the swarm"}[self.what]
+
+    def why_not_applicable(self, cluster: Cluster, injection: Injection) -> str:
+        wiped = machines_stored_in(self.what)
+        for name in injection.nodes:
+            if not any(cluster.hosts[name].disk.peek(machine) for machine in wiped):
+                return f"{name} has nothing of that on its disk"
+        logs = [name for name in cluster.managers if cluster.hosts[name].disk.peek("raft")]
+        if logs and all(name in injection.nodes for name in logs):
+            return "without a log on any disk there is no swarm left to look at"
+        return ""
+
+    def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
+        return (
+            ""
+            if count_disk_reads(cluster, injection) > injection.state
+            else "a node reads its disk only when it starts again"
+        )
+
+    def begin(self, cluster: Cluster, injection: Injection) -> int:
+        cluster.network.panic_is_bug = False
+        wiped = machines_stored_in(self.what)
+        for name in injection.nodes:
+            host = cluster.hosts[name]
+            for machine in wiped:
+                host.disk.wipe(machine, while_open=host.up)
+            if self.what == "swarm":
+                cluster.nodes[name].forget_join()
+            cluster.trace.record(DiskWiped(name, wiped), cluster.env.now, injection.start_seq)
+        return count_disk_reads(cluster, injection)

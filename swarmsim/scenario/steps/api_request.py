@@ -1,0 +1,78 @@
+"""The `api` step: one Docker Engine API request, as `swarmsim serve` records it (docs/scenarios.md#steps)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Self
+
+from pydantic import Field, StrictBool, StrictInt, StrictStr, WithJsonSchema, model_validator
+
+from swarmsim.errors import NO_DAEMON, ApiError, ClientError
+from swarmsim.trace.events import StepSent
+from .base import ApiCalls, Step, StepContext
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+    from .daemon.api_writes import Write
+
+Body = Annotated[Any, WithJsonSchema({"type": ["object", "string"], "description": "JSON, as a mapping or as text"})]
+
+
+class ApiRequest(Step):
+    """Send a Docker Engine API request that changes something, such as `POST /services/create`."""
+
+    verb: ClassVar[str] = "api"
+    selector_fields: ClassVar[dict[str, str]] = {"api": "cluster"}
+    generated: ClassVar[bool] = False
+
+    api: StrictStr
+    body: Body = None
+    # A secret's data is replaced by `secret_size` bytes. Two secrets of the same size are equal if their numbers are.
+    secret_size: Annotated[StrictInt, Field(ge=0, le=1 << 24)] = 0
+    secret_number: Annotated[StrictInt, Field(ge=0)] = 0
+    with_registry_auth: StrictBool = False
+    images: dict[str, dict[str, Any]] = Field(default_factory=dict)
+    #: The name of each ID, token or key in the request, such as `service web`. A replay looks up their current values.
+    names: dict[str, StrictStr] = Field(default_factory=dict)
+    #: If true, the request fails with the text of `refused` and never reaches the swarm.
+    not_sent: StrictBool = False
+
+    @model_validator(mode="after")
+    def _is_well_formed(self) -> Self:
+        if self.not_sent and self.refused is None:
+            raise ValueError("`not_sent` needs `refused`, which is the answer that the request gets")
+        try:
+            self.write()
+        except ApiError as error:
+            raise ValueError(error.text) from None
+        except OverflowError:
+            raise ValueError("`secret_number` does not fit into `secret_size` bytes") from None
+        return self
+
+    def write(self) -> Write:
+        from swarmsim.api.docker_json import parse_body
+        from .daemon.api_local import LOCAL_WRITES
+        from .daemon.api_writes import WRITES, WriteRequest, find_write
+
+        kind, id, query = find_write(self.api, WRITES | LOCAL_WRITES)
+        body = parse_body(self.body.encode()) if isinstance(self.body, str) else self.body or {}
+        data = self.secret_number.to_bytes(self.secret_size)
+        return kind(WriteRequest(id, query, body, data, self.with_registry_auth, self.images))
+
+    def start_event(self, cluster: Cluster, context: StepContext) -> StepSent:
+        from .daemon.api_writes import Summary
+        from .daemon.rules import Daemon
+
+        via = self.client_node(cluster, context)
+        summary = self.write().summary(Daemon(cluster, via)) if via else None
+        verb, target, detail, *more = summary or Summary("api", self.api.partition("?")[0])
+        return StepSent(context.entry, verb, target, detail, via, *more)  # type: ignore[arg-type]
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        from .daemon.rules import Daemon
+
+        if self.not_sent and self.refused:
+            raise ClientError(self.refused)
+        via = self.client_node(cluster, context)
+        if not via:
+            raise ClientError(NO_DAEMON)
+        return (yield from self.write().run(Daemon(cluster, via, context.cause)))

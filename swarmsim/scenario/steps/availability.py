@@ -1,0 +1,52 @@
+"""The `drain`, `pause` and `activate` steps: `docker node update --availability` (docs/scenarios.md#steps)."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING, ClassVar
+
+from swarmsim.api.states import Availability
+from .base import ApiCalls, RawSelector, Step, StepContext, update_nodes
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+class SetAvailability(Step):
+    """Base class of the steps that set a node's availability."""
+
+    availability: ClassVar[Availability]
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        yield from update_nodes(cluster, context, lambda spec: replace(spec, availability=self.availability))
+
+
+class Drain(SetAvailability):
+    """Drain nodes: they accept no new tasks, and their tasks are rescheduled on other nodes."""
+
+    verb: ClassVar[str] = "drain"
+    selector_fields: ClassVar[dict[str, str]] = {"drain": "nodes"}
+    stops_containers: ClassVar[bool] = True
+    availability: ClassVar[Availability] = Availability.DRAIN
+
+    drain: RawSelector
+
+
+class Pause(SetAvailability):
+    """Set the availability of nodes to pause: they accept no new tasks, and their tasks keep running."""
+
+    verb: ClassVar[str] = "pause"
+    selector_fields: ClassVar[dict[str, str]] = {"pause": "nodes"}
+    availability: ClassVar[Availability] = Availability.PAUSE
+
+    pause: RawSelector
+
+
+class Activate(SetAvailability):
+    """Set the availability of nodes to active, so that they accept tasks again."""
+
+    verb: ClassVar[str] = "activate"
+    selector_fields: ClassVar[dict[str, str]] = {"activate": "nodes"}
+    availability: ClassVar[Availability] = Availability.ACTIVE
+
+    activate: RawSelector

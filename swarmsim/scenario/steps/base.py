@@ -1,0 +1,292 @@
+"""Base classes for steps: commands that a client sends to a manager's control API, with a timeout of 20 s.
+
+A step is a pydantic model, selected by its verb (docs/scenarios.md#steps). Its `send` method makes the same requests as
+Docker's client: it typically looks up an object and then changes it. A refused command is recorded in the trace, and is
+not an error in the scenario.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Generator, Mapping
+from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple, Self
+
+from pydantic import BaseModel, BeforeValidator, ConfigDict, WithJsonSchema, model_validator
+
+from swarmsim.api.messages import (
+    CreateNetwork,
+    CreateService,
+    GetNetwork,
+    GetNode,
+    GetService,
+    ListObjects,
+    UpdateNode,
+    UpdateService,
+)
+from swarmsim.api.objects import Service
+from swarmsim.api.specs import NetworkSpec, NodeSpec, Placement, Replicated, ServiceSpec
+from swarmsim.api.values import Micros, parse_duration
+from swarmsim.errors import ApiError, ClientError, describe_value
+from swarmsim.trace.events import StepAnswered, StepSent
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+#: How long Docker's client waits for an answer.
+CLIENT_TIMEOUT = 20_000_000
+#: The label that holds a service's image as written in its stack file (cli/compose/convert).
+IMAGE_LABEL = "com.docker.stack.image"
+
+#: A SimPy generator that makes API calls and waits for their answers.
+ApiCalls = Generator[Any, Any, Any]
+
+
+#: Error texts that earlier versions of swarmsim printed -> Docker's texts. Scenarios that quote the old ones still
+#: match.
+_OUTDATED_TEXTS = {
+    "Cannot connect to the Docker daemon. Is": "Cannot connect to the Docker daemon at unix:///var/run/docker.sock. Is",
+    "Failed to remove some resources from stack": "failed to remove some resources from stack",
+}
+#: Earlier versions also put gRPC's prefix before errors that come from the engine or the client.
+_OUTDATED_PREFIX = re.compile(
+    r"^rpc error: code = \w+ desc = "
+    r"(?=Cannot connect|This node is|Timeout was|error during connect|scale can|max-concurrent can|\w+ \S+ not found$)"
+)
+
+
+def parse_text(value: Any) -> str:
+    """Validate a case-sensitive part of an error message, and update outdated wording. Numbers need no quotes."""
+    if isinstance(value, bool) or not isinstance(value, str | int | float):
+        raise ValueError(f"`{value}` is not a string; put it in quotes")
+    if not str(value).strip():
+        raise ValueError(
+            "an empty string would match every error; write part of Docker's message, such as `no suitable node`"
+        )
+    updated = _OUTDATED_PREFIX.sub("", str(value))
+    for old, new in _OUTDATED_TEXTS.items():
+        updated = updated.replace(old, new)
+    return updated
+
+
+def _name(value: Any) -> str:
+    if isinstance(value, bool) or not isinstance(value, str | int) or not re.fullmatch(r"\w[\w./:@-]*", str(value)):
+        raise ValueError(f"{describe_value(value)} is not a valid name; use letters, digits, - and _")
+    return str(value)
+
+
+Name = Annotated[str, BeforeValidator(_name), WithJsonSchema({"type": "string", "description": "a name"})]
+Text = Annotated[str, BeforeValidator(parse_text), WithJsonSchema({"type": "string", "minLength": 1})]
+RawSelector = Annotated[
+    Any,  # a selector as written (docs/scenarios.md#selectors); scenario.selectors parses it
+    WithJsonSchema(
+        {"anyOf": [{"type": "string"}, {"type": "array"}], "description": "a selector, docs/scenarios.md#selectors"}
+    ),
+]
+Duration = Annotated[Micros, BeforeValidator(parse_duration), WithJsonSchema({"type": "string"})]
+ServiceName = Annotated[Any, WithJsonSchema({"type": "string", "description": "a service's name"})]
+ManagerName = Annotated[Any, WithJsonSchema({"type": "string", "description": "a manager's name"})]
+
+
+class SpecSource(NamedTuple):
+    """A spec that was sent, and its Compose source: `stack` (a compose.Stack) with `patch` merged over it."""
+
+    spec: ServiceSpec
+    stack: Any
+    patch: Mapping[str, Any]
+    #: The Compose keys of each update that went into `patch`, oldest first.
+    updates: tuple[Mapping[str, Any], ...] = ()
+
+
+@dataclass
+class SentSpecs:
+    """The operators' records in one run: the specs in their files, the specs they sent, and the tokens they saw."""
+
+    services: dict[str, ServiceSpec] = field(default_factory=dict)
+    stack: Any = None  # the scenario's compose.Stack, over which updates are merged
+    deploys: dict[str, Any] = field(default_factory=dict)  # entry -> the compose.Stack that it deploys
+    printed: dict[str, str] = field(default_factory=dict)  # entry -> the token or key that it printed
+    _sent: dict[str, list[SpecSource]] = field(default_factory=dict)
+
+    def source_of(self, current: ServiceSpec) -> SpecSource:
+        """Return the source of the current spec. Later sources may have been refused or rolled back."""
+        first = self.services.get(current.name)
+        sent = [SpecSource(first, self.stack, {})] if first is not None else []
+        sent += self._sent.get(current.name, [])
+        if not sent:
+            raise ClientError(
+                f"{current.name} was created through the API and has no Compose keys; use `api` to update it"
+            )
+        return next(
+            (source for source in reversed(sent) if _compose_fields(source.spec) == _compose_fields(current)), sent[-1]
+        )
+
+    def specs(self, service: str) -> list[ServiceSpec]:
+        """Return a service's specs from all files: the scenario's own first, then those of its deploys."""
+        own = [self.services[service]] if service in self.services else []
+        return own + [spec for stack in self.deploys.values() for spec in stack.services if spec.name == service]
+
+    def networks(self, name: str) -> list[NetworkSpec]:
+        """Return a network's specs from all files, in the same order as `specs`."""
+        stacks = [self.stack, *self.deploys.values()]
+        return [spec for stack in stacks if stack is not None for spec in stack.networks if spec.name == name]
+
+    def encrypts(self, network: str) -> bool:
+        """Return whether any file encrypts the network (`driver_opts: {encrypted: "true"}`)."""
+        return any("encrypted" in spec.driver_opts for spec in self.networks(network))
+
+    def record(self, spec: ServiceSpec, stack: Any, patch: Mapping[str, Any], *updates: Mapping[str, Any]) -> None:
+        self._sent.setdefault(spec.name, []).append(SpecSource(spec, stack, patch, updates))
+
+
+def _compose_fields(spec: ServiceSpec) -> ServiceSpec:
+    """Clear the fields that other commands also change: replicas, image, platforms and the `--force` counter."""
+    placement = replace(spec.task.placement or Placement(), platforms=())
+    container = replace(spec.task.container, image="")
+    task = replace(spec.task, container=container, placement=placement, force_update=0)
+    labels = {key: text for key, text in spec.labels.items() if key != IMAGE_LABEL}
+    return replace(spec, mode=Replicated(), labels=labels, task=task)
+
+
+@dataclass
+class StepContext:
+    """One execution of a step in one run, with its targets resolved to node names or a full service name."""
+
+    #: The name of the timeline entry.
+    entry: str
+    targets: tuple[str, ...]
+    via: str | None = None
+    sent_specs: SentSpecs = field(default_factory=SentSpecs)
+    cause: int = 0
+    error: str = ""  # the error text that the client received, if any
+    other_targets: dict[str, tuple[str, ...]] = field(default_factory=dict)  # field -> the targets of its selector
+    answer: Any = None  # the result of `send`, or the `ApiError` that it raised
+
+
+class Step(BaseModel):
+    """Base class of all steps. `verb` is the step's key in a scenario file."""
+
+    model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True)
+
+    verb: ClassVar[str]
+    #: Field that holds a selector -> the kind of object it selects.
+    selector_fields: ClassVar[dict[str, str]]
+    generated: ClassVar[bool] = True  # `explore` uses the step in generated scenarios
+    stops_containers: ClassVar[bool] = False  # the step can cause running containers to be stopped
+    starts_updates: ClassVar[bool] = False  # the step can start a rolling update
+
+    via: ManagerName = None
+    refused: Text | None = None
+
+    def detail(self, context: StepContext) -> str:
+        """Format the step's settings for reports."""
+        return ""
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        """Send the step's requests in order. Raise `ApiError` if one is refused."""
+        raise NotImplementedError
+
+    def format_error(self, context: StepContext, error: ApiError) -> str:
+        """Return the error text that the operator sees when the command fails."""
+        return error.printed
+
+    def client_node(self, cluster: Cluster, context: StepContext) -> str:
+        """Return the node whose engine the client connects to."""
+        return context.via or first_up(cluster)
+
+    def start_event(self, cluster: Cluster, context: StepContext) -> StepSent:
+        """Return the event that records the start of the step."""
+        target, via = ", ".join(context.targets), self.client_node(cluster, context)
+        nodes = context.targets if self.selector_fields.get(self.verb) in ("nodes", "host") else ()
+        return StepSent(
+            context.entry,
+            self.verb,
+            target,
+            self.detail(context),
+            via,
+            nodes,
+            self.stops_containers,
+            self.starts_updates,
+        )
+
+    def execute(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        """Send the step and wait for the answer, recording both in the trace."""
+        trace, env = cluster.trace, cluster.env
+        sent = self.start_event(cluster, context)
+        context.cause = trace.record(sent, int(env.now), context.cause)
+        context.error = ""
+        try:
+            context.answer = yield from self.send(cluster, context)
+        except ApiError as error:
+            context.answer, context.error = error, self.format_error(context, error)
+        answered = StepAnswered(context.entry, sent.verb, sent.target, context.error)
+        trace.record(answered, int(env.now), context.cause)
+
+
+class DirectStep(Step):
+    """Base class of steps that run on each target in turn instead of through a manager, and so reject `via`."""
+
+    via_error: ClassVar[str] = "`{verb}` runs on the node itself, not through a manager"
+
+    @model_validator(mode="after")
+    def _has_no_via(self) -> Self:
+        if self.via is not None:
+            raise ValueError(f"{self.via_error.format(verb=self.verb)}; remove `via`")
+        return self
+
+    def client_node(self, cluster: Cluster, context: StepContext) -> str:
+        return context.targets[0]
+
+
+def first_up(cluster: Cluster) -> str:
+    """Return the default manager for clients: the first that is up, or "" if none is."""
+    return cluster.first_manager()
+
+
+def call(cluster: Cluster, context: StepContext, request: Any) -> ApiCalls:
+    """Send one request to an engine and return its answer.
+
+    The engine refuses a service that names an unknown network, although SwarmKit itself would accept it (moby
+    daemon/cluster/services.go `populateNetworkID`). It also checks the subnets of a new network.
+    """
+    if isinstance(request, CreateNetwork) and request.spec.ipam:
+        from swarmsim.api.ipam_checks import check_pools
+
+        check_pools(request.spec)
+    if isinstance(request, CreateService | UpdateService) and request.spec is not None:
+        for attachment in request.spec.task.networks:
+            yield from cluster.send(context.via, GetNetwork(attachment.target), CLIENT_TIMEOUT, context.cause)
+    return (yield from cluster.send(context.via, request, CLIENT_TIMEOUT, context.cause))
+
+
+def check_files_exist(
+    cluster: Cluster, context: StepContext, spec: ServiceSpec, current: ServiceSpec | None = None
+) -> ApiCalls:
+    """Check that the secrets and configs that a command adds exist (docker/cli cli/command/service/parse.go)."""
+    for kind in ("secret", "config"):
+        known = getattr(current.task.container, f"{kind}s") if current is not None else ()
+        names = tuple(file.name for file in getattr(spec.task.container, f"{kind}s") if file not in known)
+        if names:
+            existing = [obj.name for obj in (yield from call(cluster, context, ListObjects(kind, names)))]
+            missing = [name for name in names if name not in existing]
+            if missing:
+                raise ClientError(f"{kind} not found: {missing[0]}")
+
+
+def update_nodes(cluster: Cluster, context: StepContext, change: Callable[[NodeSpec], NodeSpec]) -> ApiCalls:
+    """Update the target nodes one at a time, as a shell loop would, because Docker's command takes only one."""
+    for name in context.targets:
+        node = yield from call(cluster, context, GetNode(name))
+        yield from call(cluster, context, UpdateNode(node.id, node.version, change(node.spec)))
+
+
+def find_service(cluster: Cluster, context: StepContext) -> Generator[Any, Any, Service]:
+    """Fetch the target service, including the version that an update must specify."""
+    service: Service = yield from call(cluster, context, GetService(context.targets[0]))
+    return service
+
+
+def find_cluster(cluster: Cluster, context: StepContext) -> ApiCalls:
+    """Fetch the swarm's only cluster object, including the version that an update must specify."""
+    (swarm,) = yield from call(cluster, context, ListObjects("cluster"))
+    return swarm

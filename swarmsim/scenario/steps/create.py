@@ -1,0 +1,101 @@
+"""The `create` step: `docker service create` for a service in the scenario (docs/scenarios.md#steps)."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar
+
+from pydantic import BeforeValidator, StrictBool, WithJsonSchema
+
+from swarmsim.api.messages import CreateConfig, CreateNetwork, CreateSecret, CreateService
+from swarmsim.api.specs import (
+    ConfigSpec,
+    Global,
+    GlobalJob,
+    NetworkSpec,
+    Replicated,
+    ReplicatedJob,
+    SecretSpec,
+    ServiceSpec,
+)
+from swarmsim.errors import ClientError
+from .base import ApiCalls, ServiceName, Step, StepContext, call, check_files_exist
+from .resolve import resolve, warn, with_credentials
+from .scale import parse_replicas
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+Concurrent = Annotated[int, BeforeValidator(parse_replicas), WithJsonSchema({"type": "integer", "minimum": 0})]
+
+
+class Create(Step):
+    """Create one of this file's services at this time instead of at 0s."""
+
+    verb: ClassVar[str] = "create"
+    selector_fields: ClassVar[dict[str, str]] = {"create": "service"}
+
+    create: ServiceName
+    max_concurrent: Concurrent | None = None
+    with_registry_auth: StrictBool = False
+
+    def detail(self, context: StepContext) -> str:
+        return describe(self._spec(context))
+
+    def _spec(self, context: StepContext) -> ServiceSpec:
+        """Return the file's spec, with `--max-concurrent` applied. Compose has no key for that flag."""
+        spec = context.sent_specs.services[context.targets[0]]
+        if self.max_concurrent is None or not isinstance(spec.mode, ReplicatedJob):
+            return spec
+        return replace(spec, mode=ReplicatedJob(self.max_concurrent, spec.mode.total_completions))
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        if self.max_concurrent is not None and not isinstance(
+            context.sent_specs.services[context.targets[0]].mode, ReplicatedJob
+        ):
+            raise ClientError("max-concurrent can only be used with replicated-job mode")
+        spec = with_credentials(cluster, self._spec(context), self.with_registry_auth)
+        yield from check_files_exist(cluster, context, spec)
+        resolved, warning = yield from resolve(cluster, context, spec)
+        yield from call(cluster, context, CreateService(resolved))
+        warn(cluster, context, warning, spec.task.container.image)
+
+
+class CreateObject(Step):
+    """Create a stack's network, secret or config at 0s. This step is internal: scenarios cannot use it."""
+
+    verb: ClassVar[str] = "create"
+    selector_fields: ClassVar[dict[str, str]] = {}
+
+    create: Any
+
+    def detail(self, context: StepContext) -> str:
+        return _REQUESTS[type(self.create)][0]
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        yield from call(cluster, context, _REQUESTS[type(self.create)][1](self.create))
+
+
+_REQUESTS: dict[type, tuple[str, Any]] = {
+    NetworkSpec: ("network", CreateNetwork),
+    SecretSpec: ("secret", CreateSecret),
+    ConfigSpec: ("config", CreateConfig),
+}
+
+
+def describe(spec: ServiceSpec) -> str:
+    """Format a service's size and image, such as `12 × nginx:1.27`."""
+    return f"{_mode(spec)} × {spec.task.container.image}"
+
+
+def _mode(spec: ServiceSpec) -> str:
+    match spec.mode:
+        case Replicated(replicas):
+            return str(replicas)
+        case Global():
+            return "global"
+        case ReplicatedJob(_, completions):
+            return f"job of {completions}"
+        case GlobalJob():
+            return "global job"

@@ -1,0 +1,303 @@
+"""The `deploy` step: `docker stack deploy -c FILE STACK`, for a new or existing stack (docs/scenarios.md#steps).
+
+Follows docker/cli cli/command/stack/swarm/deploy_composefile.go: check that the engine is a manager, prune, look up
+external networks, create missing networks, and then create or update every secret, config and service. Requests are
+sent one at a time. The first refusal ends the command, and nothing is undone. Unchanged services are updated too, but
+the orchestrator leaves their tasks alone.
+
+`resolve_image` determines when the registry is asked for an image's current digest. If the image is written as in the
+last deploy, `changed` and `never` keep the image that the service runs, while `always` uses the file's image again.
+
+Unlike in Docker, where the order is random, services are deployed in file order.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Generator, Iterable
+from dataclasses import replace
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar
+
+from pydantic import BeforeValidator, Field, StrictBool, WithJsonSchema
+
+from swarmsim.api.messages import (
+    CreateConfig,
+    CreateNetwork,
+    CreateSecret,
+    CreateService,
+    GetConfig,
+    GetNetwork,
+    GetSecret,
+    ListObjects,
+    RemoveService,
+    UpdateConfig,
+    UpdateSecret,
+    UpdateService,
+)
+from swarmsim.api.objects import Service
+from swarmsim.api.specs import ServiceSpec
+from swarmsim.errors import ApiError, ClientError
+from swarmsim.trace.events import ClientSaid
+from .base import IMAGE_LABEL, ApiCalls, Step, StepContext, call
+from .resolve import keep_credentials, resolve, warn, with_credentials
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+#: The label that names the stack to which an object belongs (cli/compose/convert).
+NAMESPACE_LABEL = "com.docker.stack.namespace"
+
+NO_MANAGER = (
+    'this node is not a swarm manager. Use "docker swarm init" or "docker swarm join" to connect this node to swarm '
+    "and try again"
+)
+RESOLVE = ("always", "changed", "never")
+
+
+def parse_files(value: Any) -> list[str]:
+    """Validate a stack file name, or a list of files to merge."""
+    names = value if isinstance(value, list | tuple) else [value]
+    if not names or not all(isinstance(file, str) and file for file in names):
+        raise ValueError(f"`{value}` is not a valid stack file name; write shop.yml, or [shop.yml, shop.override.yml]")
+    return list(names)
+
+
+def resolve_image(value: Any) -> str:
+    """Validate the value of `--resolve-image`, with the client's error text (cli/command/stack/options)."""
+    if value not in RESOLVE:
+        raise ValueError(f"Invalid option {value} for flag --resolve-image; write {', '.join(RESOLVE)}")
+    return str(value)
+
+
+def parse_variables(value: Any) -> dict[str, str]:
+    """Validate the variables that this deploy adds to the client's environment."""
+    if not isinstance(value, dict) or any(isinstance(item, dict | list) for item in value.values()):
+        raise ValueError("variables must be a mapping of strings; write env: {TAG: '1.28'}")
+    return {str(key): _plain(item) for key, item in value.items()}
+
+
+def _plain(value: Any) -> str:
+    if value is None:
+        return ""
+    return str(value).lower() if isinstance(value, bool) else str(value)
+
+
+_FILES = {"anyOf": [{"type": "string"}, {"type": "array", "items": {"type": "string"}}]}
+Files = Annotated[list[str], BeforeValidator(parse_files), WithJsonSchema(_FILES)]
+Resolve = Annotated[str, BeforeValidator(resolve_image), WithJsonSchema({"enum": list(RESOLVE)})]
+Variables = Annotated[dict[str, str], BeforeValidator(parse_variables), WithJsonSchema({"type": "object"})]
+StackName = Annotated[Any, WithJsonSchema({"type": "string", "description": "a stack's name"})]
+
+#: The part of a path before this marker is left out of the trace, so that a scenario can move and keep its digest.
+FOLDER_END = "/./"
+
+
+class Deploy(Step):
+    """Deploy or redeploy a stack file: create new services and update existing ones."""
+
+    verb: ClassVar[str] = "deploy"
+    selector_fields: ClassVar[dict[str, str]] = {"deploy": "stack"}
+    stops_containers: ClassVar[bool] = True
+    starts_updates: ClassVar[bool] = True
+
+    deploy: Files
+    stack: StackName = None  # defaults to the name of the scenario's own stack
+    env: Variables = Field(default_factory=dict)
+    stand_in: StrictBool = False
+    prune: StrictBool = False
+    resolve_image: Resolve = "always"
+    with_registry_auth: StrictBool = False
+
+    def detail(self, context: StepContext) -> str:
+        flags = ["prune"] if self.prune else []
+        flags += ["with-registry-auth"] if self.with_registry_auth else []
+        flags += [f"resolve-image {self.resolve_image}"] if self.resolve_image != "always" else []
+        return ", ".join([" + ".join(file.split(FOLDER_END, 1)[-1] for file in self.deploy), *flags])
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        client = StackClient(cluster, context)
+        client.check_manager()
+        stack = context.sent_specs.deploys[context.entry]
+        if self.prune:
+            yield from self._prune(client, stack)
+        yield from _check_external_networks(client, stack)
+        yield from _create_networks(client, stack)
+        yield from _deploy_files(client, stack, "secret", GetSecret, UpdateSecret, CreateSecret)
+        yield from _deploy_files(client, stack, "config", GetConfig, UpdateConfig, CreateConfig)
+        yield from _check_references(client, stack)
+        for spec in stack.services:
+            context.sent_specs.record(spec, stack, {})
+        yield from self._deploy_services(client, stack)
+
+    def _prune(self, client: StackClient, stack: Any) -> ApiCalls:
+        """Remove the stack's services that are no longer in its file. Failures are printed, but are not errors."""
+        kept = {spec.name for spec in stack.services}
+        existing = yield from client.list_stack_objects("service")
+        yield from remove_all(client, "service", [s for s in existing if s.name not in kept])
+
+    def _deploy_services(self, client: StackClient, stack: Any) -> ApiCalls:
+        existing = {service.name: service for service in (yield from client.list_stack_objects("service"))}
+        for spec in stack.services:
+            service = existing.get(spec.name)
+            if service is None:
+                client.print_line(f"Creating service {spec.name}", "service", spec.name)
+                new_spec = with_credentials(client.cluster, spec, self.with_registry_auth)
+                if self.resolve_image != "never":
+                    new_spec, _ = yield from resolve(
+                        client.cluster, client.context, new_spec
+                    )  # its warning is not shown
+                yield from client.send_or_fail(f"failed to create service {spec.name}", CreateService(new_spec))
+                continue
+            client.print_line(f"Updating service {spec.name} (id: {service.id})", "service", spec.name)
+            desired, warning = (
+                with_credentials(client.cluster, self.updated_spec(service, spec), self.with_registry_auth),
+                "",
+            )
+            if self.queries_registry(service, spec):
+                desired, warning = yield from resolve(client.cluster, client.context, desired)
+            request = UpdateService(service.id, service.version, keep_credentials(desired, service.spec))
+            yield from client.send_or_fail(f"failed to update service {spec.name}", request)
+            warn(client.cluster, client.context, warning, spec.task.container.image)
+
+    def queries_registry(self, service: Service, spec: ServiceSpec) -> bool:
+        """Return whether the client asks the registry for the image's digest (`QueryRegistry`)."""
+        return self.resolve_image == "always" or (
+            self.resolve_image == "changed" and not is_image_unchanged(service, spec)
+        )
+
+    def updated_spec(self, service: Service, spec: ServiceSpec) -> ServiceSpec:
+        """Return the spec to send: the file's spec, with some fields taken from the running service.
+
+        The counter of `docker service update --force` is kept, so that the deploy does not undo it. The running image
+        is kept if the registry is not asked because the file's image has not changed.
+        """
+        container = spec.task.container
+        if is_image_unchanged(service, spec) and self.resolve_image != "always":
+            container = replace(container, image=service.spec.task.container.image)
+        return replace(spec, task=replace(spec.task, container=container, force_update=service.spec.task.force_update))
+
+
+def is_image_unchanged(service: Service, spec: ServiceSpec) -> bool:
+    """Return whether the file names the same image as in the last deploy."""
+    return service.spec.labels.get(IMAGE_LABEL, "") == spec.labels.get(IMAGE_LABEL)
+
+
+class StackClient:
+    """Docker's client during one stack command. It sends the requests and records the lines that it prints."""
+
+    def __init__(self, cluster: Cluster, context: StepContext) -> None:
+        self.cluster = cluster
+        self.context = context
+        self.stack = context.targets[0]
+
+    def print_line(self, text: str, kind: str = "", name: str = "") -> None:
+        """Print a line. `kind` and `name` identify the object that is about to be created, updated or removed."""
+        event = ClientSaid(self.context.entry, text, kind, name)
+        self.cluster.trace.record(event, int(self.cluster.env.now), self.context.cause)
+
+    def networks_of_engine(self) -> set[str]:
+        """Return the networks that the stack's containers use on the engine that the client connects to."""
+        node = self.context.via or self.cluster.first_manager()
+        tasks = [container.spec.spec for container in self.cluster.nodes[node].engine.running()] if node else []
+        stack_tasks = [task for task in tasks if task.container.labels.get(NAMESPACE_LABEL) == self.stack]
+        return {attachment.target for task in stack_tasks for attachment in task.networks}
+
+    def check_manager(self) -> None:
+        """Fail unless the engine is a manager. This check is local to the engine (`checkDaemonIsSwarmManager`)."""
+        via = self.context.via
+        if via is not None and self.cluster.hosts[via].up and via not in self.cluster.managers:
+            raise ClientError(NO_MANAGER)
+
+    def send(self, request: Any) -> ApiCalls:
+        return (yield from call(self.cluster, self.context, request))
+
+    def send_or_fail(self, prefix: str, request: Any) -> ApiCalls:
+        """Send a request. If it is refused, end the command with `prefix` and the error text."""
+        try:
+            return (yield from self.send(request))
+        except ApiError as error:
+            raise ClientError(f"{prefix}: {error.printed}" if prefix else error.printed) from None
+
+    def find(self, request: Any) -> ApiCalls:
+        """Fetch an object, or return None if it does not exist."""
+        try:
+            return (yield from self.send(request))
+        except ApiError as error:
+            if error.code == "NotFound":
+                return None
+            raise ClientError(error.printed) from None
+
+    def list_stack_objects(self, kind: str) -> Generator[Any, Any, list[Any]]:
+        """List the objects of one kind that have the stack's label."""
+        request = ListObjects(kind, labels=((NAMESPACE_LABEL, self.stack),))
+        return list((yield from self.send_or_fail("", request)))
+
+
+def remove_all(client: StackClient, kind: str, objects: Iterable[Any], request: Any = RemoveService) -> ApiCalls:
+    """Remove the objects one at a time, services in name order. Return whether any removal failed."""
+    failed = False
+    for obj in sorted(objects, key=lambda o: o.name) if kind == "service" else objects:
+        client.print_line(f"Removing {kind} {obj.name}", kind, obj.name)
+        try:
+            yield from client.send(request(obj.id))
+        except ApiError as error:
+            failed = True
+            client.print_line(f"Failed to remove {kind} {obj.id}: {error.printed}")
+    return failed
+
+
+# ---- networks, secrets and configs, which must exist before the services -----------------------------------
+
+
+def _check_external_networks(client: StackClient, stack: Any) -> ApiCalls:
+    for name in stack.external["network"]:
+        if (yield from client.find(GetNetwork(name))) is None:
+            raise ClientError(
+                f'network "{name}" is declared as external, but could not be found. '
+                "You need to create a swarm-scoped network before the stack is deployed"
+            )
+
+
+def _create_networks(client: StackClient, stack: Any) -> ApiCalls:
+    """Create the missing networks. Existing ones are not changed, even if the file has changed.
+
+    The engine lists its own networks together with the swarm's, and keeps a removed network until its last container
+    has stopped. The client then assumes that the network exists, and its services are refused (moby#29293).
+    """
+    existing = {
+        network.name for network in (yield from client.list_stack_objects("network"))
+    } | client.networks_of_engine()
+    for spec in stack.networks:
+        if spec.name in existing or spec.name in stack.external["network"]:
+            continue
+        client.print_line(f"Creating network {spec.name}", "network", spec.name)
+        if (yield from client.find(GetNetwork(spec.name))) is not None:  # the engine's own check for duplicates
+            taken = f"network with name {spec.name} already exists"
+            raise ClientError(f"failed to create network {spec.name}: Error response from daemon: {taken}")
+        yield from client.send_or_fail(f"failed to create network {spec.name}", CreateNetwork(spec))
+
+
+def _deploy_files(client: StackClient, stack: Any, kind: str, get: Any, update: Any, create: Any) -> ApiCalls:
+    """Create or update secrets or configs, even those of another stack. An update can change only the labels."""
+    for spec in stack.secrets if kind == "secret" else stack.configs:
+        if spec.name in stack.external[kind]:
+            continue
+        known = yield from client.find(get(spec.name))
+        if known is not None:
+            request = update(known.id, known.version, spec)
+            yield from client.send_or_fail(f"failed to update {kind} {spec.name}", request)
+        else:
+            client.print_line(f"Creating {kind} {spec.name}", kind, spec.name)
+            yield from client.send_or_fail(f"failed to create {kind} {spec.name}", create(spec))
+
+
+def _check_references(client: StackClient, stack: Any) -> ApiCalls:
+    """Check that the services' secrets and configs exist. Only external ones can be missing (`ParseSecrets`)."""
+    for spec in stack.services:
+        container = spec.task.container
+        for kind, get, references in (
+            ("secret", GetSecret, container.secrets),
+            ("config", GetConfig, container.configs),
+        ):
+            for reference in references:
+                if reference.name in stack.external[kind] and (yield from client.find(get(reference.name))) is None:
+                    raise ClientError(f"service {stack.short_name(spec.name)}: {kind} not found: {reference.name}")

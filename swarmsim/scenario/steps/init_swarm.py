@@ -1,0 +1,47 @@
+"""The `init_swarm` step: `docker swarm init` on a host that is not in a swarm (docs/scenarios.md#steps).
+
+Follows moby daemon/cluster/swarm.go `Init`. The node creates its own root CA and certificate, and forms a Raft group of
+one. The command returns when the node is ready. A run follows one swarm at a time, so another can start only after all
+managers have left.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import StrictBool
+
+from swarmsim.errors import ClientError
+from .base import ApiCalls, DirectStep, RawSelector, StepContext
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+ONLY_ONE_SWARM = "swarmsim follows one swarm in a run, and there was one already"
+
+
+class InitSwarm(DirectStep):
+    """Initialize a swarm on a host, which becomes its first manager."""
+
+    verb: ClassVar[str] = "init_swarm"
+    selector_fields: ClassVar[dict[str, str]] = {"init_swarm": "nodes"}
+    via_error: ClassVar[str] = "`{verb}` runs on the host itself, not through a manager"
+
+    init_swarm: RawSelector
+    force_new_cluster: StrictBool = False
+
+    def detail(self, context: StepContext) -> str:
+        return "force new cluster" if self.force_new_cluster else ""
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        from .daemon.rules import Daemon
+
+        daemon = Daemon(cluster, context.targets[0], context.cause)
+        yield from cluster.await_engine(daemon.name)
+        if self.force_new_cluster and daemon.node.in_swarm and daemon.host.up:
+            yield from daemon.force_new_cluster()
+            return
+        if cluster.founder and cluster.managers:
+            daemon.check_not_in_swarm()
+            raise ClientError(ONLY_ONE_SWARM)
+        yield from daemon.init()

@@ -1,0 +1,61 @@
+"""The `join` step: `docker swarm join` on a host that is not in a swarm (docs/scenarios.md#steps)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar, Literal
+
+from pydantic import ConfigDict, Field
+
+from swarmsim.api.states import Availability
+from swarmsim.errors import ClientError, EngineError
+from .base import ApiCalls, RawSelector, Step, StepContext, Text, first_up
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+class Join(Step):
+    """Join a new host with the defaults of `cluster`: as a worker, or as a manager with `as: manager`.
+
+    A host of the cluster that is not in a swarm can join too, and keeps its settings, but its `availability` applies
+    only the first time. Several hosts join concurrently.
+    `token` overrides the current join token: use one that a `join_token` entry has shown, or a literal token.
+    """
+
+    model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True, populate_by_name=True)
+
+    verb: ClassVar[str] = "join"
+    selector_fields: ClassVar[dict[str, str]] = {"join": "host"}
+
+    join: RawSelector
+    role: Literal["worker", "manager"] = Field("worker", alias="as")
+    availability: Literal["active", "pause", "drain"] = "active"
+    token: Text | None = None
+
+    def detail(self, context: StepContext) -> str:
+        token = ", another token" if self.token else ""
+        if self.token in context.sent_specs.printed:
+            token = f", token of {self.token}"
+        return f"as {self.role}" + ("" if self.availability == "active" else f", {self.availability}") + token
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        """Start all joins, and wait up to 20 s for the nodes to be in the swarm."""
+        from .daemon.rules import Daemon, await_nodes
+
+        for name in context.targets:
+            if name in cluster.hosts:
+                yield from cluster.await_start(name)
+        remote = context.via or first_up(cluster)
+        if not remote:
+            raise EngineError("rpc error: code = Unavailable desc = connection error: no manager is up")
+        if cluster.store_recorder.swarm is None and not self.token:
+            raise ClientError("there is no swarm yet, and so no token to join with")
+        availability = Availability[self.availability.upper()] if "availability" in self.model_fields_set else None
+        token = context.sent_specs.printed.get(self.token or "", self.token or "")
+        for name in context.targets:
+            if name in cluster.hosts:
+                Daemon(cluster, name).check_not_in_swarm()
+            else:
+                cluster.add_host(name, cluster.spec.newcomer)
+            cluster.join(name, self.role, remote, context.cause, token, availability)
+        yield from await_nodes(cluster, context.targets, context.cause)

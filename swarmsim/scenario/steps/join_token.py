@@ -1,0 +1,34 @@
+"""The `join_token` step: `docker swarm join-token` (docs/scenarios.md#steps). A later `join` can use the token."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar, Literal
+
+from pydantic import StrictBool
+
+from swarmsim.api.messages import UpdateCluster
+from .base import ApiCalls, Step, StepContext, call, find_cluster
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+class JoinToken(Step):
+    """Show the join token of a role; `rotate: true` replaces it and invalidates the old token."""
+
+    verb: ClassVar[str] = "join_token"
+    selector_fields: ClassVar[dict[str, str]] = {"join_token": "cluster"}
+
+    join_token: Literal["worker", "manager"]
+    rotate: StrictBool = False
+
+    def detail(self, context: StepContext) -> str:
+        return "rotate" if self.rotate else ""
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        swarm = yield from find_cluster(cluster, context)
+        worker = self.join_token == "worker"
+        if self.rotate:
+            request = UpdateCluster(swarm.version, swarm.spec, worker, not worker)
+            swarm = yield from call(cluster, context, request)
+        context.sent_specs.printed[context.entry] = swarm.join_token_worker if worker else swarm.join_token_manager

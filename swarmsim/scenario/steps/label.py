@@ -1,0 +1,70 @@
+"""The `label` step: `docker node update --label-add` and `--label-rm` (docs/scenarios.md#steps).
+
+As in docker/cli cli/command/node/update.go, removing a label that a node lacks is an error. The client detects it
+before sending the update, so neither that node nor the remaining nodes are changed.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar
+
+from pydantic import BeforeValidator, WithJsonSchema
+
+from swarmsim.api.specs import NodeSpec
+from swarmsim.errors import ClientError
+from .base import ApiCalls, RawSelector, Step, StepContext, update_nodes
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+def _labels(value: Any) -> dict[str, str | None]:
+    pairs = value if isinstance(value, list) else [value]
+    if all(isinstance(pair, str) and "=" in pair for pair in pairs):  # Docker's spelling
+        value = {key.strip(): text.strip() for key, _, text in (pair.partition("=") for pair in pairs)}
+    if not isinstance(value, dict) or not value:
+        raise ValueError("labels must be a mapping; write labels: {zone: b}, or {zone: null} to remove one")
+    for key, text in value.items():
+        if isinstance(text, dict | list) or not str(key).strip():
+            raise ValueError(f"label `{key}` must be a string, or null to remove it")
+    return {str(k): None if v is None else str(v).lower() if isinstance(v, bool) else str(v) for k, v in value.items()}
+
+
+Labels = Annotated[
+    dict[str, str | None],
+    BeforeValidator(_labels),
+    WithJsonSchema(
+        {
+            "type": ["object", "string", "array"],
+            "additionalProperties": {"type": ["string", "number", "boolean", "null"]},
+            "pattern": "=",
+            "items": {"type": "string", "pattern": "="},
+        }
+    ),
+]
+
+
+class Label(Step):
+    """Add labels to nodes; a null value removes the label."""
+
+    verb: ClassVar[str] = "label"
+    selector_fields: ClassVar[dict[str, str]] = {"label": "nodes"}
+
+    label: RawSelector
+    labels: Labels
+
+    def detail(self, context: StepContext) -> str:
+        return ", ".join(f"{k}={v}" if v is not None else f"without {k}" for k, v in self.labels.items())
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        yield from update_nodes(cluster, context, self._labelled)
+
+    def _labelled(self, spec: NodeSpec) -> NodeSpec:
+        labels = {**spec.labels, **{key: text for key, text in self.labels.items() if text is not None}}
+        for key, text in self.labels.items():
+            if text is None:
+                if key not in labels:
+                    raise ClientError(f"key {key} doesn't exist in node's labels")
+                del labels[key]
+        return replace(spec, labels=labels)

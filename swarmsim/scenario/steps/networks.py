@@ -1,0 +1,40 @@
+"""The `create_network` and `remove_network` steps: `docker network create` and `rm` (docs/scenarios.md#steps)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from swarmsim.api import messages
+from swarmsim.api.specs import NetworkSpec
+from .base import ApiCalls, Name, Step, StepContext, call
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+class CreateNetwork(Step):
+    """Create an overlay network, or recreate one of the file's networks after it was removed."""
+
+    verb: ClassVar[str] = "create_network"
+    selector_fields: ClassVar[dict[str, str]] = {"create_network": "network"}
+
+    create_network: Name
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        name = context.targets[0]
+        default = NetworkSpec(name, driver="overlay", ingress=name == "ingress")
+        yield from call(
+            cluster, context, messages.CreateNetwork(next(iter(context.sent_specs.networks(name)), default))
+        )
+
+
+class RemoveNetwork(Step):
+    """Remove a network that no service or task uses."""
+
+    verb: ClassVar[str] = "remove_network"
+    selector_fields: ClassVar[dict[str, str]] = {"remove_network": "network"}
+
+    remove_network: Name
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        yield from call(cluster, context, messages.RemoveNetwork(context.targets[0]))

@@ -1,0 +1,149 @@
+"""The steps that are sent directly to a Raft server, such as `propose` and `campaign` (docs/scenarios.md#steps).
+
+They are for Raft-only clusters (`only: raft`), and behave like a program that runs on the server's own host.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar
+
+from pydantic import Field, StrictInt, model_validator
+
+from swarmsim.api.messages import AskToRead, ProposeEntries, SetElectionTimer, StartElection
+from swarmsim.api.messages import ChangeMembers as Change
+from swarmsim.api.values import format_duration
+from swarmsim.errors import ApiError
+from swarmsim.trace.events import ClientSaid
+from .base import CLIENT_TIMEOUT, ApiCalls, DirectStep, Duration, RawSelector, StepContext, Text
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+class RaftStep(DirectStep):
+    """Base class of the steps that send a request to each target server in turn."""
+
+    via_error: ClassVar[str] = "the request goes to the server that the entry names"
+
+    def request(self, cluster: Cluster, context: StepContext) -> Any:
+        raise NotImplementedError
+
+    def format_answer(self, answer: Any) -> str:
+        """Format the server's answer for reports."""
+        return ""
+
+    def format_error(self, context: StepContext, error: ApiError) -> str:
+        """Return the plain error, because Docker's client is not involved."""
+        return str(error)
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        request = self.request(cluster, context)
+        for name in context.targets:
+            answer = yield from cluster.send(name, request, CLIENT_TIMEOUT, context.cause, machine="raft")
+            text = self.format_answer(answer)
+            if text:
+                cluster.trace.record(
+                    ClientSaid(context.entry, f"{name} {text}", "", ""), cluster.env.now, context.cause
+                )
+
+
+class Propose(RaftStep):
+    """Ask the leader to append entries; it answers once they are in its log, committed or not."""
+
+    verb: ClassVar[str] = "propose"
+    selector_fields: ClassVar[dict[str, str]] = {"propose": "nodes"}
+
+    propose: RawSelector
+    entries: Annotated[StrictInt, Field(ge=1, le=1000)] = 1
+    value: Annotated[Text, Field(max_length=100)] | None = None
+
+    def detail(self, context: StepContext) -> str:
+        return ", ".join(filter(None, (self.value, "" if self.entries == 1 else f"{self.entries} entries")))
+
+    def request(self, cluster: Cluster, context: StepContext) -> Any:
+        return ProposeEntries(self.entries) if self.value is None else ProposeEntries(self.entries, self.value)
+
+    def format_answer(self, answer: Any) -> str:
+        return f"has it at index {answer}" if self.entries == 1 else f"has them up to index {answer}"
+
+
+class ChangeMembers(RaftStep):
+    """Change the Raft membership: one member with a single entry, or several with joint consensus."""
+
+    verb: ClassVar[str] = "change_members"
+    selector_fields: ClassVar[dict[str, str]] = {"change_members": "nodes", "add": "nodes", "drop": "nodes"}
+
+    change_members: RawSelector
+    add: RawSelector = None
+    drop: RawSelector = None
+
+    @model_validator(mode="after")
+    def _changes_something(self) -> ChangeMembers:
+        if self.add is None and self.drop is None:
+            raise ValueError("nothing would change; write add: m4, or drop: [m1, m2]")
+        return self
+
+    def detail(self, context: StepContext) -> str:
+        return ", ".join(f"{key} {' '.join(names)}" for key, names in context.other_targets.items())
+
+    def request(self, cluster: Cluster, context: StepContext) -> Any:
+        from swarmsim.swarm.manager.membership import Member
+
+        add = tuple((_raft_id(cluster, name), Member(name, name)) for name in context.other_targets.get("add", ()))
+        return Change(add, tuple(_raft_id(cluster, name) for name in context.other_targets.get("drop", ())))
+
+    def format_answer(self, answer: Any) -> str:
+        return f"has the change at index {answer}"
+
+
+def _raft_id(cluster: Cluster, name: str) -> int:
+    identity = cluster.nodes[name].identity
+    assert identity is not None, f"{name} is no Raft server"
+    return identity.raft_id
+
+
+class Read(RaftStep):
+    """Ask a server for a linearizable read; it answers once it knows the read index."""
+
+    verb: ClassVar[str] = "read"
+    selector_fields: ClassVar[dict[str, str]] = {"read": "nodes"}
+
+    read: RawSelector
+
+    def request(self, cluster: Cluster, context: StepContext) -> Any:
+        return AskToRead()
+
+    def format_answer(self, answer: Any) -> str:
+        return f"reads as of index {answer}"
+
+
+class Campaign(RaftStep):
+    """Make a server start an election now, without waiting for its timeout."""
+
+    verb: ClassVar[str] = "campaign"
+    selector_fields: ClassVar[dict[str, str]] = {"campaign": "nodes"}
+
+    campaign: RawSelector
+
+    def request(self, cluster: Cluster, context: StepContext) -> Any:
+        return StartElection()
+
+
+class SetTimer(RaftStep):
+    """Make election timers expire after `left`. With `apart`, each further server gets that much longer."""
+
+    verb: ClassVar[str] = "set_timer"
+    selector_fields: ClassVar[dict[str, str]] = {"set_timer": "nodes"}
+    generated: ClassVar[bool] = False
+
+    set_timer: RawSelector
+    left: Duration
+    apart: Duration = 0
+
+    def detail(self, context: StepContext) -> str:
+        return f"{format_duration(self.left)} left" + (f", {format_duration(self.apart)} apart" if self.apart else "")
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        for position, name in enumerate(context.targets):
+            request = SetElectionTimer(self.left + position * self.apart)
+            yield from cluster.send(name, request, CLIENT_TIMEOUT, context.cause, machine="raft")

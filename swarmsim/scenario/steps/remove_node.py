@@ -1,0 +1,41 @@
+"""The `remove_node` step: `docker node rm` (docs/scenarios.md#steps).
+
+As in docker/cli cli/command/node/remove.go, a failure does not stop the command, and all errors are printed at the end.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from pydantic import StrictBool
+
+from swarmsim.api.messages import GetNode, RemoveNode
+from swarmsim.errors import ApiError, ClientError
+from .base import ApiCalls, RawSelector, Step, StepContext, call
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+class RemoveNodes(Step):
+    """Remove nodes from the swarm; refused for managers, and for READY nodes unless `force: true`."""
+
+    verb: ClassVar[str] = "remove_node"
+    selector_fields: ClassVar[dict[str, str]] = {"remove_node": "nodes"}
+
+    remove_node: RawSelector
+    force: StrictBool = False
+
+    def detail(self, context: StepContext) -> str:
+        return "force" if self.force else ""
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        errors = []
+        for name in context.targets:
+            try:
+                node = yield from call(cluster, context, GetNode(name))
+                yield from call(cluster, context, RemoveNode(node.id, self.force))
+            except ApiError as error:
+                errors.append(error.printed)
+        if errors:
+            raise ClientError("\n".join(errors))

@@ -1,0 +1,153 @@
+"""The `request` step: a client that sends requests to a service (docs/requests.md).
+
+No manager is involved, and individual requests are not simulated. The trace records the client, its target and its
+rate, and `history.requests` computes how many requests succeeded.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple
+
+from pydantic import BeforeValidator, Field, StrictBool, StrictInt, WithJsonSchema, model_validator
+
+from swarmsim.api.specs import PortConfig, PublishMode, ResolutionMode, ServiceSpec
+from swarmsim.api.values import UNITS, Micros
+from swarmsim.trace.events import ClientStarted, ConnectionsIdle, ProxyListsTasks
+from .base import ApiCalls, Duration, RawSelector, ServiceName, Step, StepContext
+from .proxy import refresh_period
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+MAX_RATE = 1_000_000  # requests per second
+#: After this long IPVS forgets an idle TCP connection.
+IDLE_LIMIT: Micros = 900_000_000
+_RATE = re.compile(r"(\d+)\s*/\s*(s|m|min|h)")
+
+
+class Rate(NamedTuple):
+    """A rate of `count` requests every `per` microseconds."""
+
+    count: int  # type: ignore[assignment]
+    per: Micros
+
+
+def rate(value: Any) -> Rate:
+    match = _RATE.fullmatch(str(value).strip())
+    if not match or not int(match[1]):
+        raise ValueError(
+            f"`{value}` is not a valid rate; write requests per second, minute or hour, such as 50/s or 10/m"
+        )
+    result = Rate(int(match[1]), UNITS[match[2].removesuffix("in")])
+    if result.count * UNITS["s"] > MAX_RATE * result.per:
+        raise ValueError(f"`{value}` is too high; the limit is {MAX_RATE}/s")
+    return result
+
+
+class Request(Step):
+    """Send requests to a service: from a client to a published port, or from another service by name."""
+
+    verb: ClassVar[str] = "request"
+    selector_fields: ClassVar[dict[str, str]] = {"request": "service", "from_": "service", "to": "nodes"}
+
+    request: ServiceName
+    rate: Annotated[Rate, BeforeValidator(rate), WithJsonSchema({"type": "string", "examples": ["50/s", "10/m"]})]
+    from_: ServiceName = Field(None, alias="from")
+    to: RawSelector = None
+    port: Annotated[StrictInt, Field(ge=1, le=65535)] | None = None
+    takes: Duration = 50_000
+    for_: Duration | None = Field(None, alias="for")
+    reuse: StrictBool = False
+    keepalive: Duration | None = None
+
+    @model_validator(mode="after")
+    def _check_route(self) -> Request:
+        if self.via is not None:
+            raise ValueError("requests go to nodes, not to a manager; write to: w1 instead of `via`")
+        if self.from_ is not None and (self.to is not None or self.port is not None):
+            raise ValueError(
+                "a service named in `from` connects by service name; remove `to` and `port`, or remove `from`"
+            )
+        if self.keepalive is not None and not self.reuse:
+            raise ValueError("`keepalive` applies only to reused connections; write reuse: true, or remove it")
+        return self
+
+    def why_not_applicable(self, specs: Iterable[ServiceSpec], service: str, source: str | None) -> str:
+        """Return the reason why no request can ever arrive, judging by the services' specs, or ""."""
+        target_specs = [spec for spec in specs if spec.name == service]
+        if source is None:
+            if any(self.published_port(spec) for spec in target_specs):
+                return ""
+            port_text = f"port {self.port}" if self.port else "no port"
+            verb = "does not publish" if self.port else "publishes"
+            return (
+                f"{service} {verb} {port_text}; add ports: to the service, or use from: to send the requests "
+                "from another service (on the command line: --request OTHER:SERVICE@RATE)"
+            )
+        if _common_network([spec for spec in specs if spec.name == source], target_specs):
+            return ""
+        return f"{source} and {service} have no network in common, so {source} cannot reach it by name"
+
+    def published_port(self, spec: ServiceSpec) -> PortConfig | None:
+        """Return the published port to send requests to: `port` if given, or else the first."""
+        ports = spec.endpoint.ports if spec.endpoint else ()
+        return next((port for port in ports if self.port in (None, port.published_port)), None)
+
+    def execute(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        """Record the start of the client, and then wait for the duration `for`, if there is one."""
+        now = int(cluster.env.now)
+        source = context.other_targets.get("from_", ("",))[0]
+        port = (
+            None
+            if source
+            else next(filter(None, map(self.published_port, context.sent_specs.specs(context.targets[0]))), None)
+        )
+        nodes = () if source else context.other_targets.get("to") or tuple(cluster.names)
+        started = ClientStarted(
+            context.entry,
+            context.targets[0],
+            source,
+            nodes,
+            port.published_port if port else 0,
+            port is not None and port.publish_mode is PublishMode.HOST,
+            self.rate.count,
+            self.rate.per,
+            self.takes,
+            None if self.for_ is None else now + self.for_,
+            bool(source)
+            and context.sent_specs.encrypts(
+                _common_network(context.sent_specs.specs(source), context.sent_specs.specs(context.targets[0]))
+            ),
+        )
+        self._record_route(cluster, context, started, cluster.trace.record(started, now, context.cause))
+        if self.for_ is not None:
+            import simpy  # imported late, because validating a file does not need it
+
+            yield simpy.Timeout(cluster.env, self.for_)
+
+    def _record_route(self, cluster: Cluster, context: StepContext, started: ClientStarted, seq: int) -> None:
+        """Record any deviation from the default route: a new connection through the load balancer for each request."""
+        now = int(cluster.env.now)
+        service, *sources = (context.sent_specs.specs(name)[0] for name in (started.service, started.source) if name)
+        refresh = refresh_period(sources[0], service) if sources else 0
+        by_dns = bool(sources) and service.endpoint is not None and service.endpoint.mode is ResolutionMode.DNSRR
+        keepalives = [self.keepalive, *map(_keepalive, (service, *sources))]
+        kept_alive = any(time is not None and time < IDLE_LIMIT for time in keepalives)
+        if refresh:
+            cluster.trace.record(ProxyListsTasks(started.entry, started.source, started.service, refresh), now, seq)
+        elif self.reuse and not (kept_alive or by_dns or started.host_mode):
+            cluster.trace.record(ConnectionsIdle(started.entry, IDLE_LIMIT), now, seq)
+
+
+def _keepalive(spec: ServiceSpec) -> Micros | None:
+    """Return the keepalive time in the service's `sysctls`. Its program is assumed to enable keepalives."""
+    seconds = str(spec.task.container.options.get("sysctls", {}).get("net.ipv4.tcp_keepalive_time", ""))
+    return int(seconds) * UNITS["s"] if seconds.isdecimal() else None
+
+
+def _common_network(source_specs: Iterable[ServiceSpec], specs: Iterable[ServiceSpec]) -> str:
+    """Return the first network that both services are on, or ""."""
+    target_networks = {network.target for spec in specs for network in spec.task.networks}
+    return next((n.target for spec in source_specs for n in spec.task.networks if n.target in target_networks), "")

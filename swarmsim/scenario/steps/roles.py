@@ -1,0 +1,44 @@
+"""The `promote` and `demote` steps: `docker node promote` and `demote` (docs/scenarios.md#steps).
+
+The command returns once the desired role is stored. The node's certificate and the Raft membership change afterwards.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING, ClassVar
+
+from swarmsim.api.states import NodeRole
+from .base import ApiCalls, RawSelector, Step, StepContext, update_nodes
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+class SetRole(Step):
+    """Base class of the steps that set a node's desired role."""
+
+    role: ClassVar[NodeRole]
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        yield from update_nodes(cluster, context, lambda spec: replace(spec, desired_role=self.role))
+
+
+class Promote(SetRole):
+    """Promote workers to managers: each gets a manager certificate and joins the Raft group."""
+
+    verb: ClassVar[str] = "promote"
+    selector_fields: ClassVar[dict[str, str]] = {"promote": "nodes"}
+    role: ClassVar[NodeRole] = NodeRole.MANAGER
+
+    promote: RawSelector
+
+
+class Demote(SetRole):
+    """Demote managers to workers: each leaves the Raft group, and a leader first transfers leadership."""
+
+    verb: ClassVar[str] = "demote"
+    selector_fields: ClassVar[dict[str, str]] = {"demote": "nodes"}
+    role: ClassVar[NodeRole] = NodeRole.WORKER
+
+    demote: RawSelector

@@ -1,0 +1,24 @@
+"""The `rollback` step: `docker service rollback` (docs/scenarios.md#steps)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from swarmsim.api.messages import UpdateService
+from .base import ApiCalls, ServiceName, Step, StepContext, call, find_service
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+class Rollback(Step):
+    """Roll a service back to its previous spec."""
+
+    verb: ClassVar[str] = "rollback"
+    selector_fields: ClassVar[dict[str, str]] = {"rollback": "service"}
+
+    rollback: ServiceName
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        service = yield from find_service(cluster, context)
+        yield from call(cluster, context, UpdateService(service.id, service.version, None, rollback=True))

@@ -1,0 +1,32 @@
+"""The `rotate_ca` step: `docker swarm ca --rotate` (docs/scenarios.md#steps).
+
+Follows SwarmKit ca/reconciler.go. The command returns immediately, and the leader then has 30 nodes renew their
+certificates every 3 s. The new root and new join tokens take effect once all nodes have renewed, including offline
+ones.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING, ClassVar
+
+from swarmsim.api.messages import UpdateCluster
+from .base import ApiCalls, Step, StepContext, call, find_cluster
+from .update_swarm import ClusterName
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+class RotateCa(Step):
+    """Rotate the swarm's root certificate; every node then renews its own certificate."""
+
+    verb: ClassVar[str] = "rotate_ca"
+    selector_fields: ClassVar[dict[str, str]] = {"rotate_ca": "cluster"}
+
+    rotate_ca: ClusterName
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        swarm = yield from find_cluster(cluster, context)
+        spec = replace(swarm.spec, force_rotate=swarm.spec.force_rotate + 1)
+        yield from call(cluster, context, UpdateCluster(swarm.version, spec))

@@ -1,0 +1,60 @@
+"""The `scale` step: `docker service scale` (docs/scenarios.md#steps).
+
+Follows docker/cli cli/command/service/scale.go. Only the replica count changes, so a job keeps its `max_concurrent`.
+The client prefixes each error with the service's name, because the command accepts several services.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar
+
+from pydantic import BeforeValidator, WithJsonSchema
+
+from swarmsim.api.messages import UpdateService
+from swarmsim.api.specs import Replicated, ReplicatedJob, ServiceMode
+from swarmsim.errors import ApiError, ClientError, quoted_number_error
+from .base import ApiCalls, ServiceName, Step, StepContext, call, find_service
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+def parse_replicas(value: Any) -> int:
+    if isinstance(value, bool) or not isinstance(value, int) or value < 0:
+        raise ValueError(
+            quoted_number_error(value) or f"`{value}` is not a valid number of replicas; expected an integer such as 6"
+        )
+    return value
+
+
+Replicas = Annotated[int, BeforeValidator(parse_replicas), WithJsonSchema({"type": "integer", "minimum": 0})]
+
+
+class Scale(Step):
+    """Change the number of replicas of a replicated service."""
+
+    verb: ClassVar[str] = "scale"
+    selector_fields: ClassVar[dict[str, str]] = {"scale": "service"}
+    stops_containers: ClassVar[bool] = True
+
+    scale: ServiceName
+    replicas: Replicas
+
+    def detail(self, context: StepContext) -> str:
+        return f"to {self.replicas}"
+
+    def format_error(self, context: StepContext, error: ApiError) -> str:
+        return f"{context.targets[0]}: {error.printed}"
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        service = yield from find_service(cluster, context)
+        spec = replace(service.spec, mode=self._mode(service.spec.mode))
+        yield from call(cluster, context, UpdateService(service.id, service.version, spec))
+
+    def _mode(self, mode: ServiceMode) -> ServiceMode:
+        if isinstance(mode, Replicated):
+            return Replicated(self.replicas)
+        if isinstance(mode, ReplicatedJob):
+            return ReplicatedJob(mode.max_concurrent, self.replicas)
+        raise ClientError("scale can only be used with replicated or replicated-job mode")

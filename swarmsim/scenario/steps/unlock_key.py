@@ -1,0 +1,38 @@
+"""The `unlock_key` step: `docker swarm unlock-key` (docs/scenarios.md#steps). `unlock_swarm` can use the key."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar, Literal
+
+from swarmsim.api import messages
+from swarmsim.errors import ClientError
+from .base import CLIENT_TIMEOUT, ApiCalls, Step, StepContext, call, find_cluster, first_up
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+class UnlockKey(Step):
+    """Show the key that unlocks managers after a restart, or replace it with `rotate: true`."""
+
+    verb: ClassVar[str] = "unlock_key"
+    selector_fields: ClassVar[dict[str, str]] = {"unlock_key": "cluster"}
+
+    unlock_key: Literal["show", "rotate"]
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        if self.unlock_key == "rotate":
+            swarm = yield from find_cluster(cluster, context)
+            if not swarm.spec.autolock:
+                raise ClientError("cannot rotate because autolock is not turned on")
+            rotate = messages.UpdateCluster(swarm.version, swarm.spec, rotate_unlock_key=True)
+            yield from call(cluster, context, rotate)
+        yield from call(cluster, context, messages.ListObjects("cluster"))  # fails unless the engine is a manager
+        via = context.via or first_up(cluster)
+        identity = cluster.nodes[via].identity
+        assert identity is not None, "a manager has a certificate"
+        request = messages.GetUnlockKey(identity.node_id)
+        key = yield from cluster.send(via, request, CLIENT_TIMEOUT, context.cause, "ca")
+        if not key.key:
+            raise ClientError("no unlock key is set")
+        context.sent_specs.printed[context.entry] = key.human_readable

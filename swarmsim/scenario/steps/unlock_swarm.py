@@ -1,0 +1,34 @@
+"""The `unlock_swarm` step: `docker swarm unlock`, run on a manager's own engine (docs/scenarios.md#steps)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from swarmsim.api import messages
+from .base import ApiCalls, DirectStep, RawSelector, StepContext, Text
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+class UnlockSwarm(DirectStep):
+    """Unlock locked managers, with the correct key or with the key shown by an `unlock_key` entry."""
+
+    verb: ClassVar[str] = "unlock_swarm"
+    selector_fields: ClassVar[dict[str, str]] = {"unlock_swarm": "nodes"}
+
+    unlock_swarm: RawSelector
+    key: Text | None = None
+
+    def detail(self, context: StepContext) -> str:
+        if self.key in context.sent_specs.printed:
+            return f"key of {self.key}"
+        return "another key" if self.key else ""
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        from .daemon.rules import Daemon
+
+        for name in context.targets:
+            correct_key = messages.UnlockKey(cluster.nodes[name].lock.key, 0).human_readable
+            key = context.sent_specs.printed.get(self.key, self.key) if self.key is not None else correct_key
+            yield from Daemon(cluster, name, context.cause).unlock(key)

@@ -1,0 +1,137 @@
+"""The `update` step: `docker service update` with Compose keys or `force` (docs/scenarios.md#steps).
+
+An update is merged over the Compose source of the current spec, so updates accumulate, and a refused or rolled-back
+update has no lasting effect. Keys that it does not mention keep their values, including changes by `scale` or
+`rollback`. A zero, false or empty value replaces the current one, as `--update-delay 0s` does.
+
+The step has the limits of Docker's client (docker/cli cli/command/service/update.go): only a replicated service accepts
+`--replicas`, and a job keeps its `max_concurrent`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any, ClassVar
+
+from pydantic import ConfigDict, StrictBool
+
+from swarmsim.api.empty_values import apply_empty_values
+from swarmsim.api.messages import UpdateService
+from swarmsim.api.specs import Placement, Replicated, ServiceMode, ServiceSpec
+from swarmsim.errors import ClientError, ScenarioError
+from .base import (
+    IMAGE_LABEL,
+    ApiCalls,
+    ServiceName,
+    SpecSource,
+    Step,
+    StepContext,
+    call,
+    check_files_exist,
+    find_service,
+)
+from .resolve import keep_credentials, resolve, warn, with_credentials
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+
+class Update(Step):
+    """Update a service with any Compose service key; `force: true` replaces its tasks even without a change."""
+
+    # The other keys are Compose's, read by swarmsim.scenario.compose.
+    model_config = ConfigDict(extra="allow", frozen=True, defer_build=True)
+
+    verb: ClassVar[str] = "update"
+    selector_fields: ClassVar[dict[str, str]] = {"update": "service"}
+    stops_containers: ClassVar[bool] = True
+    starts_updates: ClassVar[bool] = True
+
+    update: ServiceName
+    force: StrictBool = False
+    with_registry_auth: StrictBool = False
+
+    @property
+    def patch(self) -> dict[str, Any]:
+        """The Compose keys of the entry."""
+        return dict(self.model_extra or {})
+
+    def detail(self, context: StepContext) -> str:
+        parts = [f"{key} {value}" if isinstance(value, str) else key for key, value in self.patch.items()]
+        flags = {"force": self.force, "with-registry-auth": self.with_registry_auth}
+        return ", ".join(parts + [flag for flag, is_set in flags.items() if is_set])
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        service = yield from find_service(cluster, context)
+        spec = with_credentials(cluster, self._updated_spec(context, service.spec), self.with_registry_auth)
+        yield from check_files_exist(cluster, context, spec, service.spec)
+        image, warning = spec.task.container.image, ""
+        if "image" in self.patch:  # only then is the registry asked (cli/command/service/update.go)
+            spec, warning = yield from resolve(cluster, context, spec)
+        yield from call(
+            cluster, context, UpdateService(service.id, service.version, keep_credentials(spec, service.spec))
+        )
+        warn(cluster, context, warning, image)
+
+    def _updated_spec(self, context: StepContext, current: ServiceSpec) -> ServiceSpec:
+        spec = current
+        if self.patch:
+            source = context.sent_specs.source_of(current)
+            patch = merged(apply_empty_values(source.patch, self.patch), self.patch)
+            spec = _apply_patch(source, current.name, patch)
+            context.sent_specs.record(spec, source.stack, patch, *source.updates, self.patch)
+            spec = replace(
+                spec, labels=_keep_image_label(spec.labels, current.labels), mode=self._mode(spec.mode, current.mode)
+            )
+            if "image" not in self.patch:
+                spec = _with_current_image(current, spec)
+        forced = current.task.force_update + self.force
+        if spec.task.force_update != forced:
+            spec = replace(spec, task=replace(spec.task, force_update=forced))
+        return spec
+
+    def _mode(self, mode: ServiceMode, current: ServiceMode) -> ServiceMode:
+        """Return the mode to send. A different kind of mode is passed on, so that SwarmKit refuses it."""
+        deploy = self.patch.get("deploy") or {}
+        if "mode" in deploy and type(mode) is not type(current):
+            return mode
+        if "replicas" not in deploy:
+            return current
+        if not isinstance(current, Replicated):
+            raise ClientError("replicas can only be used with replicated mode")
+        return mode
+
+
+def _apply_patch(source: SpecSource, name: str, patch: dict[str, Any]) -> ServiceSpec:
+    """Apply the patch. It was valid for the scenario's own file, but may not be for a file deployed since."""
+    try:
+        spec: ServiceSpec = source.stack.update(name, patch, source.updates)
+    except ScenarioError as error:
+        raise ClientError(error.problems[0].text) from None
+    return spec
+
+
+def _with_current_image(current: ServiceSpec, spec: ServiceSpec) -> ServiceSpec:
+    """Return `spec` with the current spec's image and platforms."""
+    container = replace(spec.task.container, image=current.task.container.image)
+    placement = spec.task.placement
+    if current.task.placement is not None and current.task.placement.platforms:
+        placement = replace(placement or Placement(), platforms=current.task.placement.platforms)
+    return replace(spec, task=replace(spec.task, container=container, placement=placement))
+
+
+def _keep_image_label(labels: Mapping[str, str], current: Mapping[str, str]) -> Mapping[str, str]:
+    """Keep the label that holds the stack file's image, as `docker service update --image` does."""
+    return {**labels, IMAGE_LABEL: current[IMAGE_LABEL]} if IMAGE_LABEL in labels and IMAGE_LABEL in current else labels
+
+
+def merged(before: Mapping[str, Any], after: Mapping[str, Any]) -> dict[str, Any]:
+    """Merge mappings recursively. All other values are replaced."""
+    result = dict(before)
+    for key, value in after.items():
+        if isinstance(value, Mapping) and isinstance(result.get(key), Mapping):
+            result[key] = merged(result[key], value)
+        else:
+            result[key] = value
+    return result

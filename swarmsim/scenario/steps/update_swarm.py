@@ -1,0 +1,126 @@
+"""The `update_swarm` step: `docker swarm update`, which changes the cluster object (docs/scenarios.md#steps).
+
+Snapshot settings take effect immediately, because each manager reads them whenever it applies an entry. Agents receive
+a new heartbeat period in the response to their next heartbeat. A new certificate expiry applies to certificates issued
+later. Ticks are stored but have no effect: a manager keeps those it was started with, and reports that at its next
+start (manager.go `Run`).
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar
+
+from pydantic import BeforeValidator, StrictBool, WithJsonSchema, model_validator
+
+from swarmsim.api.messages import UpdateCluster
+from swarmsim.api.specs import ExternalCa
+from swarmsim.api.values import format_duration
+from swarmsim.errors import quoted_number_error
+from .base import ApiCalls, Duration, Step, StepContext, call, find_cluster
+
+if TYPE_CHECKING:
+    from swarmsim.world.cluster import Cluster
+
+#: Key of the step -> field of the cluster's spec.
+SETTINGS = {
+    "task_history_limit": "task_history_limit",
+    "snapshot_interval": "snapshot_interval",
+    "keep_old_snapshots": "keep_old_snapshots",
+    "log_entries_for_slow_followers": "log_entries_for_slow_followers",
+    "heartbeat_tick": "heartbeat_tick",
+    "election_tick": "election_tick",
+    "dispatcher_heartbeat": "heartbeat_period",
+    "cert_expiry": "node_cert_expiry",
+    "autolock": "autolock",
+    "external_ca": "external_cas",
+}
+_DURATIONS = ("dispatcher_heartbeat", "cert_expiry")
+
+
+def parse_count(value: Any) -> int:
+    if isinstance(value, bool) or not isinstance(value, int) or value < 0:
+        raise ValueError(quoted_number_error(value) or f"`{value}` is not an integer; write one such as 100")
+    return value
+
+
+def parse_history_limit(value: Any) -> int:
+    """Validate a task history limit. As in Docker, a negative limit means that old tasks are never deleted."""
+    if isinstance(value, bool) or not isinstance(value, int):
+        raise ValueError(
+            quoted_number_error(value)
+            or f"`{value}` is not an integer; write one such as 100, or -1 to keep all old tasks"
+        )
+    return value
+
+
+def parse_cluster_name(value: Any) -> str:
+    if value != "default":
+        raise ValueError(
+            f"a swarm's only cluster object is called `default`, not `{value}`; write update_swarm: default"
+        )
+    return str(value)
+
+
+def parse_external_ca(value: Any) -> Any:
+    """Convert a URL or `none` to the spec's external CAs: one for the current root, or none."""
+    if value == "none":
+        return ()
+    if not isinstance(value, str) or not value.startswith(("https://", "http://")):
+        raise ValueError(
+            f"`{value}` is not a valid external CA; write its address, such as https://ca.example, or none"
+        )
+    return (ExternalCa(value),)
+
+
+ExternalCas = Annotated[Any, BeforeValidator(parse_external_ca), WithJsonSchema({"type": "string"})]
+Count = Annotated[int, BeforeValidator(parse_count), WithJsonSchema({"type": "integer", "minimum": 0})]
+History = Annotated[int, BeforeValidator(parse_history_limit), WithJsonSchema({"type": "integer"})]
+ClusterName = Annotated[
+    str, BeforeValidator(parse_cluster_name), WithJsonSchema({"type": "string", "enum": ["default"]})
+]
+
+
+def _format_setting(name: str, value: Any) -> str:
+    if name == "external_ca":
+        return value[0].url if value else "none"
+    if isinstance(value, bool):
+        return str(value).lower()
+    return format_duration(value) if name in _DURATIONS else str(value)
+
+
+class UpdateSwarm(Step):
+    """Change swarm-wide settings: the task history limit, heartbeats, certificates, snapshots and ticks."""
+
+    verb: ClassVar[str] = "update_swarm"
+    selector_fields: ClassVar[dict[str, str]] = {"update_swarm": "cluster"}
+
+    update_swarm: ClusterName
+    task_history_limit: History | None = None
+    dispatcher_heartbeat: Duration | None = None
+    cert_expiry: Duration | None = None
+    snapshot_interval: Count | None = None
+    keep_old_snapshots: Count | None = None
+    log_entries_for_slow_followers: Count | None = None
+    heartbeat_tick: Count | None = None
+    election_tick: Count | None = None
+    autolock: StrictBool | None = None
+    external_ca: ExternalCas = None
+
+    @model_validator(mode="after")
+    def _changes_something(self) -> UpdateSwarm:
+        if not self.changes():
+            raise ValueError(f"`update_swarm` changes nothing; write one of {', '.join(SETTINGS)}")
+        return self
+
+    def changes(self) -> dict[str, Any]:
+        return {name: value for name in SETTINGS if (value := getattr(self, name)) is not None}
+
+    def detail(self, context: StepContext) -> str:
+        changes = self.changes().items()
+        return ", ".join(f"{name} {_format_setting(name, value)}" for name, value in changes)
+
+    def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
+        swarm = yield from find_cluster(cluster, context)
+        spec = replace(swarm.spec, **{SETTINGS[name]: value for name, value in self.changes().items()})
+        yield from call(cluster, context, UpdateCluster(swarm.version, spec))

@@ -1,0 +1,82 @@
+"""Defines the verbs and reserved names of the scenario language, validates names, and formats them for messages.
+
+A verb is the key that names a timeline entry's fault or step, such as `crash` or `scale`. Keys that are planned for
+later versions are rejected now, so that adding them changes no existing file (docs/scenarios.md#reserved-words).
+"""
+
+from __future__ import annotations
+
+import difflib
+import re
+from collections.abc import Iterable, Sequence
+
+from pydantic import BaseModel
+
+from . import faults, steps
+
+VERBS: dict[str, type[BaseModel]] = {**steps.BY_VERB, **faults.BY_VERB}
+
+#: Keys that are reserved for later versions, and rejected as "not supported yet".
+FUTURE_KEYS = ("sometime",)
+GROUPS = ("nodes", "managers", "workers", "followers")
+
+#: Names that no host or entry may have: the keywords of selectors and times, and the verbs of the first release.
+#: Never add to this set. An existing file may use any other name, including a verb that is added later.
+RESERVED_NAMES = frozenset({
+    "all", "any", "at", "end", "every", "followers", "for", "leader", "majority", "managers", "minority", "name",
+    "node", "nodes", "none", "of", "one", "others", "parallel", "peers", "running", "sometime", "steady", "target",
+    "times", "via", "wait", "when", "workers",
+    "activate", "api", "campaign", "change_members", "clock", "corrupt", "crash", "create", "delay", "demote", "deploy",
+    "disk", "drain", "drop_message", "duplicate", "freeze", "join", "kill", "label", "leave", "loss", "partition",
+    "pause", "promote", "propose", "read", "remove", "remove_node", "remove_stack", "reorder", "rollback", "scale",
+    "set_timer", "slow", "update", "update_swarm", "wipe",
+})  # fmt: skip
+
+_NAME = re.compile(r"[A-Za-z][A-Za-z0-9_-]*")
+_HOST = re.compile(r"[A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)*")
+_NUMBERS = ("no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "eleven", "twelve")
+
+
+def check_name(value: object) -> str:
+    """Validate and return the `name:` of a timeline entry."""
+    if not isinstance(value, str) or not _NAME.fullmatch(value):
+        raise ValueError(f"`{value}` is not a valid name; use letters, digits, - and _, starting with a letter")
+    if value in RESERVED_NAMES:
+        raise ValueError(f"`{value}` is a reserved word and cannot be used as a name; for example, write `my-{value}`")
+    return value
+
+
+def check_host(value: object) -> str:
+    """Validate and return a node's name, which must be a hostname and not a reserved name."""
+    if not isinstance(value, str) or not _HOST.fullmatch(value) or ".." in value or len(value) > 253:
+        raise ValueError(f"`{value}` is not a valid hostname; use letters, digits, -, _ and single dots")
+    if value in RESERVED_NAMES or value.isdigit() or value.endswith((".target", ".end")):
+        raise ValueError(f"`{value}` is a reserved word and cannot be used as a node name; write `node-{value}`")
+    return value
+
+
+def did_you_mean(word: str, known: Iterable[str]) -> str:
+    """Return the item of `known` that is most similar to `word`, or "" if none is close."""
+    known = list(known)
+    folded = {k.lower(): k for k in reversed(known)}
+    if word.lower() in folded:
+        return folded[word.lower()]
+    close = difflib.get_close_matches(word, known, n=1, cutoff=0.6)
+    return close[0] if close else ""
+
+
+def format_names(names: Sequence[str], limit: int = 12) -> str:
+    """Join the names with commas, and shorten a list of more than `limit` names with "and N more"."""
+    if len(names) <= limit:
+        return ", ".join(names)
+    return ", ".join(names[: limit - 2]) + f" and {len(names) - limit + 2} more"
+
+
+def number_word(n: int) -> str:
+    """Spell out a number up to twelve; return digits for a larger number."""
+    return _NUMBERS[n] if n < len(_NUMBERS) else str(n)
+
+
+def count_of(n: int, noun: str) -> str:
+    """Format a count with its noun: `1 node`, `2 nodes`."""
+    return f"{n} {noun}" + ("" if n == 1 else "s")

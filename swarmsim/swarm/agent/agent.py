@@ -1,0 +1,449 @@
+"""Implements the agent, which keeps a session with a dispatcher, runs the assigned tasks and reports their status.
+
+Follows SwarmKit's agent/agent.go and agent/session.go, without log streams. Every node runs an agent, including
+managers. Any error in a heartbeat or a stream ends the session. After a random backoff, the agent then reconnects with
+the same session id to a manager chosen by weight. Meanwhile its tasks keep running, and their statuses are queued.
+
+To save time, the agent skips heartbeats while no fault could make them fail (see `api.heartbeat`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator, Mapping
+from typing import Any, NamedTuple
+
+from swarmsim.api.heartbeat import DEFAULT_PERIOD, Pulse, catch_up, first_pulse
+from swarmsim.api.messages import (
+    AgentFailed,
+    AssignmentsMessage,
+    AssignmentsRequest,
+    CertificateReplaced,
+    DescriptionChanged,
+    HeartbeatRequest,
+    LeaveSwarm,
+    NodeInfoUpdated,
+    SessionEnded,
+    SessionMessage,
+    SessionRequest,
+    UpdateTaskStatusRequest,
+    UpdateVolumeStatusRequest,
+    WakeAgent,
+)
+from swarmsim.api.objects import Config, EncryptionKey, Node, NodeDescription, Secret, Task, TaskStatus
+from swarmsim.api.states import TaskState
+from swarmsim.api.volume_queue import TIMER
+from swarmsim.errors import ApiError
+from swarmsim.machine import Address, Disturbed, Handler, Machine, Micros, Outbox
+from swarmsim.trace.events import SecretsHeld, SessionFailed
+from .controller import NodeCallbacks
+from .reporter import Reporter
+from .service_binding import ServiceBinding
+from .session import RPC_TIMEOUT, WEIGHT_OBSERVED, FirstSessionTracker, Remotes, SessionTracker, next_backoff
+from .volumes import NodeVolumes
+from .worker import TaskWorker
+
+
+class PreformedSession(NamedTuple):
+    """An agent's initial state in a pre-formed cluster, which is already running when the simulation starts."""
+
+    session_id: str
+    manager: str
+    node: Node
+    on_ingress: tuple[str, ...]  # the nodes on the ingress network
+    keys: tuple[EncryptionKey, ...]
+
+
+NODE_UPDATE_PERIOD: Micros = 20_000_000
+
+
+class Agent(Machine):
+    """The agent of one node.
+
+    `local_manager()` returns whether a manager runs on this node, in which case the agent uses its local socket.
+    `set_keys(keys, cause)` passes the gossip and data plane keys to the engine (exec `SetNetworkBootstrapKeys`).
+    """
+
+    def __init__(
+        self,
+        node_id: str,
+        host: str,
+        description: NodeDescription,
+        managers: tuple[str, ...],
+        local_manager: Callable[[], bool],
+        formed: PreformedSession | None = None,
+        addr: str = "",
+        heartbeat_period: Micros = DEFAULT_PERIOD,
+        tracker: SessionTracker | None = None,
+        remotes: Remotes | None = None,
+        set_keys: Callable[[tuple[EncryptionKey, ...], int], None] = lambda keys, cause: None,
+        starts_remote: bool = True,
+    ) -> None:
+        self.starts_remote = starts_remote  # see `_connect`
+        self.addr = addr
+        self.heartbeat_period = heartbeat_period  # only for a pre-formed cluster; otherwise set by the dispatcher
+        self.node_id = node_id
+        self.host = host
+        self.description = description
+        self.remotes = remotes or Remotes(managers)  # shared with the node
+        self.local_manager = local_manager
+        self.set_keys = set_keys
+        self.formed = formed
+        self.node: Node | None = None
+        self.session_id = ""
+        self.manager = ""  # the session's manager, or "" if there is no session
+        self.registered = formed is not None  # whether the agent has ever had a session
+        self._local = False  # whether the session uses the local socket
+        self.keys: tuple[EncryptionKey, ...] = ()  # the latest known keys for gossip and the data plane
+        self.secrets: dict[str, Secret] = {}
+        self.configs: dict[str, Config] = {}
+        self._recorded_secrets: tuple[str, ...] = ()  # the secret names that were last recorded in the trace
+        self.reporter = Reporter()
+        self.service_binding = binding = ServiceBinding(host)
+        self.volumes = NodeVolumes(lambda: self.secrets, self._on_volume_unpublished)
+        self.binding = NodeCallbacks(
+            self._has_attachments, binding.activate, binding.disable, binding.remove, self.volumes.ready_for
+        )
+        self.worker = TaskWorker(self.binding, self._queue_report)
+        # The `results_in` of the last assignments message.
+        self._assignments_version = ""
+        # The last heartbeat, while heartbeats are being skipped.
+        self._skipping_since: Pulse | None = None
+        self._disturbed_at: Micros = -1
+        self._backoff: Micros = 0
+        # Incremented for each session, so that handlers of an earlier session can stop.
+        self._epoch = 0
+        self._stream_count = 0  # the number of streams opened so far
+        self.tracker = tracker or FirstSessionTracker()
+        self._unpublished: dict[str, None] = {}  # unpublished volumes that have not been reported yet
+        self._pending_description: NodeDescription | None = None
+        self._root = description.tls_issuer  # the root that was last passed on to the node
+        self._started_at: Micros = 0
+
+    def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
+        self._started_at = out.now
+        for task, status in saved.values():
+            if status.state is TaskState.RUNNING:
+                self.service_binding.restore(task)
+        self.worker.restore(saved, out)
+        if self.formed is not None:
+            self.session_id, self.manager, self.node, on_ingress, self.keys = self.formed
+            self._assignments_version = "1"
+            self.service_binding.update_networks(self.node, out, on_ingress)
+            pulse = first_pulse(self.session_id, out, self.heartbeat_period)
+            if out.quiet(*self.remotes.weights):
+                self._skipping_since = pulse
+            else:
+                out.set_timer("heartbeat", pulse.at + pulse.period)
+            return None
+        out.start(self._connect(out, first=self.starts_remote))
+        return None
+
+    def _has_attachments(self, task: Task) -> bool:
+        """Return whether this node has its own address on each of the task's overlay networks."""
+        if not task.networks:
+            return True
+        attached = {a.network_id for a in self.node.attachments} if self.node else set()
+        return all(not a.addresses or a.network_id in attached for a in task.networks)
+
+    # -- sessions --
+    def _connect(self, out: Outbox, first: bool = False) -> Generator[Any, Any, None]:
+        """Try managers until one grants a session, then open the assignments stream.
+
+        An agent starts before its own manager's socket is connected, so its `first` attempt goes to any known manager
+        (node.go `runAgent`). A manager can therefore be READY even though its Raft member cannot reach a leader.
+        """
+        self._epoch += 1
+        epoch = self._epoch
+        while True:
+            local = self.local_manager() and not (first and self.remotes.weights)
+            first = False
+            manager = self.host if local else self.remotes.pick(out.rng)
+            if self._backoff:
+                yield out.sleep(int(out.rng.random() * self._backoff))
+            if epoch != self._epoch:
+                return  # the session was closed during the backoff
+            try:
+                if manager is None:
+                    raise ApiError("Unavailable", "no remote hosts provided")
+                request = SessionRequest(
+                    self.node_id, self.description, self.session_id, self.addr, self._next_stream()
+                )
+                message = yield out.call(Address(manager, "dispatcher"), request, RPC_TIMEOUT)
+            except ApiError as error:
+                if epoch != self._epoch:
+                    return
+                self._observe_failure(manager, local)
+                if self._give_up_if_fatal(error, out):
+                    return
+                self._backoff = next_backoff(self._backoff)
+                continue
+            if epoch == self._epoch:
+                self._on_session_established(manager, local, message, out)
+            return
+
+    def _next_stream(self) -> int:
+        self._stream_count += 1
+        return self._stream_count
+
+    def _on_session_established(self, manager: str, local: bool, message: SessionMessage, out: Outbox) -> None:
+        self.manager, self._local, self.registered = manager, local, True
+        self.tracker.established()
+        self._backoff = 0
+        self._on_session_message(message, out)
+        out.start(self._beat(out))
+        out.start(self._open_assignments(out))
+        for id, managed in self.worker.tasks.items():  # all statuses are reported again
+            self._queue_report(id, managed.status, out)
+        if self.reporter.ready:  # this includes the last statuses of removed tasks
+            out.set_timer("report", 0)
+        if self._unpublished:
+            out.start(self._report_volumes(out))
+
+    def _give_up_if_fatal(self, error: ApiError, out: Outbox) -> bool:
+        """Stop the agent and return True if the session tracker considers the error fatal (agent.go `run`)."""
+        self.tracker.failed(error)
+        fatal_error = self.tracker.closed()
+        if fatal_error is not None:
+            self._epoch += 1
+            out.send_local("node", AgentFailed(fatal_error))
+        return fatal_error is not None
+
+    def _open_assignments(self, out: Outbox) -> Generator[Any, Any, None]:
+        epoch = self._epoch
+        request = AssignmentsRequest(self.node_id, self.session_id, self._next_stream())
+        try:
+            message = yield out.call(Address(self.manager, "dispatcher"), request, RPC_TIMEOUT)
+        except ApiError as error:
+            return self._fail_session(error.text, epoch, out)
+        if epoch == self._epoch:
+            self._on_assignments(message, out)
+        return None
+
+    def _beat(self, out: Outbox) -> Generator[Any, Any, None]:
+        epoch = self._epoch
+        request = HeartbeatRequest(self.node_id, self.session_id, out.quiet(*self.remotes.weights), out.now)
+        try:
+            pulse = yield out.call(Address(self.manager, "dispatcher"), request, RPC_TIMEOUT)
+        except ApiError as error:
+            return self._fail_session(error.text, epoch, out)
+        if epoch == self._epoch:
+            if pulse.skipping and pulse.at > self._disturbed_at and out.quiet(*self.remotes.weights):
+                self._skipping_since = pulse  # skip heartbeats until the network is disturbed
+            else:
+                out.set_timer("heartbeat", pulse.period)
+        return None
+
+    def _resume_heartbeats_if_disturbed(self, out: Outbox) -> None:
+        """Resume heartbeats on their original schedule, if they could now fail."""
+        if not out.quiet(*self.remotes.weights):
+            self._resume_heartbeats(out)
+
+    def _resume_heartbeats(self, out: Outbox) -> None:
+        if self._skipping_since is not None:
+            pulse = catch_up(self._skipping_since, self.session_id, out)
+            self._skipping_since = None
+            out.set_timer("heartbeat", max(pulse.at + pulse.period - out.now, 0))
+
+    def _fail_session(self, reason: str, epoch: int, out: Outbox) -> None:
+        """End the session and try to open a new one (agent.go `run`)."""
+        if epoch != self._epoch or not self.manager:
+            return
+        out.emit(SessionFailed(self.host, self.manager, reason))
+        self._close_session(out)
+        if self._give_up_if_fatal(ApiError("Unavailable", reason), out):
+            return
+        self._backoff = next_backoff(self._backoff)
+        out.start(self._connect(out))
+
+    def _close_session(self, out: Outbox) -> None:
+        """Close the session, which also fails its pending requests (session.go `close`)."""
+        self._observe_failure(self.manager, self._local)
+        self.manager = ""
+        self._skipping_since = None
+        self.reporter.requeue()
+        out.cancel_timer("heartbeat")
+
+    def _reconnect(self, out: Outbox) -> None:
+        """Close the session and open a new one without a backoff, as agent.go does when the TLS info changes."""
+        self._close_session(out)
+        self._backoff = 0
+        out.start(self._connect(out))
+
+    def _observe_failure(self, manager: str | None, local: bool) -> None:
+        """Lower a manager's weight, unless the session used the local socket (connectionbroker/broker.go).
+
+        This node's own address has a weight like any other. That matters for a manager that was demoted while it was
+        down, because it still lists itself as a manager.
+        """
+        if manager and not local:
+            self.remotes.observe(manager, -WEIGHT_OBSERVED)
+
+    def _leave(self, out: Outbox) -> None:
+        """Leave the swarm: drop the session without notifying the manager, and remove all tasks."""
+        self._epoch += 1
+        self._close_session(out)
+        out.cancel_timer("report")
+        self.worker.replace((), out)
+
+    # -- the node's description --
+    def _on_new_certificate(self, message: CertificateReplaced, out: Outbox) -> None:
+        same_issuer = message.issuer == self.description.tls_issuer
+        self.description = self.description.evolve(tls_issuer=message.issuer)
+        if not same_issuer:
+            self._reconnect(out)
+
+    def _schedule_description_update(self, description: NodeDescription, out: Outbox) -> None:
+        """Apply a new description at the next poll (agent.go `nodeUpdatePeriod`). Other polls are not simulated."""
+        self._pending_description = description
+        out.set_timer("describe", NODE_UPDATE_PERIOD - (out.now - self._started_at) % NODE_UPDATE_PERIOD)
+
+    def _update_description(self, out: Outbox) -> None:
+        new, self._pending_description = self._pending_description, None
+        if new is not None and new != self.description:
+            self.description = new
+            self._reconnect(out)
+
+    # -- stimuli --
+    def on_timer(self, name: Any, out: Outbox) -> Handler:
+        if name == "heartbeat":
+            out.start(self._beat(out))
+        elif name == TIMER:
+            self.volumes.process_due(out)
+        elif name == "describe":
+            self._update_description(out)
+        elif self.reporter.ready and self.manager:
+            out.start(self._send_reports(out))
+        return None
+
+    def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
+        kind = type(message)
+        if kind is Disturbed:
+            self._disturbed_at = out.now
+            self._resume_heartbeats_if_disturbed(out)
+        elif kind is CertificateReplaced:
+            self._on_new_certificate(message, out)
+        elif kind is DescriptionChanged:
+            self._schedule_description_update(message.description, out)
+        elif kind is LeaveSwarm:
+            self._leave(out)
+        if not self.manager or src.node != self.manager:
+            return None  # the message belongs to a closed session
+        if kind is AssignmentsMessage:
+            self._on_assignments(message, out)
+        elif kind is SessionMessage and message.session_id == self.session_id:
+            self._on_session_message(message, out)
+        elif kind is SessionEnded and message.session_id in ("", self.session_id):
+            self._fail_session(message.why, self._epoch, out)
+        elif kind is WakeAgent and message.session_id == self.session_id:
+            self._resume_heartbeats(out)
+        return None
+
+    def on_lost(self, node: str, out: Outbox) -> Handler:
+        if node == self.manager:
+            self._fail_session("connection reset", self._epoch, out)
+        return None
+
+    def _on_session_message(self, message: SessionMessage, out: Outbox) -> None:
+        """Update the list of managers, the keys and the node object (agent.go `handleSessionMessage`)."""
+        self.session_id = message.session_id
+        old_node, old_managers = self.node, tuple(self.remotes.weights)
+        self.node = message.node
+        self.remotes.announce(message.managers)
+        self._update_keys(message.network_keys, out)
+        self._resume_heartbeats_if_disturbed(out)  # a newly announced manager may be affected by a fault
+        if message.node is None:
+            return
+        self.service_binding.update_networks(message.node, out)
+        managers_or_root_changed = old_managers != tuple(self.remotes.weights) or message.root != self._root
+        if managers_or_root_changed or not _nodes_equal(old_node, message.node):
+            self._root = message.root
+            out.send_local("node", NodeInfoUpdated(message.node, message.managers, message.root))
+
+    def _update_keys(self, keys: tuple[EncryptionKey, ...], out: Outbox) -> None:
+        """Replace all keys if any of them has a new Lamport time. Otherwise, keep the current keys."""
+        known_times = {key.lamport for key in self.keys}
+        if any(key.lamport not in known_times for key in keys):
+            self.keys = keys
+            self.set_keys(keys, out.cause)
+
+    def _record_secrets(self, out: Outbox) -> None:
+        names = tuple(sorted({secret.name for secret in self.secrets.values()}))
+        if names != self._recorded_secrets:
+            self._recorded_secrets = names
+            cause = out.cause
+            out.emit(SecretsHeld(self.host, names))
+            out.cause = cause
+
+    def on_stop(self, out: Outbox) -> None:
+        self.secrets.clear()
+        self._record_secrets(out)
+
+    def _on_assignments(self, message: AssignmentsMessage, out: Outbox) -> None:
+        if message.complete:
+            self.secrets = {s.id: s for s in message.secrets}
+            self.configs = {c.id: c for c in message.configs}
+            self._record_secrets(out)
+            self._assignments_version = message.results_in
+            self.worker.replace(message.tasks, out)
+            self.volumes.replace(message.volumes, message.removed_volumes, out)
+            return
+        if message.applies_to != self._assignments_version:  # a message was missed, so request the complete set again
+            out.start(self._open_assignments(out))
+            return
+        self._assignments_version = message.results_in
+        self.secrets |= {s.id: s for s in message.secrets}
+        self.configs |= {c.id: c for c in message.configs}
+        for task, cause in message.tasks:
+            self.worker.assign(task, cause, out)
+        for task_id in message.removed_tasks:
+            self.worker.remove(task_id, out)
+            self.reporter.forget(task_id)
+        for id in message.removed_secrets:
+            self.secrets.pop(id, None)
+        self._record_secrets(out)
+        for id in message.removed_configs:
+            self.configs.pop(id, None)
+        self.volumes.update(message.volumes, message.removed_volumes, out)
+
+    # -- reporting unpublished volumes --
+    def _on_volume_unpublished(self, id: str, out: Outbox) -> None:
+        self._unpublished[id] = None
+        if self.manager:
+            out.start(self._report_volumes(out))
+
+    def _report_volumes(self, out: Outbox) -> Generator[Any, Any, None]:
+        epoch, ids = self._epoch, tuple(self._unpublished)
+        request = UpdateVolumeStatusRequest(self.node_id, self.session_id, ids)
+        try:
+            yield out.call(Address(self.manager, "dispatcher"), request, RPC_TIMEOUT)
+        except ApiError as error:
+            return self._fail_session(error.text, epoch, out)
+        for id in ids:
+            self._unpublished.pop(id, None)
+        return None
+
+    # -- reporting task statuses: simultaneous changes are sent in one request --
+    def _queue_report(self, task_id: str, status: TaskStatus, out: Outbox) -> None:
+        self.reporter.queue(task_id, status, out.cause)
+        if self.manager and self.reporter.ready:
+            out.set_timer("report", 0)
+
+    def _send_reports(self, out: Outbox) -> Generator[Any, Any, None]:
+        epoch = self._epoch
+        updates = self.reporter.take()
+        out.cause = max(cause for _, _, cause in updates)
+        request = UpdateTaskStatusRequest(self.node_id, self.session_id, updates)
+        try:
+            yield out.call(Address(self.manager, "dispatcher"), request, RPC_TIMEOUT)
+        except ApiError as error:
+            return self._fail_session(error.text, epoch, out)
+        if epoch == self._epoch:
+            self.reporter.done()
+            if self.reporter.ready:
+                out.set_timer("report", 0)
+        return None
+
+
+def _nodes_equal(a: Node | None, b: Node) -> bool:
+    """Return whether two nodes are equal, ignoring their status and metadata (agent.go `nodesEqual`)."""
+    return a is not None and a.evolve(status=b.status, version=b.version, updated_at=b.updated_at) == b

@@ -1,0 +1,221 @@
+"""Advances a task from one state to the next, and decides how a container's exit ends the task.
+
+Follows `Do` in SwarmKit's agent/exec/controller.go, which takes one step based on the observed and desired states. The
+container is simulated by `sim.engine`; this module only sends commands to prepare, start, wait for and stop it.
+
+A step that waits (for an image, a volume, a health check or the container's exit) is cancelled when the task changes.
+A step that is cancelled or times out does not end the task, and is retried after `RETRY_DELAY`. The exception is the
+wait for the node's network attachments, for which the engine returns the same fatal error in both cases. Starting and
+stopping a container cannot be cancelled.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator
+from dataclasses import dataclass
+from typing import Any, NamedTuple
+
+from swarmsim.api import task_state
+from swarmsim.api.engine import STARTED_BEFORE, ContainerError, Prepare, Remove, Start, Stop, Wait, WatchHealth
+from swarmsim.api.health import Health, health_check
+from swarmsim.api.objects import Task, TaskStatus
+from swarmsim.api.states import TaskState
+from swarmsim.machine import Micros, Outbox
+from . import mounts, runtimes
+
+#: A container with a service binding is removed from the load balancers this long before it is stopped
+#: (daemon/cluster/executor/container).
+CONVERGE_DELAY: Micros = 2_000_000
+ATTACHMENT_TIMEOUT: Micros = 30_000_000
+POLL_INTERVAL: Micros = 100_000  # for network attachments and volumes
+VOLUME_TIMEOUT: Micros = 300_000_000
+#: The delay after an operation was cancelled or timed out (`exec.ErrTaskRetry` in agent/task.go `run`).
+RETRY_DELAY: Micros = 1_000_000
+UNHEALTHY = "dockerexec: unhealthy container"
+NO_ATTACHMENT = "node is missing network attachments, ip addresses may be exhausted"
+
+
+class StepResult(NamedTuple):
+    """The task's new status after a step.
+
+    Steps return None instead if there is nothing to do until the task changes.
+    """
+
+    state: TaskState
+    message: str
+    err: str = ""
+    exit_code: int | None = None
+
+
+class DeadlineExceeded(Exception):
+    """The error for a step that timed out. It is never fatal, so the step is retried (`exec.Do`)."""
+
+
+@dataclass(slots=True)
+class Operation:
+    """The state of the step that is currently running for a task."""
+
+    is_waiting: bool = False  # whether the step is waiting, in which case a change to the task cancels it
+    cancelled: bool = False
+    #: If set, cancelling the step ends the task with this error instead of retrying the step.
+    error_if_cancelled: ContainerError | None = None
+
+
+class NodeCallbacks(NamedTuple):
+    """The callbacks with which a controller checks its node's attachments and volumes, and updates load balancers."""
+
+    attached: Callable[[Task], bool]
+    activate: Callable[[Task, Outbox], None]
+    disable: Callable[[Task, Outbox], None]
+    remove: Callable[[Task, Outbox], None]
+    has_volumes: Callable[[Task], bool] = lambda task: True
+
+
+def has_service_binding(task: Task) -> bool:
+    """Return whether traffic reaches the task through a virtual IP or a published port."""
+    return bool(task.networks) and task.spec.runtime is None
+
+
+def do_step(
+    task: Task, status: TaskStatus, callbacks: NodeCallbacks, operation: Operation, out: Outbox
+) -> Generator[Any, Any, StepResult | None]:
+    """Take one step. An engine error makes the task REJECTED if it is not STARTING yet, and FAILED otherwise.
+
+    Raises only `DeadlineExceeded`. No further commands are sent to the engine after `operation` is cancelled.
+    """
+    state = status.state
+    if task.spec.runtime is not None:
+        step = runtimes.advance(task, state)
+        operation.is_waiting = (
+            step is None and state == task_state.RUNNING
+        )  # a running attachment waits until it is removed
+        return None if step is None else StepResult(*step)
+    mount_error = mounts.first_error(task.spec.container.mounts)
+    if mount_error:
+        step = runtimes.fail_to_resolve(state, mount_error)
+        return None if step is None else StepResult(*step)
+    try:
+        if task.desired_state >= task_state.SHUTDOWN:
+            return None if state >= task_state.COMPLETE else (yield from _shut_down_task(task, callbacks, out))
+        if state > task.desired_state or state > task_state.RUNNING:
+            return None
+        return (yield from _advance(task, state, callbacks, operation, out))
+    except ContainerError as error:
+        return fatal_result(status, error)
+
+
+def fatal_result(status: TaskStatus, error: ContainerError) -> StepResult:
+    """Return the final status of a task that fails with an engine error."""
+    final_state = task_state.REJECTED if status.state < task_state.STARTING else task_state.FAILED
+    return StepResult(final_state, status.message, error.text, error.exit_code)
+
+
+def _advance(
+    task: Task, state: TaskState, callbacks: NodeCallbacks, operation: Operation, out: Outbox
+) -> Generator[Any, Any, StepResult | None]:
+    # A task is accepted when its controller is created, regardless of the desired state (`Resolve`).
+    if state <= task_state.ASSIGNED:
+        return StepResult(task_state.ACCEPTED, "accepted")
+    if state == task_state.ACCEPTED:
+        return StepResult(task_state.PREPARING, "preparing") if state < task.desired_state else None
+    if state == task_state.PREPARING:
+        operation.is_waiting = True
+        yield from _await_attachments(task, callbacks, operation, out)
+        yield from _await_volumes(task, callbacks, operation, out)
+        if operation.cancelled:
+            return None
+        yield out.execute(Prepare(task))
+        return StepResult(task_state.READY, "prepared")
+    if state == task_state.READY:
+        return StepResult(task_state.STARTING, "starting") if state < task.desired_state else None
+    if state == task_state.STARTING:
+        if (yield out.execute(Start(task))) != STARTED_BEFORE:
+            operation.is_waiting = True
+            yield from _await_health_change(task, Health.STARTING, callbacks, operation, out)
+        return StepResult(task_state.RUNNING, "started")
+    assert state == task_state.RUNNING, f"no step from {state.name}"
+    operation.is_waiting = True
+    yield from _await_health_change(task, Health.HEALTHY, callbacks, operation, out)
+    yield from _await_clean_exit(task, "", out)
+    return StepResult(task_state.COMPLETE, "finished", exit_code=0)
+
+
+def _await_health_change(
+    task: Task, current: Health, callbacks: NodeCallbacks, operation: Operation, out: Outbox
+) -> Generator[Any, Any, None]:
+    """Wait until the container's health differs from `current`, if it has a health check.
+
+    An unhealthy container is shut down, and its task fails unless the exit code is 0. The same applies to a container
+    that exits before its health is known. Follows `Start` and `Wait` in the daemon's controller.go.
+    """
+    if health_check(task.spec.container) is None:
+        return
+    health = yield out.execute(WatchHealth(task, current))
+    if health is Health.HEALTHY or operation.cancelled:
+        return
+    if health is Health.UNHEALTHY:
+        yield from stop_container(task, callbacks, out)
+        yield from _await_clean_exit(task, f": {UNHEALTHY}", out)
+    elif current is Health.STARTING:
+        yield from _await_clean_exit(task, "", out)
+
+
+def _await_clean_exit(task: Task, error_suffix: str, out: Outbox) -> Generator[Any, Any, None]:
+    code = yield out.execute(Wait(task))
+    if code != 0:
+        raise ContainerError(f"task: non-zero exit ({code}){error_suffix}", code)
+
+
+def _await_attachments(
+    task: Task, callbacks: NodeCallbacks, operation: Operation, out: Outbox
+) -> Generator[Any, Any, None]:
+    """Wait for the node's address on each overlay network, which is allocated only after the task is scheduled."""
+    error = operation.error_if_cancelled = ContainerError(NO_ATTACHMENT)  # adapter.go `waitNodeAttachments`
+    yield from _poll_until(lambda: callbacks.attached(task), ATTACHMENT_TIMEOUT, error, operation, out)
+    operation.error_if_cancelled = None
+
+
+def _await_volumes(
+    task: Task, callbacks: NodeCallbacks, operation: Operation, out: Outbox
+) -> Generator[Any, Any, None]:
+    """Wait until the task's cluster volumes are published on this node (`waitClusterVolumes`)."""
+    yield from _poll_until(lambda: callbacks.has_volumes(task), VOLUME_TIMEOUT, DeadlineExceeded(), operation, out)
+
+
+def _poll_until(
+    is_ready: Callable[[], bool], timeout: Micros, error: Exception, operation: Operation, out: Outbox
+) -> Generator[Any, Any, None]:
+    waited = 0
+    while not is_ready() and not operation.cancelled:
+        if waited >= timeout:
+            raise error
+        yield out.sleep(POLL_INTERVAL)
+        waited += POLL_INTERVAL
+
+
+def stop_container(task: Task, callbacks: NodeCallbacks, out: Outbox) -> Generator[Any, Any, int | None]:
+    """Remove the task from the load balancers, wait for gossip to spread that, and then stop the container.
+
+    Returns the exit code, or None if the container never ran. Follows `Shutdown` in the daemon's controller.go.
+    """
+    if has_service_binding(task):
+        callbacks.disable(task, out)
+        yield out.sleep(CONVERGE_DELAY)
+    code: int | None = yield out.execute(Stop(task))
+    return code
+
+
+def remove(task: Task, status: TaskStatus, callbacks: NodeCallbacks, out: Outbox) -> Generator[Any, Any, None]:
+    """Clean up a task that the managers deleted: stop its container if necessary, and remove it (`Remove`)."""
+    if status.state < task_state.COMPLETE:
+        yield from stop_container(task, callbacks, out)
+    if has_service_binding(task):
+        callbacks.remove(task, out)
+    yield out.execute(Remove(task.id))
+
+
+def _shut_down_task(task: Task, callbacks: NodeCallbacks, out: Outbox) -> Generator[Any, Any, StepResult]:
+    code = yield from stop_container(task, callbacks, out)
+    if code == 0 and task.spec.container.behaviour.on_stop == "complete":
+        return StepResult(task_state.COMPLETE, "finished", exit_code=0)
+    return StepResult(task_state.SHUTDOWN, "shutdown", exit_code=code)

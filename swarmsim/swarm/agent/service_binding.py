@@ -1,0 +1,81 @@
+"""Announces the endpoints of a node's running tasks to all load balancers, through gossip.
+
+Follows moby daemon/libnetwork/agent.go `addServiceInfoToCluster`. An endpoint is added when its task starts running,
+disabled when the task is asked to stop (so that new connections avoid it), and removed when the container has exited.
+"""
+
+from __future__ import annotations
+
+from swarmsim.api.objects import NetworkAttachment, Node, Task
+from swarmsim.api.specs import PortConfig, PublishMode
+from swarmsim.machine import Address, Outbox
+from ..gossip.messages import AddEndpoint, DisableEndpoint, EndpointRecord, JoinNetwork, LeaveNetwork, RemoveEndpoint
+
+
+class ServiceBinding:
+    """The overlay networks and task endpoints of one node. Its first network is `ingress`."""
+
+    def __init__(self, host: str) -> None:
+        self.gossip = Address(host, "gossip")
+        self._joined: dict[str, None] = {}
+        self._assigned_networks: dict[str, None] = {}
+        self._active: dict[str, tuple[NetworkAttachment, ...]] = {}
+
+    def update_networks(self, node: Node, out: Outbox, peers: tuple[str, ...] = ()) -> None:
+        """Join the networks on which the node has an address, according to the dispatcher, and leave the others.
+
+        In a pre-formed cluster, which is already running when the simulation starts, `peers` lists the network's nodes.
+        """
+        self._assigned_networks = {a.network_id: None for a in node.attachments}
+        for network in self._assigned_networks:
+            if network not in self._joined:
+                self._joined[network] = None
+                out.send(self.gossip, JoinNetwork(network, peers))
+        self._leave_unused(out)
+
+    def _leave_unused(self, out: Outbox) -> None:
+        """Leave unassigned networks, except those that a container still uses (libnetwork `ActiveEndpointsError`)."""
+        for network in [n for n in self._joined if n not in self._assigned_networks]:
+            if not any(
+                attachment.network_id == network for networks in self._active.values() for attachment in networks
+            ):
+                del self._joined[network]
+                out.send(self.gossip, LeaveNetwork(network))
+
+    def restore(self, task: Task) -> None:
+        """Remember a task that was running before this agent started, because gossip may still have its endpoints."""
+        self._active[task.id] = task.networks
+
+    def activate(self, task: Task, out: Outbox) -> None:
+        """Announce the endpoints of a task that is now running, so that they receive traffic."""
+        self._active[task.id] = task.networks
+        ports = tuple(p for p in task.endpoint.ports if p.publish_mode is PublishMode.INGRESS) if task.endpoint else ()
+        for attachment in task.networks:
+            if attachment.addresses:
+                out.send(self.gossip, AddEndpoint(_record(task, attachment, ports)))
+            ports = ()  # only the ingress network's record has ports, and that network comes first
+
+    def disable(self, task: Task, out: Outbox) -> None:
+        for attachment in self._active.get(task.id, ()):
+            if attachment.addresses:
+                out.send(self.gossip, DisableEndpoint(task.id, attachment.network_id))
+
+    def remove(self, task: Task, out: Outbox) -> None:
+        for attachment in self._active.pop(task.id, ()):
+            if attachment.addresses:
+                out.send(self.gossip, RemoveEndpoint(task.id, attachment.network_id))
+        self._leave_unused(out)
+
+
+def _record(task: Task, attachment: NetworkAttachment, ports: tuple[PortConfig, ...]) -> EndpointRecord:
+    vips = dict(task.endpoint.virtual_ips) if task.endpoint else {}
+    return EndpointRecord(
+        task.id,
+        task.name,
+        attachment.network_id,
+        task.service_id,
+        task.service_name,
+        vips.get(attachment.network_id, "").split("/")[0],
+        attachment.addresses[0].split("/")[0],
+        ports,
+    )

@@ -1,0 +1,50 @@
+"""Decides whether a certificate is signed with the swarm's own key or by an external CA.
+
+Follows SwarmKit's ca/external.go and server.go `signNodeCert`. If the signing root has external CAs, the swarm's own
+key is not used. During a rotation, the signing root is the new one, and the old root's external CAs are ignored.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from swarmsim.api.objects import Cluster
+from swarmsim.api.specs import ExternalCa, RootCertificate
+from swarmsim.machine import SECOND, Micros
+
+#: The time until a failed signing is retried (server.go `reconciliationRetryInterval`).
+SIGNING_RETRY_INTERVAL: Micros = 10 * SECOND
+#: An external CA that takes longer than this has failed, and the next one is tried (external.go).
+EXTERNAL_CA_TIMEOUT: Micros = 5 * SECOND
+
+#: Returns whether the external CA responds with a certificate from the given root.
+IsCaReachable = Callable[[ExternalCa, RootCertificate], bool]
+#: Returns how long the external CA takes to sign with the given root, or None if it fails immediately.
+AskCa = Callable[[ExternalCa, RootCertificate], Micros | None]
+
+
+def never_reachable(external: ExternalCa, root: RootCertificate) -> bool:
+    """Return False. The control API checks only if the swarm lacks its root's key, which no command here causes."""
+    return False
+
+
+def try_to_sign(cluster: Cluster, ask_ca: AskCa) -> tuple[Micros, bool]:
+    """Try the root's external CAs in order, or the swarm's own key if there are none.
+
+    Returns the time taken and whether signing succeeded. A failure is not final: the caller tries again later.
+    """
+    root = cluster.root
+    signer = root.signer
+    key = root.ca_key if root.rotation is None else root.rotation.ca_key
+    external_cas = [e for e in cluster.spec.external_cas if (e.certificate or root.ca_cert) == signer]
+    if not external_cas:
+        return 0, bool(key)
+    elapsed = 0
+    for external_ca in external_cas:
+        latency = ask_ca(external_ca, signer) if external_ca.protocol == "cfssl" else None
+        if latency is None:
+            continue
+        if latency <= EXTERNAL_CA_TIMEOUT:
+            return elapsed + latency, True
+        elapsed += EXTERNAL_CA_TIMEOUT
+    return elapsed, False

@@ -1,0 +1,83 @@
+"""Bulk sync: two nodes compare digests of their endpoint tables, and exchange the rows of those that differ.
+
+Follows networkdb cluster.go `bulkSyncNode` and delegate.go `handleBulkSync`. It runs when a node joins a network, when
+it reconnects to a failed peer that has not restarted, and every 30 s while rows may be missing (`push_pull.sync`).
+"""
+
+from __future__ import annotations
+
+from swarmsim.machine import STREAM, Address, Outbox
+from . import network_db
+from .messages import BulkSync, BulkSyncRequest, TableEvent
+from .state import GossipState, sample
+
+
+def request(state: GossipState, peer: str, networks: list[str], out: Outbox) -> None:
+    """Ask a peer to compare these networks.
+
+    Docker sends all rows with every request, and the peer answers on a connection of its own. That matters only where
+    a firewall blocks the answer, so here the rows are sent along once a request has gone unanswered under a fault.
+    """
+    digests = {network: state.db.digests[network] for network in networks}
+    if not digests:
+        return
+    own = state.db.own
+    unanswered = tuple(network for network in networks if own[network].unanswered)
+    rows = _rows(state, unanswered, out) if unanswered and out.disturbed_hosts() is None else ()
+    for network in networks:
+        own[network].unanswered = True
+    out.send(Address(peer, "gossip"), BulkSyncRequest(_next_clock(state), digests, rows), STREAM)
+
+
+def request_missing(state: GossipState, out: Outbox) -> None:
+    """Ask a few peers for the rows of each network that is not yet in sync (networkdb.go `JoinNetwork`)."""
+    for network, own in state.db.own.items():
+        if own.in_sync or state.joining:
+            continue
+        peers = network_db.peers(state, network)
+        own.in_sync = not peers
+        for peer in sample(out.rng, peers, state.config.sync_contacts):
+            request(state, peer, [network], out)
+
+
+def on_request(state: GossipState, src: Address, message: BulkSyncRequest, out: Outbox) -> None:
+    """Reply with the digests of the networks that both nodes are on, and the rows of those that differ."""
+    _witness(state, message.clock)
+    for row in message.rows:
+        network_db.apply_table_event(state, row, out, by_sync=True)
+    own = state.db.digests
+    common = {network: own[network] for network in message.digests if network in state.db.own}
+    differing = tuple(network for network, digest in common.items() if message.digests[network] != digest)
+    out.send(src, BulkSync(_next_clock(state), common, _rows(state, differing, out), differing), STREAM)
+
+
+def on_rows(state: GossipState, src: Address, message: BulkSync, out: Outbox) -> None:
+    """Apply the received rows, note which digests agree, and send back the rows that the peer lacks."""
+    _witness(state, message.clock)
+    for row in message.rows:
+        network_db.apply_table_event(state, row, out, by_sync=True)
+    for network, digest in message.digests.items():
+        own = state.db.own.get(network)
+        if own is None:
+            continue
+        own.in_sync, own.unanswered = True, False
+        if state.db.digests[network] == digest:
+            own.agreed = (src.node, digest)
+    requested = tuple(network for network in message.answer if network in state.db.own)
+    lacking = [network for network in requested if state.db.digests[network] != message.digests[network]]
+    rows = _rows(state, tuple(lacking), out)
+    if rows:
+        out.send(src, BulkSync(_next_clock(state), {}, rows, ()), STREAM)
+
+
+def _rows(state: GossipState, networks: tuple[str, ...], out: Outbox) -> tuple[TableEvent, ...]:
+    return tuple(row for network in networks for row in network_db.rows_to_sync(state, network, out.now))
+
+
+def _next_clock(state: GossipState) -> int:
+    state.db.table_clock += 1
+    return state.db.table_clock
+
+
+def _witness(state: GossipState, clock: int) -> None:
+    state.db.table_clock = max(state.db.table_clock, clock + 1)

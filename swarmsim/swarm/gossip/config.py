@@ -1,0 +1,37 @@
+"""Gossip's constants: memberlist's LAN profile (config.go) and NetworkDB's own (networkdb/networkdb.go).
+
+Docker starts from `DefaultLANConfig` and overrides only names, addresses and keys, so the LAN timings apply.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from swarmsim.machine import MILLISECOND, SECOND, Micros
+
+
+@dataclass(frozen=True, slots=True)
+class GossipConfig:
+    probe_interval: Micros = 1 * SECOND
+    probe_timeout: Micros = 500 * MILLISECOND
+    indirect_checks: int = 3
+    stream_pings: bool = True  # not DisableTcpPings
+    awareness_max_multiplier: int = 8  # with 1, probes never take longer, as in plain SWIM
+    notify_suspects: bool = True  # Lifeguard's buddy system; memberlist cannot switch it off
+    suspicion_mult: int = 4
+    suspicion_max_timeout_mult: int = 6
+    confirmations: int | None = None  # needed to reach the shortest suspicion timeout; None means suspicion_mult - 2
+    gossip_interval: Micros = 200 * MILLISECOND
+    gossip_nodes: int = 3
+    gossip_to_the_dead_time: Micros = 30 * SECOND
+    retransmit_mult: int = 4
+    packet_size: int = 1400
+    push_pull_interval: Micros = 30 * SECOND  # scaled with the cluster's size, except for NetworkDB's bulk sync
+    reconnect_interval: Micros = 1 * SECOND
+    node_reap_period: Micros = 7200 * SECOND  # a failed node is forgotten in the twelfth period
+    rejoin_interval: Micros = 60 * SECOND
+    rejoin_effort: Micros = 10 * SECOND
+    sync_contacts: int = 3  # swarmsim only: the number of peers to ask for a newly joined network's rows
+    entry_reap_interval: Micros = 1800 * SECOND
+    relay_cap: int = 500  # bulk-synced events beyond this many are not relayed
+    rumour_bucket: Micros = 10 * MILLISECOND  # swarmsim only: planned deliveries are rounded to this grid

@@ -1,0 +1,136 @@
+"""Merge rules: how a statement about a member changes this node's member list (memberlist state.go).
+
+`alive_node`, `suspect_node`, `dead_node` and `refute` follow `aliveNode`, `suspectNode`, `deadNode` and `refute`, and
+apply to both gossip and push/pull. `relay` is False for a planned rumour, which its origin sends to all nodes directly.
+"""
+
+from __future__ import annotations
+
+from swarmsim.machine import Outbox
+from swarmsim.trace.events import PeerDeclaredDead, PeerRecovered
+from . import network_db
+from .messages import Alive, Dead, Incarnation, Suspect
+from .state import ALIVE, DEAD, LEFT, SUSPECT, GossipMember, GossipState, refresh_uncertain
+from .suspicion import Suspicion
+
+
+def alive_node(state: GossipState, statement: Alive, out: Outbox, relay: bool = True) -> None:
+    """Mark a member alive if the incarnation is newer. The same incarnation never revives a member."""
+    if statement.node == state.node:
+        if statement.incarnation > state.me and not state.leaving:
+            refute(state, statement.incarnation, out)
+        return
+    member = state.members.get(statement.node)
+    if member is None:
+        member = state.set_member(GossipMember(statement.node, Incarnation(-1, 0), LEFT, out.now, out.now))
+    elif statement.incarnation <= member.incarnation:
+        # A reaped member counts as unknown, so any incarnation of the same daemon run readmits it.
+        if not state.is_reaped(member, out.now) or statement.incarnation.born < member.incarnation.born:
+            return
+    _accept(state, member, statement, out)
+    if relay:
+        state.queue.insert(statement.node, statement)
+        state.needs_sync = True
+
+
+def _accept(state: GossipState, member: GossipMember, statement: Alive, out: Outbox) -> None:
+    was_live, born, absence = member.live, member.incarnation.born, out.now - member.changed_at
+    _end_suspicion(state, statement.node, out)
+    state.members_changed = True
+    now_alive = member._replace(incarnation=statement.incarnation, reported=False)
+    if member.state is not ALIVE:
+        now_alive = now_alive._replace(state=ALIVE, changed_at=out.now, alive_since=out.now)
+    state.set_member(now_alive)
+    refresh_uncertain(state, out)
+    if member.reported:
+        out.emit(PeerRecovered(state.node, statement.node))
+    if statement.incarnation.born > born:
+        network_db.forget_node(state, statement.node, out, was_live)
+    elif not was_live:
+        network_db.restore_node(state, statement.node, out, absence)
+    network_db.apply_early_events(state, statement.node, out)
+
+
+def suspect_node(state: GossipState, statement: Suspect, out: Outbox, relay: bool = True) -> bool:
+    """Start or confirm a suspicion, and return whether that changed anything. Refute a suspicion of this node."""
+    if statement.node == state.node:
+        if statement.incarnation >= state.me and not state.leaving:
+            refute(state, statement.incarnation, out)
+        return False
+    member = state.find_member(statement.node, out.now)
+    if member is None or statement.incarnation < member.incarnation:
+        return False
+    running = state.suspicions.get(statement.node)
+    if running is not None:
+        if not running.confirm(statement.accuser):
+            return False
+        out.set_timer(("suspect", statement.node), max(0, running.remaining(out.now)))
+    elif member.state is not ALIVE:
+        return False
+    else:
+        suspicion = Suspicion.begin(
+            state.config, state.count(out.now), statement.accuser, statement.incarnation, out.now
+        )
+        state.suspicions[statement.node] = suspicion
+        state.set_member(member._replace(state=SUSPECT, incarnation=statement.incarnation, changed_at=out.now))
+        state.members_changed = True
+        out.set_timer(("suspect", statement.node), suspicion.timeout)
+    if relay:
+        state.queue.insert(statement.node, statement)
+    return True
+
+
+def on_suspicion_timeout(state: GossipState, name: str, out: Outbox) -> None:
+    """Declare a member dead that did not refute in time (the timeout function in state.go `suspectNode`)."""
+    member = state.members[name]
+    if name in state.suspicions and member.state is SUSPECT:
+        dead_node(state, Dead(name, member.incarnation, state.node), out)
+
+
+def dead_node(state: GossipState, statement: Dead, out: Outbox, relay: bool = True) -> None:
+    """Mark a member dead, or as having left if the statement comes from the member itself."""
+    if statement.node == state.node:
+        if statement.incarnation >= state.me and not state.leaving:
+            refute(state, statement.incarnation, out)
+        return
+    member = state.find_member(statement.node, out.now)
+    if member is None or statement.incarnation < member.incarnation:
+        return
+    _end_suspicion(state, statement.node, out)
+    if not member.live:
+        return
+    dead = statement.accuser != statement.node
+    state.set_member(
+        member._replace(
+            incarnation=statement.incarnation,
+            state=DEAD if dead else LEFT,
+            changed_at=out.now,
+            reported=dead or member.reported,
+        )
+    )
+    state.members_changed = True
+    if dead:
+        out.emit(PeerDeclaredDead(state.node, statement.node))
+        network_db.hide_node(state, statement.node, out)
+    else:
+        network_db.forget_node(state, statement.node, out, True)
+    if relay:
+        state.queue.insert(statement.node, statement)
+        state.needs_sync = True
+
+
+def refute(state: GossipState, accused: Incarnation, out: Outbox) -> None:
+    """Answer an accusation with a higher incarnation (state.go `refute`).
+
+    The accusation may have had a reason, so this node's health score gets worse.
+    """
+    state.catch_up(out.now)
+    state.awareness.change(+1)
+    state.me = Incarnation(state.me.born, max(state.me.number, accused.number) + 1)
+    state.queue.insert(state.node, Alive(state.node, state.me))
+    state.needs_sync = True
+
+
+def _end_suspicion(state: GossipState, name: str, out: Outbox) -> None:
+    if state.suspicions.pop(name, None) is not None:
+        out.cancel_timer(("suspect", name))

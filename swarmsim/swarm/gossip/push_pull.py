@@ -1,0 +1,298 @@
+"""Push/pull: two nodes exchange their full member lists (memberlist state.go `pushPullNode`, `mergeState`).
+
+It has three purposes: joining (a starting node contacts its bootstrap peers), reconnecting (one failed peer is tried
+each second; networkdb cluster.go `reconnectNode`), and repairing what gossip missed (every 30 s, or less often in a
+large cluster).
+
+The periodic exchange is with the node's *neighbour*, the next live name in a ring, instead of a random peer. If no node
+differs from its neighbour, the whole cluster agrees, and the timer can stop until something changes. Each node is still
+compared twice per interval, as with random partners.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Callable
+from functools import partial
+from itertools import islice
+
+from swarmsim.machine import REPLY, STREAM, Address, Micros, Outbox
+from . import bulk_sync, membership, network_db
+from .config import GossipConfig
+from .layered import EMPTY_TABLE, LayeredTable
+from .messages import Alive, Dead, Suspect
+from .remote_state import PushPull, RemoteState
+from .state import DEAD, GossipMember, GossipState, fingerprint, sample, until_tick
+
+#: The number of reap periods after which a failed node is forgotten.
+MAX_REAP_PERIODS = 12
+
+
+# ---- the local state -----------------------------------------------------------------------------------
+def digest(state: GossipState) -> int:
+    """Hash the live members and their networks. Nodes with equal digests have nothing to exchange.
+
+    This adjusts the digest of the common table, so its cost is proportional to the number of differences.
+    """
+    db, members = state.db, state.members
+    result = members.common.digest ^ fingerprint(state.node, *state.me)
+    for name, member in members.own.items():
+        before = members.common.get(name)
+        if before is not None:
+            result ^= fingerprint(name, *before.incarnation)
+        if member is not None and member.live:
+            result ^= fingerprint(name, *member.incarnation)
+    for network, own in db.own.items():
+        result ^= fingerprint(state.node, network, own.ltime)
+    for network, attached in db.attachments.items():
+        result ^= attached.common.digest
+        for name in {**attached.own, **members.own}:
+            shared, attachment = attached.common.get(name), attached.find(name)
+            if shared is not None:
+                result ^= fingerprint(name, network, shared.ltime)
+            if attachment is not None and not attachment.leaving and state.is_live(name):
+                result ^= fingerprint(name, network, attachment.ltime)
+    return result
+
+
+def make_message(state: GossipState, out: Outbox, reply: bool, join: bool) -> PushPull:
+    db, members = state.db, state.members.copy()
+    for name in state.not_alive:
+        if state.is_reaped(members[name], out.now):
+            del members[name]
+    attachments = {network: attached.copy() for network, attached in db.attachments.items()}
+    own = {network: own.ltime for network, own in db.own.items()}
+    return PushPull(
+        digest(state), RemoteState(state.node, state.me, members, own, dict(db.left), attachments), reply, join
+    )
+
+
+# ---- the exchange --------------------------------------------------------------------------------------
+def on_push_pull(state: GossipState, src: Address, message: PushPull, out: Outbox) -> None:
+    """Reply with the state from before the merge, and merge the peer's state."""
+    same = message.digest == digest(state)
+    if not message.reply:
+        out.send(src, make_message(state, out, reply=True, join=message.join), REPLY)
+    if same and message.reply:
+        state.agreed = (src.node, message.digest)
+    if not same:
+        before = state.members.find(src.node)
+        _merge(state, message, out)
+        if message.reply and message.join and _has_recovered(state, before):
+            bulk_sync.request(state, src.node, list(state.db.own), out)
+    if state.joining:  # it now knows the others, whichever side started the exchange
+        state.joining = state.rejoining = False
+        state.members_changed = True
+        out.cancel_timer("rejoin")
+        if message.reply and out.now - state.join_started < state.config.rejoin_interval:
+            bulk_sync.request_missing(state, out)
+        else:  # the first join failed, so Docker has joined the networks without any peer to ask
+            for own in state.db.own.values():
+                own.in_sync = True
+
+
+def _has_recovered(state: GossipState, before: GossipMember | None) -> bool:
+    """Return whether a dead peer is back without a restart.
+
+    `reconnectNode` requests the peer's rows by its NodeID, which changes with a restart.
+    """
+    if before is None or before.state is not DEAD:
+        return False
+    return state.is_live(before.name) and state.members[before.name].incarnation.born == before.incarnation.born
+
+
+def _merge(state: GossipState, message: PushPull, out: Outbox) -> None:
+    """Merge a peer's state. A remote "dead" only starts a suspicion, but "left" is accepted (state.go `mergeState`)."""
+    remote = message.told
+    _adopt(state, remote, out)
+    for statement in list(remote.member_statements(state.members)):
+        if isinstance(statement, Alive):
+            membership.alive_node(state, statement, out)
+        elif isinstance(statement, Dead) and statement.accuser == statement.node:
+            membership.dead_node(state, statement, out)
+        elif isinstance(statement, Dead | Suspect):
+            membership.suspect_node(state, Suspect(statement.node, statement.incarnation, state.node), out)
+    for event in list(remote.network_events(state.db.attachments)):
+        network_db.apply_network_event(state, event, out, relay=True)
+
+
+def _adopt(state: GossipState, remote: RemoteState, out: Outbox) -> None:
+    """Adopt the peer's common tables if this node has none yet.
+
+    Entries on which either node differs from the common table are left out. They are merged and relayed one by one.
+    """
+    db = state.db
+    if state.members.common is EMPTY_TABLE:
+        excluded = dict.fromkeys((*remote.members.own, state.node))
+        state.members = LayeredTable(remote.members.common, {**excluded, **state.members.own})
+    for network, attached in remote.attachments.items():
+        known = db.attachments.get(network, LayeredTable())
+        if known.common is EMPTY_TABLE and attached.common is not EMPTY_TABLE:
+            excluded = dict.fromkeys((*remote.members.own, *state.members.own, *attached.own))
+            db.attachments[network] = LayeredTable(attached.common, {**excluded, **known.own})
+            network_db.apply_early_rows(state, out)
+
+
+# ---- joining -------------------------------------------------------------------------------------------
+def join(state: GossipState, bootstrap: tuple[str, ...], out: Outbox) -> None:
+    """Contact each bootstrap peer once (networkdb cluster.go `clusterJoin`). If none answers, only `rejoin` retries."""
+    peers = [peer for peer in bootstrap if peer != state.node]
+    state.bootstrap, state.joining, state.join_started = bootstrap, bool(peers), out.now
+    state.members_changed = True
+    for peer in peers:
+        out.send(Address(peer, "gossip"), make_message(state, out, reply=False, join=True), STREAM)
+
+
+# ---- reconnecting --------------------------------------------------------------------------------------
+def ensure_reconnect(state: GossipState, out: Outbox) -> None:
+    if state.reconnecting or not _candidates(state, out.now):
+        return
+    state.reconnecting = True
+    interval = state.config.reconnect_interval
+    out.set_timer("reconnect", until_tick(out.now, state.reconnect_phase, interval))
+
+
+def reconnect(state: GossipState, out: Outbox) -> None:
+    """Try one failed peer. Unlike in Docker, a node that stays alone slows down until the network changes."""
+    state.reconnecting = False
+    state.members_changed = True  # recheck the timers afterwards
+    candidates = _candidates(state, out.now)
+    if not candidates:
+        return
+    (peer,) = sample(out.rng, candidates, 1)
+    out.send(Address(peer, "gossip"), make_message(state, out, reply=False, join=True), STREAM)
+    if state.live_others():
+        state.alone_since = None
+    elif state.alone_since is None:
+        state.alone_since = out.now
+    elif out.now - state.alone_since > state.config.rejoin_interval:
+        state.reconnecting = True
+        out.set_timer("reconnect", state.config.rejoin_interval)
+
+
+def _candidates(state: GossipState, now: Micros) -> list[str]:
+    """Return the failed peers that might answer and are not yet forgotten.
+
+    If only failed peers are uncertain, they must be off. They are skipped, because the simulator announces their
+    return.
+    """
+    if not any(_is_retried(state, state.members[name], now) for name in state.not_alive):
+        return []
+    failed = [name for name in state.members.in_order(state.not_alive) if _is_retried(state, state.members[name], now)]
+    if state.uncertain is None or any(name != state.node and state.is_live(name) for name in state.uncertain):
+        return failed
+    return [name for name in failed if name not in state.uncertain]
+
+
+def _is_retried(state: GossipState, member: GossipMember, now: Micros) -> bool:
+    """Return whether a failed node is still retried: for 22 to 24 hours (networkdb cluster.go `reapDeadNode`)."""
+    if member.state is not DEAD:
+        return False
+    period, born = state.config.node_reap_period, state.me.born
+    return (now - born) // period - (member.changed_at - born) // period < MAX_REAP_PERIODS
+
+
+# ---- finding the managers again ------------------------------------------------------------------------
+def ensure_rejoin(state: GossipState, out: Outbox) -> None:
+    if not state.rejoining and _managers_to_rejoin(state, out.now):
+        state.rejoining = True
+        out.set_timer("rejoin", _until_rejoin(state.config, out.now - state.join_started))
+
+
+def _until_rejoin(config: GossipConfig, age: Micros) -> Micros:
+    """Return the time until the next attempt. Each minute after the first join has ten, 1 s apart (`retryJoin`)."""
+    minutes, rest = divmod(age, config.rejoin_interval)
+    if minutes and rest < config.rejoin_effort:
+        return until_tick(rest, 0, config.reconnect_interval)
+    return config.rejoin_interval - rest + config.reconnect_interval
+
+
+def rejoin(state: GossipState, out: Outbox) -> None:
+    """Contact the bootstrap managers if none is known to be alive (networkdb cluster.go `rejoinClusterBootStrap`).
+
+    The first join may have failed, or the managers may have left gracefully, in which case `reconnect` skips them.
+    """
+    state.rejoining = False
+    state.members_changed = True  # recheck the timers afterwards
+    for peer in _managers_to_rejoin(state, out.now):
+        out.send(Address(peer, "gossip"), make_message(state, out, reply=False, join=True), STREAM)
+
+
+def greet_lone_manager(state: GossipState, name: str, out: Outbox) -> None:
+    """Contact the only manager, which may have restarted between two probes and then knows no peer to join.
+
+    In Docker it gets a new name, so probes of the old name fail and the others rejoin. Here they rejoin immediately.
+    """
+    if (
+        tuple(state.bootstrap) == (name,)
+        and name != state.node
+        and state.is_live(name)
+        and not state.is_uncertain(name)
+    ):
+        out.send(Address(name, "gossip"), make_message(state, out, reply=False, join=True), STREAM)
+
+
+def _managers_to_rejoin(state: GossipState, now: Micros) -> list[str]:
+    """Return the managers to rejoin if none is alive, except those that are off or that `reconnect` already tries."""
+    if any(state.is_live(name) for name in state.bootstrap if name != state.node):
+        return []
+    return [
+        name
+        for name in state.bootstrap
+        if name != state.node
+        and (state.uncertain is None or name not in state.uncertain)
+        and ((member := state.members.find(name)) is None or not _is_retried(state, member, now))
+    ]
+
+
+# ---- repair --------------------------------------------------------------------------------------------
+def interval_scale(n: int) -> int:
+    """Return the factor by which a cluster of n nodes lengthens the interval (memberlist util.go `pushPullScale`).
+
+    It is ceil(log2 n - 5) + 1 above 32 nodes, computed without floating point.
+    """
+    return max(1, (n - 1).bit_length() - 4)
+
+
+def neighbour(state: GossipState, accept: Callable[[str], bool]) -> str | None:
+    """Return the next name after this node's, in the ring of sorted names, that satisfies `accept`."""
+    node, ring = state.node, state.members.common.ring
+    start = bisect_right(ring, node)
+    around = (ring[position % len(ring)] for position in range(start, start + len(ring)))
+    candidates = [name for name in state.members.added() if accept(name)]
+    candidates += islice((name for name in around if name != node and accept(name)), 1)
+    return min(candidates, key=lambda name: (name < node, name), default=None)
+
+
+def ensure_sync(state: GossipState, out: Outbox) -> None:
+    if state.syncing or not state.needs_sync or not state.members:
+        return
+    state.syncing = True
+    # `first` is positive only for a node that has just started.
+    interval, first = state.config.push_pull_interval, state.sync_phase - out.now
+    out.set_timer("sync", first if first > 0 else until_tick(out.now, state.sync_phase, interval))
+
+
+def sync(state: GossipState, out: Outbox) -> None:
+    """Compare rows, and members if it is their turn, with the neighbour. Repeat until all is equal and stable."""
+    state.syncing = False
+    state.needs_sync = not state.is_stable()
+    partner = neighbour(state, state.is_live)
+    if partner is not None and state.agreed != (partner, digest(state)):
+        state.needs_sync = True
+        if _is_members_turn(state, out.now):
+            out.send(Address(partner, "gossip"), make_message(state, out, reply=False, join=False), STREAM)
+    networks_by_peer: dict[str, list[str]] = {}
+    for network, own in state.db.own.items():
+        partner = neighbour(state, partial(network_db.is_peer, state, network))
+        if partner is not None and own.agreed != (partner, state.db.digests[network]):
+            networks_by_peer.setdefault(partner, []).append(network)
+    for peer, networks in networks_by_peer.items():
+        state.needs_sync = True
+        bulk_sync.request(state, peer, networks, out)
+
+
+def _is_members_turn(state: GossipState, now: Micros) -> bool:
+    """Return whether this sync includes members. One in `interval_scale` does, staggered by the node's phase."""
+    turn = (now - state.sync_phase) // state.config.push_pull_interval + state.sync_phase
+    return turn % interval_scale(state.count(now)) == 0

@@ -1,0 +1,231 @@
+"""The gossip tick: sends queued statements to three peers every 200 ms (memberlist state.go `gossip`).
+
+Statements about members go to the whole cluster, with one fetch from the queue per recipient. Endpoint rows go to the
+peers on their network, with one fetch for all recipients (networkdb cluster.go `gossip`).
+
+While the cluster is *stable*, no packet can be lost and no node can change how a rumour spreads, so the rumour is
+*planned*. Its origin simulates the epidemic without messages (`infect`), and sends each node a single packet at the
+time when the first one would have arrived. That takes n - 1 messages instead of about 3 n log n, even if a hundred
+nodes observe the same fact, because a rumour that will reach all nodes is not planned again
+(`SharedGossipState.rumours`). If the cluster stops being stable, undelivered rumours are queued normally. With `exact`,
+nothing is planned.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Sequence
+from heapq import heappop, heappush
+from random import Random
+
+from swarmsim.machine import DATAGRAM, Address, Micros, Outbox
+from . import network_db
+from .broadcast import Queue, retransmit_limit
+from .messages import Dead, NetworkEvent, Packet, Statement, TableEvent
+from .state import DEAD, GossipState, sample, until_tick
+
+
+def fetch(state: GossipState, room: int, now: Micros) -> tuple[Statement, ...]:
+    """Fill a packet with memberlist's own statements first, and then with NetworkDB's network events."""
+    if not state.queue and not state.events:
+        return ()
+    limit = retransmit_limit(state.config.retransmit_mult, state.count(now))
+    own, room = state.queue.fetch(2, room, limit)
+    delegated, _ = state.events.fetch(3, room, limit)
+    return (*own, *delegated)
+
+
+# ---- the tick ------------------------------------------------------------------------------------------
+def ensure_tick(state: GossipState, out: Outbox) -> None:
+    """Set the gossip timer if a statement is queued and has a recipient."""
+    if state.ticking or not _has_pending(state, out.now):
+        return
+    state.ticking = True
+    out.set_timer("gossip", until_tick(out.now, state.gossip_phase, state.config.gossip_interval))
+
+
+def _has_pending(state: GossipState, now: Micros) -> bool:
+    for own in state.db.own.values():  # runs after every stimulus, so avoid function calls
+        if own.own.items or own.relayed.items:
+            return True
+    return bool(state.queue.items or state.events.items) and bool(_recipients(state, now))
+
+
+def _recipients(state: GossipState, now: Micros) -> Sequence[str]:
+    """Return the live and the recently dead members. The dead are included so that they can refute."""
+    limit = state.config.gossip_to_the_dead_time
+    return state.others(lambda member: member.live or (member.state is DEAD and now - member.changed_at <= limit))
+
+
+def tick(state: GossipState, out: Outbox) -> None:
+    state.ticking = False
+    if not state.exact and state.is_stable():
+        _plan_all(state, out)
+    else:
+        _gossip_members(state, out)
+        for network in state.db.own:
+            _gossip_rows(state, network, out)
+
+
+def _gossip_members(state: GossipState, out: Outbox) -> None:
+    if not state.queue and not state.events:
+        return
+    for peer in sample(out.rng, _recipients(state, out.now), state.config.gossip_nodes):
+        parts = fetch(state, state.config.packet_size - 2, out.now)
+        if not parts:
+            return
+        out.send(Address(peer, "gossip"), Packet(parts), DATAGRAM)
+
+
+def _gossip_rows(state: GossipState, network: str, out: Outbox) -> None:
+    own = state.db.own[network]
+    if not own.own and not own.relayed:
+        return
+    peers = network_db.peers(state, network)
+    limit = retransmit_limit(state.config.retransmit_mult, len(peers) + 1)
+    first, room = own.own.fetch(4, state.config.packet_size - 5, limit)
+    rest, _ = own.relayed.fetch(4, room, limit)
+    packet = Packet((*first, *rest))
+    for peer in sample(out.rng, peers, state.config.gossip_nodes):
+        out.send(Address(peer, "gossip"), packet, DATAGRAM)
+
+
+# ---- planned rumours -----------------------------------------------------------------------------------
+def _plan_all(state: GossipState, out: Outbox) -> None:
+    members = state.live_others()
+    limit = retransmit_limit(state.config.retransmit_mult, state.count(out.now))
+    room = state.config.packet_size - 2
+    if members:
+        _plan(state, [(state.queue, 2), (state.events, 3)], room, members, limit, True, out)
+    else:
+        _gossip_members(state, out)  # only dead members are left to notify
+    for network, own in state.db.own.items():
+        if own.own or own.relayed:
+            peers = network_db.peers(state, network)
+            limit = retransmit_limit(state.config.retransmit_mult, len(peers) + 1)
+            _plan(state, [(own.own, 4), (own.relayed, 4)], room - 3, peers, limit, False, out)
+    _arm(state, out)
+
+
+def _plan(
+    state: GossipState,
+    queues: list[tuple[Queue, int]],
+    room: int,
+    peers: Sequence[str],
+    limit: int,
+    per_recipient: bool,
+    out: Outbox,
+) -> None:
+    """Plan when each peer first receives the queued statements. The k-th packet starts at the k-th tick."""
+    config, offset = state.config, 0
+    bucket = config.rumour_bucket
+    offline: list[int] | None = None
+    while any(queue for queue, _ in queues):
+        parts: list[Statement] = []
+        free = room
+        for queue, overhead in queues:
+            taken, free = queue.fetch(overhead, free, limit=1)
+            parts += (statement for statement in taken if _rumour_key(statement) not in state.common.rumours)
+        if not parts:
+            continue
+        if offline is None:
+            offline = [i for i, peer in enumerate(peers) if state.is_uncertain(peer)] if state.uncertain else []
+        arrivals = infect(
+            out.rng, len(peers), limit, config.gossip_nodes, config.gossip_interval, per_recipient, offline
+        )
+        packet = Packet(tuple(parts), relay=False, complete=None not in arrivals)
+        if packet.complete:
+            state.common.rumours.update((_rumour_key(statement), None) for statement in parts)
+        else:
+            state.needs_sync = True
+        for peer, delay in zip(peers, arrivals, strict=True):
+            if delay is not None:
+                at = out.now + offset + (delay + bucket // 2) // bucket * bucket
+                heappush(state.planned, (at, state.next_order, peer, packet))
+                state.next_order += 1
+        offset += config.gossip_interval
+
+
+def _rumour_key(statement: Statement) -> Statement:
+    """Return the statement without its accuser if it reports a death, so that all such reports compare equal."""
+    return (
+        statement._replace(accuser="")
+        if isinstance(statement, Dead) and statement.accuser != statement.node
+        else statement
+    )
+
+
+def infect(
+    rng: Random,
+    count: int,
+    limit: int,
+    fanout: int,
+    interval: Micros,
+    per_recipient: bool,
+    offline: Sequence[int] = (),
+) -> list[Micros | None]:
+    """Simulate how one packet spreads to `count` peers. Return the time when each gets it, or None for never.
+
+    Each node ticks with its own phase and sends to `fanout` others per tick, until it has used `limit` transmits. A
+    transmit is counted per recipient (`per_recipient`, as in memberlist) or per tick (as for NetworkDB's rows). The
+    peers in `offline` are sent the packet but do not pass it on.
+    """
+    mute = {i + 1 for i in offline}
+    arrivals: list[Micros | None] = [None] * (count + 1)
+    arrivals[0] = 0
+    missing = count
+    heap = [(0, 0, limit)]
+    while heap and missing:
+        at, node, budget = heappop(heap)
+        k = min(fanout, count, budget) if per_recipient else min(fanout, count)
+        for other in rng.sample(range(count), k):
+            target = other + 1 if other >= node else other
+            if arrivals[target] is None:
+                arrivals[target] = at
+                missing -= 1
+                if target not in mute:
+                    heappush(heap, (at + 1 + int(rng.random() * interval), target, limit))
+        budget -= k if per_recipient else 1
+        if budget > 0:
+            heappush(heap, (at + interval, node, budget))
+    return arrivals[1:]
+
+
+def _arm(state: GossipState, out: Outbox) -> None:
+    if state.planned:
+        out.set_timer("rumour", max(0, state.planned[0][0] - out.now))
+
+
+def deliver(state: GossipState, out: Outbox) -> None:
+    """Send the planned packets that are due."""
+    while state.planned and state.planned[0][0] <= out.now:
+        _, _, peer, packet = heappop(state.planned)
+        out.send(Address(peer, "gossip"), packet, DATAGRAM)
+    _arm(state, out)
+
+
+def cancel_plans(state: GossipState, out: Outbox) -> None:
+    """Queue the undelivered rumours for normal gossip, because the cluster is no longer stable."""
+    waiting, state.planned = sorted(state.planned), []
+    out.cancel_timer("rumour")
+    statements: dict[Statement, None] = {}
+    for _, _, _, packet in waiting:
+        for statement in packet.parts:
+            statements[statement] = None
+    for statement in statements:
+        _requeue(state, statement)
+
+
+def _requeue(state: GossipState, statement: Statement) -> None:
+    queue: Queue
+    key: Hashable
+    if isinstance(statement, TableEvent):
+        own = state.db.own.get(statement.network)
+        if own is None:
+            return
+        queue, key = (own.own if statement.owner == state.node else own.relayed), statement.key
+    elif isinstance(statement, NetworkEvent):
+        queue, key = state.events, (statement.network, statement.node)
+    else:
+        queue, key = state.queue, statement.node
+    if key not in queue:
+        queue.insert(key, statement)

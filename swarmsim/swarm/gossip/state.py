@@ -1,0 +1,323 @@
+"""The data of one node's gossip: its member list, queues, prober and tables. The other files hold the rules.
+
+Follows memberlist.go `Memberlist` and networkdb.go `NetworkDB`. In a real daemon, the phases of the timers depend on
+its start time and are effectively random. Here they are drawn when the machine starts.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import dataclass, field
+from enum import Enum
+from functools import lru_cache
+from hashlib import blake2b
+from random import Random
+from typing import Any, NamedTuple, Protocol
+
+from swarmsim.machine import Micros, Outbox
+from .awareness import Awareness
+from .broadcast import Queue
+from .config import GossipConfig
+from .layered import LayeredTable, NameList, SharedTable
+from .messages import EndpointRecord, Incarnation, NetworkEvent, Packet, Statement, TableEvent
+from .suspicion import Suspicion
+
+
+class MemberState(Enum):
+    ALIVE = "alive"
+    SUSPECT = "suspect"
+    DEAD = "dead"
+    LEFT = "left"
+
+
+ALIVE, SUSPECT, DEAD, LEFT = MemberState
+
+
+class GossipMember(NamedTuple):
+    """This node's record of another node (memberlist state.go `nodeState`).
+
+    Records are replaced rather than changed (`GossipState.set_member`), so that nodes can share identical ones.
+    """
+
+    name: str
+    incarnation: Incarnation
+    state: MemberState
+    changed_at: Micros
+    alive_since: Micros  # the cause of a suspicion is looked for from this time on
+    reported: bool = False  # a PeerSuspected or PeerDeclaredDead was emitted and no PeerRecovered since
+
+    @property
+    def live(self) -> bool:
+        return self.state is ALIVE or self.state is SUSPECT
+
+
+@lru_cache(maxsize=1 << 14)
+def fingerprint(*parts: object) -> int:
+    """Hash one fact. A digest is the XOR of many fingerprints, so it can be updated incrementally."""
+    return int.from_bytes(blake2b(" ".join(map(str, parts)).encode(), digest_size=8).digest(), "big")
+
+
+class SharedGossipState:
+    """The initial state of all nodes in a pre-formed cluster, stored once instead of once per node."""
+
+    def __init__(self) -> None:
+        self._members: tuple[tuple[str, ...], SharedTable[GossipMember]] = ((), SharedTable())
+        self.networks: dict[str, SharedTable[Attachment]] = {}  # the nodes on each network at time zero
+        self.rumours: dict[Statement, None] = {}  # planned to reach all nodes, since the last disturbance
+
+    def members(self, names: tuple[str, ...]) -> SharedTable[GossipMember]:
+        """Return the table in which all of `names` are alive since time zero."""
+        if self._members[0] is not names:  # comparing 10,000 names for each of 10,000 nodes would take seconds
+            first = Incarnation(0, 1)
+            members = {name: GossipMember(name, first, ALIVE, 0, 0) for name in names}
+            self._members = names, SharedTable(members, (fingerprint(name, *first) for name in names))
+        return self._members[1]
+
+    def attached(self, network: str, names: tuple[str, ...]) -> SharedTable[Attachment]:
+        """Return the table in which all of `names` are on the network since time zero."""
+        table = self.networks.get(network)
+        if table is None:
+            attachments = dict.fromkeys(names, Attachment(0, False))
+            table = self.networks[network] = SharedTable(attachments, (fingerprint(name, network, 0) for name in names))
+        return table
+
+
+class Balancer(Protocol):
+    """The node's load balancer. A method that returns True has started or stopped traffic to the endpoint."""
+
+    def learn(self, endpoint: EndpointRecord) -> bool: ...
+    def disable(self, endpoint: EndpointRecord) -> bool: ...
+    def drop(self, endpoint: EndpointRecord) -> bool: ...
+    def clear(self) -> None: ...
+
+
+class NoBalancer:
+    """A stand-in for a node whose traffic is not tracked. It reports every update as a change."""
+
+    def learn(self, endpoint: EndpointRecord) -> bool:
+        return True
+
+    def disable(self, endpoint: EndpointRecord) -> bool:
+        return True
+
+    def drop(self, endpoint: EndpointRecord) -> bool:
+        return not endpoint.disabled
+
+    def clear(self) -> None:
+        return None
+
+
+@dataclass(slots=True)
+class Probe:
+    """A probe in progress (memberlist state.go `probeNode`)."""
+
+    seq: int
+    target: str
+    incarnation: Incarnation
+    deadline: Micros
+    indirect: bool = False
+    helpers: int = 0  # the number of nodes asked for an indirect ping
+    nacks: int = 0
+    stream_answered: bool = False
+
+
+@dataclass(slots=True)
+class IndirectProbe:
+    """An indirect ping that this node serves for another."""
+
+    requester: str
+    seq: int
+    until: Micros
+
+
+@dataclass(slots=True)
+class Prober:
+    """The round-robin probe list. A member gets a random position in it only once it needs a probe."""
+
+    length: int = 0  # 0 while no member needs a probe
+    index: int = 0
+    tick: int = 0  # the tick at which position `index` has its turn
+    positions: dict[str, int] = field(default_factory=dict)
+    names_by_position: dict[int, str] = field(default_factory=dict)  # the inverse of `positions`
+    counted: int = 0  # the next tick; the health score includes the probes of all earlier ticks
+    alone: bool = False  # there is no live member to probe
+    current: Probe | None = None
+    helping: dict[int, IndirectProbe] = field(default_factory=dict)
+
+
+@dataclass(slots=True)
+class OwnNetwork:
+    """A network that this node is attached to (networkdb.go `thisNodeNetwork`)."""
+
+    ltime: int
+    in_sync: bool = False
+    own: Queue = field(default_factory=Queue)
+    relayed: Queue = field(default_factory=Queue)
+    agreed: tuple[str, int] | None = None  # peer and digest at the last comparison without a difference
+    unanswered: bool = False  # the last request to compare tables has had no answer yet
+
+
+class Attachment(NamedTuple):
+    """A peer's membership in a network."""
+
+    ltime: int
+    leaving: bool
+
+
+@dataclass(slots=True)
+class TableRow:
+    """A row of an endpoint table. A tombstone can be deleted at the time `until`."""
+
+    event: TableEvent
+    until: Micros
+
+
+@dataclass(slots=True)
+class NetworkDB:
+    """The nodes and the endpoint rows of each network (networkdb.go `NetworkDB`)."""
+
+    network_clock: int = 0
+    table_clock: int = 0
+    own: dict[str, OwnNetwork] = field(default_factory=dict)
+    left: dict[str, int] = field(default_factory=dict)  # network that this node has left -> Lamport time of leaving
+    attachments: dict[str, LayeredTable[Attachment]] = field(default_factory=dict)  # network -> node -> attachment
+    rows: dict[str, dict[str, TableRow]] = field(default_factory=dict)  # network -> key -> row
+    digests: dict[str, int] = field(default_factory=dict)  # network -> digest of its visible rows
+    early: dict[str, list[TableEvent]] = field(default_factory=dict)  # owner -> rows that arrived too early
+    early_events: dict[str, list[NetworkEvent]] = field(default_factory=dict)  # node -> events that arrived too early
+
+
+@dataclass(slots=True)
+class GossipState:
+    """The complete gossip state of one node."""
+
+    node: str
+    peers: tuple[str, ...]
+    common: SharedGossipState
+    config: GossipConfig
+    exact: bool
+    balancer: Balancer
+    awareness: Awareness = field(init=False)
+    me: Incarnation = field(default_factory=lambda: Incarnation(0, 1))
+    leaving: bool = False
+    members: LayeredTable[GossipMember] = field(
+        default_factory=LayeredTable
+    )  # the other nodes; changed by `set_member`
+    not_alive: dict[str, None] = field(default_factory=dict)  # members that are suspected, dead or have left
+    #: Hosts that may not answer, or None if any exchange could fail.
+    uncertain: Collection[str] | None = ()
+    suspicions: dict[str, Suspicion] = field(default_factory=dict)
+    queue: Queue = field(default_factory=Queue)  # memberlist's own
+    events: Queue = field(default_factory=Queue)  # the delegate's: network events
+    prober: Prober = field(default_factory=Prober)
+    db: NetworkDB = field(default_factory=NetworkDB)
+    planned: list[tuple[Micros, int, str, Packet]] = field(default_factory=list)  # heap of (time, order, peer, packet)
+    next_order: int = 0
+    next_seq: int = 0
+    probe_phase: Micros = 0
+    gossip_phase: Micros = 0
+    sync_phase: Micros = 0
+    reconnect_phase: Micros = 0
+    members_changed: bool = False  # the member list has just changed, so the timers must be rechecked
+    ticking: bool = False  # the gossip timer is set
+    needs_sync: bool = False  # something changed that this node and its neighbour have not compared yet
+    syncing: bool = False  # the sync timer is set
+    joining: bool = False  # no peer has answered yet
+    join_started: Micros = 0
+    reconnecting: bool = False
+    bootstrap: tuple[str, ...] = ()
+    rejoining: bool = False  # the rejoin timer is set
+    alone_since: Micros | None = None
+    agreed: tuple[str, Any] | None = None  # neighbour and digest at the last push/pull without a difference
+
+    def __post_init__(self) -> None:
+        self.awareness = Awareness(self.config.awareness_max_multiplier)
+
+    # -- the member list --
+    def set_member(self, member: GossipMember) -> GossipMember:
+        """Store a member's record. All changes to records go through this method."""
+        known = self.members.find(member.name)
+        assert known is None or member.incarnation.born >= known.incarnation.born, f"{known} became {member}"
+        assert member.state is SUSPECT or member.name not in self.suspicions, f"a suspicion runs for {member}"
+        self.members[member.name] = member
+        if member.state is ALIVE:
+            self.not_alive.pop(member.name, None)
+        else:
+            self.not_alive[member.name] = None
+        return member
+
+    def find_member(self, name: str, now: Micros) -> GossipMember | None:
+        """Return the record of `name`, or None if there is none or memberlist would have reaped it."""
+        member = self.members.find(name)
+        return None if member is None or self.is_reaped(member, now) else member
+
+    def is_reaped(self, member: GossipMember, now: Micros) -> bool:
+        return not member.live and now - member.changed_at > self.config.gossip_to_the_dead_time
+
+    def count(self, now: Micros) -> int:
+        """Return memberlist's n: the number of unreaped records, plus one for this node."""
+        return 1 + len(self.members) - sum(self.is_reaped(self.members[name], now) for name in self.not_alive)
+
+    def is_live(self, name: str) -> bool:
+        if name == self.node:
+            return True
+        member = self.members.find(name)
+        return member is not None and member.live
+
+    def is_uncertain(self, name: str) -> bool:
+        return self.uncertain is None or name in self.uncertain
+
+    def is_stable(self) -> bool:
+        """Return whether no fault can change how a rumour spreads.
+
+        That is the case if all healthy nodes are known to be alive, and all other nodes are off.
+        """
+        for name in self.not_alive:
+            if self.members[name].state is not LEFT and not self.is_uncertain(name):
+                return False
+        return self.uncertain is not None or len(self.not_alive) == len(self.members)
+
+    def others(self, accept: Callable[[GossipMember], bool], exclude: str = "") -> Sequence[str]:
+        """Return the members that satisfy `accept`, oldest record first. `accept` must hold for all ALIVE members."""
+        members, positions = self.members, self.members.common.positions
+        without = {positions[name] for name in self.not_alive if name in positions and not accept(members[name])}
+        without.update(positions[name] for name in (self.node, exclude, *members.removed()) if name in positions)
+        more = [name for name in members.added() if name != exclude and accept(members[name])]
+        return NameList(members.common.names, without, more)
+
+    def live_others(self) -> Sequence[str]:
+        return self.others(lambda member: member.live)
+
+    def next_probe_tick(self, now: Micros) -> int:
+        """Return the number of the first probe tick at or after `now`."""
+        return -((self.probe_phase - now) // self.config.probe_interval)
+
+    def catch_up(self, now: Micros) -> None:
+        """Improve the health score for the probes that were skipped until now, which would all have succeeded."""
+        prober = self.prober
+        next_tick = max(prober.counted, self.next_probe_tick(now))
+        if self.awareness.score and prober.current is None and not prober.alone:
+            self.awareness.change(prober.counted - next_tick)
+        prober.counted = next_tick
+        prober.alone = len(self.not_alive) == len(self.members) and not any(
+            self.is_live(name) for name in self.not_alive
+        )
+
+    def seq(self) -> int:
+        self.next_seq += 1
+        return self.next_seq
+
+
+def sample(rng: Random, names: Sequence[str], k: int) -> list[str]:
+    """Choose up to k distinct names (memberlist util.go `kRandomNodes`, as sampling without replacement)."""
+    return rng.sample(names, k) if len(names) > k else rng.sample(names, len(names))
+
+
+def until_tick(now: Micros, phase: Micros, interval: Micros) -> Micros:
+    """Return the time until the next tick that is strictly after `now`."""
+    return interval - (now - phase) % interval
+
+
+def refresh_uncertain(state: GossipState, out: Outbox) -> None:
+    """Ask the simulator which hosts may not answer."""
+    state.uncertain = out.disturbed_hosts()

@@ -1,0 +1,81 @@
+"""Suspicion timers: the time that a suspected member has to refute, shortened by independent accusers.
+
+Follows memberlist suspicion.go and util.go (`suspicionTimeout`), and Lifeguard's "dogpile" (arXiv 1707.00788, section
+IV-B). If others could confirm a suspicion, it starts with the longest timeout, and each new accuser moves it toward the
+shortest. An isolated node gets no confirmations, so it is slow to declare all others dead.
+"""
+
+from __future__ import annotations
+
+from math import floor, log, log10
+
+from swarmsim.machine import MILLISECOND, Micros
+from .config import GossipConfig
+from .messages import Incarnation
+
+
+def min_timeout(mult: int, n: int, interval: Micros) -> Micros:
+    """Return mult * max(1, log10 n) * interval.
+
+    The scale is truncated to three decimals, as in memberlist's code but not in its comment.
+    """
+    scale = floor(1000 * max(1.0, log10(max(1, n))) + 1e-9)
+    return mult * scale * interval // 1000
+
+
+def expected_confirmations(k: int, n: int) -> int:
+    """Return k, or 0 if there are too few members to give that many confirmations (state.go `suspectNode`)."""
+    return k if n - 2 >= k else 0
+
+
+class Suspicion:
+    """A running suspicion of one incarnation of a member. `k` confirmations bring it to the shortest timeout."""
+
+    __slots__ = ("accusers", "confirmations", "incarnation", "k", "longest", "shortest", "started")
+
+    def __init__(
+        self, accuser: str, incarnation: Incarnation, k: int, shortest: Micros, longest: Micros, now: Micros
+    ) -> None:
+        self.incarnation = incarnation
+        self.k = k
+        self.shortest = shortest
+        self.longest = longest
+        self.started = now
+        self.confirmations = 0
+        self.accusers: dict[str, None] = {accuser: None}
+
+    @classmethod
+    def begin(
+        cls,
+        config: GossipConfig,
+        n: int,
+        accuser: str,
+        incarnation: Incarnation,
+        now: Micros,
+    ) -> Suspicion:
+        shortest = min_timeout(config.suspicion_mult, n, config.probe_interval)
+        longest = config.suspicion_max_timeout_mult * shortest
+        k = config.suspicion_mult - 2 if config.confirmations is None else config.confirmations
+        k = expected_confirmations(k, n)
+        return cls(accuser, incarnation, k, shortest, longest, now)
+
+    @property
+    def timeout(self) -> Micros:
+        """The total timeout with the current confirmations, rounded down to milliseconds but at least `shortest`."""
+        if self.k < 1:
+            return self.shortest
+        fraction = log(self.confirmations + 1) / log(self.k + 1)
+        raw = self.longest - fraction * (self.longest - self.shortest)
+        return max(self.shortest, floor(raw / MILLISECOND + 1e-9) * MILLISECOND)
+
+    def remaining(self, now: Micros) -> Micros:
+        """Return the time until the timeout, which is negative if it has passed."""
+        return self.started + self.timeout - now
+
+    def confirm(self, accuser: str) -> bool:
+        """Count an accusation. Return False if there are enough already, or if this accuser was counted before."""
+        if self.confirmations >= self.k or accuser in self.accusers:
+            return False
+        self.accusers[accuser] = None
+        self.confirmations += 1
+        return True

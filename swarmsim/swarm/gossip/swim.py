@@ -1,0 +1,251 @@
+"""The gossip state machine of one node. Its tables dispatch each message and timer to a rule in another file."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from swarmsim.machine import DATAGRAM, Address, Disturbed, Handler, Machine, Outbox
+from . import bulk_sync, membership, network_db, probe, push_pull, spread
+from .config import GossipConfig
+from .layered import EMPTY_TABLE, LayeredTable
+from .messages import (
+    Ack,
+    AddEndpoint,
+    Alive,
+    BulkSync,
+    BulkSyncRequest,
+    Dead,
+    DisableEndpoint,
+    Incarnation,
+    IndirectPing,
+    JoinCluster,
+    JoinNetwork,
+    LeaveNetwork,
+    Nack,
+    Packet,
+    Ping,
+    RemoveEndpoint,
+    StreamAck,
+    StreamPing,
+    Suspect,
+    TableEvent,
+)
+from .remote_state import PushPull
+from .state import Balancer, GossipState, NoBalancer, SharedGossipState, refresh_uncertain, sample
+
+
+class Gossip(Machine):
+    """A node's member of the gossip cluster, at the address `<node>/gossip`.
+
+    If the machine starts at time zero, the cluster is pre-formed and `peers` are known to be alive. Otherwise it joins
+    `peers`, or waits for `JoinCluster` if there are none. `bootstrap` lists the managers through which it can rejoin
+    (default: `peers`). `exact` disables all shortcuts (`probes: exact` in a scenario). All nodes share one `common`.
+    """
+
+    def __init__(
+        self,
+        node: str,
+        peers: tuple[str, ...],
+        config: GossipConfig | None = None,
+        exact: bool = False,
+        balancer: Balancer | None = None,
+        common: SharedGossipState | None = None,
+        bootstrap: tuple[str, ...] | None = None,
+    ) -> None:
+        self.state = GossipState(
+            node, peers, common or SharedGossipState(), config or GossipConfig(), exact, balancer or NoBalancer()
+        )
+        self.state.bootstrap = peers if bootstrap is None else bootstrap
+
+    # -- stimuli --
+    def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
+        """Start without saved state, because a restarted daemon is a new member at the old address."""
+        state, config, rng = self.state, self.state.config, out.rng
+        state.balancer.clear()
+        state.me = Incarnation(out.now, 1)
+        state.probe_phase = out.now + rng.randrange(config.probe_interval)
+        state.gossip_phase = out.now + rng.randrange(config.gossip_interval)
+        state.sync_phase = out.now + rng.randrange(config.push_pull_interval)
+        state.reconnect_phase = out.now + rng.randrange(config.reconnect_interval)
+        if out.now == 0:
+            state.members = LayeredTable(state.common.members(state.peers))
+            state.members.pop(state.node, None)
+        else:
+            state.sync_phase += config.push_pull_interval
+            state.queue.insert(state.node, Alive(state.node, state.me))  # sent once it has peers
+            push_pull.join(state, state.peers, out)
+        out.set_timer("look", 1)  # as soon as the other hosts have started
+        return None
+
+    def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
+        """Dispatch the message, apply any statements attached to it, and set the timers that are now needed."""
+        HANDLERS[type(message)](self.state, src, message, out)
+        if getattr(message, "parts", ()):
+            _apply_statements(self.state, message, out)
+        _update_timers(self.state, out)
+        return None
+
+    def on_timer(self, name: Any, out: Outbox) -> Handler:
+        if isinstance(name, tuple):
+            kind, key = name
+            NAMED_TIMERS[kind](self.state, key, out)
+        else:
+            TIMERS[name](self.state, out)
+        _update_timers(self.state, out)
+        return None
+
+    def on_stop(self, out: Outbox) -> None:
+        """Announce a graceful leave to a few peers, which pass it on (memberlist `Leave`)."""
+        state = self.state
+        state.leaving = True
+        farewell = Packet((Dead(state.node, state.me, state.node),))
+        for peer in sample(out.rng, state.live_others(), state.config.gossip_nodes):
+            out.send(Address(peer, "gossip"), farewell, DATAGRAM)
+
+
+class OwnEndpoints(Gossip):
+    """A stand-in for runs that skip gossip. It has no peers, and handles only its own node's endpoints."""
+
+    def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
+        return None
+
+    def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
+        HANDLERS[type(message)](self.state, src, message, out)
+        return None
+
+
+# ---- after each stimulus -------------------------------------------------------------------------------
+def _update_timers(state: GossipState, out: Outbox) -> None:
+    if state.members_changed:
+        state.members_changed = False
+        probe.schedule(state, out)
+        push_pull.ensure_reconnect(state, out)
+        push_pull.ensure_rejoin(state, out)
+    if state.planned and not state.is_stable():
+        spread.cancel_plans(state, out)
+    spread.ensure_tick(state, out)
+    push_pull.ensure_sync(state, out)
+
+
+def _apply_statements(state: GossipState, message: Packet | Ping | IndirectPing | Ack | Nack, out: Outbox) -> None:
+    """Apply a packet's statements, each with the packet's cause."""
+    cause = out.cause
+    relay = message.relay if isinstance(message, Packet) else True
+    for statement in message.parts:
+        out.cause = cause
+        if isinstance(statement, TableEvent):  # by far the most common
+            network_db.apply_table_event(state, statement, out, relay)
+        elif isinstance(statement, Alive):
+            membership.alive_node(state, statement, out, relay)
+        elif isinstance(statement, Suspect):
+            membership.suspect_node(state, statement, out, relay)
+        elif isinstance(statement, Dead):
+            membership.dead_node(state, statement, out, relay)
+        else:
+            network_db.apply_network_event(state, statement, out, relay)
+    if isinstance(message, Packet) and not relay and not message.complete:
+        state.needs_sync = True
+
+
+# ---- from the host -------------------------------------------------------------------------------------
+def _on_disturbed(state: GossipState, src: Address, message: Disturbed, out: Outbox) -> None:
+    """Recheck which hosts may not answer, after a fault or a host has changed."""
+    if message.node and not _is_known(state, message.node):
+        return  # while many nodes join concurrently, most do not know each other yet
+    refresh_uncertain(state, out)
+    push_pull.greet_lone_manager(state, message.node, out)
+    state.common.rumours.clear()  # their origins may be off now
+    state.members_changed = True
+    if state.uncertain is None or state.uncertain or not state.is_stable():
+        state.needs_sync = True
+    if state.alone_since is not None:
+        state.alone_since = None
+        state.reconnecting = False
+
+
+def _is_known(state: GossipState, node: str) -> bool:
+    """Return whether `node` is this node, a member, or a bootstrap peer."""
+    return node == state.node or node in state.members or node in state.bootstrap
+
+
+def _after_start(state: GossipState, out: Outbox) -> None:
+    if state.members.common is not EMPTY_TABLE:  # in a pre-formed cluster, all nodes know each network's members
+        for network, attached in state.common.networks.items():
+            state.db.attachments.setdefault(network, LayeredTable(attached))
+    _on_disturbed(state, out.address, Disturbed(""), out)
+
+
+def _join_cluster(state: GossipState, src: Address, message: JoinCluster, out: Outbox) -> None:
+    refresh_uncertain(state, out)
+    push_pull.join(state, message.managers, out)
+
+
+def _join_network(state: GossipState, src: Address, message: JoinNetwork, out: Outbox) -> None:
+    network_db.join_network(state, message.network_id, message.formed)
+    bulk_sync.request_missing(state, out)
+
+
+def _leave_network(state: GossipState, src: Address, message: LeaveNetwork, out: Outbox) -> None:
+    network_db.leave_network(state, message.network_id, out)
+
+
+def _add_endpoint(state: GossipState, src: Address, message: AddEndpoint, out: Outbox) -> None:
+    network_db.write(state, message.endpoint._replace(disabled=False), out)
+
+
+def _disable_endpoint(state: GossipState, src: Address, message: DisableEndpoint, out: Outbox) -> None:
+    value = network_db.own_row(state, message.network_id, message.task_id)
+    if value is not None and not value.disabled:
+        network_db.write(state, value._replace(disabled=True), out)
+
+
+def _remove_endpoint(state: GossipState, src: Address, message: RemoveEndpoint, out: Outbox) -> None:
+    value = network_db.own_row(state, message.network_id, message.task_id)
+    if value is not None:
+        network_db.write(state, value, out, deleting=True)
+
+
+def _packet(state: GossipState, src: Address, message: Packet, out: Outbox) -> None:
+    """Do nothing: a packet holds only statements, which `on_message` applies."""
+
+
+def _ack(state: GossipState, src: Address, message: Ack, out: Outbox) -> None:
+    probe.on_ack(state, message.seq, out)
+
+
+HANDLERS: Mapping[type, Callable[[GossipState, Address, Any, Outbox], None]] = {
+    Packet: _packet,
+    Ping: probe.on_ping,
+    IndirectPing: probe.on_indirect_ping,
+    Ack: _ack,
+    Nack: probe.on_nack,
+    StreamPing: probe.on_stream_ping,
+    StreamAck: probe.on_stream_ack,
+    PushPull: push_pull.on_push_pull,
+    BulkSyncRequest: bulk_sync.on_request,
+    BulkSync: bulk_sync.on_rows,
+    Disturbed: _on_disturbed,
+    JoinCluster: _join_cluster,
+    JoinNetwork: _join_network,
+    LeaveNetwork: _leave_network,
+    AddEndpoint: _add_endpoint,
+    DisableEndpoint: _disable_endpoint,
+    RemoveEndpoint: _remove_endpoint,
+}
+
+#: Timers named (kind, key): one for each suspected member, and one for each probe that this node helps with.
+NAMED_TIMERS: Mapping[str, Callable[[GossipState, Any, Outbox], None]] = {
+    "suspect": membership.on_suspicion_timeout,
+    "help": probe.on_help_timeout,
+}
+
+TIMERS: Mapping[str, Callable[[GossipState, Outbox], None]] = {
+    "look": _after_start,
+    "probe": probe.on_timer,
+    "gossip": spread.tick,
+    "rumour": spread.deliver,
+    "sync": push_pull.sync,
+    "reconnect": push_pull.reconnect,
+    "rejoin": push_pull.rejoin,
+}

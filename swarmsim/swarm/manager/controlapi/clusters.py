@@ -1,0 +1,105 @@
+"""Serves updates of the cluster object: its settings, join tokens and unlock key.
+
+Follows SwarmKit's manager/controlapi/cluster.go. Changes to the root CA are decided in `ca_rotation`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Generator
+from dataclasses import replace
+from typing import Any
+
+from swarmsim.api import messages as m
+from swarmsim.api.ids import new_id
+from swarmsim.api.objects import Cluster
+from swarmsim.api.specs import ROOT_CERT_VALIDITY, ClusterSpec, RootCertificate
+from swarmsim.errors import ApiError
+from swarmsim.machine import SECOND, Micros, Outbox
+from swarmsim.swarm.ca.signing import IsCaReachable, never_reachable
+from swarmsim.swarm.store.memory_store import MemoryStore
+from .ca_rotation import CaConfigUpdate
+from .lookup import RequestHandlers, invalid_argument
+
+HOUR: Micros = 3_600 * SECOND
+MIN_CERT_EXPIRY: Micros = HOUR
+#: How long a removed node stays blacklisted after its certificate expires (`expiredCertGrace`).
+EXPIRED_CERT_GRACE: Micros = 7 * 24 * HOUR
+
+
+class ClustersApi:
+    """The handler for cluster updates. `reachable` returns whether an external CA responds."""
+
+    def __init__(self, store: MemoryStore, reachable: IsCaReachable = never_reachable) -> None:
+        self.store = store
+        self.reachable = reachable
+        self.serve: RequestHandlers = {m.UpdateCluster: self.update}
+
+    def update(self, request: m.UpdateCluster, out: Outbox) -> Generator[Any, Any, Any]:
+        spec, version = request.spec, request.version
+        if version is None or spec is None:
+            raise invalid_argument()
+        check_cluster_spec(spec)
+        *secrets, name = (new_id(out.rng) for _ in range(4))
+        generated = RootCertificate(f"root-{name}", f"key-{name}", out.now + ROOT_CERT_VALIDITY, out.now)
+
+        def change(tx: Any) -> Cluster:
+            existing = next(iter(tx.all(Cluster)), None)
+            if existing is None:
+                raise ApiError("NotFound", "cluster default not found")
+            cluster: Cluster = without_expired(existing, tx.now)
+            root = CaConfigUpdate(cluster, spec, generated, self.reachable, tx.now).desired_root()
+            worker, manager = cluster.join_token_worker, cluster.join_token_manager
+            written: Cluster = tx.update(
+                cluster.evolve(
+                    spec=spec,
+                    root=root,
+                    join_token_worker=_rotate_token(worker, secrets[0]) if request.rotate_worker_token else worker,
+                    join_token_manager=_rotate_token(manager, secrets[1]) if request.rotate_manager_token else manager,
+                    unlock_key=_unlock_key(cluster, spec, request.rotate_unlock_key, secrets[2]),
+                    version=version,
+                )
+            )
+            return redacted(written)
+
+        return (yield out.update(change))
+
+
+def check_cluster_spec(spec: ClusterSpec) -> None:
+    if spec.node_cert_expiry < MIN_CERT_EXPIRY:
+        raise invalid_argument("minimum certificate expiry time is: 1h0m0s")
+    if spec.heartbeat_period < 0:
+        raise invalid_argument("heartbeat time period cannot be a negative duration")
+    if spec.name != "default":
+        raise invalid_argument("modification of cluster name is not allowed")
+
+
+def _rotate_token(token: str, secret: str) -> str:
+    """Return the join token with a new secret and the same root CA digest."""
+    return f"{token.rpartition('-')[0]}-{secret}"
+
+
+def _unlock_key(cluster: Cluster, spec: ClusterSpec, rotate: bool, new_key: str) -> str:
+    """Return a new unlock key if autolock was just enabled or `rotate` is set, and "" if autolock is off."""
+    if not spec.autolock:
+        return ""
+    return new_key if rotate or not cluster.unlock_key else cluster.unlock_key
+
+
+def redacted(cluster: Cluster) -> Cluster:
+    """Return the cluster as clients see it, without any keys.
+
+    The spec's signing certificate is removed too. Sending it back without its key would request an external CA.
+    """
+    spec = replace(cluster.spec, signing_ca_cert=None, signing_ca_key="")
+    rotation = cluster.root.rotation
+    root = cluster.root.evolve(ca_key="", rotation=rotation and rotation.evolve(ca_key=""))
+    return cluster.evolve(spec=spec, root=root, unlock_key="", network_keys=())
+
+
+def without_expired(cluster: Cluster, now: Micros) -> Cluster:
+    """Drop blacklisted nodes whose certificates expired more than a week ago (`expireBlacklistedCerts`).
+
+    An entry without an expiry time is kept forever.
+    """
+    kept = tuple((id, expiry) for id, expiry in cluster.blacklisted if not expiry or expiry + EXPIRED_CERT_GRACE >= now)
+    return cluster.evolve(blacklisted=kept)

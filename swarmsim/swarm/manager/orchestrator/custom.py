@@ -1,0 +1,74 @@
+"""The base class for a user's orchestrator, which runs on the leader in addition to SwarmKit's.
+
+It is not part of SwarmKit. See docs/components.md.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Generator
+from typing import Any
+
+from swarmsim.api.objects import Service, Task
+from swarmsim.api.states import TaskState
+from swarmsim.api.values import Micros
+from swarmsim.machine import Outbox
+from swarmsim.swarm.store import Transaction
+from swarmsim.swarm.store.actions import Change
+from swarmsim.trace.events import RestartScheduled
+from .event_loop import EventLoop
+from .restart import task_name
+from .signals import Work
+from .update import shut_down
+
+MOVE_POLL_INTERVAL: Micros = 1_000_000  # how often `move` checks whether the replacement is running
+
+
+class Orchestrator(EventLoop):
+    """An orchestrator that receives each commit that changes tasks, services or nodes, while its manager leads."""
+
+    def begin(self, out: Outbox) -> Work | None:
+        """Run any initial work when the manager becomes the leader."""
+        yield from ()
+        return None
+
+    def handle(self, changes: tuple[Change, ...], out: Outbox) -> Work | None:
+        """React to a commit. Later commits wait until this finishes, but `self.store` is always up to date."""
+        raise NotImplementedError
+
+    def move(self, task: Task, out: Outbox) -> Generator[Any, Any, Task | None]:
+        """Stop a task, let the scheduler place its replacement, and wait until the replacement runs or ends.
+
+        Return the replacement, or None if the task was already stopped or deleted.
+        """
+        moved: list[Task] = []
+
+        def change(tx: Transaction) -> None:
+            moved.clear()
+            old: Task | None = tx.get(Task, task.id)
+            service: Service | None = tx.get(Service, task.service_id)
+            if old is None or service is None or old.desired_state is not TaskState.RUNNING:
+                return
+            successor = self.restarts.successor(tx, service, old, out)
+            tx.create(successor)
+            moved.append(successor)
+            self.restarts.delay_start(shut_down(tx, [old]), successor.id, 0, tx.now, tx.cause, out)
+
+        yield out.update(change)
+        if not moved:
+            return None
+        name = task_name(task, self.store.nodes.get(task.node_id))
+        out.emit(RestartScheduled(task.id, moved[0].id, name, 0, move_reason(type(self))))
+        while True:
+            current: Task | None = self.store.tasks.get(moved[0].id)
+            if (
+                current is None
+                or current.status.state >= TaskState.RUNNING
+                or current.desired_state > TaskState.RUNNING
+            ):
+                return current
+            yield out.sleep(MOVE_POLL_INTERVAL)
+
+
+def move_reason(cls: type) -> str:
+    """Return the `reason` for the event that records a move by this class."""
+    return f"moved by {cls.__name__}"

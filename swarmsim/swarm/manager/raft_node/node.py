@@ -1,0 +1,269 @@
+"""`RaftNode`, the top layer of a manager's Raft member: handles its messages, calls, timers and proposals.
+
+`self.raw` is the Raft core. While no fault is active, members skip their heartbeats to save time (see `ticks`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator, Mapping
+from contextlib import suppress
+from typing import Any
+
+from swarmsim.api.messages import (
+    Forwarded,
+    JoinRequest,
+    KeepAlive,
+    LeaveRequest,
+    MemberRemoved,
+    RaftEnvelope,
+    Received,
+    ResolveAddress,
+    ResumeHeartbeats,
+    RotateLogKey,
+    SkipHeartbeats,
+    TransferLeadership,
+)
+from swarmsim.api.states import Component
+from swarmsim.errors import ApiError, LeadershipLost
+from swarmsim.machine import OUT_OF_BAND, REPLY, SECOND, Address, Call, Disturbed, Handler, Micros, Outbox
+from swarmsim.swarm.raft.membership import ConfChange, ConfChangeV2
+from swarmsim.swarm.raft.messages import NONE, Propose, RaftError, RequestVote
+from swarmsim.swarm.store.actions import Proposal
+from swarmsim.trace.events import LogRepaired, RaftRestarted, SnapshotBroken
+from ..membership import Member
+from .experiments import EXPERIMENT_REQUESTS
+from .ready import ReadyLoop
+from .state import recover
+from .storage import Recovered
+
+HEALTH_CHECK_TIMEOUT: Micros = 2 * SECOND
+
+
+class RaftNode(ReadyLoop):
+    # -- start --
+    def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
+        """Restore the core from disk and start ticking. `saved` is unused, because `storage` has already read it."""
+        self._out = out
+        self.now = out.now
+        recovered = self.storage.recovered
+        self._record_damage(recovered, out)
+        if not self.storage.segments:
+            out.save(self.storage.create(self.id))
+        self.raw = self.formed or recover(recovered, self.id, out.rng, self.spec, self.differences)
+        if recovered.snapshot is not None:
+            self._restore_snapshot(recovered.snapshot)
+        elif self.first and recovered.is_empty:
+            self.raw.bootstrap(list(self.group.members.items()))
+        self._last_observed = self._role_term_leader()
+        hard_state = recovered.hard_state
+        voted = self._host_of_candidate(hard_state.voted_for, recovered)
+        self._last_traced_vote = (
+            hard_state.current_term,
+            hard_state.voted_for,
+        )  # RaftRestarted already reports this vote
+        log = self.raw.log
+        # A crash can come after a snapshot is written but before the commit index is. The snapshot is committed.
+        commit = max(hard_state.commit_index, recovered.snapshot.index if recovered.snapshot is not None else 0)
+        out.emit(RaftRestarted(self.node, hard_state.current_term, voted, commit, log.last_index, log.last_term()))
+        out.set_timer("tick", 1 + int(out.rng.random() * self.tick))
+        if self.formed is not None:
+            self._last_contact = dict.fromkeys(self.raw.progress, out.now)
+            self.store.index = self.raw.commit_index
+            if self.is_raft_leader:
+                self.leadership_signaled = True
+                self.proposer.on_leadership_gained()
+        if self.storage.keys.pending:  # the node stopped in the middle of a key rotation
+            self._rewrite_from = log.last_index
+        self._process_ready(out)
+        return None
+
+    def on_stop(self, out: Outbox) -> None:
+        """Closing the log syncs it (etcd `WAL.Close`), so only a kill or a power loss loses the latest commit index."""
+        if self._unsynced_state is not None:
+            out.save(self.storage.save(None, (), self._unsynced_state, 0))
+
+    def _host_of_candidate(self, id: int, recovered: Recovered) -> str:
+        """Return the host for a Raft ID, which may have been removed, or added by an entry not yet applied."""
+        if id == self.id:
+            return self.node
+        changes = [
+            entry.data for entry in recovered.entries if type(entry.data) is ConfChange and entry.data.node_id == id
+        ]
+        hosts = [change.context.host for change in changes if isinstance(change.context, Member)]
+        joint_contexts = [entry.data.context for entry in recovered.entries if type(entry.data) is ConfChangeV2]
+        hosts += [members[id].host for members in joint_contexts if isinstance(members, dict) and id in members]
+        return self.group.host(id) or self.group.removed.get(id) or (hosts[-1] if hosts else "")
+
+    def _record_damage(self, recovered: Recovered, out: Outbox) -> None:
+        for index in recovered.broken:
+            out.emit(SnapshotBroken(self.node, index))
+        if recovered.torn:
+            out.emit(LogRepaired(self.node, recovered.torn))
+
+    # -- incoming events --
+    def on_timer(self, name: Any, out: Outbox) -> Handler:
+        if self._processing_ready:
+            self._tick_pending = True
+        else:
+            self._tick(out)
+            self._process_ready(out)
+        self._last_tick = out.now
+        if self._can_skip_heartbeats(out):
+            self._start_skipping(out)
+        else:
+            out.set_timer("tick", self.tick)
+        return None
+
+    def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
+        if type(message) is Disturbed:
+            self._disturbed_at = out.now
+            if self._skipping_since is not None and not out.quiet(*self.members()):
+                self._wake(out)
+            return None
+        if type(message) is SkipHeartbeats:
+            self._on_skip_request(src, message, out)
+            return None
+        if type(message) is ResumeHeartbeats:
+            if self._skipping_since is not None:
+                self._wake(out)
+            return None
+        if type(message) is MemberRemoved:
+            self._on_removed(out)
+            return None
+        if type(message) is Received:
+            self._record_contact(self.group.find(src.node), out)
+            return None
+        rpc = message.message
+        if rpc.src in self.group.removed:  # regardless of the recipient (raft.go `ProcessRaftMessage`)
+            out.send(src, MemberRemoved(), REPLY)
+            return None
+        if rpc.dst != self.id:  # addressed to the member that this host was before it lost its disk
+            out.count("raft message for another member")
+            return None
+        self._record_contact(rpc.src, out)
+        if rpc.src not in self.group.members:
+            out.acknowledge(src, Received())  # we may be unable to reply, but still count as `Reachable`
+        kind = type(rpc)
+        if kind is RequestVote and self.checks_candidates:
+            if rpc.src in self.group.members:
+                out.start(self._check_candidate(src, rpc, out))
+            return None
+        if kind is not Propose:  # SwarmKit drops proposals that a follower forwards
+            self._step(rpc, out)
+        return None
+
+    def _record_contact(self, id: int, out: Outbox) -> None:
+        self.now = self._last_contact[id] = out.now
+        if self._disconnected:
+            self._disconnected.pop(id, None)
+
+    def _step(self, rpc: Any, out: Outbox) -> None:
+        try:
+            self.raw.step(rpc)
+        except RaftError:
+            out.count("raft message refused")
+        self._process_ready(out)
+
+    def _check_candidate(self, src: Address, rpc: Any, out: Outbox) -> Generator[Any, Any, None]:
+        """Handle a vote request only if its sender passes a health check in 2 s (raft.go `ProcessRaftMessage`)."""
+        cause = out.cause
+        try:
+            yield out.call(src, KeepAlive(), HEALTH_CHECK_TIMEOUT)
+        except ApiError:
+            return
+        self.now = out.now
+        out.cause = max(cause, out.cause)
+        self._step(rpc, out)
+
+    def on_lost(self, node: str, out: Outbox) -> Handler:
+        """Report a peer as unreachable to the core, because its connection broke (transport/peer.go).
+
+        The peer's host may be healthy but run no manager, so heartbeats cannot be skipped until the peer responds
+        again. Other hosts are ignored. A member that woke for them would wait for heartbeats from a sleeping leader.
+        """
+        id = self.group.find(node)
+        if id not in (NONE, self.id):
+            if self._skipping_since is not None:
+                self._wake(out)
+                leader = self.group.host(self.raw.leader_id)
+                if leader not in ("", self.node):  # the reset may have been delayed, and reached only this follower
+                    out.send(Address(leader, "raft"), ResumeHeartbeats(), OUT_OF_BAND)
+            self._disconnected[id] = None
+            self.raw.report_unreachable(id)
+        self._process_ready(out)
+        return None
+
+    def on_call(self, call: Call, out: Outbox) -> Handler:
+        request = call.request.request if type(call.request) is Forwarded else call.request
+        if type(request) is KeepAlive:
+            out.reply(call, True)
+        elif type(request) is RaftEnvelope:  # a snapshot, whose sender needs an acknowledgment
+            self.on_message(call.src, request, out)
+            out.reply(call, True)
+        elif type(request) in (JoinRequest, LeaveRequest, TransferLeadership):
+            self.now = out.now
+            self.group.serve(call, request, out)
+        elif type(request) is RotateLogKey:
+            self.rotate_key(request.pending, out)
+            out.reply(call, True)
+        elif type(request) is ResolveAddress:
+            self._resolve(call, request, out)
+        elif type(request) in EXPERIMENT_REQUESTS:
+            self._on_experiment_request(call, request, out)
+        else:
+            out.fail(call, ApiError("Unimplemented", f"unknown method {type(request).__name__}"))
+        return None
+
+    def _resolve(self, call: Call, request: ResolveAddress, out: Outbox) -> None:
+        host = self.group.host(request.raft_id)
+        if host:
+            out.reply(call, host)
+        else:
+            out.fail(call, ApiError("NotFound", "member unknown"))
+
+    def _on_experiment_request(self, call: Call, request: Any, out: Outbox) -> None:
+        try:
+            self._serve_experiment(call, request, out)
+        except ApiError as error:
+            out.fail(call, error)
+
+    # -- proposals --
+    def _propose(self, proposal: Proposal, cause: int, on_commit: Callable[[int], None]) -> None:
+        """Pass a proposal to the core. The proposer calls this on behalf of the machine that holds the store's lock."""
+        out = self._out
+        self.now = out.now = max(self.now, proposal.actions[0].new.updated_at)
+        self._pending_proposals[id(proposal)] = (proposal, on_commit)
+        if self.raw.lead_transferee != NONE and proposal.component is not Component.CONTROL_API:
+            self._deferred_proposal = proposal  # an error would stop the component, although the transfer may fail
+            return
+        before, out.cause = out.cause, cause
+        try:
+            self.raw.propose(proposal, size=proposal.size)
+        except RaftError:
+            del self._pending_proposals[id(proposal)]
+            raise LeadershipLost from None
+        if self._processing_ready:
+            self._next_cause = cause
+        else:
+            self._process_ready(out)
+        out.cause = before
+
+    def _tick(self, out: Outbox) -> None:
+        super()._tick(out)
+        proposal = self._deferred_proposal
+        if proposal is not None and self.is_raft_leader and self.raw.lead_transferee == NONE:
+            with suppress(RaftError):  # this member was removed, and is about to step down
+                self.raw.propose(proposal, size=proposal.size)
+                self._deferred_proposal = None
+
+    # -- membership --
+    def propose_change(self, change: ConfChange, out: Outbox) -> None:
+        self.now = out.now
+        try:
+            self.raw.propose_conf_change(change, size=64)
+        except RaftError:
+            raise LeadershipLost from None
+        self._process_ready(out)
+
+    def transfer(self, to: int, out: Outbox) -> None:
+        self._call_core(lambda raw: raw.transfer_leader(to), out)

@@ -1,0 +1,39 @@
+"""The layer of `RaftNode` that records changes of Raft role, term and leader in the trace."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from swarmsim.machine import Outbox
+from swarmsim.swarm.raft.state import LEADER
+from swarmsim.trace.events import BecameCandidate, BecameFollower, BecameLeader, BecamePreCandidate, SteppedDown
+from .ticks import TickingLayer
+
+
+class RoleEventsLayer(TickingLayer):
+    def _role_term_leader(self) -> tuple[Any, int, int]:
+        raw = self.raw
+        return (raw.role, raw.current_term, raw.leader_id)
+
+    def _record_role_change(self, out: Outbox) -> None:
+        """Record an event if the role, term or leader has changed since the last call."""
+        raw = self.raw
+        role, term, leader = self._last_observed
+        if raw.role is role and raw.current_term == term and raw.leader_id == leader:
+            return
+        self._last_observed = self._role_term_leader()
+        if self._skipping_since is not None:
+            self._wake(out)
+        was_leader = role is not None and role.name == "LEADER"
+        if was_leader and raw.role is not LEADER:
+            reason = "higher term" if raw.current_term > term else "no quorum heard in an election timeout"
+            out.emit(SteppedDown(self.node, term, reason))
+        name = raw.role.name
+        if name == "LEADER":
+            out.emit(BecameLeader(self.node, raw.current_term))
+        elif name == "CANDIDATE":
+            out.emit(BecameCandidate(self.node, raw.current_term))
+        elif name == "PRE_CANDIDATE":
+            out.emit(BecamePreCandidate(self.node, raw.current_term))
+        elif name == "FOLLOWER":
+            out.emit(BecameFollower(self.node, raw.current_term, self.group.host(raw.leader_id)))

@@ -1,0 +1,175 @@
+"""The base layer of `RaftNode`: its fields, its queries, and how its Raft core is restored from disk."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterable
+from dataclasses import replace
+from functools import cache
+from typing import Any
+
+from swarmsim.api.specs import ClusterSpec
+from swarmsim.machine import DATAGRAM, SECOND, STREAM, Call, Machine, Micros, Outbox
+from swarmsim.swarm.raft.ablation import Difference, node_class
+from swarmsim.swarm.raft.config import swarmkit
+from swarmsim.swarm.raft.dialects import dialect
+from swarmsim.swarm.raft.membership import ConfChange
+from swarmsim.swarm.raft.messages import HardState
+from swarmsim.swarm.raft.raft import RawNode
+from swarmsim.swarm.raft.state import LEADER
+from swarmsim.swarm.store.actions import Proposal
+from swarmsim.swarm.store.memory_store import MemoryStore
+from swarmsim.swarm.store.recorder import StoreRecorder
+from ..component import WATCHES
+from ..membership import Member, RaftMembership
+from ..proposer import Proposer
+from .storage import RaftStorage, Recovered
+
+#: A peer that has sent nothing for this long counts as inactive. A send times out after 2 s.
+INACTIVE_AFTER: Micros = 3 * SECOND
+
+
+class RaftNodeState(Machine):
+    """The state of a Raft member. `id` is its Raft ID, and `members` is the list that it received when it joined.
+
+    The log on disk may have newer membership. `formed` is the ready-made core of a pre-formed cluster. `first` is true
+    if this member founds a new cluster (`swarm init`).
+    """
+
+    def __init__(
+        self,
+        node: str,
+        id: int,
+        members: Iterable[tuple[int, Member]],
+        store: MemoryStore,
+        recorder: StoreRecorder,
+        spec: ClusterSpec,
+        storage: RaftStorage,
+        formed: RawNode | None = None,
+        first: bool = False,
+        differences: tuple[Difference, ...] = (),
+    ) -> None:
+        self.node = node
+        self.differences = differences  # from SwarmKit's Raft: disabled rules and the user's subclasses
+        self.id = id
+        self.first = first
+        self.group = RaftMembership(self, members)
+        self.store = store
+        self.recorder = recorder
+        self.spec = spec
+        self.storage = storage
+        self.tick: Micros = spec.raft.tick
+        self.transport = DATAGRAM if spec.raft.datagrams else STREAM
+        self.checks_candidates = spec.raft.rules == "swarmkit"  # whether a candidate must pass a health check
+        self.proposer = Proposer(store, self._propose, lambda: self.now)
+        self.watches = dict(WATCHES)  # what the components of this manager watch
+        self.now: Micros = 0
+        self.ticks_without_leader = 0
+        self.leadership_signaled = False  # this member is the leader and has notified the manager
+        self.formed = formed
+        self.raw: RawNode = None  # type: ignore[assignment]  # created by on_start
+        self._out: Outbox = None  # type: ignore[assignment]
+        self._processing_ready = False
+        self._next_cause = 0  # the causing event of a proposal made while a Ready was being processed
+        self._tick_pending = False
+        self._last_tick: Micros = 0
+        self._skipping_since: Micros | None = None  # while heartbeats are skipped, the time of the last real tick
+        self._disturbed_at: Micros = -1
+        self._sleeping_followers: tuple[str, ...] = ()
+        self._deferred_proposal: Proposal | None = None  # proposed if the leadership transfer fails
+        self._pending_proposals: dict[int, tuple[Proposal, Callable[[int], None]]] = {}
+        self._last_contact: dict[int, Micros] = {}
+        self._disconnected: dict[int, None] = {}
+        # (role, term, leader).
+        self._last_observed: tuple[Any, int, int] = (None, 0, 0)
+        self._snapshot_index = 0
+        self._campaign_when_able = formed is None  # raft.go: the only member need not wait for a timeout
+        self._is_member = formed is not None  # false while a new member replays the entries from before it joined
+        self._removed = False
+        self._ticks_compared = False
+        self._unlock_key = ""  # the last value seen in the store
+        self._rewrite_from: int | None = None  # during a key rotation, the last index written with the old key
+        self._unanswered: Counter[tuple[int, int]] = Counter()  # (term, index) -> unsent replies to an unknown leader
+        self._last_traced_vote = (0, 0)  # (term, candidate)
+        self._read_count = 0  # the number of reads that experiments have requested
+        self._pending_reads: dict[tuple[Micros, int], Call] = {}
+        self._unsynced_state: HardState | None = None  # a new commit index that is written with the next flush
+        self._next_transfer_at: Micros = 0
+
+    def _propose(self, proposal: Proposal, cause: int, on_commit: Callable[[int], None]) -> None:
+        raise NotImplementedError  # node.py
+
+    def _process_ready(self, out: Outbox) -> None:
+        raise NotImplementedError  # ready.py
+
+    def propose_change(self, change: ConfChange, out: Outbox) -> None:
+        raise NotImplementedError  # node.py
+
+    def transfer(self, to: int, out: Outbox) -> None:
+        raise NotImplementedError  # node.py
+
+    # -- queries --
+    @property
+    def term(self) -> int:
+        return self.raw.current_term
+
+    @property
+    def is_raft_leader(self) -> bool:
+        return self.raw.role is LEADER
+
+    @property
+    def is_leader(self) -> bool:
+        return self.leadership_signaled
+
+    def leader_host(self) -> str:
+        """Return the leader's host, or "" if the leader is unknown or its connection is inactive."""
+        leader = self.raw.leader_id
+        if leader == self.id:
+            return self.node if self.leadership_signaled else ""
+        if not leader or not self.is_active(leader):
+            return ""
+        return self.group.host(leader)
+
+    def members(self) -> tuple[str, ...]:
+        """Return the hosts of all members."""
+        return self.group.hosts()
+
+    def can_remove(self, node_id: str) -> bool:
+        return self.group.can_remove(node_id)
+
+    def is_active(self, id: int) -> bool:
+        """Return whether the peer was reachable recently. That is assumed while heartbeats are skipped."""
+        if id in self._disconnected or not self._out.can_send(self.group.host(id)):
+            return False
+        if self._skipping_since is not None:
+            return True
+        return id in self._last_contact and self.now - self._last_contact[id] <= INACTIVE_AFTER
+
+
+def recover(
+    recovered: Recovered, id: int, rng: Any, spec: ClusterSpec, differences: tuple[Difference, ...] = ()
+) -> RawNode:
+    """Create a Raft core from the state that was recovered from disk."""
+    settings = spec.raft
+    config = replace(
+        swarmkit(id, rng, election_tick=spec.election_tick, heartbeat_tick=spec.heartbeat_tick),
+        election_tick_most=settings.election_tick_most,
+        check_quorum=settings.check_quorum,
+        pre_vote=settings.pre_vote,
+        empty_probes=settings.empty_probes,
+    )
+    if not settings.batch:
+        config = replace(config, max_size_per_msg=0, max_committed_size_per_ready=config.max_size_per_msg)
+    core_class = _core_class(settings.rules, settings.candidate_ticks, settings.backoff, differences)
+    return core_class(config, hard_state=recovered.hard_state, snapshot=recovered.snapshot, entries=recovered.entries)
+
+
+@cache
+def _core_class(
+    rules: str, candidate_ticks: tuple[int, int] | None, backoff: bool, differences: tuple[Difference, ...]
+) -> type[RawNode]:
+    """Return the core class that combines a Raft dialect with the disabled or overridden rules."""
+    dialect_class, modified_class = dialect(rules, candidate_ticks, backoff), node_class(differences)
+    if modified_class is RawNode or dialect_class is RawNode:
+        return dialect_class if modified_class is RawNode else modified_class
+    return type(modified_class.__name__, (modified_class, dialect_class), {"__slots__": ()})

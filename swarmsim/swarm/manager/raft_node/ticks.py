@@ -1,0 +1,122 @@
+"""The ticker of a Raft member, and an optimization that skips heartbeats whose outcome is certain.
+
+While no fault affects the managers, every heartbeat is answered and nothing changes. The leader then tells its
+followers to sleep (`SkipHeartbeats`), and stops its own ticker. It wakes them when it loses leadership or the
+membership changes, and any network change wakes all members. A member that wakes advances its Raft core as if all the
+skipped ticks had happened.
+"""
+
+from __future__ import annotations
+
+from swarmsim.api.messages import ResumeHeartbeats, SkipHeartbeats
+from swarmsim.machine import OUT_OF_BAND, Address, Micros, Outbox
+from swarmsim.swarm.raft.messages import NONE
+from swarmsim.swarm.raft.raft import RawNode
+from swarmsim.swarm.raft.state import LEADER
+from .state import RaftNodeState
+
+
+class TickingLayer(RaftNodeState):
+    def _can_skip_heartbeats(self, out: Outbox) -> bool:
+        if self._processing_ready or not (self.is_raft_leader and self.leadership_signaled and self._all_caught_up()):
+            return False
+        if self.proposer.is_locked:
+            return False  # ticks are needed to detect a lock that is never released
+        members = self.members()  # a removed leader keeps leading, but the others ignore it
+        return self.node in members and out.quiet(*members)
+
+    def _start_skipping(self, out: Outbox) -> None:
+        self._skipping_since = self._last_tick
+        out.cancel_timer("tick")
+        if self.is_raft_leader:
+            self._sleeping_followers = tuple(host for host in self.members() if host != self.node)
+            for host in self._sleeping_followers:
+                out.send(
+                    Address(host, "raft"),
+                    SkipHeartbeats(self.raw.current_term, self.raw.commit_index, out.now),
+                    OUT_OF_BAND,
+                )
+
+    def _on_skip_request(self, src: Address, message: SkipHeartbeats, out: Outbox) -> None:
+        """Sleep if this follower has the same leader, term and commit index. Otherwise, wake the leader."""
+        if self._skipping_since is not None:
+            return
+        leader, raw = self.group.find(src.node), self.raw
+        in_sync = (raw.leader_id, raw.current_term, raw.commit_index) == (leader, message.term, message.commit)
+        if in_sync and message.at > self._disturbed_at and not self._processing_ready and out.quiet(*self.members()):
+            self._last_contact[leader] = out.now
+            self._start_skipping(out)
+        else:
+            out.send(src, ResumeHeartbeats(), OUT_OF_BAND)
+
+    def _all_caught_up(self) -> bool:
+        """Return whether every member is connected and has the whole log."""
+        last_index, disconnected = self.raw.log.last_index, self._disconnected
+        return all(
+            record.match_index == last_index and id not in disconnected for id, record in self.raw.progress.items()
+        )
+
+    def _wake(self, out: Outbox) -> None:
+        """Resume ticking, and advance the core as if every skipped tick and heartbeat had happened."""
+        assert self._skipping_since is not None, "awake already"
+        since, self._skipping_since = self._skipping_since, None
+        for host in self._sleeping_followers:
+            out.send(Address(host, "raft"), ResumeHeartbeats(), OUT_OF_BAND)
+        self._sleeping_followers = ()
+        tick = self.tick
+        skipped = (out.now - since) // tick
+        leader = self.raw.leader_id
+        interval = tick * self.spec.heartbeat_tick
+        if leader == self.id:
+            skip_healthy_ticks(self.raw, skipped, 0)
+            for id in self.raw.progress:
+                self._last_contact[id] = max(
+                    self._last_contact.get(id, 0), since + skipped * tick // interval * interval
+                )
+        elif leader:
+            last_contact = self._last_contact[leader]
+            last_contact += (out.now - last_contact) // interval * interval
+            self._last_contact[leader] = last_contact
+            skip_healthy_ticks(self.raw, skipped, skipped - max(last_contact - since, 0) // tick)
+        out.set_timer("tick", since + (skipped + 1) * tick - out.now)
+
+    @property
+    def skips_heartbeats(self) -> bool:
+        return self._skipping_since is not None
+
+    def election_deadline(self, next_tick: Micros | None) -> Micros | None:
+        """Return when this member starts an election unless a leader contacts it, or None if no timer is running."""
+        raw = self.raw
+        if next_tick is None or raw.role is LEADER or self.skips_heartbeats or not raw.promotable():
+            return None
+        return next_tick + max(raw.randomized_election_timeout - raw.election_elapsed - 1, 0) * self.tick
+
+    def _tick(self, out: Outbox) -> None:
+        self.now = out.now
+        leader = self.raw.leader_id
+        self.ticks_without_leader = 0 if leader else self.ticks_without_leader + 1
+        self.raw.tick()
+        if leader and leader not in (self.id, self.raw.leader_id):
+            # The election timeout expired. In the trace, its cause is the event that silenced the leader.
+            host = self.group.host(leader)
+            if host:  # otherwise the leader was removed, and no fault is to blame
+                out.blame(host, self._last_contact.get(leader, 0))
+
+
+def skip_healthy_ticks(raw: RawNode, ticks: int, since_heartbeat: int) -> None:
+    """Advance a core by `ticks` ticks during which every heartbeat was delivered and answered.
+
+    `since_heartbeat` is how many of these ticks came after the last heartbeat that a follower received.
+    """
+    if raw.role is LEADER:
+        raw.heartbeat_elapsed = (raw.heartbeat_elapsed + ticks) % raw.config.heartbeat_tick
+        checks, raw.election_elapsed = divmod(raw.election_elapsed + ticks, raw.config.election_tick)
+        for record in raw.progress.values():
+            # CheckQuorum clears this flag, and the next heartbeat response sets it again.
+            record.recent_active = record.recent_active or ticks > 0
+        if checks:
+            raw.lead_transferee = NONE
+    elif since_heartbeat < ticks:
+        raw.election_elapsed = since_heartbeat
+    else:
+        raw.election_elapsed += ticks

@@ -1,0 +1,68 @@
+"""Finds invalid Go templates in container specs, so that the control API can reject them.
+
+Follows SwarmKit's template/{expand,context}.go. The agent expands a template like `{{.Node.Hostname}}` in a hostname,
+an environment value or a mount. This module checks only actions that are a plain field path or a single word, and
+accepts all others.
+"""
+
+from __future__ import annotations
+
+import re
+
+from swarmsim.api.specs import ContainerSpec
+
+#: The fields that a template may use. None would allow any field, as for labels.
+_CONTEXT: dict[str, tuple[str, ...] | None] = {
+    "Service": ("ID", "Name", "Labels"),
+    "Node": ("ID", "Hostname", "Platform"),
+    "Task": ("ID", "Name", "Slot"),
+}
+_ACTION = re.compile(r"\{\{-?\s*(.*?)\s*-?\}\}", re.DOTALL)
+_PATH = re.compile(r"(?:\.[A-Za-z_]\w*)+", re.ASCII)
+_WORD = re.compile(r"[A-Za-z_]\w*", re.ASCII)
+#: Keywords, and functions without arguments.
+_VALID_BARE_WORDS = frozenset({"break", "continue", "else", "end", "false", "nil", "print", "println", "true"})
+
+
+class TemplateError(ValueError):
+    """An invalid template, with the same message as in Go."""
+
+
+def check_templates(container: ContainerSpec) -> None:
+    """Raise `TemplateError` for the first value that cannot be expanded, in the order of expand.go."""
+    for entry in container.env:
+        _check("env", entry.partition("=")[2])
+    for mount in container.mounts:
+        for text in (mount.source, mount.target):
+            _check("mounts", text)
+    _check("hostname", container.hostname)
+
+
+def _check(field: str, text: str) -> None:
+    if "{{" not in text:
+        return
+    problem = _unclosed_action_error(text)
+    for action in _ACTION.finditer(text):
+        problem = problem or _action_error(action.group(1), action.start(1))
+    if problem:
+        raise TemplateError(f"expanding {field} failed: template: expansion:{problem}")
+
+
+def _unclosed_action_error(text: str) -> str:
+    rest = _ACTION.sub("", text)
+    return "1: unclosed action" if "{{" in rest else ""
+
+
+def _action_error(action: str, column: int) -> str:
+    if _WORD.fullmatch(action) and action not in _VALID_BARE_WORDS:
+        return f'1: function "{action}" not defined'
+    if not _PATH.fullmatch(action):
+        return ""
+    first, *rest = action[1:].split(".")
+    fields = _CONTEXT.get(first, ())
+    prefix = f'1:{column}: executing "expansion" at <{action}>: '
+    if first not in _CONTEXT:
+        return f"{prefix}can't evaluate field {first} in type template.Context"
+    if rest and fields is not None and rest[0] not in fields:
+        return f"{prefix}can't evaluate field {rest[0]} in {first}"
+    return ""

@@ -1,0 +1,280 @@
+"""Records each committed change in the trace, once per Raft index, when the first manager applies it.
+
+All managers of a cluster share one recorder, because it is part of the simulator and not of the simulated system. It
+also numbers the tasks of each slot (their `generation`), and computes a fingerprint of the spec fields whose change
+makes a task outdated. Checks therefore need only the trace.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from typing import Any
+
+from swarmsim.api.health import first_verdict, health_check
+from swarmsim.api.objects import Cluster, Node, Service, Task
+from swarmsim.api.specs import (
+    ContainerSpec,
+    Global,
+    GlobalJob,
+    PublishMode,
+    Replicated,
+    ReplicatedJob,
+    RestartCondition,
+    ServiceSpec,
+    UpdateConfig,
+    monitor_period,
+)
+from swarmsim.api.states import Component, TaskState
+from swarmsim.machine import SECOND, Micros, Outbox
+from swarmsim.trace.events import (
+    ClusterChanged,
+    NodeChanged,
+    ObjectChanged,
+    SecretsUsed,
+    ServiceChanged,
+    StoreTurnedBack,
+    TaskChanged,
+)
+from .actions import CREATE, REMOVE, UPDATE, Change
+from .memory_store import MemoryStore, SlotKey, slot_key
+
+_MODE_NAMES = {Replicated: "replicated", Global: "global", ReplicatedJob: "replicated-job", GlobalJob: "global-job"}
+_STATES = {state.value: state for state in TaskState}
+DEFAULT_RESTART_DELAY: Micros = 5 * SECOND
+DEFAULT_STOP_GRACE: Micros = 10 * SECOND
+
+_CONDITION_NAMES = {
+    RestartCondition.ANY: "any",
+    RestartCondition.ON_FAILURE: "on-failure",
+    RestartCondition.NONE: "none",
+}
+
+
+class StoreRecorder:
+    def __init__(self) -> None:
+        # The last recorded Raft index.
+        self.index = 0
+        # Managers that were left out of a forced new cluster. Their writes are not recorded.
+        self.former_managers: dict[str, None] = {}
+        self.awaited_leader = (
+            ""  # The manager that is forcing a new cluster from its own state, until it becomes the leader.
+        )
+        self._recorded: dict[tuple[type, str], Any] = {}  # the last recorded state of each object
+        self._slot_generation: dict[SlotKey, int] = {}
+        self._task_generation: dict[str, int] = {}
+        # By the `id` of the specs. Each value references its specs, so that their ids cannot be reused.
+        self._fingerprints: dict[int, tuple[Any, str]] = {}
+
+    def record(self, out: Outbox, index: int, changes: list[Change], component: Component) -> list[Change]:
+        """Record the changes at `index`, unless another manager already has, and return them.
+
+        If the changes are recorded now, the `cause` of each returned change is the `seq` of its event.
+        """
+        if index <= self.index or out.address.node in self.former_managers or self.awaited_leader:
+            return changes
+        self.index = index
+        cause = out.cause
+        recorded = []
+        for change in changes:
+            kind, old, new, own_cause = change
+            key = (type(new), new.id)
+            if kind is REMOVE:
+                self._recorded.pop(key, None)
+            else:
+                self._recorded[key] = new
+            out.cause = own_cause or cause
+            recorded.append(Change(kind, old, new, out.emit(self._event(index, change, component))))
+            if kind is CREATE and type(new) is Task and new.spec.container.secrets:
+                out.emit(SecretsUsed(new.id, tuple(s.name for s in new.spec.container.secrets)))
+        out.cause = recorded[-1].cause if recorded else cause
+        return recorded
+
+    def last_recorded(self, kind: type, id: str) -> Any:
+        """Return the last recorded state of an object, or None if it was removed."""
+        return self._recorded.get((kind, id))
+
+    @property
+    def swarm(self) -> Cluster | None:
+        """The last recorded state of the cluster object."""
+        return next((obj for (kind, _), obj in self._recorded.items() if kind is Cluster), None)
+
+    def on_leadership(self, out: Outbox, store: MemoryStore) -> None:
+        """Handle a new leader before its first write. If it forced a new cluster, recording resumes from its state."""
+        if self.awaited_leader == out.address.node:
+            self.awaited_leader = ""
+            self._record_rollback(out, store)
+
+    def _record_rollback(self, out: Outbox, store: MemoryStore) -> None:
+        """Record that the swarm continues from an older state, because the managers with the newer state were lost."""
+        current = {(type(obj), obj.id): obj for obj in store.objects()}
+        lost = [Change(REMOVE, obj, obj, 0) for key, obj in self._recorded.items() if key not in current]
+        kept = [(self._recorded.get(key), obj) for key, obj in current.items()]
+        changed = [Change(UPDATE if old else CREATE, old, obj, 0) for old, obj in kept if old != obj]
+        self.index = 0
+        if lost or changed:
+            out.emit(StoreTurnedBack(out.address.node, store.index))
+            self.record(out, store.index, [*lost, *changed], Component.CONTROL_API)
+        self.index = store.index
+
+    def record_initial_state(self, out: Outbox, store: MemoryStore) -> None:
+        """Record the initial objects of a pre-formed cluster, which is already running when the simulation starts."""
+        changes = [Change(CREATE, None, obj, 0) for obj in store.objects()]
+        self.record(out, store.index, changes, Component.CONTROL_API)
+
+    def _event(self, index: int, change: Change, component: Component) -> Any:
+        obj = change.new
+        kind = type(obj)
+        if kind is Task:
+            return self._task_event(index, change, component)
+        if kind is Service:
+            return self._service_event(index, change)
+        if kind is Node:
+            return _node_event(index, change)
+        if kind is Cluster:
+            return ClusterChanged(index, obj.id, change.kind.name, obj.spec.heartbeat_period)
+        return ObjectChanged(index, kind.__name__.lower(), obj.id, obj.name, change.kind.name)
+
+    def _task_event(self, index: int, change: Change, component: Component) -> TaskChanged:
+        task: Task = change.new
+        old: Task | None = change.old
+        if change.kind is CREATE:
+            key = slot_key(task)
+            self._slot_generation[key] = self._task_generation[task.id] = self._slot_generation.get(key, 0) + 1
+        status = task.status
+        return TaskChanged(
+            index,
+            task.id,
+            task.name,
+            task.service_name,
+            task.slot,
+            self._task_generation.get(task.id, 1),
+            change.kind._name_,  # faster than the `name` property
+            component,
+            old.status.state if old is not None and change.kind is not CREATE else None,
+            _STATES[status.state],
+            _STATES[task.desired_state],
+            task.node_id,
+            status.message,
+            status.err,
+            task.spec_version,
+            self._fingerprint(task.spec, task.endpoint_spec),
+            task.job_iteration,
+            status.exit_code,
+            image=task.spec.container.image,
+        )
+
+    def _service_event(self, index: int, change: Change) -> ServiceChanged:
+        service: Service = change.new
+        spec: ServiceSpec = service.spec
+        mode = spec.mode
+        restart = spec.task.restart
+        placement = spec.task.placement
+        update = service.update_status
+        return ServiceChanged(
+            index,
+            spec.name,
+            change.kind.name,
+            _MODE_NAMES[type(mode)],
+            _desired_replicas(mode),
+            mode.total_completions if isinstance(mode, ReplicatedJob) else 0,
+            service.spec_version,
+            self._fingerprint(spec.task, spec.endpoint),
+            placement.constraints if placement else (),
+            _CONDITION_NAMES[restart.condition] if restart else "any",
+            restart.max_attempts if restart else 0,
+            update.state if update else None,
+            update.message if update else "",
+            service.job_iteration,
+            spec.task.container.behaviour.run is not None,
+            *_timing_fields(spec),
+            id=service.id,
+            image=spec.task.container.image,
+            ports=_ingress_ports(service),
+            run_time=spec.task.container.behaviour.run[1] if spec.task.container.behaviour.run else 0,
+            max_per_node=placement.max_replicas if placement else 0,
+        )
+
+    def _fingerprint(self, spec: Any, endpoint: Any) -> str:
+        """Return a hash of the endpoint spec and of the task spec without its placement."""
+        key = id(spec) ^ (id(endpoint) << 1)
+        cached = self._fingerprints.get(key)
+        if cached is not None and cached[0][0] is spec and cached[0][1] is endpoint:
+            return cached[1]
+        text = "|".join(
+            repr(part)
+            for part in (
+                spec.container,
+                spec.resources,
+                spec.restart,
+                spec.log_driver,
+                spec.networks,
+                spec.force_update,
+                endpoint,
+            )
+        )
+        fingerprint = hashlib.sha256((text + spec.unsimulated).encode()).hexdigest()[:8]
+        self._fingerprints[key] = ((spec, endpoint), fingerprint)
+        return fingerprint
+
+
+_DEFAULT_UPDATE = UpdateConfig()
+
+
+def _timing_fields(spec: ServiceSpec) -> tuple[Micros, Micros, Micros, int, Micros, Micros]:
+    """Return the timing fields of `ServiceChanged`, from which the convergence bound is computed.
+
+    Unset values get SwarmKit's defaults (api/defaults/service.go).
+    """
+    restart, container, update = spec.task.restart, spec.task.container, spec.update or _DEFAULT_UPDATE
+    return (
+        DEFAULT_RESTART_DELAY if restart is None or restart.delay is None else restart.delay,
+        _max_start_time(container),
+        DEFAULT_STOP_GRACE if container.stop_grace_period is None else container.stop_grace_period,
+        update.parallelism,
+        update.delay,
+        monitor_period(update),
+    )
+
+
+def _max_start_time(container: ContainerSpec) -> Micros:
+    """Return the longest time from PREPARING to RUNNING: the pull, the start and the first health verdict."""
+    behaviour, health = container.behaviour, health_check(container)
+    health_delay = first_verdict(health, (behaviour.health or behaviour.listen)[1]).after if health else 0
+    return behaviour.pull[1] + behaviour.start[1] + health_delay
+
+
+def _desired_replicas(mode: Any) -> int:
+    if isinstance(mode, Replicated):
+        return mode.replicas
+    return mode.max_concurrent if isinstance(mode, ReplicatedJob) else 0
+
+
+def _ingress_ports(service: Service) -> tuple[str, ...]:
+    """Return the ports that are published through the routing mesh, in Docker's format: `*:8080->80/tcp`."""
+    ports = service.endpoint.ports if service.endpoint else ()
+    ingress = [p for p in ports if p.publish_mode is PublishMode.INGRESS and p.published_port]
+    return tuple(f"*:{p.published_port}->{p.target_port}/{p.protocol}" for p in ingress)
+
+
+def _node_event(index: int, change: Change) -> NodeChanged:
+    node: Node = change.new
+    description = node.description
+    return NodeChanged(
+        index,
+        node.hostname,
+        node.id,
+        change.kind.name,
+        node.status.state,
+        node.status.message,
+        node.spec.availability,
+        node.role,
+        node.spec.desired_role,
+        node.certificate.status,
+        tuple(sorted(node.spec.labels.items())),
+        node.hostname,
+        description.platform.os if description else "",
+        description.platform.architecture if description else "",
+        node.status.addr,
+        engine=description.engine_version if description else "",
+        engine_labels=tuple(sorted(description.engine_labels.items())) if description else (),
+    )

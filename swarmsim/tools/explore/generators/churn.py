@@ -1,0 +1,109 @@
+"""Generates timelines that make a user's component take far more decisions than the usual timelines do.
+
+A leaking counter or a growing delay shows only after many restarts. An updater's pace shows only if an update has both
+parallelism and a delay. A voting rule matters only when logs have diverged.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from swarmsim.scenario.faults.partition import Partition
+from swarmsim.scenario.steps.raft_steps import Campaign, Propose
+from .phases import PhaseGenerator
+from .rollouts import BAD_VERSION, EXTRA, REQUIREMENTS, Choices, RolloutGenerator, nested
+from .sequence import Preview
+from .setup import YamlDict
+
+#: The range for the number of restarts, and for the milliseconds between two.
+RESTART_COUNT, RESTART_GAP = (6, 25), (7_000, 10_000)
+#: Milliseconds that are usually enough for an update to finish.
+UPDATE_TIME = (30_000, 70_000)
+HEARTBEATS = ("1s", "10s", "20s", "30s")
+
+#: Update, rollback and restart settings. Their values differ, so that mixing up two settings has a visible effect.
+SETTINGS: Choices = (
+    (1, nested("deploy.replicas", 5, 6, 8)),
+    (1, nested("deploy.update_config.parallelism", 1, 2, 3)),
+    (1, nested("deploy.update_config.delay", "2s", "6s")),
+    (1, nested("deploy.update_config.failure_action", "rollback", "pause")),
+    (0.3, nested("deploy.update_config.order", "start-first")),
+    (1, nested("deploy.rollback_config", {"parallelism": 1, "delay": "9s"}, {"parallelism": 2, "delay": "4s"})),
+    (0.5, nested("deploy.restart_policy", {"delay": "1s"}, {"condition": "on-failure"}, {"max_attempts": 3})),
+    (0.2, REQUIREMENTS[0][1]),
+)
+
+
+class ChurnGenerator(RolloutGenerator):
+    """Restarts, updates or moves one service many times."""
+
+    def fill(self, preview: Preview | None, file: str) -> None:
+        if "stack" not in self.data:  # a deploy stops at its first error, so leave stack files unchanged
+            (name,) = self._new_names(1)
+            self._extend(services={name: {"image": f"{name}:1", **self._random_settings(SETTINGS)}})
+            self.setup = replace(self.setup, services=[name])
+        if "swarm" not in self.data["cluster"] and self.rng.random() < 0.4:
+            self._extend(cluster={"swarm": {"dispatcher_heartbeat": self.rng.choice(HEARTBEATS)}})
+        now = self.random_time(15_000, 30_000)
+        if self.setup.services:
+            self.rng.choice((self._restarts, self._updates, self._moves))(self.setup.services, now, file)
+        self.add_probe()
+
+    def _restarts(self, services: list[str], now: int, file: str) -> None:
+        target = self.rng.choice(services) + self.rng.choice(("", "", ".1"))
+        for _ in range(self.rng.randint(*RESTART_COUNT)):
+            self._try_add(now, {"kill": target}, file)
+            now += self.random_time(*RESTART_GAP)
+
+    def _updates(self, services: list[str], now: int, file: str) -> None:
+        name = self.rng.choice(services)
+        for version in range(2, self.rng.randint(3, 5)):
+            changes: YamlDict = {"image": f"{EXTRA}:{version}"}
+            is_bad = self.rng.random() < 0.25
+            self._try_add(
+                now, {"update": name, **changes, **(self._random_settings(BAD_VERSION) if is_bad else {})}, file
+            )
+            now += self.random_time(*UPDATE_TIME)
+            if is_bad or self.rng.random() < 0.5:
+                self._try_add(now, {"rollback": name}, file)
+                now += self.random_time(*UPDATE_TIME)
+
+    def _moves(self, services: list[str], now: int, file: str) -> None:
+        """Drain or crash one node after another, and scale the service in between."""
+        for _ in range(self.rng.randint(2, 6)):
+            node, duration = (
+                self.rng.choice([*self.setup.managers, *self.setup.workers]),
+                self.random_time(20_000, 60_000),
+            )
+            if self.rng.random() < 0.5:
+                self._try_add(now, {"crash": node, "for": f"{self.budget.cap_duration(duration)}ms"}, file)
+            elif self._allowed_verbs(["activate"]) and self._try_add(now, {"drain": node}, file):
+                self._try_add(now + duration, {"activate": node}, file)
+            now += duration + self.random_time(*RESTART_GAP)
+            self._try_add(now, {"scale": self.rng.choice(services), "replicas": self.rng.randint(1, 12)}, file)
+
+
+class StaleLeaderGenerator(PhaseGenerator):
+    """Partitions the first leader, which keeps appending. It returns with a longer but older log, and campaigns."""
+
+    def fill(self) -> None:
+        first, now, duration = self.setup.managers[0], self.start_time(), 90_000
+        partition = {"at": f"{now}ms", "partition": first, "for": f"{duration}ms"}
+        if not ({Partition, Propose, Campaign} <= {*self.verbs} and self.budget.allows(partition, now)):
+            super().fill()
+            return
+        self.add(partition, now)
+        for i in range(self.rng.randint(1, 6)):
+            self.add({"at": f"{now + 10 + i}ms", "propose": first}, now + 10 + i)
+        for i in range(self.rng.randint(0, 2)):
+            self.add({"at": f"{now + duration - 5_000 + i}ms", "propose": "leader"}, now + duration - 5_000 + i)
+        crash = {"at": f"{now + duration - 1_000}ms", "crash": "leader", "for": "60000ms"}
+        if self.budget.allows(crash, now + duration - 1_000):
+            self.add(crash, now + duration - 1_000)
+        for _ in range(self.rng.randint(1, 4)):
+            now += self.random_time(500, 12_000)
+            self.add({"at": f"{now + duration}ms", "campaign": first}, now + duration)
+        self.add_probe()
+
+
+__all__ = ["ChurnGenerator", "StaleLeaderGenerator"]

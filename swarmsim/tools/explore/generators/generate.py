@@ -1,0 +1,92 @@
+"""Generates a random scenario: a small cluster, a few services, and faults and commands in quick succession.
+
+The result is always a valid scenario (see `entries`). It has no harmless faults, and none that a swarm cannot recover
+from, such as a wiped disk: every fault ends.
+
+Long after the last entry, a global service named `probe` is created. It needs every node, every agent and the managers,
+so it reveals any that silently lost contact. The run ends when all checks are decided.
+"""
+
+from __future__ import annotations
+
+import re
+from math import ceil
+
+from swarmsim.analysis.invariants import PROBE
+from swarmsim.errors import SwarmsimError
+from swarmsim.machine import SECOND
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.network_and_raft import timer_ticks
+from swarmsim.scenario.schema import BudgetConfig
+from swarmsim.world.sim import rng
+from ..budget import Budget
+from .clients import with_clients
+from .objects import ObjectGenerator
+from .phases import PhaseGenerator
+from .sequence import Preview, SequenceGenerator
+from .setup import RAFT_VERBS, YamlDict, generate_setup, verbs
+
+#: Between the election timeouts of the generated Raft-only clusters, which are 1 s and 10 s.
+_TYPICAL_TIMEOUT = 4 * SECOND
+
+
+def generate_scenario(
+    seed: int,
+    base: Scenario | None = None,
+    preview: Preview | None = None,
+    raft_only: bool = False,
+    timeline: type[SequenceGenerator] = SequenceGenerator,
+    phases: type[PhaseGenerator] = PhaseGenerator,
+    quiet: int = 0,
+) -> YamlDict:
+    """Return the scenario for a seed as plain data. It is the same on every machine.
+
+    `base` supplies the cluster, services, cluster volumes and rules, instead of random ones.
+    `preview` runs the partly generated scenario, so that later entries can be triggered by its events.
+    `raft_only` asks for a Raft-only cluster instead of a swarm.
+    `timeline` generates the timeline of a swarm, and `phases` that of a Raft-only cluster.
+    `quiet` adds this many idle milliseconds before the probe.
+    """
+    random_source = rng.stream(seed, "draw")
+    config = BudgetConfig() if base is None else base.budget
+    setup = generate_setup(random_source, base, raft_only and (not config.only or bool(config.allowed(RAFT_VERBS))))
+    setup.recovery_time += quiet
+    allowed = config.allowed(setup.swarm_verbs if setup.raft_only else (*setup.swarm_verbs, *timeline.more_verbs))
+    if not (setup.raft_only or config.allowed(setup.swarm_verbs)):
+        timeline, allowed = ObjectGenerator, config.allowed(ObjectGenerator.more_verbs)
+    if not allowed:
+        text = "`budget`: none of the verbs in `only` can be generated for this cluster; write only: [crash, partition]"
+        raise SwarmsimError(f"{base_file(base)}: {text}")
+    data: YamlDict = {**setup.data, "timeline": [*setup.volumes.values()], "seed": seed}
+    if base is not None and base.compares:
+        data["checks"] = "compare"
+    arguments = random_source, setup, allowed, Budget(config, setup.managers, setup.workers), data
+    if setup.raft_only:
+        phases(*arguments).fill()
+        if base is not None and base.cluster.only:
+            data["timeline"] = _scale_to_timeout(base, data["timeline"])
+    else:
+        timeline(*arguments).fill(preview, base_file(base))
+    return with_clients(data, base_file(base)) if base is not None and base.compares else data
+
+
+def _scale_to_timeout(base: Scenario, timeline: list[YamlDict]) -> list[YamlDict]:
+    """Scale all times down for a fast cluster. They were generated for election timeouts of a second or more."""
+    raft, swarm = base.cluster.raft, base.cluster.swarm
+    timeout = timer_ticks(raft, swarm.heartbeat_tick, swarm.election_tick)[1] * raft.unit
+    if timeout >= SECOND:
+        return timeline
+
+    def scaled(value: object) -> object:
+        match = re.fullmatch(r"(\d+)ms", str(value))
+        return f"{ceil(int(match[1]) * timeout / _TYPICAL_TIMEOUT)}ms" if match else value
+
+    return [{key: scaled(value) for key, value in entry.items()} for entry in timeline]
+
+
+def base_file(base: Scenario | None) -> str:
+    """Return the file that the paths in a generated scenario are relative to."""
+    return "drawn" if base is None else base.file
+
+
+__all__ = ["PROBE", "generate_scenario", "base_file", "verbs"]

@@ -1,0 +1,123 @@
+"""Generates timelines like most real incidents: a node is down for a long time, and operators act meanwhile.
+
+The operators repeat a few kinds of command, often on the same node. Using only a few verbs (faults and steps) per
+scenario finds bugs that need the same two or three in a row.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from math import inf
+from typing import Any, ClassVar
+
+from .entries import MAX_TRIES
+from .sequence import Preview, SequenceGenerator
+from .setup import MEMBERSHIP_VERBS, Verb, YamlDict
+
+#: Faults that take a node down, and verbs that affect roles. Repeated names have more weight.
+OUTAGE_VERBS = ("crash", "crash", "stop_engine", "partition")
+ROLE_VERBS = (*MEMBERSHIP_VERBS, "crash", "crash", "promote", "demote", "demote", "partition")
+#: Each outage uses verbs about roles, about tasks, or, with the empty tuple, of any kind.
+TOPICS = (ROLE_VERBS, ROLE_VERBS, ("update", "update", "scale", "kill", "pause", "drain"), ())
+#: Milliseconds between two entries: while the first is still in progress, or after an election.
+GAPS = ((100, 10_000), (15_000, 30_000))
+#: Milliseconds from the last entry to the end of the outage.
+FINAL_WAIT = (40_000, 80_000)
+#: The most entries during an outage, and the most kinds of entry.
+MAX_COMMANDS, MAX_VERBS = 6, 3
+#: The probability that the node is a manager.
+MANAGER_PROBABILITY = 0.8
+#: The probability that the outage starts during the node's promotion or demotion.
+ROLE_CHANGE_PROBABILITY = 0.25
+#: The probability that the leader restarts first, losing its view of the node, and the milliseconds for an election.
+LEADER_RESTART_PROBABILITY, ELECTION_TIME = 0.3, 25_000
+#: The probability that an entry targets the same node as the previous one.
+SAME_NODE_PROBABILITY = 0.25
+#: The probability that the outage is as long as the budget allows, if that is longer than usual.
+LONG_OUTAGE_PROBABILITY = 0.1
+
+
+class OutageGenerator(SequenceGenerator):
+    optional_probability: ClassVar[float] = 0.15
+    last_target: Any = None
+
+    def fill(self, preview: Preview | None, file: str) -> None:
+        now = self.end = self.start_time()
+        workers = self.setup.workers
+        if (
+            workers
+            and self.setup.max_duration < self.budget.max_duration < inf
+            and self.rng.random() < LONG_OUTAGE_PROBABILITY
+        ):
+            # A long worker outage is cheap to simulate, unlike a manager outage or a task that keeps failing.
+            self._add_random(
+                self._allowed_verbs(["crash"]), now, file, self.rng.choice(workers), int(self.budget.max_duration)
+            )
+        else:
+            self._outage(now, file)
+        self.longest = min(self.longest, 5 * self.setup.max_duration)
+        self.add_probe()
+
+    def _outage(self, now: int, file: str) -> None:
+        """Add the outage and the commands during it.
+
+        It ends well after the last one, which must succeed without the node.
+        """
+        managers, workers = self.setup.managers, self.setup.workers
+        node = self.rng.choice(
+            [managers[0], *managers] if self.rng.random() < MANAGER_PROBABILITY else workers or managers
+        )
+        if self.rng.random() < ROLE_CHANGE_PROBABILITY:
+            self._add_random(self._allowed_verbs(["demote" if node in managers else "promote"]), now, file, node)
+            now += self.random_time(10, 2_000)
+        gaps = [self.random_time(*self.rng.choice(GAPS)) for _ in range(self.rng.randint(1, MAX_COMMANDS))]
+        restart = 2 * ELECTION_TIME if self.rng.random() < LEADER_RESTART_PROBABILITY else 0
+        duration = restart + sum(gaps) + self.random_time(*FINAL_WAIT)
+        self._add_random(self._allowed_verbs(OUTAGE_VERBS), now, file, node, self.budget.cap_duration(duration))
+        if restart:
+            self._add_random(
+                self._allowed_verbs(["crash"]), now + ELECTION_TIME, file, "leader", self.random_time(*GAPS[0])
+            )
+            now += restart
+        pool = self._allowed_verbs(self.rng.choice(TOPICS)) or self.verbs
+        verbs = self.rng.sample(pool, min(MAX_VERBS, len(pool)))
+        for gap in gaps:
+            now += gap
+            self._add_random(verbs, now, file)
+
+    def _allowed_verbs(self, names: Sequence[str]) -> list[Verb]:
+        known = {verb.verb: verb for verb in self.verbs}
+        return [known[name] for name in names if name in known]
+
+    def _add_random(self, verbs: Sequence[Verb], now: int, file: str, node: str = "", duration: int = 0) -> None:
+        """Add an entry with one of these verbs. If given, `node` and `duration` replace the random values."""
+        for _ in range(MAX_TRIES if verbs else 0):
+            verb = self.rng.choice(verbs)
+            entry = self.random_entry(verb)
+            entry |= {verb.verb: node} if node else {}
+            entry |= {"for": f"{duration}ms"} if duration else {}
+            if self._try_add(now, entry, file):
+                self.last_target = (
+                    entry[verb.verb] if verb.selector_fields[verb.verb] in ("nodes", "host") else self.last_target
+                )
+                return
+
+    def _try_add(self, now: int, action: YamlDict, file: str) -> bool:
+        """Add the entry if it is valid and fits the budget. Return whether it was added."""
+        entry = {"at": f"{now}ms", **action}
+        fits = (
+            bool(self._allowed_verbs(list(action))) and self.budget.allows(entry, now) and self.is_possible(entry, file)
+        )
+        if fits:
+            self.add(entry, now)
+        return fits
+
+    def random_node(self) -> Any:
+        return (
+            self.last_target
+            if self.last_target is not None and self.rng.random() < SAME_NODE_PROBABILITY
+            else super().random_node()
+        )
+
+
+__all__ = ["OutageGenerator"]

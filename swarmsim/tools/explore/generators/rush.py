@@ -1,0 +1,33 @@
+"""Generates timelines like a script that never waits: commands and short faults, all within seconds."""
+
+from __future__ import annotations
+
+from .outage import MAX_COMMANDS, OutageGenerator
+from .sequence import Preview
+from .setup import Verb, YamlDict
+
+#: The verb sets: replace managers, change roles during faults, or change tasks while a node is partitioned.
+TOPICS = (("promote", "demote"), ("promote", "demote", "crash", "partition"), ("partition", "scale"))
+#: Milliseconds between two entries, and the duration of a fault, which is too short for a node to be marked DOWN.
+GAP, FAULT_DURATION = (100, 1_500), (1_000, 10_000)
+
+
+class RushGenerator(OutageGenerator):
+    def fill(self, preview: Preview | None, file: str) -> None:
+        now = self.end = self.start_time()
+        verbs = self._allowed_verbs(self.rng.choice(TOPICS)) or self.verbs
+        for _ in range(self.rng.randint(2, MAX_COMMANDS)):
+            self._add_random(verbs, now, file)
+            now += self.random_time(*GAP)
+        self.add_probe()
+
+    def random_entry(self, verb: Verb) -> YamlDict:
+        """Promote only workers and demote only managers, because most other choices would change nothing."""
+        candidates = {"promote": self.setup.workers, "demote": self.setup.managers}.get(verb.verb)
+        return {verb.verb: self.rng.choice(candidates)} if candidates else super().random_entry(verb)
+
+    def random_duration(self) -> int:
+        return int(min(self.random_time(*FAULT_DURATION), self.budget.max_duration))
+
+
+__all__ = ["RushGenerator"]

@@ -1,0 +1,303 @@
+"""Generates and runs one scenario per seed, to find those that fail (docs/fuzzing.md#explore).
+
+A seed always gives the same scenario, and records are yielded in seed order. The results therefore do not depend on the
+number of processes, or on whether the search was interrupted and resumed. The *base* is an optional user scenario whose
+cluster and services the generated scenarios reuse.
+"""
+
+from __future__ import annotations
+
+import traceback
+from collections.abc import Iterable, Iterator
+from copy import copy
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from swarmsim.analysis.checks.outcome import Finding, Judgement, Outcome
+from swarmsim.analysis.checks.violation import violation
+from swarmsim.analysis.invariants.scope import swarm_components
+from swarmsim.analysis.report.page import full_lines
+from swarmsim.analysis.report.unused import METHOD, Unused
+from swarmsim.bugs import describe_bug
+from swarmsim.errors import ScenarioError, SwarmsimError
+from swarmsim.runner.batch.fingerprint import ScenarioLoader, fingerprint
+from swarmsim.runner.batch.log import RunLog
+from swarmsim.runner.batch.parallel_map import ParallelMap
+from swarmsim.runner.batch.record import RunRecord
+from swarmsim.runner.batch.time_limit import limit_cpu_time
+from swarmsim.runner.run import Result, run
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.swarm.ablation import RULES
+from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
+from swarmsim.swarm.raft.raft import RawNode
+from .generators.after_election import AfterElectionGenerator
+from .generators.churn import ChurnGenerator, StaleLeaderGenerator
+from .generators.exercises import ExerciseGenerator, ToleranceGenerator
+from .generators.generate import base_file, generate_scenario
+from .generators.lifecycles import LifecycleGenerator
+from .generators.objects import ObjectGenerator
+from .generators.outage import OutageGenerator
+from .generators.phases import PhaseGenerator
+from .generators.returning_node import ReturningNodeGenerator
+from .generators.rollouts import RolloutGenerator
+from .generators.rush import RushGenerator
+from .generators.sequence import SequenceGenerator
+from .generators.takeovers import TakeoverGenerator
+
+if TYPE_CHECKING:
+    from .generators.scripts import Script
+
+YamlDict = dict[str, Any]
+
+#: The generator for each seed, in rotation. `RAFT_ONLY` stands for a Raft-only cluster.
+RAFT_ONLY = None
+GENERATORS = (
+    RAFT_ONLY, ExerciseGenerator, RAFT_ONLY, OutageGenerator, ReturningNodeGenerator, RushGenerator, RAFT_ONLY, OutageGenerator,
+    ExerciseGenerator, ObjectGenerator, RAFT_ONLY, AfterElectionGenerator, RAFT_ONLY, ExerciseGenerator, RAFT_ONLY, OutageGenerator,
+    RolloutGenerator, ExerciseGenerator, RAFT_ONLY, LifecycleGenerator, ExerciseGenerator, RushGenerator, RAFT_ONLY, OutageGenerator,
+    ToleranceGenerator, LifecycleGenerator, RAFT_ONLY, AfterElectionGenerator, RAFT_ONLY, SequenceGenerator, RAFT_ONLY, LifecycleGenerator,
+)  # fmt: skip
+#: The positions in `GENERATORS` at which a Raft-only cluster uses `TakeoverGenerator` instead of `PhaseGenerator`.
+TAKEOVER_POSITIONS = (0, 6, 10, 18, 22, 28, 30)
+#: Milliseconds without any disturbance that a third of the scenarios get if an orchestrator is loaded.
+LONG_QUIET = 1_200_000
+#: The text report is also built for every fifth run, to find unusual runs that crash it.
+REPORT_EVERY = 5
+# Kinds of violation for a run that could not be finished.
+REFUSED, CRASH, COMPONENT_ERROR = "scenario-refused", "crash", "component-error"
+#: Timeouts are not minimized, because each repetition would take a minute.
+TIMED_OUT = "run-timed-out"
+
+
+@dataclass(kw_only=True)
+class GeneratedRun(RunRecord):
+    """The record of the generated scenario for one seed. `spec` names only the base's file, not the scenario itself.
+
+    `lines` has the text of each violation, and `unused` the methods of components that were not called.
+    """
+
+    judgement: Judgement = Judgement()  # noqa: RUF009
+    situations: tuple[tuple[str, int], ...] = ()  # how often each situation that the invariants count was reached
+
+    @classmethod
+    def of_judgement(cls, file: str, seed: int, judgement: Judgement, **extra: Any) -> GeneratedRun:
+        """Create a record. Messages are rendered now, so that a record from a log equals a fresh one."""
+        judgement = Judgement.from_json(judgement.to_json())
+        lines = [problem.text for problem in judgement.violations]
+        return cls(RunSpec(file), seed, "FAIL" if lines else "PASS", lines, judgement=judgement, **extra)
+
+    @property
+    def command(self) -> str:
+        """Empty, because the scenario has no file yet."""
+        return ""
+
+    @property
+    def cause(self) -> str:
+        """A signature that is equal for runs with the same failure.
+
+        Failures are grouped by it, and minimizing keeps it.
+        """
+        return self.judgement.signature
+
+    def fails(self, strict: bool) -> bool:
+        return self.state != "PASS" or (strict and self.judgement.outcome.fails_if_strict)
+
+    def to_json(self) -> dict[str, Any]:
+        summary = {"seed": self.seed, "state": self.state, "wrong": self.lines}
+        return {**summary, **self.judgement.to_json(), "situations": dict(self.situations)}
+
+
+def with_comparison(base: Scenario | None, enabled: bool | None = None) -> Scenario | None:
+    """Turn `checks: compare` on or off. It defaults to on if a quirk is disabled, which no other check would notice."""
+    if base is None or not (base.without or base.components):
+        if enabled:
+            raise SwarmsimError("--compare: nothing differs from SwarmKit; add --without RULE or --with-component NAME")
+        return base
+    if enabled is None:
+        enabled = base.compares or any(RULES[rule].quirk for rule in base.without)
+    return base if enabled == base.compares else base.but(checks="compare" if enabled else None)
+
+
+def explore_seed(data: YamlDict | None, file: str, seed: int) -> GeneratedRun:
+    """Generate and run the scenario for a seed. `data` is the base scenario as plain data, if there is one."""
+    base = None if data is None else Scenario.from_data(data, file)
+    try:
+        with limit_cpu_time():
+            scenario = scenario_for_seed(seed, base)
+    except Exception as error:
+        return _record_of_error(file, seed, error)
+    return judge_scenario(scenario, file)
+
+
+def explore_seed_with_script(script: Script, data: YamlDict, file: str, seed: int) -> GeneratedRun:
+    """Generate faults for a seed, and run the user's command under them. The command has its own time limits."""
+    from .generators.scripts import violations_of
+
+    try:
+        command_run = script.run(script.generate(seed, Scenario.from_data(data, file)), file)
+    except Exception as error:
+        return _record_of_error(file, seed, error)
+    return GeneratedRun.of_judgement(file, seed, Judgement.of(map(Finding.violation, violations_of(command_run))))
+
+
+def judge_scenario(data: YamlDict, file: str) -> GeneratedRun:
+    """Run a generated scenario and return its record. The scenario is valid, so rejecting it is a failure too."""
+    seed = data["seed"]
+    try:
+        with limit_cpu_time():
+            # Give it a file name, so that the report does not search for options that derive it from the base.
+            result = run_with_invariants(Scenario.from_data(data, file).saved_as(f"explore-{seed}.yaml"), seed)
+            if seed % REPORT_EVERY == 0:
+                full_lines(result)
+            uncalled = tuple(item for item in result.unused_in_run if item.kind == METHOD)
+            situations = tuple(result.observer.situations().items()) if result.observer else ()
+            return GeneratedRun.of_judgement(file, seed, result.judgement, situations=situations, unused=uncalled)
+    except Exception as error:
+        return _record_of_error(file, seed, error)
+
+
+def _record_of_error(file: str, seed: int, error: Exception) -> GeneratedRun:
+    """Record an exception. Exceptions of the same class from the same line count as the same failure."""
+    origin = error.__cause__ or error
+    frame = traceback.extract_tb(origin.__traceback__)[-1]
+    variant = f"{type(origin).__name__} at {Path(frame.filename).name}:{frame.lineno}"
+    if isinstance(origin, TimeoutError):
+        return _failure(file, seed, TIMED_OUT, f"the run did not end: {origin}")
+    if isinstance(error, ScenarioError):
+        text = error.problems[0].text  # all of these are raised on one line, so only their text differs
+        return _failure(file, seed, REFUSED, f"a generated scenario was rejected: {text}", text)
+    if isinstance(error, SwarmsimError):
+        return _failure(file, seed, COMPONENT_ERROR, str(error).partition("\n")[0], variant)
+    return _failure(file, seed, CRASH, f"a bug in swarmsim: {describe_bug(error)}", variant)
+
+
+def _failure(file: str, seed: int, kind: str, text: str, variant: str = "") -> GeneratedRun:
+    finding = Finding.violation(violation(kind, "{text}", text=text, variant=variant))
+    return GeneratedRun.of_judgement(file, seed, Judgement.of([finding]))
+
+
+def run_with_invariants(scenario: Scenario, seed: int) -> Result:
+    """Run a scenario with `checks: invariants`, whatever its file specifies."""
+    checked = copy(scenario)
+    checked.by_invariants = True
+    return run(checked, seed)
+
+
+def scenario_for_seed(seed: int, base: Scenario | None) -> YamlDict:
+    """Generate the scenario for a seed. If a preview run crashes, return the partial scenario that crashed it."""
+    crashed: list[YamlDict] = []
+
+    def preview(data: YamlDict) -> list[tuple[float, str, str]]:
+        try:
+            trace = run_with_invariants(Scenario.from_data(data, base_file(base)), seed).trace
+        except Exception:
+            crashed.append(data)
+            raise
+        return [(r.at / 1e6, type(r.event).__name__, getattr(r.event, "node", "")) for r in trace]
+
+    timeline, phases = _generators_for(seed, base)
+    try:
+        return generate_scenario(
+            seed, base, preview, timeline is RAFT_ONLY, timeline or SequenceGenerator, phases, _quiet_time(seed, base)
+        )
+    except Exception:
+        if not crashed:
+            raise
+        return crashed[0]  # this is enough to reproduce the crash
+
+
+def _generators_for(seed: int, base: Scenario | None) -> tuple[type[SequenceGenerator] | None, type[PhaseGenerator]]:
+    """Pick the swarm and Raft generators for a seed. Replace those that would not exercise the user's components."""
+    timeline = GENERATORS[seed % len(GENERATORS)]
+    components = [] if base is None else swarm_components(base)
+    raft_components = [kind for kind in components if issubclass(kind, RawNode)]
+    if components and not raft_components and timeline is RAFT_ONLY:
+        return ChurnGenerator, PhaseGenerator
+    if (
+        components
+        and raft_components == components
+        and timeline in (RolloutGenerator, ObjectGenerator, ExerciseGenerator, LifecycleGenerator, ToleranceGenerator)
+    ):
+        return RAFT_ONLY, StaleLeaderGenerator
+    is_generated = base is None or not base.cluster.only
+    return timeline, TakeoverGenerator if is_generated and seed % len(
+        GENERATORS
+    ) in TAKEOVER_POSITIONS else PhaseGenerator
+
+
+def _quiet_time(seed: int, base: Scenario | None) -> int:
+    """Return the extra idle time. Only a long one shows whether an orchestrator that acts rarely ever stops."""
+    has_orchestrator = base is not None and any(issubclass(kind, Orchestrator) for kind in base.components)
+    return LONG_QUIET if has_orchestrator and seed % 3 == 2 else 0
+
+
+def search(
+    base: Scenario | None,
+    seeds: Iterable[int],
+    jobs: int | None = None,
+    log: str | RunLog[GeneratedRun] | None = None,
+    limit: float | None = None,
+    script: Script | None = None,
+) -> Iterator[GeneratedRun]:
+    """Yield the record of every seed in order, including those that passed.
+
+    `log` saves the results, so that the search can be resumed. No new seed starts after `limit` seconds. `script` is a
+    user's command that acts on the swarm in each run.
+    """
+    data, file = None if base is None else base.data, base_file(base)
+    work = partial(explore_seed, data, file)
+    if script is None or base is None:
+        generate_scenario(0, base)  # fail early if no scenario can be generated from this base
+    else:
+        script.generate(0, base)
+        work = partial(explore_seed_with_script, script, base.data, file)
+    run_log = open_log(log, base) if isinstance(log, str) else log
+    cached = run_log.get if run_log else None
+    records = ParallelMap(
+        work, seeds, partial(_dead_worker_run, file), jobs, cached, limit=limit, loaders=_loaders(base)
+    )
+    yield from run_log.save_new(records) if run_log else records
+
+
+def _dead_worker_run(file: str, seed: int) -> GeneratedRun:
+    problem = violation("process-died", "{text}", text="the run has no result")
+    judgement = Judgement.of([Finding(problem, Outcome.NOT_JUDGED, problem.kind, "its process died")])
+    return GeneratedRun.of_dead_worker(RunSpec(file), seed, judgement=judgement)
+
+
+def _loaders(base: Scenario | None) -> list[ScenarioLoader]:
+    return [] if base is None else [partial(Scenario.from_data, base.data, base.file)]
+
+
+def open_log(path: str, base: Scenario | None) -> RunLog[GeneratedRun]:
+    """Open the log of a search. Only records of this version are decoded, so their keys may change between versions."""
+    return RunLog(
+        path,
+        "explore",
+        None if base is None else base.data,
+        fingerprint(_loaders(base)),
+        key=lambda record: record.seed,
+        encode=lambda record: {**record.to_json(), "uncalled": record.unused},
+        decode=partial(_from_log, base_file(base)),
+    )
+
+
+def _from_log(file: str, line: dict[str, Any]) -> GeneratedRun:
+    unused = None if line.get("uncalled") is None else tuple(Unused(*fields) for fields in line["uncalled"])
+    extra = {"situations": tuple(dict(line["situations"]).items()), "unused": unused}
+    return GeneratedRun.of_judgement(file, line["seed"], Judgement.from_json(line), **extra)
+
+
+__all__ = [
+    "GeneratedRun",
+    "with_comparison",
+    "scenario_for_seed",
+    "judge_scenario",
+    "explore_seed",
+    "run_with_invariants",
+    "open_log",
+    "search",
+]

@@ -1,0 +1,64 @@
+"""Counts the situations that a search has reached (docs/fuzzing.md#what-a-search-exercised).
+
+A *situation* is a case that an invariant checks. If no run reaches it, the search has not tested that case.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, Any
+
+from swarmsim.analysis.invariants.monitors.elections import ElectionMonitor
+from swarmsim.analysis.invariants.monitors.roles import RoleMonitor
+from swarmsim.analysis.invariants.scope import swarm_components
+from swarmsim.swarm.manager.manager import Manager
+from swarmsim.swarm.raft.raft import RawNode
+
+if TYPE_CHECKING:
+    from swarmsim.scenario.loader import Scenario
+
+#: The summary lists at most this many situations that were not reached.
+MAX_LISTED = 5
+
+
+class SituationCounts:
+    """The totals over many runs. A situation is included once an invariant of any run has reported a count for it."""
+
+    def __init__(self) -> None:
+        self.runs: Counter[str] = Counter()  # the number of runs that reached each situation
+        self.times: Counter[str] = Counter()
+
+    def add(self, counts: Iterable[tuple[str, int]]) -> None:
+        for name, count in counts:
+            self.runs[name] += bool(count)
+            self.times[name] += count
+
+    def lines(self, user_invariants: Iterable[str] = (), left_out: Iterable[str] = ()) -> list[str]:
+        """Format the summary. Unreached situations of `user_invariants` come first and are never cut off."""
+        names = self.runs.keys() - set(left_out)
+        if not names:
+            return []
+        prefixes = tuple(f"{name}: " for name in user_invariants)
+        unreached = sorted(name for name in names if not self.runs[name])
+        shown = [name for name in unreached if name.startswith(prefixes)]
+        shown += [name for name in unreached if name not in shown][:MAX_LISTED]
+        head = f"situations: {len(names) - len(unreached)} of {len(names)} reached"
+        more = [f"  and {len(unreached) - len(shown)} more, which --json lists"] if len(unreached) > len(shown) else []
+        return [head + ("; not reached:" if unreached else ""), *(f"  {name}" for name in shown), *more]
+
+    def to_json(self) -> dict[str, Any]:
+        return {name: {"runs": self.runs[name], "times": self.times[name]} for name in sorted(self.runs)}
+
+
+def unrelated_to(base: Scenario | None) -> tuple[str, ...]:
+    """Return Raft's situations if the search tests only components that have no part in Raft."""
+    if base is None or base.without or base.cluster.only:
+        return ()
+    changes = swarm_components(base)
+    if not changes or any(issubclass(kind, RawNode | Manager) for kind in changes):
+        return ()
+    return (*ElectionMonitor.situations, *RoleMonitor.situations)
+
+
+__all__ = ["SituationCounts", "unrelated_to"]

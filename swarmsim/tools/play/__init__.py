@@ -1,0 +1,18 @@
+"""Shows a live simulation in the browser: `swarmsim play` (docs/viewer.md#play).
+
+The page (`analysis/web/`) sends JSON requests and draws the answers. A session uses no sockets and no threads, so it
+also runs in a web worker.
+
+    viewer     answers requests about a simulation that other code advances. Read this first.
+    session    adds advancing, rewinding, branches and saving
+    forms      describes the form for each action, and parses the input
+    server     the local transport: HTTP on the loopback address
+
+`swarmsim learn` (docs/lessons.md) and `swarmsim site` (docs/lessons.md#a-static-site) build on these modules. Their
+browser code is in `static/`.
+
+    lessons    reads lesson files; `conditions` evaluates their facts and goals
+    classroom  a session that opens lessons, checks challenges and offers a playground
+    pasted     reads a scenario from a link, and rejects anything but plain data
+    site       builds the static site; `in_browser` is the transport in its web worker
+"""

@@ -1,0 +1,190 @@
+"""Parses and evaluates the conditions in a lesson's facts and goals (docs/lessons.md#conditions).
+
+    {service: web, running: 6}                    any expectation of a scenario
+    {event: BecameLeader, node: m3, count: 1..}   the number of such events since the step or challenge started
+    {message: IndirectPing, count: 1..}           the number of such messages, among those that the viewer shows
+    {entry: x=1, stored: 3.., committed: 0}       the number of Raft servers that have a proposed value
+    {members: 3, of: 3}                           the number of the leader's voters that are running, and their total
+    {image: "api:2", running: 1..}                the number of running containers with this image
+
+All conditions are evaluated from the trace and the recorded state of the Raft servers.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Mapping
+from copy import copy
+from functools import partial
+from typing import Any
+
+from swarmsim.analysis.checks import judge
+from swarmsim.analysis.checks.verdict import Counts, format_counts, in_counts
+from swarmsim.analysis.web.recording import RecordedServer, Recording
+from swarmsim.api.values import Micros
+from swarmsim.errors import describe_value
+from swarmsim.runner.result import Result
+from swarmsim.scenario import expectations
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.problems import Path, ProblemCollector, unknown_key, with_key_prefix
+from swarmsim.scenario.schema import EventCondition, Expectation, parse_counts
+from swarmsim.scenario.vocabulary import format_names
+from swarmsim.trace.recorder import to_json_value
+
+#: The keys of an `entry` condition, and their wording in a failure message.
+ENTRY_COUNTS = {"stored": "is stored on", "committed": "is committed on", "ever_stored": "has been stored on"}
+#: The Raft and gossip messages that are recorded. A count of any other type would always be 0.
+MESSAGES = (
+    "RequestVote", "RequestVoteResponse", "PreVote", "PreVoteResponse", "AppendEntries", "AppendEntriesResponse",
+    "Heartbeat", "HeartbeatResponse", "InstallSnapshot", "TimeoutNow", "ReadIndex", "ReadIndexResponse",
+    "Ping", "IndirectPing", "Ack", "Nack", "StreamPing", "StreamAck", "Packet", "PushPull",
+    "BulkSyncRequest", "BulkSync",
+)  # fmt: skip
+
+
+class Evidence:
+    """The state of a run that conditions are evaluated on. Events and messages before `since` do not count."""
+
+    def __init__(self, result: Result, recording: Recording, since: Micros) -> None:
+        self.result, self.since = result, since
+        self.logs: dict[str, dict[int, str]] = {}  # a server that is off keeps its last log and commit index
+        # All values that each server has ever stored.
+        self.ever_stored: dict[str, set[str]] = {}
+        self.commits: dict[str, int] = {}
+        self.running: dict[str, RecordedServer] = {}
+        self.messages: Counter[str] = Counter()
+        for kind, at, node, *values in recording.rows:
+            if kind == "message" and at >= since and values[1] != "agent":
+                self.messages[values[2]] += 1
+            elif kind == "log":
+                first, entries = values
+                kept = {index: text for index, text in self.logs.get(node, {}).items() if index < first}
+                self.logs[node] = kept | {index: text for index, (_, text) in enumerate(entries, first)}
+                self.ever_stored.setdefault(node, set()).update(_normalize(text) for _, text in entries)
+            elif kind == "server" and values[0] is None:
+                self.running.pop(node, None)
+            elif kind == "server":
+                server = self.running[node] = RecordedServer(*values[0])
+                self.commits[node] = server.commit
+                self.logs[node] = {i: text for i, text in self.logs.get(node, {}).items() if i <= server.last}
+
+
+#: Returns "" if the condition holds, and otherwise a description of the actual state.
+Condition = Callable[[Evidence], str]
+
+
+def _normalize(text: str) -> str:
+    """Remove whitespace, because a student who types `x = 1` means `x=1`."""
+    return "".join(text.split())
+
+
+def _check_entry(text: str, expected: Mapping[str, Counts], evidence: Evidence) -> str:
+    value = _normalize(text)
+    indexes = {
+        node: [i for i, stored in log.items() if _normalize(stored) == value] for node, log in evidence.logs.items()
+    }
+    actual = {
+        "stored": sum(map(bool, indexes.values())),
+        "committed": sum(
+            bool(positions) and min(positions) <= evidence.commits.get(node, 0) for node, positions in indexes.items()
+        ),
+        "ever_stored": sum(value in values for values in evidence.ever_stored.values()),
+    }
+    return "; ".join(
+        f"{text} {ENTRY_COUNTS[key]} {actual[key]} of the servers, expected {format_counts(counts)}"
+        for key, counts in expected.items()
+        if not in_counts(actual[key], counts)
+    )
+
+
+def _check_members(counts: Counts, total: Counts, evidence: Evidence) -> str:
+    leaders = [server for server in evidence.running.values() if server.role == "leader"]
+    voters = max(leaders, key=lambda server: server.term).voters if leaders else []
+    actual = sum(name in evidence.running for name in voters)
+    if not in_counts(len(voters), total):
+        return f"{len(voters)} members in all, expected {format_counts(total)}"
+    return "" if in_counts(actual, counts) else f"{actual} running members, expected {format_counts(counts)}"
+
+
+def _check_image(image: str, counts: Counts, evidence: Evidence) -> str:
+    history = evidence.result.history
+    running = [task.last.image for task in history.tasks.by_id.values() if task.container.at(history.end)]
+    actual = sum(image in (reference, reference.partition("@")[0]) for reference in running)
+    return (
+        ""
+        if in_counts(actual, counts)
+        else f"running containers of {image}: {actual}, expected {format_counts(counts)}"
+    )
+
+
+def _check_message_count(kind: str, counts: Counts, evidence: Evidence) -> str:
+    actual = evidence.messages[kind]
+    return "" if in_counts(actual, counts) else f"{actual} × {kind}, expected {format_counts(counts)}"
+
+
+def _check_event_count(expected: EventCondition, counts: Counts, evidence: Evidence) -> str:
+    actual = sum(
+        type(recorded.event).__name__ == expected.event
+        and recorded.at >= evidence.since
+        and all(str(to_json_value(getattr(recorded.event, key))) == value for key, value in expected.fields)
+        for recorded in evidence.result.trace
+    )
+    fields = "".join(f", {key}: {value}" for key, value in expected.fields)
+    return "" if in_counts(actual, counts) else f"{actual} × {expected.event}{fields}, expected {format_counts(counts)}"
+
+
+def _check_expectation(expectation: Expectation, evidence: Evidence) -> str:
+    scenario = copy(evidence.result.scenario)
+    scenario.expect = [expectation]
+    verdict = judge(scenario, evidence.result.trace, evidence.result.history)[0]
+    return "" if verdict.passed else f"{verdict.name}: {verdict.seen}"
+
+
+def check_message(kind: Any, path: Path, problems: ProblemCollector) -> None:
+    if kind not in MESSAGES:
+        problems.add(path, f"unknown message {describe_value(kind)}; there are {format_names(MESSAGES, len(MESSAGES))}")
+
+
+def read_condition(
+    data: Mapping[str, Any], scenario: Scenario, path: Path, problems: ProblemCollector
+) -> Condition | None:
+    """Parse a condition. If it is invalid, add the errors to `problems` and return None."""
+
+    def counts(key: str, default: Any = None) -> Any:
+        return problems.check((*path, key), lambda: with_key_prefix(key, lambda: parse_counts(data.get(key, default))))
+
+    def allow(*keys: str) -> None:
+        for key in data:
+            if key not in keys:
+                problems.add((*path, key), unknown_key(key, data, keys, "this condition"))
+
+    if "event" in data:
+        rest = {key: value for key, value in data.items() if key != "count"} | {"event": str(data["event"])}
+        awaited = expectations.parse_condition(rest, scenario.known, path, problems)
+        return (
+            partial(_check_event_count, awaited, counts("count", "1.."))
+            if isinstance(awaited, EventCondition)
+            else None
+        )
+    if "entry" in data:
+        allow("entry", *ENTRY_COUNTS)
+        if len(data) == 1:
+            problems.add(path, "say how many servers have the entry, such as `stored: 3..` or `committed: 0`")
+        return partial(_check_entry, str(data["entry"]), {key: counts(key) for key in ENTRY_COUNTS if key in data})
+    if "message" in data:
+        allow("message", "count")
+        check_message(data["message"], (*path, "message"), problems)
+        return partial(_check_message_count, data["message"], counts("count", "1.."))
+    if "image" in data:
+        allow("image", "running")
+        return partial(_check_image, str(data["image"]), counts("running", "1.."))
+    if "members" in data:
+        allow("members", "of")
+        return partial(_check_members, counts("members"), counts("of", "0.."))
+    if "convergence" in data:
+        problems.add(path, "`convergence` cannot be a condition of a lesson; use `service` or `node`")
+        return None
+    nested_problems = ProblemCollector(problems.file, lambda _: problems.line(path))
+    parsed = expectations.parse_expectations([data], scenario.known, nested_problems, check_anchors=True)
+    problems.collected += nested_problems.collected
+    return partial(_check_expectation, parsed[0]) if parsed else None

@@ -1,0 +1,113 @@
+"""Provides the functions that the static site's web worker calls by name (static/worker.js). All return JSON text."""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Callable
+from contextlib import chdir
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import TYPE_CHECKING, Any
+
+from swarmsim.errors import SwarmsimError, describe_value
+from swarmsim.scenario.loader import is_stack
+from swarmsim.scenario.run_spec import RunSpec
+from .classroom import Classroom
+
+if TYPE_CHECKING:
+    from ..survive.report import Report
+
+#: The directory into which the worker unpacks the lessons.
+LESSONS = Path("/site/lessons")
+#: The name of a pasted stack file in the report.
+STACK = "stack.yml"
+
+_classrooms: list[Classroom] = []
+
+
+def start(first: str) -> str:
+    _classrooms[:] = [Classroom({file.stem: str(file) for file in sorted(LESSONS.iterdir())}, first)]
+    return "null"
+
+
+def handle(request: str) -> str:
+    return _classrooms[0].handle_json(request)
+
+
+def survive(text: str, variables: str, managers: str, workers: str, progress: Callable[[int, int], None]) -> str:
+    """Run `swarmsim survive stack.yml --stand-in --seeds 1`. Return `summary`, `lines` and `html`, or an `error`.
+
+    `run` holds the viewer page of the worst run, if there were findings.
+    """
+    from swarmsim.scenario.failure_cases import default_cases
+    from ..survive.findings import Surveyor
+    from ..survive.html import html, worst_runs
+    from ..survive.repair import repair
+    from ..survive.report import Report
+    from ..survive.runs import run_until_settled
+    from ..survive.sensitivity import alternatives
+    from ..survive.text import lines
+    from ..survive.trial import Policy
+
+    started = time.perf_counter()
+    with TemporaryDirectory() as folder, chdir(folder):
+        Path(STACK).write_text(text, encoding="utf-8", errors="replace")
+        try:
+            env, sizes = (
+                _parse_variables(variables),
+                {"managers": _parse_node_count(managers), "workers": _parse_node_count(workers)},
+            )
+            if not is_stack(STACK):
+                raise SwarmsimError("This is not a stack file. Paste a Compose file with a `services:` section.")
+            spec = RunSpec(STACK).adding(**sizes, env=env, stand_in=True)
+            surveyor = Surveyor([1], Policy(), default_cases, progress, jobs=1)
+            survey = surveyor.survey(spec.load, lambda name: spec.adding(failure=name or None))
+            # An assumed cluster automatically gets the labels that an override needs.
+            repaired = repair(survey, surveyor, lambda path, labels: spec.adding(over=path).load(), thorough=False)
+            report = Report(survey, [1], Policy(), repaired, alternatives=alternatives(survey))
+            run = None
+            for trial in worst_runs(report)[:1]:
+                result = run_until_settled(spec.adding(failure=trial.failure or None).load(), trial.seed)
+                run = {"failure": trial.failure or "the first deployment", "html": result.html()}
+        except SwarmsimError as error:
+            return json.dumps({"error": str(error)})
+        printed = lines(report, time.perf_counter() - started)
+        return json.dumps({"summary": _summary(report), "run": run, "lines": printed, "html": html(report, {})})
+
+
+def _summary(report: Report) -> dict[str, Any]:
+    """Return the verdict, remarks and tables. The first row of each table is its header."""
+    from ..survive.report import format_change, trade_off
+
+    findings = [["result", "cause", "worst case", "what to change"]]
+    for finding in report.survey.findings:
+        for symptom in finding.symptoms:
+            remedies = [
+                format_change(remedy) + (f" (trade-off: {trade_off(remedy)})" if trade_off(remedy) else "")
+                for remedy in report.remedies(symptom)[:1]
+            ]
+            state = "FAIL" if symptom.fails else "warning"
+            findings.append([state, finding.cause.summary, report.describe(symptom), "".join(remedies)])
+    tables = [findings, report.service_table(), report.entry_table()]
+    remarks = [report.title, *report.why_not_up, *(f"Warning: {text}" for text in report.survey.scenario.warnings)]
+    remarks += [f"Runs that could not be judged: {len(report.not_judged)}"] if report.not_judged else []
+    shown = [table for table in tables if len(table) > 1]
+    return {"verdict": report.verdict, "fails": bool(report.exit_code), "remarks": remarks, "tables": shown}
+
+
+def _parse_node_count(text: str) -> int | None:
+    if text and not (text.isdecimal() and len(text) < 3):
+        raise SwarmsimError(f"{describe_value(text)} is not a valid number of nodes; write a whole number below 100")
+    return int(text) if text else None
+
+
+def _parse_variables(text: str) -> dict[str, str]:
+    variables = {}
+    for number, line in enumerate(map(str.strip, text.splitlines()), 1):
+        name, equals, value = line.partition("=")
+        if line and not line.startswith("#"):
+            if not (name and equals):
+                raise SwarmsimError(f"variables, line {number}: {describe_value(line)} is not NAME=value")
+            variables[name.strip()] = value.strip()
+    return variables

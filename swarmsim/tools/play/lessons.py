@@ -1,0 +1,294 @@
+"""Reads lessons. A lesson is a scenario file with the key `x-lesson` (docs/lessons.md).
+
+Each step plays the scenario's timeline up to a given time. In the final challenge, the student controls a cluster.
+`classroom` runs lessons, and `conditions` evaluates their facts and goals.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Annotated, Any, Literal
+
+from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, StrictBool, StrictInt, StringConstraints
+
+from swarmsim.api.values import Micros, format_duration, parse_duration
+from swarmsim.errors import ScenarioError, SwarmsimError, describe_value
+from swarmsim.scenario import loader, problems
+from swarmsim.scenario.compose.reader import line_in, parse_yaml, read_text
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.shipped import FOLDER
+from swarmsim.scenario.vocabulary import VERBS, did_you_mean, format_names
+from .conditions import Condition, check_message, read_condition
+
+KEY = "x-lesson"
+SHIPPED = FOLDER / "scenarios" / "lessons"
+#: The latest time allowed in a lesson. There is a limit because every heartbeat is recorded.
+MAX_TIME: Micros = 3_600_000_000
+
+
+def _parse_time(value: Any) -> Micros:
+    if not isinstance(value, str):
+        raise ValueError(f"{describe_value(value)} is not a duration; write a number with a unit, such as 5s or 200ms")
+    time = parse_duration(value)
+    if time > MAX_TIME:
+        raise ValueError(f"{describe_value(value)} is too late; the limit in a lesson is {format_duration(MAX_TIME)}")
+    return time
+
+
+Time = Annotated[int, BeforeValidator(_parse_time)]
+Text = Annotated[str, StringConstraints(strip_whitespace=True, min_length=1)]
+Choice = Annotated[Text, BeforeValidator(lambda value: str(value).lower() if isinstance(value, int | float) else value)]
+View = Literal["raft", "cluster", "pipeline", "gossip"]
+#: The parts of the picture that a lesson can hide.
+Part = Literal["lanes", "terms", "logs", "indexes", "violations", "probes", "detectors"]
+YamlDict = dict[str, Any]
+
+
+class _Keys(BaseModel):
+    model_config = ConfigDict(extra="forbid", frozen=True)
+
+
+class HighlightKeys(_Keys):
+    node: Text | None = None
+    index: Annotated[StrictInt, Field(ge=1)] | None = None
+    message: Text | None = None
+
+
+class StepKeys(_Keys):
+    title: Text
+    text: Text
+    until: Time
+    result: Text
+    ask: Text | None = None
+    choices: list[Choice] = []
+    answer: StrictInt | None = None
+    feedback: dict[int, Text] = {}
+    intro: StrictBool = False
+    view: View | None = None
+    hide: list[Part] | None = None
+    highlight: list[HighlightKeys] = []
+    select: Text | None = None
+    seconds: Annotated[float, Field(ge=1, le=120)] = 8
+    scenario: YamlDict | None = None
+    start: Time | None = None
+    facts: list[YamlDict] = []
+
+
+class GoalKeys(_Keys):
+    text: Text
+    check: Annotated[list[YamlDict], Field(min_length=1)]
+
+
+class ChallengeKeys(_Keys):
+    title: Text
+    text: Text
+    allow: Annotated[list[Text], Field(min_length=1)]
+    goals: Annotated[list[GoalKeys], Field(min_length=1)]
+    wait: Time
+    hint: Text
+    explanation: Text
+    solution: Annotated[list[YamlDict], Field(min_length=1)]
+    mistakes: list[list[YamlDict]] = []
+    view: View | None = None
+    hide: list[Part] | None = None
+    scenario: YamlDict | None = None
+    start: Time = 0
+
+
+class LessonKeys(_Keys):
+    title: Text
+    summary: Text
+    view: View
+    hide: list[Part] = []
+    terms: dict[Text, Text] = {}
+    steps: Annotated[list[StepKeys], Field(min_length=1)]
+    challenge: ChallengeKeys | None = None
+
+
+#: A student's actions. Each is a time with a timeline entry or `{"end": NAME}`.
+Attempt = list[tuple[Micros, YamlDict]]
+
+
+@dataclass(frozen=True)
+class LessonStep:
+    """One step of a lesson."""
+
+    keys: StepKeys
+    number: int  # shown in URLs and messages; an introduction is step 0
+    scenario: Scenario
+    #: Numbers the lesson's scenarios. Steps with the same scene continue the same simulation.
+    scene: int
+    start: Micros
+    facts: list[Condition]
+    line: int
+
+
+@dataclass(frozen=True)
+class Challenge:
+    keys: ChallengeKeys
+    scenario: Scenario
+    goals: list[list[Condition]]
+    solution: Attempt
+    mistakes: list[Attempt]
+    line: int
+
+
+@dataclass(frozen=True)
+class Lesson:
+    name: str
+    file: str
+    keys: LessonKeys
+    steps: list[LessonStep]
+    challenge: Challenge | None
+
+    def for_page(self) -> YamlDict:
+        """Return the texts and times that the browser needs."""
+        lesson = self.keys
+
+        def picture(keys: StepKeys | ChallengeKeys) -> YamlDict:
+            return {"view": keys.view or lesson.view, "hide": lesson.hide if keys.hide is None else keys.hide}
+
+        steps = [
+            step.keys.model_dump(exclude={"scenario", "facts", "intro"})
+            | {"number": step.number, "start": step.start, "scene": step.scene, **picture(step.keys)}
+            for step in self.steps
+        ]
+        challenge_data = None
+        if challenge := lesson.challenge:
+            challenge_data = challenge.model_dump(include={"title", "text", "allow", "hint", "explanation", "start"})
+            challenge_data |= {"goals": [goal.text for goal in challenge.goals], **picture(challenge)}
+        head = {"name": self.name, "title": lesson.title, "summary": lesson.summary}
+        return head | {"terms": list(lesson.terms.items()), "steps": steps, "challenge": challenge_data}
+
+
+def lesson_files(paths: Sequence[str] = ()) -> dict[str, str]:
+    """Map lesson names to files, searching these files and folders. The default is the shipped lessons."""
+    by_name: dict[str, str] = {}
+    for path in paths or [str(SHIPPED)]:
+        files = [Path(path)]
+        if os.path.isdir(path):
+            files = [file for file in sorted(Path(path).glob("*.y*ml")) if KEY in read_text(str(file))]
+            if not files:
+                raise SwarmsimError(f"{path}: this folder has no YAML file with the key `{KEY}`")
+        for file in files:
+            if by_name.setdefault(file.stem, str(file)) != str(file):
+                raise SwarmsimError(f"{file} and {by_name[file.stem]} have the same name; rename one of them")
+    return by_name
+
+
+def load_lesson(file: str) -> Lesson:
+    """Load a lesson file. Raise `ScenarioError` with the file and line of each problem."""
+    scenario = loader.load(file)
+    errors = problems.ProblemCollector(file, line_in(parse_yaml(read_text(file), file=file, version="1.2")[1]))
+    if KEY not in scenario.data:
+        errors.add((), f"this scenario has no `{KEY}`; `swarmsim docs lessons` explains how to write one")
+        errors.raise_if_any()
+    keys = errors.validate(LessonKeys, scenario.data[KEY], (KEY,), f"`{KEY}`")
+    errors.raise_if_any()
+    reader = _Reader(scenario, errors)
+    steps = reader.steps(keys.steps)
+    lesson = Lesson(Path(file).stem, file, keys, steps, keys.challenge and reader.challenge(keys.challenge))
+    errors.raise_if_any()
+    return lesson
+
+
+class _Reader:
+    def __init__(self, scenario: Scenario, errors: problems.ProblemCollector) -> None:
+        self.scenario, self.problems = scenario, errors
+
+    def _scenario(self, overrides: YamlDict | None, path: problems.Path) -> Scenario:
+        """Return the lesson's scenario without its timeline and expectations, and with `overrides` merged in."""
+        try:
+            return self.scenario.but(timeline=None, expect=None, duration=None, stop_at=None).but(**overrides or {})
+        except ScenarioError as error:
+            for problem in error.problems:
+                self.problems.add((*path, "scenario"), f"in `scenario`: {problem.text}")
+            self.problems.raise_if_any()
+            raise
+
+    def _conditions(self, items: list[YamlDict], scenario: Scenario, path: problems.Path) -> list[Condition]:
+        conditions = [read_condition(item, scenario, (*path, i), self.problems) for i, item in enumerate(items)]
+        return [condition for condition in conditions if condition is not None]
+
+    def steps(self, items: list[StepKeys]) -> list[LessonStep]:
+        steps, scenario, scene, now = [], self.scenario, 0, 0
+        for index, keys in enumerate(items):
+            path = (KEY, "steps", index)
+            if keys.scenario is not None:
+                scenario, scene, now = self._scenario(keys.scenario, path), scene + 1, 0
+            start = now if keys.start is None else keys.start
+            if start < now:
+                self.problems.add((*path, "start"), f"`start` must not be before {format_duration(now)}")
+            if keys.until <= start:
+                text = f"`until` must be after {format_duration(start)}, where this step begins"
+                self.problems.add((*path, "until"), text)
+            if keys.intro and index:
+                self.problems.add((*path, "intro"), "only the first step can be the `intro`")
+            self._check_node(keys.select, scenario, (*path, "select"))
+            for i, highlight in enumerate(keys.highlight):
+                self._check_highlight(highlight, scenario, (*path, "highlight", i))
+            self._check_question(keys, path)
+            facts = self._conditions(keys.facts, scenario, (*path, "facts"))
+            number = index if items[0].intro else index + 1
+            steps.append(LessonStep(keys, number, scenario, scene, start, facts, self.problems.line(path)))
+            now = keys.until
+        return steps
+
+    def _check_node(self, name: str | None, scenario: Scenario, path: problems.Path) -> None:
+        if name is not None and name not in scenario.nodes:
+            self.problems.add(
+                path, f"unknown node {describe_value(name)}; the cluster has {format_names(scenario.nodes)}"
+            )
+
+    def _check_highlight(self, keys: HighlightKeys, scenario: Scenario, path: problems.Path) -> None:
+        self._check_node(keys.node, scenario, path)
+        if keys.message is not None:
+            check_message(keys.message, path, self.problems)
+        if not (keys.node or keys.index or keys.message) or (keys.index and keys.message):
+            self.problems.add(path, "a highlight names a `node`, a log `index` or a `message`, such as {index: 4}")
+
+    def _check_question(self, keys: StepKeys, path: problems.Path) -> None:
+        for number in keys.feedback:
+            if not 1 <= number <= len(keys.choices):
+                self.problems.add((*path, "feedback"), f"`feedback` is for choice {number}, which does not exist")
+        if keys.ask is None and not keys.choices and keys.answer is None:
+            return
+        if keys.ask is None or len(keys.choices) < 2 or keys.answer is None:
+            self.problems.add(path, "a prediction needs `ask`, at least two `choices`, and `answer`")
+        elif not 1 <= keys.answer <= len(keys.choices):
+            text = f"`answer` must be the number of the right choice, from 1 to {len(keys.choices)}"
+            self.problems.add((*path, "answer"), text)
+
+    def challenge(self, keys: ChallengeKeys) -> Challenge:
+        path = (KEY, "challenge")
+        scenario, verbs = self._scenario(keys.scenario, path), [*VERBS, "end"]
+        for verb in keys.allow:
+            if verb not in verbs:
+                close = did_you_mean(verb, verbs)
+                advice = f"did you mean `{close}`?" if close else "see `swarmsim list faults` and `swarmsim list steps`"
+                self.problems.add((*path, "allow"), f"unknown action {describe_value(verb)}; {advice}")
+        goals = [
+            self._conditions(goal.check, scenario, (*path, "goals", i, "check")) for i, goal in enumerate(keys.goals)
+        ]
+        solution = self._attempt(keys.solution, keys.start, (*path, "solution"))
+        mistakes = [
+            self._attempt(mistake, keys.start, (*path, "mistakes", i)) for i, mistake in enumerate(keys.mistakes)
+        ]
+        return Challenge(keys, scenario, goals, solution, mistakes, self.problems.line(path))
+
+    def _attempt(self, entries: Sequence[Mapping[str, Any]], now: Micros, path: problems.Path) -> Attempt:
+        attempt = []
+        for index, entry in enumerate(entries):
+            try:
+                at = _parse_time(entry.get("at"))
+                if at < now:
+                    raise ValueError(f"must not be before {format_duration(now)}; list the actions in order of time")
+            except ValueError as error:
+                self.problems.add((*path, index), f"`at`: {error}")
+                continue
+            attempt.append((at, {key: value for key, value in entry.items() if key != "at"}))
+            now = at
+        return attempt

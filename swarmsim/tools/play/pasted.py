@@ -1,0 +1,62 @@
+"""Reads a scenario that came from a link or a text field. It may contain data only: no code, and no other files."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from swarmsim.errors import ScenarioError, SwarmsimError
+from swarmsim.scenario.compose.reader import line_in, parse_yaml
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.problems import Path, ProblemCollector
+
+#: The name of the text in error messages.
+NAME = "scenario.yaml"
+MAX_CHARACTERS, MAX_NODES = 100_000, 200
+
+
+def scenario_of_text(text: str) -> Scenario:
+    """Parse a scenario from text. Raise `SwarmsimError` with the line of each problem."""
+    if len(text) > MAX_CHARACTERS:
+        raise SwarmsimError(f"the scenario is longer than {MAX_CHARACTERS:,} characters")
+    try:
+        data, lines = parse_yaml(text, file=NAME, version="1.2")
+        problems = ProblemCollector(NAME, line_in(lines))
+        for path in external_references(data):
+            reason = "loads Python code" if path == ("components",) else "reads another file"
+            problems.add(path, f"`{path[-1]}` {reason}, which is not possible here; use `swarmsim play FILE` for that")
+        if problems.collected:
+            raise ScenarioError(problems.collected)
+        scenario = Scenario._from_parsed(data, NAME, problems.line, text)
+    except ScenarioError as error:
+        messages = (
+            f"line {problem.line}: {problem.text}" if problem.line else problem.text for problem in error.problems
+        )
+        raise SwarmsimError("\n".join(messages)) from None
+    if len(scenario.hosts) > MAX_NODES:
+        raise SwarmsimError(f"the playground shows at most {MAX_NODES} nodes; use `swarmsim run` for larger clusters")
+    return scenario
+
+
+def _items(value: Any) -> list[tuple[Any, Any]]:
+    if isinstance(value, Mapping):
+        return list(value.items())
+    return list(enumerate(value)) if isinstance(value, list | tuple) else []
+
+
+def external_references(data: Any) -> Iterator[Path]:
+    """Yield the path of each key that refers to code or to another file."""
+    for section, content in _items(data):
+        if section in ("components", "stack", "stacks"):
+            yield (section,)
+        for name, item in _items(content):
+            keys, path = dict(_items(item)), (section, name)
+            if section in ("secrets", "configs") and "file" in keys:
+                yield (*path, "file")
+            if section == "timeline" and "deploy" in keys and "update" not in keys:
+                yield (*path, "deploy")
+            if section in ("services", "timeline"):
+                if "env_file" in keys:
+                    yield (*path, "env_file")
+                if "env_file" in dict(_items(keys.get("service"))):
+                    yield (*path, "service", "env_file")

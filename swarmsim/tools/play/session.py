@@ -1,0 +1,422 @@
+"""Implements a simulation that the page controls: it can be advanced, rewound, branched and saved.
+
+`viewer` describes requests and answers. A `Session` has these operations:
+
+    open                              return the changes since the last answer
+    advance    to                     simulate up to that time, or stop earlier if a lot happens
+    step                              simulate up to the next event or message
+    act        at, action             take an action (see `viewer.action_of`); a past time starts a new branch
+    end        at, entry              end the fault with that label
+    undo       index                  remove an action
+    restore    index                  switch to one of the `branches`
+    resume     done, lifted, now      repeat a run from the `journal` of an earlier answer, after a page reload
+    configure  without, heartbeats    simulate again with these rules disabled, and with or without every heartbeat;
+                                      `rules` instead of `without` lists the rules to enable
+    reset                             start over
+    details                           return the data of the whole run
+    save                              return `file`, its `name`, the `command` that runs it, and that run's `digest`
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from contextlib import suppress
+from functools import cached_property
+from typing import Any, NamedTuple
+
+from pydantic import NonNegativeInt, TypeAdapter, ValidationError
+
+from swarmsim.analysis.web.recording import Recording
+from swarmsim.api.values import Micros, format_duration, parse_duration
+from swarmsim.errors import SwarmsimError
+from swarmsim.runner.description import VERBS_USING_DIGESTS
+from swarmsim.runner.live import Simulation
+from swarmsim.runner.replay import adjust_session
+from swarmsim.runner.result import Result
+from swarmsim.runner.run import run
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.writer import as_file, as_flow, relocate_paths
+from swarmsim.swarm.ablation import RULES
+from swarmsim.swarm.raft.ablation import RULES as RAFT_RULES
+from .viewer import MAX_ROWS, Answer, Request, Viewer, action_of, active_fault, required
+
+MINUTE: Micros = 60_000_000
+#: The minimum length of `result` if the scenario has no duration.
+MIN_DURATION: Micros = 2 * MINUTE
+#: `advance` works in this many slices, and stops early once it has produced more than this many rows and events.
+ADVANCE_SLICES, MAX_OUTPUT_PER_ADVANCE = 50, 3_000
+ANSWER_WAIT: Micros = 50_000
+#: Sending every heartbeat and probe is too slow in larger clusters.
+MAX_NODES_WITH_HEARTBEATS = 30
+
+#: Rules that apply only if this setting of `cluster.raft` is enabled.
+RULE_SETTINGS = {"pre-vote": "pre_vote", "check-quorum": "check_quorum", "lease": "check_quorum"}
+
+DOWNLOAD_NAME = "scenario.yaml"
+
+#: The scenario to play if no file is given. The published port gives the allocator and gossip something to do.
+EXAMPLE = {
+    "cluster": {"managers": 3, "workers": 3},
+    "services": {"web": {"image": "nginx:1.27", "ports": ["8080:80"], "deploy": {"replicas": 6}}},
+}
+#: `swarmsim play --raft`: Raft as the paper describes it, with the paper's timeouts.
+RAFT = {
+    "cluster": {
+        "managers": 5,
+        "only": "raft",
+        "probes": "exact",
+        "network": {"latency": "10ms..15ms"},
+        "raft": {
+            "rules": "paper",
+            "tick": "clock",
+            "election": "150ms..300ms",
+            "heartbeat": "50ms",
+            "check_quorum": False,
+            "transport": "datagrams",
+            "fsync": "0s",
+        },
+    }
+}
+
+
+_JOURNAL = TypeAdapter(
+    tuple[
+        list[tuple[NonNegativeInt, dict[str, Any], NonNegativeInt | None]],
+        list[tuple[NonNegativeInt, str]],
+        NonNegativeInt,
+    ]
+)
+
+
+class UserAction(NamedTuple):
+    """An action that the user has taken."""
+
+    at: Micros
+    #: A timeline entry without `at`.
+    data: Mapping[str, Any]
+    #: The time at which the user ended this fault.
+    ended: Micros | None = None
+    label: str = ""
+
+    @property
+    def action(self) -> dict[str, Any]:
+        return {**self.data, **({} if self.ended is None else {"for": format_duration(self.ended - self.at)})}
+
+    @property
+    def entry(self) -> dict[str, Any]:
+        return {"at": format_duration(self.at), **self.action}
+
+
+class SessionBranch(NamedTuple):
+    """Everything needed to simulate a run again."""
+
+    scenario: Scenario
+    user_actions: tuple[UserAction, ...] = ()
+    #: The time and label of each of the scenario's own faults that the user ended.
+    ended_faults: tuple[tuple[Micros, str], ...] = ()
+    now: Micros = 0
+
+    def until(self, at: Micros) -> SessionBranch:
+        """Return this branch without the actions after `at`."""
+        kept = [
+            taken._replace(ended=None) if (taken.ended or 0) > at else taken
+            for taken in self.user_actions
+            if taken.at <= at
+        ]
+        return SessionBranch(
+            self.scenario, tuple(kept), tuple(fault for fault in self.ended_faults if fault[0] <= at), at
+        )
+
+
+def with_heartbeats(scenario: Scenario) -> Scenario:
+    """Return the scenario with every heartbeat and probe actually sent, so that the viewer can show them.
+
+    This changes the random timing of a run. A scenario with its own timeline is therefore left unchanged, so that it
+    matches `swarmsim run`.
+    """
+    is_stated = "probes" in scenario.cluster.model_fields_set
+    if is_stated or scenario.timeline or len(scenario.hosts) > MAX_NODES_WITH_HEARTBEATS:
+        return scenario
+    return _modified_copy(scenario, cluster={"probes": "exact"})
+
+
+def _modified_copy(scenario: Scenario, **changes: Any) -> Scenario:
+    changed = scenario.but(**changes)
+    changed.name = scenario.name
+    return changed
+
+
+class Session(Viewer):
+    """An interactive run. `user_actions` lists its actions, and `branches` the earlier runs that it replaced."""
+
+    guarded = (*Viewer.guarded, "undo", "restore", "resume", "configure", "reset", "save")
+
+    def __init__(self, scenario: Scenario, seed: int | None = None) -> None:
+        self.read_only = False
+        self.revision = self._epoch = 0
+        self.load(scenario, seed)
+
+    def load(self, scenario: Scenario, seed: int | None = None) -> None:
+        """Start over with another scenario."""
+        self.seed = scenario.seed if seed is None else seed
+        self.branches: list[SessionBranch] = []
+        self._extended_until: Micros = 0
+        vars(self).pop("_own_length", None)
+        self._simulate(SessionBranch(adjust_session(scenario, self.seed)))
+
+    # -- branches --
+    @property
+    def _branch(self) -> SessionBranch:
+        return SessionBranch(self.scenario, tuple(self.user_actions), self._ended_faults, self.simulation.now)
+
+    def _simulate(self, branch: SessionBranch) -> None:
+        """Make `branch` the current run. If one of its actions is impossible, raise and change nothing."""
+        scenario = branch.scenario
+        if any(verb in taken.data for taken in branch.user_actions for verb in VERBS_USING_DIGESTS):
+            scenario = _modified_copy(scenario, cluster={"digests": True})
+        simulation = Simulation(scenario, self.seed)
+        recording = Recording(simulation.cluster, MAX_ROWS)
+        replayed = []
+        todo: list[tuple[Micros, str | UserAction]] = [
+            *branch.ended_faults,
+            *((taken.at, taken) for taken in branch.user_actions),
+        ]
+        for at, change in sorted(todo, key=lambda item: item[0]):
+            simulation.advance_to(max(at, simulation.now))
+            if isinstance(change, str):
+                simulation.wait(simulation.end([active_fault(simulation, change)]))
+            else:
+                replayed.append(change._replace(label=simulation.act(change.action).entry.label))
+        simulation.advance_to(max(branch.now, simulation.now))
+        self.scenario, self.user_actions, self._ended_faults = scenario, replayed, branch.ended_faults
+        self._show(simulation, recording)
+
+    def _switch(self, branch: SessionBranch, keep: bool = True) -> None:
+        """Simulate another branch. If `keep` is set and the current branch has actions, save it in `branches`."""
+        previous = self._branch
+        self._simulate(branch)
+        if keep and (previous.user_actions or previous.ended_faults):
+            self.branches.append(previous)
+
+    def _rewind(self, at: Micros) -> tuple[SessionBranch, bool]:
+        """Return the current branch up to `at`, and whether any actions were dropped."""
+        whole = self._branch
+        kept = whole.until(at)
+        return kept, kept[:3] != whole[:3]
+
+    # -- actions --
+    def act(self, at: Micros, action: Mapping[str, Any]) -> None:
+        """Take an action at that time. Later actions move to a branch that can be restored."""
+        needs_digests = any(verb in action for verb in VERBS_USING_DIGESTS) and not self.simulation.cluster.spec.digests
+        if at < self.simulation.now or needs_digests:
+            kept, drops = self._rewind(at)
+            self._switch(kept._replace(user_actions=(*kept.user_actions, UserAction(at, action))), drops)
+            return
+        self.simulation.advance_to(at)
+        label = self.simulation.act(action).entry.label
+        self.user_actions.append(UserAction(self.simulation.now, action, None, label))
+        self.revision += 1
+
+    def end(self, index: int, at: Micros) -> None:
+        """End the fault that an action started. Later actions are kept."""
+        taken = self._action_at(index)
+        if at <= taken.at:
+            raise SwarmsimError("a fault cannot end before it begins; go to a later moment")
+        if at < self.simulation.now or "for" in taken.action:
+            done = (*self.user_actions[:index], taken._replace(ended=at), *self.user_actions[index + 1 :])
+            self._switch(self._branch._replace(user_actions=done, now=max(at, self.simulation.now)), keep=False)
+        else:
+            self.user_actions[index] = taken._replace(ended=self._end_fault(taken.label, at))
+
+    def _end_fault(self, label: str, at: Micros) -> Micros:
+        """End an active fault without simulating again. Return the exact time at which it ended."""
+        self.simulation.advance_to(at)
+        state = active_fault(self.simulation, label)
+        self.simulation.wait(self.simulation.end([state]))
+        self.revision += 1
+        return self.simulation.now
+
+    def undo(self, index: int) -> None:
+        """Simulate the run as if that action had never been taken."""
+        self._action_at(index)
+        try:
+            self._switch(
+                self._branch._replace(user_actions=(*self.user_actions[:index], *self.user_actions[index + 1 :]))
+            )
+        except SwarmsimError as error:
+            raise SwarmsimError(f"a later action depends on this one; undo that first ({error})") from None
+
+    def resume(self, branch: SessionBranch) -> None:
+        self._switch(branch, keep=False)
+
+    def _action_at(self, index: int) -> UserAction:
+        if not 0 <= index < len(self.user_actions):
+            raise SwarmsimError("that was undone already")
+        return self.user_actions[index]
+
+    # -- operations --
+    @property
+    def _rules(self) -> list[str]:
+        return list(RAFT_RULES if self.scenario.cluster.only else RULES)
+
+    @property
+    def _unset_rules(self) -> list[str]:
+        """The rules that are off because of the cluster's settings."""
+        return [name for name, key in RULE_SETTINGS.items() if not getattr(self.scenario.cluster.raft, key)]
+
+    def setup(self) -> Answer:
+        rules = [[name, RULES[name].description] for name in self._rules]
+        return super().setup() | {"driven": False, "rules": rules, "unset": self._unset_rules}
+
+    def actions(self) -> Answer:
+        def describe(branch: SessionBranch) -> Answer:
+            last = as_flow(branch.user_actions[-1].action)[1:-1] if branch.user_actions else ""
+            return {"count": len(branch.user_actions), "now": branch.now, "last": last}
+
+        actions = [
+            {"at": taken.at, "text": as_flow(taken.action)[1:-1], "entry": taken.label} for taken in self.user_actions
+        ]
+        journal = {
+            "done": [[taken.at, taken.data, taken.ended] for taken in self.user_actions],
+            "lifted": self._ended_faults,
+        }
+        return {"actions": actions, "branches": list(map(describe, self.branches)), "journal": journal}
+
+    def _output_size(self) -> int:
+        return len(self.simulation.trace) + len(self.recording.rows)
+
+    def op_advance(self, request: Request) -> None:
+        simulation, size = self.simulation, self._output_size()
+        start = simulation.now
+        duration = min(required(request, "to", int) - start, 10 * MINUTE)
+        for part in range(1, ADVANCE_SLICES + 1 if duration > 0 else 0):
+            simulation.advance_to(max(start + duration * part // ADVANCE_SLICES, simulation.now))
+            if self._output_size() - size > MAX_OUTPUT_PER_ADVANCE:
+                break
+
+    def op_step(self, request: Request) -> None:
+        simulation, size = self.simulation, self._output_size()
+        latest = simulation.now + MINUTE
+        while self._output_size() == size and simulation.now < latest and not simulation.stopped:
+            simulation.advance_to(int(min(simulation.env.peek() + 1, latest)))
+
+    def op_act(self, request: Request) -> None:
+        """Take an action, and wait briefly for a command's answer so that a paused page shows its effect."""
+        self.act(self._time(request), action_of(request))
+        simulation = self.simulation
+        state, latest = simulation.timeline.states[self.user_actions[-1].label], simulation.now + ANSWER_WAIT
+        while not state.entry.is_fault and not state.is_finished and simulation.now < latest and not simulation.stopped:
+            simulation.advance_to(int(min(simulation.env.peek() + 1, latest)))
+
+    def op_end(self, request: Request) -> None:
+        label, at = required(request, "entry", str), self._time(request)
+        index = next((i for i, taken in enumerate(self.user_actions) if taken.label == label and taken.at < at), None)
+        if at >= self.simulation.now and index is not None:
+            self.end(index, at)
+        elif at >= self.simulation.now:
+            self._end_now(label)
+        else:
+            kept, drops = self._rewind(at)
+            done = tuple(taken._replace(ended=at) if i == index else taken for i, taken in enumerate(kept.user_actions))
+            lifted = (*kept.ended_faults, (at, label)) if index is None else kept.ended_faults
+            self._switch(kept._replace(user_actions=done, ended_faults=lifted), drops)
+
+    def _end_now(self, label: str) -> None:
+        """End a fault from the scenario's own timeline, or one that started in the current microsecond."""
+        ended = self._end_fault(label, self.simulation.now)
+        if any(taken.label == label for taken in self.user_actions):
+            self.user_actions = [
+                taken._replace(ended=ended) if taken.label == label else taken for taken in self.user_actions
+            ]
+        else:
+            self._ended_faults = (*self._ended_faults, (ended, label))
+
+    def _time(self, request: Request) -> Micros:
+        """Return the request's `at`, limited to the time simulated so far. The default is now."""
+        now = self.simulation.now
+        return max(0, min(required(request, "at", int), now)) if "at" in request else now
+
+    def op_undo(self, request: Request) -> None:
+        self.undo(required(request, "index", int))
+
+    def op_restore(self, request: Request) -> None:
+        index = required(request, "index", int)
+        if not 0 <= index < len(self.branches):
+            raise SwarmsimError("there is no such branch")
+        self._switch(self.branches[index])
+        del self.branches[index]
+
+    def op_resume(self, request: Request) -> None:
+        try:
+            done, lifted, now = _JOURNAL.validate_python([request.get(key) for key in ("done", "lifted", "now")])
+        except ValidationError:
+            raise SwarmsimError("`done`, `lifted` and `now` are not the journal of a run") from None
+        self.resume(SessionBranch(self.scenario, tuple(UserAction(*taken) for taken in done), tuple(lifted), now))
+
+    def op_configure(self, request: Request) -> None:
+        changes: dict[str, Any] = {}
+        if "rules" in request:
+            enabled, unset = required(request, "rules", list), self._unset_rules
+            settings = {RULE_SETTINGS[name]: True for name in unset if name in enabled}
+            stay_off = [name for name in unset if RULE_SETTINGS[name] not in settings]
+            changes["without"] = [name for name in self._rules if name not in (*enabled, *stay_off)] or None
+            changes |= {"cluster": {"raft": settings}} if settings else {}
+        if "without" in request:
+            changes["without"] = required(request, "without", list) or None
+        if "heartbeats" in request:
+            probes = "exact" if required(request, "heartbeats", bool) else "lazy"
+            changes.setdefault("cluster", {})["probes"] = probes
+        branch = self._branch._replace(scenario=_modified_copy(self.scenario, **changes))
+        with suppress(SwarmsimError):
+            self._switch(branch, keep=False)
+            return
+        self._switch(SessionBranch(branch.scenario))  # an action is impossible in the changed run, so start over
+
+    def op_reset(self, request: Request) -> None:
+        self._switch(SessionBranch(self.scenario))
+
+    def op_save(self, request: Request) -> Answer:
+        result = self._result()
+        return {"file": self._as_file(result), "name": DOWNLOAD_NAME, "command": result.again, "digest": result.digest}
+
+    # -- results --
+    def _result(self) -> Result:
+        result = self.simulation.result(self.scenario.file)
+        result.scenario = result.scenario.saved_as(DOWNLOAD_NAME)
+        if result.scenario.file == "Scenario":
+            result.scenario.file = DOWNLOAD_NAME
+        return result
+
+    def _as_file(self, result: Result) -> str:
+        """Format the scenario file with absolute paths, because the browser decides where it is saved."""
+        data = relocate_paths(result.scenario.data, self.scenario.file, None, same_digest=True)
+        comments = [f"Question: {self.scenario.question or 'what happens?'}", "Played by hand."]
+        return as_file(data, comments, result.stamp)
+
+    @cached_property
+    def _own_length(self) -> Micros:
+        return self.scenario.duration or max(MIN_DURATION, run(self.scenario, self.seed).ended_at)
+
+    @property
+    def until(self) -> Micros:
+        """The end time of `result`: the scenario's end, but at least a minute after the last action."""
+        after_actions = self.user_actions[-1].at + MINUTE if self.user_actions else 0
+        return max(self._own_length, after_actions, self._extended_until, self.simulation.now)
+
+    def extend(self, by: str = "1m") -> None:
+        """Make `result` longer."""
+        self._extended_until = self.until + parse_duration(by)
+
+    @property
+    def result(self) -> Result:
+        """The result of the whole run. Reading it advances the simulation to `until`."""
+        self.simulation.advance_to(self.until)
+        return self._result()
+
+    def scenario_data(self) -> dict[str, Any]:
+        """Return the scenario of `result` as plain data."""
+        return self.result.scenario.data
+
+    def as_file(self) -> str:
+        """Return a scenario file with which `swarmsim run` reproduces `result`."""
+        return self._as_file(self.result)

@@ -1,0 +1,183 @@
+"""Answers the live page's JSON requests about a simulation, without I/O or threads.
+
+A `Viewer` never advances the clock, so it can show a simulation that other code drives. `session.Session` adds the
+operations of `swarmsim play`.
+
+    viewer = Viewer(simulation)
+    answer = viewer.handle({"op": "open"})
+    answer = viewer.handle({"op": "act", "action": {"crash": "m1"}, "since": answer["position"]})
+
+A request names an operation in `op`. The method `op_NAME` handles it, so a subclass can add operations. Times are in
+microseconds. Every request may have two more keys:
+
+    since      the `position` of the last answer; the new answer then contains only later data
+    revision   the `revision` of the last answer; if it is outdated, requests that change the run are rejected
+
+An answer has `ok` (otherwise `error`, and `stale` for an outdated revision), `now`, `revision`, `position`, and the new
+`data` (`web.updates`) and `recording` (`web.recording`). `setup` is present when the page has to start over, and
+`actions` when they have changed.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from typing import Any, TypeVar
+
+from swarmsim.analysis.history import History
+from swarmsim.analysis.web.data import run_data
+from swarmsim.analysis.web.pace import initial_pace
+from swarmsim.analysis.web.recording import Recording
+from swarmsim.analysis.web.updates import LiveUpdates
+from swarmsim.errors import ScenarioError, SwarmsimError, describe_value
+from swarmsim.runner.live import Simulation
+from swarmsim.runner.timeline import EntryState
+from .forms import read_form, verbs
+
+T = TypeVar("T")
+Request = Mapping[str, Any]
+Answer = dict[str, Any]
+
+#: Messages are no longer recorded after this many rows: about 100 MB, or a few hours of a small swarm.
+MAX_ROWS = 300_000
+
+
+class StaleRevisionError(SwarmsimError):
+    """The page that sent the request shows an earlier list of actions."""
+
+
+class Viewer:
+    """A view of one simulation. Create it before advancing, because earlier messages are not recorded."""
+
+    #: Operations that a read-only viewer, or a page with an outdated revision, may not use.
+    guarded: tuple[str, ...] = ("act", "end")
+
+    def __init__(self, simulation: Simulation, read_only: bool = False) -> None:
+        self.read_only = read_only
+        self.revision = 0
+        self._epoch = 0
+        self._show(simulation, Recording(simulation.cluster, MAX_ROWS))
+
+    def _show(self, simulation: Simulation, recording: Recording) -> None:
+        """Switch all pages to this simulation."""
+        self.simulation, self.recording = simulation, recording
+        self._updates = LiveUpdates(simulation.trace)
+        self._epoch += 1
+        self.revision += 1
+
+    # -- requests --
+    def handle_json(self, text: str | bytes) -> str:
+        try:
+            request = json.loads(text)
+        except (ValueError, RecursionError):
+            request = None
+        return json.dumps(self.handle(request), separators=(",", ":"), check_circular=False)
+
+    def handle(self, request: Any) -> Answer:
+        """Answer a request. An invalid request changes nothing, and its error is reported in the answer."""
+        if not isinstance(request, Mapping):
+            return {"ok": False, "error": 'a request must be a JSON object such as {"op": "open"}'}
+        try:
+            answer = {"ok": True, **self._serve(request)}
+        except SwarmsimError as error:
+            answer = {"ok": False, "error": error_text(error), "stale": isinstance(error, StaleRevisionError)}
+        return self._changes_since(request) | answer
+
+    def _serve(self, request: Request) -> Answer:
+        op = required(request, "op", str)
+        serve = getattr(self, f"op_{op}", None)
+        if serve is None:
+            raise SwarmsimError(f"unknown operation {describe_value(op)}")
+        if op in self.guarded and self.read_only:
+            raise SwarmsimError("this page can only watch the simulation")
+        if op in self.guarded and request.get("revision", self.revision) != self.revision:
+            raise StaleRevisionError(
+                "The run was changed in another tab, so nothing was done. This page is up to date now."
+            )
+        return dict(serve(request) or {})
+
+    def _changes_since(self, request: Request) -> Answer:
+        self.recording.poll()  # an action may have changed a server since the last event
+        position = [self._epoch, len(self.simulation.trace), len(self.recording.rows)]
+        since = request.get("since")
+        valid = isinstance(since, list) and len(since) == 3 and all(type(number) is int for number in since)
+        if not (valid and since and since[0] == self._epoch and all(map(lambda a, b: 0 <= a <= b, since, position))):
+            since = None
+        _, events, rows = since or (0, 0, 0)
+        return {
+            "now": self.simulation.now,
+            "stopped": self.simulation.stopped,
+            "revision": self.revision,
+            "position": position,
+            "data": self._updates.changes_after(events),
+            "recording": self.recording.rows_since(rows),
+            **({} if since else {"setup": self.setup()}),
+            **({} if since and request.get("revision") == self.revision else self.actions()),
+        }
+
+    def setup(self) -> Answer:
+        """Return the settings that stay constant while one simulation is shown."""
+        scenario = self.simulation.scenario
+        return {
+            "title": scenario.question[:1].upper() + scenario.question[1:] or scenario.name,
+            "driven": True,
+            "pace": initial_pace(self.simulation.cluster.spec),
+            "verbs": [] if self.read_only else verbs(bool(scenario.cluster.only)),
+            "spare": list(scenario.spare),
+            "without": list(scenario.without),
+            "heartbeats": scenario.cluster.probes == "exact",
+        }
+
+    def actions(self) -> Answer:
+        """Return the actions that can be undone and the branches that can be restored. A plain viewer has none."""
+        return {"actions": [], "branches": []}
+
+    # -- operations --
+    def op_open(self, request: Request) -> None:
+        """Do nothing. Every answer already includes the latest changes."""
+
+    def op_details(self, request: Request) -> Answer:
+        """Return the whole run's data, including what updates omit: the timeline, verdicts and Docker's tables."""
+        simulation = self.simulation
+        violated = [verdict for verdict in simulation.result().verdicts if verdict.broken]
+        return {"details": run_data(History(simulation.trace), violated, simulation.scenario), "data": None}
+
+    def op_act(self, request: Request) -> None:
+        self.simulation.act(action_of(request))
+        self.revision += 1
+
+    def op_end(self, request: Request) -> None:
+        """End the fault whose label is `entry`: restart a node, or heal a partition."""
+        self.simulation.wait(self.simulation.end([active_fault(self.simulation, required(request, "entry", str))]))
+        self.revision += 1
+
+
+def required(request: Request, key: str, kind: type[T]) -> T:
+    value = request.get(key)
+    if type(value) is not kind:
+        raise SwarmsimError(f"`{key}` must be of type {kind.__name__}, not {describe_value(value)}")
+    return value
+
+
+def action_of(request: Request) -> dict[str, Any]:
+    """Return the request's `action`, a timeline entry without `at`, or build it from a form's `verb` and `texts`."""
+    if "texts" not in request:
+        return required(request, "action", dict)
+    texts = required(request, "texts", dict)
+    return read_form(required(request, "verb", str), {name: required(texts, name, str) for name in texts})
+
+
+def active_fault(simulation: Simulation, label: str) -> EntryState:
+    state = simulation.timeline.states.get(label)
+    if state is None or not state.entry.is_fault or state.fired_at is None or state.ended_at is not None:
+        raise SwarmsimError(f"the fault {describe_value(label)} is not active at this time")
+    if state.entry.duration_range is not None:
+        raise SwarmsimError(f"`{label}` has a duration and ends by itself")
+    return state
+
+
+def error_text(error: SwarmsimError) -> str:
+    """Format an error without file names or lines, because an action does not come from a file."""
+    if isinstance(error, ScenarioError):
+        return "\n".join(problem.text for problem in error.problems)
+    return str(error)

@@ -1,0 +1,226 @@
+"""`ServedSwarm`, the class behind the `docker_swarm` fixture (docs/serve.md#test-a-script-with-pytest)."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import tempfile
+import threading
+import warnings
+from collections.abc import Coroutine, Mapping, Sequence
+from concurrent.futures import FIRST_COMPLETED, Future, wait
+from typing import Any, Self, TypeVar, cast
+
+from swarmsim.errors import SwarmsimError
+from swarmsim.files import replace_file
+from swarmsim.runner.result import Result
+from swarmsim.scenario.loader import Scenario, is_stack
+from swarmsim.scenario.run_spec import RunSpec
+from ..serve import processes
+from ..serve.control import scenario_text
+from ..serve.initial_scenario import Hosts, check_images, empty_swarm, prepare_for_serving
+from ..serve.server import Server
+from .command import open_session, use_command_clock
+from .command_verdict import CommandRun
+
+T = TypeVar("T")
+
+
+class ServedSwarm:
+    """A simulated swarm that serves the Docker API from a thread until `close()`. It is also a context manager.
+
+    The arguments are the options of `swarmsim serve`. `images` has the `x-sim` settings of each image, and `cluster`
+    has the other keys of a scenario's `cluster:` section.
+    """
+
+    def __init__(
+        self,
+        scenario: Scenario | str | os.PathLike[str] | None = None,
+        *,
+        managers: Hosts = None,
+        workers: Hosts = None,
+        hosts: Hosts = None,
+        seed: int | None = None,
+        speed: float | None = None,
+        paused: bool = False,
+        port: int | None = None,
+        images: Mapping[str, Mapping[str, Any]] | None = None,
+        cluster: Mapping[str, Any] | None = None,
+    ) -> None:
+        check_images(images or {})
+        if scenario is None:
+            start = empty_swarm(managers, workers, hosts, **cluster or {})
+        else:
+            start = _load(scenario, managers, workers, hosts).but(cluster=dict(cluster or {}))
+        self._server = Server(
+            prepare_for_serving(start),
+            seed,
+            warn=warnings.warn,
+            speed=1 if speed is None else speed,
+            paused=paused,
+            port=port,
+            listed=False,
+            images=images,
+        )
+        use_command_clock(self._server, epoch=None)
+        self._paced = speed is not None
+        self._control = self._server.control
+        self._stop = asyncio.Event()
+        self._ended: Future[None] = Future()
+        ready: Future[asyncio.AbstractEventLoop] = Future()
+        self._thread = threading.Thread(target=self._serve, args=(ready,), name="swarmsim serve", daemon=True)
+        self._thread.start()
+        self._loop = self._await(ready)
+
+    def _serve(self, ready: Future[asyncio.AbstractEventLoop]) -> None:
+        async def until_closed() -> None:
+            async with open_session(self._server, self._paced) as self._session:
+                this_process = processes.read_process(os.getpid())
+                ignored = {threading.get_native_id(), *(this_process.children if this_process else ())}
+                self._session.clock.track(os.getpid(), ignored, 0, None)
+                ready.set_result(asyncio.get_running_loop())
+                await self._stop.wait()
+
+        try:
+            asyncio.run(self._server.run(until_closed))
+            self._ended.set_result(None)
+        except BaseException as error:
+            self._ended.set_exception(error)
+
+    def _await(self, future: Future[T]) -> T:
+        """Block until `future` is done and return its result. Raise an error if the server stops first."""
+        both: list[Future[Any]] = [future, self._ended]
+        wait(both, return_when=FIRST_COMPLETED)
+        if not future.done() or future.cancelled():
+            self._ended.result()
+            raise SwarmsimError("the server is closed")
+        return future.result()
+
+    def _call(self, coroutine: Coroutine[Any, Any, T]) -> T:
+        if self._ended.done():
+            coroutine.close()
+            return self._await(Future())
+        return self._await(asyncio.run_coroutine_threadsafe(coroutine, self._loop))
+
+    def close(self) -> None:
+        """Stop serving. If the simulator itself has failed, raise its exception."""
+        if not self._ended.done():
+            self._loop.call_soon_threadsafe(self._stop.set)
+        self._thread.join()
+        self._ended.result()
+        if self._server.bugs:
+            raise self._server.bugs.pop(0)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    # -- clients --
+    def docker_host(self, host: str | None = None) -> str:
+        """Return the value of DOCKER_HOST for a host, by default the first one."""
+        return self._call(self._control.endpoint(host))
+
+    def environ(self, host: str | None = None) -> dict[str, str]:
+        """Return a copy of this process's environment, set up for a subprocess that talks to `host`."""
+        return self._session.environ(self.docker_host(host))
+
+    def run(self, command: Sequence[str | os.PathLike[str]]) -> CommandRun:
+        """Run a deploy script, let the swarm settle, and judge the script as `swarmsim run -- COMMAND` does."""
+
+        async def run() -> CommandRun:
+            await self._session.await_services()
+            with tempfile.TemporaryFile() as output:
+                finished = await self._session.run([os.fspath(argument) for argument in command], output)
+                return finished.judge().with_output(output)
+
+        return self._call(run())
+
+    # -- faults --
+    def inject(self, fault: str, target: Any, **settings: Any) -> None:
+        """Start a fault, for example `inject("crash", "w1", for_="30s")`."""
+        self._call(self._control.inject({fault: target, **{key.rstrip("_"): value for key, value in settings.items()}}))
+
+    def heal(self, host: str | None = None) -> None:
+        """End the faults that have no duration: all of them, or only those that affect `host`."""
+        self._call(self._control.heal(host))
+
+    # -- time --
+    @property
+    def now(self) -> float:
+        """Simulated seconds since the start."""
+        self._call(self._control.status())
+        return self._server.simulation.now / 1e6
+
+    def pause(self) -> None:
+        """Stop the clock. Time then passes only in `step`, and while a request waits for its response."""
+        self._call(self._control.pause())
+
+    def resume(self) -> None:
+        self._call(self._control.resume())
+
+    def step(self, duration: str) -> None:
+        """Simulate a duration, such as "30s", as fast as possible."""
+        self._call(self._control.step(duration))
+
+    run_for = step  # the name that `Cluster` uses
+
+    def set_speed(self, speed: float) -> None:
+        self._call(self._control.speed(speed))
+
+    # -- results --
+    def running(self, service: str) -> list[str]:
+        """Return the image of each of the service's running containers, even if the managers' view is different."""
+        return [container.spec.spec.container.image.partition("@")[0] for container in self.containers(service)]
+
+    def containers(self, service: str | None = None) -> list[Any]:
+        """Return the containers that are really running, for one service or for all, oldest first."""
+
+        async def containers() -> list[Any]:
+            simulation = self._server.simulation
+            self._server.pacer.sync()
+            try:
+                name = None if service is None else simulation.service_name(service)
+            except ValueError as error:
+                raise SwarmsimError(str(error)) from None
+            return simulation.cluster.containers(name)
+
+        return self._call(containers())
+
+    def settle(self) -> Result:
+        """Let time pass until every check is decided, and return the result."""
+        return self._call(self._control.settle())
+
+    def result(self) -> Result:
+        """Return the result so far, in the same form as `swarmsim.run`."""
+        return self._call(self._control.result())
+
+    def report(self, path: str | os.PathLike[str]) -> str:
+        """Save the scenario, and return the text of the report, which ends with the command that replays it."""
+        from swarmsim.analysis.report.page import full_lines
+
+        result = self._call(self._control.result(os.fspath(path)))
+        _write_new(os.fspath(path), scenario_text(result))
+        return "\n".join(line.text for line in full_lines(result))
+
+    def save(self, path: str | os.PathLike[str]) -> str:
+        """Write a scenario that replays the run so far, and return the run's digest."""
+        exported = self._call(self._control.export(os.fspath(path)))
+        _write_new(os.fspath(path), exported["text"])
+        return exported["digest"]
+
+
+def _write_new(file: str, text: str) -> None:
+    if os.path.lexists(file):
+        raise SwarmsimError(f"{file} exists; choose another name")
+    replace_file(file, [text])
+
+
+def _load(source: Scenario | str | os.PathLike[str], managers: Hosts, workers: Hosts, hosts: Hosts) -> Scenario:
+    spec = None
+    if not isinstance(source, Scenario):
+        spec = RunSpec(os.fspath(source), script=()).adding(managers=managers, workers=workers)
+    if hosts is not None or ((managers, workers) != (None, None) and not (spec and is_stack(spec.path))):
+        raise SwarmsimError("a scenario has its own cluster; leave out managers, workers and hosts")
+    return spec.load() if spec else cast(Scenario, source)

@@ -1,0 +1,112 @@
+"""Puts the docker CLI's wait for a service, as in `docker service update` without `--detach`, on simulated time.
+
+The CLI polls the service and its up-to-date tasks every 200 ms (docker/cli service/progress/progress.go). It exits when
+the update has stopped, or when all tasks have run for the service's `monitor` period, measured on its own clock. We
+therefore delay its read of the service until the next poll that could change its decision. We also replace `monitor` in
+the response: with 1 ns if the period is over in the simulation, and otherwise with a value that never expires.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Hashable
+
+from swarmsim.api.messages import GetService
+from swarmsim.api.objects import Service
+from swarmsim.api.specs import Global, Replicated
+from swarmsim.api.states import NodeState, TaskState, UpdateState
+from swarmsim.api.values import Micros
+from swarmsim.errors import ApiError
+from swarmsim.scenario.steps.daemon.rules import Daemon, LeaderView
+from swarmsim.swarm.manager.orchestrator.task import is_task_dirty
+from .pacer import Pacer
+
+POLL_INTERVAL: Micros = 200_000
+DEFAULT_MONITOR: Micros = 5_000_000
+#: Each poll takes 200 ms of real time. After this many, the CLI is no longer shown tasks that keep restarting.
+MAX_POLLS = 8
+_PAUSED_STATES = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)
+
+
+class CliWait:
+    """One CLI process's wait for one service to converge."""
+
+    def __init__(self, pacer: Pacer, daemon: Daemon, service: str) -> None:
+        self.pacer, self.daemon, self.service = pacer, daemon, service
+        self._view_version: object = None
+        self._update_state: UpdateState | None = None
+        self._task_ids: Hashable = None  # the converged tasks; None while the CLI cannot see the service as converged
+        self._tasks_changed_at = pacer.simulation.now
+        self._monitor = DEFAULT_MONITOR
+        self._poll_count = 0
+        self._refresh()
+
+    async def await_next_poll(self) -> None:
+        """Wait for the next multiple of `POLL_INTERVAL` at which the CLI could see a change that matters."""
+        simulation, update, tasks = self.pacer.simulation, self._update_state, self._task_ids
+        started_at, self._poll_count = simulation.now, self._poll_count + 1
+        await self.pacer.wait_until(bool, POLL_INTERVAL)
+        while self._refresh() and not self._is_stable and self._update_state == update and update not in _PAUSED_STATES:
+            is_complete = update is UpdateState.COMPLETED
+            if (is_complete and tasks is None) or (
+                tasks != self._task_ids and (is_complete or self._poll_count < MAX_POLLS)
+            ):
+                break
+            await self._await_change()
+        if remainder := (started_at - simulation.now) % POLL_INTERVAL:
+            await self.pacer.wait_until(bool, remainder)
+        self._refresh()
+
+    async def _await_change(self) -> None:
+        previous = self._update_state, self._task_ids
+        remaining = (
+            float("inf")
+            if self._task_ids is None
+            else self._tasks_changed_at + self._monitor - self.pacer.simulation.now
+        )
+        await self.pacer.wait_until(
+            lambda: not self._refresh() or (self._update_state, self._task_ids) != previous, remaining
+        )
+
+    @property
+    def _is_stable(self) -> bool:
+        return self._task_ids is not None and self.pacer.simulation.now >= self._tasks_changed_at + self._monitor
+
+    def rewrite_monitor(self, body: bytes) -> bytes:
+        service = json.loads(body)
+        settings = service["Spec"].get("UpdateConfig") or {}
+        service["Spec"]["UpdateConfig"] = {**settings, "Monitor": 1 if self._is_stable else 10**18}
+        return json.dumps(service).encode()
+
+    def _refresh(self) -> bool:
+        """Read the service's state again. Return False if the CLI's next request would fail or block."""
+        try:
+            view = None if self.daemon.frozen else self.daemon.view()
+            if view is not None and view.version != self._view_version:
+                service: Service = view.read(GetService(self.service))
+                status, settings, tasks = service.update_status, service.spec.update, _converged_tasks(view, service)
+                self._view_version, self._monitor = view.version, (settings and settings.monitor) or DEFAULT_MONITOR
+                self._update_state = status.state if status else UpdateState.UPDATING
+                if tasks != self._task_ids:
+                    self._task_ids, self._tasks_changed_at = tasks, self.pacer.simulation.now
+        except ApiError:
+            return False
+        return view is not None
+
+
+def _converged_tasks(view: LeaderView, service: Service) -> Hashable:
+    """Return the IDs of the running tasks if there are enough of them (for a job, the completed tasks), or None."""
+    nodes = {node.id: node for node in view.all("node") if node.status.state is not NodeState.DOWN}
+    tasks = [
+        task
+        for task in view.all("task")
+        if task.service_id == service.id and (task.node_id in nodes or not task.node_id)
+        if not is_task_dirty(service, task, nodes.get(task.node_id))
+    ]
+    mode = service.spec.mode
+    if not isinstance(mode, Replicated | Global):
+        return frozenset(task.id for task in tasks if task.state is TaskState.COMPLETE) or None
+    desired = [task for task in tasks if task.desired_state <= TaskState.RUNNING]
+    running = frozenset(task.id for task in desired if task.state is TaskState.RUNNING)
+    required = mode.replicas if isinstance(mode, Replicated) else max(len(desired), 1)
+    return running if len(running) >= required else None

@@ -1,0 +1,298 @@
+"""Advances simulated time only while a user's command is waiting (docs/scripts.md#simulated-time).
+
+The command's `sleep`, `timeout`, `date` and Python programs get the time from the socket `.clock` (see `shims/`). Once
+all of the command's processes are blocked, time jumps to the end of the earliest sleep or request. If a process waits
+for something else, such as a Go timer or a terminal, time follows the wall clock and the run is not repeatable.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import socket
+import sys
+import time
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import HostCrashed
+from swarmsim.trace.recorder import Recorded
+from . import processes
+from .processes import ProcessSnapshot
+from .state import ServerState
+
+CLOCK_SOCKET, TIME_FILE = ".clock", ".now"
+#: 2025-01-01T00:00:00Z, in nanoseconds. A fixed date keeps runs equal even if the command sends what `date` prints.
+EPOCH = 1_735_689_600 * 10**9
+#: The simulated delay before each of a command's requests is handled.
+REQUEST_LATENCY: Micros = 10_000
+#: After `FREE_POLLS` requests without a sleep or a write, the delay doubles every `POLLS_PER_DOUBLING` requests.
+FREE_POLLS, POLLS_PER_DOUBLING, MAX_LATENCY = 100, 20, 2_000_000
+#: After `FREE_CLOCK_READS` consecutive clock reads, each read takes simulated time, so that busy loops end.
+FREE_CLOCK_READS, CLOCK_READ_LATENCY = 300, 100_000
+#: One sleep adds at most `MAX_COUNTED_SLEEP` toward the time limit. Sleeps of `ENDLESS_SLEEP` or more are ignored.
+MAX_COUNTED_SLEEP, ENDLESS_SLEEP = 60_000_000, 30 * 86_400_000_000
+#: Real seconds that a process must wait for something unknown before simulated time follows the wall clock.
+GRACE_SECONDS = 0.02
+#: Real seconds between two scans of the processes. A request or a sleep triggers a scan immediately.
+MIN_SCAN_INTERVAL, MAX_SCAN_INTERVAL = 0.001, 0.016
+#: Event loop iterations that it takes for a request to reach its handler, or for a response to reach its socket.
+FLUSH_ITERATIONS = 16
+
+
+@dataclass(eq=False)
+class CommandTimer:
+    pid: int
+    until: Micros
+    is_sleep: bool  # False for the time limit of `timeout`
+
+
+class CommandClock:
+    """The clock of a user's command. With `paced`, its waits also take real time, at the pacer's speed."""
+
+    def __init__(self, server: ServerState, folder: Path, paced: bool) -> None:
+        self.server, self.pacer, self.simulation = server, server.pacer, server.simulation
+        self.folder, self.paced = folder, paced
+        self.root_pid: int | None = None  # the command's main process
+        self.ignored_pids: set[int] = set()  # its threads and children that are not part of the command
+        self.known_pids: set[int] = set()  # all of the command's processes, including orphans
+        self.latency: Micros = 0
+        self.open_requests = 0
+        self.waited: Micros = 0  # the waiting time that counts toward `limit`
+        self.limit: Micros | None = None
+        self.timed_out = asyncio.Event()  # set when `limit` is reached or the simulation stops
+        self.is_stopped = False
+        self.slept_at: Micros = -1  # when the command's last sleep ended
+        self.real_time: dict[str, Micros] = {}  # time that followed the wall clock, by the waiting program's name
+        self._timers: list[CommandTimer] = []
+        self._poll_count = self._read_count = self._activity_count = 0
+        self._host_crashed = False
+        self._scan_due = asyncio.Event()
+        self._published_second = -1
+
+    def track(self, root: int | None, ignored: set[int], latency: Micros, limit: Micros | None) -> None:
+        """Track the process `root`: from now on, time passes when it and its descendants are waiting."""
+        self.root_pid, self.ignored_pids, self.latency, self.limit = root, ignored, latency, limit
+        self.known_pids, self.waited, self.real_time, self.is_stopped = set(), 0, {}, False
+        self.timed_out.clear()
+        self._poll_count = self._read_count = 0
+
+    # -- requests from the command --
+    def next_request_delay(self, writes: bool) -> Micros:
+        self._poll_count = 0 if writes else self._poll_count + 1
+        self._read_count = 0
+        self._wake()
+        if self._poll_count <= FREE_POLLS:
+            return self.latency
+        return min(
+            int(REQUEST_LATENCY * 2 ** min((self._poll_count - FREE_POLLS) / POLLS_PER_DOUBLING, 20)), MAX_LATENCY
+        )
+
+    def start_epoch(self) -> None:
+        if self.pacer.epoch is None:
+            self.pacer.epoch = self.pacer.current_timestamp() - self.simulation.now * 1000
+            self._write_time_file()
+
+    def _wake(self) -> None:
+        self._activity_count += 1
+        self._scan_due.set()
+
+    def record_sleep(self) -> None:
+        self.slept_at, self._poll_count, self._read_count = self.simulation.now, 0, 0
+
+    async def _serve_client(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        """Read `KIND MICROSECONDS` and reply with the current time. Close the connection after that duration."""
+        with suppress(ValueError, OSError, asyncio.CancelledError):
+            kind, duration = (await reader.readline()).split()
+            self._read_count += 1
+            self.start_epoch()
+            if kind == b"now" and self._read_count > FREE_CLOCK_READS:
+                self._wake()
+                await self.pacer.wait_until(bool, CLOCK_READ_LATENCY)
+            writer.write(b"%d\n" % self.pacer.current_timestamp())
+            if kind != b"now":
+                await self._await_timer(
+                    CommandTimer(_peer_pid(writer), self.simulation.now + int(duration), kind == b"sleep"), reader
+                )
+        writer.close()
+
+    async def _await_timer(self, timer: CommandTimer, reader: asyncio.StreamReader) -> None:
+        due = asyncio.ensure_future(self.pacer.wait_until(bool, timer.until - self.simulation.now, drives=False))
+        disconnected = asyncio.ensure_future(reader.read(1))
+        self._timers.append(timer)
+        self.known_pids.add(timer.pid)
+        self._wake()
+        try:
+            await asyncio.wait([due, disconnected], return_when=asyncio.FIRST_COMPLETED)
+            if due.done() and timer.is_sleep:
+                self.record_sleep()
+        finally:
+            self._timers.remove(timer)
+            due.cancel()
+            if not disconnected.cancel():
+                disconnected.exception()
+
+    def _write_time_file(self) -> None:
+        """Write the current second to a file for bash, which cannot open a Unix socket."""
+        if (
+            self.pacer.epoch is not None
+            and (second := self.pacer.current_timestamp() // 10**9) != self._published_second
+        ):
+            self._published_second = second
+            (self.folder / f"{TIME_FILE}.new").write_text(f"{second}\n")
+            (self.folder / f"{TIME_FILE}.new").replace(self.folder / TIME_FILE)
+
+    def _on_event(self, recorded: Recorded) -> None:
+        self._host_crashed |= type(recorded.event) is HostCrashed
+
+    # -- the loop --
+    async def run(self, ready: asyncio.Event) -> None:
+        unix_server = await asyncio.start_unix_server(self._serve_client, self.folder / CLOCK_SOCKET)
+        try:
+            (self.folder / CLOCK_SOCKET).chmod(0o600)
+            self._write_time_file()
+            self.pacer.after_advance.append(self._write_time_file)
+            self.simulation.trace.listeners.append(self._on_event)
+            ready.set()
+            await self._run_loop()
+        finally:
+            unix_server.close()
+            for name in (CLOCK_SOCKET, TIME_FILE):
+                (self.folder / name).unlink(missing_ok=True)
+
+    async def _run_loop(self) -> None:
+        idle_since: float | None = None  # the start of the real time spent blocked that is not simulated yet
+        in_real_time, interval = False, MIN_SCAN_INTERVAL
+        while True:
+            self._scan_due.clear()
+            activity_count, blocked = self._activity_count, await self._blocked_processes()
+            now, is_paced = time.monotonic(), self.paced and not self.pacer.paused
+            if blocked is None or self.is_stopped or self._activity_count != activity_count:
+                idle_since, in_real_time = None, False
+            elif not (waiter_name := self._unknown_waiter(blocked)) and not is_paced:
+                await self._jump()
+                idle_since, in_real_time, interval = None, False, MIN_SCAN_INTERVAL
+                continue
+            elif idle_since is None:
+                idle_since = now
+            # A zombie means that its parent is polling for the exit, as `subprocess.run(timeout=...)` does.
+            elif (
+                in_real_time
+                or not waiter_name
+                or now - idle_since > GRACE_SECONDS * (10 if _has_zombie(blocked) else 1)
+            ):
+                if not self.pacer.paused:
+                    in_real_time = await self._follow_wall_clock(
+                        round((now - idle_since) * 1e6 * self.pacer.speed), waiter_name
+                    )
+                elif self.pacer.driving_waiters or any(timer.is_sleep for timer in self._timers):
+                    await self._jump()
+                idle_since = now if in_real_time else None
+            timer = asyncio.get_running_loop().call_later(interval, self._scan_due.set)
+            await self._scan_due.wait()
+            timer.cancel()
+            interval = min(interval * 2, MAX_SCAN_INTERVAL)
+            if self._activity_count != activity_count:
+                idle_since, in_real_time, interval = None, False, MIN_SCAN_INTERVAL
+
+    async def _blocked_processes(self) -> dict[int, ProcessSnapshot] | None:
+        """Return the command's processes if all are blocked, or None if one of them or the server is still working."""
+        if self.root_pid is None:
+            return None
+        first_scan = self.scan_processes()
+        root = first_scan.get(self.root_pid)
+        has_exited = processes.AVAILABLE and (not root or root.has_ended)
+        if has_exited or any(process.is_working for process in first_scan.values()):
+            return None
+        for _ in range(FLUSH_ITERATIONS):
+            await asyncio.sleep(0)
+        # A docker CLI without an open request is between two polls, which `cli_wait` already puts on simulated time.
+        cli_count = sum(process.name == "docker" for process in self._externally_waiting(first_scan))
+        return (
+            first_scan
+            if cli_count <= self.open_requests and self.root_pid and first_scan == self.scan_processes()
+            else None
+        )
+
+    def scan_processes(self) -> dict[int, ProcessSnapshot]:
+        if not processes.AVAILABLE or self.root_pid is None:
+            return {}
+        tree = processes.read_tree([self.root_pid, *self.known_pids], self.ignored_pids)
+        self.known_pids = set(tree)
+        return tree
+
+    def _externally_waiting(self, blocked: dict[int, ProcessSnapshot]) -> list[ProcessSnapshot]:
+        """Return the processes that wait neither for the clock nor for another process of the command."""
+        alive = {pid: process for pid, process in blocked.items() if not process.has_ended}
+        sleeping = {timer.pid for timer in self._timers}
+        return [
+            process
+            for pid, process in alive.items()
+            if not any(child in alive for child in process.children)
+            if pid not in sleeping and (not process.waits_on_pipe or self._is_test_process(pid))
+        ]
+
+    def _is_test_process(self, pid: int | None) -> bool:
+        """Return whether the process is a test that runs the server in one of its own threads."""
+        return pid == self.root_pid and bool(self.ignored_pids)
+
+    def _unknown_waiter(self, blocked: dict[int, ProcessSnapshot]) -> str:
+        """Return the name of a program that waits for something other than the server, or "" if there is none."""
+        waiting, driving = self._externally_waiting(blocked), self.pacer.driving_waiters
+        # A multithreaded program may be waiting for its own timer while it reads a stream.
+        stream_readers = sum(process.name == "docker" or len(process.states) == 1 for process in waiting)
+        streams = min(max(self.open_requests - driving, 0), stream_readers)
+        if len(waiting) > driving + streams:
+            return next((process.name for process in waiting if process.name != "docker"), "docker")
+        has_timer = any(timer.is_sleep or blocked for timer in self._timers)
+        return "" if driving or has_timer or (streams and self.limit is not None) else "the command"
+
+    async def _jump(self) -> None:
+        """Advance as fast as possible to the earliest timer, or toward the time limit if there is no timer."""
+        started_at = self.simulation.now
+        deadlines = [timer.until for timer in self._timers if timer.until - started_at < ENDLESS_SLEEP]
+        remaining = MAX_COUNTED_SLEEP if self.limit is None else self.limit - self.waited
+        await self._drive(min(deadlines, default=started_at + remaining))
+        elapsed = self.simulation.now - started_at
+        self._count_toward_limit(min(elapsed, MAX_COUNTED_SLEEP) if deadlines else elapsed)
+
+    async def _follow_wall_clock(self, duration: Micros, waiter_name: str) -> bool:
+        """Advance by `duration`, which has passed in real time. Return False if the advance was interrupted."""
+        started_at = self.simulation.now
+        await self._drive(started_at + duration)
+        if waiter_name:
+            self.real_time[waiter_name] = self.real_time.get(waiter_name, 0) + self.simulation.now - started_at
+        return self.simulation.now == started_at + duration
+
+    def _count_toward_limit(self, waited: Micros) -> None:
+        self.waited += waited
+        if (self.limit is not None and self.waited >= self.limit) or self.simulation.stopped:
+            self.is_stopped = True
+            self.timed_out.set()
+
+    async def _drive(self, to: Micros) -> None:
+        """Advance to the time `to`, or until something happens that the command may react to."""
+        watched = bool(self.open_requests or self.pacer.driving_waiters)
+        streams = [queue for host in self.server.hosts.values() for queue in host.events.subscribers]
+        self._host_crashed, activity_count = False, self._activity_count
+
+        def interrupted() -> bool:
+            has_events = any(queue.qsize() for queue in streams)
+            return (watched and self._host_crashed) or self._activity_count != activity_count or has_events
+
+        await self.pacer.drive(to, interrupted, watched)
+        for _ in range(FLUSH_ITERATIONS):
+            await asyncio.sleep(0)
+
+
+def _peer_pid(writer: asyncio.StreamWriter) -> int:
+    """Return the ID of the process at the other end of the connection, or 0 if it is not available."""
+    if sys.platform != "linux":
+        return 0
+    credentials = writer.get_extra_info("socket").getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12)
+    return int.from_bytes(credentials[:4], sys.byteorder)
+
+
+def _has_zombie(blocked: dict[int, ProcessSnapshot]) -> bool:
+    return any(process.has_ended for process in blocked.values())

@@ -1,0 +1,189 @@
+"""Injects faults into a running server and controls its clock, for `swarmsim inject` and the pytest fixture."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from typing import Any
+
+from starlette.requests import ClientDisconnect, Request
+from starlette.types import Receive, Scope, Send
+
+from swarmsim.api.values import Micros, format_duration, parse_duration
+from swarmsim.errors import ApiError, SwarmsimError
+from swarmsim.runner.result import Result
+from swarmsim.runner.timeline import EntryState
+from swarmsim.scenario.schema import TEN_YEARS
+from swarmsim.scenario.vocabulary import did_you_mean, format_names
+from swarmsim.scenario.writer import as_file
+from .protocol import error_response, json_response, read_body
+from .state import ServerState
+
+COMMANDS = ("endpoint", "inject", "heal", "pause", "resume", "step", "speed", "status", "export", "report")
+#: `settle` gives up after this much simulated time.
+SETTLE_TIMEOUT: Micros = 3_600_000_000
+
+
+class Control:
+    """The control commands of a server, and the ASGI application of its control socket.
+
+    `POST /NAME` calls the method NAME, with the request's JSON object as keyword arguments.
+    """
+
+    def __init__(self, server: ServerState) -> None:
+        self.server = server
+        self.simulation = server.simulation
+        self.pacer = server.pacer
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        name = scope["path"].removeprefix("/")
+        try:
+            if name not in COMMANDS or scope["method"] != "POST":
+                raise SwarmsimError("this socket is for `swarmsim inject`; `swarmsim env` shows those of the hosts")
+            body = await read_body(Request(scope, receive))
+            try:
+                # Calling a coroutine function only checks the arguments. It runs when it is awaited.
+                coroutine = getattr(self, name)(**json.loads(body))
+            except (TypeError, ValueError) as error:
+                raise SwarmsimError(str(error)) from None
+            response = json_response(await coroutine)
+        except (SwarmsimError, ApiError, ClientDisconnect) as error:
+            response = error_response(400, str(error))
+        except Exception as error:
+            response = error_response(500, self.server.report_bug(error, f"swarmsim inject {name}"))
+        await response(scope, receive, send)
+
+    async def endpoint(self, host: str | None = None) -> str:
+        """Return the value of DOCKER_HOST for a host, by default the first one."""
+        listeners = self.server.listeners
+        if host is not None and host not in listeners:
+            suggestion = did_you_mean(host, listeners)
+            advice = f"did you mean `{suggestion}`?" if suggestion else f"the hosts are {format_names(list(listeners))}"
+            raise SwarmsimError(f"there is no host `{host}`; {advice}")
+        return listeners[host or next(iter(listeners))].url
+
+    # -- faults --
+    async def inject(self, words: Mapping[str, Any]) -> str:
+        """Start a timeline entry, such as `{"crash": "w1", "for": "30s"}`, and return a line that describes it."""
+        self.pacer.sync()
+        try:
+            state = self.simulation.act(words)
+        except SwarmsimError as error:
+            raise SwarmsimError(str(error).replace("<action>: ", "")) from None
+        message = f"{self._format_now()}: {self._describe(state)}"
+        await self.pacer.step(1)  # lets any hosts that the entry takes down close their sockets
+        if not state.entry.is_fault:
+            await self.pacer.wait_until(lambda: state.ended_at is not None)
+            if state.error:
+                raise SwarmsimError(state.error)
+        return message
+
+    async def heal(self, host: str | None = None) -> str:
+        """End the faults that have no duration: all of them, or only those that affect `host`."""
+        await self.endpoint(host)
+        self.pacer.sync()
+        faults = self.simulation.active(host)
+        ended = self.simulation.heal(host)
+        await self.pacer.wait_until(lambda: ended.callbacks is None)
+        await self.pacer.step(1)
+        lines = [f"{self._format_now()}: ended {self._describe(state)}" for state in faults] or ["no fault to end"]
+        timed = [state for state in self._active_faults() if state.entry.duration_range is not None]
+        return "\n".join([*lines, *(f"ends by itself: {self._describe(state)}" for state in timed)])
+
+    def _active_faults(self) -> list[EntryState]:
+        states = self.simulation.timeline.states.values()
+        return [
+            state for state in states if state.entry.is_fault and state.fired_at is not None and state.ended_at is None
+        ]
+
+    def _targets(self, state: EntryState) -> tuple[str, ...]:
+        return self.simulation.timeline.targets.get(state.entry.label, ())
+
+    def _describe(self, state: EntryState) -> str:
+        duration_range = state.entry.duration_range if state.entry.is_fault and state.ended_at is None else None
+        duration_text = (
+            f" for {'..'.join(dict.fromkeys(map(format_duration, duration_range)))}" if duration_range else ""
+        )
+        verb, action = state.entry.verb, state.entry.action
+        hosts = format_names(list(self._targets(state)))
+        if action.selector_fields[verb] == "nodes":
+            return f"{verb} {hosts}{duration_text}"
+        return f"{verb} {getattr(action, verb)}{f' on {hosts}' if hosts else ''}{duration_text}"
+
+    # -- time --
+    def _format_now(self) -> str:
+        return f"{self.simulation.now / 1e6:.1f} s"
+
+    async def pause(self) -> str:
+        self.pacer.set_paused(True)
+        return await self.status()
+
+    async def resume(self) -> str:
+        self.pacer.set_paused(False)
+        return await self.status()
+
+    async def speed(self, speed: float) -> str:
+        self.pacer.set_speed(speed)
+        return await self.status()
+
+    async def step(self, duration: str) -> str:
+        """Simulate `duration` as fast as possible."""
+        try:
+            length = parse_duration(duration)
+        except ValueError as error:
+            raise SwarmsimError(f"step: {error}") from None
+        if self.simulation.now + length >= TEN_YEARS:
+            raise SwarmsimError("step: a simulation lasts at most ten years")
+        await self.pacer.step(length)
+        return await self.status()
+
+    async def status(self) -> str:
+        pacer = self.pacer
+        pacer.sync()
+        state = f"paused (speed {pacer.speed:g})" if pacer.paused else f"running at speed {pacer.speed:g}"
+        if self.simulation.stopped:
+            state = f"stopped because of {self.simulation.stopped}"
+        elif pacer.actual_speed is not None and not pacer.paused:
+            state += f", but it cannot keep up and reaches {pacer.actual_speed:.3g}"
+        leader = self.simulation.cluster.leader()
+        headline = f"{self._format_now()}: {state}; {f'{leader} is the leader' if leader else 'there is no leader'}"
+        return "\n".join([headline, *(f"in force: {self._describe(state)}" for state in self._active_faults())])
+
+    # -- results --
+    async def result(self, file: str = "Scenario") -> Result:
+        """Return the result so far. `file` is the name under which its scenario would be saved."""
+        self.pacer.sync()
+        return self.simulation.result(file)
+
+    async def settle(self) -> Result:
+        """Let time pass until every check is decided, and return the result."""
+        step, waited = 5_000_000, 0
+        while (result := await self.result()).state == "UNKNOWN" and waited < SETTLE_TIMEOUT:
+            await self.pacer.step(step, lambda: bool(self.simulation.stopped))
+            step, waited = step * 2, waited + step
+        return result
+
+    async def export(self, file: str) -> dict[str, str]:
+        """Return the text of a scenario that replays the run so far, to be saved as `file`, and the run's digest."""
+        result = await self.result(file)
+        return {"text": scenario_text(result), "digest": result.digest}
+
+    async def report(self) -> dict[str, Any]:
+        result = await self.result()
+        text = "\n".join([*report_lines(result), "save it for replay: swarmsim inject save FILE"])
+        return {"text": text, "exit_code": result.exit_code}
+
+
+def report_lines(result: Result) -> list[str]:
+    """Return the report of an unsaved run. The last line, the command that repeats the run, is omitted."""
+    from swarmsim.analysis.report.page import full_lines
+
+    return [line.text for line in full_lines(result)[:-1]]
+
+
+def scenario_text(result: Result, data: dict[str, Any] | None = None) -> str:
+    comments = [
+        f"Question: {result.scenario.question or 'what happens?'}",
+        "Recorded by `swarmsim serve`, without the contents of secrets.",
+    ]
+    return as_file(data or result.scenario.data, comments, result.stamp)

@@ -1,0 +1,101 @@
+"""Records a daemon's events for `docker events`: changes that its manager commits, and activity on its host.
+
+Follows daemon/events.go in moby.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from collections.abc import Callable
+from typing import Any
+
+from swarmsim.api import docker_json as dj
+from swarmsim.api.docker_json.formats import omit_empty
+from swarmsim.api.objects import Config, Network, Node, Secret, Service
+from swarmsim.api.specs import Replicated
+from swarmsim.swarm.store.actions import Change
+from swarmsim.world.node import SwarmNode
+
+DaemonEvent = dict[str, Any]
+
+#: The number of past events that a daemon keeps.
+MAX_PAST_EVENTS = 256
+OBJECT_TYPES = {Node: "node", Service: "service", Network: "network", Secret: "secret", Config: "config"}
+
+
+class EventLog:
+    """The recent events of one daemon, and their subscribers. `now` returns the current timestamp."""
+
+    def __init__(self, node: SwarmNode, now: Callable[[], int]) -> None:
+        self.node = node
+        self.now = now
+        self.past: deque[DaemonEvent] = deque(maxlen=MAX_PAST_EVENTS)
+        self.subscribers: list[asyncio.Queue[DaemonEvent]] = []
+        self.stats_candidates: list[
+            asyncio.Queue[DaemonEvent]
+        ] = []  # subscribers with the same filter as `docker stats`
+        self.stats_subscriber: asyncio.Queue[DaemonEvent] | None = (
+            None  # the latest candidate confirmed as `docker stats`
+        )
+        node.on_commit = self._on_commit
+        if node.store is not None:
+            node.store.observer = self._on_commit
+
+    def _on_commit(self, changes: list[Change]) -> None:
+        for change in changes:
+            new, kind = change.new, OBJECT_TYPES.get(type(change.new))
+            if kind is None or not self.node.registered:  # a starting manager is only replaying its log
+                continue
+            name = (new.description.hostname if new.description else "") if kind == "node" else new.name
+            attributes = {"name": name}
+            if change.kind.name == "UPDATE" and change.old is not None:
+                before, after = _reported_fields(change.old), _reported_fields(new)
+                for key, value in after.items():
+                    if value and value != before[key]:
+                        attributes |= omit_empty(**{f"{key}.old": before[key], f"{key}.new": value})
+            id = dj.docker_id(new.id) if kind == "node" else new.id
+            self.publish(kind, change.kind.name.lower(), id, attributes, "swarm")
+
+    def end_stats_stream(self) -> None:
+        """End the event stream of `docker stats`. An empty event wakes up its handler."""
+        if (
+            self.stats_subscriber is not None
+            and self.stats_subscriber in self.subscribers
+            and not self.stats_subscriber.full()
+        ):
+            self.subscribers.remove(self.stats_subscriber)
+            self.stats_subscriber.put_nowait({})
+
+    def publish(self, kind: str, action: str, id: str, attributes: dict[str, str], scope: str = "local") -> None:
+        timestamp, actor = self.now(), {"ID": id, "Attributes": dict(sorted(attributes.items()))}
+        event = {
+            "Type": kind,
+            "Action": action,
+            "Actor": actor,
+            "scope": scope,
+            "time": timestamp // 10**9,
+            "timeNano": timestamp,
+        }
+        if kind in ("container", "image"):  # legacy fields from API 1.21
+            event |= omit_empty(status=action, id=id, **{"from": attributes.get("image")})
+        self.past.append(event)
+        for queue in list(self.subscribers):
+            if queue.full():
+                self.subscribers.remove(queue)
+            else:
+                queue.put_nowait(event)
+
+
+def _reported_fields(obj: Any) -> dict[str, str]:
+    """Return the fields whose old and new values appear in an update event."""
+    if isinstance(obj, Node):
+        values = {"availability": obj.spec.availability, "desiredrole": obj.spec.desired_role, "role": obj.role}
+        return {key: value.name.lower() for key, value in {**values, "state": obj.status.state}.items()}
+    if isinstance(obj, Service):
+        return {
+            "image": obj.spec.task.container.image,
+            "replicas": str(obj.spec.mode.replicas) if isinstance(obj.spec.mode, Replicated) else "",
+            "updatestate": obj.update_status.state.name.lower() if obj.update_status else "",
+        }
+    return {}

@@ -1,0 +1,79 @@
+"""The route for `docker events`, which filters and streams the events that `event_log.py` records."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncGenerator
+from contextlib import suppress
+
+from swarmsim.scenario.steps.daemon.api_filters import Filters, invalid
+from swarmsim.world.sim.registry import repository
+from ..event_log import OBJECT_TYPES, DaemonEvent
+from ..protocol import DaemonRequest, Routes, StreamResponse, encode_json, parse_unix_time
+
+#: A client that falls this many events behind is disconnected.
+MAX_BACKLOG = 10_000
+_ACTOR_FILTERS = (*OBJECT_TYPES.values(), "daemon", "container", "volume", "plugin")
+
+
+def _matches(filters: Filters, event: DaemonEvent) -> bool:
+    actor = event["Actor"]
+    image = actor["Attributes"].get("name" if event["Type"] == "image" else "image", "")
+    # These actions are followed by a colon and details, so they are matched by prefix.
+    by_prefix = {"health_status", "exec_create", "exec_start"}.intersection(filters["event"])
+    return (
+        filters.exact("type", event["Type"])
+        and (filters.prefix if by_prefix else filters.exact)("event", event["Action"])
+        and filters.exact("image", actor["ID"], image, repository(actor["ID"]), repository(image))
+        and filters.exact("scope", event["scope"])
+        and filters.has_labels(actor["Attributes"])
+        and all(filters.prefix(key, actor["ID"], actor["Attributes"].get("name", "")) for key in _ACTOR_FILTERS)
+    )
+
+
+async def stream_events(call: DaemonRequest) -> StreamResponse:
+    since, until, filters = (
+        parse_unix_time(call.query, "since"),
+        parse_unix_time(call.query, "until"),
+        Filters(call.query, None),
+    )
+    if since is not None and until is not None and until < since:
+        raise invalid(f"`since` time ({call.query['since']}) cannot be after `until` time ({call.query['until']})")
+    # `connection.py` explains why `docker stats` has to be recognized.
+    may_be_stats = call.from_cli and call.query == {"filters": '{"type":{"container":true}}'}
+    log = call.local.events
+
+    def is_selected(event: DaemonEvent) -> bool:
+        in_range = (since is None or since <= event["timeNano"]) and (until is None or event["timeNano"] <= until)
+        return in_range and _matches(filters, event)
+
+    async def end_at_until(queue: asyncio.Queue[DaemonEvent]) -> None:
+        if until is not None:
+            await call.pacer.wait_for_timestamp(until)
+            await queue.put({})
+
+    async def lines() -> AsyncGenerator[bytes, None]:
+        queue: asyncio.Queue[DaemonEvent] = asyncio.Queue(MAX_BACKLOG)
+        past = [] if since is None and until is None else list(log.past)
+        log.subscribers.append(queue)
+        if may_be_stats:
+            log.stats_candidates.append(queue)
+        end_task = asyncio.ensure_future(end_at_until(queue))
+        try:
+            yield b""
+            for event in filter(is_selected, past):
+                yield encode_json(event)
+            while (queue in log.subscribers or not queue.empty()) and (event := await queue.get()):
+                if event and is_selected(event):
+                    yield encode_json(event)
+        finally:
+            end_task.cancel()
+            if may_be_stats:
+                log.stats_candidates.remove(queue)
+            with suppress(ValueError):
+                log.subscribers.remove(queue)
+
+    return StreamResponse(lines(), "application/json")
+
+
+ROUTES: Routes = {"GET /events": stream_events}

@@ -1,0 +1,161 @@
+"""Routes that list and inspect networks (moby api/server/router/network, daemon/network.go)."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from swarmsim.api import docker_json as dj
+from swarmsim.api.objects import Network, Node
+from swarmsim.api.states import TaskState
+from swarmsim.errors import ApiError
+from swarmsim.scenario.steps.daemon import local_networks as local
+from swarmsim.scenario.steps.daemon.api_filters import Filters, boolean, invalid
+from swarmsim.scenario.steps.daemon.rules import STATS_TIMEOUT, LeaderView
+from ..container_json import mac_address, name_of, networks_of, task_name
+from ..protocol import DaemonRequest, Routes
+
+_BRIDGE_OPTIONS = {
+    "bridge": {
+        **dict.fromkeys(("bridge.default_bridge", "bridge.enable_icc", "bridge.enable_ip_masquerade"), "true"),
+        **{"bridge.host_binding_ipv4": "0.0.0.0", "bridge.name": "docker0", "driver.mtu": "1500"},
+    },
+    local.GATEWAY_BRIDGE: {
+        "bridge.enable_icc": "false",
+        "bridge.enable_ip_masquerade": "true",
+        "bridge.name": local.GATEWAY_BRIDGE,
+    },
+}
+
+
+async def _view_if_possible(call: DaemonRequest) -> LeaderView | None:
+    """Return the swarm's state, or None if it is unavailable. Local networks are listed even then."""
+    try:
+        return await call.view(STATS_TIMEOUT)
+    except ApiError:
+        return None
+
+
+async def list_networks(call: DaemonRequest) -> Any:
+    filters = Filters(call.query, ("dangling", "driver", "id", "label", "name", "scope", "type"))
+    for value in filters["type"]:
+        if value not in ("builtin", "custom"):
+            raise invalid(f"invalid filter: 'type'='{value}'")
+    dangling = filters["dangling"]
+    if len(dangling) > 1:
+        raise invalid('got more than one value for filter key "dangling"')
+    if dangling and dangling[0] not in ("", "0", "false", "1", "true"):
+        raise invalid('invalid value for filter \'dangling\', must be "true" (or "1") or "false" (or "0")')
+    view = await _view_if_possible(call)
+    used = (
+        {attachment.target for service in view.all("service") for attachment in service.spec.task.networks}
+        if view
+        else set()
+    )
+    matches = []
+    for candidate in (*local.swarm_networks(call.daemon, view), *local.local_networks(call.daemon)):
+        data = _network_to_json(call, candidate)
+        built_in = candidate.name in local.PREDEFINED
+        in_use = built_in or candidate.spec.ingress or candidate.name in (*used, local.GATEWAY_BRIDGE)
+        if (
+            filters.exact("driver", data["Driver"])
+            and filters.exact("scope", data["Scope"])
+            and filters.exact("type", "builtin" if built_in else "custom")
+            and filters.exact("dangling", *(("0", "false") if in_use else ("", "1", "true")))
+            and filters.pattern("id", candidate.id)
+            and filters.pattern("name", candidate.name)
+            and filters.has_labels(candidate.spec.labels)
+        ):
+            matches.append(data)
+    return matches
+
+
+async def inspect_network(call: DaemonRequest) -> Any:
+    if not call.id:
+        return await list_networks(call)
+    verbose, scope = boolean(call.query, "verbose"), call.query.get("scope", "")
+    candidates = local.local_networks(call.daemon) if scope in ("", "local") else []
+    view = None
+    if scope in ("", "swarm") and not any(call.id in (candidate.id, candidate.name) for candidate in candidates):
+        view = await _view_if_possible(call)
+        # With `scope=swarm`, `bridge` and `host` mean the swarm's network objects, which services refer to.
+        candidates += view.all("network") if view and scope else local.swarm_networks(call.daemon, view)
+    match = local.find_network(candidates, call.id)
+    data = _network_to_json(call, match) | _attachment_fields(call, match)
+    if verbose and view is not None:
+        data["Services"] = _services_on(view, match)
+    return data
+
+
+def _network_to_json(call: DaemonRequest, network: Network) -> dict[str, Any]:
+    data = dj.network_to_json(network, call.clock)
+    if local.is_local(network):
+        bridge_options = {
+            f"com.docker.network.{key}": value for key, value in _BRIDGE_OPTIONS.get(network.name, {}).items()
+        }
+        data |= {
+            "Scope": "local",
+            "Containers": {},
+            "Options": data["Options"] or bridge_options,
+            "Labels": data["Labels"] or {},
+        }
+    return data
+
+
+def _attachment_fields(call: DaemonRequest, network: Network) -> dict[str, Any]:
+    """Return an overlay network's endpoints on this host and its peers, or {} if this host is not attached."""
+    cluster, addresses = call.daemon.cluster, {}
+    for name, host in cluster.nodes.items():
+        node = (
+            cluster.store_recorder.last_recorded(Node, host.identity.node_id)
+            if host.identity and host.host.up
+            else None
+        )
+        for attachment in node.attachments if node else ():
+            if attachment.network_id == network.id and attachment.addresses:
+                addresses[name] = attachment.addresses[0]
+    if call.daemon.name not in addresses:
+        return {}
+
+    def endpoint(owner: str, name: str, address: str) -> dict[str, str]:
+        fields = {"Name": name, "EndpointID": dj.hex_id(owner + network.id), "MacAddress": mac_address(address)}
+        return fields | {"IPv4Address": address, "IPv6Address": ""}
+
+    endpoints = {
+        dj.container_id(container.task): endpoint(container.task, name_of(container), address)
+        for container in call.local.engine.running()
+        for attached, address in networks_of(cluster, container)
+        if attached.id == network.id
+    }
+    balancer = f"{network.name}-sbox" if network.spec.ingress else f"lb-{network.name}"
+    endpoints[balancer] = endpoint(call.daemon.name, f"{network.name}-endpoint", addresses[call.daemon.name])
+    peers = [{"Name": dj.hex_id(f"peer {name}")[:12], "IP": cluster.nodes[name].addr} for name in addresses]
+    return {"Containers": endpoints, "Peers": peers, "Labels": dict(network.spec.labels)}
+
+
+def _services_on(view: LeaderView, network: Network) -> dict[str, Any]:
+    services, hosts = {}, {node.id: node.status.addr for node in view.all("node")}
+    for service in view.all("service"):
+        vip = dict(service.endpoint.virtual_ips if service.endpoint else ()).get(network.id, "")
+        endpoints = [
+            {
+                "Name": task_name(task),
+                "EndpointID": dj.hex_id(task.id + network.id),
+                "EndpointIP": cidr.partition("/")[0],
+            }
+            | {"Info": {"Host IP": hosts.get(task.node_id, "")}}
+            for task in view.all("task", services=(service.id,))
+            for attachment in task.networks
+            if attachment.network_id == network.id and task.state is TaskState.RUNNING
+            for cidr in attachment.addresses
+        ]
+        if vip or endpoints:
+            services[service.name] = {
+                "VIP": vip.partition("/")[0] or "<nil>",
+                "Ports": [],
+                "LocalLBIndex": 0,
+                "Tasks": endpoints,
+            }
+    return services
+
+
+ROUTES: Routes = {"GET /networks": list_networks, "GET /networks/{id:path}": inspect_network}

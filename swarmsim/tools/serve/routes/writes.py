@@ -1,0 +1,184 @@
+"""Routes that change the swarm.
+
+Each request becomes an `api` step in the simulation's timeline, so it can be replayed.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from bisect import bisect_right
+from datetime import datetime
+from functools import partial
+from typing import Any
+from urllib.parse import quote, urlencode
+
+from starlette.responses import Response
+
+from swarmsim.api import docker_json as dj
+from swarmsim.api.objects import Secret
+from swarmsim.api.values import Micros
+from swarmsim.errors import ApiError
+from swarmsim.scenario.compose.units import duration as go_duration
+from swarmsim.scenario.steps.api_references import names_in
+from swarmsim.scenario.steps.daemon import api_writes as writes
+from swarmsim.scenario.steps.daemon.api_filters import Filters, Query, invalid
+from swarmsim.scenario.steps.daemon.api_local import LOCAL_WRITES, PullImage, PushImage
+from swarmsim.scenario.steps.daemon.local_networks import is_local
+from swarmsim.world.sim import rng
+from ..api_versions import adjust_for_version
+from ..protocol import DaemonRequest, Routes, check_content_type, json_response, read_body
+
+#: The delay before the response to a write. The allocator changes the object's version within milliseconds of a write,
+#: sooner than a real client could read it. Without the delay, a client's next update would be out of sequence.
+RESPONSE_DELAY: Micros = 30_000
+
+_WRITES = writes.WRITES | LOCAL_WRITES
+_ADJECTIVES = ("brave", "calm", "eager", "gentle", "happy", "keen", "lucid", "modest", "quirky", "serene", "witty")
+_SURNAMES = ("babbage", "curie", "dijkstra", "euler", "hopper", "knuth", "lamport", "liskov", "noether", "turing")
+
+
+async def handle_write(route: str, call: DaemonRequest) -> Response:
+    kind, query = writes.WRITES[route], call.query
+    raw = await read_body(call.request)
+    body = None
+    if kind.has_body:
+        check_content_type(call.request, raw)
+        body = dj.parse_body(raw)
+    if kind is writes.PruneNetworksWrite and (filters := Filters(query, None))["until"]:
+        query = {**query, "before": str(created_before(call, filters))}
+    warnings = await adjust_for_version(call, kind, body)
+    step, result = await _perform_write(call, route, call.id, query, body)
+    call.connection.removed_a_service |= kind is writes.RemoveServiceWrite
+    await call.pacer.wait_until(bool, RESPONSE_DELAY)
+    return _response(call, step, result, warnings or None)
+
+
+async def perform_write(call: DaemonRequest, route: str, id: str = "", query: Query | None = None) -> Any:
+    """Add an `api` step to the simulation and return its result. The ID and the query default to the request's."""
+    return (await _perform_write(call, route, id or call.id, call.query if query is None else query, None))[1]
+
+
+async def _perform_write(
+    call: DaemonRequest, route: str, id: str, full_query: Query, body: Any
+) -> tuple[writes.Write, Any]:
+    kind, server = _WRITES[route], call.server
+    query = {key: full_query[key] for key in kind.parameters if full_query.get(key)}
+    step = kind(
+        writes.WriteRequest(id, query, body, images=server.images)
+    )  # raises an error if the request is malformed
+    call.pacer.sync()
+    line = route.replace("{id}", quote(id, safe="")) + (f"?{urlencode(query)}" if query else "")
+    entry = {"api": line, "via": call.daemon.name, **_step_settings(call, step)}
+    if names := names_in(call.daemon, line, body):
+        entry["names"] = names
+    state = server.simulation.act(entry)
+    await call.pacer.wait_until(lambda: state.ended_at is not None)
+    result, state.answer = state.answer, None  # an error's traceback would keep this request's body alive
+    if isinstance(result, ApiError):
+        raise result
+    return step, result
+
+
+def created_before(call: DaemonRequest, filters: Filters) -> Micros:
+    """Return the earliest simulated time that the `until` filter excludes: a duration, a date or a Unix time."""
+    now = call.server.simulation.now
+    if len(filters["until"]) > 1:
+        raise invalid("more than one until filter specified")
+    for text in filters["until"]:
+        try:
+            if re.fullmatch(r"[0-9.]+", text) and text != "0":
+                limit = int(float(text) * 1e9)
+            elif "-" in text[1:]:
+                limit = int(datetime.fromisoformat(text).timestamp() * 1e9)
+            else:
+                limit = call.clock(now) - 1000 * go_duration(text)
+        except (ValueError, OverflowError):
+            raise invalid(f'failed to parse value as time or duration: "{text}"') from None
+        return bisect_right(range(now + 1), limit, key=call.clock)
+    return now + 1
+
+
+def _step_settings(call: DaemonRequest, step: writes.Write) -> dict[str, Any]:
+    """Return the step's body and other settings, without secret contents, private keys or registry passwords."""
+    body, settings = step.request.body, dict[str, Any]()
+    if isinstance(step, writes.FileWrite) and step.kind == "secret":
+        body = dj.secret_spec_to_json(step.spec)
+        # Secrets from the initial scenario have their real contents, which an update must leave unchanged.
+        stored = call.daemon.cluster.store().by_name(Secret, step.spec.name)
+        if not (isinstance(step, writes.UpdateSecretWrite) and stored and stored.spec.data == step.spec.data):
+            settings = call.server.secret_placeholders.placeholder_for(step.spec.data)
+    elif isinstance(step, writes.InitSwarmWrite | writes.UpdateSwarmWrite):
+        body = _without_signing_key(body)
+    elif isinstance(step, writes.ServiceWrite | PullImage | PushImage):
+        if isinstance(step, writes.CreateServiceWrite) and not step.spec.name:
+            body = {key: value for key, value in body.items() if key.lower() != "name"} | {
+                "Name": _generate_service_name(call)
+            }
+        if call.has_credentials:
+            settings["with_registry_auth"] = True
+        if call.server.images:
+            settings["images"] = call.server.images
+    if not body:
+        return settings
+    return {"body": body if _survives_yaml(body) else json.dumps(body), **settings}
+
+
+def _without_signing_key(data: Any, depth: int = 3) -> Any:
+    if not isinstance(data, dict) or not depth:
+        return data
+    return {
+        key: "left out" if key.casefold() == "signingcakey" and value else _without_signing_key(value, depth - 1)
+        for key, value in data.items()
+    }
+
+
+def _survives_yaml(data: Any, depth: int = 12) -> bool:
+    """Return whether YAML can store `data` safely. It limits key length, and its versions disagree on exponents."""
+    if isinstance(data, dict):
+        return bool(depth) and all(len(key) < 100 and _survives_yaml(item, depth - 1) for key, item in data.items())
+    if isinstance(data, list):
+        return bool(depth) and all(_survives_yaml(item, depth - 1) for item in data)
+    return not isinstance(data, float) or repr(data).lstrip("-").replace(".", "").isdigit()
+
+
+def _generate_service_name(call: DaemonRequest) -> str:
+    simulation = call.server.simulation
+    random_source = rng.stream(simulation.seed, "service name", str(len(simulation.timeline.states)))
+    name = f"{random_source.choice(_ADJECTIVES)}_{random_source.choice(_SURNAMES)}"
+    return f"{name}{len(simulation.timeline.states)}" if name in simulation.known.services else name
+
+
+def _response(call: DaemonRequest, step: writes.Write, result: Any, warnings: list[str] | None) -> Response:
+    match step:
+        case writes.InitSwarmWrite():
+            return json_response(dj.docker_id(result.id))
+        case writes.CreateServiceWrite():
+            return json_response({"ID": result.id, "Warnings": warnings}, 201)
+        case writes.UpdateServiceWrite():
+            return json_response({"Warnings": warnings})
+        case writes.CreateSecretWrite():
+            return json_response({"ID": result.id}, 201)
+        case writes.RemoveSecretWrite() | writes.RemoveConfigWrite():
+            return Response(status_code=204)
+        case writes.CreateNetworkWrite():
+            _publish_network_events(call, "create", [result])
+            return json_response({"Id": result.id, "Warning": ""}, 201)
+        case writes.RemoveNetworkWrite():
+            _publish_network_events(call, "destroy", [result])
+            return Response(status_code=204)
+        case writes.PruneNetworksWrite():
+            _publish_network_events(call, "destroy", result)
+            return json_response({"NetworksDeleted": [network.name for network in result] or None})
+    return Response()
+
+
+def _publish_network_events(call: DaemonRequest, action: str, networks: list[Any]) -> None:
+    for network in filter(is_local, networks):
+        attributes = {"name": network.name, "type": network.spec.driver}
+        call.local.events.publish("network", action, network.id, attributes)
+
+
+ROUTES: Routes = {
+    route.replace("/networks/{id}", "/networks/{id:path}"): partial(handle_write, route) for route in writes.WRITES
+}

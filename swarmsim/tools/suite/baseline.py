@@ -1,0 +1,191 @@
+"""Implements `swarmsim test --baseline FILE`, which fails a scenario whose recovery times have grown.
+
+For each scenario file and service, the baseline stores the longest under-replicated time over all seeds, in seconds,
+from `history.downtime`. Each service has its own line, so a diff shows which one changed. A service that had not
+recovered by the end of a run is stored as "never", with its time so far under `until the run ended`.
+
+Older releases measured differently, and a file is compared using the method that it was recorded with:
+
+- Files not listed under `measured as downtime`: outages less than a second apart were not merged, and partitioned tasks
+  counted as serving.
+- Files not listed under `interrupted starts`: interrupted starts were not counted. A service that never recovered was
+  stored with its time so far, as if it had recovered.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field
+from math import inf
+from pathlib import Path
+from typing import Any
+
+from swarmsim.errors import SwarmsimError, describe_value, relative_path
+from swarmsim.files import encoding_of
+from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
+from swarmsim.version import __version__
+from .results import FileReport, SuiteRun
+
+#: An increase of up to this many seconds is always tolerated, whatever its percentage.
+MIN_INCREASE = 1.0
+NEVER = "never"
+
+Times = dict[str, float]  # seconds, by service
+
+
+@dataclass
+class Baseline:
+    """The contents of a baseline file."""
+
+    path: str
+    seeds: str  # the seeds that were measured, or "" if each file used its own seed
+    by_file: dict[str, Times] = field(default_factory=dict)  # keyed by the file's path relative to the baseline
+    measured_as_downtime: list[str] = field(default_factory=list)  # the files listed under `measured as downtime`
+    with_interrupted_starts: list[str] = field(default_factory=list)  # the files listed under `interrupted starts`
+    never_recovered: dict[str, set[str]] = field(default_factory=dict)  # by file: the services that did not recover
+
+    def judge(self, report: FileReport, tolerance: float) -> bool:
+        """Fail the report if a service was under-replicated for longer than in the baseline.
+
+        Return False if the file passed but is not in the baseline.
+        """
+        recorded = self.by_file.get(self._relative(report.file))
+        if report.state != "PASS":
+            return True
+        if recorded is None:
+            return False
+        regressions: list[tuple[float, str, SuiteRun]] = []
+        file, never = self._relative(report.file), not_recovered(report.runs)
+        by_old_method = longest_outages(report.runs, self._method(file))
+        for service, (new, run) in longest_outages(report.runs).items():
+            old = recorded.get(service)
+            if service in self.never_recovered.get(file, ()):
+                if service not in never:
+                    continue  # any recovery is better than none
+            elif old is not None and service in never and self._method(file) == "outages":
+                run = never[service]
+                text = f"{service}: never recovered with seed {run.seed}; {old:.1f} s in {self.path}"
+                regressions.append((inf, text, run))
+                continue
+            # Prefer the baseline's method, unless it now measures much less: then it may have missed the outage.
+            if old is not None and by_old_method[service][0] >= old - max(MIN_INCREASE, old * tolerance):
+                new, run = by_old_method[service]
+            if old is not None and new > old * (1 + tolerance) and new - old > MIN_INCREASE:
+                text = f"{service}: under-replicated for {new:.1f} s with seed {run.seed}; {old:.1f} s in {self.path}"
+                regressions.append((new - old, text, run))
+        if regressions:
+            _, _, worst = max(regressions, key=lambda regression: regression[0])
+            worst.state, worst.lines = "FAIL", [text for _, text, _ in regressions]
+        return True
+
+    def undecided(self, report: FileReport) -> list[str]:
+        """Return the unrecovered services for which the baseline is too old to show whether they used to recover."""
+        file = self._relative(report.file)
+        if report.state != "PASS" or self._method(file) == "outages":
+            return []
+        return [service for service in not_recovered(report.runs) if service in self.by_file.get(file, ())]
+
+    def _method(self, file: str) -> str:
+        """Return the name of the `SuiteRun` field that is measured the same way as this file's baseline."""
+        if file not in self.measured_as_downtime:
+            return "unmerged_outages"
+        return "outages" if file in self.with_interrupted_starts else "outages_without_starts"
+
+    def record(self, reports: Iterable[FileReport]) -> None:
+        """Store the times of the files that passed. Keep the entries of other files, if those files still exist."""
+        folder = Path(self.path).parent
+        self.by_file = {file: times for file, times in self.by_file.items() if (folder / file).exists()}
+        for report in reports:
+            if report.state == "PASS":
+                worst = longest_outages(report.runs)
+                self.by_file[self._relative(report.file)] = {
+                    service: round(seconds, 1) for service, (seconds, _) in worst.items()
+                }
+                self.never_recovered[self._relative(report.file)] = set(not_recovered(report.runs))
+                self.measured_as_downtime.append(self._relative(report.file))
+                self.with_interrupted_starts.append(self._relative(report.file))
+
+    def text(self) -> str:
+        by_file: dict[str, dict[str, float | str]] = {}
+        until_end: dict[str, Times] = {}
+        for file, times in sorted(self.by_file.items()):
+            by_file[file] = dict(sorted(times.items()))
+            for service in sorted(self.never_recovered.get(file, ())):
+                until_end.setdefault(file, {})[service] = times[service]
+                by_file[file][service] = NEVER
+        current = [file for file in by_file if file in self.measured_as_downtime]
+        keys: dict[str, Any] = {"seconds short": by_file, "seeds": self.seeds or None, "measured as downtime": current}
+        keys["interrupted starts"] = [file for file in by_file if file in self.with_interrupted_starts]
+        if until_end:
+            keys["until the run ended"] = until_end
+        keys |= {KIND_KEY: "baseline", VERSION_KEY: __version__}
+        return json.dumps(keys, indent=2, ensure_ascii=False) + "\n"
+
+    def _relative(self, file: str) -> str:
+        return relative_path(file, Path(self.path).parent)
+
+
+def longest_outages(runs: Sequence[SuiteRun], method: str = "outages") -> dict[str, tuple[float, SuiteRun]]:
+    """Return each service's longest under-replicated time, and the run in which it occurred."""
+    worst: dict[str, tuple[float, SuiteRun]] = {}
+    for run in runs:
+        for service, seconds in getattr(run, method).items():
+            if service not in worst or seconds > worst[service][0]:
+                worst[service] = (seconds, run)
+    return worst
+
+
+def not_recovered(runs: Sequence[SuiteRun]) -> dict[str, SuiteRun]:
+    """Map each service that was still under-replicated at the end of a run to the first such run."""
+    return {service: run for run in reversed(runs) for service in run.not_recovered}
+
+
+def read_baseline(path: str) -> Baseline | None:
+    """Read a baseline, or return None if the file is empty. Raise `SwarmsimError` if it is unreadable or invalid."""
+    try:
+        data = Path(path).read_bytes()
+        text = data.decode(encoding_of(data))
+    except OSError as error:
+        raise SwarmsimError(f"{path}: cannot be read: {error.strerror}") from None
+    except UnicodeDecodeError:
+        raise SwarmsimError(f"{path}: is not a text file; {_ADVICE_OTHER_FILE}") from None
+    if not text.strip():
+        return None
+    try:
+        keys = json.loads(text)
+    except json.JSONDecodeError as error:
+        # Suggest deleting only a damaged baseline. Any other file was probably named by mistake.
+        advice = _ADVICE_DELETE if '"seconds short"' in text else _ADVICE_OTHER_FILE
+        raise SwarmsimError(f"{path}:{error.lineno}: invalid JSON: {error.msg}; {advice}") from None
+    by_file = keys.get("seconds short") if isinstance(keys, dict) else None
+    if not isinstance(by_file, dict):
+        raise SwarmsimError(f"{path}: is not a baseline file: `seconds short` is missing; {_ADVICE_OTHER_FILE}")
+    until_end = dict(_items(keys.get("until the run ended", {}), f"{path}: `until the run ended`"))
+    never: dict[str, set[str]] = {}
+    for file, times in by_file.items():
+        ended = dict(_items(until_end.get(file, {}), f"{path}: `until the run ended`: `{file}`"))
+        for service, seconds in _items(times, f"{path}: `{file}`"):
+            if seconds == NEVER and service in ended:
+                never.setdefault(file, set()).add(service)
+                seconds = times[service] = ended[service]
+            if isinstance(seconds, bool) or not isinstance(seconds, int | float):
+                raise SwarmsimError(
+                    f"{path}: `{file}`: `{service}`: {describe_value(seconds)} is not a valid number of seconds"
+                )
+    lists = (keys.get(key) for key in ("measured as downtime", "interrupted starts"))
+    current, with_starts = (files if isinstance(files, list) else [] for files in lists)
+    return Baseline(path, str(keys.get("seeds") or ""), by_file, current, with_starts, never)
+
+
+_ADVICE_DELETE = "delete it, and the next run will create it again"
+_ADVICE_OTHER_FILE = "give --baseline the name of a baseline or of a new file, such as baseline.json"
+
+
+def _items(times: Any, where: str) -> Iterable[tuple[str, Any]]:
+    if not isinstance(times, dict):
+        raise SwarmsimError(f"{where}: {describe_value(times)} is not a mapping of services to seconds")
+    return times.items()
+
+
+__all__ = ["Baseline", "read_baseline"]

@@ -1,0 +1,183 @@
+"""Defines the mutants of `swarmsim test --mutate` (docs/ci.md#find-expectations-that-cannot-fail).
+
+A mutant is a deliberately broken swarm that responds differently to a scenario's timeline. No mutant adds a fault,
+because enough faults make every expectation fail, and that would reveal nothing about the scenario.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from copy import copy
+from dataclasses import replace
+from functools import partial
+from typing import Any
+
+from swarmsim.components import ApiError, Dispatcher, NodeInfo, Outbox, Placement, RawNode, Task
+from swarmsim.scenario.faults.base import Fault
+from swarmsim.scenario.faults.eavesdrop import Eavesdrop
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.steps.base import Step
+
+#: Returns the broken scenario, or None if the scenario has nothing that this mutant changes.
+Mutant = Callable[[Scenario], Scenario | None]
+
+
+class PlacesNothing(Placement):
+    def choose(self, task: Task, nodes: Sequence[NodeInfo]) -> NodeInfo | None:
+        return None
+
+
+class PilesUp(Placement):
+    def choose(self, task: Task, nodes: Sequence[NodeInfo]) -> NodeInfo | None:
+        return nodes[0]
+
+
+class RefusesAgents(Dispatcher):
+    def _on_session_request(self, call: Any, request: Any, via: str, host: str, out: Outbox) -> None:
+        raise ApiError("Unavailable", "no sessions are accepted")
+
+
+class IgnoresHeartbeats(RefusesAgents):
+    def grace(self, period: int) -> int:
+        return period // 2
+
+
+class NeverCampaigns(RawNode):
+    def hup(self, transfer: bool) -> None:
+        """Start no election except the one before `0s`."""
+        if self.current_term <= 1:
+            super().hup(transfer)
+
+
+class TimesOutLate(RawNode):
+    def election_ticks(self) -> tuple[int, int]:
+        low, high = super().election_ticks()
+        return 100 * low, 100 * high
+
+
+class TimesOutEarly(RawNode):
+    """A Raft server whose election timeout is about as short as the heartbeat interval."""
+
+    def election_ticks(self) -> tuple[int, int]:
+        return 1, self.config.heartbeat_tick + 1
+
+    def in_lease(self) -> bool:
+        return False
+
+
+def _override_services(changes: Mapping[str, Any], scenario: Scenario) -> Scenario | None:
+    """Apply `changes` to all services that a scenario can override: its own, and those of its first stack."""
+    short_names = {name: scenario.stack.short_name(name) for name in scenario.services}
+    names = [
+        short_names[name]
+        for name in short_names
+        if short_names[name] != name or name in (scenario.data.get("services") or {})
+    ]
+    return scenario.but(services=dict.fromkeys(names, changes)) if names else None
+
+
+def _no_filters(scenario: Scenario) -> Scenario | None:
+    inline = scenario.data.get("services") or {}
+    cleared = {"ports": None, "deploy": {"placement": None, "resources": None}}
+    changes = {name: cleared for name, keys in inline.items() if "deploy" in keys}
+    return scenario.but(services=changes) if changes else None
+
+
+def _with_heartbeat(period: str, scenario: Scenario) -> Scenario | None:
+    if scenario.cluster.only:
+        return None
+    swarm = scenario.data["cluster"].get("swarm")
+    ready = {"ready": False} if swarm == "none" else {}
+    return scenario.but(cluster={"swarm": {**ready, "dispatcher_heartbeat": period}})
+
+
+def _with_component(kind: type, scenario: Scenario) -> Scenario | None:
+    if (scenario.cluster.only and not issubclass(kind, RawNode)) or (
+        issubclass(kind, Placement) and not scenario.services
+    ):
+        return None
+    return scenario.but(components=None).using([kind])
+
+
+def _without(rule: str, scenario: Scenario) -> Scenario | None:
+    is_useless = rule in scenario.without or not scenario.services
+    return None if is_useless else scenario.but(without=[*scenario.without, rule])
+
+
+def _unmodified(scenario: Scenario) -> Scenario | None:
+    return scenario.but(without=None, components=None) if scenario.without or scenario.components else None
+
+
+def _with_entries(applies: Callable[[Any], bool], change: Callable[[Any], Any], scenario: Scenario) -> Scenario | None:
+    """Apply `change` to the timeline entries that match `applies`.
+
+    Each entry still starts, picks its targets and ends, so that anchors and `.target` keep working.
+    """
+    if not any(applies(entry.action) for entry in scenario.timeline):
+        return None
+    mutant = copy(scenario)
+    mutant.timeline = [replace(e, action=change(e.action)) if applies(e.action) else e for e in scenario.timeline]
+    return mutant
+
+
+def _is_fault(action: Any) -> bool:
+    return isinstance(action, Fault)
+
+
+def _is_command(action: Any) -> bool:
+    """Return whether this is a step to disable. Without `create` or `request`, expectations would fail trivially."""
+    return isinstance(action, Step) and action.verb not in ("create", "request")
+
+
+def _ignored(step: Step) -> Step:
+    class Ignored(type(step)):  # type: ignore[misc]
+        carry_out = Step.execute
+
+        def ask(self, cluster: Any, order: Any) -> Iterator[Any]:
+            yield from ()
+
+    ignored: Step = Ignored.model_construct(**dict(step))
+    return ignored
+
+
+def _harmless(fault: Fault) -> Fault:
+    class Harmless(type(fault)):  # type: ignore[misc]
+        verb = Eavesdrop.verb
+        off = property(lambda self: "")
+        begin = Eavesdrop.begin
+        undo = Eavesdrop.undo
+        missed = Eavesdrop.why_no_effect
+
+    harmless: Fault = Harmless.model_construct(**dict(fault))
+    return harmless
+
+
+def _deploy_mutant(key: str, **settings: Any) -> Mutant:
+    return partial(_override_services, {"deploy": {key: settings}})
+
+
+#: Mutants are tried in this order. Cheap ones that break the most expectations come first.
+MUTANTS: dict[str, Mutant] = {
+    "unmodified SwarmKit": _unmodified,
+    "no restarts": _deploy_mutant("restart_policy", condition="none"),
+    "slow starts": partial(_override_services, {"x-sim": {"start": "100s"}}),
+    "slow stops": partial(_override_services, {"x-sim": {"stop": "100s"}, "stop_grace_period": "100s"}),
+    "faults have no effect": partial(_with_entries, _is_fault, _harmless),
+    "slow elections": partial(_with_component, TimesOutLate),
+    "no elections": partial(_with_component, NeverCampaigns),
+    "no placement": partial(_with_component, PlacesNothing),
+    "all tasks on one node": partial(_with_component, PilesUp),
+    "no placement rules": _no_filters,
+    "stuck update": _deploy_mutant("update_config", parallelism=1, delay="1h", monitor="1h"),
+    "update of all tasks at once": _deploy_mutant("update_config", parallelism=0, order="stop-first"),
+    "failed update continues": _deploy_mutant("update_config", failure_action="continue"),
+    "slow failure detection": partial(_with_heartbeat, "10m"),
+    "agents cannot connect": partial(_with_component, RefusesAgents),
+    "heartbeats are ignored": partial(_with_component, IgnoresHeartbeats),
+    "needless elections": partial(_with_component, TimesOutEarly),
+    **{
+        f"without {rule}": partial(_without, rule)
+        for rule in ("restart-delay", "stop-before-start", "max-attempts", "dirty-slots", "history-limit")
+    },
+    "commands have no effect": partial(_with_entries, _is_command, _ignored),
+}

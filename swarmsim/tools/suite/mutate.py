@@ -1,0 +1,67 @@
+"""Implements `swarmsim test --mutate`, which finds expectations that cannot fail (docs/ci.md).
+
+It repeats a run with each mutant, a deliberately broken swarm. An expectation that always passes tests nothing.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Generator
+from typing import Any
+
+from swarmsim.analysis.checks import FAIL
+from swarmsim.analysis.report.unused import EXPECTATION, Unused
+from swarmsim.errors import SwarmsimError
+from swarmsim.runner.description import needs_gossip
+from swarmsim.runner.live import Simulation
+from swarmsim.runner.result import Result
+from swarmsim.trace.events import RunEnded
+from .mutants import MUTANTS, Mutant
+
+#: A broken swarm may restart tasks or retry a request forever. So its run is stopped and judged after `MIN_EVENTS`
+#: SimPy events plus `EVENT_FACTOR` times the events of the original run.
+EVENT_FACTOR, MIN_EVENTS = 2, 30_000
+#: The event count is checked at least once per simulated hour.
+MAX_POLL_INTERVAL = 3_600_000_000
+
+
+def mutate(original: Result) -> tuple[dict[str, str], list[Unused]]:
+    """Return the first mutant that breaks each expectation, and the expectations that no mutant breaks.
+
+    An expectation that held for the whole run is skipped, because `original.unused` already reports it.
+    """
+    undisturbed = {verdict.name for verdict in original.verdicts if verdict.undisturbed}
+    remaining = [e for e in original.scenario.expect if not (e.waived or e.nothing_happens or e.text in undisturbed)]
+    fails_with: dict[str, str] = {}
+    for name, mutant in MUTANTS.items():
+        failed = _failed_checks(mutant, original) if remaining else set()
+        fails_with |= {e.text: name for e in remaining if e.text in failed}
+        remaining = [e for e in remaining if e.text not in failed]
+    return fails_with, [Unused(EXPECTATION, e.text, "no broken swarm made it fail", e.line) for e in remaining]
+
+
+def _failed_checks(mutant: Mutant, original: Result) -> set[str]:
+    """Return the checks that FAIL with this mutant.
+
+    UNKNOWN does not count: a swarm that is never steady tests nothing.
+    """
+    try:
+        broken = mutant(original.scenario)
+    except SwarmsimError:  # the mutant does not fit the file, such as an update setting on a job
+        return set()
+    if broken is None:
+        return set()
+    simulation = Simulation(broken, original.seed, live=False, gossip=needs_gossip(broken))
+    simulation.cluster.env.process(_end_after(MIN_EVENTS + EVENT_FACTOR * original.sim_events, simulation))
+    result = simulation.run_to_end(until=lambda recorded: isinstance(recorded.event, RunEnded))
+    return {verdict.name for verdict in result.standard_verdicts if verdict.state is FAIL}
+
+
+def _end_after(events: int, simulation: Simulation) -> Generator[Any, Any, None]:
+    """End the run after this many events. Poll less often while little happens, to keep very long runs cheap."""
+    env = simulation.cluster.env
+    interval, previous_count = 1_000_000, 0
+    while (count := env.count_scheduled()) <= events:
+        interval = min(2 * interval, MAX_POLL_INTERVAL) if count - previous_count < events // 100 else 1_000_000
+        previous_count = count
+        yield env.timeout(interval)
+    simulation.trace.record(RunEnded("too many events"), int(env.now), 0)

@@ -1,0 +1,46 @@
+"""Formats the overall result of `swarmsim test`: the summary line and the JSON report."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Sequence
+from itertools import groupby
+
+from swarmsim.analysis.checks.outcome import OutcomeTally
+from swarmsim.scenario.vocabulary import count_of
+from .results import FileReport, SuiteRun
+
+
+def tally(records: Iterable[SuiteRun]) -> OutcomeTally:
+    totals = OutcomeTally()
+    for record in records:
+        if record.judgement is not None:
+            totals.add(record.judgement, record.seed)
+    return totals
+
+
+def summary(reports: list[FileReport], seconds: float, code: int) -> str:
+    """Return a line such as `1 passed, 1 failed, 1 unknown, 1 in error · 15 runs in 2.6 s · exit 2`."""
+    labels = {
+        "PASS": "passed",
+        "FAIL": "failed",
+        "UNKNOWN": "unknown",
+        "ERROR": "in error",
+        "DIFFERED": "not repeatable",
+        "BUG": "stopped by a bug",
+        "SKIPPED": "skipped",
+    }
+    states = [r.state for r in reports]
+    parts = [f"{states.count(s)} {label}" for s, label in labels.items() if s in states]
+    runs = sum(record.state not in ("ERROR", "SKIPPED") for r in reports for record in r.runs)
+    return f"{', '.join(parts)} · {count_of(runs, 'run')} in {seconds:.1f} s · exit {code}"
+
+
+def as_json(records: Sequence[SuiteRun]) -> str:
+    runs = [
+        record.to_json() | ({} if record.fails_with is None else {"fails_with": record.fails_with})
+        for record in records
+    ]
+    reports = [FileReport(file, list(group)) for file, group in groupby(records, lambda record: record.file)]
+    unused = [{"file": report.file, **item.to_json()} for report in reports for item in report.unused]
+    return json.dumps({**tally(records).to_json(), "unused": unused, "runs": runs}, indent=2) + "\n"

@@ -1,0 +1,104 @@
+"""The results of `swarmsim test`: a record for each run, and a report for each file."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from swarmsim.analysis.report.unused import EXPECTATION, Unused, unused_in_all
+from swarmsim.runner.batch.record import RunRecord, format_seeds, seeds_argument, worst_state
+from swarmsim.scenario.vocabulary import count_of
+
+
+@dataclass(kw_only=True)
+class SuiteRun(RunRecord):
+    """The record of one file run with one seed. Times are in seconds."""
+
+    longest_outage: float | None = None  # over all services
+    outages: dict[str, float] = field(default_factory=dict)  # each service's longest outage, or 0
+    unmerged_outages: dict[str, float] = field(default_factory=dict)  # `outages` as the oldest baselines measured it
+    outages_without_starts: dict[str, float] = field(default_factory=dict)  # `outages` without interrupted starts
+    not_recovered: tuple[str, ...] = ()  # the services that still lacked replicas when the run ended
+    twice: bool = False  # the failure appeared only in the second run of `--twice`
+    fails_with: dict[str, str] | None = None  # after `--mutate`: the mutant that made each expectation fail
+    mutated_seeds: str = ""  # set if the file failed because no mutant broke an expectation with any of these seeds
+
+    @property
+    def command(self) -> str:
+        if not (self.mutated_seeds or self.twice):
+            return super().command
+        seeds = f"--seeds {self.mutated_seeds} --mutate" if self.mutated_seeds else f"--seeds {self.seed} --twice"
+        return self.spec.command(None, *["--strict"] * self.strict, seeds, name="test")
+
+    def again_lines(self) -> list[str]:
+        """Omit the command if the file is invalid. The error points to a line instead."""
+        return [] if self.state in ("ERROR", "SKIPPED") else super().again_lines()
+
+
+@dataclass
+class FileReport:
+    """The results of one file with all its seeds."""
+
+    file: str
+    runs: list[SuiteRun]
+
+    @property
+    def state(self) -> str:
+        return worst_state(self.runs)
+
+    @property
+    def unused(self) -> tuple[Unused, ...]:
+        """The parts of the scenario that had no effect with any seed."""
+        return unused_in_all(run.unused for run in self.runs)
+
+    def fail_untested(self) -> None:
+        """Fail a passing file if `--mutate` could not break one of its expectations with any seed."""
+        untested = [item.text for item in self.unused if item.kind == EXPECTATION]
+        if untested and self.state == "PASS":
+            first = self.runs[0]
+            first.state, first.mutated_seeds = "FAIL", seeds_argument([run.seed for run in self.runs])
+            first.lines = [*untested, "tighten it, or add `nothing_happens: true` if it shows that nothing happens"]
+
+    def head(self) -> str:
+        """Return the text printed next to the state: the seeds and under-replicated times, or the error."""
+        failed_seeds = [run.seed for run in self.runs if run.state != "PASS"]
+        if self.state == "ERROR":
+            return self.runs[0].lines[0]
+        if self.state == "SKIPPED":
+            return f"cannot be deployed by itself: {self.runs[0].lines[0]}"
+        if self.runs[0].mutated_seeds:
+            return f"has an expectation that cannot fail ({count_of(len(self.runs), 'seed')})"
+        if not failed_seeds:
+            return count_of(len(self.runs), "seed") + self._outages()
+        return f"{format_seeds(failed_seeds)} ({len(failed_seeds)} of {count_of(len(self.runs), 'run')})"
+
+    def _outages(self) -> str:
+        times = [run.longest_outage for run in self.runs if run.longest_outage]
+        if not times:
+            return ""
+        low, high = f"{min(times):.1f} s", f"{max(times):.1f} s"
+        return f", under-replicated for {low}" + ("" if low == high else f" to {high}")
+
+    def details(self) -> list[str]:
+        """Return the lines below the heading: the findings for the first failing seed, and how to repeat that run."""
+        if self.state == "PASS":
+            return self._not_recovered()
+        if self.state == "SKIPPED":
+            return []
+        if self.state == "ERROR":
+            return self.runs[0].lines[1:]
+        first = next(run for run in self.runs if run.state == self.state)
+        violations = [] if first.judgement is None else first.judgement.violations[:1]
+        decisions = [
+            violation.responsible
+            for violation in violations
+            if violation.component and not any(violation.text in line for line in first.lines)
+        ]
+        return [*first.lines, *decisions, *first.again_lines()]
+
+    def _not_recovered(self) -> list[str]:
+        """Describe the runs that passed without recovering, which a scenario may expect."""
+        seeds: dict[str, list[int]] = {}
+        for run in self.runs:
+            if run.judgement is not None and run.judgement.findings:
+                seeds.setdefault(run.judgement.summary, []).append(run.seed)
+        return [f"{format_seeds(group)}: {summary}" for summary, group in seeds.items()]

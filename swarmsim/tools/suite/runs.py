@@ -1,0 +1,115 @@
+"""Runs the files of `swarmsim test`. A worker process runs one file with one seed and sends back its record."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Collection, Iterator
+from dataclasses import replace
+from functools import partial
+
+from swarmsim.analysis.history.downtime import previous_recovery
+from swarmsim.runner.batch.parallel_map import ParallelMap
+from swarmsim.runner.run import Result, run
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.overrides import Overrides
+from swarmsim.scenario.run_spec import RunSpec
+from .mutate import mutate
+from .results import FileReport, SuiteRun
+from .twice import run_again
+
+#: A spec, the seed (None for the file's own seed), and whether to run it twice.
+_Job = tuple[RunSpec, int | None, bool]
+
+
+def run_one(spec: RunSpec, seed: int | None, strict: bool = False, use_mutants: bool = False) -> SuiteRun:
+    """Run one file with one seed. Even a bug in swarmsim yields a record, so that the other files still run."""
+    started = time.perf_counter()
+    try:
+        scenario = spec.load()
+        seed = scenario.seed if seed is None else seed
+        if spec.script:
+            record = _run_with_script(spec, scenario, seed, strict)
+        else:
+            record = _make_record(spec, replace(run(scenario, seed, gossip=False), strict=strict), use_mutants)
+    except Exception as error:
+        record = SuiteRun.of_error(spec, -1 if seed is None else seed, error, strict=strict)
+    record.seconds = time.perf_counter() - started
+    return record
+
+
+def _run_with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool) -> SuiteRun:
+    """Run the scenario with the user's script. Repeat a failing run, to detect a nondeterministic script."""
+    from ..scripts.command import run_command
+
+    script_run = run_command(scenario, seed, spec.script or ())
+    record = _make_record(spec, replace(script_run.result, strict=strict), use_mutants=False)
+    if record.state != "PASS":
+        rerun = replace(run_command(scenario, seed, script_run.command).result, strict=strict)
+        record.lines += [*script_run.notes, *script_run.last_lines]
+        if rerun.digest != record.digest:
+            record.lines.append(f"the command is not deterministic: a second run differed, and was {rerun.state}")
+    return record
+
+
+def _make_record(spec: RunSpec, result: Result, use_mutants: bool) -> SuiteRun:
+    history, short_name = result.history, result.scenario.stack.short_name
+    record = SuiteRun.of(spec, result, longest_outage=history.longest_outage)
+    record.outages = {short_name(name): downtime.longest / 1e6 for name, downtime in history.downtime.items()}
+    record.not_recovered = tuple(
+        short_name(name) for name, downtime in history.downtime.items() if not downtime.recovered
+    )
+    record.outages_without_starts = {short_name(name): time / 1e6 for name, time in previous_recovery(history).items()}
+    for name, outages in history.outages.items():
+        record.unmerged_outages[short_name(name)] = max((outage.length / 1e6 for outage in outages), default=0)
+    if use_mutants and result.passed:
+        record.fails_with, untested = mutate(result)
+        record.unused = (*result.unused, *untested)
+    return record
+
+
+def run_all(
+    files: list[str],
+    seeds: list[int] | None,
+    twice: bool,
+    progress: Callable[[int, int], None],
+    overrides: Overrides,
+    jobs: int | None = None,
+    parts: Collection[str] = (),
+    strict: bool = False,
+    use_mutants: bool = False,
+    script: tuple[str, ...] | None = None,
+) -> Iterator[FileReport]:
+    """Yield a report for each file, in order, as soon as all its seeds are done.
+
+    `progress(done, total)` is called after each run. `jobs` is the number of processes, by default one per processor.
+    Files in `parts` may be fragments of a stack, so an error in one of them is reported as SKIPPED.
+    """
+    run_seeds: list[int | None] = list(seeds) if seeds else [None]
+    specs = [RunSpec.for_one_of_many_files(file, overrides, script) for file in files]
+    items = [(spec, seed, twice and seed == run_seeds[0]) for spec in specs for seed in run_seeds]
+    work, on_crash = partial(_run_job, strict, use_mutants), partial(_dead_worker_record, strict)
+    records = []
+    for done, record in enumerate(ParallelMap(work, items, on_crash, jobs, loaders=[spec.load for spec in specs]), 1):
+        progress(done, len(items))
+        if record.file in parts and record.state == "ERROR":
+            record.state = "SKIPPED"
+        records.append(record)
+        if len(records) == len(run_seeds):
+            report = FileReport(record.file, records)
+            if use_mutants:
+                report.fail_untested()
+            yield report
+            records = []
+
+
+def _run_job(strict: bool, use_mutants: bool, job: _Job) -> SuiteRun:
+    spec, seed, twice = job
+    record = run_one(spec, seed, strict, use_mutants)
+    if twice and record.digest:  # a run without a digest has already reported an error
+        run_again(record)
+    return record
+
+
+def _dead_worker_record(strict: bool, job: _Job) -> SuiteRun:
+    spec, seed, _ = job
+    return SuiteRun.of_dead_worker(spec, -1 if seed is None else seed, strict=strict)

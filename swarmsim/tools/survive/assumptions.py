@@ -1,0 +1,109 @@
+"""Lists the assumptions that `survive` makes where a stack file is silent, one line per kind of assumption."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from swarmsim.analysis.report.phrases import join_and, join_commas
+from swarmsim.api.health import health_check
+from swarmsim.api.specs import is_within
+from swarmsim.scenario.compose.findings import WorkloadRole
+from .entry_points import RequestPaths
+from .facts import ServiceFacts
+from .roles import roles
+
+#: Paths that exist on every Linux host with Docker.
+_ON_EVERY_HOST = re.compile(
+    r"(/(etc|usr|tmp|var|var/log|var/lib|mnt|media|home)|/(var/run|run|dev|proc|sys|lib|usr/(s?bin|lib|share|src)|"
+    r"var/lib/docker|var/log/(journal|syslog|auth\.log|messages)|etc/(localtime|timezone|hostname|hosts|machine-id|"
+    r"os-release|passwd|group|resolv\.conf|ssl/certs|docker))(/.*)?)?/?"
+)
+
+
+def assumptions(paths: RequestPaths, limit: int) -> list[str]:
+    """Return one line per assumption, each listing at most `limit` items."""
+    return [line for find in (_dependencies, _unreferenced_stores, _host_paths, _peers) for line in find(paths, limit)]
+
+
+def _dependencies(paths: RequestPaths, limit: int) -> Iterator[str]:
+    short = paths.scenario.stack.short_name
+    assumed = {name: [dep for dep in deps if dep.evidence] for name, deps in paths.dependencies.items()}
+    is_short = sum(map(len, assumed.values())) <= limit
+    users: dict[str, list[str]] = {}
+    for name, deps in assumed.items():
+        needed = ["|".join(map(short, dep.services)) + (f" ({dep.evidence})" if is_short else "") for dep in deps]
+        if needed:
+            users.setdefault(join_and(needed, limit + 1), []).append(short(name))
+    texts = [f"{join_and(names, limit)} need{'s' * (len(names) == 1)} {needed}" for needed, names in users.items()]
+    if texts:
+        singles = ([short(dep.services[0]) for dep in deps if len(dep.services) == 1] for deps in assumed.values())
+        names = next(filter(None, singles), ["SERVICE"])
+        first = names[0] if len(names) == 1 else f"[{', '.join(names)}]"
+        listed = "; ".join(texts[:limit]) + (f"; {len(texts) - limit} more" if len(texts) > limit else "")
+        yield f"assumed (*): {listed}; confirm with x-sim: {{needs: {first}}}, or deny with needs: []"
+
+
+def _unreferenced_stores(paths: RequestPaths, limit: int) -> Iterator[str]:
+    """Point out data stores that no service refers to. Their host names may be built into an image."""
+    scenario, role = paths.scenario, roles(paths.scenario)
+    steps = (step for name in scenario.services for step in paths.behind(name))
+    known = {name for step in steps for name in step.services}
+    known |= {name for name, spec in scenario.services.items() if "prometheus" in spec.task.container.image}
+    unused = [scenario.stack.short_name(name) for name in scenario.services if role[name].store and name not in known]
+    clients = (name for name in scenario.services if not role[name].store and role[name].role is not WorkloadRole.JOB)
+    if unused and not all(map(scenario.stack.declares_needs, clients)):
+        yield f"no service names {join_commas(unused, limit)}; if one needs it, give it x-sim: {{needs: {unused[0]}}}"
+
+
+def _host_paths(paths: RequestPaths, limit: int) -> Iterator[str]:
+    host_paths: dict[str, None] = {}
+    for name in paths.scenario.services:
+        host_paths |= dict.fromkeys(assumed_host_paths(ServiceFacts(paths.scenario, name)))
+    if host_paths:
+        yield f"assumed to exist on every node: {join_and(list(host_paths), limit)}; a node without it rejects the task"
+
+
+def assumed_host_paths(facts: ServiceFacts) -> list[str]:
+    """Return the bind mounts that are assumed to exist on several nodes, although the file does not confirm it."""
+    behaviour = facts.container.behaviour
+    described = [path for _, paths in (*behaviour.paths, *behaviour.missing) for path in paths]
+    return [path for path in custom_host_paths(facts) if len(facts.eligible) > 1 and not is_within(path, described)]
+
+
+def custom_host_paths(facts: ServiceFacts) -> list[str]:
+    """Return the bind mounts that an operator must have created on the node."""
+    binds = (mount.source for mount in facts.container.mounts if mount.type == "bind")
+    return [
+        path for path in binds if not _ON_EVERY_HOST.fullmatch(path) and not facts.container.behaviour.is_shared(path)
+    ]
+
+
+def _peers(paths: RequestPaths, limit: int) -> Iterator[str]:
+    scenario = paths.scenario
+    waiting = [
+        scenario.stack.short_name(name)
+        for name, spec in scenario.services.items()
+        if health_check(spec.task.container) and not scenario.stack.declares_needs(name) and _has_peers(paths, name)
+    ]
+    if waiting:
+        yield (
+            f"assumed: the health check of {join_and(waiting, limit)} passes without peers. A name resolves only once its "
+            "task is healthy, so otherwise none starts; try that with x-sim: {needs: {PEER: unhealthy}}"
+        )
+
+
+def _has_peers(paths: RequestPaths, name: str) -> bool:
+    """Return whether the service is a cluster member, looks up its own replicas, or has a mutual dependency."""
+    container = paths.scenario.services[name].task.container
+    own_names = "|".join(map(re.escape, (name, paths.scenario.stack.short_name(name))))
+    looks_up = re.search(
+        rf"\btasks\.({own_names})(?![\w-])", " ".join((*container.env, *container.command, *container.args))
+    )
+    others = (other for dep in paths.dependencies[name] for other in dep.services)
+    is_mutual = any(
+        name in back.services and health_check(paths.scenario.services[other].task.container)
+        for other in others
+        for back in paths.dependencies[other]
+    )
+    return bool(roles(paths.scenario)[name].group or looks_up) or is_mutual

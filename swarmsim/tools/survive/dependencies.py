@@ -1,0 +1,159 @@
+"""Infers which services a service needs, from the host names in its environment, command and proxy configuration.
+
+These dependencies are assumptions: they are never simulated and never fail a run. `x-sim: {needs: ...}` replaces them.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from itertools import pairwise
+from typing import NamedTuple
+
+from swarmsim.api.specs import ServiceSpec
+from swarmsim.scenario.compose.findings import WorkloadRole
+from swarmsim.scenario.loader import Scenario
+from swarmsim.world.sim.registry import repository
+from .roles import name_stem, roles
+
+#: A setting with such a name holds an address, even if its value is a bare name.
+_ADDRESS_KEY = re.compile(
+    r"(hosts?|hostnames?|servers?|addr|address(es)?|_ip|urls?|uris?|endpoints?|brokers?|nodes|seeds?|connect|"
+    r"upstreams?|backends?|contact_?points)(_?\d+)?$|^-h$",
+    re.IGNORECASE,
+)
+#: In these settings, `redis` is a type of backend, not a host.
+_KIND_KEY = re.compile(r"(cache|session|queue|db|database|storage|result)_?(backend|server_type)$", re.IGNORECASE)
+#: Settings for mail, telemetry and similar services, which an application can run without.
+_OPTIONAL_KEY = re.compile(
+    r"smtp|(?<![a-z])e?mail|(?<![a-z])otel|otlp|jaeger|zipkin|tracing|statsd|sentry|apm|metrics|loki|syslog|logstash|"
+    r"fluent|webhook|notify|listener|no_proxy|cors|origin|allowed|trusted|advertise|image$|virtual_host",
+    re.IGNORECASE,
+)
+_ADDRESS = re.compile(r"(?<![\w.-])(?P<host>[A-Za-z][\w.-]*)(?P<port>:\d{2,5}(?![\w.-]))?")
+_CREDENTIALS = re.compile(r"(?<=//)[^/\s]*@|[^\s/=,]+:[^\s/]*(?=@)")
+_BEFORE_HOST = re.compile(r"(//|@|\b(host|server|data source)\s*=\s*)$", re.IGNORECASE)
+_STACK_NAME = re.compile(r"\{\{[^}]*com\.docker\.stack\.namespace[^}]*\}\}")
+#: The lines with which nginx, HAProxy, Caddy and Apache forward requests.
+_FORWARDS = re.compile(r"^\s*(?:\w+_pass|server|reverse_proxy|proxy|php_fastcgi|ProxyPass)\s+([^#\n]*)", re.MULTILINE)
+#: Programs that watch or route to other services, and keep serving without them.
+_OBSERVER = re.compile(r"traefik|caddy-docker-proxy|prometheus|grafana|portainer")
+
+
+class Dependency(NamedTuple):
+    """A dependency on one service, or on several interchangeable ones, such as a list of brokers."""
+
+    services: tuple[str, ...]
+    evidence: str  # a variable, a config, `command` or `depends_on`; "" if `x-sim` declares it
+
+
+def dependencies(scenario: Scenario) -> dict[str, list[Dependency]]:
+    """Return the declared and assumed dependencies of each service, keyed by its full name."""
+    return {name: _dependencies_of(scenario, spec) for name, spec in scenario.services.items()}
+
+
+def _dependencies_of(scenario: Scenario, spec: ServiceSpec) -> list[Dependency]:
+    result = [Dependency((name,), "") for name, _ in spec.task.container.behaviour.needs]
+    role = roles(scenario)
+    if scenario.stack.declares_needs(spec.name) or role[spec.name].role is WorkloadRole.JOB:
+        return result
+    for dependency in (*_from_host_names(scenario, spec), *_from_depends_on(scenario, spec)):
+        if spec.name in dependency.services or not _applies(scenario, spec, dependency):
+            continue
+        others = tuple(name for name in dependency.services if role[name].role is not WorkloadRole.JOB)
+        if others and not any(name in known.services for name in others for known in result):
+            result.append(dependency._replace(services=others))
+    return result
+
+
+def _applies(scenario: Scenario, spec: ServiceSpec, dependency: Dependency) -> bool:
+    """Return whether a dependency is plausible.
+
+    Stacks often pass the same variables to all services, but a data store or a proxy reads only its own.
+    """
+    role, image = roles(scenario)[spec.name], _image(scenario, spec.name).rpartition("/")[2]
+    if dependency.services[0] in role.group:
+        return False
+    other = roles(scenario)[dependency.services[0]]
+    if (
+        role.family
+        and role.family == other.family
+        and {role.role, other.role} <= {WorkloadRole.STATEFUL, WorkloadRole.MEMBER}
+    ):
+        return False  # a standby works without its primary, and Redis without its sentinels
+    if not role.store and not _OBSERVER.fullmatch(image):
+        return True
+    if image == "grafana":
+        return dependency.evidence.startswith("GF_DATABASE")
+    is_own = dependency.evidence.lower().partition("_")[0] in image.split("-")
+    return bool(role.store) and is_own and _image(scenario, dependency.services[0]) != _image(scenario, spec.name)
+
+
+def _image(scenario: Scenario, service: str) -> str:
+    return repository(scenario.services[service].task.container.image)
+
+
+def _from_depends_on(scenario: Scenario, spec: ServiceSpec) -> Iterator[Dependency]:
+    """Yield dependencies from `depends_on`, except within one image, where it usually only sets the start order."""
+    stack = scenario.stack.part_defining(spec.name)
+    listed = [other for name, other in stack.ignored_depends_on() if name == stack.short_name(spec.name)]
+    services = (
+        [service.name for service in stack.services if stack.short_name(service.name) in listed] if listed else []
+    )
+    others = [name for name in services if _image(scenario, name) != _image(scenario, spec.name)]
+    yield from _group_interchangeable(scenario, others, "depends_on")
+
+
+def _from_host_names(scenario: Scenario, spec: ServiceSpec) -> Iterator[Dependency]:
+    names = _resolvable(scenario, spec)
+    for evidence, key, value in _settings(scenario, spec):
+        if not _OPTIONAL_KEY.search(key):
+            yield from _group_interchangeable(
+                scenario, [names[host] for host in _hosts(key, value) if host in names], evidence
+            )
+
+
+def _group_interchangeable(scenario: Scenario, services: list[str], evidence: str) -> Iterator[Dependency]:
+    """Group interchangeable services: those with one image and names that differ only by a number or letter."""
+    groups: dict[tuple[str, ...], dict[str, None]] = {}
+    for name in services:
+        key = roles(scenario)[name].group or (_image(scenario, name), name_stem(name))
+        groups.setdefault(key, {})[name] = None
+    return (Dependency(tuple(names), evidence) for names in groups.values())
+
+
+def _resolvable(scenario: Scenario, spec: ServiceSpec) -> dict[str, str]:
+    """Map each name that Docker's DNS resolves in this service's containers to the service behind it."""
+    own_networks = {network.target for network in spec.task.networks} - {"host"}
+    names: dict[str, str] = {}
+    for other in scenario.services.values():
+        for network in (attachment for attachment in other.task.networks if attachment.target in own_networks):
+            for name in filter(None, (other.name, *network.aliases, other.task.container.hostname)):
+                names |= dict.fromkeys((name, f"tasks.{name}", f"{name}.{network.target}"), other.name)
+    return {name.lower(): service for name, service in names.items()}
+
+
+def _settings(scenario: Scenario, spec: ServiceSpec) -> Iterator[tuple[str, str, str]]:
+    """Yield the source, the variable or flag name, and the value of each setting that may contain a host name."""
+    container = spec.task.container
+    for key, _, value in (variable.partition("=") for variable in container.env):
+        yield key, key, _STACK_NAME.sub(f"//{scenario.stack.part_defining(spec.name).name}", value)
+    tokens = [token.strip("'\";") for text in (*container.command, *container.args) for token in text.split()]
+    for previous, word in pairwise(["", *tokens]):
+        flag, has_value, value = word.partition("=")
+        if has_value and "://" not in flag:
+            yield "command", flag, value
+        else:
+            yield "command", previous if previous.startswith("-") else "", word
+    mounted = {reference.name: reference.target.rpartition("/")[2] for reference in container.configs}
+    for config in (candidate for candidate in scenario.stack.configs if candidate.name in mounted):
+        yield mounted[config.name], "", " ".join(_FORWARDS.findall(config.data.decode(errors="replace")))
+
+
+def _hosts(key: str, value: str) -> Iterator[str]:
+    """Yield the host names in a value: after `//`, before a port, or in an address setting. Skip user names."""
+    value = _CREDENTIALS.sub("", value)
+    is_plain_list = bool(_ADDRESS_KEY.search(key)) and not _KIND_KEY.search(key) and "/" not in value
+    for match in _ADDRESS.finditer(value):
+        if match["port"] or is_plain_list or _BEFORE_HOST.search(value[max(0, match.start() - 20) : match.start()]):
+            yield match["host"].lower().rstrip(".")

@@ -1,0 +1,431 @@
+"""Finds the cause of each service's outage or data loss in one run, from its spec, the failure and the trace.
+
+An `Impact` is the measured effect on a service, and a `Role` is the inferred kind of service. A "release" failure
+deploys a broken image. A "member" is one instance of a clustered application, such as etcd.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from functools import cached_property
+
+from swarmsim.analysis.checks.verdict import format_seconds
+from swarmsim.analysis.history.starts import FOREVER
+from swarmsim.analysis.history.traffic import service_of
+from swarmsim.analysis.history.writers import two_writers
+from swarmsim.analysis.report.outages import killed_while_starting, main_phase, why_no_address
+from swarmsim.analysis.report.phrases import join_and
+from swarmsim.analysis.report.summary import describe_writers
+from swarmsim.api.mounts import remote_mounts
+from swarmsim.api.specs import FailureAction, PublishMode, RestartCondition, UpdateOrder
+from swarmsim.api.states import TaskState, UpdateState
+from swarmsim.api.values import Micros
+from swarmsim.runner.run import Result
+from swarmsim.scenario.compose.findings import Cause, WorkloadRole
+from swarmsim.scenario.compose.origin import accepted_findings
+from swarmsim.scenario.failure_cases import LATE_CRASH_SECONDS, FailureGroup, kind_of
+from swarmsim.scenario.stacks import deadlocked_services
+from swarmsim.trace.events import ContainerExited, ContainerFailing, RestartRefused
+from swarmsim.world.sim.engine import EXIT_KILLED, STOP_GRACE
+from .facts import ServiceFacts
+from .impact import LONG_DELAY, Impact, desired_tasks, rejection_error
+from .quorums import without_quorum
+from .roles import roles
+from .trial import ServiceProblem
+
+#: Failures of several unrelated nodes. No placement of replicas can be expected to survive them.
+_UNAVOIDABLE = ("majority", "power")
+#: Causes that are normal for a single cluster member. Only the loss of the cluster's quorum is reported.
+_NORMAL_FOR_A_MEMBER = (
+    Cause.PINNED, Cause.ONE_NODE, Cause.NO_ROOM, Cause.ONE_REPLICA, Cause.ONE_WRITER, Cause.NOT_SPREAD,
+    Cause.STOP_FIRST, Cause.SLOW_RECOVERY,
+)  # fmt: skip
+
+
+def diagnose(
+    result: Result, failure: str, impacts: Mapping[str, Impact], within: Micros | None
+) -> list[ServiceProblem]:
+    """Return all problems of a run with the named failure, or of the plain deployment if `failure` is "".
+
+    `within` is the longest acceptable recovery time, from `--within`.
+    """
+    diagnosis = _Diagnosis(result, failure, impacts, within)
+    problems = [*diagnosis.services(), *diagnosis.clusters(), *diagnosis.zone_risks(), *diagnosis.data()]
+    problems += [*diagnosis.killed(), *diagnosis.second_instances(), *diagnosis.moved_ports(), *diagnosis.quorum()]
+    for i, problem in enumerate(problems):
+        names = accepted_findings(result.scenario.stack.part_defining(problem.service), problem.service)
+        problems[i] = problem._replace(accepted=problem.cause in names or problem.cause.category in names)
+    return problems
+
+
+class _Diagnosis:
+    def __init__(self, result: Result, failure: str, impacts: Mapping[str, Impact], within: Micros | None) -> None:
+        self.scenario = result.scenario
+        self.history = result.history
+        self.failure = failure
+        self.kind = kind_of(failure)
+        self.roles = roles(self.scenario)
+        self.impacts = {name: impact for name, impact in impacts.items() if name in self.scenario.services}
+        self.within = within
+        self.zone_label, _, self.zone = failure.removeprefix("zone:").partition("=")
+
+    # -- outages and releases --
+    def services(self) -> Iterator[ServiceProblem]:
+        for name, impact in self.impacts.items():
+            facts = ServiceFacts(self.scenario, name)
+            if self.failure and self.roles[name].role is WorkloadRole.JOB and facts.container.behaviour.run is None:
+                continue  # simulated as running, but it would have finished long before a real failure
+            too_long = self._is_too_long(impact)
+            is_permanent = not impact.recovered or impact.crashing or bool(impact.stuck)
+            is_late = self._waits_for_delay(facts, impact) and self.kind.group is not FailureGroup.RELEASE
+            matters = too_long or (self.within is None and (impact.down > 0 or is_late))
+            causes: list[Cause | None] = []
+            if is_permanent or impact.paused:
+                causes = [self._permanent_cause(facts, impact)]
+            elif matters and self._unavailable_dependency(name) and self.kind.group is not FailureGroup.RELEASE:
+                if too_long or self.kind.prefix not in _UNAVOIDABLE:
+                    causes.append(Cause.DEPENDENCY)
+                if self._lost_its_only_task(facts):
+                    causes.append(self._temporary_cause(facts, impact, too_long))
+            elif matters:
+                causes = [self._temporary_cause(facts, impact, too_long)]
+            effect = "update paused" if impact.paused and not is_permanent else str(impact)
+            if too_long and not is_permanent and self.within is not None and impact.down <= self.within:
+                effect = impact.in_full if impact.down else f"degraded {format_seconds(impact.degraded)}"
+            keeps_serving = self.failure and not impact.recovered and not impact.ends_down and not impact.stuck
+            severe = too_long or (is_permanent and not keeps_serving)
+            if self.failure and (group := self.roles[name].group):
+                causes = [cause for cause in causes if cause not in _NORMAL_FOR_A_MEMBER]
+                cluster_impact = self._cluster_impact(group)
+                severe = cluster_impact.ends_down or self._is_too_long(cluster_impact) or bool(impact.stuck)
+                severe = severe or (impact.crashing and impact.recovered)
+            for cause in filter(None, causes):
+                subject = self._subject(cause, name)
+                yield ServiceProblem(cause, name, effect, impact.rank, severe, impact.reason, subject)
+
+    def _is_too_long(self, impact: Impact) -> bool:
+        if self.within is None or self.kind.prefix == "power":
+            return False
+        return impact.longest > self.within or not impact.recovered
+
+    def _cluster_impact(self, group: tuple[str, ...]) -> Impact:
+        members = (ServiceFacts(self.scenario, name) for name in group)
+        size = sum(member.replicas or len(member.eligible) for member in members)
+        return without_quorum(self.history, group, size, self.impacts)
+
+    def clusters(self) -> Iterator[ServiceProblem]:
+        """Yield a problem for each member of a cluster that lost its quorum.
+
+        Releases are skipped. `services` reports them for each member, because each member needs the fix.
+        """
+        if not self.failure or self.kind.group is FailureGroup.RELEASE:
+            return
+        for group in dict.fromkeys(role.group for role in self.roles.values() if role.group):
+            impact = self._cluster_impact(group)
+            severe = impact.ends_down or self._is_too_long(impact)
+            # These failures affect all services together.
+            affects_all = self.kind.prefix in ("unhealthy", "oom", "clean-exit") and len(group) > 1
+            if (
+                impact
+                and not affects_all
+                and (severe or (self.within is None and self.kind.prefix not in _UNAVOIDABLE))
+            ):
+                names = join_and([self.scenario.stack.short_name(name) for name in group])
+                by_update = self.kind.group is FailureGroup.UPDATE
+                detail = f"{'a deploy stops' if by_update else 'it takes down'} most members of {names} at once"
+                effect = f"without quorum {'forever' if impact.ends_down else f'for {format_seconds(impact.down)}'}"
+                weight = (impact.ends_down, by_update, impact.down)
+                for name in group:
+                    yield ServiceProblem(Cause.CLUSTER_DOWN, name, effect, weight, severe, detail, "update" * by_update)
+
+    @staticmethod
+    def _waits_for_delay(facts: ServiceFacts, impact: Impact) -> bool:
+        return LONG_DELAY <= (facts.restart.delay or 0) <= impact.longest
+
+    @cached_property
+    def _failure_reasons(self) -> dict[str, list[str]]:
+        """The dependencies that made each service's containers fail, with "" for a container that hung."""
+        reasons: dict[str, list[str]] = {}
+        first_action_at = self.history.entries.actions[0].at if self.history.entries.actions else 0
+        for recorded in self.history.trace.of(ContainerFailing):
+            if recorded.at >= first_action_at:
+                reasons.setdefault(recorded.event.service, []).append(recorded.event.needs)
+        return reasons
+
+    def _unavailable_dependency(self, name: str) -> str:
+        """Return a service that this one needs and that was down, or "" if there is none."""
+        unavailable = (
+            needed for needed in self._failure_reasons.get(name, ()) if self.impacts.get(needed, Impact()).down
+        )
+        return next(unavailable, "")
+
+    def _lost_its_only_task(self, facts: ServiceFacts) -> bool:
+        """Return whether the failure would have taken the service down even if its dependencies had stayed up."""
+        failed_nodes = {node for nodes in self.history.entries.affected_nodes.values() for node in nodes}
+        tasks = self.history.services.by_name[facts.name].tasks
+        nodes = {times[0].node for task, times in self.history.services.served.items() if task in tasks}
+        if self.kind.group is FailureGroup.UPDATE:
+            return facts.replicas == 1 and facts.update.order is UpdateOrder.STOP_FIRST
+        return facts.replicas == 1 and not failed_nodes.isdisjoint(nodes)
+
+    def _permanent_cause(self, facts: ServiceFacts, impact: Impact) -> Cause:
+        """Return the reason why the service or its update never returns to normal."""
+        history, service = self.history, self.history.services.by_name[facts.name]
+        tasks = desired_tasks(history, service)
+        if not history.nodes.leader.now:
+            return Cause.NO_MANAGER
+        if why_no_address(history, tasks) or any(
+            e.now is TaskState.NEW and e.task in history.tasks.unallocated for e in tasks
+        ):
+            return Cause.NO_ADDRESS
+        if impact.stuck:
+            return Cause.UPDATE_STUCK
+        if self.kind.group is FailureGroup.RELEASE:
+            unnoticed = service.update.now in (UpdateState.COMPLETED, UpdateState.UPDATING)
+            if unnoticed and self.kind.prefix == "late-crash" and not facts.watches_for(LATE_CRASH_SECONDS * 1_000_000):
+                return Cause.SHORT_MONITOR
+            if facts.update.failure_action is not FailureAction.ROLLBACK:
+                return Cause.NO_ROLLBACK
+            if unnoticed:
+                return Cause.SHORT_MONITOR if not facts.update.max_failure_ratio else Cause.NO_ROLLBACK
+            return Cause.ROLLBACK_FAILS
+        if not self.failure and any(
+            facts.name in peers for peers in deadlocked_services(list(self.scenario.services.values()))
+        ):
+            return Cause.PEERS
+        if self.kind.prefix == "clean-exit" and facts.restart.condition is RestartCondition.ON_FAILURE:
+            return Cause.CLEAN_EXIT
+        if killed_while_starting(history, facts.name) and facts.is_unhealthy_at_first:
+            return Cause.START_PERIOD
+        if not self.failure and rejection_error(history, service):  # more attempts would not help
+            return Cause.NO_START
+        refused = any(service_of(r.event.name) == facts.name for r in history.trace.of(RestartRefused))
+        if len(tasks) < service.desired.now and (refused or facts.replicas is not None):
+            return Cause.RESTART_POLICY
+        if impact.crashing:
+            return Cause.CRASH_LOOP
+        if "" in self._failure_reasons.get(facts.name, ()) and not facts.has_healthcheck:
+            return Cause.NO_HEALTHCHECK
+        if self.failure and (not tasks or any(e.now is TaskState.PENDING for e in tasks)):
+            return self._confinement(facts) or Cause.NO_ROOM
+        if self._unavailable_dependency(facts.name):
+            return Cause.DEPENDENCY
+        return Cause.NO_RECOVERY if self.failure else Cause.NO_START
+
+    def _temporary_cause(self, facts: ServiceFacts, impact: Impact, too_long: bool) -> Cause | None:
+        """Return the reason why the service was briefly down, or degraded for too long. Return None if unavoidable."""
+        if self.kind.group is FailureGroup.RELEASE:
+            return Cause.SLOW_ROLLBACK
+        if self.kind.prefix == "storage":
+            return Cause.SHARED_STORAGE if remote_mounts(facts.container) else None
+        if self.kind.prefix == "clean-exit" and not too_long:
+            return None  # no different from any other exit
+        if self._waits_for_delay(facts, impact):
+            return Cause.RESTART_DELAY
+        if self.kind.prefix in _UNAVOIDABLE and not too_long:
+            return None
+        if not impact.down:
+            return Cause.SLOW_RECOVERY
+        has_data = self.roles[facts.name].role is WorkloadRole.STATEFUL
+        if self.kind.group is FailureGroup.UPDATE and not has_data:
+            starts_first = facts.update.order is UpdateOrder.START_FIRST
+            return Cause.NO_HEALTHCHECK if starts_first and not facts.has_healthcheck else Cause.STOP_FIRST
+        if self.kind.group is not FailureGroup.UPDATE and (confined := self._confinement(facts)):
+            return confined
+        if has_data and (facts.replicas == 1 or self.kind.group is FailureGroup.UPDATE):
+            return Cause.ONE_WRITER
+        return Cause.ONE_REPLICA if facts.replicas == 1 else Cause.NOT_SPREAD
+
+    @staticmethod
+    def _confinement(facts: ServiceFacts) -> Cause | None:
+        if facts.is_confined:
+            return Cause.PINNED if facts.depends_on_its_node else Cause.ONE_NODE
+        return Cause.NO_ROOM if len(facts.eligible) == 1 else None
+
+    def _subject(self, cause: Cause, name: str) -> str:
+        if cause is Cause.DEPENDENCY:
+            return self._unavailable_dependency(name)
+        if cause is Cause.NO_START:
+            service = self.history.services.by_name[name]
+            is_pending = any(e.now is TaskState.PENDING for e in desired_tasks(self.history, service))
+            return "pending" if is_pending else "rejected" if rejection_error(self.history, service) else ""
+        if cause is Cause.ONE_WRITER:
+            return "update" if self.kind.group is FailureGroup.UPDATE else ""
+        if cause is Cause.ROLLBACK_FAILS:
+            return "paused" if self.impacts[name].paused else ""
+        if cause is Cause.NOT_SPREAD:
+            return self.zone_label if self.kind.prefix == "zone" else ""
+        if cause is Cause.SLOW_RECOVERY:
+            longest = max(self.history.downtime[name].outages, key=lambda outage: outage.length)
+            return "update" if self.kind.group is FailureGroup.UPDATE else main_phase(self.history, longest)
+        return ""
+
+    def zone_risks(self) -> Iterator[ServiceProblem]:
+        """Yield the services that survived a zone failure by luck: all their replicas could have been in that zone."""
+        for name in self.scenario.services if self.kind.prefix == "zone" and self.within is None else ():
+            facts = ServiceFacts(self.scenario, name)
+            if (facts.replicas or 0) < 2 or self.impacts.get(name, Impact()).down:
+                continue
+            inside = sum(host.labels.get(self.zone_label) == self.zone for host in facts.eligible)
+            if inside >= (facts.replicas or 0) and f"node.labels.{self.zone_label}" not in facts.placement.preferences:
+                effect = f"can be placed entirely in {self.zone_label}={self.zone}"
+                yield ServiceProblem(Cause.NOT_SPREAD, name, effect, (), subject=self.zone_label)
+
+    def moved_ports(self) -> Iterator[ServiceProblem]:
+        """Yield the services whose host port moved to another node, so that clients of the old address lose them."""
+        acts = self.history.entries.actions
+        for name, spec in (
+            self.scenario.services.items() if acts and self.kind.group is not FailureGroup.RELEASE else ()
+        ):
+            facts, service = ServiceFacts(self.scenario, name), self.history.services.by_name.get(name)
+            if service is None or spec.endpoint is None or not facts.replicas or not facts.has_host_port:
+                continue
+            served = [period for task in service.tasks for period in self.history.services.served.get(task, ())]
+            before = {period.node for period in served if period.since <= acts[0].at <= (period.until or FOREVER)}
+            after = {e.node for e in desired_tasks(self.history, service) if e.now is TaskState.RUNNING}
+            if before - after and after - before:
+                port = next(p for p in spec.endpoint.ports if p.publish_mode is PublishMode.HOST and p.published_port)
+                effect = f"port {port.published_port} moves from {min(before - after)} to {min(after - before)}"
+                detail = "clients of the old address are not served until somebody changes DNS or a floating address"
+                yield ServiceProblem(
+                    Cause.PORT_MOVES, name, effect, (self.kind.group is FailureGroup.UPDATE,), detail=detail
+                )
+
+    def killed(self) -> Iterator[ServiceProblem]:
+        """Yield the services whose containers were killed because they stop more slowly than their grace period."""
+        exits = (recorded.event for recorded in self.history.trace.of(ContainerExited))
+        for name in dict.fromkeys(e.service for e in exits if e.why == "stopped" and e.code == EXIT_KILLED):
+            container = self.scenario.services[name].task.container if name in self.scenario.services else None
+            grace = (
+                STOP_GRACE if container is None or container.stop_grace_period is None else container.stop_grace_period
+            )
+            if container is not None and container.behaviour.stop[1] > grace:
+                effect = f"killed after {format_seconds(grace)} of {format_seconds(container.behaviour.stop[1])}"
+                yield ServiceProblem(Cause.KILLED, name, effect, (container.behaviour.stop[1] - grace,))
+
+    # -- data --
+    def data(self) -> Iterator[ServiceProblem]:
+        for move in self.history.data.left_behind:
+            if (name := service_of(move.name)) in self.scenario.services and self.roles[
+                name
+            ].role is not WorkloadRole.JOB:
+                detail = f"{move.name} moves from {move.old_node} to {move.node}, without {join_and(move.sources)}"
+                yield self._left_behind(ServiceFacts(self.scenario, name), move.sources, detail)
+        for name in self.scenario.services:
+            facts = ServiceFacts(self.scenario, name)
+            yield from self._without_a_volume(facts)
+            yield from self._apart_from_its_data(facts)
+            yield from self._may_move(facts)
+        for overlap in two_writers(self.history, self.scenario.services):
+            if overlap.service not in self.scenario.services or self.roles[overlap.service].role is WorkloadRole.JOB:
+                continue
+            if self.roles[overlap.service].role is WorkloadRole.STATELESS and not self.roles[overlap.service].probable:
+                continue  # declared stateless, or its files are not data
+            by_update = self.kind.group in (FailureGroup.UPDATE, FailureGroup.RELEASE)
+            starts_first = by_update and ServiceFacts(self.scenario, overlap.service).starts_first
+            replicas = len(set(overlap.names)) > 1
+            cause = Cause.TWO_WRITERS if replicas or starts_first else Cause.STALE_WRITER
+            effect = f"has two writers for {format_seconds(overlap.length)}"
+            weight = self.kind.group is FailureGroup.UPDATE, overlap.length
+            subject = "replicas" if replicas else "nodes" if len(set(overlap.nodes)) > 1 else ""
+            if cause is Cause.STALE_WRITER and not subject and self.roles[overlap.service].locks_data:
+                continue
+            severe = cause is Cause.TWO_WRITERS and bool(self.roles[overlap.service].store)
+            yield ServiceProblem(cause, overlap.service, effect, weight, severe, describe_writers(overlap), subject)
+
+    def _loses_data(self, name: str) -> bool:
+        """Return whether an empty volume means lost data. A single cluster member can recover it from the others."""
+        role = self.roles[name]
+        if role.group:
+            moved_tasks = {move.name for move in self.history.data.left_behind if service_of(move.name) in role.group}
+            return len(moved_tasks) > 1 or self.kind.group is FailureGroup.UPDATE
+        return role.role is not WorkloadRole.STATELESS
+
+    def _left_behind(
+        self, facts: ServiceFacts, sources: Sequence[str], detail: str, moved: bool = True
+    ) -> ServiceProblem:
+        data = [source for source in sources if source in facts.data_sources]
+        local = [source for source in data if not facts.may_be_on_the_network(source)]
+        effect = f"{'leaves' if moved else 'can leave'} {'its data' if data else join_and(sources, 2)} behind"
+        if data and not set(data) & set(facts.local_volumes):
+            effect += f" unless {(local or data)[0]} is shared"
+        by_update = self.kind.group is FailureGroup.UPDATE  # the worst case, because it needs no failure at all
+        weight = bool(data), self.roles[facts.name].store == "database", moved, by_update
+        severe = bool(local) and self._loses_data(facts.name)
+        return ServiceProblem(Cause.EMPTY_VOLUME, facts.name, effect, weight, severe, detail)
+
+    def _may_move(self, facts: ServiceFacts) -> Iterator[ServiceProblem]:
+        """Report data that an update could leave behind. The scheduler ignores volumes, so staying is just luck."""
+        if self.kind.prefix != "update" or facts.replicas != 1 or len(facts.eligible) < 2:
+            return
+        lacks = facts.container.behaviour.lacks_path
+        sources = [
+            source for source in facts.data_sources if sum(not lacks(host.name, source) for host in facts.eligible) > 1
+        ]
+        has_moved = any(service_of(move.name) == facts.name for move in self.history.data.left_behind)
+        if sources and not has_moved and self.roles[facts.name].role is not WorkloadRole.JOB:
+            detail = f"it stayed with {join_and(sources)} in this run, but nothing keeps it on that node"
+            yield self._left_behind(facts, sources, detail, moved=False)
+
+    def _without_a_volume(self, facts: ServiceFacts) -> Iterator[ServiceProblem]:
+        """Report a restarted service that keeps data but has no named volume. A cache is meant to start empty."""
+        service, acts = self.history.services.by_name.get(facts.name), self.history.entries.actions
+        role = self.roles[facts.name]
+        if not (service and acts and any(at > acts[0].at for at in service.started)) or role.role is WorkloadRole.JOB:
+            return
+        keeps_data = role.store == "database" or (role.declared and role.role is WorkloadRole.STATEFUL)
+        if facts.anonymous_volumes:
+            subject, detail = "anonymous", f"a new anonymous volume at {join_and(facts.anonymous_volumes)}"
+        elif (keeps_data or role.embeds_database) and role.role is not WorkloadRole.STATELESS and not facts.has_volume:
+            subject, detail = "no-volume", "an empty data folder, because no volume is mounted"
+        else:
+            return
+        weight = True, keeps_data, True, self.kind.group is FailureGroup.UPDATE
+        # An application without any volume may rebuild its state from its configuration at every start.
+        severe = self._loses_data(facts.name) and bool(keeps_data or facts.anonymous_volumes)
+        effect = "loses its data" if facts.anonymous_volumes else "has no volume for its data"
+        yield ServiceProblem(
+            Cause.EMPTY_VOLUME, facts.name, effect, weight, severe, f"every new task gets {detail}", subject
+        )
+
+    def second_instances(self) -> Iterator[ServiceProblem]:
+        for name, role in self.roles.items() if self.kind.prefix == "update" else ():
+            facts = ServiceFacts(self.scenario, name)
+            if role.role is WorkloadRole.SINGLETON and facts.update.order is UpdateOrder.START_FIRST:
+                detail = "with start-first, the new container starts while the old one still works"
+                yield ServiceProblem(Cause.TWO_INSTANCES, name, "runs twice in an update", (), role.declared, detail)
+
+    def _apart_from_its_data(self, facts: ServiceFacts) -> Iterator[ServiceProblem]:
+        """Report a task that ends up on a different node from the local data that another service writes for it."""
+        service = self.history.services.by_name.get(facts.name)
+        if service is None or not facts.neighbours or facts.is_confined:
+            return
+        task_nodes = {e.node for e in desired_tasks(self.history, service) if e.node}
+        places = self.history.data.locations.items()
+        for other in facts.neighbours:
+            for source in (source for source in other.data_sources if source in facts.local_storage):
+                data_nodes = {
+                    node for (task, stored), node in places if stored == source and service_of(task) == other.name
+                }
+                if data_nodes and task_nodes - data_nodes:
+                    effect = f"does not see the data of {self.scenario.stack.short_name(other.name)}"
+                    if source not in facts.local_volumes:
+                        effect += f" unless {source} is shared"
+                    detail = (
+                        f"it runs on {min(task_nodes - data_nodes)}, and {source} is on {join_and(sorted(data_nodes))}"
+                    )
+                    yield ServiceProblem(Cause.EMPTY_VOLUME, facts.name, effect, (), detail=detail)
+
+    # -- managers --
+    def quorum(self) -> Iterator[ServiceProblem]:
+        managers = [host for host in self.scenario.hosts if host.role == "manager"]
+        needed = len(managers) // 2 + 1
+        running = sum(self.history.nodes.by_name[host.name].on.now for host in managers)
+        if running < needed:
+            detail = f"{running} of {len(managers)} managers remain; running containers keep serving"
+            yield ServiceProblem(Cause.QUORUM_LOST, "", "nothing is replaced or deployed any more", (), detail=detail)
+        elif self.kind.prefix == "zone" and len(managers) > 2:
+            inside = sum(host.labels.get(self.zone_label) == self.zone for host in managers)
+            if len(managers) - inside < needed:
+                effect = f"{inside} of {len(managers)} managers are in {self.zone_label}={self.zone}"
+                yield ServiceProblem(Cause.QUORUM_IN_ZONE, "", effect, (inside,), subject=self.zone_label)

@@ -1,0 +1,67 @@
+"""Decides when a run of `survive` can stop early because its outcome will no longer change."""
+
+from __future__ import annotations
+
+from swarmsim.analysis.checks.convergence import UPDATE_IN_PROGRESS
+from swarmsim.api.states import UpdateState
+from swarmsim.api.values import Micros
+from swarmsim.scenario.failure_cases import is_starting_state
+from swarmsim.scenario.loader import Scenario
+from swarmsim.trace.events import FaultEnded, FaultStarted, ServiceChanged, StepAnswered
+from swarmsim.trace.recorder import Recorded
+from .impact import PAUSED
+
+#: Once this much time has passed since the last fault or step, a run stops after `MAX_LATE_EVENTS` more events. An idle
+#: wait for a long restart delay is therefore simulated to its end, unless a crash loop runs at the same time.
+LATE_AFTER: Micros = 600_000_000
+MAX_LATE_EVENTS = 2_000
+#: Extra time for the agent to notice an exit, and for the load balancers to withdraw a task before it is stopped.
+MARGIN: Micros = 4_000_000
+
+
+class EarlyStop:
+    """The stop condition of a run. `is_over` must be called with every event.
+
+    Besides limiting late events, it stops a run once all updates are finished or paused and every service has had time
+    to restart. A paused update leaves a crash loop, which is expensive to simulate and never ends.
+    """
+
+    def __init__(self, scenario: Scenario) -> None:
+        self._scenario = scenario
+        entries = [entry for entry in scenario.data.get("timeline") or () if not is_starting_state(entry)]
+        self._update_count = len(entries) if all("update" in entry for entry in entries) else -1
+        self._services: dict[str, ServiceChanged] = {}
+        self._last_disturbance: Micros = 0
+        self._late_events = 0
+        self._settled_at: Micros | None = None
+
+    def is_over(self, recorded: Recorded) -> bool:
+        kind = type(recorded.event)
+        if kind in (FaultStarted, FaultEnded, StepAnswered):
+            self._last_disturbance, self._late_events = recorded.at, 0
+        elif kind is ServiceChanged:
+            self._services[recorded.event.service] = recorded.event
+            self._settled_at = self._when_settled(recorded)
+        elif recorded.at - self._last_disturbance > LATE_AFTER:
+            self._late_events += 1
+        return self._late_events > MAX_LATE_EVENTS or (self._settled_at is not None and recorded.at > self._settled_at)
+
+    def _when_settled(self, recorded: Recorded) -> Micros | None:
+        if recorded.event.update is None or recorded.event.update in UPDATE_IN_PROGRESS:
+            return None
+        states: list[UpdateState | None] = [e.update for e in self._services.values() if e.update is not None]
+        states += [
+            None for e in self._services.values() if e.update is None and e.mode == "replicated" and not e.replicas
+        ]
+        if len(states) != self._update_count or any(state in UPDATE_IN_PROGRESS for state in states):
+            return None
+        if not any(state in PAUSED for state in states):
+            return None
+        return recorded.at + max(map(self._restart_time, self._services.values())) + MARGIN
+
+    def _restart_time(self, e: ServiceChanged) -> Micros:
+        """Return the time from the start of a container that may still crash until its replacement serves."""
+        behaviour = self._scenario.services[e.service].task.container.behaviour
+        crash = e.run_time if e.run_time < LATE_AFTER else 0
+        delay = 0 if e.update in PAUSED else e.restart_delay
+        return crash + min(e.stop_grace, behaviour.stop[1]) + delay + e.start_time + behaviour.listen[1]

@@ -1,0 +1,150 @@
+"""Measures downtime as users see it, for each published port and proxy route.
+
+An entry point's *path* lists the services that a request needs. The entry point is down while any of them is down.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from swarmsim.analysis.history.starts import FOREVER
+from swarmsim.api.behaviour import all_dependencies
+from swarmsim.api.specs import Replicated, ServiceSpec
+from swarmsim.api.values import Micros
+from swarmsim.scenario.loader import Scenario
+from swarmsim.world.sim.registry import repository
+from .dependencies import dependencies
+from .impact import Impact
+from .roles import roles
+
+#: Proxies that are configured by their backends: the proxy's image, and the label or variable that defines a route.
+_ROUTES = (
+    ("traefik", r"traefik\.((http|tcp)\.routers\.[^.]+|([^.]+\.)?frontend)\.rule|traefik\.port"),
+    ("caddy", r"caddy(_\d+)?"),
+    ("docker-flow-proxy", r"com\.df\.service(Domain|Path)(\.\d+)?"),
+    ("nginx-proxy", r"VIRTUAL_HOST"),
+)
+
+
+class PathStep(NamedTuple):
+    """One service on a path, or several services of which `needed` must be up."""
+
+    services: tuple[str, ...]
+    needed: int = 1
+
+
+class EntryPoint(NamedTuple):
+    name: str  # `shop.example.com/api` or `port 8080`
+    path: tuple[PathStep, ...]
+    has_outside_proxy: bool = False  # the proxy is not part of the stack, and is assumed to be up
+
+
+class RequestPaths:
+    """The entry points of one scenario. Their paths include both declared and assumed dependencies."""
+
+    def __init__(self, scenario: Scenario) -> None:
+        self.scenario = scenario
+        self.dependencies = dependencies(scenario)
+        self._needs = {
+            name: [s for dependency in direct for s in dependency.services]
+            for name, direct in self.dependencies.items()
+        }
+        self.entry_points = list(self._entry_points())
+
+    def behind(self, service: str) -> tuple[PathStep, ...]:
+        """Return the service's direct and indirect dependencies."""
+        needed = (
+            dependency
+            for name in (service, *all_dependencies(self._needs, service))
+            for dependency in self.dependencies[name]
+        )
+        return tuple(
+            dict.fromkeys(
+                self._step(dependency.services) for dependency in needed if service not in dependency.services
+            )
+        )
+
+    def _step(self, services: tuple[str, ...]) -> PathStep:
+        """Build a path step. A client that lists several members of a cluster needs that cluster's quorum."""
+        group = roles(self.scenario)[services[0]].group
+        return PathStep(group, len(group) // 2 + 1) if len(services) > 1 and len(group) > 1 else PathStep(services)
+
+    def _entry_points(self) -> Iterator[EntryPoint]:
+        specs = [spec for spec in self.scenario.services.values() if spec.mode != Replicated(0)]
+        all_proxies: set[str] = set()
+        for spec in specs:
+            for image, name in _routes(spec):
+                proxies = tuple(proxy.name for proxy in specs if _is_proxy_for(proxy, image, spec))
+                all_proxies.update(proxies)
+                path = (*[PathStep(proxies)] * bool(proxies), PathStep((spec.name,)), *self.behind(spec.name))
+                yield EntryPoint(
+                    name or self.scenario.stack.short_name(spec.name), tuple(dict.fromkeys(path)), not proxies
+                )
+        for spec in specs:
+            if spec.endpoint and spec.endpoint.ports and spec.name not in all_proxies:
+                ports = dict.fromkeys(str(port.published_port or port.target_port) for port in spec.endpoint.ports)
+                name = f"port {','.join(list(ports)[:2])}{'…' * (len(ports) > 2)}"
+                yield EntryPoint(name, (PathStep((spec.name,)), *self.behind(spec.name)))
+
+
+def _routes(spec: ServiceSpec) -> Iterator[tuple[str, str]]:
+    """Yield the image of each kind of proxy that routes to the service, with the first route's host and path."""
+    container = spec.task.container
+    settings = {**dict(text.partition("=")[::2] for text in container.env), **container.labels, **spec.labels}
+    for image, pattern in _ROUTES:
+        rules = [value for key, value in settings.items() if re.fullmatch(pattern, key)]
+        if rules and settings.get(f"{image}.enable", "").lower() != "false":
+            host = re.search(
+                r"(?:Host\w*(?:\(\s*[`\"]|:)|^(?:https?://)?(?=[\w*.-]+(?:[,: ]|$)))([a-z*][\w*.-]*)", rules[0]
+            )
+            path = re.search(r"(?:Path\w*(?:\(\s*[`\"]|:)|^)(/[\w/.-]+)", rules[0])
+            yield image, "".join(match[1] for match in (host, path) if match)
+
+
+def _is_proxy_for(proxy: ServiceSpec, image: str, service: ServiceSpec) -> bool:
+    """Return whether `proxy` routes to `service`.
+
+    A helper without ports only prepares another proxy's configuration.
+    """
+    networks = {network.target for network in proxy.task.networks}
+    name = repository(proxy.task.container.image).rpartition("/")[2]
+    listens = bool(proxy.endpoint and proxy.endpoint.ports) or "host" in networks
+    is_connected = any(network.target in networks for network in service.task.networks)
+    return image in name and is_connected and (listens or name == image) and "init" not in proxy.name
+
+
+def path_impact(path: Sequence[PathStep], impacts: Mapping[str, Impact]) -> Impact:
+    """Return the longest continuous time during which any step of the path was down."""
+    periods: list[tuple[Micros, Micros]] = []
+    longest, crashing = 0, False
+    for step in path:
+        step_impacts = [impacts.get(name, Impact()) for name in step.services]
+        fatal_count = len(step_impacts) - step.needed + 1
+        periods += _overlaps([period for impact in step_impacts for period in _down_periods(impact)], fatal_count)
+        crashing = crashing or sum(impact.crashing for impact in step_impacts) >= fatal_count
+        if len(step_impacts) == 1:  # this includes a restart delay that outlasted the run
+            longest = max(longest, step_impacts[0].down)
+    merged = _overlaps(periods, 1)
+    if merged and merged[-1][1] == FOREVER:
+        return Impact(down=longest, recovered=False, ends_down=True)
+    return Impact(down=max([longest, *(until - since for since, until in merged)]), crashing=crashing)
+
+
+def _down_periods(impact: Impact) -> list[tuple[Micros, Micros]]:
+    periods = list(impact.down_periods)
+    return [*periods[:-1], (periods[-1][0], FOREVER)] if impact.ends_down else periods
+
+
+def _overlaps(periods: Sequence[tuple[Micros, Micros]], count: int) -> list[tuple[Micros, Micros]]:
+    """Return the intervals in which at least `count` of the periods overlap."""
+    edges = sorted((at, is_end) for period in periods for is_end, at in enumerate(period))
+    intervals, open_now, since = [], 0, 0
+    for at, is_end in edges:
+        open_now += -1 if is_end else 1
+        if not is_end and open_now == count:
+            since = at
+        elif is_end and open_now == count - 1 and at > since:
+            intervals.append((since, at))
+    return intervals

@@ -1,0 +1,217 @@
+"""Derives the properties of a service that diagnoses and fixes depend on, from its spec and the cluster.
+
+*Local data* means volumes and host paths that a service writes to and that exist only on its own node.
+"""
+
+from __future__ import annotations
+
+import re
+from dataclasses import replace
+from functools import cached_property
+
+from swarmsim.api.health import Health, first_verdict, health_check
+from swarmsim.api.mounts import local_data, shared_data
+from swarmsim.api.specs import (
+    DEFAULT_MONITOR,
+    GlobalJob,
+    Mount,
+    Placement,
+    Replicated,
+    ReplicatedJob,
+    RestartPolicy,
+    UpdateConfig,
+    UpdateOrder,
+)
+from swarmsim.api.values import Micros
+from swarmsim.scenario.compose.origin import external_volumes
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.placement_check import constraints_of, eligible, has_host_port, satisfies, tasks_per_node
+from swarmsim.scenario.schema import HostConfig
+from swarmsim.world.sim.registry import repository
+
+#: Files that containers only read, although they are often mounted without `:ro`. Other JSON files may be data.
+_CONFIG_FILES = (
+    ".cfg", ".cnf", ".conf", ".crt", ".env", ".hcl", ".html", ".ini", ".js", ".key", ".pem", ".php", ".properties",
+    ".py", ".sh", ".sql", ".template", ".toml", ".txt", ".xml", ".yaml", ".yml", "Caddyfile", "config.json",
+)  # fmt: skip
+#: Container directories whose content is deployed with the stack or is safe to lose.
+_NOT_DATA = re.compile(r"/(logs?|tmp|cache|certs?|ssl|tls|conf\.d|provisioning|docker-entrypoint[\w.-]*)(/|$)")
+_DOCUMENT_ROOT = re.compile(r"/(var/www(/html)?|usr/share/nginx/html|usr/local/apache2/htdocs)/?")
+_DEPLOYED = re.compile(r"/(dags|plugins|src|scripts?|templates|static|dist|dashboards|migrations)/?$")
+_NETWORK_PATH = re.compile(
+    r"(?<![a-z])(nfs|nas|gluster|gfs|ceph|efs|smb|cifs|samba|share[ds]?|moose|seaweed|juice)(fs)?(?![a-z])",
+    re.IGNORECASE,
+)
+
+
+def _holds_data(mount: Mount, image: str) -> bool:
+    if image in ("nginx", "httpd") and mount.type == "bind" and _DOCUMENT_ROOT.fullmatch(mount.target):
+        return False
+    if mount.target.rstrip("/").endswith("/grafana/plugins"):
+        return False
+    if mount.type == "bind" and (mount.source.endswith(_CONFIG_FILES) or _DEPLOYED.search(mount.target)):
+        return False
+    return not _NOT_DATA.search(mount.target) or bool(re.search("data|kafka|kraft", mount.target))
+
+
+class ServiceFacts:
+    """The properties of one service, identified by its full name. Missing parts of the spec get Docker's defaults."""
+
+    def __init__(self, scenario: Scenario, name: str) -> None:
+        self.scenario = scenario
+        self.name = name
+        self.spec = scenario.services[name]
+        self.container = self.spec.task.container
+        self.image = repository(self.container.image).rpartition("/")[2]
+        self.placement = self.spec.task.placement or Placement()
+        self.update = self.spec.update or UpdateConfig()
+        self.rollback = self.spec.rollback or UpdateConfig()
+        self.restart = self.spec.task.restart or RestartPolicy()
+        # None if global or a job.
+        self.replicas = self.spec.mode.replicas if isinstance(self.spec.mode, Replicated) else None
+        self.is_job = isinstance(self.spec.mode, ReplicatedJob | GlobalJob)
+        self.local_data = local_data(self.container)
+        self.has_healthcheck = health_check(self.container) is not None
+
+    @property
+    def is_single_writer(self) -> bool:
+        """True if a second container could corrupt the data, which rules out more replicas and start-first."""
+        has_local_data = bool(self.local_data or self.anonymous_volumes)
+        return has_local_data or (self.replicas == 1 and bool(shared_data(self.container)))
+
+    @cached_property
+    def data_sources(self) -> list[str]:
+        """The local data, excluding configuration files, certificates, logs and caches."""
+        mounts = (m for m in self.container.mounts if m.local_data in self.local_data)
+        return [m.local_data for m in mounts if _holds_data(m, self.image)]
+
+    @property
+    def seems_to_share_its_data(self) -> bool:
+        return bool(self.data_sources) and all(map(self.may_be_on_the_network, self.data_sources))
+
+    @property
+    def has_volume(self) -> bool:
+        """True if the service has any place for data. A tmpfs counts, because it marks the data as disposable."""
+        return bool(self.data_sources or shared_data(self.container)) or any(
+            m.is_in_memory and not _NOT_DATA.search(m.target) and not m.target.startswith(("/dev", "/run"))
+            for m in self.container.mounts
+        )
+
+    @cached_property
+    def local_volumes(self) -> list[str]:
+        """The mounted volumes that are known to be local.
+
+        Host paths are excluded, because they could be network mounts.
+        """
+        external = external_volumes(self.scenario.stack.part_defining(self.name))
+        mounts = (m for m in self.container.mounts if m.type == "volume" and m.source not in external)
+        plain = (f"volume {m.source}" for m in mounts if not dict(m.options.get("driver_opts") or {}).get("device"))
+        return [source for source in plain if source in self.local_storage or source in self.local_data]
+
+    def may_be_on_the_network(self, source: str) -> bool:
+        """Return whether the path or name of this local data suggests a network mount."""
+        mounts = (m for m in self.container.mounts if m.local_data == source and source not in self.local_volumes)
+        return any(_NETWORK_PATH.search(f"{m.source} {m.options.get('driver_opts', '')}") for m in mounts)
+
+    @property
+    def has_only_config_files(self) -> bool:
+        """True if all local data is configuration files on the host. These need `configs`, not a pinned node."""
+        is_config = (not source.startswith("volume ") and source.endswith(_CONFIG_FILES) for source in self.local_data)
+        return bool(self.local_data) and all(is_config) and not self.anonymous_volumes
+
+    @property
+    def anonymous_volumes(self) -> list[str]:
+        """The mount points of volumes without a name. Every task gets new, empty ones."""
+        return [m.target for m in self.container.mounts if m.type == "volume" and not m.source and not m.read_only]
+
+    @cached_property
+    def local_storage(self) -> set[str]:
+        """All mounted local volumes and host paths, including read-only ones."""
+        mounts = tuple(replace(m, read_only=False) for m in self.container.mounts if "{{" not in m.source)
+        return set(local_data(replace(self.container, mounts=mounts)))
+
+    @cached_property
+    def neighbours(self) -> list[ServiceFacts]:
+        """The other services that must run on the same node, because both mount local data that one of them writes.
+
+        Global services, and services that constraints keep apart, are meant to have separate copies.
+        """
+        if not self.replicas or not self.local_storage:
+            return []
+        others = (ServiceFacts(self.scenario, name) for name in self.scenario.services if name != self.name)
+        return [
+            other
+            for other in others
+            if other.replicas
+            and self.local_storage & other.local_storage & {*self.data_sources, *other.data_sources}
+            and any(host in self.eligible for host in other.eligible)
+        ]
+
+    @property
+    def data_group(self) -> list[ServiceFacts]:
+        """The service and all its direct and indirect `neighbours`, sorted by name."""
+        group = [self]
+        for member in group:
+            group += [other for other in member.neighbours if all(other.name != known.name for known in group)]
+        return sorted(group, key=lambda member: member.name)
+
+    @property
+    def depends_on_its_node(self) -> bool:
+        """True if the service reads or writes data that other nodes do not have."""
+        return bool(self.data_sources or self.neighbours)
+
+    @property
+    def starts_first(self) -> bool:
+        """True if an update or a rollback starts the new container before it stops the old one."""
+        return UpdateOrder.START_FIRST in (self.update.order, self.rollback.order)
+
+    def watches_for(self, time: Micros) -> bool:
+        """Return whether an update's `monitor` period notices a task that fails `time` after its start."""
+        return (self.update.monitor or DEFAULT_MONITOR) > time
+
+    @property
+    def startup(self) -> Micros:
+        """The time after its start during which a container may fail its health probes."""
+        behaviour = self.container.behaviour
+        return (behaviour.health or behaviour.listen)[1]
+
+    @property
+    def is_unhealthy_at_first(self) -> bool:
+        """True if the health check can mark a container unhealthy before the program has started."""
+        check = health_check(self.container)
+        return check is not None and first_verdict(check, self.startup).health is Health.UNHEALTHY
+
+    @property
+    def has_ports(self) -> bool:
+        return bool(self.spec.endpoint and self.spec.endpoint.ports)
+
+    @property
+    def has_host_port(self) -> bool:
+        return has_host_port(self.spec)
+
+    @property
+    def uses_host_network(self) -> bool:
+        """True for host networking. Two containers on one node then compete for a port, unknown to the scheduler."""
+        return any(network.target == "host" for network in self.spec.task.networks)
+
+    @cached_property
+    def matching(self) -> list[HostConfig]:
+        """The nodes that satisfy the service's constraints."""
+        constraints = constraints_of(self.spec)
+        return [] if constraints is None else [host for host in self.scenario.hosts if satisfies(host, constraints)]
+
+    @cached_property
+    def eligible(self) -> list[HostConfig]:
+        """The matching nodes whose availability is active."""
+        return eligible(self.matching, ())
+
+    @property
+    def is_confined(self) -> bool:
+        """True if the constraints allow only one node."""
+        return len(self.eligible) == 1 and bool(self.placement.constraints)
+
+    @property
+    def capacity(self) -> int | None:
+        """The number of tasks that fit on the eligible nodes, or None without a host port or per-node limit."""
+        per_node = tasks_per_node(self.spec)
+        return per_node * len(self.eligible) if per_node else None

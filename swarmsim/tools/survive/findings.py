@@ -1,0 +1,210 @@
+"""Runs one stack under all its failures (a *survey*), and groups the problems by cause, worst first.
+
+A *trial* is one run with one failure and one seed. A *finding* is a cause, with a *symptom* for each affected service.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+
+from swarmsim.analysis.history.services import should_run
+from swarmsim.api.values import Micros
+from swarmsim.runner.run import Result
+from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
+from swarmsim.scenario.failure_cases import FailureCase, Placement, kind_of
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.run_spec import RunSpec
+from .facts import ServiceFacts
+from .impact import deploy_error
+from .roles import roles
+from .runs import judge, run_until_settled, try_all
+from .trial import FailureTrials, Policy, ServiceProblem, Trial
+
+#: Identifies a symptom by its cause and service.
+SymptomKey = tuple[Cause, str]
+
+
+@dataclass
+class Symptom:
+    """The effect of one cause on one service: its worst problem, and the names of all failures that showed it."""
+
+    problem: ServiceProblem
+    trial: Trial
+    failures: dict[str, None] = field(default_factory=dict)
+    fails: bool = False
+    baseline: str = ""  # with `--baseline`: new, worse or unchanged
+
+    @property
+    def key(self) -> SymptomKey:
+        return self.problem.cause, self.problem.service
+
+    @property
+    def kind(self) -> str:
+        """The kind of the worst failure."""
+        return kind_of(self.trial.failure).prefix
+
+    @property
+    def rank(self) -> tuple[bool, bool, tuple[Micros, ...]]:
+        """A sort key; greater is worse. Basic failures outrank compound ones, which only make an outage longer."""
+        return self.problem in self.trial.failing, kind_of(self.trial.failure).affects_exit_code, self.problem.weight
+
+
+@dataclass
+class SurveyFinding:
+    """One cause, and the services that it affects, worst first."""
+
+    cause: Cause
+    symptoms: list[Symptom]
+
+    @property
+    def fails(self) -> bool:
+        return any(symptom.fails for symptom in self.symptoms)
+
+    @property
+    def is_generic(self) -> bool:
+        """True if the cause is a Docker default, which applies to most services in most stacks."""
+        return self.cause in (Cause.NO_HEALTHCHECK, Cause.NO_ROLLBACK, Cause.SHORT_MONITOR, Cause.CLEAN_EXIT)
+
+    @property
+    def order(self) -> tuple[bool, int, int]:
+        """A sort key: failures before warnings, then data, permanent outages, quorum, temporary outages, releases."""
+        worst = self.symptoms[0]
+        lasting = worst.problem.severe and kind_of(worst.trial.failure).affects_exit_code
+        tiers = {Category.DATA: 0, Category.OUTAGE: 1 if lasting else 3, Category.QUORUM: 2, Category.RELEASE: 4}
+        return not self.fails, tiers[self.cause.category], list(Cause).index(self.cause)
+
+
+def collect_symptoms(trials: Iterable[Trial]) -> dict[SymptomKey, Symptom]:
+    symptoms: dict[SymptomKey, Symptom] = {}
+    for trial in trials:
+        for problem in trial.problems:
+            new = Symptom(problem, trial)
+            symptom = symptoms.setdefault(new.key, new)
+            if new.rank > symptom.rank:
+                symptom.problem, symptom.trial = problem, trial
+            symptom.failures[trial.failure] = None
+            symptom.fails = symptom.fails or problem in trial.failing
+    return symptoms
+
+
+def group_by_cause(symptoms: Iterable[Symptom]) -> list[SurveyFinding]:
+    by_cause: dict[Cause, list[Symptom]] = {}
+    for symptom in sorted(
+        symptoms, key=lambda symptom: (symptom.fails, symptom.baseline != "unchanged", symptom.rank), reverse=True
+    ):
+        by_cause.setdefault(symptom.problem.cause, []).append(symptom)
+    return sorted((SurveyFinding(cause, group) for cause, group in by_cause.items()), key=lambda finding: finding.order)
+
+
+@dataclass
+class Survey:
+    """The results of deploying a stack and trying failures on it. No failure is tried unless the stack comes up."""
+
+    scenario: Scenario
+    #: The deployment without any failure.
+    start: Trial
+    ready_after: Micros | None  # None if the stack does not come up
+    rows: list[FailureTrials] = field(default_factory=list)
+
+    @property
+    def trials(self) -> list[Trial]:
+        """All trials with a failure, or just the deployment if the stack does not come up."""
+        return [trial for row in self.rows for trial in row.trials] if self.ready_after is not None else [self.start]
+
+    @cached_property
+    def symptoms(self) -> dict[SymptomKey, Symptom]:
+        """The symptoms to report, without accepted ones and those that add nothing to the table of services."""
+        unfiltered = collect_symptoms(self.trials)
+        kept = (symptom for symptom in unfiltered.values() if not symptom.problem.accepted)
+        return {
+            symptom.key: symptom for symptom in kept if symptom.fails or not self._is_noise(symptom.key, unfiltered)
+        }
+
+    def _is_noise(self, key: SymptomKey, symptoms: Mapping[SymptomKey, Symptom]) -> bool:
+        """Return whether a warning is part of a worse finding, or is a short outage that the service's role implies."""
+        cause, name = key
+        if cause is Cause.SHORT_MONITOR:
+            return (Cause.NO_ROLLBACK, name) in symptoms
+        if cause in (Cause.ONE_REPLICA, Cause.STOP_FIRST):
+            role = roles(self.scenario)[name]
+            return role.role is WorkloadRole.SINGLETON and role.runs_alone
+        if cause is not Cause.ONE_WRITER:
+            return False
+        facts, loss = ServiceFacts(self.scenario, name), symptoms.get((Cause.EMPTY_VOLUME, name))
+        is_cache = roles(self.scenario)[name].store == "cache" and not facts.has_volume
+        cannot_be_shortened = not facts.has_healthcheck and (is_cache or (Cause.PINNED, name) in symptoms)
+        return cannot_be_shortened or (loss is not None and loss.problem.severe and not loss.problem.accepted)
+
+    @cached_property
+    def findings(self) -> list[SurveyFinding]:
+        return group_by_cause(self.symptoms.values())
+
+    @cached_property
+    def accepted(self) -> list[SurveyFinding]:
+        return group_by_cause(symptom for symptom in collect_symptoms(self.trials).values() if symptom.problem.accepted)
+
+    @property
+    def counts(self) -> dict[Category, int]:
+        return {category: sum(finding.cause.category is category for finding in self.findings) for category in Category}
+
+
+@dataclass(frozen=True)
+class Surveyor:
+    """Runs surveys with fixed settings. `choose` picks the failures once the stack's tasks have been placed."""
+
+    seeds: Sequence[int]
+    policy: Policy
+    choose: Callable[[Scenario, Placement], list[FailureCase]]
+    progress: Callable[[int, int], None] = lambda done, total: None
+    jobs: int | None = None
+    all_seeds: bool = True  # if False, failures that can only cause warnings get just the first seed
+
+    def survey(
+        self,
+        load: Callable[[], Scenario],
+        spec_of: Callable[[str], RunSpec] | None = None,
+        scenario: Scenario | None = None,
+    ) -> Survey:
+        """Deploy the stack, then try the chosen failures.
+
+        `load` must be picklable. Pass `scenario` if it is already loaded. `spec_of` returns the `RunSpec` for a
+        failure; without it, the trials have no command that repeats them.
+        """
+        scenario = scenario or load()
+        spec_of = spec_of or (
+            lambda failure: RunSpec(scenario.file, keys=scenario.data).adding(failure=failure or None)
+        )
+        first = run_until_settled(scenario, self.seeds[0])
+        start = Trial(spec_of(""), self.seeds[0])
+        judge(start, first, Policy())
+        if deploy_error(first) or first.history.entries.steady_at is None or start.failing:
+            start.state = "FAIL"
+            start.lines = _why_not_up(start, first)
+            return Survey(scenario, start, None)
+        failures = self.choose(scenario, _placement(first))
+        single_seed = (
+            ()
+            if self.all_seeds
+            else {failure.name for failure in failures if not kind_of(failure.name).affects_exit_code}
+        )
+        runs = try_all(load, failures, self.seeds, spec_of, self.policy, self.progress, self.jobs, single_seed)
+        rows = list(runs) if failures else []
+        serving = (times[0].since for times in first.history.services.served.values())
+        return Survey(scenario, start, max(first.history.entries.steady_at, *serving, 0), rows)
+
+
+def _why_not_up(start: Trial, first: Result) -> list[str]:
+    if deploy_error(first):
+        return [f"the stack cannot be deployed, so no failure was tried: {deploy_error(first)}"]
+    others = [str(verdict) for verdict in first.verdicts if not verdict.passed]  # a job that does not end, for example
+    return ["the stack does not come up by itself, so no failure was tried", *(start.lines or others)]
+
+
+def _placement(result: Result) -> Placement:
+    placement: dict[str, list[str]] = {}
+    for task in result.history.tasks.by_id.values():
+        if should_run(task.last) and task.last.node and task.last.service in result.scenario.services:
+            placement.setdefault(task.last.service, []).append(task.last.node)
+    return placement

@@ -1,0 +1,182 @@
+"""Formats the report of `survive` as one HTML page without scripts: findings, and a failure-by-service matrix.
+
+Each cell of the matrix links to the details of its failure, which link to the viewer pages of the worst runs.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from html import escape
+from urllib.parse import quote
+
+from swarmsim.errors import printable
+from swarmsim.scenario.failure_cases import FailureGroup, kind_of
+from .findings import SurveyFinding
+from .impact import Impact
+from .report import Report, format_change, format_counts, format_effect, format_requests, remedy_kind, trade_off
+from .trial import FailureTrials, Trial
+
+#: The maximum number of runs that get a viewer page.
+MAX_PAGES = 20
+
+#: The relative URL of each run's viewer page, keyed by failure name and seed.
+Pages = Mapping[tuple[str, int], str]
+
+_STYLE = """
+:root { color-scheme: light dark; --paper: #fff; --panel: #f5f6f8; --text: #1b1f24; --soft: #59626d; --line: #d5dae0;
+  --never: #8f2400; --on-never: #fff; --down: #f7c3a0; --degraded: #fff3c4; --bad: #a83c00; --good: #00664a; }
+@media (prefers-color-scheme: dark) { :root { --paper: #14171b; --panel: #1d2127; --text: #e8ebee; --soft: #a3adb8;
+  --line: #3a424c; --never: #ffa366; --on-never: #14171b; --down: #6b3a18; --degraded: #3d370f; --bad: #ffa366;
+  --good: #6fd6b0; } }
+body { margin: 0 auto; padding: 12px 16px; background: var(--paper); color: var(--text);
+  font: 14px/1.45 system-ui, sans-serif; }
+h1 { font-size: 20px; margin: 0; } h2 { font-size: 16px; margin: 20px 0 6px; } h3 { font-size: 14px; margin: 0; }
+p, ul { margin: 4px 0; } a { color: inherit; } .soft { color: var(--soft); font-weight: 400; }
+code { font: 12px/1.4 ui-monospace, "DejaVu Sans Mono", monospace; overflow-wrap: anywhere; }
+.FAIL { color: var(--bad); } .PASS { color: var(--good); }
+details, section { padding: 5px 8px; border-top: 1px solid var(--line); } summary { cursor: pointer; }
+section:target { background: var(--panel); outline: 2px solid var(--soft); }
+.scroll { overflow-x: auto; } table { border-collapse: collapse; font-variant-numeric: tabular-nums; }
+th, td { border: 1px solid var(--line); padding: 2px 5px; text-align: left; white-space: nowrap; font-size: 12px; }
+th { background: var(--panel); } tbody th[scope=row] { position: sticky; left: 0; background: var(--paper); }
+td a { display: block; text-decoration: none; } td a:hover, td a.run { text-decoration: underline; }
+.never { background: var(--never); color: var(--on-never); font-weight: 600; } .down { background: var(--down); }
+.degraded { background: var(--degraded); } .key span { padding: 1px 6px; }
+"""
+
+
+def worst_runs(report: Report) -> list[Trial]:
+    """Return the runs that get a viewer page: the worst for each finding, then the worst for each service."""
+    trials = [finding.symptoms[0].trial for finding in report.survey.findings]
+    cells = [
+        worst for name in report.services for group in FailureGroup if (worst := report.worst(name, group)) and worst[0]
+    ]
+    trials += [trial for _, trial in sorted(cells, key=lambda cell: cell[0].rank, reverse=True)]
+    return list({(trial.failure, trial.seed): trial for trial in trials}.values())[:MAX_PAGES]
+
+
+def html(report: Report, pages: Pages) -> str:
+    return "\n".join(_page(report, pages)) + "\n"
+
+
+def _page(report: Report, pages: Pages) -> Iterator[str]:
+    survey = report.survey
+    yield '<!doctype html><html lang="en"><meta charset="utf-8">'
+    yield '<meta name="viewport" content="width=device-width, initial-scale=1">'
+    yield """<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">"""
+    name = survey.scenario.stack.name or survey.scenario.name
+    yield f"<title>{_escape(name)}: swarmsim survive</title><style>{_STYLE}</style>"
+    yield f'<h1 class="{"FAIL" if report.exit_code else "PASS"}">{_escape(report.verdict)}</h1>'
+    yield f"<p>{_escape(report.title)}</p>"
+    if survey.scenario.assumed:
+        yield f'<p class="soft">Assumed nodes: <code>{_escape(" ".join(survey.scenario.assumed))}</code></p>'
+    yield from (f'<p class="soft">Warning: {_escape(text)}</p>' for text in survey.scenario.warnings)
+    yield from (f"<p>{_escape(text)}</p>" for text in report.why_not_up)
+    if report.repair.after is not None:
+        yield f"<p>With <code>{_escape(report.override)}</code>: {format_counts(report.repair.after)}</p>"
+    yield from (f'<p class="soft">Role {_escape(line)}</p>' for line in report.role_lines())
+    yield "<h2>Findings</h2>" * bool(survey.findings)
+    for finding in survey.findings:
+        yield from _finding(report, finding, pages)
+    if survey.rows:
+        yield from _matrix(report, pages)
+        yield from _entry_points(report.entry_table())
+        yield from (f'<p class="soft">{_escape(note)}</p>' for note in report.notes())
+        yield "<h2>Failure cases</h2>"
+        for i, row in enumerate(survey.rows):
+            yield from _details(report, i, row, pages)
+    yield "</html>"
+
+
+def _finding(report: Report, finding: SurveyFinding, pages: Pages) -> Iterator[str]:
+    state = '<b class="FAIL">FAIL</b>' if finding.fails else "<b>warning</b>"
+    names = _escape(report.names(finding, 8))
+    yield f"<details><summary>{state} {finding.cause.category}: {_escape(finding.cause.summary)}{names and ':'}"
+    yield f"<b>{names}</b>"
+    yield f'<code class="soft">{finding.cause}</code></summary><ul>'
+    for symptom in finding.symptoms:
+        why = f' <span class="soft">{_escape(symptom.problem.detail)}</span>' * bool(symptom.problem.detail)
+        yield f"<li>{_escape(report.describe(symptom))} {_link(symptom.trial, pages)}{why}<ul>"
+        for remedy in report.remedies(symptom):
+            cost = f". Trade-off: {_escape(trade_off(remedy))}" if trade_off(remedy) else ""
+            yield f"<li>{remedy_kind(remedy)}: <code>{_escape(format_change(remedy))}</code>: {_escape(format_effect(remedy))}{cost}</li>"
+        yield "</ul></li>"
+    yield "</ul></details>"
+
+
+def _entry_points(table: list[list[str]]) -> Iterator[str]:
+    if table:
+        yield "<h2>Entry points</h2><table>"
+        for tag, row in zip(["th", *["td"] * (len(table) - 1)], table, strict=True):
+            yield f"<tr>{''.join(f'<{tag}>{_escape(cell)}</{tag}>' for cell in row)}</tr>"
+        yield "</table>"
+
+
+def _matrix(report: Report, pages: Pages) -> Iterator[str]:
+    yield "<h2>What each failure does to each service</h2>"
+    yield '<p class="key"><span class="never">does not recover, or risks data</span>'
+    yield '<span class="down">down: nothing serves</span>'
+    yield '<span class="degraded">degraded: fewer replicas serve</span> Each cell shows the longest time of the'
+    yield "worst seed. An underlined cell opens that run; the others lead to its command.</p>"
+    yield '<div class="scroll"><table><thead><tr><th scope="col">failure</th>'
+    yield from (f'<th scope="col">{_escape(report.label(name))}</th>' for name in report.services)
+    yield "</tr></thead>"
+    for group in FailureGroup:
+        rows = [(i, row) for i, row in enumerate(report.survey.rows) if kind_of(row.failure.name).group is group]
+        yield f'<tbody><tr><th scope="rowgroup" colspan="{len(report.services) + 1}">{group}</th></tr>' * bool(rows)
+        for i, row in rows:
+            marks = {f"{p.cause}" for p in row.problems if not p.service}
+            marks |= {trial.state for trial in row.trials if not trial.is_judged}
+            mark = "".join(f' <span class="FAIL">{text}</span>' for text in sorted(marks))
+            name = f'<a href="#case-{i}">{_escape(row.failure.name)}</a> <span class="soft">{_escape(row.failure.description)}</span>'
+            yield f'<tr><th scope="row">{name}{mark}</th>'
+            yield from (_cell(report, i, row, name, pages) for name in report.services)
+            yield "</tr>"
+        yield "</tbody>" * bool(rows)
+    yield "</table></div>"
+
+
+def _cell(report: Report, i: int, row: FailureTrials, service: str, pages: Pages) -> str:
+    impact, trial = row.worst_for(service)
+    data = row.data_risks(service)
+    texts = [str(impact), *data] if impact else data
+    if not texts:
+        judged = not report.is_job(service) and all(run.is_judged for run in row.trials)
+        return f'<td class="soft">{"ok" if judged else "not judged"}</td>'
+    page = pages.get((trial.failure, trial.seed))
+    target = f'class="run" href="{quote(page)}"' if page else f'href="#case-{i}"'
+    return f'<td class="{_css_class(impact, bool(data))}"><a {target}>{"<br>".join(map(_escape, texts))}</a></td>'
+
+
+def _css_class(impact: Impact, loses_data: bool) -> str:
+    if not impact.recovered or impact.crashing or impact.stuck or loses_data:
+        return "never"
+    return "down" if impact.down else "degraded"
+
+
+def _details(report: Report, i: int, row: FailureTrials, pages: Pages) -> Iterator[str]:
+    yield f'<section id="case-{i}"><h3>{_escape(row.failure.name)}'
+    yield f'<span class="soft">{_escape(row.failure.description)}</span></h3><ul>'
+    shown = {trial.seed: trial for trial in row.trials if not trial.is_judged}
+    yield from (f"<li>{trial.state}: {_escape(' '.join(trial.lines))}</li>" for trial in shown.values())
+    for name in report.services:
+        impact, trial = row.worst_for(name)
+        if impact:
+            shown[trial.seed] = trial
+            why = f' <span class="soft">{_escape(impact.reason)}</span>'
+            yield f"<li>{_escape(report.short_name(name))}: {_escape(impact.in_full)} (seed {trial.seed}){why}</li>"
+    for problem in (p for p in row.problems if p.cause.category in ("data", "quorum")):
+        yield f"<li>{_escape(problem.cause.summary)}: {_escape(problem.detail or problem.effect)}</li>"
+    yield f"<li>{_escape(format_requests(row.lossiest))}</li></ul>" if row.lossiest.sent else "</ul>"
+    for _, trial in sorted(shown.items()) or [(0, row.worst)]:
+        yield f"<p><code>{_escape(trial.command)}</code> {_link(trial, pages)}</p>"
+    yield "</section>"
+
+
+def _link(trial: Trial, pages: Pages) -> str:
+    page = pages.get((trial.failure, trial.seed))
+    return f'<a href="{quote(page)}">open the run</a>' if page else ""
+
+
+def _escape(text: str) -> str:
+    return escape(printable(text))

@@ -1,0 +1,154 @@
+"""Formats the results of `survive` as JSON (docs/survive.md#reports). Times are in seconds; null means never."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from swarmsim.scenario.loader import Scenario
+from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
+from swarmsim.version import __version__
+from .assumptions import assumptions
+from .entry_points import EntryPoint, path_impact
+from .findings import Survey, SurveyFinding, Symptom
+from .impact import Impact
+from .repair import Remedy
+from .report import Report, confirmation, trade_off
+from .trial import FailureTrials
+
+
+def as_json(scenario: Scenario, seeds: Sequence[int], rows: Sequence[FailureTrials]) -> dict[str, Any]:
+    """Return the part of the report that describes the cluster and the failures."""
+    return {
+        "file": scenario.file,
+        "nodes": scenario.nodes,
+        "assumed": list(scenario.assumed),
+        "seeds": list(seeds),
+        "failures": [_failure(scenario, row) for row in rows],
+    }
+
+
+def report_as_json(report: Report) -> dict[str, Any]:
+    """Return the whole report, including the findings that remain with the override."""
+    survey, after = report.survey, report.repair.after
+    data = as_json(survey.scenario, report.seeds, survey.rows)
+    data |= {"state": "FAIL" if report.exit_code else "PASS", "comes_up": survey.ready_after is not None}
+    data |= {"warnings": list(survey.scenario.warnings), **_findings(report, survey, False)}
+    data["accepted"] = [_finding(report, finding, False) for finding in survey.accepted]
+    data["roles"] = {report.short_name(name): _role(report, name) for name in report.services}
+    data["dependencies"] = [
+        {
+            "service": report.short_name(name),
+            "needs": [*map(report.short_name, dependency.services)],
+            "assumed_from": dependency.evidence or None,
+        }
+        for name, dependencies in report.paths.dependencies.items()
+        for dependency in dependencies
+    ]
+    data["entry_points"] = [_entry_point(report, entry) for entry in report.paths.entry_points]
+    data["assumptions"] = assumptions(report.paths, 99)
+    data["update_alternatives"] = {
+        report.short_name(name): {
+            key: None if impact is None else _impact(impact)["down"] for key, impact in times._asdict().items()
+        }
+        for name, times in report.alternatives.items()
+    }
+    if after is not None:
+        data["fixed"] = {"file": report.override, **_findings(report, after, True)}
+    return data | {KIND_KEY: "survive report", VERSION_KEY: __version__}
+
+
+def _entry_point(report: Report, entry: EntryPoint) -> dict[str, Any]:
+    down = {}
+    for row in report.survey.rows:
+        impacts = (path_impact(entry.path, trial.impacts | trial.quorums) for trial in row.trials if trial.is_judged)
+        if (worst := max(impacts, key=lambda impact: impact.rank, default=None)) is not None:
+            down[row.failure.name] = _impact(worst)["down"]
+    return {"name": entry.name, "through": report.path_names(entry), "down": down}
+
+
+def _role(report: Report, service: str) -> dict[str, Any]:
+    role = report.role(service)
+    group = [report.short_name(name) for name in role.group]
+    return {"role": str(role.role), "reason": role.reason, "probable": role.probable, "group": group}
+
+
+def _findings(report: Report, survey: Survey, is_after: bool) -> dict[str, Any]:
+    return {
+        "counts": {str(category): count for category, count in survey.counts.items()},
+        "findings": [_finding(report, finding, is_after) for finding in survey.findings],
+    }
+
+
+def _finding(report: Report, finding: SurveyFinding, is_after: bool) -> dict[str, Any]:
+    def service(symptom: Symptom) -> dict[str, Any]:
+        data = {
+            "service": report.short_name(symptom.problem.service),
+            "effect": symptom.problem.effect,
+            "why": symptom.problem.detail,
+            "fails": symptom.fails,
+            "severe": symptom.problem.severe,
+            **({"baseline": symptom.baseline} if symptom.baseline else {}),
+            "failure": symptom.trial.failure,
+            "seed": symptom.trial.seed,
+            "failures": list(symptom.failures),
+        }
+        if is_after:
+            return data | {"status": report.status_after(symptom)}
+        return data | {
+            "again": symptom.trial.command,
+            "fixes": [_remedy(remedy) for remedy in report.remedies(symptom)],
+        }
+
+    heading = {"category": str(finding.cause.category), "cause": str(finding.cause), "title": finding.cause.summary}
+    return heading | {"fails": finding.fails, "services": [service(symptom) for symptom in finding.symptoms]}
+
+
+def _remedy(remedy: Remedy) -> dict[str, Any]:
+    changes = [
+        {"file": fix.where and fix.where.file, "line": fix.where and fix.where.line, "change": fix.change}
+        for fix in remedy.fixes
+    ]
+    measured = {"before": remedy.before, "after": remedy.after or None, "removes": remedy.removes}
+    caveats = {"trade_off": trade_off(remedy), "confirm": confirmation(remedy), "assumes": remedy.assumes}
+    return {"changes": changes, "written": remedy.is_written, **measured, **caveats}
+
+
+def _failure(scenario: Scenario, row: FailureTrials) -> dict[str, Any]:
+    worst, lossy = row.worst, row.lossiest
+    impacts = {name: row.worst_for(name) for name in scenario.services}
+    return {
+        "name": row.failure.name,
+        "what": row.failure.description,
+        "state": "PASS" if row.passed else "FAIL",
+        "median": _number(row.median),
+        "worst": _number((worst.longest_outage or 0.0) if worst.recovered else float("inf")),
+        "service": worst.service,
+        "lowest": worst.lowest,
+        "wanted": worst.desired,
+        "why": worst.why or worst.stuck,
+        "left_behind": row.left_behind,
+        "requests": {"sent": lossy.sent, "lost": lossy.lost, "to_failed_nodes": lossy.misdirected},
+        "again": worst.command,
+        "services": {
+            scenario.stack.short_name(name): _impact(impact) | {"seed": trial.seed}
+            for name, (impact, trial) in impacts.items()
+            if impact
+        },
+    }
+
+
+def _impact(impact: Impact) -> dict[str, Any]:
+    degraded_forever = not impact.recovered and not impact.ends_down
+    return {
+        "effect": str(impact),
+        "down": None if impact.ends_down else _number(impact.down / 1e6),
+        "degraded": None if degraded_forever else _number(impact.degraded / 1e6),
+        "back_after": _number(impact.longest / 1e6) if impact.recovered else None,
+        "update": "stuck" if impact.stuck else "paused" if impact.paused else None,
+        "why": impact.why or impact.stuck,
+    }
+
+
+def _number(seconds: float) -> float | None:
+    return None if seconds == float("inf") else round(seconds, 3)

@@ -1,0 +1,52 @@
+"""Writes settings as a Compose file that `docker stack deploy -c stack.yml -c FILE` merges over the stack."""
+
+from __future__ import annotations
+
+import copy
+import io
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+from ruamel.yaml import YAML
+
+from swarmsim.errors import printable
+from swarmsim.scenario.compose.source import KeyPath
+from swarmsim.scenario.stamp import Stamp
+
+#: The path of a key in a Compose file, and its value.
+Setting = tuple[KeyPath, Any]
+
+FIRST_LINE = "# Written by `swarmsim survive --fix`."
+
+
+def as_mapping(settings: Iterable[Setting], over: Mapping[str, Any] | None = None) -> dict[str, Any]:
+    """Merge settings into a nested dict, starting from a copy of `over`. Later settings replace earlier ones."""
+    data: dict[Any, Any] = copy.deepcopy(dict(over or {}))
+    for path, value in settings:
+        part = data
+        for key in path[:-1]:
+            part = part.setdefault(key, {})
+        part[path[-1]] = value
+    return data
+
+
+def as_text(settings: Iterable[Setting], version: str | None, comments: Sequence[str] = ()) -> str:
+    """Format the override file. Docker merges only files that have the same `version`."""
+    data = {**({} if version is None else {"version": version}), "services": {}, **as_mapping(settings)}
+    yaml, out = YAML(pure=True), io.StringIO()
+    yaml.version = (1, 1)  # Docker reads YAML 1.1, where a service named `on` must be quoted
+    yaml.indent(mapping=2, sequence=4, offset=2)
+    yaml.representer.ignore_aliases = lambda data: True
+    yaml.dump(_plain(data), out)
+    comments = [*comments, Stamp("override").comment]
+    head = [FIRST_LINE, *(f"# {' '.join(printable(line).splitlines())}".rstrip() for line in comments)]
+    return "\n".join([*head, out.getvalue().removeprefix("%YAML 1.1\n---\n")])
+
+
+def _plain(value: Any) -> Any:
+    """Convert a value to built-in types. The YAML reader uses subclasses to remember how a value was written."""
+    if isinstance(value, dict):
+        return {str(key): _plain(item) for key, item in value.items()}
+    if isinstance(value, list):
+        return [_plain(item) for item in value]
+    return next((kind(value) for kind in (bool, int, float, str) if isinstance(value, kind)), value)

@@ -1,0 +1,56 @@
+"""Measures the downtime of a clustered application, such as etcd, which is up while most of its members are up."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import pairwise
+
+from swarmsim.analysis.history import History
+from swarmsim.analysis.history.downtime import Period
+from swarmsim.runner.run import Result
+from .facts import ServiceFacts
+from .impact import Impact
+from .roles import roles
+
+
+def without_quorum(history: History, group: Sequence[str], size: int, impacts: Mapping[str, Impact]) -> Impact:
+    """Return the longest time in which at most half of the `size` members were up. `group` names their services."""
+    missing = [
+        period for name in group for period in _member_down_periods(history, name, size if len(group) == 1 else 1)
+    ]
+    edges = sorted({at for period in missing for at in period})
+    lost: list[Period] = []
+    for since, until in pairwise(edges):
+        if 2 * sum(period.since <= since < period.until for period in missing) >= size:
+            lost.append(Period(lost.pop().since if lost and lost[-1].until == since else since, until))
+    if not lost:
+        return Impact()
+    stays_down = lost[-1].until >= history.end and any(not impacts.get(name, Impact()).recovered for name in group)
+    longest = max(period.length for period in lost)
+    return Impact(
+        down=longest, longest=longest, recovered=not stays_down, ends_down=stays_down, down_periods=tuple(lost)
+    )
+
+
+def quorums(result: Result, impacts: Mapping[str, Impact]) -> dict[str, Impact]:
+    """Return the time without quorum for each affected service whose replicas form a cluster."""
+    members = (
+        ServiceFacts(result.scenario, name) for name, role in roles(result.scenario).items() if role.group == (name,)
+    )
+    return {
+        facts.name: without_quorum(result.history, [facts.name], facts.replicas or len(facts.eligible), impacts)
+        for facts in members
+        if facts.name in impacts
+    }
+
+
+def _member_down_periods(history: History, service: str, size: int) -> Iterator[Period]:
+    """Yield each period of downtime once for every member that was down in it."""
+    downtime = history.downtime[service]
+    if size == 1:
+        yield from downtime.down_periods
+        return
+    levels = history.services.by_name[service].levels
+    for level, until in zip(levels, [*(later.at for later in levels[1:]), history.end], strict=True):
+        if any(outage.since <= level.at < outage.until for outage in downtime.outages):
+            yield from [Period(level.at, until)] * (size - level.serving)

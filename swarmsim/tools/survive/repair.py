@@ -1,0 +1,427 @@
+"""Tests fixes: applies them together, runs the failures again, and tries the next fix for each remaining symptom.
+
+A *symptom* is the effect of one cause on one service. A fix that creates a new symptom is withdrawn, unless it declares
+that symptom as a trade-off. Normally only the kind of each symptom's worst failure is run again, with the first seed.
+With `thorough`, the search ends with all failures and all seeds.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+from itertools import islice
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import NamedTuple
+
+from swarmsim.analysis.report.phrases import join_and
+from swarmsim.api.behaviour import all_dependencies
+from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.compose import origin
+from swarmsim.scenario.compose.findings import Category, Cause
+from swarmsim.scenario.failure_cases import FailureCase, Placement, default_cases, kind_of
+from swarmsim.scenario.loader import Scenario
+from .experiment import FixExperiment
+from .facts import ServiceFacts
+from .findings import Survey, Surveyor, Symptom, SymptomKey
+from .fixes import Fix, proposals
+from .impact import Impact
+from .override import Setting, as_text
+from .sensitivity import if_slow, starting_slowly
+
+#: The rounds of fixes with `thorough`: first on selected kinds of failure, then on all failures.
+ROUNDS, THOROUGH_ROUNDS = 4, 2
+#: The rounds without `thorough`. A stack with more than `MANY_SERVICES` gets only one.
+QUICK_ROUNDS, MANY_SERVICES = 2, 20
+
+#: Loads the stack with an override file and node labels (`NODE:KEY=VALUE`) added. Must be picklable.
+LoadFixed = Callable[[str, tuple[str, ...]], Scenario]
+
+#: Causes in a service's own settings. A fix can reveal them by moving tasks, but cannot create them.
+_LATENT = (
+    Cause.RESTART_POLICY, Cause.RESTART_DELAY, Cause.KILLED, Cause.NO_HEALTHCHECK, Cause.EMPTY_VOLUME,
+    Cause.NO_ROLLBACK, Cause.SHORT_MONITOR, Cause.CLEAN_EXIT, Cause.PORT_MOVES, Cause.SHARED_STORAGE,
+)  # fmt: skip
+
+_STARTUP_CAUSES = (Cause.NO_ADDRESS, Cause.START_PERIOD)
+
+#: The text for a resolved problem, for causes whose effect is not measured as downtime.
+_RESOLVED_TEXTS = {
+    Cause.EMPTY_VOLUME: "it keeps its data",
+    Cause.TWO_WRITERS: "it has one writer",
+    Cause.STALE_WRITER: "it has one writer",
+    Cause.TWO_INSTANCES: "it runs once",
+    Cause.CLUSTER_DOWN: "the quorum holds",
+    Cause.QUORUM_LOST: "the quorum holds",
+    Cause.QUORUM_IN_ZONE: "the quorum holds",
+    Cause.KILLED: "it shuts down in time",
+}
+
+
+class Remedy(NamedTuple):
+    """The fixes for one symptom, and their measured effect."""
+
+    fixes: tuple[Fix, ...]
+    before: str
+    #: Empty for untested advice.
+    after: str = ""
+    #: The fixes remove the symptom.
+    removes: bool = False
+    compares: bool = False  # `before` and `after` are both downtimes
+    assumes: str = ""  # an assumption behind `after`, with the result if it is false
+
+    @property
+    def is_written(self) -> bool:
+        return self.fixes[0].is_written
+
+
+@dataclass
+class Repair:
+    """The result of the search for fixes."""
+
+    remedies: dict[SymptomKey, list[Remedy]] = field(default_factory=dict)
+    #: The fixes that go into the override file.
+    written: list[Fix] = field(default_factory=list)
+    #: The survey with those fixes; set only if `thorough` and the stack comes up.
+    after: Survey | None = None
+    unexpected: list[Symptom] = field(default_factory=list)  # new symptoms in `after`, except trade-offs
+    uncovered: set[SymptomKey] = field(default_factory=set)  # the new symptoms that other ones had been hiding
+    accepted: list[SymptomKey] = field(default_factory=list)  # the trade-offs that the override records
+    runs: int = 0
+    error: str = ""  # why the fixes could not be tested
+
+
+def labels_of(fixes: Sequence[Fix]) -> tuple[str, ...]:
+    """Return the node labels that the fixes need, with each label on only one node."""
+    nodes = {fix.label[1]: fix.label[0] for fix in fixes if fix.label is not None}
+    return tuple(f"{node}:{label}=true" for label, node in nodes.items())
+
+
+def repair(before: Survey, surveyor: Surveyor, load: LoadFixed, thorough: bool) -> Repair:
+    with TemporaryDirectory(prefix="swarmsim-") as folder:
+        try:
+            return _FixSearch(before, surveyor, load, str(Path(folder) / "override.yml"), thorough).run()
+        except SwarmsimError as error:
+            if thorough:
+                raise SwarmsimError(f"--fix: the stack cannot be loaded with the fixes: {error}") from None
+            untested = {key: _untested(symptom, before.scenario) for key, symptom in before.symptoms.items()}
+            return Repair(untested, error=str(error))
+
+
+def _untested(symptom: Symptom, scenario: Scenario) -> list[Remedy]:
+    return [Remedy((fix,), symptom.problem.effect) for fix in islice(proposals(symptom.problem, scenario, scenario), 1)]
+
+
+class _FixSearch:
+    def __init__(self, before: Survey, surveyor: Surveyor, load: LoadFixed, path: str, thorough: bool) -> None:
+        self.thorough = thorough
+        self.before = before
+        self.surveyor = surveyor
+        self.load = load
+        self.path = path
+        self.known = dict(before.symptoms)  # the symptoms that no fix has caused
+        self.uncovered: set[SymptomKey] = set()  # latent symptoms that the fixes revealed; they get fixed too
+        self.unfixed = before  # the survey that `known` comes from
+        self.latest = before  # the most recent runs of each kind of failure
+        self.applied: list[Fix] = []
+        self.tried: set[tuple[str, str]] = set()
+        self.runs = 0
+
+    def run(self) -> Repair:
+        thorough = self.thorough
+        is_large = len(self.before.scenario.services) > MANY_SERVICES
+        self._improve(ROUNDS if thorough else 1 if is_large else QUICK_ROUNDS, everything=False)
+        if thorough and self.before.ready_after is None and self.latest.ready_after is not None:
+            self.latest = self.unfixed = self._survey(None)
+            self.known |= self.latest.symptoms
+            self._improve(ROUNDS, everything=False)
+        if thorough and self.applied:
+            self.latest = self._survey(None)
+            self._improve(THOROUGH_ROUNDS, everything=True)
+        remedies = {key: self._written_remedies(symptom) for key, symptom in self.before.symptoms.items()}
+        self._add_manual(remedies)
+        self._note_instant_starts(remedies)
+        if not thorough or self.latest.ready_after is None:
+            return Repair(remedies, self.applied, runs=self.runs)
+        accepted = self._to_accept()
+        for key in self.latest.symptoms.keys() & accepted:
+            self.latest.symptoms[key].fails = False
+        return Repair(remedies, self.applied, self.latest, self._unexpected(), self.uncovered, accepted, self.runs)
+
+    def _to_accept(self) -> list[SymptomKey]:
+        """Return the trade-offs of the applied fixes, which the override marks as accepted.
+
+        The trade-off of pinning is known even if no node failure was tried. Data loss is never accepted.
+        """
+        pinned = [fix.service for fix in self.applied if fix.pins]
+        services = self.before.scenario.services
+        needs = {name: dict(spec.task.container.behaviour.needs) for name, spec in services.items()}
+        keys = [(Cause.PINNED, name) for name in pinned]
+        keys += [(Cause.DEPENDENCY, name) for name in needs if set(all_dependencies(needs, name)) & set(pinned)]
+        for key, symptom in self.latest.symptoms.items():
+            previous = self.known.get(key)
+            is_side_effect = previous is None and key[0] not in _LATENT
+            newly_fails = symptom.fails and not (previous and previous.fails) and key[0] is not Cause.EMPTY_VOLUME
+            if key in self._trade_offs and (is_side_effect or newly_fails):
+                keys.append(key)
+        return [key for key in dict.fromkeys(keys) if not (key in self.known and self.known[key].fails)]
+
+    # -- the fixes of the override --
+    def _improve(self, rounds: int, everything: bool) -> None:
+        kinds: set[str] = set()
+        for remaining in range(rounds, -1, -1):
+            self.uncovered |= {symptom.key for symptom in self._unexpected() if symptom.problem.cause in _LATENT}
+            harmful = self._harmful()
+            if harmful:
+                self.applied = [fix for fix in self.applied if fix not in harmful]
+            else:
+                kinds = self._apply_next() if remaining else set()
+                if not kinds:
+                    return
+            survey = self._survey(None if everything else kinds)
+            if not everything and self.latest is not self.unfixed:
+                kept = [row for row in self.latest.rows if kind_of(row.failure.name).prefix not in kinds]
+                survey = replace(survey, rows=kept + survey.rows)
+            self.latest = survey
+
+    def _apply_next(self) -> set[str]:
+        """Apply the next fix for each remaining symptom. Return the kinds of failure that test these fixes."""
+        kinds, new = set(), set()
+        to_fix = {*self.known, *self.uncovered, *self._trade_offs}
+        if self.unfixed.ready_after is None and self.latest.ready_after is None:
+            to_fix |= set(self.latest.symptoms)  # one reason for not starting can hide the next
+        for symptom in (symptom for key, symptom in self.latest.symptoms.items() if key in to_fix):
+            for fix in proposals(symptom.problem, self.before.scenario, self.latest.scenario):
+                if not fix.is_written:
+                    if symptom.key in self.known:  # the report offers this manual fix instead
+                        break
+                    continue
+                identity = (fix.service, fix.change)
+                if identity not in self.tried:
+                    self.applied.append(fix)
+                    new.add(identity)
+                    self.tried.add(identity)
+                if identity in new:
+                    kinds.add(symptom.kind)
+                    break
+        rolls_back = any(fix.cause is Cause.NO_ROLLBACK and (fix.service, fix.change) in new for fix in self.applied)
+        if self.thorough and rolls_back:  # `monitor` matters once rollbacks are on
+            kinds |= {row.failure.name for row in self.unfixed.rows} & {"late-crash"}
+        if kinds:  # a fix for one service also helps those that need it
+            kinds |= {symptom.kind for (cause, _), symptom in self.latest.symptoms.items() if cause is Cause.DEPENDENCY}
+        return kinds
+
+    @property
+    def _trade_offs(self) -> set[SymptomKey]:
+        return {(cause, fix.service) for fix in self.applied for cause in fix.introduces}
+
+    def _unexpected(self) -> list[Symptom]:
+        expected = {*self.known, *self._trade_offs}
+        new = [symptom for key, symptom in self.latest.symptoms.items() if key not in expected]
+        if not self.surveyor.policy.all_kinds_decide:
+            return new
+        named = {"", *(row.failure.name for row in self.unfixed.rows)}
+        return [symptom for symptom in new if not named.isdisjoint(symptom.failures)]
+
+    def _harmful(self) -> list[Fix]:
+        """Return the fixes that may have caused the unexpected symptoms."""
+        suspects: list[Fix] = []
+        for symptom in self._unexpected() if self.unfixed.ready_after is not None else ():
+            if symptom.key in self.uncovered:
+                continue
+            service_fixes = [
+                fix for fix in self.applied if fix.service == symptom.problem.service and _changes_placement(fix)
+            ]
+            adding_fixes = [fix for fix in self.applied if _adds_containers(fix)]
+            if symptom.problem.cause in (Cause.NO_ROOM, Cause.NO_START, Cause.NO_ADDRESS, Cause.UPDATE_STUCK):
+                suspects += [fix for fix in adding_fixes if fix in service_fixes] or service_fixes[-1:] or adding_fixes
+            else:
+                suspects += service_fixes[-1:]
+        return suspects
+
+    def _survey(self, kinds: Collection[str] | None, experiment: FixExperiment | None = None) -> Survey:
+        """Survey the stack with the applied fixes, using the failures of these kinds, or all if `kinds` is None."""
+
+        def choose(scenario: Scenario, placement: Placement) -> list[FailureCase]:
+            chosen = self.surveyor.choose(scenario, placement)
+            if all(failure.name != "clean-exit" for failure in chosen):  # its fix removes it from the default cases
+                chosen += [row.failure for row in self.unfixed.rows if row.failure.name == "clean-exit"]
+            if kinds is None:
+                return chosen
+            # Even if the user has named a node, a fix may have moved the service to another.
+            chosen += [failure for failure in default_cases(scenario, placement) if failure not in chosen]
+            return [failure for failure in chosen if kind_of(failure.name).prefix in kinds]
+
+        settings = (setting for fix in self.applied for setting in fix.settings)
+        Path(self.path).write_text(as_text(settings, origin.version(self.before.scenario.stack)), encoding="utf-8")
+        load = partial(_load, self.load, self.path, labels_of(self.applied), experiment)
+        seeds = self.surveyor.seeds if kinds is None else self.surveyor.seeds[:1]
+        survey = replace(self.surveyor, choose=choose, seeds=seeds).survey(load)
+        self.runs += len(survey.trials)
+        return survey
+
+    def _written_remedies(self, symptom: Symptom) -> list[Remedy]:
+        fixes = [
+            self._with_service_name(fix, symptom)
+            for root in self._root_causes(symptom)
+            for fix in self._applied_for(root)
+        ]
+        return [_measure_remedy(tuple(fixes), symptom, self.latest)] if fixes else []
+
+    def _root_causes(self, symptom: Symptom, seen: tuple[SymptomKey, ...] = ()) -> list[Symptom]:
+        """Trace a dependency symptom to those that take the needed service down. Any other symptom is its own root."""
+        if symptom.problem.cause is not Cause.DEPENDENCY:
+            return [symptom]
+        needed = (other for (_, service), other in self.before.symptoms.items() if service == symptom.problem.subject)
+        outages = (other for other in needed if other.problem.cause.category is Category.OUTAGE)
+        causes = (other for other in outages if symptom.trial.failure in other.failures and other.key not in seen)
+        return [root for other in causes for root in self._root_causes(other, (*seen, symptom.key))]
+
+    def _with_service_name(self, fix: Fix, symptom: Symptom) -> Fix:
+        """Add the service's name to a fix that changes a different service from the symptom's."""
+        if fix.service in ("", symptom.problem.service):
+            return fix
+        return replace(fix, change=f"{fix.change} for {self.before.scenario.stack.short_name(fix.service)}")
+
+    def _applied_for(self, symptom: Symptom) -> list[Fix]:
+        """Return the applied fixes for this symptom, and for the symptoms that those fixes introduced."""
+        cause, service = symptom.key
+        service_fixes = [fix for fix in self.applied if fix.service == service]
+        proposed = {fix.change for fix in proposals(symptom.problem, self.before.scenario, self.before.scenario)}
+        direct = [fix for fix in service_fixes if fix.cause is cause] or [
+            fix for fix in service_fixes if fix.change in proposed
+        ]
+        introduced = {other for fix in direct for other in fix.introduces if (other, service) not in self.known}
+        introduced = {other for other in introduced if other.category is cause.category}
+        if (
+            not symptom.trial.failure and symptom.problem.severe
+        ):  # include every fix that was needed to start the service
+            introduced |= {
+                fix.cause
+                for fix in service_fixes
+                if fix.cause in _STARTUP_CAUSES and (fix.cause, service) not in self.known
+            }
+        fixes = direct + [fix for fix in service_fixes if fix.cause in introduced and fix not in direct]
+        # `replicas: 3` replaces `replicas: 2`.
+        return list({tuple(path for path, _ in fix.settings): fix for fix in fixes}.values())
+
+    # -- the fixes that are left to the user --
+    def _add_manual(self, remedies: dict[SymptomKey, list[Remedy]]) -> None:
+        manual: dict[SymptomKey, Fix] = {}
+        for key, symptom in self.before.symptoms.items():
+            removed = any(remedy.removes for remedy in remedies[key])
+            remaining = self._successor(symptom) if removed else symptom
+            candidates = (
+                proposals(remaining.problem, self.before.scenario, self.latest.scenario)
+                if remaining is not None
+                else ()
+            )
+            fix = next((fix for fix in candidates if not fix.is_written), None)
+            if fix is not None and (fix.experiment is not None or not removed):
+                manual[key] = fix
+        for key, symptom in self.before.symptoms.items():
+            tested = (
+                manual[root.key]
+                for root in self._root_causes(symptom)
+                if root.key in manual and manual[root.key].experiment
+            )
+            if key in manual and (fix := next(tested, None)):
+                manual[key] = self._with_service_name(fix, symptom)
+        experiments = {key: fix.experiment for key, fix in manual.items() if fix.experiment is not None}
+        kinds = {self.before.symptoms[key].kind for key in experiments}
+        survey = self._survey(kinds, FixExperiment.combine(experiments.values())) if experiments else self.latest
+        for key, fix in manual.items():
+            symptom = self.before.symptoms[key]
+            remedies[key].append(
+                _measure_remedy((fix,), symptom, survey)
+                if key in experiments
+                else Remedy((fix,), symptom.problem.effect)
+            )
+
+    def _note_instant_starts(self, remedies: dict[SymptomKey, list[Remedy]]) -> None:
+        """Mark start-first fixes that assume an instant start because the service has no health check."""
+        slow: dict[str, Impact] | None = None
+        for (cause, service), group in remedies.items():
+            for i, remedy in enumerate(group):
+                settings = [setting for fix in remedy.fixes if fix.service == service for setting in fix.settings]
+                if not _starts_first(settings) or ServiceFacts(self.before.scenario, service).has_healthcheck:
+                    continue
+                if slow is None and cause is Cause.STOP_FIRST:
+                    slow = starting_slowly(self._all_starting_first(remedies), self.surveyor.seeds[0])
+                other = (slow or {}).get(service) if cause is Cause.STOP_FIRST else None
+                if not ServiceFacts(self.before.scenario, service).startup:
+                    figure = f" ({if_slow(other)})" if other else ""
+                    group[i] = remedy._replace(assumes=f"this assumes an instant start and needs a healthcheck{figure}")
+
+    def _all_starting_first(self, remedies: dict[SymptomKey, list[Remedy]]) -> Scenario:
+        """Return the stack with the written fixes, plus the manual ones that set start-first."""
+        fixes = (fix for group in remedies.values() for remedy in group for fix in remedy.fixes)
+        manual = (fix.experiment for fix in fixes if fix.experiment and _starts_first(fix.settings))
+        return FixExperiment.combine(manual).apply(self.latest.scenario)
+
+    def _successor(self, symptom: Symptom) -> Symptom | None:
+        """Return a symptom that a fix revealed, if it keeps the same service down in the same kind of failure."""
+        if symptom.problem.cause.category is not Category.OUTAGE:
+            return None
+        new = _problems_in(self.latest, symptom.kind) - _problems_in(self.before, symptom.kind)
+        for (cause, service), other in self.latest.symptoms.items():
+            if service == symptom.problem.service and cause.category is Category.OUTAGE and (cause, service) in new:
+                return other
+        return None
+
+
+def _problems_in(survey: Survey, kind: str) -> set[SymptomKey]:
+    trials = (trial for trial in survey.trials if kind_of(trial.failure).prefix == kind)
+    return {(problem.cause, problem.service) for trial in trials for problem in trial.problems}
+
+
+def _starts_first(settings: Sequence[Setting]) -> bool:
+    return any("update_config" in path and value == "start-first" for path, value in settings)
+
+
+def _adds_containers(fix: Fix) -> bool:
+    return any(path[-1] == "replicas" or value == "start-first" for path, value in fix.settings)
+
+
+def _changes_placement(fix: Fix) -> bool:
+    """Return whether a fix changes how many containers run, or where. Only such fixes can do harm."""
+    return any("placement" in path or path[-1] in ("replicas", "order") for path, _ in fix.settings)
+
+
+def _measure_remedy(fixes: tuple[Fix, ...], symptom: Symptom, survey: Survey) -> Remedy:
+    """Measure the fixes' effect on a symptom, using a survey that repeated the kind of its worst failure."""
+    before, (cause, service) = symptom.problem.effect, symptom.key
+    trials = [trial for trial in survey.trials if kind_of(trial.failure).prefix == symptom.kind]
+    if remaining := survey.symptoms.get(symptom.key):
+        is_gone_here = (
+            trials and all(t.is_judged for t in trials) and symptom.key not in _problems_in(survey, symptom.kind)
+        )
+        if (
+            is_gone_here and cause in _RESOLVED_TEXTS
+        ):  # a time from another kind of failure would look like the fix's effect
+            return Remedy(fixes, before, f"{_RESOLVED_TEXTS[cause]}, except in {join_and(list(remaining.failures), 3)}")
+        after = remaining.problem.effect
+        is_sentence = cause.category is Category.DATA and after != before  # `afterwards it has two writers for 2.8 s`
+        return Remedy(fixes, before, f"it {after}" if is_sentence else after, False, cause not in _RESOLVED_TEXTS)
+    if survey.ready_after is None:
+        return Remedy(fixes, before, "the stack does not come up")
+    if not symptom.trial.failure:
+        return Remedy(fixes, before, _RESOLVED_TEXTS.get(cause, "it starts"), True)
+    if not trials or not all(trial.is_judged for trial in trials):
+        return Remedy(fixes, before)
+    # Losing the only manager is a separate finding, and would hide the effect of this fix.
+    trials = [trial for trial in trials if all(p.cause is not Cause.NO_MANAGER for p in trial.problems)] or trials
+    worst = max((trial.impacts.get(service, Impact()) for trial in trials), key=lambda impact: impact.rank)
+    return Remedy(
+        fixes,
+        before,
+        _RESOLVED_TEXTS.get(cause, str(worst)),
+        True,
+        cause not in _RESOLVED_TEXTS and bool(symptom.problem.weight),
+    )
+
+
+def _load(load: LoadFixed, path: str, labels: tuple[str, ...], experiment: FixExperiment | None) -> Scenario:
+    scenario = load(path, labels)
+    return scenario if experiment is None else experiment.apply(scenario)

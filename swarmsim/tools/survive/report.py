@@ -1,0 +1,434 @@
+"""Collects the content of the `survive` report, with the sentences and tables that all output formats share.
+
+A *survey* holds the trials of one stack. Each *finding* is a cause, with a *symptom* for each affected service.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+
+from swarmsim.analysis.checks.verdict import format_seconds
+from swarmsim.analysis.report.phrases import join_and, join_commas
+from swarmsim.api.specs import RestartCondition
+from swarmsim.runner.batch.record import exit_code
+from swarmsim.scenario.compose import origin
+from swarmsim.scenario.compose.findings import Cause, WorkloadRole
+from swarmsim.scenario.failure_cases import FailureGroup, kind_of
+from swarmsim.scenario.vocabulary import count_of
+from .assumptions import assumptions
+from .entry_points import EntryPoint, PathStep, RequestPaths, path_impact
+from .facts import ServiceFacts
+from .findings import Survey, SurveyFinding, Symptom
+from .fixes import ROLLBACK_DATA_WARNING
+from .impact import Impact
+from .override import Setting, as_mapping, as_text
+from .repair import Remedy, Repair
+from .roles import ServiceRole, roles
+from .sensitivity import Alternatives
+from .trial import Policy, Trial
+
+#: The failure groups in which dependencies matter. The others affect all services together.
+_DEPENDENCY_GROUPS = (FailureGroup.NODE, FailureGroup.MAINTENANCE, FailureGroup.UPDATE)
+
+
+@dataclass
+class Report:
+    survey: Survey
+    seeds: Sequence[int]
+    policy: Policy = field(default_factory=Policy)
+    repair: Repair = field(default_factory=Repair)
+    override: str = ""  # the path of the file that `--fix` names
+    alternatives: Mapping[str, Alternatives] = field(default_factory=dict)
+
+    @property
+    def exit_code(self) -> int:
+        return exit_code(self.survey.trials)
+
+    @property
+    def services(self) -> list[str]:
+        return list(self.survey.scenario.services)
+
+    def short_name(self, service: str) -> str:
+        return str(self.survey.scenario.stack.short_name(service))
+
+    @property
+    def title(self) -> str:
+        scenario = self.survey.scenario
+        nodes = f"{count_of(len(scenario.managers), 'manager')} and {count_of(len(scenario.workers), 'worker')}"
+        title = f"{scenario.stack.name or scenario.name}: {count_of(len(scenario.services), 'service')} on {nodes}"
+        if self.survey.ready_after is None:
+            return title
+        up_to = "up to " if any(len(row.trials) < len(self.seeds) for row in self.survey.rows) else ""
+        seeds = f"{up_to}{count_of(len(self.seeds), 'seed')}"
+        tried = f"{count_of(len(self.survey.rows), 'failure case')} with {seeds} each"
+        return f"{title}; {tried}"
+
+    @property
+    def verdict(self) -> str:
+        """The summary line, such as `FAIL: 2 outage, 1 data, 0 quorum, 1 release`."""
+        state = "PASS" if not self.exit_code else "FAIL"
+        failing = sum(finding.fails for finding in self.survey.findings)
+        warnings = len(self.survey.findings) - failing
+        known = sum(all(s.baseline == "unchanged" for s in finding.symptoms) for finding in self.survey.findings)
+        candidates = (
+            (failing, f"{failing} failing"),
+            (warnings, count_of(warnings, "warning")),
+            (known, f"{known} in the baseline"),
+            (self.survey.accepted, f"{len(self.survey.accepted)} accepted"),
+            (self.not_judged, f"{count_of(len(self.not_judged), 'run')} not judged"),
+            (self.jobs and self.survey.rows, f"{count_of(len(self.jobs), 'job')} not judged"),
+        )
+        notes = [text for applies, text in candidates if applies]
+        if self.survey.ready_after is None and not self.survey.findings:
+            notes.insert(0, "the stack does not come up")
+        return f"{state}: {format_counts(self.survey)} ({', '.join(notes) or 'no findings'})"
+
+    @property
+    def why_not_up(self) -> list[str]:
+        """Lines that report that the stack does not come up. They include the reasons unless findings cover them."""
+        if self.survey.ready_after is not None:
+            return []
+        return self.survey.start.lines[: 1 if self.survey.findings else None]
+
+    @property
+    def jobs(self) -> list[str]:
+        return list(filter(self.is_job, self.services))
+
+    @property
+    def not_judged(self) -> list[Trial]:
+        return [trial for trial in self.survey.trials if not trial.is_judged]
+
+    # -- findings --
+    def names(self, finding: SurveyFinding, limit: int = 4) -> str:
+        return join_and(
+            [self.short_name(symptom.problem.service) for symptom in finding.symptoms if symptom.problem.service], limit
+        )
+
+    def case(self, symptom: Symptom, count_cases: bool = True) -> str:
+        """Name the worst failure and count the others with the same cause, such as `gone:w1 and 3 more`."""
+        more = f" and {len(symptom.failures) - 1} more" if count_cases and len(symptom.failures) > 1 else ""
+        more += f", {symptom.baseline}" if symptom.baseline in ("new", "worse") else ""
+        return f"{symptom.trial.failure}{more}" if symptom.trial.failure else "at the first deployment"
+
+    def subject(self, symptom: Symptom) -> str:
+        """Name the symptom's service, or all members of its cluster if the whole cluster is down."""
+        cause, service = symptom.key
+        return join_and([*map(self.short_name, self.role(service).group if cause is Cause.CLUSTER_DOWN else [service])])
+
+    def distinct(self, symptoms: Sequence[Symptom]) -> list[Symptom]:
+        """Keep one symptom per cluster instead of one per member."""
+        by_subject: dict[str, Symptom] = {}
+        for symptom in symptoms:
+            by_subject.setdefault(self.subject(symptom), symptom)
+        return list(by_subject.values())
+
+    def describe(self, symptom: Symptom, count_cases: bool = True) -> str:
+        """Describe a symptom, such as `db down forever (gone:w1)`."""
+        return f"{self.subject(symptom)} {symptom.problem.effect} ({self.case(symptom, count_cases)})".strip()
+
+    def common_fix(self, finding: SurveyFinding) -> str:
+        """Describe the fix for a finding about a Docker default, such as `fix failure_action: rollback`."""
+        firsts = [
+            remedy
+            for symptom in finding.symptoms
+            if symptom.fails == finding.fails
+            for remedy in self.remedies(symptom)[:1]
+        ]
+        best = max(firsts, key=lambda remedy: remedy.is_written, default=None)
+        if best is None:
+            return ""
+        manual = sum(not remedy.is_written for remedy in firsts) if best.is_written else 0
+        return f"{remedy_kind(best)} {best.fixes[0].change}" + (f", {manual} manual" if manual else "")
+
+    def remedies(self, symptom: Symptom) -> list[Remedy]:
+        return self.repair.remedies.get(symptom.key, [])
+
+    # -- services --
+    def worst(self, service: str, group: FailureGroup) -> tuple[Impact, Trial] | None:
+        """Return the service's worst impact in a group of failures, and the trial that had it."""
+        pairs = [row.worst_for(service) for row in self.survey.rows if kind_of(row.failure.name).group is group]
+        kept = [(impact, trial) for impact, trial in pairs if not _is_inevitable(impact, trial)]
+        return max(kept, key=lambda pair: pair[0].rank, default=None)
+
+    def service_table(self, name_kinds: bool = True, limit: int | None = None) -> list[list[str]]:
+        """Return a header row and each service's worst impact per group. `limit` keeps only the worst services."""
+        groups = [group for group in FailureGroup if any(self.worst(name, group) for name in self.services)]
+        table = [["service", *groups]]
+        ranks = {
+            name: [worst[0].rank for group in groups if (worst := self.worst(name, group))] for name in self.services
+        }
+        idle = {
+            name
+            for name in self.services
+            if self.is_job(name) or ServiceFacts(self.survey.scenario, name).replicas == 0
+        }
+        shown = sorted(self.services, key=lambda name: (name not in idle, ranks[name]), reverse=True)[:limit]
+        for name in (name for name in self.services if name in shown):
+            service = self.label(name)
+            table.append([service, *(self._cell(name, group, name_kinds) for group in groups)])
+        return table if groups else []
+
+    def label(self, service: str) -> str:
+        """Return the service's name and size, such as `web ×3`."""
+        replicas = ServiceFacts(self.survey.scenario, service).replicas
+        size = "job" if self.is_job(service) else "global" if replicas is None else f"×{replicas}"
+        return f"{self.short_name(service)} {size}"
+
+    def role(self, service: str) -> ServiceRole:
+        return roles(self.survey.scenario)[service]
+
+    def role_lines(self, limit: int = 99) -> list[str]:
+        """Return one line per role, such as `stateful: db and search (a database); files (writes to a volume)`."""
+        by_role: dict[str, dict[tuple[str, tuple[str, ...]], list[str]]] = {}
+        for name in sorted(self.services, key=lambda name: list(WorkloadRole).index(self.role(name).role)):
+            role = self.role(name)
+            by_role.setdefault(role.title, {}).setdefault((role.reason, role.group), []).append(self.short_name(name))
+        return [
+            f"{title}: "
+            + "; ".join(f"{join_commas(names, limit)} ({reason})" for (reason, _), names in reasons.items())
+            for title, reasons in by_role.items()
+        ]
+
+    def is_job(self, service: str) -> bool:
+        """Return whether the service is a job, whose failures are not judged. `x-sim: {run: ...}` alone is judged."""
+        facts = ServiceFacts(self.survey.scenario, service)
+        return facts.is_job or (self.role(service).role is WorkloadRole.JOB and facts.container.behaviour.run is None)
+
+    def _cell(self, service: str, group: FailureGroup, name_kind: bool) -> str:
+        worst = self.worst(service, group)
+        if self.is_job(service):
+            return "not judged"
+        if ServiceFacts(self.survey.scenario, service).replicas == 0:
+            return "no replicas"
+        direct = Impact() if worst is None else worst[0]
+        assumed = self.worst_on(self.paths.behind(service), group) if group in _DEPENDENCY_GROUPS else Impact()
+        misleads = not direct.ends_down if assumed.ends_down else direct.recovered and not (direct.down or direct.stuck)
+        if assumed and misleads and any(dependency.evidence for dependency in self.paths.dependencies[service]):
+            return f"{assumed}*"
+        if direct.down and direct.recovered and self._port_moves(service, group):
+            return f"{direct}, moves"
+        if worst is None or not worst[0]:
+            rows = (row for row in self.survey.rows if kind_of(row.failure.name).group is group)
+            return next((risk for row in rows for risk in row.data_risks(service)), "ok")
+        return (
+            f"{worst[0]} ({kind_of(worst[1].failure).prefix})"
+            if name_kind and group is FailureGroup.OTHER
+            else str(worst[0])
+        )
+
+    # -- entry points --
+    @cached_property
+    def paths(self) -> RequestPaths:
+        return RequestPaths(self.survey.scenario)
+
+    def _trials_of(self, group: str) -> list[Trial]:
+        """Return the trials of a group of failures, or of the single failure with that name."""
+        return [
+            trial
+            for trial in self.survey.trials
+            if trial.failure and group in (trial.failure, kind_of(trial.failure).group)
+        ]
+
+    def worst_on(self, path: Sequence[PathStep], group: str) -> Impact:
+        impacts = (path_impact(path, trial.impacts | trial.quorums) for trial in self._trials_of(group) if path)
+        return max(impacts, key=lambda impact: impact.rank, default=Impact())
+
+    def _port_moves(self, service: str, group: str) -> bool:
+        symptom = self.survey.symptoms.get((Cause.PORT_MOVES, service))
+        return symptom is not None and any(trial.failure in symptom.failures for trial in self._trials_of(group))
+
+    def path_names(self, entry: EntryPoint) -> list[str]:
+        steps = ("|".join(map(self.short_name, step.services)) for step in entry.path)
+        return ["(proxy)", *steps] if entry.has_outside_proxy else list(steps)
+
+    def entry_table(self) -> list[list[str]]:
+        """Return a header row and the entry points that depend on more than one service, worst first."""
+        groups = [group for group in (*_DEPENDENCY_GROUPS, "storage") if self._trials_of(group)]
+        rows = []
+        for entry in (entry for entry in self.paths.entry_points if len(entry.path) > 1):
+            worst = {group: self.worst_on(entry.path, group) for group in groups}
+            cells = [
+                (str(impact) if impact else "ok")
+                + ", moves" * (impact.recovered and self._port_moves(entry.path[0].services[0], group))
+                for group, impact in worst.items()
+            ]
+            rows.append(
+                ([impact.rank for impact in worst.values()], [entry.name, *cells, ", ".join(self.path_names(entry))])
+            )
+        rows.sort(key=lambda row: row[0], reverse=True)
+        return [["entry point", *groups, "through"], *(row for _, row in rows)] if rows and groups else []
+
+    def notes(self, limit: int = 99) -> list[str]:
+        """Return notes on what the table of services omits or assumes. Each lists at most `limit` names."""
+        notes = [f"the fixes could not be tested: {self.repair.error}"] if self.repair.error else []
+        notes += assumptions(self.paths, limit) if self.survey.rows else []
+        if self.alternatives:
+            shown = list(self.alternatives.items())[: limit if limit > 9 else 1]
+            cases = "; ".join(f"{self.short_name(name)} {times}" for name, times in shown)
+            notes.append(f"assumed: a quick stop and start (x-sim: stop, listen); an update leaves {cases}")
+        rolled_back = [
+            self.short_name(fix.service) for fix in self.repair.written if ROLLBACK_DATA_WARNING in fix.trade_off
+        ]
+        notes += [f"{join_and(rolled_back, limit)}: {ROLLBACK_DATA_WARNING}"] if rolled_back else []
+        for row in self.survey.rows:
+            impacts = [row.worst_for(name)[0] for name in self.services]
+            if row.failure.name == "power" and any(impacts) and all(impact.recovered for impact in impacts):
+                longest = max(impact.longest for trial in row.trials for impact in trial.impacts.values())
+                notes.append(
+                    f"with {row.failure.description} (power), all services are back after {format_seconds(longest)}"
+                )
+        basic = [row.lossiest for row in self.survey.rows if row.failure.name != "power"]
+        lossy = max(basic, key=lambda trial: trial.lost / max(1, trial.sent), default=None)
+        if lossy is not None and lossy.lost:
+            notes.append(f"most {format_requests(lossy)} ({lossy.failure})")
+        if self.jobs and self.survey.rows:
+            notes.append("jobs must complete when the stack is deployed; no failure is tried while they run")
+        if one_off := self._never_restarted():
+            notes.append(f"never restarted: {join_and(one_off, 3)}; declare a one-off task with x-sim: {{run: 10s}}")
+        if self.survey.accepted:
+            accepted = (f"{finding.cause} ({self.names(finding)})" for finding in self.survey.accepted)
+            notes.append(f"accepted in x-sim: {', '.join(accepted)}")
+        return notes
+
+    def _never_restarted(self) -> list[str]:
+        """Return the services that are reported as lost, but may be one-off tasks that finished long ago."""
+        lost = (
+            ServiceFacts(self.survey.scenario, name)
+            for cause, name in self.survey.symptoms
+            if cause is Cause.RESTART_POLICY
+        )
+        return [
+            self.short_name(facts.name)
+            for facts in lost
+            if facts.restart.condition is RestartCondition.NONE and facts.container.behaviour.run is None
+        ]
+
+    # -- the override --
+    def override_text(self, files: Sequence[str], path: str, name: str = "") -> str:
+        """Return the override file.
+
+        Pass the stack's `name` only if the user gave it: a guess creates a second stack.
+        """
+        stack = self.survey.scenario.stack
+        comments = [f"Deploy with: {deploy_command(files, path, name or 'STACK')}"]
+        if not name:
+            comments.append("Replace STACK with the name in `docker stack ls`; another name gets new volumes.")
+        labels = {fix.label[1]: fix.owner for fix in self.repair.written if fix.label is not None}
+        if labels:
+            comments += ["", "First label the node that has each service's data, or the service will not be scheduled:"]
+            comments += [
+                f"  docker node update --label-add {label}=true NODE  # {name}" for label, name in labels.items()
+            ]
+        if further := self.further_changes():
+            comments += ["", "Changes for findings that appear only with the other changes:"]
+            comments += [f"  {text}" for text in further]
+        trade_offs: dict[str, list[str]] = {}
+        for fix in self.repair.written:
+            if fix.trade_off:
+                trade_offs.setdefault(fix.trade_off, []).append(self.short_name(fix.service))
+        comments += ["", "Trade-offs:"] if trade_offs else []
+        comments += [f"  {join_and(names, 10)}: {text}" for text, names in trade_offs.items()]
+        settings = (setting for fix in self.repair.written for setting in fix.settings)
+        return as_text([*settings, *self._acceptances()], origin.version(stack), comments)
+
+    def further_changes(self) -> list[str]:
+        """Describe the written fixes whose cause appeared only after other fixes were applied."""
+        names: dict[tuple[str, str], list[str]] = {}
+        for fix in self.repair.written:
+            if (fix.cause, fix.service) not in self.survey.symptoms:
+                names.setdefault((fix.change, fix.cause.summary), []).append(self.short_name(fix.service))
+        return [f"{change} for {join_and(services, 4)} (otherwise: {why})" for (change, why), services in names.items()]
+
+    def _acceptances(self) -> Iterator[Setting]:
+        """Yield the `x-sim.accept` settings.
+
+        Each replaces the stack file's list. Old file versions get a label instead.
+        """
+        main_stack = self.survey.scenario.stack
+        for service in dict.fromkeys(
+            name for _, name in self.repair.accepted if main_stack.part_defining(name).name == main_stack.name
+        ):
+            stack = main_stack.part_defining(service)
+            new = (str(cause) for cause, name in self.repair.accepted if name == service)
+            causes, path = [*origin.accepted_findings(stack, service), *new], ("services", stack.short_name(service))
+            setting: Setting = (*path, "x-sim", "accept"), causes
+            labels = ServiceFacts(self.survey.scenario, service).spec.labels
+            if origin.required_version(stack, as_mapping([setting])) or "x-sim.accept" in labels:
+                setting = (*path, "deploy", "labels", "x-sim.accept"), f"[{', '.join(causes)}]"
+            yield setting
+
+    def status_after(self, symptom: Symptom) -> str:
+        """Classify a symptom that the stack has with the override applied."""
+        if symptom.key in self.repair.accepted:
+            return "trade-off"
+        if symptom.key in self.survey.symptoms:
+            return "remains"
+        if symptom.key in self.repair.uncovered:
+            return "now visible"
+        if symptom in self.repair.unexpected:
+            return "new"
+        return "trade-off" if self.survey.ready_after is not None else "now visible"
+
+
+def _is_inevitable(impact: Impact, trial: Trial) -> bool:
+    """Return whether an impact is left out of the table of services, where it would hide all others.
+
+    Every service is down without power or its storage. Every container without a health check can hang forever, and
+    none is replaced after a clean exit under `on-failure`. A note or a finding reports these cases instead.
+    """
+    if trial.failure in ("power", "storage"):
+        return impact.recovered
+    return trial.failure in ("unhealthy", "clean-exit") and not impact.recovered
+
+
+def deploy_command(files: Sequence[str], override: str, stack: str) -> str:
+    return shlex.join(
+        ["docker", "stack", "deploy", *(word for file in (*files, override) for word in ("-c", file)), stack]
+    )
+
+
+def format_counts(survey: Survey) -> str:
+    return ", ".join(f"{count} {category}" for category, count in survey.counts.items())
+
+
+def format_requests(trial: Trial) -> str:
+    """Describe the lost requests. Those to a failed node are listed separately, as they depend on the run's length."""
+    misdirected = f"; {trial.misdirected} more went to a failed node" if trial.misdirected else ""
+    return f"requests lost: {trial.lost} of {trial.sent - trial.misdirected}{misdirected}"
+
+
+def format_change(remedy: Remedy) -> str:
+    """Describe a remedy's changes and location, such as `shop.yml:12 replicas: 2`."""
+    where = remedy.fixes[0].where
+    return f"{f'{where} ' if where else ''}{', '.join(fix.change for fix in remedy.fixes)}"
+
+
+def format_effect(remedy: Remedy) -> str:
+    """Describe a remedy's measured effect, its assumptions, and what the user must confirm first."""
+    confirm = confirmation(remedy) and f"first confirm that {confirmation(remedy)}"
+    return "; ".join(filter(None, (_measured(remedy), remedy.assumes, confirm)))
+
+
+def _measured(remedy: Remedy) -> str:
+    """Compare before and after, such as `down 19.0 s becomes degraded 19.0 s`."""
+    if not remedy.after:
+        return "not tested"
+    if remedy.after == remedy.before:
+        return f"still {remedy.after}"
+    return f"{remedy.before} becomes {remedy.after}" if remedy.compares else f"afterwards {remedy.after}"
+
+
+def confirmation(remedy: Remedy) -> str:
+    return "; ".join(dict.fromkeys(fix.confirm for fix in remedy.fixes if fix.confirm))
+
+
+def trade_off(remedy: Remedy) -> str:
+    return "; ".join(dict.fromkeys(fix.trade_off for fix in remedy.fixes if fix.trade_off))
+
+
+def remedy_kind(remedy: Remedy) -> str:
+    """Return `fix` if the remedy is in the override, `manual fix` if it was only tested, and otherwise `advice`."""
+    return "advice" if not remedy.after else "fix" if remedy.is_written else "manual fix"

@@ -1,0 +1,414 @@
+"""Infers each service's role from the stack file: stateless, singleton, stateful, cluster member or job.
+
+The role decides which fixes are safe (docs/survive.md#roles). Wrongly inferring `stateless` does harm, and wrongly
+inferring `member` hides an outage, so these two need the most evidence. The keyword lists only add evidence: a service
+that matches no rule is `unknown`.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from functools import cached_property
+from typing import NamedTuple
+from weakref import WeakKeyDictionary
+
+from swarmsim.api.mounts import shared_data
+from swarmsim.api.specs import RestartCondition, UpdateOrder
+from swarmsim.scenario.compose import origin
+from swarmsim.scenario.compose.findings import WorkloadRole
+from swarmsim.scenario.compose.loader import Stack
+from swarmsim.scenario.loader import Scenario
+from swarmsim.world.sim.registry import repository
+from .facts import ServiceFacts
+from .impact import LONG_DELAY
+
+
+def _any_of(keywords: str) -> re.Pattern[str]:
+    """Compile a pattern that matches any of the comma-separated keywords as a whole word. A space is any separator."""
+    choices = (word.strip().replace(" ", "[^a-z0-9]+") for word in keywords.split(","))
+    return re.compile(rf"(?<![a-z])(?:{'|'.join(choices)})(?![a-z])", re.IGNORECASE)
+
+
+#: Stores whose instances elect a leader or replicate to a majority.
+_CLUSTERED = (
+    "cassandra, cockroach(db)?, consul, elasticsearch, etcd, galera, kafka, minio, nats, opensearch, patroni, "
+    "rabbitmq, redpanda, scylla, spilo, vault, xtradb, zookeeper"
+)
+_CACHES = "dragonfly, keydb, memcached, nats, redis, valkey"
+_STORES = (
+    f"{_CLUSTERED}, {_CACHES}, activemq, arangodb, clickhouse, couchbase, couchdb, influxdb, mariadb, meilisearch, "
+    "mongo(db)?, mssql, mysql, neo4j, percona, pgvector, postgis, postgres(ql)?, prometheus, qdrant, rethinkdb, solr, "
+    "timescaledb, typesense, victoria metrics"
+)
+_IS_CLUSTERED, _IS_CACHE, _IS_STORE = _any_of(f"{_CLUSTERED}, sentinel"), _any_of(_CACHES), _any_of(_STORES)
+#: Matches the image of a store, such as `cp-kafka` or `mysql-server`, but not a tool such as `kafka-ui`.
+_STORE_IMAGE = re.compile(
+    rf"(?:[a-z0-9]+[-_/])?({_IS_STORE.pattern})\d*"
+    r"(?:[-_/](?:server|cluster|stack|swarm|ha|oss|repmgr|galera|alpine|\d+))*"
+)
+#: Stores that lock a file in their data folder, so that a second container on the same node cannot open it.
+_LOCKS_ITS_DATA = _any_of("elasticsearch, etcd, kafka, mariadb, mongo(db)?, mysql, opensearch, percona, prometheus")
+#: Applications that keep a database in their container, unless an external one is configured.
+_EMBEDS_A_DATABASE = re.compile(
+    r"grafana(-oss|-enterprise)?|gitea|forgejo|loki|n8n|portainer(-[ce]e)?|tempo|uptime-kuma"
+)
+#: A flag that runs only one component of such an application. That component may keep no data.
+_ONE_COMPONENT = re.compile(r"-target[= ](?!all\b)")
+_OTHER_DATABASE = re.compile(r"(database|db)_+(type|url|host)", re.IGNORECASE)
+_CRON_VARIABLE = re.compile(r"\w*(CRON|SCHEDULE)\w*=[\"']?(@\w+|([\d*/,?-]+ +){4}\S).*")
+_STORE_VARIABLE = re.compile(r"(?:POSTGRES\w*_PASSWORD|(?:MYSQL|MARIADB|MONGO_INITDB)_ROOT_PASSWORD)(?:_FILE)?")
+_DATABASE = _any_of(f"db, database, {_STORES}")
+_CLIENT = _any_of(r"\w*dump(all)?, backups?, restore, psql, cli, mongosh, mc, topics, exporter, sentinel, mongos")
+#: The image and the command of a store's own program when it runs as a client.
+_CLIENT_MODE = re.compile(r"vault (vault )?(agent|proxy)\b")
+_SETUP_NAME = re.compile(r"(init|setup)[-_.].+|.+[-_.](init|setup)")
+_ONE_OFF = _any_of(r"migrat\w+, init, setup, seed(er)?, bootstrap, chown, collectstatic, createbuckets?")
+_ONE_OFF_COMMAND = re.compile(r"(?<![\w-])(migrate|chown|collectstatic|db:(seed|setup|prepare)|upgrade head)(?![\w-])")
+_LONG_RUNNING = _any_of("api, service, server, ui, web, worker, node")
+_SCHEDULER = _any_of(
+    r"(celery)?beat, \w*crond?, crontab, cronjobs?, supercronic, \w*scheduler, schedule (run|work), clock(work)?, "
+    "backups?, ofelia, watchtower, shepherd, certbot, bot, singleton"
+)
+_PLAIN_SERVERS = "nginx, httpd, haproxy, envoy, whoami, pgbouncer, cloudflared"
+#: Servers that are not in `_PLAIN_SERVERS` may keep sessions, counters or certificates in the container.
+_SERVER_IMAGE = _any_of(
+    f"{_PLAIN_SERVERS}, traefik, caddy, varnish, kibana, adminer, phpmyadmin, exporter, visualizer, oauth2 proxy, "
+    "socket proxy"
+)
+_SERVER_COMMAND = _any_of(
+    "gunicorn, uvicorn, daphne, uwsgi, puma, rails s(erver)?, php fpm, worker, sidekiq, queue work, messenger consume"
+)
+_ID_VARIABLE = re.compile(r"(?:\w*_)?(?:NODE|BROKER|SERVER|MEMBER|MY|INSTANCE|WORKER|SHARD)[_.]?ID", re.IGNORECASE)
+_PEERS = _any_of("peers?, cluster, seeds?, join, quorum, voters, ensemble, raft, members, replset, replica set")
+
+
+class ServiceRole(NamedTuple):
+    role: WorkloadRole
+    reason: str
+    declared: bool = False
+    probable: bool = False  # the evidence suggests `stateless`, but is too weak to write changes
+    group: tuple[str, ...] = ()  # for a member: the full names of all services in its cluster
+    store: str = ""  # "database" or "cache", if its program is known to keep data
+    family: str = ""  # the store that its image name starts with, such as `redis` for `redis-sentinel`
+    embeds_database: bool = False
+    locks_data: bool = False
+    runs_alone: bool = False  # for a singleton: it has no standby on purpose
+
+    @property
+    def may_run_twice(self) -> bool:
+        return self.role is WorkloadRole.STATELESS and not self.probable
+
+    @property
+    def title(self) -> str:
+        return f"probably {self.role}" if self.probable else str(self.role)
+
+
+_role_cache: WeakKeyDictionary[Stack, dict[str, ServiceRole]] = WeakKeyDictionary()
+
+
+def roles(scenario: Scenario) -> Mapping[str, ServiceRole]:
+    """Return the role of each service, keyed by its full name."""
+    if scenario.stack not in _role_cache:
+        services = [_Evidence(scenario, name) for name in scenario.services]
+        clusters = {service.name: (members, reason) for members, reason in _clusters(services) for service in members}
+        _role_cache[scenario.stack] = {
+            service.name: service.role(*clusters.get(service.name, ((), ""))) for service in services
+        }
+    return _role_cache[scenario.stack]
+
+
+class _Evidence(ServiceFacts):
+    """The evidence for one service's role. Each `..._reason` property is "" if its rule does not apply."""
+
+    def __init__(self, scenario: Scenario, name: str) -> None:
+        super().__init__(scenario, name)
+        self.stack = scenario.stack.part_defining(name)
+        self.short_name = self.stack.short_name(name)
+        self.declared = origin.declared_role(self.stack, name)
+        self.repository = repository(self.container.image)
+        self.command = " ".join((*self.container.command, *self.container.args))
+        self.env = {key: value for key, _, value in (text.partition("=") for text in self.container.env)}
+        self.labels = {**self.container.labels, **self.spec.labels}
+
+    def role(self, members: Sequence[_Evidence], why_member: str) -> ServiceRole:
+        base = ServiceRole(WorkloadRole.UNKNOWN, "too little evidence", store=self.store)._replace(
+            family=match[0].lower() if (match := _IS_STORE.match(self.image)) else "",
+            embeds_database=self.embeds_database,
+            locks_data=bool(self.store and _LOCKS_ITS_DATA.search(self.image)),
+            runs_alone=bool(
+                self.declared
+                or (not self._serves and (self.scheduler_reason or self.fixed_id_reason or self.singleton_reason))
+            ),
+        )
+        if members:
+            return base._replace(
+                role=WorkloadRole.MEMBER,
+                reason=why_member,
+                declared=bool(self.declared),
+                group=tuple(m.name for m in members),
+            )
+        if self.declared:
+            return base._replace(role=self.declared, reason="declared", declared=True)
+        rules = (
+            (WorkloadRole.JOB, self.job_reason),
+            (WorkloadRole.STATEFUL, self.store and f"a {self.store}"),
+            (WorkloadRole.SINGLETON, self.scheduler_reason),
+            (WorkloadRole.STATEFUL, self.data_reason),
+            (WorkloadRole.STATEFUL, "keeps its own database" if self.embeds_database else ""),
+            (WorkloadRole.SINGLETON, self.fixed_id_reason if self.replicas == 1 else ""),
+            (WorkloadRole.STATELESS, self.replicated_reason),
+            (WorkloadRole.SINGLETON, self.singleton_reason),
+            (WorkloadRole.STATELESS, self.known_server_reason),
+            (WorkloadRole.SINGLETON, self.hostname_reason),
+        )
+        for role, reason in rules:
+            if reason:
+                return base._replace(role=role, reason=reason)
+        return (
+            base._replace(role=WorkloadRole.STATELESS, reason=self.server_reason, probable=True)
+            if self.server_reason
+            else base
+        )
+
+    def _find_keyword(self, pattern: re.Pattern[str]) -> str:
+        """Describe where the pattern matches, or return "". Only the start of a command shows its purpose."""
+        for place, text in (("name", self.short_name), ("image", self.image), ("command", self.command[:120])):
+            if match := pattern.search(text):
+                return f"`{match[0]}` in its {place}"
+        return ""
+
+    @cached_property
+    def _possible_hosts(self) -> set[str]:
+        """The tokens in the environment and command that could be host names."""
+        return set(re.findall(r"[\w-]+", " ".join((*self.env.values(), self.command))))
+
+    def refers_to(self, other: _Evidence) -> bool:
+        aliases = (alias for network in other.spec.task.networks for alias in network.aliases)
+        return other is not self and not self._possible_hosts.isdisjoint(
+            {other.short_name, other.name, other.container.hostname.partition(".")[0], *aliases}
+        )
+
+    @cached_property
+    def store(self) -> str:
+        runs_a_tool = any(_CLIENT.search(text) for text in (self.short_name, self.command[:120]))
+        if runs_a_tool and not re.search(r"-server\b|entrypoint", self.command):
+            return ""
+        if _CLIENT_MODE.match(f"{self.image} {self.command}"):
+            return ""
+        names = (self.image, "/".join(self.repository.split("/")[-2:]))
+        if match := next(filter(None, map(_STORE_IMAGE.fullmatch, names)), None):
+            if not _CLIENT.search(self.image):
+                return "cache" if _IS_CACHE.fullmatch(match[1]) else "database"
+        is_client = any(re.search("HOST|SERVER|UR[LI]", key) for key in self.env)
+        has_password = any(map(_STORE_VARIABLE.fullmatch, self.env))
+        return "database" if has_password and not is_client and _DATABASE.fullmatch(self.short_name) else ""
+
+    @property
+    def embeds_database(self) -> bool:
+        may_have_none = any(map(_OTHER_DATABASE.search, self.env)) or _ONE_COMPONENT.search(self.command)
+        return bool(_EMBEDS_A_DATABASE.fullmatch(self.image)) and not may_have_none
+
+    @property
+    def _prepares_a_store(self) -> bool:
+        """True if the service only uses a store's image for its tools: it has no volume and no clients."""
+        if not (_SETUP_NAME.fullmatch(self.short_name) and self.store and self.replicas == 1):
+            return False
+        others = [_Evidence(self.scenario, name) for name in self.scenario.services if name != self.name]
+        is_used = self.has_volume or self.data_reason or self._serves or any(other.refers_to(self) for other in others)
+        stores = (other for other in others if other.store and not _SETUP_NAME.fullmatch(other.short_name))
+        return not is_used and any(other.repository == self.repository for other in stores)
+
+    @property
+    def job_reason(self) -> str:
+        if self.is_job:
+            return "its mode"
+        if self.labels.get("swarm.cronjob.enable") == "true":
+            return "started by swarm-cronjob"
+        if self._prepares_a_store:
+            return "sets up a store of the same image"
+        if self.restart.condition is RestartCondition.ANY or self._serves:
+            return ""
+        if self.replicas == 0 and self.restart.condition is RestartCondition.NONE:
+            return "started by hand, and never restarted"
+        if self.container.behaviour.run is not None:
+            return "it exits by itself"
+        match = _ONE_OFF.search(self.short_name)
+        if self.replicas != 1 or self.has_healthcheck or _LONG_RUNNING.search(self.short_name):
+            return ""
+        if (
+            match
+            and (self.store or self.is_clustered)
+            and not (self.command and re.search("init|setup|migrat", match[0]))
+        ):
+            return ""  # the seed node of a cluster
+        if not match and not re.search("&|;", self.command):  # `migrate && serve`
+            match = _ONE_OFF_COMMAND.search(self.command)
+        return f"`{match[0]}`, and not restarted when it ends" if match else ""
+
+    @property
+    def _serves(self) -> bool:
+        is_routed = any(
+            key.startswith(("traefik.http", "traefik.port", "traefik.frontend", "caddy")) for key in self.labels
+        )
+        return is_routed or self.has_ports
+
+    @property
+    def scheduler_reason(self) -> str:
+        if self.replicas not in (0, 1):
+            return ""
+        if (self.restart.delay or 0) >= LONG_DELAY:
+            return "its long restart delay may be a schedule"
+        if "celery" in self.command and re.search(r"\s(-B|--beat)\b", self.command):
+            return "`beat` in its command"
+        return self._find_keyword(_SCHEDULER)
+
+    @property
+    def data_reason(self) -> str:
+        """The reason to call the service stateful. Replicas that share the same storage are assumed to support that."""
+        written = [*self.data_sources, *self.anonymous_volumes]
+        if self.replicas == 1 or "{{" in "".join(shared_data(self.container)):
+            written += shared_data(self.container)
+        return "writes to a volume" if written else ""
+
+    @cached_property
+    def fixed_id_reason(self) -> str:
+        keys = (key for key, value in self.env.items() if _ID_VARIABLE.fullmatch(key) and value and "{{" not in value)
+        return next((f"a fixed {key}" for key in keys), "")
+
+    @property
+    def _may_keep_data(self) -> bool:
+        """True if the service is named after a store, although its image is not a known one."""
+        is_named = _DATABASE.fullmatch(self.short_name.rstrip("-_0123456789")) or _IS_STORE.search(self.image)
+        return bool(is_named) and not _SERVER_IMAGE.search(self.image)
+
+    @property
+    def replicated_reason(self) -> str:
+        """The evidence that the stack file already lets two containers run concurrently."""
+        has_identity = "Task.Slot" in " ".join((self.container.hostname, self.command, *self.env.values()))
+        if self._may_keep_data or (has_identity and self.has_peers) or self._find_keyword(_SCHEDULER):
+            return ""
+        if self.replicas is None:
+            return "runs on every node" if len(self.eligible) > 1 else ""
+        if self.replicas > 1:
+            return "several replicas"
+        return "already uses start-first" if self.update.order is UpdateOrder.START_FIRST else ""
+
+    @property
+    def singleton_reason(self) -> str:
+        if self.replicas != 1:
+            return ""
+        if re.search("acme|letsencrypt", " ".join((self.command, *self.env)), re.IGNORECASE):
+            return "requests its own certificates"
+        if any(map(_CRON_VARIABLE.fullmatch, self.container.env)):
+            return "a schedule in its environment"
+        written = origin.service_keys(self.stack, self.name).get("deploy") or {}
+        if "replicas" in written and (written.get("update_config") or {}).get("order") == "stop-first":
+            return "asks for one replica and stop-first"
+        only_reads = self._is_server_image and "companion" not in self.image
+        if any(mount.source.endswith("docker.sock") for mount in self.container.mounts) and not only_reads:
+            return "uses the Docker socket"
+        return ""
+
+    @property
+    def _is_server_image(self) -> bool:
+        return bool(_SERVER_IMAGE.search(self.image))
+
+    @property
+    def known_server_reason(self) -> str:
+        """The reason if the image is a known stateless server.
+
+        A similar name is not enough: it may contain anything.
+        """
+        return f"{self.image} keeps no data" if self.image in _PLAIN_SERVERS.split(", ") else ""
+
+    @property
+    def hostname_reason(self) -> str:
+        is_fixed = self.container.hostname and "{{" not in self.container.hostname
+        return "a fixed host name" if is_fixed and self.replicas == 1 and not self._is_server_image else ""
+
+    @cached_property
+    def server_reason(self) -> str:
+        if self._may_keep_data or self._find_keyword(_SCHEDULER):
+            return ""
+        if self._is_server_image:
+            return "a server image without data"
+        if match := _SERVER_COMMAND.search(f"{self.short_name} {self.command}"):
+            return f"`{match[0]}` and no data"
+        has_backend = any(_DATABASE.search(key) for key in self.env)
+        if has_backend and self._serves:
+            return "serves requests from a database"
+        return ""
+
+    @property
+    def has_peers(self) -> bool:
+        return bool(_PEERS.search(" ".join((*self.env, self.command))))
+
+    @property
+    def is_clustered(self) -> bool:
+        """True if the program is one that replicates to a majority."""
+        is_replica_set = "mongo" in self.image and self.has_peers
+        return bool(_IS_CLUSTERED.search(self.image)) or is_replica_set
+
+    @property
+    def cluster_reason(self) -> str:
+        if (self.replicas or len(self.eligible)) < 3 or not (self.store or self.data_reason or self.is_clustered):
+            return ""
+        if re.search(rf"tasks\.({re.escape(self.short_name)}|{re.escape(self.name)})\b", f"{self.env} {self.command}"):
+            return "its replicas look each other up" if self.has_peers or self.is_clustered else ""
+        finds_peers = re.search("galera|sentinel|swarm|cluster", self.image)
+        has_identity = "{{" in self.container.hostname or self.has_peers or finds_peers
+        return f"replicas of {self.image}" if self.is_clustered and has_identity else ""
+
+
+def name_stem(name: str) -> str:
+    """Return the common part of numbered names, such as `etcd1` and `etcd2`, or `broker-a` and `broker-b`."""
+    return re.sub(r"\d+|[-_.][a-z]$", "", name)
+
+
+def _clusters(services: Sequence[_Evidence]) -> Iterator[tuple[list[_Evidence], str]]:
+    """Yield each group of services that needs a quorum, with the reason.
+
+    Two members tolerate no failure, so are none.
+    """
+    candidates: dict[tuple[str, ...], list[_Evidence]] = {}
+    for service in services:
+        if service.declared not in (None, WorkloadRole.MEMBER) or service.job_reason or service.replicas == 0:
+            continue
+        if service.replicas == 1:
+            stem = name_stem(service.short_name) if not service.declared else ""
+            candidates.setdefault((service.stack.name, service.repository, stem), []).append(service)
+        elif reason := "declared" if service.declared else service.cluster_reason:
+            yield [service], reason
+    for members in candidates.values():
+        if reason := _why_one_cluster(members):
+            yield members, reason
+
+
+def _why_one_cluster(members: Sequence[_Evidence]) -> str:
+    """Return the reason why these services form one cluster, or "" if they do not.
+
+    A primary whose replicas refer only to it is not a cluster. Neither are shards or tenants that are unaware of each
+    other.
+    """
+    if members[0].declared:
+        return "declared"
+    if len(members) < 3:
+        return ""
+    referring = [member for member in members if any(map(member.refers_to, members))]
+    all_named = all(any(other.refers_to(member) for other in members) for member in members)
+    if (
+        len(referring) == len(members)
+        and all_named
+        and all(member.has_peers or member.is_clustered for member in members)
+    ):
+        return "they name each other"
+    if not all(member.is_clustered for member in members):
+        return ""
+    if len(referring) >= len(members) - 1 or all(member.has_peers for member in members):
+        return "they are configured as one cluster"
+    ids = {tuple(value for key, value in member.env.items() if _ID_VARIABLE.fullmatch(key)) for member in members}
+    if len(ids) == len(members):
+        return f"one image, each with {members[0].fixed_id_reason or 'its own ID'}"
+    image = members[0].image
+    return f"{image} is always a cluster" if re.search("patroni|spilo|galera|sentinel", image) else ""

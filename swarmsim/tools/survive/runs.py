@@ -1,0 +1,152 @@
+"""Runs and judges the trials of `survive` in parallel. A trial is one run with one failure and one seed."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Collection, Iterator, Sequence
+from functools import partial
+
+from swarmsim.analysis.checks.verdict import FAIL, Verdict
+from swarmsim.analysis.history.traffic import SERVED
+from swarmsim.analysis.report.summary import describe_left_behind
+from swarmsim.api.values import Micros
+from swarmsim.runner.batch.parallel_map import ParallelMap
+from swarmsim.runner.run import Result, run
+from swarmsim.scenario.failure_cases import FailureCase, kind_of
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.run_spec import RunSpec
+from .deployment import CachedDeployment
+from .diagnose import diagnose
+from .early_stop import EarlyStop
+from .impact import Impact, impacts
+from .quorums import quorums
+from .roles import roles
+from .trial import FailureTrials, Policy, Trial
+
+#: Holds this worker process's deployment, so that it loads the stack only once.
+_loaded: list[CachedDeployment] = []
+
+
+def run_until_settled(scenario: Scenario, seed: int) -> Result:
+    """Run until the outcome is certain. Gossip is simulated only if something depends on it."""
+    return run(scenario, seed, until=EarlyStop(scenario).is_over, gossip=False)
+
+
+def judge(trial: Trial, result: Result, within: Policy | Micros | None) -> None:
+    """Fill in the trial from the run: the impact on each service, the resulting problems, and the verdict."""
+    policy = within if isinstance(within, Policy) else Policy(within)
+    history, short_name = result.history, result.scenario.stack.short_name
+    trial.digest = result.digest
+    trial.left_behind = describe_left_behind(history)
+    trial.sent = sum(client.sent for client in history.clients)
+    trial.misdirected = sum(client.misdirected for client in history.clients)
+    trial.lost = trial.sent - trial.misdirected - sum(client.counts[SERVED] for client in history.clients)
+    trial.impacts = impacts(history)
+    trial.quorums = quorums(result, trial.impacts)
+    trial.outages = {short_name(name): impact.longest / 1e6 for name, impact in trial.impacts.items()}
+    trial.problems = diagnose(result, trial.failure, trial.impacts, policy.within)
+    _record_worst(trial, short_name, policy.within)
+    decides = kind_of(trial.failure).affects_exit_code
+    trial.failing = [problem for problem in trial.problems if policy.fails(problem, decides)]
+    not_fired = [f"`{entry}` did not happen: {why}" for entry, why in history.entries.not_fired.items()]
+    if trial.failing:
+        trial.state = "FAIL"
+        lines = (
+            f"{short_name(p.service) or 'cluster'}: {p.effect}: {p.detail or p.cause.summary}" for p in trial.failing
+        )
+        trial.lines = list(dict.fromkeys(lines))
+    elif not_fired:
+        trial.state, trial.lines = "UNKNOWN" if decides or policy.all_kinds_decide else "SKIPPED", not_fired
+
+
+def verdicts_of_survive(result: Result, failure: str) -> list[Verdict]:
+    """Return a failed check for `run --failure` if `survive` would fail this run. It is stricter than convergence."""
+    if not result.passed:
+        return []
+    trial = Trial(RunSpec(result.scenario.file), result.seed, failure=failure)
+    judge(trial, result, Policy(all_kinds_decide=True))
+    return (
+        [Verdict(f"survives {failure}", FAIL, trial.lines[0], details=tuple(trial.lines[1:]))] if trial.failing else []
+    )
+
+
+def _record_worst(trial: Trial, short_name: Callable[[str], str], within: Micros | None) -> None:
+    def rank(impact: Impact) -> tuple[bool, bool, bool, Micros]:
+        too_long = within is not None and impact.longest > within
+        return not impact.recovered or impact.crashing, too_long, impact.lowest == 0, impact.longest
+
+    affected = {name: impact for name, impact in trial.impacts.items() if impact.longest}
+    if affected:
+        name, worst = max(affected.items(), key=lambda item: rank(item[1]))
+        trial.service, trial.longest_outage = short_name(name), worst.longest / 1e6
+        trial.lowest, trial.desired = worst.lowest, worst.desired
+        trial.recovered = not rank(worst)[0]
+        trial.why = worst.why or ("its containers crash again and again" if worst.crashing else "")
+    stuck = (f"the update of {name} {impact.stuck}" for name, impact in trial.impacts.items() if impact.stuck)
+    trial.stuck = next(stuck, "")
+
+
+def try_one(failure: FailureCase, seed: int, within: Policy | Micros | None) -> Trial:
+    """Run one trial in a worker process. Never raise: even a bug in swarmsim yields a record."""
+    started = time.perf_counter()
+    scenario = _loaded[0].scenario
+    trial = Trial(RunSpec(scenario.file), seed, failure=failure.name)
+
+    def judged(result: Result) -> Trial:
+        judge(trial, result, within)
+        return trial
+
+    try:
+        failing = scenario.then(failure.entries)
+        trial = _loaded[0].run_forked(failing, seed, judged) or judged(run_until_settled(failing, seed))
+    except Exception as error:
+        trial = Trial.of_error(trial.spec, seed, error, failure=failure.name)
+    trial.seconds = time.perf_counter() - started
+    return trial
+
+
+def try_all(
+    load: Callable[[], Scenario],
+    failures: Sequence[FailureCase],
+    seeds: Sequence[int],
+    spec_of: Callable[[str], RunSpec],
+    within: Policy | Micros | None,
+    progress: Callable[[int, int], None],
+    jobs: int | None = None,
+    single_seed: Collection[str] = (),
+) -> Iterator[FailureTrials]:
+    """Yield the trials of each failure, in order. `spec_of` returns the `RunSpec` for a failure.
+
+    The failures named in `single_seed` are tried with the first seed only.
+    """
+    # Order the runs by seed, because a worker caches the deployment for only one seed.
+    runs = [
+        (failure, seed)
+        for i, seed in enumerate(seeds)
+        for failure in failures
+        if not i or failure.name not in single_seed
+    ]
+    rows = {failure.name: FailureTrials(failure) for failure in failures}
+    prepare = partial(_prepare, load, len(failures) > 1)
+    trials = ParallelMap(
+        partial(_run_job, within), runs, partial(_dead_worker_trial, spec_of), jobs, prepare=prepare, loaders=[load]
+    )
+    for done, trial in enumerate(trials, 1):
+        trial.spec = spec_of(trial.failure)
+        rows[trial.failure].trials.append(trial)
+        progress(done, len(runs))
+    yield from rows.values()
+
+
+def _prepare(load: Callable[[], Scenario], shared: bool) -> None:
+    _loaded[:] = [CachedDeployment(load(), shared)]
+    roles(_loaded[0].scenario)  # fill the cache before forking
+
+
+def _run_job(within: Policy | Micros | None, job: tuple[FailureCase, int]) -> Trial:
+    return try_one(*job, within)
+
+
+def _dead_worker_trial(spec_of: Callable[[str], RunSpec], job: tuple[FailureCase, int]) -> Trial:
+    failure, seed = job
+    return Trial.of_dead_worker(spec_of(failure.name), seed, failure=failure.name)

@@ -1,0 +1,96 @@
+"""Tests how much an update's downtime depends on two assumptions: that containers stop and start quickly."""
+
+from __future__ import annotations
+
+from copy import copy
+from dataclasses import replace
+from typing import NamedTuple
+
+from swarmsim.api.health import Health, first_verdict, health_check
+from swarmsim.api.specs import ServiceSpec
+from swarmsim.api.values import Micros, format_duration
+from swarmsim.scenario.compose.origin import x_sim_settings
+from swarmsim.scenario.failure_cases import cases_by_name
+from swarmsim.scenario.loader import Scenario
+from swarmsim.world.sim.engine import STOP_GRACE
+from .findings import Survey
+from .impact import Impact, impacts
+from .runs import run_until_settled
+
+SLOW_START: Micros = 20_000_000
+
+
+class Alternatives(NamedTuple):
+    """An update's impact on a service under each assumption. A field is None if the downtime is no longer."""
+
+    assumed: Impact
+    ignoring_sigterm: Impact | None
+    starting_slowly: Impact | None
+
+    def __str__(self) -> str:
+        cases = [f"{self.ignoring_sigterm} if it ignores SIGTERM"] if self.ignoring_sigterm else []
+        cases += [if_slow(self.starting_slowly)] if self.starting_slowly else []
+        return f"{self.assumed}, but {' and '.join(cases)}"
+
+
+def if_slow(impact: Impact) -> str:
+    return f"{impact} if it needs {SLOW_START // 1_000_000} s to start"
+
+
+def alternatives(survey: Survey) -> dict[str, Alternatives]:
+    """Return the alternatives for each service whose downtime depends on an assumption, most affected first."""
+    trial = next((trial for trial in survey.trials if trial.failure == "update" and trial.is_judged), None)
+    if trial is None:
+        return {}
+    scenario = survey.scenario
+    is_down = any(impact.down for impact in trial.impacts.values())
+    others = _ignoring_sigterm(scenario, trial.seed) if is_down else {}, starting_slowly(scenario, trial.seed)
+    by_service = {}
+    for name in scenario.services:
+        assumed = trial.impacts.get(name, Impact())
+        worse = [
+            other[name] if name in other and other[name].down > assumed.down + 1_000_000 else None for other in others
+        ]
+        if any(worse):
+            by_service[name] = Alternatives(assumed, *worse)
+    return dict(sorted(by_service.items(), key=lambda item: (-sum(map(bool, item[1][1:])), -item[1].assumed.down)))
+
+
+def starting_slowly(scenario: Scenario, seed: int) -> dict[str, Impact]:
+    """Measure an update to images that take `SLOW_START` to start.
+
+    Services are skipped if they declare their own timing, or if their health check would kill so slow a container.
+    """
+
+    def is_assumed(name: str) -> bool:
+        check = health_check(scenario.services[name].task.container)
+        is_killed = check is not None and first_verdict(check, SLOW_START).health is Health.UNHEALTHY
+        return not is_killed and {"listen", "health", "run"}.isdisjoint(
+            x_sim_settings(scenario.stack.part_defining(name), name)
+        )
+
+    entries, slow = cases_by_name(scenario, ["update"])[0].entries, {"x-sim": {"listen": format_duration(SLOW_START)}}
+    names = [entry["update"] for entry in entries if is_assumed(entry["update"])]
+    changed = scenario.then([entry | slow if entry["update"] in names else entry for entry in entries])
+    return _impacts(changed, seed, names)
+
+
+def _ignoring_sigterm(scenario: Scenario, seed: int) -> dict[str, Impact]:
+    names = [
+        name for name in scenario.services if "stop" not in x_sim_settings(scenario.stack.part_defining(name), name)
+    ]
+
+    def until_killed(spec: ServiceSpec) -> ServiceSpec:
+        container = spec.task.container
+        grace = STOP_GRACE if container.stop_grace_period is None else container.stop_grace_period
+        container = replace(container, behaviour=replace(container.behaviour, stop=(grace + 1, grace + 1)))
+        return replace(spec, task=replace(spec.task, container=container)) if spec.name in names else spec
+
+    changed = copy(scenario)
+    changed.stack = scenario.stack.with_specs(until_killed)
+    return _impacts(changed.then(cases_by_name(scenario, ["update"])[0].entries), seed, names)
+
+
+def _impacts(scenario: Scenario, seed: int, names: list[str]) -> dict[str, Impact]:
+    measured = impacts(run_until_settled(scenario, seed).history) if names else {}
+    return {name: measured[name] for name in names if name in measured}

@@ -1,0 +1,136 @@
+"""Defines the raw results of `survive`. A `Trial` is one failure with one seed; `FailureTrials` has all seeds."""
+
+from __future__ import annotations
+
+import statistics
+from collections.abc import Collection
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from swarmsim.api.values import Micros
+from swarmsim.runner.batch.record import RunRecord
+from swarmsim.scenario.compose.findings import Category, Cause
+from swarmsim.scenario.failure_cases import FailureCase
+from .impact import Impact
+
+
+class ServiceProblem(NamedTuple):
+    """A problem of one service in one trial. `service` is "" for a problem of the cluster itself."""
+
+    cause: Cause
+    service: str
+    effect: str  # a short description with the time, such as `down 20.1 s`
+    weight: tuple[Micros, ...]  # orders the problems of one cause; greater is worse
+    severe: bool = False  # never recovered, stuck, or beyond `--within`
+    detail: str = ""
+    #: What a fix must change, if the spec does not show it: a network, a label or a phase of the outage.
+    subject: str = ""
+    accepted: bool = False
+
+
+class Policy(NamedTuple):
+    """The rules for which problems make a trial fail."""
+
+    #: The longest acceptable recovery time.
+    within: Micros | None = None
+    #: If None, severe problems fail the trial, but only for the kinds of failure that decide the verdict.
+    fail_on: Collection[Category] | None = None
+    all_kinds_decide: bool = False  # set if the user has named the failures
+
+    def fails(self, problem: ServiceProblem, kind_decides: bool) -> bool:
+        if problem.accepted:
+            return False
+        if self.fail_on is not None:
+            return problem.cause.category in self.fail_on
+        return problem.severe and (kind_decides or self.all_kinds_decide)
+
+
+@dataclass(kw_only=True)
+class Trial(RunRecord):
+    """The result of one failure with one seed. Times are in seconds."""
+
+    failure: str = ""  # "" for the deployment without a failure
+    outages: dict[str, float] = field(default_factory=dict)  # the longest outage of each affected service
+    service: str = ""  # the worst affected service; the next five fields describe it
+    longest_outage: float | None = None
+    lowest: int = 0
+    desired: int = 0
+    recovered: bool = True
+    why: str = ""  # the reason why it has not recovered
+    stuck: str = ""  # describes an update that never ends
+    left_behind: list[str] = field(default_factory=list)  # data that stayed on a node when its task moved
+    sent: int = 0  # the number of client requests
+    lost: int = 0
+    misdirected: int = 0  # requests sent to a node that had failed; they are not counted as lost
+    impacts: dict[str, Impact] = field(default_factory=dict)  # by full name, for affected services only
+    quorums: dict[str, Impact] = field(default_factory=dict)  # the time without quorum of clustered services
+    problems: list[ServiceProblem] = field(default_factory=list)
+    failing: list[ServiceProblem] = field(default_factory=list)  # the problems that make the trial fail
+
+    @property
+    def file(self) -> str:
+        return self.spec.path
+
+    @property
+    def name(self) -> str:
+        return f"{self.failure or 'start'}, seed {self.seed}"
+
+    @property
+    def is_judged(self) -> bool:
+        return self.state in ("PASS", "FAIL")
+
+    @property
+    def rank(self) -> tuple[bool, bool, float]:
+        """A sort key; greater is worse."""
+        is_down = self.lowest == 0 and self.longest_outage is not None
+        return not self.recovered or self.stuck != "", is_down, self.longest_outage or 0.0
+
+
+@dataclass
+class FailureTrials:
+    """The trials of one failure with all seeds."""
+
+    failure: FailureCase
+    trials: list[Trial] = field(default_factory=list)
+
+    @property
+    def worst(self) -> Trial:
+        return max(self.trials, key=lambda trial: trial.rank)
+
+    def worst_for(self, service: str) -> tuple[Impact, Trial]:
+        """Return the worst impact on a service, and the trial that had it."""
+        pairs = ((trial.impacts.get(service, Impact()), trial) for trial in self.trials)
+        return max(pairs, key=lambda pair: pair[0].rank)
+
+    @property
+    def median(self) -> float:
+        """The median of the trials' longest outages, in seconds. A trial that never recovers counts as infinite."""
+        return statistics.median_high(
+            [(trial.longest_outage or 0.0) if trial.recovered else float("inf") for trial in self.trials]
+        )
+
+    @property
+    def problems(self) -> list[ServiceProblem]:
+        """The problems of all trials, one for each cause and service."""
+        return list(
+            {(problem.cause, problem.service): problem for trial in self.trials for problem in trial.problems}.values()
+        )
+
+    def data_risks(self, service: str) -> list[str]:
+        """Return the risks to a service's data in any trial, such as `empty volume` or `two writers`."""
+        causes = (problem.cause for problem in self.problems if problem.service == service)
+        return [cause.replace("-", " ") for cause in causes if cause.category is Category.DATA]
+
+    @property
+    def left_behind(self) -> list[str]:
+        """The data that was left behind in any trial."""
+        return list(dict.fromkeys(data for trial in self.trials for data in trial.left_behind))
+
+    @property
+    def lossiest(self) -> Trial:
+        """The trial that lost the largest fraction of its requests."""
+        return max(self.trials, key=lambda trial: trial.lost / max(1, trial.sent))
+
+    @property
+    def passed(self) -> bool:
+        return all(trial.state == "PASS" for trial in self.trials)

@@ -1,0 +1,283 @@
+"""Runs parameter sweeps: every combination of some settings (a *variant*), on the same seeds (docs/sweeps.md).
+
+    grid = run_grid("crash.yaml", {"cluster.managers": [3, 5, 7]}, range(1, 201))
+    grid.to_dataframe()
+
+A variant is loaded exactly as `swarmsim run --set` loads it, so that command can reproduce every value.
+"""
+
+from __future__ import annotations
+
+import gc
+import os
+import re
+import time
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from concurrent.futures import Executor, ThreadPoolExecutor
+from contextlib import nullcontext
+from dataclasses import dataclass
+from functools import partial
+from itertools import product
+from math import inf, isnan, nan, prod
+from typing import Any, NamedTuple, SupportsFloat
+from uuid import uuid4
+
+from swarmsim.analysis.history.metrics import METRICS, Reading, has_recovered
+from swarmsim.analysis.report.unused import Unused
+from swarmsim.errors import ScenarioError, SwarmsimError
+from swarmsim.runner.batch.fingerprint import fingerprint
+from swarmsim.runner.batch.log import RunLog
+from swarmsim.runner.batch.parallel_map import ParallelMap
+from swarmsim.runner.batch.processes import available_processors
+from swarmsim.runner.run import Result, run
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.settings import Setting
+from swarmsim.scenario.vocabulary import did_you_mean, format_names
+from .axes import Axis
+from .grid_results import SweepGrid, SweepRun, Variant
+
+#: The name of one of `METRICS`, or a user's function that returns a number for a run.
+MeasureSpec = str | Callable[[Result], float]
+
+MAX_VARIANTS, MAX_RUNS = 1_000, 200_000
+_LOGGED_FIELDS = ("variant", "seed", "state", "recovered", "values", "open_ended", "unused")
+
+
+def run_grid(
+    scenario: Scenario | str | os.PathLike[str],
+    axes: Mapping[str, Iterable[Any]],
+    seeds: Iterable[int] = range(1, 101),
+    *,
+    measures: Sequence[MeasureSpec] = (),
+    service: str | None = None,
+    jobs: int | None = None,
+    log: str | None = None,
+) -> SweepGrid:
+    """Run a scenario or stack file with every combination of `axes`, which maps each path to its values.
+
+    `measures` are names of built-in measures, or functions of a `Result`. The default is all built-in ones. With
+    `jobs=1` everything runs in this process, so a measure may be a lambda.
+    """
+    spec = _spec_of(scenario) if isinstance(scenario, Scenario) else RunSpec(os.fspath(scenario))
+    texts = {path: [values] if isinstance(values, str) else values for path, values in axes.items()}
+    parsed_axes = [Axis(path, [Setting.of(path, value).text for value in values]) for path, values in texts.items()]
+    plan = SweepPlan(spec, parsed_axes, list(dict.fromkeys(seeds)), measures, service)
+    with ThreadPoolExecutor(1) if jobs == 1 else nullcontext() as pool:
+        return plan.run(jobs, None if log is None else plan.open_log(log), pool=pool, raises=True)
+
+
+def _spec_of(scenario: Scenario) -> RunSpec:
+    """Return the spec to vary. A stack file is reloaded for each variant, so that its assumed nodes fit the variant."""
+    options = scenario.origin.overrides
+    overrides_axes = options.without or options.with_ or options.with_component or options.missing or options.failure
+    return (
+        RunSpec.of(scenario) if scenario.assumed and not overrides_axes else RunSpec(scenario.file, keys=scenario.data)
+    )
+
+
+def _repeat_command(spec: RunSpec, settings: Sequence[Setting], seed: int) -> str:
+    """Return the command that repeats one run, or the Python call if the scenario exists only in memory."""
+    if spec.keys is None:
+        return spec.adding(set=settings).command(seed)
+    return f"run_grid(scenario, { {setting.path: [setting.value] for setting in settings} }, [{seed}])"
+
+
+class SweepPlan:
+    """A validated sweep. All variants are loaded up front, so that an error is reported before anything runs."""
+
+    def __init__(
+        self,
+        spec: RunSpec,
+        axes: Sequence[Axis],
+        seeds: Sequence[int],
+        measures: Sequence[MeasureSpec] = (),
+        service: str | None = None,
+    ) -> None:
+        self.seeds, self.measures, self.service = seeds, _measures_by_name(measures or list(METRICS)), service
+        self.spec = spec
+        _check_grid(spec, axes, seeds)
+        self.variants = []
+        self.has_clients = False
+        for settings in product(*(axis.settings() for axis in axes)):
+            scenario = _load_variant(spec, settings)
+            _measured_services(scenario, service, ())
+            self.has_clients |= any(entry.verb == "request" for entry in scenario.timeline)
+            self.variants.append(Variant(settings, partial(_repeat_command, spec, settings)))
+        self.name = scenario.name
+        self._specs = [spec.adding(set=variant.settings) for variant in self.variants]
+        self._loaders = [variant_spec.load for variant_spec in self._specs]
+        self._code = [getattr(measure, "func", measure) for measure in self.measures.values() if callable(measure)]
+
+    def open_log(self, path: str) -> RunLog[SweepRun]:
+        """Open the sweep's log. The seeds are not part of its header, so a sweep can be extended with more seeds."""
+        measures = {
+            name: repr(getattr(measure, "args", "")) + repr(getattr(measure, "keywords", ""))
+            for name, measure in self.measures.items()
+        }
+        subject = {"variants": [load().data for load in self._loaders], "measures": measures, "service": self.service}
+        return RunLog(
+            path,
+            "sweep",
+            subject,
+            fingerprint(self._loaders, self._code),
+            key=lambda record: (record.variant, record.seed),
+            encode=lambda record: {key: getattr(record, key) for key in _LOGGED_FIELDS},
+            decode=self._from_log,
+        )
+
+    def _from_log(self, line: dict[str, Any]) -> SweepRun:
+        return SweepRun(
+            self._specs[line["variant"]], **line | {"unused": tuple(Unused(*fields) for fields in line["unused"])}
+        )
+
+    def run(
+        self,
+        jobs: int | None = None,
+        log: RunLog[SweepRun] | None = None,
+        progress: Callable[[int, int], None] | None = None,
+        pool: Executor | None = None,
+        raises: bool = False,
+    ) -> SweepGrid:
+        """Run the sweep. With `raises`, a dead worker raises an exception, for callers that have no exit code."""
+        grid = SweepGrid(self.name, self.seeds, self.variants, list(self.measures))
+        total = len(self.variants) * len(self.seeds)
+        work = _SweepWorker(uuid4().hex, self.spec, self.measures, self.service)
+        runs = (_Job(n, seed, variant.settings) for n, variant in enumerate(self.variants) for seed in self.seeds)
+        cached = (lambda job: log.get((job.variant, job.seed))) if log else None
+        jobs = min(jobs or available_processors(), total)
+        results = ParallelMap(
+            work, runs, self._dead_worker_run, jobs, cached, loaders=self._loaders, code=self._code, pool=pool
+        )
+        for done, record in enumerate(log.save_new(results) if log else results, 1):
+            if record.worker_died:
+                if raises:
+                    raise RuntimeError("\n".join(record.report(self.variants[record.variant].again(record.seed))))
+                grid.died.append(record)
+            self.variants[record.variant].add(record)
+            if progress is not None:
+                progress(done, total)
+        return grid
+
+    def _dead_worker_run(self, job: _Job) -> SweepRun:
+        values, open_ended = [nan] * len(self.measures), [False] * len(self.measures)
+        spec = self._specs[job.variant]
+        return SweepRun.of_dead_worker(spec, job.seed, variant=job.variant, values=values, open_ended=open_ended)
+
+
+def _measures_by_name(measures: Sequence[MeasureSpec]) -> dict[str, MeasureSpec]:
+    named: dict[str, MeasureSpec] = {}
+    for measure in dict.fromkeys(measures):
+        if isinstance(measure, str) and measure not in METRICS:
+            close = did_you_mean(measure, METRICS)
+            advice = f"did you mean `{close}`?" if close else f"write one of {', '.join(METRICS)}, or MODULE:FUNCTION"
+            raise SwarmsimError(f"--measure: there is no measure `{measure}`; {advice}")
+        name = measure if isinstance(measure, str) else getattr(measure, "func", measure).__name__
+        if name in named or (callable(measure) and name in (*METRICS, *SweepGrid.COLUMNS, "pass")):
+            raise SwarmsimError(f"--measure: the name `{name}` is already in use; rename your function")
+        named[name] = measure
+    return named
+
+
+def _check_grid(spec: RunSpec, axes: Sequence[Axis], seeds: Sequence[int]) -> None:
+    paths = [axis.path for axis in axes]
+    for path in paths:
+        if path == "seed":
+            raise SwarmsimError("--set seed: every variant runs on the same seeds; write --seeds 1..200")
+        if paths.count(path) > 1:
+            raise SwarmsimError(f"--set {path} is given twice; write its values in one list, such as 3,5,7")
+    variants = prod(axis.size for axis in axes)
+    if not variants or not seeds:
+        raise SwarmsimError("a sweep needs at least one seed, and one value on each axis")
+    if variants > MAX_VARIANTS or variants * len(seeds) > MAX_RUNS:
+        scenario, started = spec.adding(set=[axis.first() for axis in axes]).load(), time.process_time()
+        run(scenario, seeds[0], gossip=False)
+        hours = (time.process_time() - started) * variants * len(seeds) / 3600
+        size = f"{variants:,} variants × {len(seeds):,} seeds are {variants * len(seeds):,} runs"
+        cost = f"{hours:,.0f} hours" if hours >= 2 else f"{max(1, round(hours * 60))} min"
+        limit = f"a sweep has at most {MAX_VARIANTS:,} variants and {MAX_RUNS:,} runs"
+        raise SwarmsimError(f"{size}, about {cost} of CPU time; {limit}. Use fewer values or seeds")
+
+
+def _load_variant(spec: RunSpec, settings: Sequence[Setting]) -> Scenario:
+    try:
+        return spec.adding(set=settings).load()
+    except ScenarioError as error:
+        for setting in settings:
+            if re.fullmatch(r"\d[\w.%]*\.\.\d[\w.%]*", setting.text):
+                raise SwarmsimError(f"{error}\nto sweep over {setting.text}, add a step: FIRST..LAST:STEP") from None
+        raise
+
+
+def _measured_services(scenario: Scenario, service: str | None, present: Iterable[str]) -> list[str]:
+    """Return the services in `present` that are measured. Raise if the scenario does not have `service`."""
+    if service is None:
+        return list(present)
+    known = scenario.known
+    name = service if service in known.services else known.aliases.get(service)
+    if not name:
+        raise SwarmsimError(
+            f"--service: there is no service `{service}`; the services are {format_names(known.services)}"
+        )
+    return [name] if name in present else []
+
+
+# ---- in a worker -----------------------------------------------------------------------------------------
+
+_loaded: dict[tuple[str, int], Scenario] = {}  # the variant that this process ran last
+
+
+class _Job(NamedTuple):
+    variant: int
+    seed: int
+    settings: tuple[Setting, ...]
+
+
+@dataclass(frozen=True)
+class _SweepWorker:
+    """Runs one variant on one seed."""
+
+    sweep: str
+    spec: RunSpec
+    measures: dict[str, MeasureSpec]
+    service: str | None
+
+    def __call__(self, job: _Job) -> SweepRun:
+        variant, seed, settings = job
+        gc.collect(0)  # free the previous run; otherwise dozens pile up before the collector runs
+        spec = self.spec.adding(set=settings)
+        if (self.sweep, variant) not in _loaded:
+            _loaded.clear()
+            _loaded[self.sweep, variant] = spec.load()
+        scenario = _loaded[self.sweep, variant]
+        try:
+            result = run(scenario, seed, gossip=any(map(callable, self.measures.values())))
+            services = _measured_services(scenario, self.service, result.history.services.by_name)
+            readings = [_read_measure(name, measure, result, services) for name, measure in self.measures.items()]
+        except SwarmsimError as error:
+            raise SwarmsimError(f"{error}\nagain: {_repeat_command(self.spec, settings, seed)}") from None
+        return SweepRun(
+            spec,
+            seed,
+            result.state,
+            unused=result.unused,
+            variant=variant,
+            recovered=has_recovered(result.history, services),
+            values=[reading.value for reading in readings],
+            open_ended=[reading.open_ended for reading in readings],
+        )
+
+
+def _read_measure(name: str, measure: MeasureSpec, result: Result, services: Sequence[str]) -> Reading:
+    if isinstance(measure, str):
+        return METRICS[measure].read(result.history, services)
+    try:
+        value: object = measure(result)
+    except Exception as error:
+        raise SwarmsimError(f"the measure `{name}` raised {type(error).__name__}: {error}") from None
+    if not isinstance(value, SupportsFloat) or isnan(value):
+        raise SwarmsimError(f"the measure `{name}` returned {value!r}; return a number, or math.inf for never")
+    return Reading(float(value), value == inf)
+
+
+__all__ = ["MAX_RUNS", "MAX_VARIANTS", "SweepPlan", "run_grid"]

@@ -1,0 +1,253 @@
+"""Holds the results of a parameter sweep, computes their statistics, and exports them as CSV, JSON and a figure."""
+
+from __future__ import annotations
+
+import csv
+import io
+import re
+from array import array
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+from math import inf, isinf, isnan, nan
+from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
+
+from swarmsim.analysis.history.metrics import METRICS
+from swarmsim.analysis.report.unused import Unused, unused_in_all
+from swarmsim.errors import spreadsheet_text
+from swarmsim.runner.batch.record import RunRecord
+from swarmsim.scenario.settings import Setting
+from swarmsim.scenario.vocabulary import count_of
+from .axes import parse_number
+from .intervals import Estimate, differences, quantile_of, rate_difference, rate_of
+
+if TYPE_CHECKING:
+    from swarmsim.analysis.plots import Picture
+
+STATES = ("PASS", "UNKNOWN", "FAIL", "BUG")
+
+
+@dataclass(kw_only=True)
+class SweepRun(RunRecord):
+    """The record of one variant with one seed. `values` and `open_ended` have one item per measure (see `Reading`)."""
+
+    variant: int
+    recovered: bool = False
+    values: Sequence[float]
+    open_ended: Sequence[bool]
+
+
+class Variant:
+    """One combination of settings, and its runs in seed order. Each run takes about 70 bytes."""
+
+    def __init__(self, settings: tuple[Setting, ...], again: Callable[[int], str]) -> None:
+        self.settings = settings
+        self.again = again  # returns the command that repeats the run of a seed
+        self.states, self.recovered = bytearray(), bytearray()
+        self.values, self.open_ended = array("d"), bytearray()  # flattened: all measures of each run in turn
+        self.unused: tuple[Unused, ...] = ()  # the parts of the scenario that had no effect with any seed
+        self._has_result = False
+
+    def add(self, run: SweepRun) -> None:
+        self.unused = unused_in_all([self.unused if self._has_result else None, run.unused])
+        self._has_result |= run.unused is not None
+        self.states.append(STATES.index(run.state))
+        self.recovered.append(run.recovered)
+        self.values.extend(run.values)
+        self.open_ended.extend(run.open_ended)
+
+
+class MeasureStats(NamedTuple):
+    """The statistics of one measure in one variant."""
+
+    median: Estimate
+    p95: Estimate
+    difference: Estimate | None  # the median of the per-seed differences from the first variant
+    higher: int  # the number of seeds for which the value is higher than in the first variant
+    lower: int
+    never: int  # runs that count as infinite
+    worst: float
+    again: str  # the command that repeats the worst run
+    not_measured: int = 0  # runs that are left out of the statistics
+
+
+class PassRate(NamedTuple):
+    rate: Estimate
+    difference: Estimate | None
+    not_recovered: int
+    again: str  # repeats the worst run: one that did not pass, or else one that did not recover
+
+
+@dataclass
+class SweepGrid:
+    """The result of `run_grid`. `rows[measure]` and `pass_rates` have one item per variant."""
+
+    COLUMNS: ClassVar[tuple[str, ...]] = ("seed", "state", "recovered")
+
+    name: str
+    seeds: Sequence[int]
+    variants: list[Variant]
+    measures: list[str]
+    died: list[SweepRun] = field(default_factory=list)  # runs whose process died; they count as not measured
+
+    @cached_property
+    def axes(self) -> dict[str, list[str]]:
+        """The paths that have more than one value, and those values."""
+        columns = zip(*(variant.settings for variant in self.variants), strict=True)
+        values = {column[0].path: list(dict.fromkeys(setting.text for setting in column)) for column in columns}
+        return {path: texts for path, texts in values.items() if len(texts) > 1}
+
+    def labels(self, variant: Variant) -> list[str]:
+        return [setting.text for setting in variant.settings if setting.path in self.axes]
+
+    def sample(self, variant: Variant, measure: str) -> list[float]:
+        """Return one value per seed. A time that outlasted its run is infinite, and NaN means not measured."""
+        column = slice(self.measures.index(measure), None, len(self.measures))
+        pairs = zip(variant.values[column], variant.open_ended[column], strict=True)
+        return [inf if is_open else value for value, is_open in pairs]
+
+    @cached_property
+    def rows(self) -> dict[str, list[MeasureStats]]:
+        return {measure: [self._row(variant, measure) for variant in self.variants] for measure in self.measures}
+
+    def _row(self, variant: Variant, measure: str) -> MeasureStats:
+        values = self.sample(variant, measure)
+        changes = _measured(differences(values, self.sample(self.variants[0], measure)))
+        difference = None if variant is self.variants[0] or not changes else quantile_of(changes, 0.5)
+        higher, lower = sum(change > 0 for change in changes), sum(change < 0 for change in changes)
+        known = _measured(values)
+        worst = max(known, default=nan)
+        again = variant.again(self.seeds[values.index(worst) if known else 0])
+        median, p95 = (quantile_of(known, p) if known else Estimate(nan, None, None) for p in (0.5, 0.95))
+        return MeasureStats(
+            median, p95, difference, higher, lower, values.count(inf), worst, again, len(values) - len(known)
+        )
+
+    @cached_property
+    def pass_rates(self) -> list[PassRate]:
+        rates, first = [], [not state for state in self.variants[0].states]
+        for variant in self.variants:
+            passed = [not state for state in variant.states]
+            difference = None if variant is self.variants[0] else rate_difference(passed, first)
+            badness = [
+                2 * state + (not recovered) for state, recovered in zip(variant.states, variant.recovered, strict=True)
+            ]
+            again = variant.again(self.seeds[badness.index(max(badness))])
+            rates.append(PassRate(rate_of(passed), difference, variant.recovered.count(0), again))
+        return rates
+
+    def is_zero(self, measure: str) -> bool:
+        return not any(any(self.sample(variant, measure)) for variant in self.variants)
+
+    def runs(self) -> Iterator[dict[str, Any]]:
+        """Yield one record per run. A time that outlasted the run is measured up to the end of the run."""
+        width = len(self.measures)
+        for variant in self.variants:
+            settings = {setting.path: _cell(setting) for setting in variant.settings}
+            for n, seed in enumerate(self.seeds):
+                columns = seed, STATES[variant.states[n]], bool(variant.recovered[n])
+                values = map(_number, variant.values[n * width : (n + 1) * width])
+                yield settings | dict(zip((*self.COLUMNS, *self.measures), (*columns, *values), strict=True))
+
+    def to_dataframe(self) -> Any:
+        """Return `runs` as a pandas DataFrame (needs the `pandas` extra)."""
+        from swarmsim.errors import import_pandas
+
+        return import_pandas().DataFrame(self.runs())
+
+    def csv_lines(self) -> Iterator[str]:
+        """Yield `runs` as CSV. Text that a spreadsheet would evaluate as a formula gets a leading apostrophe."""
+        for n, record in enumerate(self.runs()):
+            for row in ([list(record)] if n == 0 else []) + [list(record.values())]:
+                text = io.StringIO()
+                csv.writer(text).writerow(spreadsheet_text(cell) if isinstance(cell, str) else cell for cell in row)
+                yield text.getvalue()
+
+    def summary(self) -> dict[str, Any]:
+        """Return the statistics as JSON data. An infinite value becomes the string `inf` or `-inf`."""
+        variants = [
+            {
+                "settings": {setting.path: _cell(setting) for setting in variant.settings},
+                "pass": self.pass_rates[n],
+                "unused": [item.to_json() for item in variant.unused],
+                "measures": {measure: rows[n] for measure, rows in self.rows.items()},
+            }
+            for n, variant in enumerate(self.variants)
+        ]
+        return {"name": self.name, "runs_per_variant": len(self.seeds), "variants": to_json_data(variants)}
+
+    def plot(self, path: str | None = None) -> Picture:
+        """Draw the figure, and save it to `path` if given. Measures that are always zero are omitted.
+
+        The pass rate gets a panel if it differs between variants, unless only some measures were requested.
+        """
+        from swarmsim.analysis.plots.sweep import Dimension, SweepPanel, sweep_figure
+
+        dimensions = [
+            Dimension(name, _short_labels(name, texts), _positions(texts)) for name, texts in self.axes.items()
+        ]
+        rates = [pass_rate.rate for pass_rate in self.pass_rates]
+        has_rates = len(set(rates)) > 1 and self.measures == list(METRICS)
+        shown = [name for name in self.measures if not self.is_zero(name)] or ([] if has_rates else self.measures[:1])
+        panels = [
+            SweepPanel(
+                title(name),
+                [row[:2] for row in self.rows[name]],
+                [self.sample(variant, name) for variant in self.variants],
+            )
+            for name in shown
+        ]
+        if has_rates:
+            percent = [(100 * value, 100 * (low or 0), 100 * (high or 0)) for value, low, high in rates]
+            panels.append(SweepPanel.of_rates("pass rate (% of all runs)", percent))
+        figure = sweep_figure(f"{self.name}, {count_of(len(self.seeds), 'seed')}", dimensions, panels)
+        if path is not None:
+            figure.savefig(path)
+        return figure
+
+
+def title(measure: str) -> str:
+    metric = METRICS.get(measure)
+    return measure if metric is None else metric.title + (f" ({metric.unit})" if metric.unit else "")
+
+
+def _measured(values: Sequence[float]) -> list[float]:
+    return [value for value in values if not isnan(value)]
+
+
+def _number(value: float) -> float | None:
+    return None if isnan(value) else int(value) if value.is_integer() else value
+
+
+def to_json_data(value: Any) -> Any:
+    """Convert named tuples, NaN and infinity to values that JSON supports."""
+    if hasattr(value, "_asdict"):
+        value = value._asdict()
+    if isinstance(value, dict):
+        return {key: to_json_data(item) for key, item in value.items()}
+    if isinstance(value, list):
+        return [to_json_data(item) for item in value]
+    if isinstance(value, float) and isnan(value):
+        return None
+    return str(value) if isinstance(value, float) and isinf(value) else value
+
+
+def _cell(setting: Setting) -> Any:
+    """Return a setting's value if it is a number or a string, and otherwise its source text."""
+    value = setting.value
+    return value if type(value) in (int, float, str) else setting.text
+
+
+def _short_labels(path: str, texts: list[str]) -> list[str]:
+    """Shorten components to their class names, if those are unique."""
+    names = [re.sub(r"[\w.]+:", "", text) for text in texts]
+    return names if path == "components" and len(set(names)) == len(names) else texts
+
+
+def _positions(texts: Sequence[str]) -> list[float] | None:
+    """Return the values' positions on a numeric axis, or None unless all are numbers with the same unit."""
+    numbers, units = zip(*(parse_number(text) for text in texts), strict=True)
+    return None if None in numbers or len(set(units)) > 1 else [float(number) for number in numbers]
+
+
+__all__ = ["SweepGrid", "PassRate", "MeasureStats", "SweepRun", "Variant", "to_json_data", "title"]

@@ -1,0 +1,561 @@
+"""The simulated cluster: its hosts, network and trace, with access to the current leader and the running containers.
+
+`Cluster(description, seed)` is *pre-formed*: at 0 s all managers are Raft members, the first one is the leader, and
+every node is READY with its agent connected. (`tests/world/cluster` compares this with a cluster formed node by node.)
+`swarmsim.Cluster`, in `interactive.py`, wraps this class and adds faults and Docker's commands as methods.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Generator, Mapping
+from dataclasses import dataclass, field, replace
+from functools import partial
+from typing import Any, Self
+
+import simpy
+
+from swarmsim.api.ids import new_id
+from swarmsim.api.objects import (
+    BUILT_IN_PLUGINS,
+    LINUX,
+    Certificate,
+    Network,
+    NetworkAttachment,
+    Node,
+    NodeCsiInfo,
+    NodeDescription,
+    NodeStatus,
+)
+from swarmsim.api.specs import ClusterSpec, GenericResource, IpamConfig, NetworkSpec, NodeSpec, Platform, Resources
+from swarmsim.api.states import Availability, NodeRole, NodeState
+from swarmsim.components.invariant import Invariant
+from swarmsim.errors import EXPIRED, LOCKED, NO_DAEMON, ApiError, ClientError, EngineError
+from swarmsim.machine import SECOND, Address, Machine, Micros, RecordingOutbox, SendRequest
+from swarmsim.swarm.ablation import Difference, needs_exact_heartbeats, raft_differences
+from swarmsim.swarm.ca.renewal import BACKDATE
+from swarmsim.swarm.gossip import SharedGossipState
+from swarmsim.swarm.manager.allocator.network import AddressPool, free_subnet
+from swarmsim.swarm.manager.allocator.ports import AllocationError
+from swarmsim.swarm.manager.key_manager import with_initial_keys
+from swarmsim.swarm.manager.manager import new_cluster, predefined_spec
+from swarmsim.swarm.manager.membership import Member
+from swarmsim.swarm.manager.raft_node import form_group
+from swarmsim.swarm.raft.raft import RawNode
+from swarmsim.swarm.store import MemoryStore
+from swarmsim.swarm.store.actions import CREATE, Action
+from swarmsim.swarm.store.recorder import StoreRecorder
+from swarmsim.trace.events import DiskWiped, HostsReady, NewClusterForced, NodeLeft, SwarmReady
+from swarmsim.trace.recorder import Trace
+from .node import (
+    SWARM_STATE,
+    AccessGuard,
+    Identity,
+    JoinOptions,
+    KeyEncryptionKey,
+    Keyrings,
+    PreformedNode,
+    RaftOnlyNode,
+    SwarmNode,
+)
+from .sim import rng
+from .sim.clock import SimClock
+from .sim.container import Container
+from .sim.dependencies import Dependencies
+from .sim.driver import Driver, EffectFailure
+from .sim.engine import Engine
+from .sim.external_ca import ExternalCas
+from .sim.host import Host
+from .sim.links import Latency, LinkOverride
+from .sim.network import Network as Wires
+from .sim.registry import Images, Registry
+from .sim.storage import CsiBackend
+
+#: The duration of an fsync, fitted to the recorded cluster, whose proposals take 5 to 7 ms.
+FSYNC_TIME: tuple[Micros, Micros] = (1_000, 3_000)
+#: The time from the launch of dockerd until it starts its node, spent on containerd, storage, old containers, networks
+#: and firewall rules. Engine 28.2.2 took about 1 s on an idle machine and up to 6 s on an overloaded one.
+ENGINE_START_TIME: tuple[Micros, Micros] = (1 * SECOND, 6 * SECOND)
+POLL_INTERVAL: Micros = 10_000  # for `await_ready`
+LEAVE_TIME: Micros = 20_000  # the time that a leaving node's agent and manager take to stop, as recorded
+FORMED_INDEX = 1  # the Raft index at which a pre-formed cluster's objects were written
+CLIENT_TIMEOUT: Micros = 20_000_000  # daemon/cluster `swarmRequestTimeout`
+
+#: An engine's errors for commands that need a manager (daemon/cluster/errors.go).
+NOT_A_MANAGER = "This node is not a swarm manager. "
+NO_SWARM = NOT_A_MANAGER + (
+    'Use "docker swarm init" or "docker swarm join" to connect this node to swarm and try again.'
+)
+MANAGER_NOT_READY = NOT_A_MANAGER + "Manager is being prepared or has trouble connecting to the cluster."
+NODE_IS_WORKER = NOT_A_MANAGER + (
+    "Worker nodes can't be used to view or modify cluster state. "
+    "Please run this command on a manager node or promote the current node to a manager."
+)
+
+
+@dataclass(frozen=True)
+class HostSpec:
+    """The settings of one host. `cpus` is in cores and `memory` in bytes."""
+
+    name: str
+    role: str  # manager or worker
+    cpus: float = 4.0
+    memory: int = 8 << 30
+    labels: Mapping[str, str] = field(default_factory=dict)
+    availability: Availability = Availability.ACTIVE
+    #: The node information of its storage plugins; see also `engine.storage`.
+    csi: tuple[NodeCsiInfo, ...] = ()
+    platform: Platform = LINUX
+    generic: tuple[GenericResource, ...] = ()
+    engine_labels: Mapping[str, str] = field(default_factory=dict)
+    plugins: tuple[tuple[str, str], ...] = ()  # (type, name), in addition to the built-in plugins
+    images: tuple[str, ...] = ()  # cached at 0s
+
+
+@dataclass(frozen=True)
+class ClusterDescription:
+    """The settings in a scenario's `cluster:` section. Times are in microseconds, and `latency` is one-way."""
+
+    hosts: tuple[HostSpec, ...]
+    latency: Latency = (200, 1_000)
+    loss: float = 0.0
+    swarm: ClusterSpec = field(default_factory=ClusterSpec)
+    fsync: tuple[Micros, Micros] = FSYNC_TIME
+    probes: str = "lazy"
+    gossip: bool = True  # simulate the gossip about membership and endpoints
+    newcomer: HostSpec = HostSpec("", "worker")  # the template for hosts that join later
+    ways: tuple[LinkOverride, ...] = ()  # links with their own latency or loss
+    without: tuple[str, ...] = ()  # disabled rules, by their names in `ablation.RULES`
+    components: tuple[type, ...] = ()  # users' classes that replace or extend parts of SwarmKit (`swarmsim.components`)
+    only: str = ""  # "raft" for a Raft-only cluster, whose managers run Raft without a swarm
+    bare: bool = False  # no host is in a swarm yet
+    images: Images = field(default_factory=dict)
+    private_images: tuple[str, ...] = ()  # images, repositories or registries that need credentials
+    digests: bool = True  # the registry reports digests; they matter only if an image can change or fail
+    engine_start: tuple[Micros, Micros] = (0, 0)  # scenarios default to ENGINE_START
+
+    @property
+    def differences(self) -> tuple[Difference, ...]:
+        """The components and disabled rules that differ from SwarmKit. If two conflict, the first one wins."""
+        return (*(kind for kind in self.components if not issubclass(kind, Invariant)), *self.without)
+
+
+def describe(managers: int = 3, workers: int = 3, **settings: Any) -> ClusterDescription:
+    """Describe a cluster of identical hosts named `m1..mN` and `w1..wN`."""
+    hosts = [HostSpec(f"m{i + 1}", "manager") for i in range(managers)]
+    hosts += [HostSpec(f"w{i + 1}", "worker") for i in range(workers)]
+    return ClusterDescription(tuple(hosts), **settings)
+
+
+class Cluster:
+    """Everything that is simulated. `env.now` is in whole microseconds since the swarm was ready."""
+
+    def __init__(
+        self, spec: ClusterDescription, seed: int = 1, trace: Trace | None = None, formed: bool = True
+    ) -> None:
+        self.spec = spec
+        self.seed = seed
+        self.env = SimClock(0)
+        self.trace = trace if trace is not None else Trace()
+        self.network = Wires(self.env, self.trace, seed, spec.latency, spec.loss, spec.ways)
+        self.network.panic_is_bug = not spec.differences
+        self.network.exact = spec.probes == "exact" or needs_exact_heartbeats(spec.differences)
+        self.image_registry = Registry(spec.images, spec.digests, spec.private_images)
+        self.dependencies = Dependencies(self.env, self.trace)
+        self.external_cas = ExternalCas()
+        self.storages: dict[str, CsiBackend] = {}  # by the name of their CSI plugin
+        self.names = [host_spec.name for host_spec in spec.hosts]
+        self.all_names = tuple(self.names)  # one tuple that all nodes share
+        self.shared_gossip_state = SharedGossipState()
+        self.keyrings = Keyrings(self.network)
+        self._node_stops: dict[str, simpy.Event] = {}
+        self.store_recorder = StoreRecorder()
+        self.hosts: dict[str, Host] = {
+            name: Host(self.env, self.trace, self.network, name, seed, spec.fsync) for name in self.names
+        }
+        self.nodes: dict[str, SwarmNode] = {
+            host_spec.name: self._make_node(i, host_spec) for i, host_spec in enumerate(spec.hosts)
+        }
+        if not spec.only:
+            self.network.guard = AccessGuard(self.network, self.nodes)
+        self.network.needs_acks = not spec.only
+        self.engines: dict[str, Engine] = {name: node.engine for name, node in self.nodes.items()}
+        self.founder = ""  # the host that initialized the swarm
+        self.initialized = simpy.Event(self.env)  # fires when `docker swarm init` has returned
+        if spec.bare:
+            swarm = spec.swarm
+            self.trace.record(HostsReady(tuple(self.names), swarm.heartbeat_period, self._election_seconds), 0, 0)
+        elif formed:
+            self._preform()
+
+    @property
+    def managers(self) -> list[str]:
+        """The nodes that currently consider themselves members of the Raft group."""
+        former = self.store_recorder.former_managers
+        return [name for name in self.names if self.nodes[name].is_manager and name not in former]
+
+    @property
+    def workers(self) -> list[str]:
+        managers = dict.fromkeys(self.managers)
+        return [name for name in self.names if name not in managers]
+
+    @property
+    def _election_seconds(self) -> int:
+        return -(-self.spec.swarm.election_tick * self.spec.swarm.raft.tick // SECOND)
+
+    def _make_node(self, index: int, host_spec: HostSpec) -> SwarmNode:
+        node_class = RaftOnlyNode if self.spec.only == "raft" else SwarmNode
+        node = node_class(
+            self.hosts[host_spec.name],
+            _node_description(host_spec),
+            _address(index),
+            self.spec.swarm,
+            self.all_names if self.spec.gossip else (),
+            self.store_recorder,
+            self.spec.probes == "exact",
+            self.spec.differences,
+            self.shared_gossip_state,
+            self.keyrings,
+        )
+        node.host.startup_time = self.spec.engine_start
+        node.engine.registry = self.image_registry
+        node.engine.dependencies = self.dependencies
+        node.engine.memory.total = host_spec.memory
+        for image in host_spec.images:
+            node.engine.cache(image)
+        if host_spec.csi:
+            node.engine.storage = self.storages.setdefault(host_spec.csi[0].plugin, CsiBackend(host_spec.csi[0].plugin))
+        node.external_cas = self.external_cas
+        return node
+
+    def _preform(self) -> None:
+        """Set up the store, the Raft group and the agents' sessions, without any simulated time passing."""
+        spare = self.spec.swarm.raft.spare
+        managers = tuple(
+            host_spec.name
+            for host_spec in self.spec.hosts
+            if host_spec.role == "manager" and host_spec.name not in spare
+        )
+        self.founder = managers[0]
+        workers = tuple(host_spec.name for host_spec in self.spec.hosts if host_spec.role != "manager")
+        stream = rng.stream(self.seed, "form")
+        out = RecordingOutbox(Address("", "form"))
+        out.rng = stream
+        store = MemoryStore()
+        actions = [Action(CREATE, obj, 0) for obj in self._initial_objects(out)] if not self.spec.only else []
+        differences = raft_differences(self.spec.differences)
+        keys = {name: self.nodes[name].keys() for name in managers}
+        group = form_group(
+            {name: self.hosts[name] for name in managers}, store, actions, self.spec.swarm, keys, differences
+        )
+        leader = managers[0] if self.spec.swarm.raft.elected else ""
+        if leader and not self.spec.only:  # an established leader's next quorum check can be due at any tick
+            raw = group[leader]
+            raw.election_elapsed = rng.stream(self.seed, "quorum check").randrange(raw.config.election_tick)
+        recorder = RecordingOutbox(Address("", "form"))
+        recorder.emit = lambda event: self.trace.record(event, 0, recorder.cause)  # type: ignore[method-assign]
+        recorder.emit(
+            SwarmReady(
+                leader,
+                managers,
+                workers,
+                self.spec.swarm.heartbeat_period,
+                self._election_seconds,
+            )
+        )
+        if self.spec.only:
+            self._preform_raft(managers, group)
+            return
+        self.store_recorder.record_initial_state(recorder, store)
+        swarm = store.cluster
+        assert swarm is not None, "a store without a cluster object"
+        ids = {name: new_id(stream) for name in self.names}
+        # A manager's agent started before its manager, so it has its session with the manager through which it joined.
+        sessions = {name: (ids[name], leader if name in managers else stream.choice(managers)) for name in self.names}
+        on_ingress = tuple(name for name in self.names if store.nodes[name].attachments)
+        for name, node in self.nodes.items():
+            formed = PreformedNode(store.nodes[name], sessions, leader, group.get(name), on_ingress, swarm.network_keys)
+            role = NodeRole.MANAGER if name in managers else NodeRole.WORKER
+            raft_id = managers.index(name) + 1 if name in managers else 0
+            certificate = store.nodes[name].certificate
+            identity = Identity(name, role, managers, raft_id, root=certificate.issuer).with_certificate(certificate)
+            if role is NodeRole.MANAGER and swarm.unlock_key:
+                node.host.disk.store("node", {"kek": KeyEncryptionKey(swarm.unlock_key, swarm.version)})
+            node.boot_preformed(identity, formed)
+
+    def _preform_raft(self, managers: tuple[str, ...], group: Mapping[str, RawNode]) -> None:
+        members = tuple((i, Member(name, name)) for i, name in enumerate(managers, 1))
+        for i, name in enumerate((*managers, *self.spec.swarm.raft.spare), 1):
+            node = self.nodes[name]
+            assert isinstance(node, RaftOnlyNode), f"{name} runs more than Raft"
+            node.boot_with(Identity(name, NodeRole.MANAGER, managers, i), members, group.get(name))
+
+    # -- forming and changing the swarm node by node --
+    @classmethod
+    def joined(cls, spec: ClusterDescription, seed: int = 1) -> Self:
+        """Build a cluster with `docker swarm init` and `join`, waiting for each node to be READY in turn."""
+        cluster = cls(spec, seed, formed=False)
+        first = next(host_spec.name for host_spec in spec.hosts if host_spec.role == "manager")
+        cluster.nodes[first].init(0)
+        cluster.await_ready(first)
+        for host_spec in spec.hosts:
+            if host_spec.name != first:
+                cluster.join(host_spec.name, host_spec.role)
+                cluster.await_ready(host_spec.name)
+        return cluster
+
+    def add_host(self, name: str, template: HostSpec | None = None) -> None:
+        """Add a running host that is not in a swarm."""
+        assert name not in self.hosts, f"there is a host {name} already"
+        host_spec = replace(template, name=name) if template is not None else HostSpec(name, "worker")
+        self.spec = replace(self.spec, hosts=(*self.spec.hosts, host_spec))
+        self.names.append(name)
+        self.hosts[name] = Host(self.env, self.trace, self.network, name, self.seed, self.spec.fsync)
+        node = self.nodes[name] = self._make_node(len(self.names) - 1, host_spec)
+        self.engines[name] = node.engine
+
+    def token_for(self, role: str) -> str:
+        """Return the current join token. This works while no manager is up, as if an operator had saved it."""
+        swarm = self.store_recorder.swarm
+        assert swarm is not None, "no manager has written the cluster object yet"
+        return swarm.join_token_manager if role == "manager" else swarm.join_token_worker
+
+    def join(
+        self,
+        name: str,
+        role: str = "worker",
+        via: str | None = None,
+        cause: int = 0,
+        token: str = "",
+        availability: Availability | None = None,
+    ) -> None:
+        """Run `docker swarm join` on a host that is not in a swarm. `token` defaults to the role's current token.
+
+        Availability belongs to the node object and not to the host, so a host that joins again is active by default.
+        """
+        token = token or self.token_for(role)
+        remote = via or self.leader() or self.first_manager()
+        node = self.nodes[name]
+        if availability is None:
+            availability = Availability.ACTIVE if node.was_member else self._host_spec(name).availability
+        node.join(JoinOptions(token, remote, availability), cause)
+
+    def leave(self, name: str, cause: int = 0) -> Generator[simpy.Event, Any, None]:
+        """Make a node leave the swarm, and wait until it has (daemon/cluster/swarm.go `Leave`).
+
+        Other nodes see only that their connections are reset. The agent and manager stop within milliseconds, and the
+        engine then kills the remaining containers without a grace period.
+        """
+        node = self.nodes[name]
+        node.begin_leaving(cause)
+        seq = self.trace.record(NodeLeft(name), self.env.now, cause)
+        yield from self._stop_node(name, seq)
+        node.end_leaving(seq)
+        self.trace.record(DiskWiped(name, SWARM_STATE), self.env.now, seq)
+
+    def await_engine(self, name: str) -> Generator[simpy.Event, Any, None]:
+        """Wait until the engine has started and no command is stopping its node (daemon/cluster `controlMutex`)."""
+        yield from self.await_start(name)
+        while name in self._node_stops and not self._node_stops[name].processed:
+            yield self._node_stops[name]
+
+    def await_start(self, name: str) -> Generator[simpy.Event, Any, None]:
+        """Wait while the engine starts. It opens its socket first, so commands block instead of failing."""
+        if name and (starting := self.hosts[name].starting) is not None:
+            yield starting
+
+    def _stop_node(self, name: str, cause: int) -> Generator[simpy.Event, Any, None]:
+        """Reset all connections to a node and wait for it to stop."""
+        self.hosts[name].serves = False
+        self.network.record_silence(name, cause)
+        self.network.reset_connections(name, cause)
+        self.network.wake_sleepers(name, cause)
+        ending = self._node_stops[name] = simpy.Timeout(self.env, LEAVE_TIME)
+        yield ending
+        if not self.hosts[name].up:  # it crashed, so its swarm state is still on its disk
+            raise ApiError("Unavailable", "error during connect: the engine went away")
+
+    def force_new_cluster(self, name: str, cause: int = 0) -> Generator[simpy.Event, Any, None]:
+        """Restart a manager as the only member of its Raft group (`docker swarm init --force-new-cluster`)."""
+        node = self.nodes[name]
+        node.on_new_cluster = partial(self.follow_new_cluster, name)
+        node.begin_leaving(cause)
+        yield from self._stop_node(name, cause)
+        node.restart_as_new_cluster(cause)
+
+    def follow_new_cluster(self, name: str, cause: int) -> int:
+        """Make the trace follow a new cluster with `name` as its only manager, once that can write its log.
+
+        The other managers are ignored until they join again.
+        """
+        former = tuple(other for other in self.managers if other != name)
+        seq = self.trace.record(NewClusterForced(name, former), self.env.now, cause)
+        for other in (*former, name):
+            self.nodes[other].set_traced(other == name)
+        self.store_recorder.awaited_leader = name
+        return seq
+
+    def await_ready(self, name: str, within: Micros = 60_000_000) -> None:
+        """Advance the simulation until the node is READY and, if it is a manager, a member of the Raft group."""
+        limit = self.env.now + within
+        while not self._is_ready(name):
+            if self.env.now >= limit:
+                raise TimeoutError(f"{name} is not READY after {within / 1e6:g} s")
+            self.run(self.env.now + POLL_INTERVAL)
+
+    def _is_ready(self, name: str) -> bool:
+        leader = self.leader()
+        if leader is None:
+            return False
+        node = self.store(leader).nodes.get(name)
+        if node is None or node.status.state is not NodeState.READY or not node.attachments:
+            return False
+        raft = self.nodes[leader].raft
+        assert raft is not None, f"{leader} leads without a Raft member"
+        return node.role is NodeRole.WORKER or name in raft.members()
+
+    def _host_spec(self, name: str) -> HostSpec:
+        return next(host_spec for host_spec in self.spec.hosts if host_spec.name == name)
+
+    def _initial_objects(self, out: RecordingOutbox) -> list[Any]:
+        """Return the objects that `swarm init` and the joins would have written to the store."""
+        pool = AddressPool(IpamConfig(free_subnet(self.spec.swarm)))
+        subnet, gateway = str(pool.subnet), pool.gateway.partition("/")[0]
+        ingress = Network(new_id(out.rng), NetworkSpec("ingress", ingress=True), subnet, gateway, vni=4096)
+        first = next(host_spec.name for host_spec in self.spec.hosts if host_spec.role == "manager")
+        cluster = new_cluster(self.spec.swarm, out, first)
+        objects: list[Any] = [with_initial_keys(cluster, out), ingress]
+        objects += [Network(new_id(out.rng), predefined_spec(n), predefined=True) for n in ("bridge", "host")]
+        certificate = Certificate(
+            serial=1,
+            issuer=cluster.root.signer.name,
+            not_before=-BACKDATE,
+            not_after=self.spec.swarm.node_cert_expiry,
+            organisation=cluster.id,
+        )
+        for i, host_spec in enumerate(self.spec.hosts):
+            attachments = _attachments(ingress.id, pool)
+            objects.append(_node(host_spec, i, attachments, certificate))
+        return [obj.evolve(version=FORMED_INDEX) for obj in objects]
+
+    # -- the actual state, regardless of what the nodes believe --
+    def leader(self) -> str | None:
+        """Return the running manager that leads in the highest term, or None."""
+        best: tuple[int, str] | None = None
+        for name in self.managers:
+            raft = self.nodes[name].raft
+            if self.hosts[name].up and raft is not None and raft.is_raft_leader and (not best or raft.term > best[0]):
+                best = (raft.term, name)
+        return best[1] if best else None
+
+    def containers(self, service: str | None = None) -> list[Container]:
+        """Return the running containers, optionally of one service only, oldest first."""
+        containers = [c for e in self.engines.values() for c in e.running() if service in (None, c.service)]
+        return sorted(containers, key=lambda c: (c.started_at or 0, c.task))
+
+    def store(self, manager: str | None = None) -> MemoryStore:
+        """Return the store of `manager`. The default is the leader's, or else the most up-to-date store."""
+        name = manager or self.leader()
+        if name is not None:
+            store = self.nodes[name].store
+            assert store is not None, f"{name} is no manager"
+            return store
+        stores = [s for n in self.managers if (s := self.nodes[n].store) is not None]
+        return max(stores, key=lambda s: s.index, default=MemoryStore())
+
+    # -- operators --
+    def first_manager(self) -> str:
+        """Return the default manager for clients: the first whose engine is up and responsive.
+
+        Failing that, return the first whose engine is starting, or "". Before a swarm exists, all hosts are candidates.
+        """
+        candidates = self.managers if self.founder else self.names
+        serving = next((name for name in candidates if self.hosts[name].up and self.hosts[name].serves), "")
+        return serving or next((name for name in candidates if self.hosts[name].starting is not None), "")
+
+    def refusal(self, name: str) -> str:
+        """Return the reason why the host's engine refuses commands that need a manager, or ""."""
+        node, drivers = self.nodes[name], self.hosts[name].drivers
+        if node.error is not None and node.error.text in (LOCKED, EXPIRED):
+            return node.error.text
+        if "controlapi" in drivers:
+            return ""
+        if node.runs_manager:
+            return MANAGER_NOT_READY
+        return NODE_IS_WORKER if "agent" in drivers else NO_SWARM
+
+    def send(
+        self,
+        via: str | None,
+        request: Any,
+        timeout: Micros = CLIENT_TIMEOUT,
+        cause: int = 0,
+        machine: str = "control",
+    ) -> Generator[simpy.Event, Any, Any]:
+        """Send a request to the control API of manager `via` (default: the first that is up), and wait for the answer.
+
+        This is a SimPy generator: `answer = yield from cluster.send("m2", CreateService(spec))`. It raises `ApiError`
+        if the request fails. `machine` selects a receiver other than the control API.
+        """
+        via = via or self.first_manager()
+        yield from self.await_start(via)
+        if not via or not self.hosts[via].up:
+            raise ClientError(NO_DAEMON)
+        refusal = self.refusal(via) if machine == "control" else ""
+        if refusal:
+            raise EngineError(refusal)
+        host = self.hosts[via]
+        client = host.drivers.get("client") or host.spawn("client", Machine(), {}, cause)
+        client.out.cause = cause
+        client.out.now = self.env.now
+        event = client.request(SendRequest(Address(via, machine), request, timeout))
+        expiry = simpy.Timeout(self.env, timeout + 1)
+        yield event | expiry
+        if not event.triggered:
+            raise ClientError("error during connect: the engine went away")
+        if type(event.value) is EffectFailure:
+            raise event.value.error
+        return event.value
+
+    def run(self, until: Micros) -> None:
+        """Advance the simulation to the given time."""
+        self.env.run(until=until)
+
+
+def _node_description(host_spec: HostSpec) -> NodeDescription:
+    resources = Resources(round(host_spec.cpus * 1e9), host_spec.memory, host_spec.generic)
+    csi = tuple(info.evolve(node_id=info.node_id or host_spec.name) for info in host_spec.csi)
+    plugins = (*BUILT_IN_PLUGINS, *host_spec.plugins)
+    return NodeDescription(
+        host_spec.name, host_spec.platform, resources, host_spec.engine_labels, plugins=plugins, csi=csi
+    )
+
+
+def _address(index: int) -> str:
+    """Return a host's IP address. There is room for 20,000 hosts."""
+    return f"192.168.{index // 250}.{index % 250 + 1}"
+
+
+def _attachments(ingress: str, pool: AddressPool) -> tuple[NetworkAttachment, ...]:
+    """Allocate a node's address on the ingress network. Once that is full, nodes get none, as in Docker."""
+    try:
+        return (NetworkAttachment(ingress, (pool.take_any(None),)),)
+    except AllocationError:
+        return ()
+
+
+def _node(
+    host_spec: HostSpec, index: int, attachments: tuple[NetworkAttachment, ...], certificate: Certificate
+) -> Node:
+    role = NodeRole.MANAGER if host_spec.role == "manager" else NodeRole.WORKER
+    return Node(
+        host_spec.name,
+        NodeSpec(dict(host_spec.labels), role, availability=host_spec.availability),
+        role,
+        NodeStatus(NodeState.READY, "", _address(index)),
+        _node_description(host_spec).evolve(tls_issuer=certificate.issuer),
+        certificate.evolve(role=role),
+        attachments,
+    )
+
+
+__all__ = ["Cluster", "ClusterDescription", "Driver", "HostSpec", "describe"]

@@ -1,0 +1,38 @@
+"""The software that the Docker engine runs on one host in a swarm. Follows SwarmKit's node/node.go.
+
+Read `supervisor` first. `Supervisor` obtains the node's certificate, and runs an agent and gossip. While the
+certificate has the manager role, it also runs a manager: a Raft member, a proxy, the control API, and the `manager`
+machine, which starts the leader-only components. `swarm_node` creates these machines and connects them to the simulated
+host. `identity` is what a node stores on disk, and `noderunner` restarts a node that has stopped. `guard` checks
+certificates and roles between hosts, and `keyrings` tracks the gossip keys of all hosts.
+
+A manager starts from its Raft directory. If that is lost, the manager asks to join again. The other managers recognize
+its node ID, so it gets its old Raft ID back, with an empty log. A node that lost its whole disk is no longer in a
+swarm. If a manager cannot start, its whole node stops, including the agent.
+
+As in SwarmKit, the Raft group can be left with a dead member in two ways:
+
+- A promoted node loses power before its first log entry is on disk. It comes back with an empty log, knows no other
+  member, and cannot answer the leader.
+- A manager is demoted while it is partitioned, and finds a leader before it learns of the demotion. It joins under a
+  new Raft ID, which is not removed when it gets a worker certificate (node.go `superviseManager` admits this).
+"""
+
+from .guard import AccessGuard
+from .identity import Identity, JoinOptions, KeyEncryptionKey, PreformedNode
+from .keyrings import Keyrings
+from .supervisor import Supervisor
+from .swarm_node import SWARM_STATE, RaftOnlyNode, SwarmNode
+
+__all__ = [
+    "SWARM_STATE",
+    "PreformedNode",
+    "AccessGuard",
+    "Identity",
+    "JoinOptions",
+    "Keyrings",
+    "KeyEncryptionKey",
+    "RaftOnlyNode",
+    "Supervisor",
+    "SwarmNode",
+]

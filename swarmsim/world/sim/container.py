@@ -1,0 +1,67 @@
+"""A container's state, and the part of the engine's interface that `program` and `memory` use."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import Any, Protocol
+
+import simpy
+
+from swarmsim.api.health import Health
+from swarmsim.api.objects import Task
+from swarmsim.api.specs import Times
+from swarmsim.api.values import Micros
+from .host import Host
+
+
+@dataclass(eq=False, slots=True)
+class Container:
+    """A task's container on a node."""
+
+    task: str
+    name: str
+    service: str
+    slot: int
+    node: str
+    spec: Task
+    started_at: Micros | None = None
+    #: None until the container has exited.
+    exit_code: int | None = None
+    created_at: Micros = 0
+    ended_at: Micros = 0
+    out_of_memory: bool = False  # the kernel killed it
+    deleted: bool = False  # removed with `docker rm`
+    version: str = ""  # `image@digest` that the tag resolved to on this host, if the spec has no digest
+    stopping: bool = False  # the current engine process has asked it to stop
+    adopted: bool = False  # started by an engine process that has since ended
+    ended: simpy.Event | None = None  # fires with the exit code
+    health: Health = Health.STARTING
+    watchers: list[simpy.Event] = field(default_factory=list)  # fire with the new health, or None on exit
+    start_event: int = 0  # the seq of its ContainerStarted
+    incarnation: int = 0  # of the engine process that started it; only that process runs its health checks
+    healthy_after: Micros = 0  # the time from its start until its health checks can succeed
+    program: Any = None  # its `Program`, if it depends on other services or has been made to hang
+
+    @property
+    def running(self) -> bool:
+        return self.started_at is not None and self.exit_code is None
+
+
+class Runtime(Protocol):
+    """Implemented by `engine.Engine`."""
+
+    host: Host
+
+    def running(self) -> list[Container]: ...
+
+    def draw_duration(self, action: str, task: Task, times: Times) -> Micros: ...
+
+    def record(self, event: Any, cause: int) -> int: ...
+
+    def is_probing(self, container: Container) -> bool: ...
+
+    def set_health(self, container: Container, health: Health, cause: int) -> None: ...
+
+    def end(self, container: Container, code: int, reason: str, cause: int) -> None: ...
+
+    def kill(self, task_id: str, *, cause: int) -> None: ...

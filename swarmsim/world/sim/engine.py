@@ -1,0 +1,551 @@
+"""The container engine of one host: simulates pulling images, and starting, running and stopping containers.
+
+The engine carries out the commands of the agent's controller (`api.engine`). Durations come from each task's `x-sim`
+settings. Each is drawn from a random stream named after the node, the action and the task, so tasks do not affect each
+other. A node pulls an image once, and cancels the pull if no task is waiting for it. A cached image that is named by
+digest needs no registry. For a tag, the engine always asks for the current version (adapter.go `pullImage`).
+
+Images and containers survive on disk. What a restarted engine finds (moby daemon/daemon.go `restore`) depends on how
+the previous one ended:
+
+* After a power loss, the containers that were running are dead, with exit code 255.
+* After the engine died, its containers are still running. The new engine stops them before it starts its swarm node.
+  (`live-restore` would keep them, but is not allowed in a swarm.)
+* After a graceful stop, the agent has stopped and removed all containers.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any, NamedTuple
+
+import simpy
+
+from swarmsim.api.container_checks import creation_error
+from swarmsim.api.csi import CsiError
+from swarmsim.api.engine import STARTED_BEFORE, ContainerError, Prepare, Remove, Start, Stop, Wait, WatchHealth
+from swarmsim.api.health import Health, first_verdict, health_check
+from swarmsim.api.mounts import StorageOutage
+from swarmsim.api.objects import Network, Task
+from swarmsim.api.specs import ContainerSpec, Times
+from swarmsim.api.values import Micros
+from swarmsim.machine import SECOND, Execute
+from swarmsim.trace.events import (
+    ContainerBoots,
+    ContainerExited,
+    ContainerHealthChanged,
+    ContainerStarted,
+    DataMounted,
+    ImagePulled,
+    PullDenied,
+    TagFollowed,
+)
+from . import rng
+from .clock import fire
+from .container import Container
+from .dependencies import Dependencies
+from .driver import Driver, EffectFailure
+from .host import Host
+from .memory import Memory
+from .program import Program
+from .registry import DENIAL_DELAY, REGISTRY_TIMEOUT, Registry, stored_name
+from .storage import COMMANDS, CsiBackend, driver_of
+
+#: The engine's grace period for `docker stop`, if the service sets none (api/defaults/service.go).
+STOP_GRACE: Micros = 10_000_000
+
+#: The error for a command that is missing from the image (executor/container/controller.go `Start`, containerd, runc).
+START_FAILED = (
+    "starting container failed: failed to create task for container: failed to create shim task: "
+    "OCI runtime create failed: runc create failed: unable to start container process: "
+    'exec: "{command}": executable file not found in $PATH: unknown'
+)
+
+#: The exit codes of a container killed by SIGKILL (128 + 9), and of one that a restarted engine finds dead.
+EXIT_KILLED, EXIT_FOUND_DEAD = 137, 255
+
+
+class PullWaiter(NamedTuple):
+    """A task that is waiting for a pull to finish."""
+
+    task: Task
+    done: simpy.Event
+    cause: int
+
+
+@dataclass(eq=False, slots=True)
+class Pull:
+    """A pull of one image, shared by all tasks that need it."""
+
+    fails: bool  # The registry cannot provide the image. A cached copy may still be used (controller.go `Prepare`).
+    digest: str  # of the version being pulled, or ""
+    waiting: dict[str, list[PullWaiter]] = field(default_factory=dict)  # by task
+
+
+class Engine:
+    """All containers and images of one host."""
+
+    def __init__(self, host: Host) -> None:
+        self.host = host
+        self.env = host.env
+        self.images: set[str] = set()
+        self.tags: dict[str, str] = {}  # local image tag -> its digest
+        self.containers: dict[str, Container] = {}
+        self.networks: dict[str, Network] = {}  # the local-scope networks that users have created
+        self.cpus, self.os = 4, "linux"
+        #: Called with the name of Docker's event for each change of a container. `kill` is followed by the signal.
+        self.observer: Callable[[str, Container], None] = lambda action, container: None
+        # Returns whether a task belongs to the swarm that the trace follows.
+        self.is_followed: Callable[[str], bool] = lambda task: True
+        self.registry = Registry()
+        self.memory = Memory(self)
+        self.storage_outages: list[StorageOutage] = []
+        self.unmountable: set[str] = set()  # the tasks that failed because of a storage outage
+        self.refused: set[str] = set()  # the tasks whose settings are not valid on this host
+        #: The actions performed so far, for `runner.unused`: (service, action, id of the spec) -> spec.
+        self.performed_actions: dict[tuple[str, str, int], ContainerSpec] = {}
+        self._unfollowed: set[str] = set()
+        self._pulling: dict[str, Pull] = {}
+        self._incarnation = 0  # incremented each time the engine process ends
+        self._commands: dict[type, Callable[[Driver, Any], simpy.Event]] = {
+            Prepare: self._prepare,
+            Start: self._start,
+            Wait: self._wait,
+            WatchHealth: self._watch_health,
+            Stop: self._stop,
+            Remove: self._remove,
+            **dict.fromkeys(COMMANDS, self._call_storage),
+        }
+        self.storage: CsiBackend | None = None  # the backend of the CSI plugin on this host, if any
+        host.performers[Execute] = self._perform
+        host.on_crash.append(self._on_engine_end)
+        host.restore = self._restore
+
+    @cached_property
+    def dependencies(self) -> Dependencies:
+        """The dependency tracker of a standalone engine. A cluster replaces it with one that all engines share."""
+        return Dependencies(self.env, self.host.trace)
+
+    def running(self) -> list[Container]:
+        return [c for c in self.containers.values() if c.running]
+
+    def record(self, event: Any, cause: int) -> int:
+        """Record an event of a task's container, unless the task belongs to a swarm that is no longer followed."""
+        return cause if event.task in self._unfollowed else self.host.trace.record(event, self.env.now, cause)
+
+    # -- commands from the agent's controller --
+    def _perform(self, driver: Driver, effect: Execute) -> simpy.Event:
+        return self._commands[type(effect.command)](driver, effect.command)
+
+    def _note_action(self, action: str, task: Task) -> None:
+        spec = task.spec.container
+        self.performed_actions[task.service_name, action, id(spec)] = spec
+
+    def draw_duration(self, action: str, task: Task, times: Times) -> Micros:
+        self._note_action(action, task)
+        low, high = times
+        if low == high:
+            return low
+        return rng.stream(self.host.seed, action, self.host.name, task.id).randint(low, high)
+
+    def _prepare(self, driver: Driver, command: Prepare) -> simpy.Event:
+        task = command.task
+        done = simpy.Event(self.env)
+        self._note_action("prepare", task)
+        if self._has_image(task):
+            return done.succeed(self._create(task))
+        pull = self._pulling.get(task.spec.container.image) or self._pull(task, driver.out.cause)
+        pull.waiting.setdefault(task.id, []).append(PullWaiter(task, done, driver.out.cause))
+        return done
+
+    def cache(self, image: str) -> None:
+        """Preload an image, in the version that the registry has now."""
+        self.store_image(image, self.registry.digest(image))
+
+    def _has_image(self, task: Task) -> bool:
+        """Return whether the task's image is available without a pull."""
+        image, credentials = task.spec.container.image, task.spec.container.credentials
+        if "@" in image:
+            return stored_name(image) in self.images
+        if not self.registry.is_reachable_from(self.host.name) or self.registry.denial(
+            self.host.name, image, credentials
+        ):
+            return False
+        digest = self.registry.digest(image)
+        if not digest:
+            return image in self.images
+        if stored_name(f"{image}@{digest}") not in self.images:
+            return False
+        self.store_image(image, digest)
+        return True
+
+    def store_image(self, image: str, digest: str) -> None:
+        self.images.add(stored_name(image))
+        if digest and "@" not in image:
+            self.images.add(stored_name(f"{image}@{digest}"))
+            self.tags[image] = digest
+
+    def _create(self, task: Task) -> EffectFailure | None:
+        """Create the task's container unless it already exists. Return the failure, if any."""
+        if task.id in self.containers:
+            return None
+        if self.os == "linux" and (text := creation_error(task.spec, self.cpus)):
+            self.refused.add(task.id)
+            return EffectFailure(ContainerError(text))
+        if text := self._mount_error(task):
+            return EffectFailure(ContainerError(text))
+        image = task.spec.container.image
+        version = f"{image}@{self.tags[image]}" if image in self.tags else ""
+        container = Container(task.id, task.name, task.service_name, task.slot, self.host.name, task, version=version)
+        self.containers[task.id], container.created_at = container, self.env.now
+        self.observer("create", container)
+        if not self.is_followed(task.id):
+            self._unfollowed.add(task.id)
+        return None
+
+    def _mount_error(self, task: Task) -> str:
+        """Return the reason why this host cannot mount the task's volumes, or ""."""
+        container = task.spec.container
+        binds = (mount for mount in container.mounts if mount.type == "bind")
+        mount = next((bind for bind in binds if container.behaviour.lacks_path(self.host.name, bind.source)), None)
+        for outage in self.storage_outages:
+            if mount is None and (mount := outage.blocks(container)):
+                self.unmountable.add(task.id)
+        if mount is None:
+            return ""
+        if mount.type == "bind":
+            return f'invalid mount config for type "bind": bind source path does not exist: {mount.source}'
+        return f"error while mounting volume '{mount.source}': connection refused"
+
+    def _pull(self, task: Task, cause: int) -> Pull:
+        image, behaviour = task.spec.container.image, task.spec.container.behaviour
+        reachable = self.registry.is_reachable_from(self.host.name)
+        denial = self.registry.denial(self.host.name, image, task.spec.container.credentials) if reachable else None
+        fails = behaviour.fail == "pull" or not reachable or denial is not None or not self.registry.has(image)
+        pull = self._pulling[image] = Pull(fails, self.registry.digest(image))
+        times = behaviour.pull if reachable else (REGISTRY_TIMEOUT, REGISTRY_TIMEOUT)
+        if denial is not None:
+            times = (DENIAL_DELAY, DENIAL_DELAY)
+            denied = PullDenied(self.host.name, image, denial.reason)
+            cause = self.host.trace.record(denied, self.env.now, denial.cause or cause)
+        elif reachable:
+            self._note_action("pull", task)
+        delay = times[0] + self.registry.draw_extra_delay(self.host.name)
+        if times[0] != times[1]:
+            delay += rng.stream(self.host.seed, "pull", self.host.name, image).randint(*times) - times[0]
+        timeout = simpy.Timeout(self.env, delay, (image, pull, cause))
+        timeout.callbacks.append(self._on_pulled)
+        return pull
+
+    def _on_pulled(self, event: Any) -> None:
+        pull: Pull
+        image, pull, cause = event.value
+        if self._pulling.get(image) is not pull:
+            return  # the pull was cancelled, or the host went down and will start a new one
+        del self._pulling[image]
+        missing = pull.fails and stored_name(image) not in self.images
+        failure = EffectFailure(ContainerError(f"No such image: {image}")) if missing else None
+        if not pull.fails:
+            self.store_image(image, pull.digest)
+            version = f"{image}@{pull.digest}" if pull.digest and "@" not in image else image
+            cause = self.host.trace.record(ImagePulled(self.host.name, version), self.env.now, cause)
+        for waiters in pull.waiting.values():
+            for task, done, waiter_cause in waiters:
+                fire(done, failure or self._create(task), cause or waiter_cause)
+
+    def _cancel_pull(self, task: Task) -> None:
+        """Stop waiting for an image, and cancel a pull without waiters (controller.go `Shutdown`, `cancelPull`)."""
+        image = task.spec.container.image
+        pull = self._pulling.get(image)
+        if pull is None or task.id not in pull.waiting:
+            return
+        for _, done, _ in pull.waiting.pop(task.id):
+            done.succeed(EffectFailure(ContainerError("context canceled")))  # not `fire`: this agent is still running
+        if not pull.waiting:
+            del self._pulling[image]
+
+    def _start(self, driver: Driver, command: Start) -> simpy.Event:
+        task = command.task
+        done = simpy.Event(self.env)
+        container = self.containers.get(task.id)
+        if container is None:
+            return done.succeed(_no_such_container(task))
+        if container.started_at is not None:
+            return done.succeed(STARTED_BEFORE)
+        delay = self.draw_duration("start", task, task.spec.container.behaviour.start)
+        timeout = simpy.Timeout(self.env, delay, (container, done, self._incarnation, driver.out.cause))
+        timeout.callbacks.append(self._on_started)
+        return done
+
+    def _on_started(self, event: Any) -> None:
+        container: Container
+        container, done, incarnation, cause = event.value
+        if incarnation == self._incarnation and container.deleted:
+            fire(done, _no_such_container(container.spec), cause)
+        if incarnation != self._incarnation or self.containers.get(container.task) is not container:
+            return
+        if container.stopping:  # stopped before it could start
+            fire(done, EffectFailure(ContainerError("container was stopped before it started")), cause)
+            return
+        if container.started_at is not None:  # a duplicate Start command
+            fire(done, None, cause)
+            return
+        if container.spec.spec.container.behaviour.fail == "start":
+            text = START_FAILED.format(command=_executable(container.spec))
+            fire(done, EffectFailure(ContainerError(text)), cause)
+            return
+        if self.storage_outages and (text := self._mount_error(container.spec)):
+            fire(done, EffectFailure(ContainerError(f"starting container failed: {text}")), cause)
+            return
+        container.started_at, container.incarnation = self.env.now, self._incarnation
+        behaviour = container.spec.spec.container.behaviour
+        if health_check(container.spec.spec.container) is not None:
+            self._record_health(container, cause)
+            container.healthy_after = self.draw_duration("health", container.spec, behaviour.health or behaviour.listen)
+        self._record_mounts(container, cause)
+        if container.version:
+            tag_event = TagFollowed(self.host.name, container.task, container.name, container.version)
+            self.record(tag_event, cause)
+        boot_time = self.draw_duration("listen", container.spec, container.spec.spec.container.behaviour.listen)
+        if boot_time:
+            boot_event = ContainerBoots(self.host.name, container.task, container.name, boot_time)
+            self.record(boot_event, cause)
+        if behaviour.needs:
+            self.dependencies.add(self.program(container.task), cause)
+        start_event = ContainerStarted(self.host.name, container.task, container.name, container.service)
+        seq = container.start_event = self.record(start_event, cause)
+        self.observer("start", container)
+        self.memory.on_start(container, seq)
+        if behaviour.run is not None:
+            delay = self.draw_duration("run", container.spec, behaviour.run)
+            timeout = simpy.Timeout(self.env, delay, (container, behaviour.exit, seq))
+            timeout.callbacks.append(self._on_run_time_over)
+        self._probe(container, seq)
+        fire(done, None, seq)
+
+    def _record_mounts(self, container: Container, cause: int) -> None:
+        spec = container.spec.spec.container
+        sources = tuple(m.local_data for m in spec.mounts if m.local_data and not spec.behaviour.is_shared(m.source))
+        if sources:
+            self.record(DataMounted(self.host.name, container.task, container.name, sources), cause)
+
+    # -- health checks: only the deciding probe is simulated, unless the container has a `Program` --
+    def _probe(self, container: Container, cause: int) -> None:
+        check = health_check(container.spec.spec.container)
+        if check is not None:
+            verdict = first_verdict(check, container.healthy_after)
+            timeout = simpy.Timeout(self.env, verdict.after, (container, verdict.health, cause))
+            timeout.callbacks.append(self._on_probe_result)
+
+    def _on_probe_result(self, event: Any) -> None:
+        container: Container
+        container, health, cause = event.value
+        if self.is_probing(container) and container.program is None:
+            self.set_health(container, health, cause)
+
+    def is_probing(self, container: Container) -> bool:
+        """Return whether the container's health is still checked.
+
+        Checks end with the engine process that started it.
+        """
+        return container.running and container.incarnation == self._incarnation
+
+    def set_health(self, container: Container, health: Health, cause: int) -> None:
+        container.health = health
+        self.observer(f"health_status: {health.value}", container)
+        self._notify_watchers(container, self._record_health(container, cause))
+
+    def program(self, task_id: str) -> Program:
+        """Return the `Program` of a running container, through which it can be made to fail."""
+        container = self.containers[task_id]
+        program: Program = container.program or Program(self, container)
+        container.program = program
+        return program
+
+    def _record_health(self, container: Container, cause: int) -> int:
+        event = ContainerHealthChanged(
+            self.host.name, container.task, container.name, container.service, container.health.value
+        )
+        return self.record(event, cause)
+
+    def _notify_watchers(self, container: Container, cause: int) -> None:
+        watchers, container.watchers = container.watchers, []
+        health = container.health if container.running else None
+        for done in watchers:
+            fire(done, health, cause)
+
+    def _watch_health(self, driver: Driver, command: WatchHealth) -> simpy.Event:
+        done = simpy.Event(self.env)
+        container = self.containers.get(command.task.id)
+        if container is None or not container.running:
+            return done.succeed()
+        if container.health is not command.known:
+            return done.succeed(container.health)
+        container.watchers.append(done)
+        return done
+
+    def _on_run_time_over(self, event: Any) -> None:
+        container, code, cause = event.value
+        if container.running:
+            self._note_action("exit", container.spec)
+            self.end(container, code, "exited", cause)
+
+    def _wait(self, driver: Driver, command: Wait) -> simpy.Event:
+        done = simpy.Event(self.env)
+        container = self.containers.get(command.task.id)
+        if container is None:
+            return done.succeed(_no_such_container(command.task))
+        if container.exit_code is not None:
+            return done.succeed(container.exit_code)
+        self._notify_on_exit(container, done)
+        return done
+
+    def _stop(self, driver: Driver, command: Stop) -> simpy.Event:
+        done = simpy.Event(self.env)
+        self._cancel_pull(command.task)
+        container = self.containers.get(command.task.id)
+        if container is None or not container.running:
+            if container is not None:
+                container.stopping = True
+            return done.succeed(container.exit_code if container else None)
+        self.stop_gracefully(container, driver.out.cause)
+        self._notify_on_exit(container, done)
+        return done
+
+    def stop_gracefully(self, container: Container, cause: int, grace: Micros | None = None) -> None:
+        """Send SIGTERM, and then SIGKILL after the grace period if this engine process is still running."""
+        if container.stopping:
+            return
+        container.stopping = True
+        self.observer("kill 15", container)
+        task = container.spec
+        behaviour = task.spec.container.behaviour
+        code = behaviour.stop_exit
+        if behaviour.on_stop == "complete" and not container.adopted:
+            code = 0
+        delay, grace = (
+            self.draw_duration("stop", task, behaviour.stop),
+            _stop_grace_period(task) if grace is None else grace,
+        )
+        self._end_after(delay, container, code, None, cause)
+        if delay > grace:
+            self._end_after(grace, container, EXIT_KILLED, self._incarnation, cause)
+
+    def _end_after(self, delay: Micros, container: Container, code: int, incarnation: int | None, cause: int) -> None:
+        timeout = simpy.Timeout(self.env, delay, (container, code, incarnation, cause))
+        timeout.callbacks.append(self._on_stopped)
+
+    def _notify_on_exit(self, container: Container, done: simpy.Event) -> None:
+        """Fire `done` with the exit code when the container exits."""
+        if container.ended is None:
+            container.ended = simpy.Event(self.env)
+        container.ended.callbacks.append(lambda e: fire(done, e.value, e.cause))
+
+    def _on_stopped(self, event: Any) -> None:
+        container, code, incarnation, cause = event.value
+        if container.running and incarnation in (None, self._incarnation):
+            self.end(container, code, "stopped", cause)
+
+    def _remove(self, driver: Driver, command: Remove) -> simpy.Event:
+        self.discard(command.task_id, driver.out.cause)
+        return simpy.Event(self.env).succeed()
+
+    def discard(self, task_id: str, cause: int = 0) -> None:
+        """Remove a container if it exists, and kill it if it is running."""
+        container = self.containers.pop(task_id, None)
+        if container is not None:
+            if container.running:
+                self.end(container, EXIT_KILLED, "killed", cause)
+            self.observer("destroy", container)
+
+    def _call_storage(self, driver: Driver, command: Any) -> simpy.Event:
+        name = driver_of(command)
+        if self.storage is None:
+            return simpy.Event(self.env).succeed(EffectFailure(CsiError(f"plugin {name} not found")))
+        return self.storage.call(driver, command, name)
+
+    # -- exits, faults and restarts --
+    def end(self, container: Container, code: int, reason: str, cause: int) -> None:
+        container.exit_code, container.ended_at = code, self.env.now
+        if container.out_of_memory:
+            self.observer("oom", container)
+        self.observer("die", container)
+        self.memory.on_exit(container)
+        event = ContainerExited(self.host.name, container.task, container.name, container.service, code, reason)
+        seq = self.record(event, cause)
+        self._notify_watchers(container, seq)
+        if container.ended is not None:
+            fire(container.ended, code, seq)
+
+    def kill(self, task_id: str, code: int = EXIT_KILLED, cause: int = 0) -> None:
+        """Kill a container's process, as the `kill` fault does."""
+        container = self.containers[task_id]
+        assert container.running, f"{container.name} does not run on {self.host.name}"
+        self.end(container, code, "killed", cause)
+
+    def clear(self, cause: int) -> None:
+        """Kill and remove all containers (`docker rm --force`), and cancel all pulls."""
+        self._pulling.clear()
+        containers, self.containers = self.containers, {}
+        for container in containers.values():
+            container.ended = None
+            if container.running:
+                self.end(container, EXIT_KILLED, "killed", cause)
+            self.observer("destroy", container)
+
+    def _on_engine_end(self, crash_kind: str, cause: int) -> None:
+        """Handle the end of the engine process."""
+        self._incarnation += 1
+        self._pulling.clear()
+        for container in list(self.containers.values()):
+            container.ended = None
+            container.watchers.clear()
+            container.stopping = False
+            container.adopted = True
+            if container.running and crash_kind == "power":
+                self.end(container, EXIT_FOUND_DEAD, "crash", cause)
+            elif crash_kind == "stopped":
+                self._stop_and_remove(container, cause)
+
+    def _stop_and_remove(self, container: Container, cause: int) -> None:
+        def remove(_: Any) -> None:
+            self.discard(container.task)
+
+        if not container.running:
+            remove(None)
+            return
+        self.stop_gracefully(container, cause)
+        container.ended = simpy.Event(self.env)
+        container.ended.callbacks.append(remove)
+
+    def _restore(self, cause: int) -> simpy.Event | None:
+        """Stop the containers that a starting engine finds.
+
+        Return an event for their exit, or None if there are none.
+        """
+        containers = [c for c in self.running() if c.spec.spec.container.behaviour.on_stop != "complete"]
+        ends = [simpy.Event(self.env) for _ in containers]
+        for container, end in zip(containers, ends, strict=True):
+            self._notify_on_exit(container, end)
+            self.stop_gracefully(container, cause)
+        return simpy.AllOf(self.env, ends) if ends else None
+
+
+def _stop_grace_period(task: Task) -> Micros:
+    """Return the time from SIGTERM to SIGKILL, in whole seconds (moby executor/container/adapter.go `shutdown`)."""
+    period = task.spec.container.stop_grace_period
+    return STOP_GRACE if period is None else period // SECOND * SECOND
+
+
+def _no_such_container(task: Task) -> EffectFailure:
+    """Return the error for a missing container, named as in executor/container/container.go `name`."""
+    return EffectFailure(ContainerError(f"No such container: {task.name}.{task.id}"))
+
+
+def _executable(task: Task) -> str:
+    """Return the container's executable. If the spec has no command, guess it from the image's name."""
+    container = task.spec.container
+    argv = (*container.command, *container.args)
+    return argv[0] if argv else container.image.split("@")[0].rpartition("/")[2].partition(":")[0]

@@ -1,0 +1,90 @@
+"""The memory of one host, and the kernel's out-of-memory killer.
+
+A container uses the amount in `x-sim: {memory: ...}`, or else its reservation, and is killed if that exceeds its limit.
+If the containers use more than the host has, the kernel kills the largest until the rest fit. The swarm sees only exit
+code 137: the node stays READY, and the scheduler still counts only reservations.
+"""
+
+from __future__ import annotations
+
+from swarmsim.api.specs import ResourceRequirements
+from swarmsim.trace.events import OutOfMemory
+from .container import Container, Runtime
+
+_UNSET = ResourceRequirements()
+
+
+class Memory:
+    """The memory use of one host's containers. All sizes are in bytes."""
+
+    def __init__(self, engine: Runtime) -> None:
+        self.engine = engine
+        self.total = 8 << 30
+        self._shortages: dict[int, int] = {}  # the seq of each `memory` fault -> the bytes that it leaves
+        self.killed_by: dict[int, None] = {}  # the seq of each `memory` fault that has killed a container
+        self._used = 0  # by the running containers
+        self._has_declared_usage = (
+            False  # a container has declared its use; until then only reservations count, and they fit
+        )
+
+    def on_start(self, container: Container, seq: int) -> None:
+        """Allocate the container's memory, right after its start has been reported."""
+        self._used += _usage(container)
+        self._has_declared_usage = self._has_declared_usage or bool(container.spec.spec.container.behaviour.memory)
+        if self._has_declared_usage or self._shortages:
+            self.engine.host.env.timeout(0).callbacks.append(lambda _: self._allocate(container, seq))
+
+    def on_exit(self, container: Container) -> None:
+        self._used -= _usage(container)
+
+    def leak(self, container: Container, cause: int) -> None:
+        """Kill a container that grows until it reaches its limit or fills the host."""
+        limit = _limit(container)
+        fits = 0 < limit <= self._available()
+        self._kill(container, "limit" if fits else "node", limit if fits else self._available(), cause)
+
+    def shrink(self, free: int, cause: int) -> None:
+        """Leave only `free` bytes for containers, until `restore` is called with the same cause."""
+        self._shortages[cause] = free
+        self._reclaim(cause)
+
+    def restore(self, cause: int) -> None:
+        del self._shortages[cause]
+
+    def _available(self) -> int:
+        return min([self.total, *self._shortages.values()])
+
+    def _allocate(self, container: Container, cause: int) -> None:
+        if container.running and 0 < _limit(container) < _usage(container):
+            self._kill(container, "limit", _limit(container), cause)
+        self._reclaim(max(self._shortages, default=cause))
+
+    def _reclaim(self, cause: int) -> None:
+        available = self._available()
+        if available and self._used <= available:
+            return
+        for container in sorted(self.engine.running(), key=self._score, reverse=True):
+            self._kill(container, "node", available, cause)
+            if available and self._used <= available:
+                return
+
+    def _score(self, container: Container) -> int:
+        """Rank a container as Linux's `oom_badness` does. `oom_score_adj` is in thousandths of the host's memory."""
+        adjustment = int(container.spec.spec.container.options.get("oom_score_adj", 0))
+        return _usage(container) + adjustment * self.total // 1000
+
+    def _kill(self, container: Container, scope: str, size: int, cause: int) -> None:
+        if scope == "node":
+            self.killed_by.update({fault: None for fault, free in self._shortages.items() if free == size})
+        container.out_of_memory = True
+        event = OutOfMemory(container.node, container.task, container.name, container.service, scope, size)
+        self.engine.kill(container.task, cause=self.engine.record(event, cause))
+
+
+def _limit(container: Container) -> int:
+    return (container.spec.spec.resources or _UNSET).limits.memory_bytes
+
+
+def _usage(container: Container) -> int:
+    spec = container.spec.spec
+    return spec.container.behaviour.memory or (spec.resources or _UNSET).reservations.memory_bytes

@@ -1,0 +1,99 @@
+"""Models a container whose program runs but does not work: it hangs, or a service that it needs is unavailable.
+
+Such a container fails its requests. Each problem also has a *reaction*: the container exits after a timeout, it fails
+its health probes, or nothing happens and the swarm never notices. Containers without such a problem need no `Program`,
+because the result of their health check is known in advance (`api.health.first_verdict`).
+"""
+
+from __future__ import annotations
+
+from swarmsim.api.health import Health, HealthProbes, health_check
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import ContainerFailing, ContainerRecovered
+from .container import Container, Runtime
+
+EXIT, UNHEALTHY, FAIL = "exit", "unhealthy", "fail"
+
+
+class Program:
+    """The problems of one running or starting container. Once created, it runs the container's health probes."""
+
+    def __init__(self, engine: Runtime, container: Container) -> None:
+        assert container.started_at is not None, f"{container.name} has not started"
+        self.engine = engine
+        self.container = container
+        self.env = engine.host.env
+        self.behaviour = container.spec.spec.container.behaviour
+        self._started_at = container.started_at
+        self._problems: dict[str, tuple[str, int]] = {}  # by key: the reaction, and the seq of its event
+        self._cause = 0  # the event of its last recovery
+        self._probing = False
+        check = health_check(container.spec.spec.container)
+        self._probes = None if check is None else HealthProbes.at_age(check, container.healthy_after, self._age)
+        if container.health is Health.STARTING:
+            self._schedule_probe()
+
+    @property
+    def _age(self) -> Micros:
+        return int(self.env.now) - self._started_at
+
+    def has_problem(self, key: str) -> bool:
+        return key in self._problems
+
+    def has_only_problems(self, keys: list[str]) -> bool:
+        return all(key in keys for key in self._problems)
+
+    def fail(self, key: str, needs: str, reaction: str, cause: int) -> None:
+        """Start a problem. `needs` is the missing service, or "" if the program hangs."""
+        container = self.container
+        if reaction == UNHEALTHY and self._probes is None:
+            reaction = FAIL
+        within = 0
+        if reaction == EXIT:
+            within = self.engine.draw_duration("needs", container.spec, self.behaviour.needs_timeout)
+        elif reaction == UNHEALTHY and self._probes is not None:
+            within = self._probes.max_detection_time
+        event = ContainerFailing(
+            container.node, container.task, container.name, container.service, needs, reaction, within
+        )
+        seq = self.engine.record(event, cause)
+        self._problems[key] = (reaction, seq)
+        if reaction == EXIT:
+            self.env.timeout(within).callbacks.append(lambda _: self._give_up(key, seq))
+        if reaction != FAIL:
+            self._schedule_probe()
+
+    def hang(self, key: str, cause: int) -> None:
+        self.fail(key, "", UNHEALTHY, cause)
+
+    def recover(self, key: str, needs: str, cause: int) -> None:
+        """End a problem. A container that was already declared unhealthy is still stopped."""
+        container = self.container
+        del self._problems[key]
+        if container.running and not self._problems and container.health is not Health.UNHEALTHY:
+            event = ContainerRecovered(container.node, container.task, container.name, container.service, needs)
+            self._cause = self.engine.record(event, cause)
+
+    def _give_up(self, key: str, seq: int) -> None:
+        if self._problems.get(key) == (EXIT, seq) and self.container.running and not self.container.stopping:
+            self.engine.end(self.container, self.behaviour.exit or 1, "exited", seq)
+
+    # -- health probes: simulated one by one, but only while their result is in doubt --
+    def _schedule_probe(self) -> None:
+        if self._probes is not None and not self._probing and self.engine.is_probing(self.container):
+            self._probing = True
+            self.env.timeout(self._probes.next_after(self._age) - self._age).callbacks.append(self._probe)
+
+    def _probe(self, _: object) -> None:
+        container, probes = self.container, self._probes
+        assert probes is not None
+        self._probing = False
+        if not self.engine.is_probing(container) or container.health is Health.UNHEALTHY:
+            return
+        problem = next((seq for reaction, seq in self._problems.values() if reaction != FAIL), 0)
+        passed = not problem and self._age >= container.healthy_after
+        health = probes.record(self._age, passed)
+        if health is not container.health:
+            self.engine.set_health(container, health, problem or self._cause or container.start_event)
+        if not passed:
+            self._schedule_probe()

@@ -1,0 +1,21 @@
+"""A trace of one service from (seconds, containers that run, containers that are wanted)."""
+
+from __future__ import annotations
+
+from swarmsim.trace.events import ContainerExited, ContainerStarted
+from swarmsim.trace.recorder import Trace
+from tests.analysis.plots.story import Story
+
+Levels = tuple[float, int, int]
+
+
+def service_with(levels: tuple[Levels, ...], name: str = "web") -> Trace:
+    story, running = Story(1, 1), 0
+    for at, now, wanted in levels:
+        story.service(at, name, wanted)
+        for i in range(running, now):
+            story.add(at, ContainerStarted("w1", f"{name}#{i}", f"{name}.{i}", name))
+        for i in range(now, running):
+            story.add(at, ContainerExited("w1", f"{name}#{i}", f"{name}.{i}", name, 0, "stopped"))
+        running = now
+    return story.trace

@@ -1,0 +1,48 @@
+"""A value over time: against a table with a value for each microsecond."""
+
+from __future__ import annotations
+
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from swarmsim.analysis.history.step_function import StepFunction, joint_spans
+
+
+@settings(max_examples=200, deadline=None)
+@given(st.lists(st.tuples(st.integers(0, 4), st.integers(0, 2)), max_size=30), st.integers(-1, 40), st.integers(0, 60))
+def test_a_step_function_holds_the_last_value_of_each_microsecond(
+    puts: list[tuple[int, int]], start: int, length: int
+) -> None:
+    """Twin: a list with a value for each microsecond."""
+    steps, table, at = StepFunction(7), [7] * 200, 0
+    for pause, value in puts:
+        at += pause
+        steps.put(at, value)
+        table[at:] = [value] * (200 - at)
+    start = max(start, 0)
+
+    rebuilt = [value for since, until, value in steps.spans(start, start + length) for _ in range(since, until)]
+
+    assert rebuilt == table[start : start + length]
+    assert [steps.at(t) for t in range(150)] == table[:150]
+    assert steps.now == table[-1]
+    assert all(a != b for a, b in zip(steps.values, steps.values[1:], strict=False))
+    assert steps.times == sorted(set(steps.times))
+
+
+@given(st.lists(st.lists(st.tuples(st.integers(1, 9), st.integers(0, 3)), max_size=6), min_size=1, max_size=3))
+def test_together_gives_each_stretch_in_which_no_value_changes(changes: list[list[tuple[int, int]]]) -> None:
+    """Twin: the values at each microsecond."""
+    functions, end = [], 40
+    for puts in changes:
+        function, at = StepFunction(0), 0
+        for pause, value in puts:
+            at += pause
+            function.put(at, value)
+        functions.append(function)
+
+    found = list(joint_spans(0, end, *functions))
+
+    assert [values for a, b, values in found for _ in range(a, b)] == [
+        tuple(f.at(t) for f in functions) for t in range(end)
+    ]

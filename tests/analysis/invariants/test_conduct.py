@@ -1,0 +1,119 @@
+"""What no part of a swarm may do at any moment: `explore` sees it, and nothing of it where all rules are in force."""
+
+from __future__ import annotations
+
+import pytest
+
+import swarmsim
+from swarmsim.tools.explore.search import run_with_invariants
+
+
+@pytest.mark.parametrize(
+    ("rule", "kind"),
+    [
+        ("restart-delay", "restart-too-soon"),
+        ("stop-before-start", "restart-overlaps"),
+        ("max-attempts", "too-many-restarts"),
+        ("dirty-slots", "healthy-task-replaced"),
+        ("fault-penalty", "placed-on-failing-node"),
+        ("heartbeat-grace", "node-down-too-soon"),
+        ("unknown-grace", "node-down-too-soon"),
+        ("pre-vote", "no-pre-vote"),
+        ("random-timeouts", "split-votes"),
+    ],
+)
+def test_what_a_rule_forbids_ends_the_run_only_without_it(rule: str, kind: str) -> None:
+    scenario = swarmsim.load(f"scenarios/ablation/{rule}.yaml")
+
+    without = run_with_invariants(scenario, 1)
+
+    assert without.violations[0].kind == kind
+    assert without.trace[without.violations[0].cause].at == without.violations[0].at == without.ended_at
+    assert without.why_ended == "enough was seen"
+    assert not run_with_invariants(scenario.but(without=None), 1).early_violations
+
+
+def test_a_restart_delay_begins_before_a_leader_that_hung_has_written_it() -> None:
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 3},
+        services={"web": {"image": "web:1", "deploy": {"replicas": 4}}},
+        timeline=[
+            {"at": "40s", "kill": "web.1"},
+            {"at": "40s", "when": {"event": "TaskChanged", "count": 1}, "freeze": "leader", "for": "2s"},
+        ],
+    )
+
+    assert not run_with_invariants(scenario, 1).early_violations
+
+
+def test_a_leader_that_was_frozen_may_give_up_whom_it_heard_before() -> None:
+    """To its successor they are UNKNOWN, and would have twice the time."""
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 3, "workers": 2}, timeline=[{"at": "12s", "freeze": "leader", "for": "23s"}]
+    )
+
+    assert not any(run_with_invariants(scenario, seed).early_violations for seed in range(1, 9))
+
+
+def test_failures_of_a_service_as_it_was_before_its_update_count_against_no_node() -> None:
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1, "workers": 1},
+        services={"web": {"image": "web:1", "deploy": {"replicas": 10}}},
+        timeline=[
+            {"at": "40s", "join": "n1"},  # which has no task that could fail
+            {"at": "50s", "update": "web", "image": "web:2"},
+            {"at": "50050ms", "kill": "web"},
+        ],
+    )
+
+    assert not run_with_invariants(scenario, 1).early_violations
+
+
+ROLLS_BACK = {"replicas": 5, "update_config": {"failure_action": "rollback"}}
+
+
+def test_a_worker_may_have_been_connected_through_a_manager_that_loses_power() -> None:
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 2, "workers": 1},
+        timeline=[
+            {"at": "140ms", "activate": "m2"},
+            {"at": "100ms", "when": {"event": "NodeChanged", "count": 1}, "crash": "m2", "for": "10s"},
+        ],
+    )
+
+    assert not run_with_invariants(scenario, 10529).early_violations
+
+
+def test_an_update_starts_tasks_that_wait_for_their_restart_delay() -> None:
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1},
+        services={"web": {"image": "web:1", "deploy": ROLLS_BACK, "ports": ["8080:80"]}},
+        timeline=[
+            {"at": "50s", "update": "web", "deploy": {"restart_policy": {"delay": "1s"}}, "x-sim": {"run": "3s"}},
+        ],
+    )
+
+    assert not run_with_invariants(scenario, 11077).early_violations
+
+
+def test_a_slow_leader_writes_late_what_it_has_decided() -> None:
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1, "workers": 1},
+        services={"web": {"image": "web:1", "deploy": {"replicas": 5}}},
+        timeline=[{"at": "10s", "slow": "leader", "by": "22935ms", "for": "50s"}],
+    )
+
+    assert not run_with_invariants(scenario, 1).early_violations
+
+
+def test_a_node_that_has_left_may_be_marked_down_whenever_a_manager_can() -> None:
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 2, "workers": 1},
+        timeline=[{"at": "10s", "leave": "w1"}, {"at": "12s", "crash": "m2", "for": "100s"}],
+    )
+
+    assert not any(run_with_invariants(scenario, seed).early_violations for seed in range(1, 5))
+
+
+def test_an_orchestrator_of_the_users_may_move_tasks_that_run() -> None:
+    assert not run_with_invariants(swarmsim.load("scenarios/components/rebalancer.yaml"), 1).early_violations

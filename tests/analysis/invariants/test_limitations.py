@@ -1,0 +1,172 @@
+"""Each SwarmKit limitation has a scenario that shows it, and explains nothing beyond its own slot or node."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import swarmsim
+from swarmsim.analysis.checks.outcome import Outcome
+from swarmsim.analysis.invariants.limitations import LIMITATIONS, Limitation
+from swarmsim.api.values import format_duration, parse_duration
+from swarmsim.cli.app import main
+from swarmsim.swarm.manager.orchestrator.global_service import GlobalOrchestrator
+from swarmsim.swarm.manager.orchestrator.replicated import ReplicatedOrchestrator
+
+ROOT = Path(__file__).parents[3]
+each_limitation = pytest.mark.parametrize("limitation", LIMITATIONS, ids=lambda limitation: limitation.name)
+
+
+def names(result: swarmsim.Result) -> set[str]:
+    return {finding.name for finding in result.judgement.findings}
+
+
+@each_limitation
+@pytest.mark.mostly_slow(keep_every=4)
+def test_a_limitation_is_named_and_fails_only_with_strict(limitation: Limitation) -> None:
+    result = swarmsim.run(ROOT / limitation.scenario)
+    result.strict = True
+
+    assert result.outcome is Outcome.LIMITATION
+    assert limitation.name in names(result)
+    assert [verdict.name for verdict in result.verdicts if not verdict.passed] == ["strict"]
+
+
+@pytest.mark.slow
+@each_limitation
+def test_an_unrelated_bug_in_the_same_run_is_still_reported(
+    limitation: Limitation, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The orchestrator forgets one service. Nothing but the state at the end of the run shows that."""
+    reconcile = ReplicatedOrchestrator._reconcile
+
+    def forgetful(self: ReplicatedOrchestrator, service: Any, *more: Any) -> Iterator[Any]:
+        if service.name != "bystander":
+            yield from reconcile(self, service, *more)
+
+    monkeypatch.setattr(ReplicatedOrchestrator, "_reconcile", forgetful)
+    scenario = swarmsim.load(ROOT / limitation.scenario)
+    timeline = scenario.data["timeline"]
+    if limitation.name != "allocation-not-retried":  # that one is a race with the first deployment
+        timeline = [{**entry, "at": format_duration(parse_duration(entry["at"]) + 120_000_000)} for entry in timeline]
+    timeline = [*timeline, {"at": "10s", "create": "bystander"}]
+    scenario = scenario.but(
+        services={"bystander": {"image": "bystander:1"}},
+        timeline=timeline,
+        duration="400s" if limitation.name == "gossip-split" else None,
+    )
+
+    runs = (swarmsim.run(scenario, seed) for seed in range(1, 21))
+    result = next(result for result in runs if limitation.name in names(result))
+
+    assert not result.passed
+    assert ("wrong-replica-count", "bystander") in {(found.kind, found.service) for found in result.violations}
+
+
+def _forced(service: str) -> list[dict[str, Any]]:
+    return [{"update": service, "force": True}]
+
+
+def _rejoined(node: str) -> list[dict[str, Any]]:
+    return [{"leave": node, "force": True}, {"demote": node}, {"remove_node": node, "force": True}, {"join": node}]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("name", "commands"),
+    [
+        ("update-paused", [{"rollback": "web"}]),
+        ("update-waits-forever", [{"rollback": "web"}]),
+        ("start-first-retries-forever", [{"rollback": "web"}]),
+        ("update-repeated", _forced("web")),
+        ("ports-not-updated", _forced("web")),
+        ("pending-task-not-retried", [{"scale": "web", "replicas": 1}, *_forced("web")]),
+        ("job-waits-for-node", _forced("batch")),
+        ("global-task-waits-for-node", _forced("agent")),
+        ("attempts-used-up", _forced("agent")),
+        ("job-runs-twice", [{"stop_engine": "leader", "for": "5s"}, *_forced("batch")]),
+        ("update-misses-failure", [{"rollback": "web"}]),
+        ("manager-locked", [{"unlock_swarm": "m3"}]),
+        ("node-start-not-retried", [{"stop_engine": "w1", "for": "5s"}]),
+        ("no-quorum", [{"init_swarm": "m1", "force_new_cluster": True}]),
+        ("known-managers-gone", _rejoined("w2")),
+        ("demoted-before-joining", _rejoined("w1")),
+        ("demoted-manager-rejoins", _rejoined("m2")),
+        ("gossip-split", [{"stop_engine": "m2", "for": "5s"}, {"stop_engine": "m3", "for": "5s"}]),
+    ],
+)
+def test_the_advice_of_a_limitation_makes_the_swarm_recover(name: str, commands: list[dict[str, Any]]) -> None:
+    scenario = swarmsim.load(ROOT / f"scenarios/limitations/{name}.yaml")
+    fix = [{"at": f"{250 + 40 * i}s", **command} for i, command in enumerate(commands)]
+
+    result = swarmsim.run(scenario.but(timeline=[*scenario.data["timeline"], *fix], duration="600s"))
+
+    assert result.judgement.summary == "recovered"
+
+
+def test_one_slot_that_has_used_its_attempts_does_not_excuse_another(monkeypatch: pytest.MonkeyPatch) -> None:
+    handle = GlobalOrchestrator.handle
+
+    def ignores_the_newcomer(self: GlobalOrchestrator, changes: Any, out: Any) -> Any:
+        return handle(self, tuple(change for change in changes if change.new.id != "w9"), out)
+
+    monkeypatch.setattr(GlobalOrchestrator, "handle", ignores_the_newcomer)
+    scenario = swarmsim.load(ROOT / "scenarios/limitations/attempts-used-up.yaml")
+
+    result = swarmsim.run(scenario.but(timeline=[*scenario.data["timeline"], {"at": "90s", "join": "w9"}]))
+
+    found = {(finding.problem.slot, finding.outcome) for finding in result.judgement.findings}
+    assert found == {("w1", Outcome.LIMITATION), ("w9", Outcome.VIOLATION)}
+
+
+def test_a_node_that_is_cut_off_does_not_excuse_another_node() -> None:
+    scenario = swarmsim.load(ROOT / "scenarios/limitations/known-managers-gone.yaml")
+    lasts = [{"node": "w1", "state": "ready", "from": "190s", "until": "200s"}]
+    result = swarmsim.run(scenario.but(cluster={"probes": "exact", "workers": 3}, expect=lasts))
+
+    result.trace.listeners.clear()  # so that only the state at the end is judged
+    result.cluster.hosts["w3"].halt("agent", 0)
+    result.cluster.run(result.ended_at + 30_000_000)
+
+    found = {(finding.problem.node, finding.outcome) for finding in result.judgement.findings}
+    assert found == {("w2", Outcome.LIMITATION), ("w3", Outcome.VIOLATION)}
+
+
+def test_every_scenario_in_the_folder_belongs_to_a_limitation() -> None:
+    files = {path.stem for path in (ROOT / "scenarios/limitations").iterdir()}
+
+    assert files == {limitation.name for limitation in LIMITATIONS}
+
+
+def test_list_shows_each_limitation_and_its_advice(capsys: pytest.CaptureFixture[str]) -> None:
+    assert main(["list", "limitations"]) == 0
+    assert [line.split()[0] for line in capsys.readouterr().out.splitlines()] == [one.name for one in LIMITATIONS]
+
+    assert main(["list", "limitations", "no-quorum"]) == 0
+    shown = capsys.readouterr().out
+    assert "--force-new-cluster" in shown
+    assert "Observed on Docker Engine 28.2.2 and 20.10.24." in shown
+
+    assert main(["list", "limitations", "volume-never-published"]) == 0
+    assert "Not yet observed on a real swarm." in capsys.readouterr().out
+
+    assert main(["list", "limitations", "no-quorom"]) == 2
+    assert "did you mean `no-quorum`?" in capsys.readouterr().err
+
+
+def test_the_page_shows_the_catalogue(request: pytest.FixtureRequest) -> None:
+    """`pytest --rewrite` generates everything after the introduction."""
+    page = ROOT / "docs/limitations.md"
+    introduction = page.read_text(encoding="utf-8").partition("\n## ")[0]
+    sections = [
+        f"\n## {one.name}\n\n{one.summary[0].upper()}{one.summary[1:]}. {one.observed} [Scenario](../{one.scenario})\n"
+        f"\n{one.advice}\n"
+        for one in LIMITATIONS
+    ]
+    if request.config.getoption("--rewrite"):
+        page.write_text(introduction + "".join(sections), encoding="utf-8")
+
+    assert page.read_text(encoding="utf-8") == introduction + "".join(sections)

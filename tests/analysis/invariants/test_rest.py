@@ -1,0 +1,38 @@
+"""What the next command mends is found all the same: a swarm that has been left alone for long is in order."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+import pytest
+
+import swarmsim
+from swarmsim.analysis.invariants import violation_texts
+from swarmsim.tools.explore.search import run_with_invariants
+from swarmsim.world.sim.links import NetworkLink
+from tests.slips import Slip
+
+CUT_OFF = {"at": "10s", "partition": "w1", "for": "3s"}
+
+
+def _found(*timeline: Mapping[str, object]) -> set[str]:
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1, "workers": 1},
+        services={"web": {"image": "web:1", "deploy": {"replicas": 4}}},
+        timeline=[*timeline, {"at": "200s", "scale": "web", "replicas": 8}],
+    )
+    return {text for seed in range(1, 5) for text in violation_texts(run_with_invariants(scenario, seed))}
+
+
+@pytest.mark.parametrize(
+    ("replicas", "said"), [(1, "more containers are running than desired, on w1"), (7, "its task is ASSIGNED")]
+)
+def test_what_a_node_missed_while_it_was_cut_off_it_hears_without_another_command(
+    replicas: int, said: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    timeline = (CUT_OFF, {"at": "10100ms", "scale": "web", "replicas": replicas})
+    assert not _found(*timeline)
+
+    Slip(NetworkLink, "stall", "if pushed else", "if False else").plant(monkeypatch)
+
+    assert any(said in text for text in _found(*timeline))

@@ -1,0 +1,64 @@
+"""What goes wrong where roles change, and is mended by itself later: `explore` sees it when it happens."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+import pytest
+
+import swarmsim
+from swarmsim.swarm.manager.raft_node.state import RaftNodeState
+from swarmsim.tools.explore.search import run_with_invariants
+from swarmsim.world.node.supervisor import Supervisor
+from swarmsim.world.node.swarm_node import SwarmNode
+from swarmsim.world.sim.peers import Peers
+from tests.slips import Slip
+
+
+def _seen(*timeline: Mapping[str, object]) -> tuple[str, ...]:
+    scenario = swarmsim.Scenario(cluster={"managers": 3, "workers": 1}, duration="200s", timeline=list(timeline))
+    return tuple(text for seed in range(1, 7) for text in run_with_invariants(scenario, seed).early_violations)
+
+
+def test_no_manager_is_removed_without_whom_the_others_have_no_majority(monkeypatch: pytest.MonkeyPatch) -> None:
+    timeline = (
+        {"at": "10s", "crash": "m1", "for": "150s"},
+        {"at": "40s", "crash": ["m2", "m3"], "for": "1s"},
+        {"at": "100s", "demote": "m3"},
+        {"at": "110s", "demote": "m2"},
+    )
+    assert not _seen(*timeline)
+
+    heard = "id in self._heard and self.now - self._heard[id]"
+    Slip(RaftNodeState, "is_active", heard, "self.now - self._heard.get(id, self.now)").plant(monkeypatch)
+    Slip(Peers, "has_failed", "outage is not None and", "False and").plant(monkeypatch)
+
+    assert (
+        "was taken out of the Raft group, though only 1 of the other 2 managers can be reached" in _seen(*timeline)[0]
+    )
+
+
+def test_a_worker_is_promoted_while_a_manager_is_off(monkeypatch: pytest.MonkeyPatch) -> None:
+    timeline = ({"at": "10s", "crash": "m1", "for": "90s"}, {"at": "50s", "promote": "w1"})
+    assert not _seen(*timeline)
+
+    asked = "self._certificate(identity.node_id, manager, out)"
+    first = "self._certificate(identity.node_id, identity.managers[0], out)"
+    Slip(Supervisor, "_request_renewal", asked, first).plant(monkeypatch)
+    other = "manager, heard = self._other_than(manager, out), out.now"
+    Slip(Supervisor, "_poll_certificate", other, "heard = out.now").plant(monkeypatch)
+
+    assert _seen(*timeline)[0] == "w1 was promoted, but is not a manager after 50 s without a disturbance"
+
+
+def test_an_agent_hears_at_once_that_the_manager_of_its_node_has_ended(monkeypatch: pytest.MonkeyPatch) -> None:
+    timeline = (
+        {"at": "1s", "crash": "m1", "how": "process", "for": "1s"},  # the other managers turn to their local sockets
+        {"at": "60s", "disk": ["m2", "m3"], "is": "full", "for": "20s"},
+        {"at": "60500ms", "pause": "w1"},
+    )
+    assert not _seen(*timeline)
+
+    Slip(SwarmNode, "close_connections", "driver.lost(self.host.name, out.cause)", "return").plant(monkeypatch)
+
+    assert "'s agent kept its session for " in _seen(*timeline)[0]

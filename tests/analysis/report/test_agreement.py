@@ -1,0 +1,214 @@
+"""The printed page, the figure and the checks say the same of each shipped run: they read it once.
+
+The page is read as it is printed, the figure by what is drawn. The checks are asked by the readings that they keep
+for themselves, and containers are counted anew from the trace.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import pytest
+from matplotlib.axes import Axes
+from matplotlib.collections import PolyCollection
+from matplotlib.colors import to_hex
+
+import swarmsim
+from swarmsim.analysis.checks.leadership import LeaderTracker
+from swarmsim.analysis.history.step_function import joint_spans
+from swarmsim.analysis.plots import lanes, replicas
+from swarmsim.analysis.plots.replicas import UNREACHABLE_FILL, choose_services
+from swarmsim.analysis.plots.steps import RESOLUTION
+from swarmsim.analysis.plots.style import BLUE, ORANGE, SKY
+from swarmsim.analysis.plots.time_axis import format_time as duration
+from swarmsim.analysis.report.columns import Line, NodeGrid
+from swarmsim.analysis.report.page import full_lines
+from swarmsim.analysis.report.summary import MAX_SERVICES
+from swarmsim.analysis.web.data import run_data
+from swarmsim.analysis.web.updates import LiveUpdates
+from swarmsim.runner.batch.record import RunRecord
+from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.tools.sweep.grid import run_grid
+from swarmsim.trace.events import ContainerExited, ContainerStarted
+
+FILES = sorted((Path(__file__).parents[3] / "scenarios").rglob("*.yaml"))
+LETTERS = {BLUE.lower(): "L", ORANGE.lower(): "C", SKY.lower(): "F"}
+CELL = re.compile(r"[×D?]*([LFC]?)(\d*)")
+
+
+class Moment(NamedTuple):
+    """A row of the printed timeline: for each node its letter and its number, as a reader knows them by then."""
+
+    at: int
+    cells: dict[str, tuple[str, int]]
+
+
+class Page:
+    """The page as it is printed, with the exact time of each row."""
+
+    def __init__(self, result: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.rows: list[tuple[int, str]] = []
+        printed = NodeGrid.row
+
+        def row(grid: NodeGrid, *given: Any) -> list[Line]:
+            found = printed(grid, *given)
+            self.grid = grid
+            self.rows.append((grid._at, found[0].text))
+            return found
+
+        monkeypatch.setattr(NodeGrid, "row", row)
+        self.text = "\n".join(line.text for line in full_lines(result))
+
+    def moments(self) -> Iterator[Moment]:
+        """A cell stands for its node until it changes; a line or a gap changes nothing."""
+        starts = [self.grid.time_width + 2 + sum(self.grid.widths[:i]) for i in range(len(self.grid.widths) + 1)]
+        known: dict[str, tuple[str, int]] = {}
+        for at, text in self.rows:
+            for name, start, stop in zip(self.grid.shown, starts, starts[1:], strict=False):
+                said = text[start:stop].strip()
+                if said not in ("│", "┊", ""):
+                    found = CELL.fullmatch(said)
+                    assert found, f"what does {said!r} mean?"
+                    known[name] = found[1], int(found[2] or 0)
+                elif not said and self.grid.history.is_raft_only:
+                    known[name] = "", 0  # off, or no member any more
+            yield Moment(at, dict(known))
+
+    def short(self) -> dict[str, tuple[float, float]]:
+        """Service -> the longest time that it was down, and that it was degraded, in seconds."""
+        table = self.text.partition("\nservice ")[2].partition("\n\n")[0]
+        rows = re.finditer(r"^(\S+) +\d+ +\d+ +(?:([\d.]+) s|\d+ ms|-) +(?:([\d.]+) s|\d+ ms|-) ", table, re.MULTILINE)
+        return {row[1]: (float(row[2] or 0), float(row[3] or 0)) for row in rows}
+
+
+def drawn_roles(axes: Axes, names: list[str]) -> dict[str, list[tuple[float, float, str]]]:
+    """Of each manager's lane: from, until (in seconds) and letter of each bar."""
+    found: dict[str, list[tuple[float, float, str]]] = {name: [] for name in names}
+    for bars in axes.collections:
+        letter = LETTERS.get(to_hex(bars.get_facecolor()[0])) if len(bars.get_facecolor()) else None
+        for path in bars.get_paths() if letter else []:
+            x, y = path.vertices[:, 0], path.vertices[:, 1]
+            found[names[int(y.mean())]].append((x.min(), x.max(), letter or ""))
+    return found
+
+
+def letter_at(bars: list[tuple[float, float, str]], at: int) -> str:
+    return next((letter for start, until, letter in bars if round(start * 1e6) <= at < round(until * 1e6)), "")
+
+
+def hatched(axes: Axes, rows: int) -> list[float]:
+    """Of each service: for how many seconds it is marked as short."""
+    found = [0.0] * rows
+    for shapes in axes.collections:
+        if isinstance(shapes, PolyCollection) and shapes.get_hatch():
+            for path in shapes.get_paths():
+                x, y = path.vertices[:, 0], path.vertices[:, 1]
+                found[int(y.mean())] += x.max() - x.min()
+    return found
+
+
+class Running:
+    """The plain twin: containers on each node and of each service, counted from what started and ended."""
+
+    def __init__(self) -> None:
+        self.by_node: dict[str, int] = {}
+        self.by_service: dict[str, int] = {}
+        self.handlers = {ContainerStarted: lambda r: self.count(r, 1), ContainerExited: lambda r: self.count(r, -1)}
+
+    def count(self, recorded: Any, change: int) -> None:
+        e = recorded.event
+        self.by_node[e.node] = self.by_node.get(e.node, 0) + change
+        self.by_service[e.service] = self.by_service.get(e.service, 0) + change
+
+
+@pytest.mark.parametrize("seed", [1, 2])
+@pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
+@pytest.mark.mostly_slow(keep_every=21)
+def test_page_figure_and_checks_agree(path: Path, seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    """On who led when, which managers were members, and how many containers ran."""
+    result = swarmsim.run(path, seed=seed)
+    history, end = result.history, result.ended_at
+    page = Page(result, monkeypatch)
+    managers = [node.name for node in history.nodes.by_name.values() if any(node.role.values)]
+    roles = drawn_roles(lanes(result.trace, end=end / 1e6), managers)
+    leadership, running = LeaderTracker(), Running()
+    events = iter([*result.trace, None])
+    event = next(events)
+    for at, cells in page.moments():
+        while event is not None and event.at <= at:
+            for reading in (leadership, running):
+                handler = reading.handlers.get(type(event.event))
+                if handler:
+                    handler(event)
+            event = next(events)
+        letters = {name: letter for name, (letter, _) in cells.items() if letter}
+        if at < end:
+            assert letters == {n: role for n in cells if n in roles and (role := letter_at(roles[n], at))}, at
+        leaders = [name for name, letter in letters.items() if letter == "L"]
+        assert leadership.leader in leaders if leaders else not leadership.leader, at
+        if not history.is_raft_only:
+            assert {n: number for n, (_, number) in cells.items()} == {n: running.by_node.get(n, 0) for n in cells}, at
+
+
+@pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
+@pytest.mark.mostly_slow(keep_every=40)
+def test_terminal_figure_viewer_and_sweep_show_the_same_outages(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    result = swarmsim.run(path, seed=1)
+    history, end = result.history, result.ended_at
+    times = history.downtime
+    outages = {name: [[one.since, one.until] for one in downtime.outages] for name, downtime in times.items()}
+
+    printed = Page(result, monkeypatch).short()
+    assert len(printed) == min(MAX_SERVICES, sum(map(bool, outages.values())))
+    for name, row in printed.items():
+        assert row == pytest.approx((times[name].down / 1e6, times[name].degraded / 1e6), abs=0.1), name
+
+    strips = choose_services(
+        list(history.services.by_name.values()), {name: one.outages for name, one in times.items()}
+    )
+    axes = replicas(result.trace)
+    texts = [text.get_text() for text in axes.texts]
+    for service, seconds in zip(strips, hatched(axes, len(strips)), strict=True):
+        counts = service.serving, history.unreachable[service.name], service.desired
+        spans = [span for a, b in outages[service.name] for span in joint_spans(a, b, *counts)]
+        missing = sum(b - a for a, b, (serving, cut, wanted) in spans if serving - cut < wanted) / 1e6
+        assert seconds == pytest.approx(missing, abs=0.06 + 4 * end / RESOLUTION / 1e6), service.name
+        assert not spans or any(duration(times[service.name].longest) in text for text in texts), service.name
+
+    assert {one["name"]: one["short"] for one in run_data(history)["services"]} == outages
+    live = LiveUpdates(result.trace).changes_after(0)["services"]
+    assert {one["name"]: [[a, min(b, end)] for a, b in one["short"] if a < end] for one in live} == outages
+
+    (swept,) = run_grid(path, {}, seeds=[1], measures=["down", "degraded", "recovery"], jobs=1).runs()
+    for measure, field in {"down": "total_down", "degraded": "total_degraded", "recovery": "longest"}.items():
+        expected = max((getattr(one, field) for one in times.values()), default=0) / 1e6
+        assert swept[measure] == (None if history.why_not_measured and not printed else expected), measure
+
+    recorded = RunRecord.of(RunSpec(str(path)), result).to_json()["downtime"]
+    assert (recorded is None) == (swept["down"] is None)
+    if recorded is not None:
+        for name, row in printed.items():
+            service = recorded[result.scenario.stack.short_name(name)]
+            assert row == pytest.approx((service["longest_down"], service["longest_degraded"]), abs=0.1), name
+        for measure, key in {
+            "down": "total_down",
+            "degraded": "total_degraded",
+            "recovery": "longest_recovery",
+        }.items():
+            assert swept[measure] == max((service[key] for service in recorded.values()), default=0), measure
+
+
+def test_a_partitioned_task_is_shown_as_unreachable() -> None:
+    result = swarmsim.run("partitioned-worker")
+    (outage,) = result.history.downtime["cron"].outages
+
+    axes = replicas(result.trace)
+    (cron,) = (one for one in run_data(result.history)["services"] if one["name"] == "cron")
+
+    assert f"0 of 1 for {outage.length / 1e6:.1f} s" in [text.get_text() for text in axes.texts]
+    assert any(to_hex(colour) == UNREACHABLE_FILL.lower() for one in axes.collections for colour in one.get_facecolor())
+    assert cron["short"] == [[outage.since, outage.until]]
+    assert result.history.unreachable["cron"].at(outage.since) == 1

@@ -1,0 +1,128 @@
+"""`swarmsim why`: the chain of causes of what is asked about, in plain words with times."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import pytest
+
+import swarmsim
+from swarmsim.analysis.report.causes import explain_causes
+from swarmsim.analysis.report.page import full_lines
+from swarmsim.cli import app
+from swarmsim.errors import SwarmsimError
+from swarmsim.runner.run import Result
+from swarmsim.trace.events import FaultStarted, StepSent
+
+SCENARIOS = Path(__file__).parents[3] / "scenarios"
+
+
+@pytest.fixture(scope="module")
+def crash() -> Result:
+    return swarmsim.run(SCENARIOS / "worker-crash.yaml", seed=1)
+
+
+@pytest.mark.parametrize(
+    ("subject", "at", "chain"),
+    [
+        ("w1", 25, ["marks w1 DOWN", "no heartbeat from w1", "w1 goes down (power)", "crash w1"]),
+        ("w1", 60, ["marks w1 READY", "w1 restarts", "the fault ends: crash w1", "a fault starts: crash w1"]),
+        ("web", 60, ["the container of web", "marks w1 DOWN", "crash w1"]),
+        ("leader", 60, ["m1 is the leader"]),
+    ],
+)
+def test_the_chain_goes_back_to_the_fault(crash: Result, subject: str, at: int, chain: list[str]) -> None:
+    said = "\n".join(explain_causes(crash.history, crash.verdicts, subject, at * 1_000_000))
+
+    places = [said.find(words) for words in chain]
+    assert -1 not in places, said
+    assert places == sorted(places), said
+
+
+@pytest.mark.parametrize(
+    ("name", "subject", "chain"),
+    [
+        ("worker-crash", "web", ["starts the container", "marks w1 DOWN", "no heartbeat from w1", "crash w1"]),
+        (
+            "leader-crash",
+            "leader",
+            ["becomes leader", "asks for votes", "election timeout", "m1 goes down", "crash m1"],
+        ),
+        ("partition-leader", "leader", ["becomes leader", "asks for votes", "partition m1"]),
+        ("container-killed", "web", ["starts the container", "is FAILED", "code 137", "kill w1"]),
+        ("drain", "web", ["starts the container", "on w1 exits with code 143", "DRAIN", "drain w1"]),
+        ("scale", "web", ["exits with code 143", "to REMOVE", "scale web"]),
+        ("situations/leader-demoted", "leader", ["becomes leader", "m1 steps down", "demote m1"]),
+        ("situations/failed-update-rolled-back", "web", ["ROLLBACK_STARTED", "is FAILED", "update web"]),
+        ("situations/node-removed", "web", ["starts the container", "to ORPHANED", "remove_node w2"]),
+        ("incidents/etcd-13527-stalled-disk", "leader", ["becomes leader", "asks for votes", "disk m1 .stalled"]),
+    ],
+)
+def test_the_chain_is_what_the_comment_of_a_scenario_expects(name: str, subject: str, chain: list[str]) -> None:
+    result = swarmsim.run(SCENARIOS / f"{name}.yaml")
+
+    said = explain_causes(result.history, result.verdicts, subject)
+
+    assert re.search(".*".join(chain), " ".join(said)), said
+    assert said[-1].split()[0] in {f"{r.at / 1e6:.3f}" for r in result.trace.of(FaultStarted, StepSent)}
+
+
+def test_a_violated_invariant_is_told_by_the_event_that_violated_it() -> None:
+    result = swarmsim.run(swarmsim.load(SCENARIOS / "ablation" / "restart-delay.yaml").but(checks="invariants"))
+
+    first, *before = explain_causes(result.history, result.verdicts, "invariants")
+
+    assert "to RUNNING" in first
+    assert "create broken" in before[-1]
+
+
+def test_a_slot_is_told_by_its_newest_task(crash: Result) -> None:
+    """The old one on the node that died is written again when that node is back."""
+    lost = next(t.last.name for t in crash.history.tasks.by_id.values() if t.last.node == "w1" and t.last.error)
+
+    first, *_ = explain_causes(crash.history, crash.verdicts, lost)
+
+    assert "RUNNING" in first
+
+
+def test_a_broken_check_is_told_by_the_event_that_broke_it() -> None:
+    result = swarmsim.run(SCENARIOS / "ablation" / "persist-vote.yaml", seed=1)
+
+    said = "\n".join(explain_causes(result.history, result.verdicts, "raft safety"))
+
+    assert "votes for" in said
+    assert "the operator runs campaign" in said
+
+
+def test_what_is_not_in_the_run_gets_a_hint(crash: Result) -> None:
+    with pytest.raises(SwarmsimError, match="did you mean `web`"):
+        explain_causes(crash.history, crash.verdicts, "webb")
+    with pytest.raises(SwarmsimError, match="no event violated this check"):
+        explain_causes(crash.history, crash.verdicts, "convergence")
+    with pytest.raises(SwarmsimError, match=r"nothing has happened to `web\.2` by 0\.0 s"):
+        explain_causes(crash.history, crash.verdicts, "web.2", 0)
+
+
+def test_the_command_prints_the_chain(capsys: pytest.CaptureFixture[str]) -> None:
+    assert app.main(["why", str(SCENARIOS / "worker-crash.yaml"), "w1", "--at", "25s"]) == 0
+
+    assert capsys.readouterr().out.startswith("w1 at 25.0 s: the dispatcher marks w1 DOWN")
+
+
+def test_a_node_that_is_on_and_takes_no_part_says_why() -> None:
+    """Its certificate ran out while it was off: `docker info` shows it there, and managers only miss it."""
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1, "workers": 1},
+        timeline=[{"at": "1m", "crash": "w1", "for": "100d"}],
+        duration="101d",
+    )
+
+    result = swarmsim.run(scenario)
+
+    told = [line.text for line in full_lines(result) if "is not active in the swarm" in line.text]
+    assert len(told) == 1
+    assert (
+        "not active in the swarm: Swarm certificates have expired"
+        in explain_causes(result.history, result.verdicts, "w1")[0]
+    )

@@ -1,0 +1,216 @@
+"""The pages are true: scenarios, commands and code in them work, links lead somewhere, the language is complete.
+
+A `console` block shows the real output of its command; `pytest --rewrite` writes it again. A line `…` in it stands for
+lines that are left out.
+"""
+
+from __future__ import annotations
+
+import re
+import shlex
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+import pytest
+import typer
+
+import swarmsim
+from swarmsim.cli import app
+from swarmsim.scenario.network_and_raft import LinkConfig, NetworkConfig, RaftSettings
+from swarmsim.scenario.schema import SUBJECTS, ClusterConfig, SwarmConfig
+from swarmsim.scenario.vocabulary import FUTURE_KEYS, VERBS
+
+ROOT = Path(__file__).parents[3]
+FILES = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").glob("*.md"))]
+PAGES = {str(path.relative_to(ROOT)): path.read_text(encoding="utf-8") for path in FILES}
+LANGUAGE = PAGES["docs/scenarios.md"]
+FENCED = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.DOTALL | re.MULTILINE)
+#: A file that the reader is told to write: its name stands above the block.
+NAMED = re.compile(r"^`([\w.]+)`:\n\n```\w*\n(.*?)^```$", re.DOTALL | re.MULTILINE)
+OMITTED = "…"
+
+
+def blocks(kind: str) -> list[Any]:
+    """(page, text) of every fenced block that is marked so, as parameters of a test."""
+    found = [(page, text) for page in PAGES for mark, text in FENCED.findall(PAGES[page]) if mark == kind]
+    return [pytest.param(page, text, id=f"{page}-{i}") for i, (page, text) in enumerate(found)]
+
+
+@pytest.fixture
+def clone(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """A folder with the scenarios, where commands may write."""
+    (tmp_path / "scenarios").symlink_to(ROOT / "scenarios")
+    monkeypatch.chdir(tmp_path)
+    return tmp_path
+
+
+# ---- scenarios and code --------------------------------------------------------------------------------------
+
+
+def is_whole(text: str) -> bool:
+    """Is it a scenario: a cluster, and what happens in it or must hold?"""
+    return bool(re.search(r"^cluster:", text, re.MULTILINE) and re.search(r"^(timeline|expect):", text, re.MULTILINE))
+
+
+WRITTEN = {page: dict(NAMED.findall(text)) for page, text in PAGES.items()}
+#: What becomes of a file that has a name is shown by a command below it.
+SCENARIOS = [
+    block
+    for block in blocks("yaml")
+    if is_whole(block.values[1]) and block.values[1] not in WRITTEN[block.values[0]].values()
+]
+
+
+@pytest.mark.parametrize(("page", "text"), SCENARIOS)
+def test_a_scenario_that_a_page_shows_passes(page: str, text: str, tmp_path: Path) -> None:
+    path = tmp_path / "shown.yaml"
+    path.write_text(text, encoding="utf-8")
+
+    assert swarmsim.run(swarmsim.load(path), seed=1).state == "PASS"
+
+
+def test_the_pages_about_scenarios_show_some() -> None:
+    assert {block.values[0] for block in SCENARIOS} >= {"docs/scenarios.md", "docs/rules.md"}
+
+
+@pytest.mark.parametrize(("page", "text"), [b for b in blocks("python") if b.values[0] != "docs/extending.md"])
+def test_code_that_a_page_shows_runs(page: str, text: str, clone: Path) -> None:
+    exec(compile(text, page, "exec"), {"__name__": "shown"})
+
+
+# ---- the language --------------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("word", [*VERBS, *FUTURE_KEYS, *SUBJECTS])
+def test_every_verb_subject_and_reserved_word_is_in_the_page_of_the_language(word: str) -> None:
+    assert re.search(rf"`[^`\n]*\b{word}\b[^`\n]*`", LANGUAGE)
+
+
+@pytest.mark.parametrize("verb", VERBS)
+def test_every_setting_of_a_verb_is_in_the_page_of_the_language(verb: str) -> None:
+    keys = [field.alias or name for name, field in VERBS[verb].model_fields.items() if name != verb]
+
+    assert not [key for key in keys if not re.search(rf"\b{key}\b", LANGUAGE)]
+
+
+@pytest.mark.parametrize(
+    "words", [ClusterConfig, SwarmConfig, NetworkConfig, LinkConfig, RaftSettings, *SUBJECTS.values()]
+)
+def test_every_key_of_the_cluster_and_of_expectations_is_in_the_page_of_the_language(words: Any) -> None:
+    keys = [field.alias or name for name, field in words.model_fields.items()]
+
+    assert not [key for key in keys if not re.search(rf"\b{key}\b", LANGUAGE)]
+
+
+# ---- links ---------------------------------------------------------------------------------------------------
+
+
+@cache
+def anchors(path: Path) -> list[str]:
+    """What GitHub makes of the headings of a page."""
+    headings = re.findall(r"^#+ +(.+)$", FENCED.sub("", path.read_text(encoding="utf-8")), re.MULTILINE)
+    return [re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings]
+
+
+def leads_somewhere(folder: Path, link: str) -> bool:
+    name, _, anchor = link.partition("#")
+    path = folder / name
+    return path.exists() and (not anchor or anchors(path).count(anchor) == 1)
+
+
+@pytest.mark.parametrize("page", PAGES)
+def test_every_link_to_a_file_or_a_heading_leads_somewhere(page: str) -> None:
+    path = ROOT / page
+    links = re.findall(r"\]\(([^)\s]+)\)", FENCED.sub("", PAGES[page]))
+    within = [path.name + link if link.startswith("#") else link for link in links if not re.match(r"\w+:", link)]
+
+    assert not [link for link in within if not leads_somewhere(path.parent, link)]
+
+
+def test_every_page_and_heading_that_the_code_cites_exists() -> None:
+    """By the path of the page, in the code, the tests, the notebooks and the pages themselves."""
+    sources = [path for folder in ("swarmsim", "tests", "notebooks") for path in sorted((ROOT / folder).rglob("*.py"))]
+    cited = {
+        link: source
+        for source in [*sources, *FILES]
+        for link in re.findall(r"\bdocs/[\w-]+\.md(?:#[\w-]+)?", source.read_text(encoding="utf-8"))
+    }
+
+    assert cited
+    assert not [f"{source}: {link}" for link, source in cited.items() if not leads_somewhere(ROOT, link)]
+
+
+def test_every_package_is_on_the_map() -> None:
+    """Whoever looks for the place of a line finds it in the page about the architecture."""
+    names = [
+        path.stem for path in (ROOT / "swarmsim").iterdir() if path.suffix == ".py" or (path / "__init__.py").exists()
+    ]
+
+    assert not [name for name in names if name[0] != "_" and f"`{name}" not in PAGES["docs/architecture.md"]]
+
+
+# ---- commands ------------------------------------------------------------------------------------------------
+
+
+def commands() -> list[str]:
+    """Every `swarmsim COMMAND …` that a page shows, in a block or within a sentence."""
+    text = "\n".join(PAGES.values())
+    fenced = "".join(block for _, block in FENCED.findall(text))
+    found = re.findall(r"^(?:\$ )?(swarmsim [a-z].*)$", fenced, re.MULTILINE)
+    return sorted({*found, *re.findall(r"`(swarmsim [a-z][^`\n]*)`", text)})
+
+
+@pytest.mark.parametrize("command", commands())
+def test_a_command_that_a_page_shows_is_understood(command: str) -> None:
+    """Its name, its options and their values; nothing is run. A sentence may leave out what it is run on."""
+    _, name, *arguments = shlex.split(command, comments=True)
+    known = typer.main.get_command(app.app).commands.get(name)  # type: ignore[attr-defined]
+    assert known is not None, f"there is no command {name}"
+
+    try:
+        known.make_context(name, arguments)
+    except Exception as error:
+        assert type(error).__name__ == "MissingParameter", error
+
+
+# The tutorial is a shell session with a server that does not end; tests/tools/serve/test_commands.py runs it.
+@pytest.mark.parametrize(
+    ("page", "text"),
+    [
+        pytest.param(
+            *b.values, id=b.id, marks=[pytest.mark.slow] if b.values[1].startswith("$ swarmsim survive") else []
+        )
+        for b in blocks("console")
+        if b.values[0] != "docs/docker-tutorial.md"
+    ],
+)
+@pytest.mark.mostly_slow(keep_every=4)
+def test_the_output_that_a_page_shows_is_real(
+    page: str, text: str, clone: Path, capsys: pytest.CaptureFixture[str], request: pytest.FixtureRequest
+) -> None:
+    for name, content in WRITTEN[page].items():
+        (clone / name).write_text(content, encoding="utf-8")
+    command, *shown = text.splitlines()
+    app.main(shlex.split(command)[2:])  # without `$ swarmsim`
+    real = shortened(capsys.readouterr().out.splitlines(), shown)
+
+    if request.config.getoption("--rewrite"):
+        path = ROOT / page
+        new = path.read_text(encoding="utf-8").replace(text, "\n".join([command, *real]) + "\n")
+        path.write_text(new, encoding="utf-8")
+    else:
+        assert list(map(timeless, shown)) == list(map(timeless, real)), "write it again with pytest --rewrite"
+
+
+def shortened(real: list[str], shown: list[str]) -> list[str]:
+    """As many of the real lines before and after the `…` as are shown."""
+    if OMITTED not in shown:
+        return real
+    first = shown.index(OMITTED)
+    return [*real[:first], OMITTED, *real[len(real) - (len(shown) - first - 1) :]]
+
+
+def timeless(line: str) -> str:
+    """Without the real time, which differs from run to run, and the digest, which changes with each new event."""
+    return re.sub(r"\bin \d+\.\d+ s|digest \w+", "", line)

@@ -1,0 +1,42 @@
+"""Drives the system's Chromium with Playwright."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+
+from playwright.sync_api import Browser, Page, expect, sync_playwright
+
+from swarmsim.analysis.web.html import Extension
+from .browser import PATIENCE, browser
+
+LAPTOP, PHONE = {"width": 1366, "height": 768}, {"width": 390, "height": 844}
+#: The live page, paused, with the page object as `window.page`.
+PAUSED = Extension("openLive(httpTransport('api')).then((opened) => { window.page = opened; });")
+
+expect.set_options(timeout=PATIENCE * 1000)
+
+
+@contextmanager
+def chromium() -> Iterator[Browser]:
+    path = browser()
+    with sync_playwright() as playwright:
+        yield playwright.chromium.launch(executable_path=path)
+
+
+@contextmanager
+def tab(started: Browser, address: str, **settings: Any) -> Iterator[Page]:
+    """A page at laptop size. Any error in its console, such as a violation of its policy, fails the test."""
+    errors: list[str] = []
+    page = started.new_page(**{"viewport": LAPTOP, **settings})
+    page.set_default_timeout(PATIENCE * 1000)
+    page.on("pageerror", lambda error: errors.append(str(error.stack)))
+    page.on("console", lambda message: errors.append(message.text) if message.type == "error" else None)
+    try:
+        page.goto(address)
+        yield page
+    finally:
+        seen = errors[:3]  # closing the page aborts its requests, which is no error
+        page.close()
+        assert not seen, "\n".join(seen)

@@ -1,0 +1,393 @@
+"""Plays every lesson in Chromium, and solves each challenge by clicking, as a student would."""
+
+from __future__ import annotations
+
+import base64
+import re
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+import pytest
+from playwright.sync_api import Browser, Page, expect
+
+from swarmsim.tools.play.classroom import Classroom, extension
+from swarmsim.tools.play.lessons import lesson_files, load_lesson
+from tests.tools.play.serving import served
+from .driver import PHONE, chromium, tab
+
+pytestmark = pytest.mark.slow
+
+FILES = lesson_files()
+START = "openClassroom(LESSONS, httpTransport('api')).then((room) => { window.page = room.page; });"
+FIRST_STEP = '{"op": "lesson", "name": "01-elections", "step": 0}'
+
+
+@pytest.fixture(scope="module")
+def started() -> Iterator[Browser]:
+    with chromium() as browser:
+        yield browser
+
+
+class Student:
+    def __init__(self, page: Page) -> None:
+        self.page = page
+
+    def idle(self) -> None:
+        self.page.locator("#panel[aria-busy=false]").wait_for(state="attached")
+        self.page.evaluate("page.queue.then(() => page.queue).then(() => null)")
+
+    def press(self, label: str) -> None:
+        self.page.get_by_role("button", name=label, exact=True).click()
+        self.idle()
+
+    def choose(self, thing: str, *items: str) -> None:
+        """Open the menu of a node or a service."""
+        for item in items:
+            self.page.locator(f"#picture [aria-label^='{thing}']").first.press("Enter")
+            self.page.get_by_role("menuitem", name=item, exact=True).click()
+            self.idle()
+
+    def form(self, verb: str, target: str, **fields: str) -> None:
+        self.press("More…")
+        self.page.select_option("#verb", verb)
+        for name, text in {verb: target, **fields}.items():
+            field = self.page.locator(f"dialog [name={name}]")
+            field.select_option(text) if field.evaluate("one => one.tagName") == "SELECT" else field.fill(text)
+        self.press("Apply")
+        expect(self.page.locator("dialog")).to_be_hidden()
+
+    def propose(self, value: str) -> None:
+        self.page.fill("#value", value)
+        self.press("Propose")
+
+    def wait(self, seconds: float) -> None:
+        play = "(by) => { page.setSpeed(by * 2); return page.playUntil(page.time + by * 1e6); }"
+        assert self.page.evaluate(play, seconds)
+        self.idle()
+
+    def watch(self) -> None:
+        self.page.locator(".choice, #lesson-next").first.click()
+        expect(self.page.locator(".result-text")).not_to_be_empty()
+
+    def reload(self) -> None:
+        """As on the static site, the simulator forgets its run."""
+        self.page.route("**/api", lambda route: route.continue_(post_data=FIRST_STEP), times=1)
+        self.page.reload()
+        self.idle()
+
+    def passes(self) -> bool:
+        self.press("Check")
+        verdict = self.page.locator(".result-text b").first
+        expect(verdict).to_have_text(re.compile("Challenge passed|Not yet"))
+        return verdict.inner_text() == "Challenge passed"
+
+
+@contextmanager
+def student(started: Browser, name: str, address: str = "", **settings: Any) -> Iterator[Student]:
+    file = FILES.get(name, name)
+    lesson = load_lesson(file)
+    page_code = extension([lesson], START)
+    settings = {"reduced_motion": "reduce", **settings}
+    with served(Classroom({lesson.name: file}), page_code) as root, tab(started, root + address, **settings) as page:
+        one = Student(page)
+        one.idle()
+        yield one
+
+
+def elect(s: Student, right: bool) -> None:
+    if right:
+        s.form("partition", "m3", peers="m1, m2")
+    s.choose("m3", "Time out now")
+
+
+def commit(s: Student, right: bool) -> None:
+    s.propose("x=5")
+    for name in ["m4"] if right else ["m4", "m5"]:
+        s.choose(name, "Restart")
+
+
+def lose_an_entry(s: Student, right: bool) -> None:
+    if not right:
+        s.propose("x=9")
+        s.wait(0.1)
+    s.choose("m1", "Cut off from all others")
+    if right:
+        s.propose("x=9")
+    s.wait(0.5)
+    s.choose("m1", "Reconnect")
+
+
+def break_raft(s: Student, right: bool) -> None:
+    s.choose("s3", "Cut off from all others")
+    if right:
+        s.propose("x=1")
+    s.wait(0.1)
+    s.choose("s3", "Reconnect", "Time out now")
+
+
+def survive(s: Student, right: bool) -> None:
+    for name in ["w1", "w2"] if right else ["w1"]:
+        s.choose(name, "Promote to manager")
+    s.wait(5)
+    s.choose("m1", "Crash")
+
+
+def rescue(s: Student, right: bool) -> None:
+    s.form("activate", "w3")
+    s.form("label", "w3" if right else "w1", labels="disk=ssd")
+
+
+def rebalance(s: Student, right: bool) -> None:
+    for replicas in ("8" if right else "4", "6"):
+        s.form("scale", "web", replicas=replicas)
+        s.wait(5)
+
+
+def update(s: Student, right: bool) -> None:
+    s.form("update", "api", image="api:2", order="start-first" if right else "stop-first")
+
+
+def disagree(s: Student, right: bool) -> None:
+    s.form("partition", "w1", **({"port": "7946"} if right else {}))
+
+
+def recover(s: Student, right: bool) -> None:
+    s.form("init_swarm", "m3", force_new_cluster="true")
+    s.wait(5)
+    for name in ["w1", "w3"] if right else ["w1"]:
+        s.choose(name, "Promote to manager")
+    s.form("scale", "web", replicas="8")
+
+
+def save_an_entry(s: Student, right: bool) -> None:
+    s.choose("s1", "Restart")
+    s.choose("s1" if right else "s2", "Time out now")
+    if not right:
+        s.form("partition", "s1")
+
+
+def forget_the_log(s: Student, right: bool) -> None:
+    for item in ("Crash", "Restart"):
+        for name in ["s1", "s2", "s3"] if right else ["s3"]:
+            s.choose(name, item)
+
+
+def force_a_snapshot(s: Student, right: bool) -> None:
+    s.choose("s2", "Crash")
+    for value in range(3 if right else 1):
+        s.propose(f"x={value}")
+    s.wait(0.05)
+    s.choose("s2", "Restart")
+
+
+def replace_a_server(s: Student, right: bool) -> None:
+    if right:
+        s.choose("s3", "Remove from the members")
+        s.wait(0.08)
+    s.choose("s4", "Add to the members")
+
+
+def read_the_past(s: Student, right: bool) -> None:
+    s.choose("s3", "Time out now")
+    s.wait(0.07)
+    s.choose("s3", "Cut off from all others")
+    s.choose("s1", "Time out now")
+    if right:
+        s.wait(0.05)
+        s.propose("x=1")
+        s.wait(0.05)
+    s.choose("s3", "Read from it")
+
+
+ATTEMPTS: list[Callable[[Student, bool], None]] = [
+    *(elect, commit, lose_an_entry, break_raft, survive),
+    *(rescue, rebalance, update, disagree, recover),
+    *(save_an_entry, forget_the_log, force_a_snapshot, replace_a_server, read_the_past),
+]
+
+
+#: By lesson and step: the texts of all elements of the picture that match a selector, at the end of the step.
+SHOWN: dict[tuple[str, int], dict[str, list[str]]] = {
+    ("01-elections", 0): {".logs, .term": [], "#captions p:last-child": ["m1 has a majority"]},
+    ("03-partitions", 3): {".client.waiting": ["x=2"], ".client.answered": ["x=3"], "td.data": ["1", "1", *"333"]},
+    ("04-raft-rules", 4): {".entry .flag s": ["x=1"] * 4, ".violation": ["safety is violated"]},
+    ("04-raft-rules", 5): {".flag, .violation": []},
+    ("06-five-stages", 4): {".chip .detail": ["10.0.0.", "on w1", "10.0.0.", "on w2"]},
+    ("07-reconciliation", 2): {".node.off .countdown.overdue": ["down in"]},
+    ("09-gossip", 4): {".lost-requests.bad": ["Requests lost so far"]},
+    ("10-lost-quorum", 2): {".quorum-card.lost": ["No quorum"]},
+    ("11-log-repair", 5): {"td.data": ["x=3", "x=4", "x=4"]},
+    ("12-persistence", 3): {".server.leader": ["s1", "s2"]},
+    ("13-snapshots", 3): {"td.data": ["x=5y=2"] * 3},
+    ("14-membership-changes", 1): {".server.outside": ["s5"], "td.members": ["s1 s2 s3 s4"] * 4 + ["–"]},
+    ("15-reads", 3): {".client.answered": ["x=2✓ done", "read✓ x=1"]},
+}
+
+
+@pytest.mark.parametrize(("name", "attempt"), list(zip(FILES, ATTEMPTS, strict=True)), ids=list(FILES))
+def test_a_lesson_can_be_played_and_only_a_solution_passes(
+    started: Browser, name: str, attempt: Callable[[Student, bool], None]
+) -> None:
+    fits = "[...document.querySelectorAll('.lesson .body, #picture')].every((e) => e.scrollHeight <= e.clientHeight)"
+    with student(started, name) as s:
+        for step in load_lesson(FILES[name]).steps:
+            expect(s.page.locator(".lesson h2")).to_have_text(step.keys.title)
+            expect(s.page.locator(".result-text")).to_be_empty()
+            assert s.page.evaluate("page.time") == step.start
+            (s.page.locator(".choice").last if step.keys.ask else s.page.locator("#lesson-next")).click()
+            expect(s.page.locator(".result-text")).not_to_be_empty()
+            assert s.page.evaluate("page.time") == step.keys.until
+            assert s.page.evaluate(fits), f"`{step.keys.title}` needs scrolling on a laptop"
+            presented = f"page.present(true); page.redraw(); {{ const fits = {fits}; page.present(false); fits; }}"
+            assert s.page.evaluate(presented), f"`{step.keys.title}` needs scrolling in a presentation"
+            for selector, texts in SHOWN.get((name, step.number), {}).items():
+                expect(s.page.locator("#stage").locator(selector)).to_have_count(len(texts))
+                expect(s.page.locator("#stage").locator(selector)).to_contain_text(texts)
+            s.page.click("#lesson-next")
+            s.idle()
+
+        assert not s.passes()
+        expect(s.page.locator(".goals .seen").first).to_contain_text("Seen: ")
+        s.press("Start over")
+        attempt(s, False)
+        assert not s.passes()
+        s.press("Start over")
+        attempt(s, True)
+        assert s.passes()
+
+
+def test_the_story_does_not_go_on_before_a_prediction(started: Browser) -> None:
+    with student(started, "01-elections", "#lesson=01-elections&step=2", reduced_motion="no-preference") as s:
+        s.page.click("#play")
+        expect(s.page.locator("#notice")).to_contain_text("Make a prediction first")
+        assert s.page.evaluate("page.time") == 190_000
+
+        chosen = "(question) => { question.querySelectorAll('.choice')[1].click(); return question.textContent; }"
+        assert "You predict: " in s.page.eval_on_selector(".question", chosen)
+        expect(s.page.locator(".question")).to_contain_text("✗ You predicted")
+        assert s.page.evaluate("[page.time, page.playing]") == [300_000, False]
+
+
+def test_watching_the_solution_does_not_count_as_passing(started: Browser) -> None:
+    with student(started, "01-elections", "#lesson=01-elections&step=challenge", viewport=PHONE) as s:
+        assert not s.passes()
+        s.press("Show a solution")
+
+        expect(s.page.locator(".goals .good")).to_have_count(2)
+        expect(s.page.locator(".steps .done")).to_have_count(0)
+        assert s.page.evaluate("document.documentElement.scrollWidth <= innerWidth")
+
+
+def test_answers_and_actions_outlast_a_reload_and_back_returns_to_the_previous_step(started: Browser) -> None:
+    with student(started, "01-elections", "#lesson=01-elections&step=2") as s:
+        s.watch()
+        s.press("Challenge: Elect m3")
+        elect(s, True)
+
+        s.reload()
+        expect(s.page.locator("#done li")).to_have_count(2)
+        assert s.passes()
+
+        s.page.go_back()
+        expect(s.page.locator(".lesson h2")).to_have_text("The leader crashes")
+        expect(s.page.locator(".question")).to_contain_text("✓ Right")
+        s.press("Lessons")
+        s.press("Forget my predictions")
+        expect(s.page.locator(".choice")).to_have_count(3)
+
+
+def test_the_playground_keeps_its_rules_and_actions_over_a_reload(started: Browser) -> None:
+    with student(started, "01-elections", "#play=raft") as s:
+        s.press("Rules")
+        expect(s.page.locator("[value=pre-vote]")).not_to_be_checked()
+        s.page.check("[value=pre-vote]")
+        s.press("Apply")
+        s.choose("m2", "Crash")
+
+        s.reload()
+
+        expect(s.page.locator(".server.down")).to_have_count(1)
+        s.press("Rules")
+        expect(s.page.locator("[value=pre-vote]")).to_be_checked()
+
+
+def test_aligned_timers_split_the_vote_although_heartbeats_were_on_their_way(started: Browser) -> None:
+    with student(started, "01-elections", "#play=raft") as s:
+        s.page.get_by_role("button", name="Share…").wait_for()
+        s.wait(0.053)
+        s.choose("m1", "Crash")
+        s.press("Align timers")
+        expect(s.page.locator("#done li")).to_have_count(2)
+
+        s.page.click("#leap-next")
+
+        expect(s.page.locator("#explanation")).to_contain_text("m2, m3, m4 and m5 are candidates")
+
+
+def test_a_teachers_lesson_has_lists_links_highlights_and_feedback(started: Browser, tmp_path: Path) -> None:
+    text = "See *this* and [that](https://example.org), not [me](javascript:x) or 2 * 3 * 4:\\n- one\\n- <b>two</b>"
+    step = f'title: T, text: "{text}", until: 1s, result: R, highlight: [{{index: 2, node: m2}}]'
+    step += ", ask: Q, choices: [a, b], answer: 2, feedback: {1: Not a.}"
+    file = tmp_path / "own.yaml"
+    lesson = f"x-lesson: {{title: T, summary: S, view: raft, steps: [{{{step}}}]}}"
+    file.write_text(f"cluster: {{managers: 3, only: raft}}\n{lesson}\n", encoding="utf-8")
+    with student(started, str(file)) as s:
+        s.watch()
+
+        expect(s.page.locator(".text :is(em, a, li)")).to_have_text(["this", "that", "one", "<b>two</b>"])
+        expect(s.page.locator(".highlighted")).to_have_attribute("data-pick", "entry m2 2")
+        expect(s.page.locator(".feedback")).to_have_text("Not a.")
+        expect(s.page.locator("#lesson-next")).to_have_text("To the playground")
+
+
+def test_a_shared_link_repeats_the_run_and_a_truncated_one_is_reported(started: Browser) -> None:
+    with student(started, "01-elections", "#play=raft") as s:
+        s.page.get_by_role("button", name="Share…").wait_for()
+        s.choose("m2", "Crash")
+        s.press("Share…")
+        link = s.page.get_by_label("Link", exact=True).input_value()
+
+        with tab(started, link, reduced_motion="reduce") as other:
+            other.get_by_role("button", name="Scenario…").click()
+            expect(other.locator("textarea")).to_have_value(re.compile("crash: m2"))
+        with tab(started, link[:-8]) as other:
+            expect(other.locator("#notice")).to_contain_text("This link is incomplete")
+
+
+def test_a_refused_scenario_stays_in_the_editor(started: Browser) -> None:
+    text = "cluster: {managers: 1}\ncomponents: [this:Anything]  # <b>ü</b>\n"
+    encoded = base64.urlsafe_b64encode(text.encode()).decode().rstrip("=")
+    with student(started, "01-elections", f"#length={len(encoded)}&scenario={encoded}") as s:
+        expect(s.page.locator("dialog .error")).to_contain_text("line 2: `components` loads Python code")
+        expect(s.page.locator("textarea")).to_have_value(text)
+
+        s.page.fill("textarea", "cluster: {managers: none}")
+        s.press("Run")
+        expect(s.page.locator("dialog .error")).to_contain_text("line 1: ")
+        s.press("Close")
+        s.press("Scenario…")
+        expect(s.page.locator("textarea")).to_have_value("cluster: {managers: none}")
+
+
+def test_typed_scenarios_outlast_examples_links_and_reloads(started: Browser) -> None:
+    first, second = "cluster: {managers: 2}  # <b>mine</b>", "cluster: ["
+    with student(started, "07-reconciliation", "#play=swarm") as s:
+        editor = s.page.locator("#scenario")
+        for text in (first, second):
+            s.press("Scenario…")
+            expect(editor).to_have_value(re.compile("nginx"))
+            editor.fill(text)
+            s.page.locator("#notice").evaluate("old => old.replaceChildren()")  # so that the new notice is awaited
+            s.page.get_by_role("button", name="A swarm").click()
+            expect(s.page.locator("#notice")).to_contain_text("What you typed is kept")
+
+        s.page.evaluate("location.hash = '#length=4&scenario=eDog'")
+        expect(editor).to_have_value("x: ")
+        s.page.reload()
+        expect(s.page.locator("dialog .error")).to_contain_text("cannot be run")
+
+        for text in (first, second):
+            s.page.get_by_role("button", name=text).click()
+            expect(editor).to_have_value(text)

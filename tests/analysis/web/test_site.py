@@ -1,0 +1,164 @@
+"""`swarmsim site`: the build, and the built site in Chromium."""
+
+from __future__ import annotations
+
+import re
+import threading
+from collections.abc import Iterator
+from functools import partial
+from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import Browser, expect
+
+import swarmsim
+from swarmsim.cli import app
+from swarmsim.scenario.shipped import FOLDER
+from swarmsim.tools.play import site
+from .driver import chromium, tab
+
+STACK = """\
+services:
+  web: {image: "web:${TAG:?set the tag}"}
+"""
+
+
+def test_the_site_has_the_versions_that_are_tested() -> None:
+    assert set(site.PACKAGES) <= set((FOLDER / "constraints.txt").read_text(encoding="utf-8").split())
+
+
+def test_a_folder_with_other_files_is_left_alone(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    (tmp_path / "index.html").write_text("mine", encoding="utf-8")
+
+    assert app.main(["site", str(tmp_path)]) == 2
+    assert "is not empty" in capsys.readouterr().err
+    assert [path.read_text(encoding="utf-8") for path in tmp_path.iterdir()] == ["mine"]
+
+
+def test_without_npm_nothing_is_written(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setenv("PATH", str(tmp_path))
+
+    assert (
+        app.main(["site", str(tmp_path / "site"), "--lessons", str(FOLDER / "scenarios/lessons/01-elections.yaml")])
+        == 2
+    )
+    assert "needs Node.js and npm" in capsys.readouterr().err
+    assert not list(tmp_path.iterdir())
+
+
+def test_a_rebuild_replaces_only_the_files_of_the_site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(site, "_build_runtime", lambda *_: {})
+    command = ["site", str(tmp_path), "--lessons", str(FOLDER / "scenarios/lessons/01-elections.yaml")]
+    assert app.main(command) == 0
+    page = (tmp_path / "index.html").read_bytes()
+    (tmp_path / "index.html").write_bytes(b"outdated")
+    (tmp_path / "CNAME").write_bytes(b"mine")
+
+    assert app.main(command) == 0
+
+    assert ((tmp_path / "index.html").read_bytes(), (tmp_path / "CNAME").read_bytes()) == (page, b"mine")
+
+
+class Quiet(SimpleHTTPRequestHandler):
+    def log_message(self, *_: object) -> None:
+        pass
+
+
+@pytest.fixture(scope="module")
+def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
+    """A real build, served from a subfolder."""
+    root = tmp_path_factory.mktemp("host")
+    assert app.main(["site", str(root / "course")]) == 0
+    with ThreadingHTTPServer(("127.0.0.1", 0), partial(Quiet, directory=root)) as server:
+        threading.Thread(target=server.serve_forever).start()
+        yield f"http://127.0.0.1:{server.server_port}/course/"
+        server.shutdown()
+
+
+@pytest.fixture(scope="module")
+def started() -> Iterator[Browser]:
+    with chromium() as browser:
+        yield browser
+
+
+@pytest.mark.slow
+def test_the_site_plays_a_lesson_and_has_the_digest_of_cpython(address: str, started: Browser, tmp_path: Path) -> None:
+    requested: list[str] = []
+    with tab(started, "about:blank", reduced_motion="reduce") as page:
+        page.context.on("request", lambda request: requested.append(request.url))
+        page.goto(f"{address}#lesson=07-reconciliation")
+        page.locator(".choice").first.click()
+        page.locator(".result-text p").first.wait_for()
+        page.get_by_role("button", name="Challenge:").click()
+        for label in ("Check", "Show a solution"):
+            page.get_by_role("button", name=label, exact=True).click()
+        page.locator(".goals .good").nth(1).wait_for()
+
+        page.get_by_role("button", name="Playground").click()
+        page.get_by_role("button", name="A swarm").click()
+        page.get_by_role("button", name="Scenario…").click()
+        page.fill("textarea", (FOLDER / "scenarios/worker-crash.yaml").read_text(encoding="utf-8") + "seed: 7\n")
+        page.get_by_role("button", name="Run", exact=True).click()
+        page.locator("dialog").wait_for(state="hidden")
+        page.select_option("#speed", "50")
+        page.click("#play")
+        page.locator("#now", has_text=re.compile(r"^([6-9]\d|\d{3,})\.")).wait_for()
+        page.click("#save")
+        saved, told = page.locator("dialog pre").inner_text(), page.locator("dialog").inner_text()
+
+    (tmp_path / "saved.yaml").write_text(saved, encoding="utf-8")
+    result = swarmsim.run(tmp_path / "saved.yaml")
+    assert (result.seed, result.ended_at >= 60_000_000) == (7, True)
+    assert f"with the digest {result.digest[:12]}" in told
+    assert f"{address}pyodide/pyodide.asm.wasm" in requested
+    assert [url for url in requested if not url.startswith(address)] == []
+
+
+@pytest.mark.slow
+def test_the_first_lesson_appears_without_python(address: str, started: Browser) -> None:
+    with tab(started, "about:blank") as page:
+        page.route("**/worker.js", lambda route: route.fulfill(body="", content_type="text/javascript"))
+        page.goto(address)
+
+        expect(page.locator("#picture")).to_contain_text("follower")
+        expect(page.locator(".lesson h2")).to_have_text("Five servers and no leader")
+        expect(page.locator("#loading")).to_have_text("Starting the simulator…")
+
+
+@pytest.mark.slow
+def test_a_pasted_stack_gets_the_report_of_the_command(
+    address: str, started: Browser, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    Path("stack.yml").write_text(STACK, encoding="utf-8")
+    app.main(["survive", "stack.yml", "--stand-in", "--seeds", "1", "--env", "TAG=2", "--jobs", "1"])
+    printed = capsys.readouterr().out
+
+    with tab(started, f"{address}survive.html") as page:
+        page.fill("#stack", STACK)
+        page.click("#run")
+        page.locator("#error", has_text=re.compile("stack.yml:2: .*set the tag")).wait_for()
+        expect(page.locator("#stack")).to_have_value(STACK)
+
+        page.get_by_role("button", name="Use an example").click()
+        page.reload()
+        expect(page.locator("#stack")).to_have_value(STACK)
+
+        page.get_by_text("Cluster size and variables").click()
+        page.fill("#variables", "TAG=2")
+        page.click("#run")
+        shown = page.locator("#report pre").text_content() or ""
+        expect(page.locator("#report table").first).to_contain_text("only one replica")
+        with page.expect_popup() as opened:
+            page.get_by_role("link", name="Play the worst run").click()
+        expect(opened.value.locator("#picture .service")).to_contain_text("web")
+
+    def comparable(text: str) -> list[str]:
+        """Without the time taken, and in any order of the options in the command."""
+        return [" ".join(sorted(line.split())) for line in re.sub(r"runs in [\d.]+ s", "", text).strip().splitlines()]
+
+    assert "only one replica" in shown
+    assert comparable(shown) == comparable(printed)

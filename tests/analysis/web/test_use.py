@@ -1,0 +1,276 @@
+"""What a reader does with the page, in a browser: follow a link, use the keys, search, ask why."""
+
+from __future__ import annotations
+
+import json
+import re
+from itertools import combinations
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import swarmsim
+from swarmsim.analysis.report.chain import chain as causal_chain
+from swarmsim.analysis.web import page_of_trace
+from swarmsim.analysis.web.data import run_data
+from swarmsim.analysis.web.html import SHARED_MODULES
+from swarmsim.trace.events import BecameLeader, ContainerStarted, FaultStarted
+from swarmsim.trace.reader import read_trace
+from .browser import driven, evaluated, opened
+
+pytestmark = pytest.mark.slow
+
+ROOT = Path(__file__).parents[3]
+WORKER_CRASH = str(ROOT / "scenarios" / "worker-crash.yaml")
+
+#: How a person's keys arrive, and what the page then shows.
+TOOLS = """
+const byId = (id) => document.getElementById(id);
+const press = (key, more = {}) => {
+  document.body.dispatchEvent(new KeyboardEvent("keydown", { key, bubbles: true, ...more }));
+};
+const line = () => document.querySelector("#story tr[aria-current] a").textContent;
+const why = () => [...document.querySelectorAll("#why a")].map((link) => link.textContent);
+"""
+
+#: Lanes that are 600 pixels wide, and in `texts` what is written on them: the words, where they begin and end, how low.
+LANES = """
+const texts = [];
+CanvasRenderingContext2D.prototype.fillText = function (text, x, y) {
+  texts.push({ text, from: x, until: x + this.measureText(text).width, y });
+};
+const lanes = new Lanes(make("canvas"), new Model(data), () => {});
+lanes.draw();
+"""
+
+LATE = """
+cluster: {managers: 1, workers: 1}
+services: {web: {image: nginx}}
+timeline:
+  - {at: 20s, join: late, as: worker}
+  - {at: 40s, update: web, image: "registry.example.org/a/path/that/goes/on/and/on/and/on/as/long/as/the/lanes:1.2.3"}
+  - {at: 58s, scale: web, replicas: 3, via: w1, refused: not a swarm manager}
+duration: 60s
+"""
+
+
+def drawn(code: str, folder: Path) -> Any:
+    """What `code` says of the lanes of a run in which a node joins late."""
+    file = folder / "late.yaml"
+    file.write_text(LATE, encoding="utf-8")
+    return json.loads(evaluated(LANES + code, SHARED_MODULES, folder, run_data(swarmsim.run(file).history)))
+
+
+def test_a_link_to_an_event_opens_its_moment_with_the_causes_back_to_the_fault(tmp_path: Path) -> None:
+    result = swarmsim.run(WORKER_CRASH)
+    last = list(result.trace.of(ContainerStarted))[-1]
+    page = tmp_path / "run.html"
+    page.write_text(result.html(), encoding="utf-8")
+
+    shown = opened(page, tmp_path, f"#e={last.seq}")
+
+    causes = re.search(r'<ol id="why" class="events">(.*?)</ol>', shown, re.DOTALL)
+    assert causes
+    chain = [int(seq) for seq in re.findall(r'href="#e=(\d+)"', causes[1])]
+    assert [seq for seq in chain if seq not in result.history.pipeline.via.values()] == [
+        r.seq for r in result.trace.chain(last.seq)
+    ]
+    assert type(result.trace[chain[-1]].event) is FaultStarted
+    assert f'<output id="now">{last.at / 1e6:.3f} s</output>' in shown
+
+
+def test_the_browser_shows_the_same_chain_as_why(tmp_path: Path) -> None:
+    """With the dispatcher's message, the election timeout and the effect of the partition."""
+    result = swarmsim.run(str(ROOT / "scenarios" / "partition-leader.yaml"))
+    seqs = [recorded.seq for recorded in result.trace.of(BecameLeader, ContainerStarted, FaultStarted)]
+    code = f"const model = new Model(data); say(JSON.stringify({seqs}.map((seq) => model.chain(seq))));"
+
+    chains = json.loads(evaluated(code, ("model.js",), tmp_path, run_data(result.history)))
+
+    shown = [[link["text"] for link in links] for links in chains]
+    assert shown == [[link.text.replace(".0 s", " s") for link in causal_chain(result.history, seq)] for seq in seqs]
+    assert all(word in str(shown) for word in ("election timeout", "keep the quorum", "the dispatcher sends"))
+
+
+def test_a_click_on_a_task_shows_its_way_through_the_stages(tmp_path: Path) -> None:
+    code = """
+const texts = (selector) => [...document.querySelectorAll(selector)].map((one) => one.textContent);
+press("End");
+[...document.querySelectorAll(".chip")].find((chip) => chip.textContent === "web.2").click();
+say(texts("#pipeline h3")[0].split(" ")[0]); say([...new Set(texts("#pipeline td:nth-child(2)"))]);
+document.querySelectorAll("#pipeline a")[3].click();
+say(why()[0]);
+press("3"); say(texts(".step a").length); say(texts(".stage.busy h3"));
+"""
+
+    said = driven(swarmsim.run(WORKER_CRASH).html(), TOOLS + code, tmp_path).split("|")
+
+    assert said == [
+        "web.2",
+        "API,orchestrator,allocator,scheduler,dispatcher,agent",
+        "the allocator moves web.2 from NEW to PENDING",
+        "3",
+        "3\u00a0allocator",
+    ]
+
+
+def test_a_closed_gossip_port_leaves_the_links_of_raft_whole(tmp_path: Path) -> None:
+    code = """
+say(JSON.stringify([250, 400].map((time) => {
+  byId("time").value = time * 1e6;
+  byId("time").dispatchEvent(new Event("input"));
+  press("1");
+  const crosses = document.querySelectorAll(".cross").length;
+  press("4");
+  const row = [...document.querySelectorAll(".beliefs tr")].find((one) => one.cells[0].textContent === "m3");
+  return [crosses, [...row.querySelectorAll("th, td > span")].map((one) => one.textContent)];
+})));
+"""
+    result = swarmsim.run(str(ROOT / "scenarios" / "identity" / "three-detectors.yaml"))
+
+    gossip_closed, raft_closed = json.loads(driven(result.html(), TOOLS + code, tmp_path))
+
+    assert gossip_closed[0] == 0
+    assert gossip_closed[1][2:4] == ["Reachable", "READY"]
+    assert gossip_closed[1][4].startswith("dead ")
+    assert raft_closed == [2, ["m3", "on", "Unreachable", "DOWN", "alive"]]
+
+
+def test_the_keyboard_suffices(tmp_path: Path) -> None:
+    code = """
+press("Home"); say(byId("now").textContent);
+press("ArrowRight", { shiftKey: true }); press("ArrowRight", { shiftKey: true }); say(line());
+press("ArrowRight"); say(why()[0]);
+press("ArrowLeft"); say(why()[0]);
+press("ArrowLeft", { shiftKey: true }); say(line());
+press("/"); say(document.activeElement.id);
+press("End"); say(byId("now").textContent);
+press(" "); say(byId("play").textContent);
+press(" "); say(byId("play").textContent);
+"""
+
+    said = driven(swarmsim.run(WORKER_CRASH).html(), TOOLS + code, tmp_path).split("|")
+
+    assert said == [
+        "0.000 s",
+        "! crash w1 for 30 s: power off; web 10/12",
+        "w1 goes down (power)",
+        "a fault starts: crash w1 (power off) for 30 s",
+        "steady: web 12/12",
+        "search",
+        "60.000 s",
+        "Pause",
+        "Play",
+    ]
+
+
+def test_a_search_finds_events_and_a_click_on_a_manager_asks_why(tmp_path: Path) -> None:
+    code = """
+const search = byId("search");
+search.value = "w1 GOES down"; search.dispatchEvent(new Event("input")); say(byId("count").textContent);
+search.dispatchEvent(new KeyboardEvent("keydown", { key: "Enter" })); say(byId("now").textContent);
+press("End");
+press("1");
+document.querySelector(".ring .leader").dispatchEvent(new MouseEvent("click", { bubbles: true })); say(why()[0]);
+"""
+    result = swarmsim.run(str(ROOT / "scenarios" / "leader-crash.yaml"))
+    page = driven(result.html(), TOOLS + code.replace("w1", "m1"), tmp_path)
+
+    found, now, why = page.split("|")
+
+    assert found == f"1 of {len(result.trace)} events"
+    assert now == f"{result.history.entries.actions[-1].at / 1e6:.3f} s"
+    assert (
+        why == f"{result.history.nodes.leader.now} becomes leader in term {result.history.nodes.by_name['m2'].term.now}"
+    )
+
+
+def test_two_runs_stand_under_one_cursor(tmp_path: Path) -> None:
+    """Figure 8 of the Raft paper, and beside it the same with the rule that prevents it."""
+    scenario = swarmsim.load(str(ROOT / "scenarios" / "ablation" / "commit-own-term.yaml"))
+    broken = swarmsim.run(scenario).html()
+    scenario.switch([], ["commit-own-term"])
+    code = """
+window.location.hash = "#t=4.3";
+const file = { name: "other.html", text: async () => OTHER };
+Object.defineProperty(byId("file"), "files", { value: [file] });
+byId("file").dispatchEvent(new Event("change"));
+setTimeout(() => {
+  const applied = (id) => document.querySelectorAll(`#${id} td .committed`).length;
+  document.title = [byId("other-title").textContent, applied("picture"), applied("other-picture")].join("|");
+}, 500);
+""".replace("OTHER", json.dumps(swarmsim.run(scenario).html()).replace("<", "\\u003c"))
+
+    title, applied, applied_with_the_rule = driven(broken, TOOLS + code, tmp_path).split("|")
+
+    assert "FAIL · commit-own-term · seed 1" in title  # it expects the violation that the rule prevents
+    assert (int(applied), int(applied_with_the_rule)) == (1, 0)  # one server alone has committed index 2
+
+
+def test_names_that_are_markup_stay_text_in_all_tables(tmp_path: Path) -> None:
+    evil = "<img src=x onerror=alert(1)>"
+    trace = read_trace((line.replace("web", evil) for line in swarmsim.run(WORKER_CRASH).trace.lines()), "evil.jsonl")
+    page = tmp_path / "evil.html"
+    page.write_text(page_of_trace(trace, evil), encoding="utf-8")
+
+    shown = opened(page, tmp_path, "#t=24")
+
+    assert "<img" not in shown
+    assert shown.count("&lt;img src=x onerror=alert(1)&gt;.2") > 5
+
+
+def test_the_words_of_each_step_stand_within_the_lanes(tmp_path: Path) -> None:
+    code = "say(JSON.stringify([lanes.width, texts.filter(({ y }) => y < lanes.groups[0].y)]));"
+
+    width, texts = drawn(code, tmp_path)
+
+    said = [text["text"] for text in texts]
+    assert said[0] == "join late: as worker"
+    assert re.fullmatch(r"update web: image registry\.example\.org/a.*…", said[1])
+    assert said[2] == "scale web to 3 (refused)"
+    assert all(text["from"] >= 0 and text["until"] <= width for text in texts)
+
+
+def test_the_words_of_steps_that_follow_closely_are_shortened_and_do_not_overlap(tmp_path: Path) -> None:
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1, "workers": 6},
+        timeline=[{"at": f"{5 + 4 * i}s", "partition": f"w{i + 1}"} for i in range(6)],
+        duration="60s",
+    )
+    code = """
+texts.length = 0;
+lanes.kinds = ["node"];
+lanes.draw();
+say(JSON.stringify(texts.filter(({ y }) => y < lanes.groups[0].y)));
+"""
+
+    texts = json.loads(evaluated(LANES + code, SHARED_MODULES, tmp_path, run_data(swarmsim.run(scenario).history)))
+
+    assert len(texts) == 6
+    assert all(one["until"] <= later["from"] for one, later in combinations(texts, 2) if one["y"] == later["y"])
+
+
+def test_the_lane_of_a_node_begins_when_the_node_is_there(tmp_path: Path) -> None:
+    code = """
+const lane = lanes.groups.at(-1).lanes.find((one) => one.thing.name === "late");
+const inside = texts.filter(({ from, y }) => from > lanes.left && y > lane.y && y < lane.y + lane.height);
+say(JSON.stringify(inside.map(({ text, from }) => [text, lanes.timeAt(from) / 1e6])));
+"""
+
+    texts = drawn(code, tmp_path)
+
+    assert texts
+    assert all(at >= 20 for _, at in texts)
+
+
+def test_after_many_changes_within_a_pixel_a_lane_shows_the_last_value(tmp_path: Path) -> None:
+    code = """
+const burst = { times: Array.from({ length: 5000 }, (_, i) => 1e6 + i), at: (time) => time - 1e6 };
+say(JSON.stringify([...lanes.spans(0, burst)]));
+"""
+
+    spans = drawn(code, tmp_path)
+
+    assert len(spans) <= 3
+    assert spans[-1][2] == [4999]

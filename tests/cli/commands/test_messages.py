@@ -1,0 +1,178 @@
+"""Files work as people save them, or the error names the cause and says what to do."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+import swarmsim
+from .conftest import Command
+
+STACK = "services:\n  api:\n    image: api:${TAG}\n"
+
+
+@pytest.mark.parametrize(
+    ("line", "message"),
+    [
+        ("""validate tiny.yaml --set 'expect=[{leader_changes: "2"}]'""", "write 2 without quotes"),
+        ("""validate tiny.yaml --set 'seed="2"'""", "write 2 without quotes"),
+        ("validate tiny.yaml --set 'timeline=[{at: , crash: m1}]'", "is missing"),
+        ("inject crash w1 --for", "--for needs a value"),
+        ("inject crash w1 --torn --how", "--how needs a value"),
+        ("run app.yml --set services.api.replicas=4", "write --set services.api.deploy.replicas=4"),
+        ("run app.yml --set services.api.update_config.delay=1s", "services.api.deploy.update_config.delay=1s"),
+        ("import app.yml", "this is a stack file"),
+        ("import tiny.yaml", "this is a scenario"),
+        ("run empty --stack s", "the file is empty"),
+        ("validate no-value.yaml", "no-value.yaml:3: `running`: the value is missing"),
+    ],
+)
+def test_an_error_names_its_cause(command: Command, line: str, message: str) -> None:
+    Path("empty").touch()
+    Path("no-value.yaml").write_text(
+        "cluster: {managers: 1}\nexpect:\n- {service: a, running: }\nservices: {a: {image: a}}"
+    )
+
+    code, _, err = command(line)
+
+    assert (code, message in err) == (2, True), err
+
+
+@pytest.mark.parametrize(
+    ("data", "message"),
+    [
+        (b"A=1\nTAG=2 # stable\n", "(vars:2 sets TAG to `2 # stable`)"),
+        (b"A=1\nTAG=2\rB=3\r", "vars:2: `TAG=2` ends with a carriage return"),
+    ],
+)
+def test_a_mistake_in_an_env_file_is_shown_with_its_line(command: Command, data: bytes, message: str) -> None:
+    Path("s.yml").write_text(STACK)
+    Path("vars").write_bytes(data)
+
+    assert message in command("validate s.yml --env-file vars").err
+
+
+def test_an_env_file_is_not_blamed_for_a_variable_that_an_option_sets(command: Command) -> None:
+    Path("s.yml").write_text(STACK)
+
+    code, _, err = command("validate s.yml --env-file vars --env 'TAG=a b'")
+
+    assert (code, "vars" in err) == (2, False)
+
+
+@pytest.mark.parametrize("data", ["TAG=7\r\n".encode("utf-16"), b"\xef\xbb\xbfexport TAG='7'\r\n"])
+def test_an_env_file_is_read_as_shells_save_it(command: Command, data: bytes) -> None:
+    Path("vars").write_bytes(data)
+
+    assert swarmsim.load("needs-tag.yml", env_file="vars").data["env"] == {"TAG": "7"}
+
+
+def test_a_file_that_cannot_be_utf_16_is_refused_for_that_reason(command: Command) -> None:
+    Path("api.env").write_text("MODE=fast\n", encoding="utf-16")
+    Path("log").write_text('{"draws": 1, "explored": null}\n', encoding="utf-16")
+
+    assert "is UTF-16" in command("validate app.yml").err
+    assert "is UTF-16" in command("explore --log log").err
+
+
+def test_a_baseline_is_read_in_utf_16(command: Command) -> None:
+    command("test tiny.yaml -j1 --baseline b.json")
+    Path("b.json").write_text(Path("b.json").read_text(), encoding="utf-16")
+
+    code, out, _ = command("test tiny.yaml -j1 --baseline b.json")
+
+    assert (code, "b.json" in out) == (0, False)
+
+
+def test_nodes_takes_a_dump_that_is_larger_than_a_scenario_may_be(command: Command) -> None:
+    def node(name: str, role: str) -> dict[str, object]:
+        description = {"Hostname": name, "TLSInfo": {"TrustRoot": "x" * 600_000}}
+        return {"ID": name, "Spec": {"Role": role}, "Description": description, "Status": {"State": "ready"}}
+
+    Path("nodes.json").write_text(json.dumps([node("a", "manager"), node("b", "worker")]))
+
+    assert "OK, 1 manager, 1 worker" in command("validate app.yml --nodes nodes.json").out
+
+
+@pytest.mark.parametrize(
+    ("text", "message"),
+    [
+        ("services:\n  a: {image: a}\n  a.b: {image: a}\n", "s.yml:3: Docker refuses to create service s_a.b: name"),
+        (f"services:\n  {'a' * 62}: {{image: a}}\n", "63 characters or fewer"),
+        ("services:\n  a: {image: a, networks: [n.1]}\nnetworks:\n  n.1:\n", "s.yml:4: Docker refuses to create net"),
+        ("services:\n  a: {image: a, secrets: [k_]}\nsecrets:\n  k_: {file: key.pem}\n", "secret s_k_: invalid name"),
+        ("services:\n  a: {image: a, deploy: {resources: {limits: {memory: 1K}}}}\n", "invalid memory value"),
+    ],
+)
+def test_validate_reports_what_the_deployment_would_refuse(command: Command, text: str, message: str) -> None:
+    Path("s.yml").write_text(text)
+
+    code, _, err = command("validate s.yml")
+
+    assert (code, message in err) == (2, True), err
+    assert command("run s.yml -q").code == 1
+
+
+def test_label_and_node_take_a_list_of_nodes(command: Command) -> None:
+    listed = swarmsim.load("app.yml", label="w1,w3:zone=a", node="w1, w2:cpus=2")
+    single = swarmsim.load("app.yml", label=["w1:zone=a", "w3:zone=a"], node=["w1:cpus=2", "w2:cpus=2"])
+
+    assert listed.data == single.data
+
+
+@pytest.mark.parametrize(("name", "extra"), [("play", "play"), ("learn", "play"), ("serve", "serve")])
+def test_a_missing_extra_is_named_with_the_commands_for_pip_and_uv(
+    command: Command, monkeypatch: pytest.MonkeyPatch, name: str, extra: str
+) -> None:
+    for module in ("swarmsim.tools.play.server", "swarmsim.tools.serve.server"):
+        monkeypatch.setitem(sys.modules, module, None)
+
+    code, _, err = command(name)
+
+    assert (code, err.count(f"swarmsim[{extra}]'"), "pip install" in err, "uv tool" in err) == (2, 2, True, True)
+
+
+def test_a_data_frame_without_pandas_names_the_extra(command: Command, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(sys.modules, "pandas", None)
+
+    with pytest.raises(ModuleNotFoundError, match=r"swarmsim\[pandas\]"):
+        swarmsim.run("tiny.yaml").to_dataframe()
+
+
+def test_a_wrong_variable_is_blamed_instead_of_an_unrelated_setting(command: Command) -> None:
+    line = "run needs-tag.yml --set services.api.deploy.replicas"
+
+    variable, setting = command(f"{line}=2 --env 'TAG=a b'").err, command(f"{line}=many --env TAG=1").err
+
+    assert ("(--env sets TAG to `a b`)" in variable, "--set" in variable) == (True, False)
+    assert ("--set" in setting, "--env" in setting) == (True, False)
+
+
+def test_a_kind_of_failure_is_applied_with_a_warning_that_names_one_case(command: Command) -> None:
+    kind, case = (" ".join(command(f"run app.yml --out '' --failure {one}").out.split()) for one in ("gone", "gone:w1"))
+
+    assert "warning: --failure gone applies" in kind
+    assert "write gone:NODE, such as gone:w" in kind
+    assert "cases at once" not in case
+
+
+def test_the_command_that_repeats_a_piped_run_asks_for_the_same_input(command: Command) -> None:
+    line = [sys.executable, "-m", "swarmsim", "run", "-", "-q"]
+
+    piped = subprocess.run(line, input=Path("tiny.yaml").read_bytes(), capture_output=True, check=True)
+
+    assert "again: swarmsim run - --seed 1 (pipe the same input" in " ".join(piped.stdout.decode().split())
+    assert "pipe the same" not in command("run tiny.yaml -q").out
+
+
+@pytest.mark.slow
+def test_the_tables_of_survive_say_that_their_times_are_the_longest(command: Command) -> None:
+    out = command("survive app.yml --nodes hosts --failure gone --seeds 1 -j1 --all --markdown r.md").out
+
+    assert "longest time down or degraded" in out
+    assert "longest recovery time" in out
+    assert "Longest time down or degraded" in Path("r.md").read_text()

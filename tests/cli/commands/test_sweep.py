@@ -1,0 +1,251 @@
+"""`swarmsim sweep`: every value is that of a single run, however the work was divided, and no run is dropped."""
+
+from __future__ import annotations
+
+import csv
+import json
+import re
+import shlex
+import sys
+from collections.abc import Iterator
+from math import inf
+from pathlib import Path
+
+import pytest
+
+import swarmsim
+from swarmsim import run_grid
+from swarmsim.cli import app
+from swarmsim.components.modules import unload_user_modules
+from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.settings import Setting
+from swarmsim.tools.sweep.axes import Axis
+from swarmsim.tools.sweep.grid_results import SweepGrid, SweepRun, Variant
+from swarmsim.trace.events import ContainerStarted
+
+ROOT = Path(__file__).parents[3]
+SCENARIO = """\
+cluster: {managers: 3, workers: 1}
+services:
+  web: {image: web, ports: ["80:80"], deploy: {replicas: 4}}
+  db: {image: db, deploy: {placement: {constraints: [node.hostname == m1]}}}
+timeline: [{at: 5s, request: web, rate: 10/s, to: w1}, {at: 6s, crash: m1, for: 15s}]
+"""
+SWEEP = "sweep crash.yaml --figure '' --set services.web.deploy.replicas=4,8"
+
+
+@pytest.fixture(autouse=True)
+def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(sys, "path", [*sys.path])
+    Path("crash.yaml").write_text(SCENARIO)
+    yield
+    unload_user_modules()
+
+
+def main(command: str) -> int:
+    return app.main(shlex.split(command))
+
+
+def rows(file: str) -> list[dict[str, str]]:
+    return list(csv.DictReader(Path(file).read_text().splitlines()))
+
+
+def test_each_value_is_that_of_the_single_run_with_the_same_setting_and_seed() -> None:
+    assert main(f"{SWEEP} --seeds 1..2 -j 2 --csv runs.csv") == 0
+
+    assert len(rows("runs.csv")) == 4
+    for row in rows("runs.csv"):
+        Path("one.yaml").write_text(SCENARIO.replace("replicas: 4", f"replicas: {row['services.web.deploy.replicas']}"))
+        result = swarmsim.run("one.yaml", int(row["seed"]))
+        history, (client,) = result.history, result.history.clients
+        assert row["state"] == result.state
+        assert float(row["down"]) == history.downtime["db"].total_down / 1e6 > 15
+        assert float(row["degraded"]) == history.downtime["web"].total_degraded / 1e6 > 0
+        assert float(row["recovery"]) == history.longest_outage
+        assert float(row["leaderless"]) == (history.nodes.elected[-1] - 6_000_000) / 1e6
+        assert int(row["lost"]) == client.sent - max(client.counts.values()) > 0
+        assert int(row["starts"]) == len(list(result.trace.of(ContainerStarted)))
+        assert row["false-downs"] == "0"
+
+
+def test_a_resumed_sweep_gives_the_same_output_as_one_with_other_jobs(capsys: pytest.CaptureFixture[str]) -> None:
+    main(f"{SWEEP} --seeds 1..3 -j 2 --log log --json whole.json")
+    Path("log").write_text("\n".join(Path("log").read_text().splitlines()[:4])[:-9])  # two runs and a part of the third
+    capsys.readouterr()
+
+    assert main(f"{SWEEP} --seeds 1..3 -j 1 --log log --json resumed.json") == 0
+
+    assert "2 taken from log · 4 runs in" in capsys.readouterr().out
+    assert Path("resumed.json").read_text() == Path("whole.json").read_text()
+    assert main(f"{SWEEP},9 --seeds 1..3 --log log") == 2
+
+
+@pytest.mark.slow
+def test_runs_that_never_recover_are_counted_and_shown(capsys: pytest.CaptureFixture[str]) -> None:
+    assert main("sweep crash.yaml --set timeline.crash.for=15s,null --seeds 1..2 --json out.json --measure down") == 0
+
+    back, gone = json.loads(Path("out.json").read_text(), parse_constant=pytest.fail)["variants"]
+    assert (back["measures"]["down"]["never"], back["pass"]["not_recovered"]) == (0, 0)
+    assert (gone["measures"]["down"]["never"], gone["pass"]["not_recovered"]) == (2, 2)
+    assert gone["measures"]["down"]["median"]["value"] == "inf"
+    assert re.search(r"null +never ", capsys.readouterr().out)
+    assert "2 not" in Path("out/crash-sweep.svg").read_text()
+
+
+@pytest.mark.slow
+def test_the_command_of_a_row_repeats_its_worst_run(capsys: pytest.CaptureFixture[str]) -> None:
+    options = "--crash w1@40s+1s --set cluster.managers=5"
+    main(f"sweep crash.yaml {options} --figure '' --seeds 1..4 --measure leaderless --csv c")
+
+    worst = max(rows("c"), key=lambda row: float(row["leaderless"]))["seed"]
+    assert f"swarmsim run crash.yaml {options} --seed {worst}\n" in capsys.readouterr().out
+
+
+@pytest.mark.slow
+def test_a_function_of_the_user_is_a_measure_and_a_change_to_it_voids_the_log() -> None:
+    Path("mine.py").write_text("def twice(result):\n    return 2 * result.seed\ndef nothing(result):\n    pass\n")
+    command = "sweep crash.yaml --figure '' --seeds 3..4 --csv c --measure"
+
+    assert main(f"{command} mine:twice --log log") == 0
+    assert [row["twice"] for row in rows("c")] == ["6", "8"]
+    assert main(f"{command} mine:nothing") == 2
+    Path("mine.py").write_text("def twice(result):\n    return 0\n")
+    unload_user_modules()
+    assert main(f"{command} mine:twice --log log") == 2
+
+
+@pytest.mark.slow
+def test_python_gets_a_dataframe_and_can_limit_the_measures_to_one_service() -> None:
+    axes = {"without": [None, "restart-delay"], "timeline.crash.for": ["40s"]}
+
+    frame = run_grid(
+        swarmsim.load("crash.yaml"), axes, [1], measures=["down", "degraded"], service="web", jobs=2
+    ).to_dataframe()
+
+    assert list(frame["timeline.crash.for"]) == ["40s", "40s"]
+    assert list(frame["down"]) == [0, 0]
+    assert frame["degraded"][0] - frame["degraded"][1] == pytest.approx(5, abs=0.5)
+
+
+def test_no_loss_is_not_claimed_where_no_request_was_sent(capsys: pytest.CaptureFixture[str]) -> None:
+    main("sweep crash.yaml --figure '' --seeds 1 --set timeline.request=null")
+
+    out = capsys.readouterr().out
+    assert "No requests were sent" in out
+    assert "requests lost" not in out
+
+
+def test_a_partitioned_node_is_a_false_down_and_a_crashed_one_is_not() -> None:
+    timelines = [[{"at": "5s", verb: "w1", "for": "30s"}] for verb in ("crash", "partition")]
+
+    grid = run_grid("crash.yaml", {"timeline": timelines}, [1], measures=["false-downs"], jobs=1)
+
+    assert [run["false-downs"] for run in grid.runs()] == [0, 1]
+
+
+@pytest.mark.parametrize(
+    ("options", "said"),
+    [
+        ("--set cluster.managers=3,5,0", "(with --set cluster.managers=0)"),
+        ("--set cluster.workers=1..100 --set cluster.managers=1..99", "990,000 runs, about "),
+        ("--set cluster.workers=1..999999999999", "at most 1,000 variants"),
+        ("--set cluster.swarm.dispatcher_heartbeat=1s..5s", "add a step"),
+        ("--set seed=1,2", "write --seeds"),
+        ("--set cluster.managers=3 --set cluster.managers=5", "given twice"),
+        ("--measure dwon", "did you mean `down`"),
+        ("--service wbe", "there is no service `wbe`"),
+        ("--csv crash.yaml", "is not overwritten"),
+    ],
+)
+def test_a_mistake_is_reported_before_the_first_run(
+    options: str, said: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.delattr("swarmsim.tools.sweep.grid.Plan.run")
+
+    assert main(f"sweep crash.yaml {options}") == 2
+    assert said in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("text", "values"),
+    [
+        ("3, 5,3", ["3", "5"]),
+        ("1..3,10", ["1", "2", "3", "10"]),
+        ("0.1..0.3:0.1", ["0.1", "0.2", "0.3"]),
+        ("0%..25%:10%", ["0%", "10%", "20%"]),
+        ("0..10%:5%", ["0%", "5%", "10%"]),
+        ("0..1s:1s", ["0s", "1s"]),
+        ("500ms..1s:250ms", ["500ms", "750ms", "1s"]),
+        ("1ms..5ms,w1..w3", ["1ms..5ms", "w1..w3"]),
+        ("[a,b],{c: [1,2]},'d,e'", ["[a,b]", "{c: [1,2]}", "'d,e'"]),
+    ],
+)
+def test_an_axis_is_a_list_of_values_and_ranges(text: str, values: list[str]) -> None:
+    assert [one.text for one in Axis.parse(f"key={text}").settings()] == values
+
+
+@pytest.mark.parametrize("text", ["5..1", "1..5:0", "1s..5s:1", "1,,2"])
+def test_an_empty_or_mixed_range_is_refused(text: str) -> None:
+    with pytest.raises(SwarmsimError, match="--set key="):
+        Axis.parse(f"key={text}")
+
+
+def made_up(*settings: tuple[Setting, ...]) -> SweepGrid:
+    variants = [Variant(one, str) for one in settings]
+    for n, variant in enumerate(variants):
+        for seed in range(8):
+            variant.add(
+                SweepRun(
+                    RunSpec("a.yaml"), seed, variant=n, recovered=seed < 7, values=[n + seed], open_ended=[seed == 7]
+                )
+            )
+    return SweepGrid("made up", range(8), variants, ["down"])
+
+
+def test_csv_cells_are_never_formulas() -> None:
+    grid = made_up(*[(Setting("name", text),) for text in ("=cmd()", "@a", "-1+x", "a;+b", "-1")])
+
+    cells = [row[0] for row in csv.reader(grid.csv_lines())][1::8]
+
+    assert cells == ["'=cmd()", "'@a", "'-1+x", "a;'+b", "-1"]
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "form"),
+    [("1s,2s,1m", "x", "dashed"), ("1,2,3", "x,y", "dashed"), ("a,b,c", "x", "dots"), ("1,2,3", "x,y,z", "each cell")],
+)
+@pytest.mark.slow
+def test_the_form_of_the_figure_fits_the_axes(first: str, second: str, form: str) -> None:
+    grid = made_up(*[(Setting("a", a), Setting("b", b)) for a in first.split(",") for b in second.split(",")])
+
+    figure = grid.plot()
+
+    assert form in figure.get_supxlabel()
+    assert grid.rows["down"][0].worst == inf
+    assert sum("recovered" in text.get_text() for text in figure.axes[0].texts) == len(grid.variants)
+
+
+@pytest.mark.slow
+def test_the_figure_shows_the_pass_rate_if_nothing_else_differs() -> None:
+    grid = run_grid("commit-new-only", {"without": ["none", "commit-new-only"]}, [1], jobs=1)
+
+    (axes,) = grid.plot().axes
+
+    assert axes.get_title("left").startswith("pass rate")
+    assert [line.get_xdata()[0] for line in axes.lines if line.get_marker() == "D"] == [0, 100]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("study", ["heartbeat", "rolling-update", "placement"])
+def test_the_figure_of_a_study_is_what_its_command_draws(study: str, request: pytest.FixtureRequest) -> None:
+    Path("scenarios").symlink_to(ROOT / "scenarios")
+    page, figure = (ROOT / "docs/sweeps.md").read_text(encoding="utf-8"), f"{study}-sweep.svg"
+    (command,) = re.findall(rf"^swarmsim (sweep scenarios/studies/{study}.*)", page, re.MULTILINE)
+
+    assert main(f"{command} -j 1") == 0
+
+    if request.config.getoption("--rewrite"):
+        (ROOT / "docs" / figure).write_bytes(Path("out", figure).read_bytes())
+    assert (ROOT / "docs" / figure).read_bytes() == Path("out", figure).read_bytes(), "write it with pytest --rewrite"

@@ -1,0 +1,306 @@
+"""`--dask`: the same results as on this machine, from a cluster that the tests start here, also if a worker dies."""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures.process import BrokenProcessPool
+from pathlib import Path
+from xml.etree import ElementTree
+
+import dask
+import pytest
+from distributed import Client, LocalCluster
+
+from swarmsim.cli import app
+from swarmsim.components.modules import unload_user_modules
+from swarmsim.errors import SwarmsimError
+from swarmsim.runner.batch.processes import available_processors, on_dask, worker_pool
+from swarmsim.runner.batch.time_limit import limit_cpu_time
+from swarmsim.tools.explore.search import search
+
+LOOPBACK = {"host": "127.0.0.1", "scheduler_port": 0, "dashboard_address": "127.0.0.1:0"}
+SCENARIO = """\
+cluster: {managers: 3, workers: 2}
+services: {web: {image: "nginx:1.27", deploy: {replicas: 4}}}
+components: [deadly:Deadly]
+timeline: [{at: steady + 1s, crash: one of workers, for: 20s}]
+expect: [{service: web, running: 4, within: 16s, after: crash}]
+"""
+#: The first process that comes to its fourth run dies in it.
+DEADLY = """\
+import os, signal
+from swarmsim.components import BinPack
+
+class Deadly(BinPack):
+    runs = 0
+
+    def __new__(cls, *given, **named):
+        Deadly.runs += 1
+        if Deadly.runs == 4:
+            try:
+                open("died", "x").close()
+            except FileExistsError:
+                pass
+            else:
+                os.kill(os.getpid(), signal.SIGKILL)
+        return super().__new__(cls)
+"""
+
+
+@pytest.fixture(scope="module")
+def cluster() -> Iterator[LocalCluster]:
+    """A scheduler with two workers, on the loopback and any free port."""
+    with (
+        dask.config.set({"distributed.scheduler.allowed-failures": 1}),
+        LocalCluster(n_workers=2, threads_per_worker=1, **LOOPBACK) as started,
+    ):
+        yield started
+
+
+@pytest.fixture
+def address(cluster: LocalCluster) -> str:
+    """Of the scheduler, once it has both workers: the previous test may have killed one, which then restarts."""
+    with Client(cluster, set_as_default=False) as client:
+        client.wait_for_workers(2, timeout=120)
+    return str(cluster.scheduler_address)
+
+
+@pytest.fixture
+def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "crash.yaml").write_text(SCENARIO)
+    (tmp_path / "deadly.py").write_text(DEADLY)
+    (tmp_path / "shop.yml").write_text("services: {web: {image: nginx, deploy: {replicas: 2}}}")
+    return tmp_path
+
+
+def said(capsys: pytest.CaptureFixture[str]) -> str:
+    """Without the time that it took."""
+    return re.sub(r"in \d+\.\d s", "", capsys.readouterr().out)
+
+
+@pytest.mark.slow
+def test_of_the_runs_of_a_worker_that_dies_none_is_lost_and_none_counted_twice(
+    folder: Path, address: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    asked = ["test", "crash.yaml", "--seeds", "1..24", "--junit", "junit.xml"]
+
+    code = app.main([*asked, "--dask", address])
+
+    found = said(capsys)
+    assert (folder / "died").exists()
+    names = [case.get("name") for case in ElementTree.parse(folder / "junit.xml").iter("testcase")]
+    assert names == [f"seed {seed}" for seed in range(1, 25)]
+    assert app.main([*asked, "--jobs", "1"]) == code
+    assert said(capsys) == found
+    assert "24 runs" in found
+
+
+def test_survive_says_the_same_on_a_cluster(folder: Path, address: str, capsys: pytest.CaptureFixture[str]) -> None:
+    asked = ["survive", "shop.yml", "--failure", "gone", "--seeds", "1"]
+
+    assert app.main([*asked, "--dask", address]) == 0
+    found = said(capsys)
+
+    assert app.main([*asked, "--jobs", "1"]) == 0
+    assert said(capsys) == found
+
+
+def test_a_search_finds_the_same_on_a_cluster(folder: Path, address: str) -> None:
+    with on_dask(address):
+        assert available_processors() == 2
+        found = list(search(None, range(1, 6)))
+
+    assert found == list(search(None, range(1, 6), jobs=1))
+
+
+@pytest.mark.slow
+def test_a_run_that_kills_every_worker_is_told_and_the_others_go_on(folder: Path, address: str) -> None:
+    with on_dask(address), worker_pool(2) as pool:
+        deadly, good = pool.submit(_die), pool.submit(abs, -3)
+
+        assert good.result() == 3
+        with pytest.raises(BrokenProcessPool):
+            deadly.result()
+
+
+@pytest.mark.slow
+def test_the_command_stops_when_the_last_worker_is_gone(
+    folder: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """The only worker dies in its fourth run, and no nanny restarts it."""
+    monkeypatch.setattr("swarmsim.runner.batch.dask_pool.PATIENCE", 3)
+    with LocalCluster(n_workers=0, **LOOPBACK) as empty, Client(empty, set_as_default=False) as client:
+        address = empty.scheduler_address
+        options = ["--no-nanny", "--no-dashboard", "--nthreads", "1", "--host", "127.0.0.1"]
+        command = [sys.executable, "-m", "distributed.cli.dask_worker", address, *options]
+        with subprocess.Popen(command, stderr=subprocess.DEVNULL) as worker:
+            try:
+                client.wait_for_workers(1, timeout=120)
+                code = app.main(["test", "crash.yaml", "--seeds", "1..2000", "--dask", address])
+            finally:
+                worker.kill()
+
+    errors = capsys.readouterr().err
+    assert (code, (folder / "died").exists()) == (2, True)
+    assert errors.count("--dask: no worker is left; waiting 3 s for another") == 1
+    assert f"--dask: {address} has had no workers for 3 s; start some: dask worker {address}" in errors
+
+
+def _die() -> None:
+    os.kill(os.getpid(), signal.SIGKILL)
+
+
+def test_a_folder_that_a_worker_does_not_have_is_told(folder: Path, address: str) -> None:
+    with on_dask(address), worker_pool(1) as pool:
+        folder.rename(folder.with_name("moved"))
+
+        message = f"cannot use the folder {folder}: No such file or directory; make it available to the worker"
+        with pytest.raises(SwarmsimError, match=message):
+            pool.submit(abs, -1).result()
+
+
+def test_a_scheduler_that_does_not_answer_is_told(
+    folder: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr("swarmsim.runner.batch.dask_pool.PATIENCE", 0.5)
+    with socket.socket() as silent:
+        silent.bind(("127.0.0.1", 0))
+        address = f"tcp://127.0.0.1:{silent.getsockname()[1]}"
+
+        assert app.main(["test", "shop.yml", "--dask", address]) == 2
+
+    assert f"--dask: no scheduler at {address}: " in capsys.readouterr().err
+
+
+def test_the_cluster_decides_how_many_runs_go_on_at_once(
+    folder: Path, address: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert app.main(["test", "shop.yml", "--dask", address, "--jobs", "2"]) == 2
+
+    assert "--jobs cannot be used" in capsys.readouterr().err
+
+
+def test_a_run_that_does_not_end_is_given_up_on_a_worker_too(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A worker runs it in a thread."""
+    monkeypatch.setattr("swarmsim.runner.batch.time_limit.LIMIT", 0.1)
+    with ThreadPoolExecutor(1) as thread, pytest.raises(TimeoutError, match=r"not done after 0\.1 s"):
+        thread.submit(_never_done).result()
+
+
+def _never_done() -> None:
+    with limit_cpu_time():
+        while True:
+            pass
+
+
+def test_a_worker_with_another_version_is_told(address: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("swarmsim.runner.batch.dask_pool.program", lambda: "another")
+
+    with (
+        on_dask(address),
+        worker_pool(1) as pool,
+        pytest.raises(SwarmsimError, match="has a different version of swarmsim"),
+    ):
+        pool.submit(abs, -1).result()
+
+
+def test_a_worker_reads_a_component_again_that_has_changed(folder: Path, address: str) -> None:
+    asked = ["test", "crash.yaml", "--seeds", "1..4", "--dask", address]
+    (folder / "deadly.py").write_text("from swarmsim.components import BinPack as Deadly")
+    assert app.main(asked) != 2
+
+    (folder / "deadly.py").write_text("from swarmsim.components import BinPack as Renamed")
+
+    assert app.main(asked) == 2
+
+
+PLACED = """\
+from swarmsim.components import Placement
+from elsewhere_index import INDEX
+
+class Placed(Placement):
+    def choose(self, task, nodes):
+        return nodes[INDEX]
+"""
+ELSEWHERE = ["test", "shop.yml", "--with-component", "elsewhere:Placed", "--seeds", "1..4"]
+
+
+@pytest.fixture
+def library(folder: Path, address: str, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
+    """A component outside the project's folder, on the Python path of the client only."""
+    library = folder.with_name(f"{folder.name}-library")
+    library.mkdir()
+    (library / "elsewhere.py").write_text(PLACED)
+    (library / "elsewhere_index.py").write_text("INDEX = 0\n")
+    monkeypatch.syspath_prepend(library)
+    yield library
+    _forget_library()
+    _on_workers(address, _forget_library)
+
+
+def _forget_library(path: Path | None = None) -> None:
+    """As in a new process, which has `path` on its Python path."""
+    sys.path[:] = [*(one for one in sys.path if "-library" not in one), *([str(path)] if path else [])]
+    for name in ("elsewhere", "elsewhere_index"):
+        sys.modules.pop(name, None)
+
+
+def _on_workers(address: str, function: Callable[..., None], *args: object) -> None:
+    with Client(address, set_as_default=False) as client:
+        client.wait_for_workers(2)
+        client.run(function, *args)
+
+
+@pytest.mark.slow
+def test_a_worker_imports_a_changed_module_again_wherever_it_is(library: Path, address: str) -> None:
+    _on_workers(address, _forget_library, library)
+    assert app.main([*ELSEWHERE, "--dask", address]) == 0
+
+    (library / "elsewhere_index.py").write_text("INDEX = 99\n")
+    _forget_library(library)
+
+    assert app.main([*ELSEWHERE, "--dask", address]) == 2
+
+
+@pytest.mark.slow
+def test_a_worker_with_another_copy_of_a_module_is_refused(
+    library: Path, address: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    _on_workers(address, _forget_library, shutil.copytree(library, f"{library}-copy"))
+    (library / "elsewhere_index.py").write_text("INDEX = 99\n")
+
+    assert app.main([*ELSEWHERE, "--dask", address]) == 2
+    assert "has a different version of the module `elsewhere_index`" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("command", ["test", "explore"])
+@pytest.mark.slow
+def test_a_worker_that_lacks_a_module_is_named(
+    command: str, library: Path, address: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert app.main([command, *ELSEWHERE[1:], "--dask", address]) == 2
+
+    error = capsys.readouterr().err
+    assert re.search(r"the worker tcp://127\.0\.0\.1:\d+ on \S+ cannot load .*there is no module `elsewhere`", error)
+
+
+@pytest.mark.slow
+def test_a_sweep_gives_the_same_on_a_cluster_with_the_current_measure(folder: Path, address: str) -> None:
+    asked = ["sweep", "shop.yml", "--set", "cluster.workers=1,2", "--seeds", "1..2", "--figure", ""]
+    asked += ["--measure", "starts,own_measure:value", "--csv"]
+    for value in ("1", "result.seed"):
+        (folder / "own_measure.py").write_text(f"def value(result): return {value}")
+        unload_user_modules()
+        assert app.main([*asked, "cluster.csv", "--dask", address]) == 0
+
+    assert app.main([*asked, "here.csv", "--jobs", "1"]) == 0
+    assert (folder / "cluster.csv").read_text() == (folder / "here.csv").read_text()

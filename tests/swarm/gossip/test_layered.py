@@ -1,0 +1,133 @@
+"""Tables that are kept once: they act as the plain dicts and lists that each node would hold otherwise."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from swarmsim.machine import SECOND
+from swarmsim.swarm.gossip import JoinNetwork
+from swarmsim.swarm.gossip.layered import LayeredTable, NameList, SharedTable
+from swarmsim.swarm.gossip.push_pull import digest, make_message
+from swarmsim.swarm.gossip.state import GossipState
+from .world import World
+
+KEYS = st.sampled_from("abcdef")
+CHANGES = st.lists(st.tuples(KEYS, st.none() | st.integers(0, 3)), max_size=12)
+
+
+@given(st.dictionaries(KEYS, st.integers(0, 3)), CHANGES)
+@settings(max_examples=300, derandomize=True, database=None)
+def test_a_layered_table_is_a_dict(common: dict[str, int], changes: list[tuple[str, int | None]]) -> None:
+    """Setting, deleting, finding and counting; and what it shares with others stays as it was."""
+    table, plain = LayeredTable(SharedTable(common)), dict(common)
+
+    for key, value in changes:
+        if value is None:
+            assert table.pop(key, None) == plain.pop(key, None)
+        else:
+            table[key] = plain[key] = value
+
+    assert table == plain
+    assert len(table) == len(plain)
+    assert [(key in table, table.find(key)) for key in "abcdef"] == [(key in plain, plain.get(key)) for key in "abcdef"]
+    assert table.common == common
+    assert [key for key in table.in_order("fedcba") if key in table] == list(table)
+
+
+@given(st.dictionaries(KEYS, st.integers(0, 3)), CHANGES, CHANGES)
+@settings(max_examples=300, derandomize=True, database=None)
+def test_tables_are_compared_where_they_may_differ_only(
+    common: dict[str, int], mine: list[tuple[str, int | None]], others: list[tuple[str, int | None]]
+) -> None:
+    """Whatever is not among the keys to be compared is the same in both, or is not in the first at all."""
+    shared = SharedTable(common)
+    tables = [LayeredTable(shared), LayeredTable(shared)]
+    for table, changes in zip(tables, (mine, others), strict=True):
+        for key, value in changes:
+            if value is None:
+                table.pop(key, None)
+            else:
+                table[key] = value
+
+    compared = list(tables[0].possible_differences(tables[1]))
+
+    assert all(tables[0].find(key) == tables[1].find(key) for key in tables[0] if key not in compared)
+    assert compared == [key for key in (*common, *tables[0].added()) if key in compared]
+
+
+@given(st.integers(0, 12), st.sets(st.integers(0, 11)), st.lists(KEYS, max_size=3))
+@settings(max_examples=300, derandomize=True, database=None)
+def test_names_are_a_list(n: int, without: set[int], more: list[str]) -> None:
+    common = [f"n{i}" for i in range(n)]
+    without &= set(range(n))
+
+    names = NameList(common, without, more)
+
+    expected = [name for i, name in enumerate(common) if i not in without] + more
+    assert list(names) == expected
+    assert [names[i] for i in range(-len(names), len(names))] == expected * 2
+    assert names[1:3] == expected[1:3]
+
+
+def test_who_is_deleted_is_nobodys_peer() -> None:
+    """A node that joins again takes over a table from which the dead are deleted."""
+    state = World(4).machines["n001"].state
+
+    del state.members["n003"]
+
+    assert list(state.live_others()) == [name for name in state.members if name != "n001"]
+
+
+def known(state: GossipState) -> tuple[Any, ...]:
+    """What the digest stands for, written out."""
+    members = [(m.name, m.incarnation) for m in state.members.values() if m.live]
+    networks = [(state.node, network, own.ltime) for network, own in state.db.own.items()]
+    for network, on in state.db.attachments.items():
+        networks += [(n, network, a.ltime) for n, a in on.items() if state.is_live(n) and not a.leaving]
+    return sorted([(state.node, state.me), *members]), sorted(networks)
+
+
+def test_digests_are_equal_where_the_same_is_known() -> None:
+    """At any time of a crash, a return and a new network, for any two nodes."""
+    world = World(6, seed=3)
+    for name in world.names:
+        world.tell(name, JoinNetwork("ingress", formed=world.names))
+    compared = {True: 0, False: 0}
+
+    def look() -> None:
+        states = [machine.state for machine in world.machines.values()]
+        for a in states:
+            for b in states:
+                same = known(a) == known(b)
+                compared[same] += a is not b
+                assert (digest(a) == digest(b)) == same, (known(a), known(b))
+
+    for step in range(300):
+        if step == 10:
+            world.crash("n004")
+        if step == 150:
+            world.start("n004")
+            world.tell("n004", JoinNetwork("ingress"))
+        if step == 200:
+            world.tell("n001", JoinNetwork("other"))
+        world.run(SECOND // 10)
+        look()
+
+    assert min(compared.values()) > 50
+
+
+def test_a_push_pull_tells_all_to_a_stranger_and_the_differences_to_a_peer() -> None:
+    world = World(50)
+    for name in world.names:
+        world.tell(name, JoinNetwork("ingress", formed=world.names))
+    peer, other = (world.machines[name].state for name in ("n001", "n002"))
+
+    told = make_message(peer, world.outs["n001"], reply=False, join=False).told
+
+    assert len(list(told.member_statements(LayeredTable()))) == 50
+    assert len(list(told.member_statements(other.members))) <= 2
+    assert len(list(told.network_events({}))) == 50
+    assert len(list(told.network_events(other.db.attachments))) <= 2

@@ -1,0 +1,359 @@
+"""Networks and rows (libnetwork/networkdb), and what they do to the load balancer."""
+
+import pytest
+
+from swarmsim.machine import SECOND, Address, RecordingOutbox
+from swarmsim.swarm.gossip import (
+    AddEndpoint,
+    DisableEndpoint,
+    EndpointRecord,
+    Gossip,
+    JoinNetwork,
+    LeaveNetwork,
+    RemoveEndpoint,
+)
+from swarmsim.swarm.gossip.messages import Alive, BulkSync, Dead, Incarnation, NetworkEvent, Packet, TableEvent
+from swarmsim.swarm.gossip.network_db import rows_to_sync
+from swarmsim.swarm.gossip.state import GossipState
+from swarmsim.trace.events import EndpointDropped, EndpointLearned
+from tests.swarm.gossip.load_balancer import LoadBalancer
+from .world import World, drive, endpoint
+
+RESIDUAL = 1800 * SECOND
+
+
+class Node:
+    """Node `me` on network `net`, with owner `b` on it, too."""
+
+    def __init__(self, attached: bool = True) -> None:
+        self.balancer = LoadBalancer()
+        self.machine = Gossip("me", ("b", "c"), balancer=self.balancer)
+        self.out = RecordingOutbox(Address("me", "gossip"))
+        self.machine.on_start({}, self.out)
+        drive(self.machine, self.out, "me", JoinNetwork("net"))
+        if attached:
+            self.hear(NetworkEvent("b", 0, "net", 1, False))
+
+    @property
+    def state(self) -> GossipState:
+        return self.machine.state
+
+    def hear(self, *parts: TableEvent | NetworkEvent | Dead) -> None:
+        drive(self.machine, self.out, "c", Packet(parts))
+
+    def watched(self) -> list[str]:
+        """What the load balancer did: + learned, - dropped."""
+        signs = {EndpointLearned: "+", EndpointDropped: "-"}
+        return [signs[type(event)] + event.task for event in self.out.events if type(event) in signs]
+
+    def relayed(self) -> list[str]:
+        return [s.key for s in self.state.db.own["net"].relayed.statements() if isinstance(s, TableEvent)]
+
+
+def row(key: str, ltime: int, deleting: bool = False, owner: str = "b", ip: str = "old") -> TableEvent:
+    record = endpoint(key, "net")._replace(ip=ip)
+    return TableEvent(owner, 0, ltime, "net", key, record, deleting, RESIDUAL if deleting else 0)
+
+
+def test_late_news_of_a_row_is_ignored_and_differences_are_local() -> None:
+    """The row with the highest Lamport time counts, and only a visible change reaches the load balancer."""
+    node = Node()
+
+    node.hear(row("k", 4), row("k", 6, deleting=True), row("k", 8, deleting=True), row("k", 10, ip="new"))
+    node.hear(row("l", 11, ip="b"), row("l", 10, ip="a"))
+    node.hear(row("m", 16, deleting=True), row("m", 15), row("m", 18, deleting=True))
+
+    assert node.watched() == ["+k", "-k", "+k", "+l"]
+    rows = node.state.db.rows["net"]
+    assert rows["l"].event.value.ip == "b"
+    assert rows["k"].event.value.ip == "new"
+
+
+def test_a_row_of_an_owner_that_is_not_on_the_network_is_refused() -> None:
+    """A row is neither stored nor passed on while its owner is not known to be on the network."""
+    node = Node(attached=False)
+
+    node.hear(row("k", 4))
+
+    assert not node.state.db.rows["net"]
+    assert not node.relayed()
+
+
+def test_a_planned_row_waits_for_its_owner_to_be_known() -> None:
+    """Ours: no repetition comes of it (swarmsim.swarm.gossip, departures)."""
+    node = Node(attached=False)
+
+    drive(node.machine, node.out, "b", Packet((row("k", 4),), relay=False, complete=True))
+    before = node.watched()
+    node.hear(NetworkEvent("b", 0, "net", 1, False))
+
+    assert (before, node.watched()) == ([], ["+k"])
+
+
+@pytest.mark.parametrize(
+    ("by_sync", "residual", "relayed"),
+    [(False, 1800, []), (True, 301, ["k"]), (True, 300, [])],
+)
+def test_a_deletion_of_what_was_never_known_is_rarely_passed_on(
+    by_sync: bool, residual: int, relayed: list[str]
+) -> None:
+    """The deletion is always stored, but passed on only if it came by bulk sync and is kept for over 300 seconds."""
+    node = Node()
+    node.state.db.own["net"].in_sync = True
+    deletion = row("k", 4, deleting=True)._replace(residual=residual * SECOND)
+
+    if by_sync:
+        drive(node.machine, node.out, "b", BulkSync(1, {}, (deletion,), ()))
+    else:
+        node.hear(deletion)
+
+    assert node.relayed() == relayed
+    assert node.state.db.rows["net"]["k"].event.deleting
+
+
+def test_a_lamport_clock_runs_ahead_of_what_it_hears() -> None:
+    """After a message with the same or a higher time the clock is one ahead of it; an older message changes nothing."""
+    node = Node()
+    db = node.state.db
+    db.table_clock = 5
+
+    seen = []
+    for ltime in (3, 5, 9):
+        node.hear(row(f"k{ltime}", ltime))
+        seen.append(db.table_clock)
+
+    assert seen == [5, 6, 10]
+
+
+def test_a_failed_nodes_rows_are_hidden_and_come_back_with_it() -> None:
+    """Changes that arrive meanwhile are stored, and show when the node is back (as in moby after v28.5.2)."""
+    node = Node()
+    node.hear(row("k", 4), row("l", 5), row("m", 6))
+
+    node.hear(Dead("b", Incarnation(0, 1), "c"))
+    hidden = node.watched()[3:]
+    node.hear(row("k", 7, ip="new"), row("l", 8, deleting=True))
+    meanwhile = node.watched()[6:]
+    drive(node.machine, node.out, "c", Packet((_alive("b", 2),)))
+
+    assert hidden == ["-k", "-l", "-m"]
+    assert meanwhile == []
+    assert node.watched()[6:] == ["+k", "+m"]
+    assert node.state.db.rows["net"]["k"].event.value.ip == "new"
+
+
+def _alive(name: str, number: int, born: int = 0) -> Alive:
+    return Alive(name, Incarnation(born, number))
+
+
+def test_hidden_rows_are_reaped_after_half_an_hour() -> None:
+    """The rows of a failed node do not come back with it after 30 minutes."""
+    node = Node()
+    node.hear(row("k", 4))
+    node.hear(Dead("b", Incarnation(0, 1), "c"))
+
+    node.out.now = 1801 * SECOND
+    drive(node.machine, node.out, "c", Packet((_alive("b", 2),)))
+
+    assert node.watched() == ["+k", "-k"]
+    assert not node.state.db.rows["net"]
+
+
+def test_a_new_run_of_the_owner_has_none_of_the_old_rows() -> None:
+    """A restarted daemon is a new member, so the rows and networks of its last run are removed."""
+    node = Node()
+    node.hear(row("k", 4))
+
+    drive(node.machine, node.out, "c", Packet((_alive("b", 1, born=9),)))
+
+    assert node.watched() == ["+k", "-k"]
+    assert all("b" not in on for on in node.state.db.attachments.values())
+
+
+def test_leaving_a_network_takes_the_rows_along() -> None:
+    """The rows of an owner that leaves are removed; a node that leaves itself forgets all rows of the network."""
+    node = Node()
+    node.hear(row("k", 4))
+
+    node.hear(NetworkEvent("b", 0, "net", 2, True))
+    after_owner_left = node.watched()
+    node.hear(NetworkEvent("b", 0, "net", 3, False), row("k", 5))
+    drive(node.machine, node.out, "me", LeaveNetwork("net"))
+
+    assert after_owner_left == ["+k", "-k"]
+    assert node.watched() == ["+k", "-k", "+k", "-k"]
+    assert not node.balancer.destinations("net", "10.0.0.5")
+
+
+@pytest.mark.parametrize("exact", [False, True])
+def test_a_node_that_is_back_at_once_brings_none_of_its_old_rows(exact: bool) -> None:
+    """Leaving a network deletes the node's rows at its peers, also if it joins again before they hear that it left."""
+    world = World(5, exact=exact)
+    for name in world.names:
+        world.tell(name, JoinNetwork("back"))
+    world.tell("n000", AddEndpoint(endpoint("old", "back")))
+    world.run(60 * SECOND)
+    before = [world.rows(name, "back") for name in world.names]
+
+    world.tell("n000", LeaveNetwork("back"))
+    world.tell("n000", JoinNetwork("back"))
+    world.tell("n000", AddEndpoint(endpoint("new", "back")))
+    world.run(60 * SECOND)
+
+    assert before == [{"old"}] * 5
+    assert [world.rows(name, "back") for name in world.names] == [{"new"}] * 5
+
+
+@pytest.mark.parametrize(("back", "watched"), [(True, ["+k", "-k", "+k"]), (False, ["+k", "-k"])])
+def test_a_row_deleted_by_a_leave_is_learned_again_only_if_its_owner_is_back(back: bool, watched: list[str]) -> None:
+    """A leave that arrives late deletes rows that were written after it, so it must leave no tombstones."""
+    node = Node()
+    node.hear(row("k", 4))
+
+    node.hear(NetworkEvent("b", 0, "net", 2, True))
+    if back:
+        node.hear(NetworkEvent("b", 0, "net", 3, False))
+    drive(node.machine, node.out, "c", BulkSync(1, {}, (row("k", 4),), ()))
+
+    assert node.watched() == watched
+
+
+def test_a_leave_that_was_lost_is_told_at_the_next_push_pull() -> None:
+    """A node goes on telling at push/pull which networks it has left."""
+    world = World(5, seed=1)
+    for name in world.names:
+        world.tell(name, JoinNetwork("back"))
+    world.tell("n000", AddEndpoint(endpoint("t", "back")))
+    world.run(60 * SECOND)
+
+    world.partition("n000")
+    world.tell("n000", LeaveNetwork("back"))
+    world.run(3 * SECOND)
+    lost = world.rows("n001", "back")
+    world.heal()
+    world.run(120 * SECOND)
+
+    assert lost == {"t"}
+    assert [world.rows(name, "back") for name in world.names] == [set()] * 5
+
+
+def test_a_service_task_is_added_disabled_and_removed() -> None:
+    """The load balancer gives the task weight 1 when it is added, 0 when it is disabled, and forgets it in the end."""
+    node = Node()
+    weights = []
+
+    def now() -> None:
+        weights.append(node.balancer.destinations("net", "10.0.0.5").get("k"))
+
+    for message in (
+        AddEndpoint(endpoint("k", "net")),
+        DisableEndpoint("k", "net"),
+        AddEndpoint(endpoint("k", "net")),
+        DisableEndpoint("k", "net"),
+        RemoveEndpoint("k", "net"),
+    ):
+        drive(node.machine, node.out, "me", message)
+        now()
+
+    assert weights == [1, 0, 1, 0, None]
+    assert node.watched() == ["+k", "-k", "+k", "-k"]
+
+
+def test_a_tombstone_takes_no_update_and_no_second_deletion() -> None:
+    """A deleted row can be neither changed nor deleted again."""
+    node = Node()
+    drive(node.machine, node.out, "me", AddEndpoint(endpoint("k", "net")))
+    drive(node.machine, node.out, "me", RemoveEndpoint("k", "net"))
+    before = node.state.db.rows["net"]["k"].event
+
+    drive(node.machine, node.out, "me", DisableEndpoint("k", "net"))
+    drive(node.machine, node.out, "me", RemoveEndpoint("k", "net"))
+
+    assert node.state.db.rows["net"]["k"].event == before
+
+
+def test_rows_reach_the_members_of_their_network_only() -> None:
+    """A node that has not joined the network gets none of its rows."""
+    world = World(3)
+    for name in ("n000", "n001"):
+        world.tell(name, JoinNetwork("back"))
+    world.run(5 * SECOND)
+
+    world.tell("n000", AddEndpoint(endpoint("t", "back")))
+    world.run(5 * SECOND)
+    created = world.rows("n001", "back"), world.rows("n002", "back")
+    world.tell("n000", RemoveEndpoint("t", "back"))
+    world.run(5 * SECOND)
+
+    assert created == ({"t"}, set())
+    assert world.rows("n001", "back") == set()
+
+
+def test_a_node_that_joins_a_network_gets_its_rows_at_once() -> None:
+    """The rows come by bulk sync, without waiting for gossip."""
+    world = World(4)
+    for name in world.names[:3]:
+        world.tell(name, JoinNetwork("back"))
+    for i, name in enumerate(world.names[:3]):
+        world.tell(name, AddEndpoint(endpoint(f"t{i}", "back")))
+    world.run(60 * SECOND)
+
+    world.tell("n003", JoinNetwork("back"))
+    took = world.run_until(lambda: len(world.rows("n003", "back")) == 3, SECOND)
+
+    assert took < SECOND // 10
+
+
+@pytest.mark.parametrize("exact", [False, True])
+def test_write_in_the_same_breath_as_the_join_is_repaired_by_gossip(exact: bool) -> None:
+    """Nodes that have not heard of the join yet refuse the row, and accept it when gossip repeats it."""
+    world = World(10, seed=3, exact=exact)
+    for name in world.names[1:]:
+        world.tell(name, JoinNetwork("back"))
+    world.run(40 * SECOND)
+
+    world.tell("n000", JoinNetwork("back"))
+    world.tell("n000", AddEndpoint(endpoint("t", "back")))
+
+    def all_know() -> bool:
+        return all("t" in world.rows(name, "back") for name in world.names)
+
+    assert world.run_until(all_know, 30 * SECOND) < 5 * SECOND
+
+
+def test_the_record_of_a_dnsrr_service_has_no_virtual_ip() -> None:
+    record: EndpointRecord = endpoint("k", "net", vip="")
+    balancer = LoadBalancer()
+
+    balancer.learn(record)
+
+    assert balancer.pick("net", "web") == record
+
+
+def test_a_hidden_row_can_be_taken_over_and_not_changed() -> None:
+    """While its owner is failed it does not exist for others; the new row is later, so the old one stays away."""
+    node = Node()
+    node.hear(row("k", 4), row("l", 5))
+    node.hear(Dead("b", Incarnation(0, 1), "c"))
+
+    drive(node.machine, node.out, "me", RemoveEndpoint("l", "net"))
+    drive(node.machine, node.out, "me", AddEndpoint(endpoint("k", "net")._replace(ip="mine")))
+    drive(node.machine, node.out, "c", Packet((_alive("b", 2), row("k", 4))))
+
+    rows = node.state.db.rows["net"]
+    assert (rows["k"].event.owner, rows["k"].event.value.ip) == ("me", "mine")
+    assert (rows["l"].event.owner, rows["l"].event.deleting) == ("b", False)
+    assert node.watched() == ["+k", "+l", "-k", "-l", "+k", "+l"]
+
+
+def test_tombstones_are_sent_with_the_time_they_have_left_and_forgotten_after_half_an_hour() -> None:
+    node = Node()
+    node.hear(row("k", 4), row("k", 5, deleting=True))
+
+    left = []
+    for minutes in (0, 10, 29, 30):
+        rows = rows_to_sync(node.state, "net", minutes * 60 * SECOND)
+        left.append([event.residual // SECOND // 60 for event in rows])
+
+    assert left == [[30], [20], [1], []]
+    assert not node.state.db.rows["net"]

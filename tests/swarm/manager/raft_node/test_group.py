@@ -1,0 +1,232 @@
+"""SwarmKit's wrapper around Raft: a group of managers that stop and start (manager/state/raft/raft_test.go)."""
+
+from __future__ import annotations
+
+import pytest
+
+import swarmsim
+from swarmsim.api.messages import LeaveRequest
+from swarmsim.errors import ApiError
+from swarmsim.machine import Address, SendRequest
+from swarmsim.trace.events import LeaderUnknown
+from swarmsim.world.cluster import Cluster, describe
+from swarmsim.world.sim import rng
+from tests.swarm.manager.raft_node.world import events, group, member, propose, run_for, services, start, stop
+
+
+def test_three_managers_that_joined_one_after_the_other_know_each_other() -> None:
+    """Each manager lists all three members and has the first one as leader (TestRaftBootstrap, TestRaftLeader)."""
+    cluster = Cluster.joined(describe(3, 0))
+    run_for(cluster, 3)
+
+    found = [member(cluster, name) for name in cluster.managers]
+
+    assert [sorted(raft.members()) for raft in found] == [["m1", "m2", "m3"]] * 3
+    assert {raft.raw.leader_id for raft in found} == {member(cluster, "m1").id}
+
+
+def test_a_follower_that_is_down_is_still_a_member_and_hinders_nobody() -> None:
+    """The leader stays, and a new service reaches both managers that are up (TestRaftFollowerDown)."""
+    cluster = group()
+    stop(cluster, "m3")
+
+    error = propose(cluster, "web")
+
+    assert (error, cluster.leader()) == ("", "m1")
+    assert (services(cluster, "m1"), services(cluster, "m2")) == (["web"], ["web"])
+    assert len(member(cluster, "m1").members()) == 3
+
+
+def test_what_is_committed_reaches_every_member() -> None:
+    """SwarmKit TestRaftLogReplication."""
+    cluster = group()
+
+    assert propose(cluster, "web") == ""
+    assert [services(cluster, name) for name in cluster.managers] == [["web"]] * 3
+
+
+def test_without_a_quorum_nothing_is_committed() -> None:
+    """With two of five managers up a proposal fails, and neither store has it (TestRaftQuorumFailure)."""
+    cluster = group(5)
+    stop(cluster, "m3", "m4", "m5")
+
+    error = propose(cluster, "web", wait=25)
+
+    assert error != ""
+    assert (services(cluster, "m1"), services(cluster, "m2")) == ([], [])
+
+
+def test_a_quorum_that_is_back_elects_a_leader() -> None:
+    """With three of five managers up again, a proposal reaches all three (TestRaftQuorumRecovery)."""
+    cluster = group(5)
+    stop(cluster, "m1", "m2", "m3")
+    run_for(cluster, 5)
+    start(cluster, "m3")
+    run_for(cluster, 45)
+
+    error = propose(cluster, "web")
+
+    assert error == ""
+    assert [services(cluster, name) for name in ("m3", "m4", "m5")] == [["web"]] * 3
+
+
+@pytest.mark.parametrize("apart", [0, 1])
+@pytest.mark.parametrize("how", ["process", "power"])
+def test_a_group_that_stopped_altogether_comes_back_with_all_it_had(apart: int, how: str) -> None:
+    """They start together or one tick apart (TestRaftRestartClusterSimultaneously, TestRaftRestartClusterStaggered)."""
+    cluster = group()
+    propose(cluster, "one")
+    for name in cluster.managers:
+        stop(cluster, name, how=how)
+        run_for(cluster, apart)
+    run_for(cluster, 5)
+    for name in cluster.managers:
+        start(cluster, name)
+        run_for(cluster, apart)
+    run_for(cluster, 60)
+
+    error = propose(cluster, "two")
+
+    assert error == ""
+    assert [services(cluster, name) for name in cluster.managers] == [["one", "two"]] * 3
+
+
+@pytest.mark.parametrize("seed", range(1, 6))
+def test_random_kills_lose_nothing_that_was_acknowledged(seed: int) -> None:
+    """In the end all stores are equal and hold every acknowledged service (TestStress, here also with power cuts)."""
+    cluster = group(5, seed=seed)
+    dice = rng.stream(seed, "stress")
+    acknowledged, proposed = [], []
+    for i in range(40):
+        up = [name for name in cluster.managers if cluster.hosts[name].up]
+        down = [name for name in cluster.managers if not cluster.hosts[name].up]
+        if len(up) < 3:
+            start(cluster, dice.choice(down))
+        elif dice.random() < 0.5:
+            how = dice.choice(("process", "power"))
+            cluster.hosts[dice.choice(up)].crash(how, 0, dice if how == "power" else None)
+        elif down:
+            start(cluster, dice.choice(down))
+        run_for(cluster, dice.choice((0.002, 1, 20)))
+        if cluster.leader() is not None:
+            proposed.append(f"s{i}")
+            if propose(cluster, f"s{i}", wait=dice.choice((0.004, 1))) == "":
+                acknowledged.append(f"s{i}")
+    start(cluster, *(name for name in cluster.managers if not cluster.hosts[name].up))
+    run_for(cluster, 60)
+
+    found = [services(cluster, name) for name in cluster.managers]
+
+    assert found == [found[0]] * 5
+    assert set(acknowledged) <= set(found[0]) <= set(proposed)
+    assert len(acknowledged) > 5
+
+
+def test_changes_beyond_the_end_of_the_log_are_an_error() -> None:
+    """SwarmKit manager/state/raft/raft.go, `ChangesBetween`."""
+    cluster = group(1)
+    last = cluster.store("m1").index
+
+    assert member(cluster, "m1").changes_between(last, last) == []
+    with pytest.raises(ApiError, match="last version is out of bounds"):
+        member(cluster, "m1").changes_between(last, last + 1)
+
+
+def test_a_member_ignores_what_is_meant_for_another_one_of_its_host() -> None:
+    """raft.go `ProcessRaftMessage`: a message to another Raft id is dropped."""
+    cluster = group()
+    raft = member(cluster, "m3")
+    raft.id = 99  # as one that lost all, and joined anew
+    before = raft.raw.log.last_index
+
+    propose(cluster, "web")
+
+    assert raft.raw.log.last_index == before
+    assert services(cluster, "m2") == ["web"]
+
+
+def test_a_leader_that_is_asked_to_let_itself_go_does_and_the_others_elect_one() -> None:
+    """The two members that are left elect a leader and accept proposals (TestRaftLeaderLeave)."""
+    cluster = group()
+    answers: list[object] = []
+
+    def client() -> object:
+        host = cluster.hosts["m2"]
+        call = SendRequest(Address("m1", "membership"), LeaveRequest("m1"), 25_000_000)
+        answers.append((yield host.drivers["agent"].request(call)))
+
+    cluster.env.process(client())
+    run_for(cluster, 15)  # after 16 s its node, whose certificate is a manager's, asks to be let in again
+
+    assert answers == [None]
+    assert cluster.leader() in ("m2", "m3")
+    assert [sorted(member(cluster, name).members()) for name in ("m2", "m3")] == [["m2", "m3"]] * 2
+    assert propose(cluster, "web", via="m2") == ""
+
+
+def test_a_peer_that_a_new_leader_never_heard_is_not_reachable() -> None:
+    """So it refuses a removal that would lose the quorum: a peer is inactive until a message got through."""
+    cluster = group(5)
+    run_for(cluster, 5)
+    stop(cluster, "m1", "m2", "m3", "m4", "m5", how="power")
+    start(cluster, "m1", "m2", "m3")
+    run_for(cluster, 60)
+    leader = cluster.leader()
+    assert leader is not None
+
+    raft = member(cluster, leader)
+
+    assert dict(raft.group.statuses()) == {"m1": True, "m2": True, "m3": True, "m4": False, "m5": False}
+    assert not raft.can_remove(next(name for name in ("m1", "m2", "m3") if name != leader))
+    assert raft.can_remove("m5")
+
+
+def under_a_newcomer(cluster: Cluster) -> None:
+    """m4 joins and leads while m3 hears of nothing."""
+    cluster.add_host("m4", cluster.spec.newcomer)
+    cluster.join("m4", "manager")
+    run_for(cluster, 10)
+    hand_over(cluster, "m4")
+
+
+def hand_over(cluster: Cluster, to: str) -> None:
+    leader = cluster.leader()
+    assert leader is not None
+    raft, driver = member(cluster, leader), cluster.hosts[leader].drivers["raft"]
+    driver.out.now = cluster.env.now
+    raft.transfer(raft.group.find(to), driver.out)
+    run_for(cluster, 3)
+    assert cluster.leader() == to
+
+
+def test_a_member_asks_another_one_where_the_leader_is_that_it_does_not_know() -> None:
+    """Its log lacks the entry by which the leader joined (transport, TestSendUnknown)."""
+    cluster = swarmsim.Cluster(3, 0)
+    run_for(cluster, 3)
+    cluster.partition("m3", for_="20s")  # from m1 and m2: the newcomer reaches it
+    under_a_newcomer(cluster)
+    before = sorted(member(cluster, "m3").members())
+    run_for(cluster, 20)
+
+    assert before == ["m1", "m2", "m3"]
+    assert sorted(member(cluster, "m3").members()) == ["m1", "m2", "m3", "m4"]
+
+
+def test_a_member_that_restarts_under_an_unknown_leader_has_nobody_to_ask() -> None:
+    """Only who was sent something since the start counts as active (transport.go `longestActive`).
+
+    So it stays behind until one leads whom it knows.
+    """
+    cluster = group()
+    stop(cluster, "m3")
+    under_a_newcomer(cluster)
+    start(cluster, "m3")
+    run_for(cluster, 60)
+    behind = sorted(member(cluster, "m3").members())
+    term = member(cluster, "m4").raw.current_term
+    hand_over(cluster, "m1")
+    run_for(cluster, 5)
+
+    assert behind == ["m1", "m2", "m3"]
+    assert events(cluster, LeaderUnknown) == [LeaderUnknown("m3", term)]
+    assert sorted(member(cluster, "m3").members()) == ["m1", "m2", "m3", "m4"]

@@ -1,0 +1,241 @@
+"""Bugs to be planted, and the search for one of them or for a rule that is off.
+
+    python -m tests.tools.explore.mutants [NAME …]
+
+prints a row for each, or for all. The seeds belong in first_seeds.toml (docs/fuzzing.md#what-explore-finds).
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from itertools import chain
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import pytest
+
+import swarmsim
+from swarmsim.analysis.checks import ConvergenceWatch
+from swarmsim.analysis.checks.raft_safety import RaftSafety
+from swarmsim.analysis.history import shortfalls
+from swarmsim.analysis.history.nodes import NodeHistories
+from swarmsim.analysis.report.page import full_lines
+from swarmsim.runner import targets
+from swarmsim.runner.run import infrequent_gc
+from swarmsim.scenario import entries
+from swarmsim.scenario.steps import base as steps
+from swarmsim.swarm.ablation import RULES
+from swarmsim.swarm.agent.agent import Agent
+from swarmsim.swarm.gossip import network_db, push_pull
+from swarmsim.swarm.manager import validation
+from swarmsim.swarm.manager.allocator import network
+from swarmsim.swarm.manager.allocator.network import VxlanIds
+from swarmsim.swarm.manager.dispatcher import dispatcher
+from swarmsim.swarm.manager.dispatcher.assignments import AssignmentSet
+from swarmsim.swarm.manager.dispatcher.dispatcher import Dispatcher
+from swarmsim.swarm.manager.orchestrator import job
+from swarmsim.swarm.manager.orchestrator import update as updater
+from swarmsim.swarm.manager.orchestrator.constraint_enforcer import ConstraintEnforcer
+from swarmsim.swarm.manager.orchestrator.event_loop import EventLoop
+from swarmsim.swarm.manager.orchestrator.replicated import ReplicatedOrchestrator
+from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
+from swarmsim.swarm.manager.orchestrator.update import Updater
+from swarmsim.swarm.manager.raft_node.applying import ApplyingLayer
+from swarmsim.swarm.manager.raft_node.node import RaftNode
+from swarmsim.swarm.manager.raft_node.ready import ReadyLoop
+from swarmsim.swarm.manager.raft_node.state import RaftNodeState
+from swarmsim.swarm.manager.scheduler import Scheduler, filters, node_info, volumes
+from swarmsim.swarm.manager.scheduler.node_info import NodeInfo
+from swarmsim.swarm.manager.scheduler.spread import Spread
+from swarmsim.swarm.manager.scheduler.volumes import VolumeSet
+from swarmsim.tools.explore.search import GeneratedRun, explore_seed, with_comparison
+from swarmsim.tools.explore.smallest import smallest_failure
+from swarmsim.world.cluster import Cluster
+from swarmsim.world.node.supervisor import Supervisor
+from swarmsim.world.node.swarm_node import SwarmNode
+from swarmsim.world.sim.disk import HostDisk
+from swarmsim.world.sim.links import NetworkLink
+from swarmsim.world.sim.peers import Peers
+from tests.slips import Slip
+from .upstream_bugs import RESERVE, UPSTREAM
+
+NEUTRAL = swarmsim.load(Path(__file__).with_name("neutral.yaml"))
+RUNS = 2_000
+
+_HANGS_UP = "self.host.network.reset_connections(self.host.name, out.cause)"
+_SAME_LIFE = "if life == self._manager_life:\n        self._awaits_role"
+_HEARD = "id in self._heard and self.now - self._heard[id]"
+_ASKS = "self._certificate(identity.node_id, "
+
+#: Bugs that swarmsim once had, and two of SwarmKit's with volumes.
+PUT_BACK: dict[str, tuple[Slip, ...]] = {
+    "connections-outlive-their-manager": (Slip(SwarmNode, "close_connections", _HANGS_UP, "return"),),
+    "certificate-awaited-from-a-dead-manager": (
+        Slip(Supervisor, "_request_renewal", f"{_ASKS}manager,", f"{_ASKS}identity.managers[0],"),
+        Slip(Supervisor, "_poll_certificate", "self._other_than(manager, out)", "manager"),
+    ),
+    "demoted-manager-starts-again": (
+        Slip(Supervisor, "_manager_ended", _SAME_LIFE, "if True:\n        self._awaits_role"),
+    ),
+    "demotion-missed-while-joining": (Slip(Supervisor, "_join_raft", "if life != self._manager_life:", "if False:"),),
+    "unheard-manager-counts-as-reachable": (
+        Slip(RaftNodeState, "is_active", _HEARD, "self.now - self._heard.get(id, self.now)"),
+        Slip(Peers, "has_failed", "outage is not None and", "False and"),
+    ),
+    "closed-session-registers": (Slip(Agent, "_connect", "return  # this session", "pass  # this session"),),
+    "own-address-keeps-its-weight": (Slip(Agent, "_observe_failure", "and not local", "and manager != self.host"),),
+    "replaced-session-sleeps-on": (Slip(Dispatcher, "_wake_agent", "if session.dozing:", "if False:"),),
+    "member-that-caught-up-is-blamed": (
+        Slip(RaftSafety, "_on_membership_changed", " and e.index > self._member(e.node).ahead", ""),
+    ),
+    "vote-for-a-newcomer-is-forgotten": (
+        Slip(RaftNode, "_host_of_candidate", ' or self.group.removed.get(id) or "".join(joined[-1:])', ""),
+    ),
+    "manager-goes-on-with-a-full-disk": (
+        Slip(
+            ReadyLoop, "_flush", "except DiskFull as error:", "except DiskFull:\n        pass\n    except () as error:"
+        ),
+    ),
+    "update-demanded-on-a-paused-node": (
+        Slip(ConvergenceWatch, "_task_problem", "self._is_paused(slot.key)", "False"),
+    ),
+    "assignments-lost-in-a-short-cut": (Slip(NetworkLink, "stall", "if pushed else", "if False else"),),
+    "write-lost-when-the-disk-fills": (Slip(HostDisk, "_settle", "self._keep(", "self.store("),),
+    "rollback-before-restart": (
+        Slip(
+            EventLoop, "on_message", "self.restarts.follow(", "self.updates.follow(change, out); self.restarts.follow("
+        ),
+    ),
+    "vxlan-id-given-twice": (Slip(VxlanIds, "take", "if wanted in self._owners:", "if False:"),),
+    "wrong-vxlan-id-replaced": (Slip(network, "requested_vxlan_ids", "raise Alloc", "return []; Alloc"),),
+    "lost-leave-never-repaired": (Slip(push_pull, "make_message", "dict(db.left)", "{}"),),
+    "draw-among-hosts-to-come": (Slip(targets, "_group_members", " if name in cluster.hosts]", "]"),),
+    "join-through-a-demoted-manager": (
+        Slip(Cluster, "join", "    node = self.nodes[", "    self.store(remote); node = self.nodes["),
+    ),
+    "node-id-taken-for-a-host": (Slip(dispatcher, "_host", 'else ""', "else node.id"),),
+    "spare-server-cut-off": (
+        Slip(NodeHistories, "_on_fault_started", "self.get(name, recorded.at)", "self.by_name[name]"),
+    ),
+    "global-job-demanded-on-a-new-node": (Slip(ConvergenceWatch, "_on_node_changed", "slot.owed and ", ""),),
+    "outage-counted-twice": (Slip(shortfalls, "outages_of_levels", " if one.until <= since", ""),),
+    "update-refuses-deploy": (Slip(entries, "_find_verb", 'if "update" in verbs:', "if False:"),),
+    "service-without-its-network": (Slip(steps, "call", "in request.spec.task.networks:", "in ():"),),
+    "freed-vxlan-id-given-at-once": (Slip(VxlanIds, "_next_free", "self._next = vni + 1", "pass"),),
+    "secret-driver-asked-once": (
+        Slip(AssignmentSet, "_add_dependencies", "if secret is None:", "if secret is None or key in self._users:"),
+    ),
+    "changes-beyond-the-log": (Slip(ApplyingLayer, "changes_between", "last > self.raw.log.last_index", "False"),),
+    "constraint-refused-as-invalid": (Slip(validation, "check_task_spec", '"Unknown"', '"InvalidArgument"'),),
+    "too-few-unsuitable-nodes": (Slip(Spread, "explain", "if self._passed", "if True"),),
+    "volume-never-freed": (Slip(Scheduler, "_apply", "if not changes", "if not decisions"),),
+    "global-task-books-no-volume": (
+        Slip(Scheduler, "_assign", "self.volumes.reserve_of", "task.slot and self.volumes.reserve_of"),
+    ),
+    "availability-of-a-volume-not-seen": (Slip(VolumeSet, "add_or_update", "known.volume = volume", "pass"),),
+    "node-without-topology-fits-nowhere": (Slip(volumes, "is_in_topology", "return True", "return not accessible"),),
+    "unknown-leader-gets-no-answer": (Slip(ReadyLoop, "_send_to_unknown", "    peers = ", "    return; peers = "),),
+    "entry-applied-again-is-blamed": (Slip(RaftSafety, "_apply", " and index > self._handed_over", ""),),
+    "registration-crosses-an-expiry": (
+        Slip(Dispatcher, "_finish_registration", "if NodeState.DOWN in", "if False and NodeState.DOWN in"),
+    ),
+}
+
+#: Mistakes that it never had, and that whoever writes an orchestrator may make.
+MADE_UP: dict[str, tuple[Slip, ...]] = {
+    "new-leader-forgets-reservations": (Slip(Scheduler, "_load", "by_node.get(node.id, ())", "()"),),
+    "memory-never-freed": (Slip(NodeInfo, "remove_task", "+= held.memory_bytes", "+= 0"),),
+    "host-port-not-booked": (Slip(NodeInfo, "add_task", "self.host_ports.update(host_ports(task))", "pass"),),
+    "one-replica-too-many": (Slip(filters, "check_max_replicas", "< limit", "<= limit"),),
+    "paused-node-gets-tasks": (Slip(node_info, "_is_schedulable", "== Availability.ACTIVE", "!= Availability.DRAIN"),),
+    "constraints-not-enforced": (
+        Slip(ConstraintEnforcer, "_meets_constraints", "return node_matches", "return 1 or node_matches"),
+    ),
+    "tasks-wait-for-a-dead-node": (
+        Slip(ReplicatedOrchestrator, "_note_node", "not is_invalid(node)", "node.spec.availability.name != 'DRAIN'"),
+    ),
+    "silence-goes-unnoticed": (Slip(Dispatcher, "grace", "return ", "return 1000 * "),),
+    "parallelism-ignored": (Slip(Updater, "_start_workers", "self.config.parallelism or ", ""),),
+    "update-delay-ignored": (Slip(Updater, "_work", "delay = self.delay_after(slot)", "delay = 0"),),
+    "always-stop-first": (Slip(Updater, "_replace", "self.config.order is UpdateOrder.START_FIRST", "False"),),
+    "always-start-first": (Slip(Updater, "_replace", "self.config.order is UpdateOrder.START_FIRST", "True"),),
+    "failures-of-an-update-ignored": (Slip(Updater, "follow", "self._watching and", "False and"),),
+    "pause-instead-of-rollback": (
+        Slip(Updater, "_evaluate_failure", "self.config.failure_action is FailureAction.PAUSE", "True"),
+    ),
+    "update-never-ends-after-an-election": (Slip(Updater, "run", "status.state in IN_PROGRESS", "False"),),
+    "rollback-ends-as-an-update": (
+        Slip(updater, "_mark_completed", "UpdateState.ROLLBACK_COMPLETED", "UpdateState.COMPLETED"),
+    ),
+    "address-never-freed": (Slip(network.AddressPools, "free", "self._around(address).free(address)", "pass"),),
+    "port-never-freed": (Slip(network.NetworkAllocator, "free_service", "self.ports.free(service_id)", "False"),),
+    "subnet-never-freed": (
+        Slip(network.NetworkAllocator, "deallocate", "self.networks.pop(network_id, None)", "pass"),
+    ),
+    "restart-condition-ignored": (Slip(RestartSupervisor, "refusal", "condition is RestartCondition.NONE", "False"),),
+    "one-attempt-too-few": (Slip(RestartSupervisor, "refusal", "if done <", "if done + 1 <"),),
+    "job-starts-all-at-once": (Slip(job, "count_new_tasks", "min(possible, missing)", "missing"),),
+    "secret-stays-behind": (Slip(AssignmentSet, "_remove_user", "self._new[key] = False", "pass"),),
+    "secret-goes-with-the-first-task": (Slip(AssignmentSet, "_remove_user", "if users:", "if False:"),),
+    "endpoints-hidden-for-good": (
+        Slip(network_db, "restore_node", "_changed(state, network, None, row.event, out)", "pass"),
+    ),
+}
+MUTANTS = PUT_BACK | MADE_UP | UPSTREAM | RESERVE
+
+
+class Found(NamedTuple):
+    find: GeneratedRun
+    small: swarmsim.Scenario
+
+
+@contextmanager
+def planted(name: str) -> Iterator[swarmsim.Scenario]:
+    """The file to explore, while the mutant is in the code or the rule is off."""
+    base = NEUTRAL if name in MUTANTS else with_comparison(NEUTRAL.but(without=[name]))
+    assert base is not None
+    with pytest.MonkeyPatch.context() as patch, infrequent_gc():
+        for slip in MUTANTS.get(name, ()):
+            slip.plant(patch)
+        yield base
+
+
+def found(name: str, seeds: Iterable[int]) -> Found | None:
+    """The first of these seeds that shows the mutant or the lost rule, and ends well without it."""
+    with planted(name) as base:
+        finds = (one for seed in seeds if (one := explore_seed(base.data, base.file, seed)).lines)
+        find = next(finds, None)
+        if find is None:
+            return None
+        _, words = smallest_failure(base, chain([find], (one for one in finds if one.cause == find.cause)))
+        assert _fails(words), f"the file of {find} does not show it"
+    small = swarmsim.Scenario.from_data(words, base.file)
+    assert not explore_seed(NEUTRAL.data, NEUTRAL.file, find.seed).lines, f"{find} is found without {name}, too"
+    return Found(find, small)
+
+
+def _fails(words: dict[str, Any]) -> bool:
+    """As `swarmsim run` would: by a verdict, a refusal or a crash."""
+    try:
+        result = swarmsim.run(swarmsim.Scenario.from_data(words, NEUTRAL.file))
+        full_lines(result)
+    except Exception:
+        return True
+    return not result.passed
+
+
+def row(name: str) -> str:
+    """Runs, entries and nodes that are left, and what was seen."""
+    one = found(name, range(1, RUNS + 1))
+    if one is None:
+        return f"| `{name}` | not in {RUNS:,} | | | |"
+    return (
+        f"| `{name}` | {one.find.seed:,} | {len(one.small.timeline)} | {len(one.small.hosts)} | {one.find.lines[0]} |"
+    )
+
+
+if __name__ == "__main__":
+    for wanted in sys.argv[1:] or [*RULES, *MUTANTS]:
+        print(row(wanted), flush=True)

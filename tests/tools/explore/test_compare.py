@@ -1,0 +1,51 @@
+"""`explore --compare` and `checks: compare`: where does a change make a difference?"""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+import swarmsim
+from swarmsim.cli import app
+from swarmsim.errors import SwarmsimError
+from swarmsim.tools.explore.search import explore_seed, with_comparison
+from .mutants import NEUTRAL
+
+LEVELLED = swarmsim.load(Path(__file__).parents[3] / "scenarios" / "ablation" / "unlevelled-batches.yaml")
+
+
+def test_another_spread_fails_only_where_the_file_asks_to_compare() -> None:
+    result = swarmsim.run(LEVELLED.but(checks="compare"))
+
+    assert not result.passed
+    assert "nodes that run 2 × web: 2, and 0 with unmodified SwarmKit" in result.differences
+    assert swarmsim.run(LEVELLED.but(checks="invariants")).passed
+
+
+@pytest.mark.parametrize("seed", [1, 2, 5, 8, 9])
+def test_a_rule_that_plays_no_part_makes_no_difference(seed: int) -> None:
+    assert not explore_seed({**NEUTRAL.data, "without": ["orphaning"], "checks": "compare"}, NEUTRAL.file, seed).lines
+
+
+@pytest.mark.parametrize(
+    ("rule", "wanted", "compares"),
+    [("unlevelled-batches", None, True), ("unlevelled-batches", False, False), ("debounce", None, False)],
+)
+def test_by_default_only_quirks_are_compared(rule: str, wanted: bool | None, compares: bool) -> None:
+    base = with_comparison(NEUTRAL.but(without=[rule]), wanted)
+
+    assert base is not None
+    assert base.compares is compares
+
+
+def test_there_must_be_something_to_compare() -> None:
+    with pytest.raises(SwarmsimError, match="nothing differs"):
+        with_comparison(NEUTRAL, enabled=True)
+
+
+def test_the_file_of_a_difference_shows_it_again(tmp_path: Path) -> None:
+    own = ["--with-component", "swarmsim.components:BinPack"]
+
+    assert app.main(["explore", *own, "--compare", "--seeds", "5", "--jobs", "1", "--out", str(tmp_path)]) == 1
+    assert swarmsim.run(str(tmp_path / "explore-5.yaml")).differences

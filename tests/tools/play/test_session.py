@@ -1,0 +1,84 @@
+"""What is played by hand is a scenario, and a run of it is the same run."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+import swarmsim
+from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.tools.play.session import EXAMPLE, Session
+
+S = 1_000_000
+
+
+@pytest.fixture
+def session() -> Session:
+    return Session(swarmsim.Scenario(**EXAMPLE))
+
+
+def test_the_saved_file_repeats_what_was_played(session: Session, tmp_path: Path) -> None:
+    """Crash a leader, look, go back ten seconds, cut it off instead, end that, save."""
+    session.act(12_345_678, {"crash": "leader"})
+    session.act(2 * S, {"partition": "leader"})
+    session.end(0, 40 * S)
+    file = tmp_path / "played.yaml"
+    file.write_text(session.as_file(), encoding="utf-8")
+
+    again = swarmsim.run(file)
+
+    assert again.digest == session.result.digest
+    assert [entry.verb for entry in again.scenario.timeline] == ["partition"]
+    assert again.history.nodes.leader.at(30 * S) != "m1"
+
+
+def test_who_acts_in_the_past_drops_what_was_done_later(session: Session) -> None:
+    session.act(10 * S, {"drain": "w1"})
+    session.act(30 * S, {"scale": "web", "replicas": 9})
+
+    session.act(20 * S, {"crash": "w2"})
+
+    assert [list(one.data) for one in session.user_actions] == [["drain"], ["crash"]]
+
+
+def test_what_cannot_be_done_changes_nothing(session: Session) -> None:
+    session.act(10 * S, {"drain": "w1"})
+    before = session.result.digest
+
+    with pytest.raises(SwarmsimError, match="unknown node `w9`"):
+        session.act(20 * S, {"crash": "w9"})
+
+    assert session.result.digest == before
+    assert len(session.user_actions) == 1
+
+
+def test_a_fault_that_is_undone_never_was(session: Session) -> None:
+    before = session.result.digest
+    session.act(10 * S, {"crash": "w1"})
+    assert session.result.digest != before
+
+    session.undo(0)
+
+    assert session.result.digest == before
+    with pytest.raises(SwarmsimError, match="undone already"):
+        session.undo(0)
+
+
+def test_there_is_time_left_after_each_act(session: Session) -> None:
+    session.act(session.until, {"crash": "w1"})
+    session.extend()
+
+    assert session.result.ended_at == session.until == 4 * 60 * S
+
+
+def test_a_stack_file_can_be_played_and_saved(tmp_path: Path) -> None:
+    stack = tmp_path / "shop.yml"
+    stack.write_text("services: {web: {image: nginx, deploy: {replicas: 2}}}", encoding="utf-8")
+    session = Session(RunSpec(str(stack)).load())
+    session.act(10_000_000, {"crash": "w1", "for": "5s"})
+    saved = tmp_path / "saved.yaml"
+    saved.write_text(session.as_file(), encoding="utf-8")
+
+    assert swarmsim.run(str(saved)).digest == session.result.digest

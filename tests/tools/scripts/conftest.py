@@ -1,0 +1,1 @@
+from tests.tools.serve.conftest import isolated  # noqa: F401

@@ -1,0 +1,377 @@
+"""A user's command on simulated time, and the verdict on it."""
+
+from __future__ import annotations
+
+import json
+import os
+import shlex
+import shutil
+import socket
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import swarmsim
+from swarmsim.cli.app import main
+from swarmsim.tools.explore.generators.scripts import Script, cause_of
+from swarmsim.tools.scripts.command import run_command
+from swarmsim.tools.scripts.command_verdict import CommandRun
+from swarmsim.tools.scripts.testing import ServedSwarm
+from swarmsim.tools.serve import processes
+from tests.tools.serve.clients import ask, needs_cli, service
+
+pytestmark = pytest.mark.skipif(not processes.AVAILABLE, reason="needs /proc")
+SCRIPTS = Path(__file__).with_name("scripts")
+UPDATE = "docker service update -d --image shop:2 web"
+CRASHING = {"shop:2": {"run": "2s", "exit": 1}}
+
+
+def keys(*timeline: dict[str, Any], deploy: dict[str, Any] | None = None, **more: Any) -> dict[str, Any]:
+    web = {"image": "shop:1", "deploy": {"replicas": 2, **(deploy or {})}}
+    return {"cluster": {"managers": 1, "workers": 1}, "services": {"web": web}, "timeline": list(timeline), **more}
+
+
+def sh(script: str, scenario: dict[str, Any] | None = None, shell: str = "sh") -> CommandRun:
+    program = sys.executable if shell == "python" else shell
+    return run_command(swarmsim.Scenario(**scenario or keys()), 1, [program, "-c", script])
+
+
+@pytest.fixture
+def cli(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]) -> Any:
+    shutil.copytree(SCRIPTS, tmp_path, dirs_exist_ok=True)
+    monkeypatch.chdir(tmp_path)
+
+    def call(line: str) -> tuple[int, str]:
+        code = main(shlex.split(line))
+        return code, "".join(capfd.readouterr())
+
+    return call
+
+
+def printed_command(output: str) -> str:
+    return next(line for line in reversed(output.splitlines()) if ".yaml" in line and " -- " in line).split(
+        "swarmsim "
+    )[1]
+
+
+# ---- the clock -------------------------------------------------------------------------------------------
+
+
+def test_sleep_timeout_and_date_follow_simulated_time() -> None:
+    script = """a=$(date +%s); sleep 10m 1; timeout 20 sleep 1d; echo $? $(($(date +%s) - a))
+    timeout -s KILL 1 sleep 2; echo $?; timeout 5 sh -c 'exit 3'; echo $?
+    echo $(($(date +%s) - $(date -d '5 minutes ago' +%s))) $(date -u -d 2020-01-01 +%s) $(date -u +%Y)"""
+
+    assert sh(script).output.splitlines() == ["124 621", "137", "3", "300 1577836800 2025"]
+
+
+def test_sleeps_in_the_background_end_in_the_order_of_their_times() -> None:
+    done = sh("(sleep 30; echo late) & (sleep 1; sleep 1; echo early) & sleep 9 | cat; echo middle; wait")
+
+    assert (done.output.split(), done.ended_at - done.started_at) == (["early", "middle", "late"], 30_000_000)
+
+
+def test_bash_counts_simulated_seconds() -> None:
+    assert sh("sleep 7; echo $SECONDS; SECONDS=0; sleep 90; echo $SECONDS", shell="bash").output.split() == ["7", "90"]
+
+
+def test_python_follows_simulated_time() -> None:
+    script = """if True:
+        import asyncio, datetime, subprocess, time
+        start, then = time.monotonic(), datetime.datetime.now()
+        time.sleep(100)
+        asyncio.run(asyncio.sleep(50))
+        try:
+            subprocess.run(["sleep", "100"], timeout=5)
+        except subprocess.TimeoutExpired:
+            print(round(time.monotonic() - start), (datetime.datetime.now() - then).seconds, time.gmtime().tm_year)
+        end = time.time() + 3
+        while time.time() < end:
+            pass"""
+
+    assert sh(script, shell="python").output.split() == ["155", "155", "2025"]
+
+
+def test_an_unknown_wait_passes_in_real_time_and_is_reported() -> None:
+    done = sh(f"timeout 1h {shutil.which('sleep')} 2; echo $?")
+
+    assert done.output == "0\n"
+    assert "real time" in "".join(done.notes)
+
+
+def test_a_command_that_never_ends_hangs_but_one_long_sleep_does_not() -> None:
+    limited = keys(command={"time_limit": "2m"})
+
+    assert cause_of(sh("while :; do sleep 45; done", limited)) == "command-hangs"
+    assert cause_of(sh("sleep infinity", limited)) == "command-hangs"
+    assert cause_of(sh("sleep 10m", limited)) == "no-request"
+
+
+@pytest.mark.slow
+@needs_cli
+def test_the_cli_waits_in_simulated_time_and_timestamps_follow_it() -> None:
+    script = """a=$(date +%s); docker service update -q --update-monitor 2m --image shop:2 web
+    echo $(($(date +%s) - a))
+    docker service inspect -f '{{json .Spec.UpdateConfig.Monitor}} {{json .UpdatedAt}}' web; sleep 1h
+    docker service ps -f desired-state=running --format '{{.CurrentState}}' web | uniq
+    docker service logs --since 1m web | wc -l; docker service logs --since $a web | grep -c 'started: shop:2'
+    docker events --since 1m --until $(($(date +%s) + 600)) && date +%H"""
+
+    done, again = sh(script), sh(script)
+
+    _, waited, inspected, *rest = done.output.splitlines()
+    assert 120 < int(waited) < 180
+    assert inspected.startswith('120000000000 "2025-01-01T00:0')
+    assert rest[:3] == ["Running about an hour ago", "0", "2"]
+    assert (done.passed, done.notes, done.result.digest) == (True, [], again.result.digest)
+
+
+@pytest.mark.slow
+@needs_cli
+def test_a_loop_that_polls_without_sleeping_gets_on() -> None:
+    script = """if True:
+        import docker
+        service = docker.from_env().services.get("web")
+        service.update(image="shop:2")
+        while service.attrs.get("UpdateStatus", {}).get("State") != "completed":
+            service.reload()"""
+
+    done = sh(script, shell="python")
+
+    assert done.passed, done
+    assert len(done.requests) < 400
+
+
+@pytest.mark.slow
+@needs_cli
+def test_the_cli_shows_simulated_ages_without_a_command() -> None:
+    with ServedSwarm(managers=1, workers=0, paused=True) as swarm:
+        ask(swarm, "POST /services/create", service(replicas=1))
+        swarm.step("65m")
+        script = "docker service ps web; docker service logs --since 1m web; docker ps"
+        output = subprocess.check_output(script, shell=True, env=swarm.environ(), text=True)
+
+    assert ("Running about an hour ago" in output, "Up About an hour" in output) == (True, True), output
+    assert "[simulated]" not in output
+
+
+# ---- the verdict -----------------------------------------------------------------------------------------
+
+BROKEN = keys(command={"images": CRASHING})
+DECLARED = keys(command={"deploys": {"web": "shop:2"}})
+CRASH = {"at": "0s", "crash": "m1", "for": "10s"}
+
+
+@pytest.mark.slow
+@needs_cli
+@pytest.mark.parametrize(
+    ("script", "scenario", "cause"),
+    [
+        (f"{UPDATE}; sleep 60", keys(), ""),
+        (f"{UPDATE}; sleep 1", keys(), "early-success"),
+        (f"{UPDATE}; sleep 1; exit 1", keys(), "false-failure"),
+        (f"{UPDATE}; sleep 60", BROKEN, "false-success/crashes"),
+        (f"{UPDATE}; sleep 60; exit 1", BROKEN, ""),
+        (f"{UPDATE}; sleep 60; docker service rollback web; exit 1", BROKEN, ""),
+        (f"{UPDATE}; sleep 60; docker service rollback web", BROKEN, "false-success/rolled-back"),
+        (f"{UPDATE} --constraint-add node.role==none; sleep 60", keys(), "false-success/incomplete"),
+        (f"{UPDATE}; docker info; sleep 60; true", keys({**CRASH, "at": "steady"}), "false-success/not-deployed"),
+        ("docker service rm web; docker service create -d --name=. shop:2", keys(), "left-broken/service"),
+        ("docker service update -d --image shop:2 wbe; true", keys(), "nothing-deployed"),
+        ("docker service update -d --image shop:1 web", keys(), "nothing-deployed"),
+        ("docker service rm web; docker service create -d --network no shop:2; true", keys(), "nothing-deployed"),
+        (f"{UPDATE} --replicas 0; sleep 60", keys(), "nothing-deployed"),
+        ("docker service scale -d web=0; sleep 60", keys(expect=[{"service": "web", "running": 0}]), ""),
+        ("docker node update --label-add a=b w1", keys(), ""),
+        (f"{UPDATE}; sleep 60", DECLARED, ""),
+        (f"{UPDATE}; sleep 60".replace(":2", ""), keys(command={"deploys": {"web": "docker.io/library/shop"}}), ""),
+        (f"{UPDATE}; sleep 60".replace(":2", ":20"), DECLARED, "false-success/not-as-declared"),
+        (f"{UPDATE} --replicas 0; sleep 60", DECLARED, "false-success/not-as-declared"),
+        ("docker service rm web", DECLARED, "false-success/not-as-declared"),
+        ("docker service create -q --name api api:2", DECLARED, "false-success/not-as-declared"),
+        ("docker service inspect nothing", keys(), "command-failed"),
+        ("docker service create --name job --mode replicated-job --replicas 2 shop:2", keys(), ""),
+        ("docker service create --name each --mode global shop:2 && docker service scale web=3", keys(), ""),
+    ],
+)
+def test_the_exit_code_must_be_the_truth(script: str, scenario: dict[str, Any], cause: str) -> None:
+    done = sh(script, scenario)
+
+    assert (cause_of(done), done.passed) == (cause, not cause), done
+
+
+@pytest.mark.slow
+@needs_cli
+def test_a_pass_names_the_images_and_what_was_left_out() -> None:
+    done = sh("docker service create -q --name api api:2")
+
+    assert done.verdict.seen.endswith("the new version of api (api:2) runs; not changed: web")
+
+
+@pytest.mark.slow
+@needs_cli
+def test_a_pass_names_the_nodes_that_were_left_drained() -> None:
+    done = sh("docker node update --availability drain w1")
+
+    assert done.verdict.seen.endswith("left drained or paused: w1")
+
+
+@pytest.mark.slow
+@needs_cli
+def test_a_manager_that_is_down_is_not_mistaken_for_a_wrong_docker_host() -> None:
+    done = sh("docker node update --label-add a=b w1; true", keys({**CRASH, "at": "steady"}))
+
+    assert (cause_of(done), "DOCKER_HOST" in done.verdict.seen) == ("no-request", False), done
+
+
+@pytest.mark.slow
+@needs_cli
+def test_login_does_not_go_to_the_real_registry_while_the_manager_is_down(monkeypatch: pytest.MonkeyPatch) -> None:
+    login = "echo secret | timeout 3 docker login -u ci --password-stdin registry.invalid; echo code $?"
+    with socket.create_server(("127.0.0.1", 0)) as proxy:
+        proxy.setblocking(False)
+        monkeypatch.setenv("HTTPS_PROXY", f"http://127.0.0.1:{proxy.getsockname()[1]}")
+
+        done = sh(f"{login}; sleep 60; {login}", keys({**CRASH, "at": "steady"}, command={"changes": {}}))
+
+        with pytest.raises(BlockingIOError):
+            proxy.accept()
+    assert [line for line in done.output.splitlines() if line.startswith("code")] == ["code 1", "code 0"]
+
+
+def test_a_first_deployment_that_keeps_crashing_fails() -> None:
+    with ServedSwarm(managers=1, workers=0, paused=True, images=CRASHING) as swarm:
+        ask(swarm, "POST /services/create", service(image="shop:2"))
+
+        assert [one.kind for one in swarm.settle().violations] == ["release-crashes"]
+
+
+def test_a_command_that_sends_no_request_does_not_pass(cli: Any) -> None:
+    code, output = cli("serve --managers 1 --private-image r.example.com --x-sim 'shpo:2=exit: 1' -- true")
+
+    assert (code, "sent no request" in output, "--x-sim shpo:2" in output) == (1, True, True), output
+
+
+def test_the_command_gets_none_of_the_users_docker_configuration(monkeypatch: pytest.MonkeyPatch) -> None:
+    own = Path(os.environ["DOCKER_CONFIG"])
+    (own / "contexts").mkdir(parents=True)
+    (own / "config.json").write_text('{"currentContext": "prod"}')
+    monkeypatch.setenv("DOCKER_AUTH_CONFIG", "secret")
+
+    files, config = sh("echo $(ls $DOCKER_CONFIG) $DOCKER_AUTH_CONFIG; cat $DOCKER_CONFIG/*").output.splitlines()
+
+    assert (files, json.loads(config)) == ("config.json", {"auths": {"swarmsim.invalid": {}}})
+
+
+def test_opening_a_scenario_never_runs_its_command(cli: Any) -> None:
+    Path("failed.yaml").write_text("cluster: {managers: 1}\ncommand: {run: [touch, ran]}\n")
+
+    for line, code in (("run -q failed.yaml", 1), ("test -j 1 failed.yaml", 1), ("shrink failed.yaml", 2)):
+        found, output = cli(line)
+        assert (found, "-- touch ran" in " ".join(output.split())) == (code, True), output
+    assert not Path("ran").exists()
+
+
+@pytest.mark.slow
+@needs_cli
+@pytest.mark.parametrize(("options", "code"), [("", 1), ("--with-registry-auth", 0)])
+def test_a_private_image_needs_registry_auth(cli: Any, options: str, code: int) -> None:
+    line = f"serve --managers 1 --private-image r.example.com -- docker service create -d {options} r.example.com/a:1"
+
+    assert cli(f"{line}".replace("create -d", "create -d --replicas 4"))[0] == code
+
+
+@pytest.mark.slow
+@needs_cli
+@pytest.mark.parametrize(("script", "code"), [("docker info", 1), ("docker stack deploy -c shop.yml shop", 0)])
+def test_expectations_can_name_services_that_the_command_creates(cli: Any, script: str, code: int) -> None:
+    Path("e.yaml").write_text("cluster: {managers: 1}\nexpect: [{service: web, running: 3, within: 60s, after: 0s}]")
+
+    found, output = cli(f"serve e.yaml -- {script}")
+
+    assert found == code, output
+
+
+@pytest.mark.slow
+@needs_cli
+def test_a_wait_that_is_too_short_fails_at_any_speed(cli: Any) -> None:
+    script = "docker service create -d --label x-sim.start=60s a:1; sleep 5; docker service ls | grep 1/1"
+
+    assert cli(f"serve --managers 1 --speed 20 -- sh -c '{script}'")[0] == 1
+
+
+# ---- many runs -------------------------------------------------------------------------------------------
+
+
+@pytest.mark.slow
+@needs_cli
+def test_the_printed_command_and_shrink_run_the_script_again(cli: Any) -> None:
+    _, output = cli("serve shop.yml --crash w1@5s+2s --crash m1@6s+30s -- sh no_retry.sh")
+    again = printed_command(output)
+
+    code, repeated = cli(again)
+    assert (code, repeated.split("digest ")[1][:12]) == (1, output.split("digest ")[1][:12])
+    assert cli("test -j 1 out/served.yaml -- sh no_retry.sh")[0] == 1
+    assert cli("test -j 1 out/served.yaml -- bash correct_poll.sh")[0] == 0
+    assert "1 of 2 entries" in cli("shrink out/served.yaml -- sh no_retry.sh")[1]
+
+
+@pytest.mark.slow
+@needs_cli
+def test_explore_finds_a_bug_and_prints_a_command_that_fails_again(cli: Any) -> None:
+    code, output = cli("explore shop.yml --first -j 1 -- sh fixed_sleep.sh")
+
+    assert (code, "before the new version" in output, "not deterministic" in output) == (1, True, False), output
+    assert cli(printed_command(output))[0] == 1
+
+
+@pytest.mark.slow
+@needs_cli
+def test_explore_fails_a_script_that_deploys_nothing(cli: Any) -> None:
+    code, output = cli("explore shop.yml -j 1 -- docker service ls")
+
+    assert (code, "it deployed nothing" in output) == (1, True), output
+    assert cli(printed_command(output))[0] == 1
+
+
+@pytest.mark.slow
+@needs_cli
+@pytest.mark.parametrize("command", ["sh correct_cli.sh", f"{sys.executable} correct_sdk.py"], ids=["cli", "sdk"])
+def test_explore_does_not_blame_a_correct_script(cli: Any, command: str) -> None:
+    code, output = cli(f"explore shop.yml --seeds 1..2 -j 1 -- {command}")
+
+    assert code == 0, output
+
+
+def test_generated_faults_are_valid_and_stay_within_the_budget() -> None:
+    base = swarmsim.Scenario(**keys(budget={"only": ["crash", "kill"], "for": "5s", "managers": 0}))
+    script = Script(("true",), "steady + ", (100, 110, 20_000), ("web.1",))
+
+    entries = [entry for seed in range(30) for entry in base.from_data(script.generate(seed, base), "a").timeline]
+
+    assert {entry.verb for entry in entries} == {"crash", "kill"}
+    assert all(
+        entry.action.crash == "w1" and entry.duration_range[1] <= 5_000_000
+        for entry in entries
+        if entry.verb == "crash"
+    )
+
+
+@pytest.mark.slow
+@needs_cli
+def test_a_test_with_a_speed_is_repeatable_and_can_judge_a_script() -> None:
+    def digest() -> str:
+        with ServedSwarm(managers=1, workers=1, speed=20) as swarm:
+            script = f"docker service create -d --name web --replicas 2 shop:1; sleep 9; {UPDATE}"
+            subprocess.run(script, shell=True, env=swarm.environ(), check=True)
+            swarm.inject("crash", "w1", for_="30s")
+            swarm.step("5s")
+            found = swarm.result().digest
+            assert not swarm.run(["sh", "-c", UPDATE.replace(":2", ":3")])
+            assert swarm.run(["docker", "service", "update", "--image", "shop:4", "web"])
+            return found
+
+    assert digest() == digest()

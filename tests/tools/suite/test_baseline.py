@@ -1,0 +1,227 @@
+"""`swarmsim test --baseline`: a service that is short for longer than before is a failure."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+
+from swarmsim.cli import app
+
+#: The container is back after the restart delay.
+KILLED = """\
+cluster: {managers: 1, workers: 1}
+services:
+  web: {image: "nginx:1.27", deploy: {restart_policy: {delay: DELAY}}, x-sim: {pull: 0s, start: 0s}}
+  db: {image: "postgres:16"}
+timeline: [{at: steady + 1s, kill: web}]
+"""
+
+
+@pytest.fixture
+def file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    monkeypatch.chdir(tmp_path)
+    file = tmp_path / "killed.yaml"
+    file.write_text(KILLED.replace("DELAY", "10s"))
+    return file
+
+
+def times() -> dict[str, dict[str, float]]:
+    found: dict[str, dict[str, float]] = json.loads(Path("kept/times.json").read_text())["seconds short"]
+    return found
+
+
+def compared(*more: str) -> int:
+    return app.main(["test", ".", "--seeds", "1..2", "--jobs", "1", "--baseline", "kept/times.json", *more])
+
+
+def test_the_first_run_writes_the_times_of_each_service(file: Path) -> None:
+    assert compared() == 0
+
+    found = times()["../killed.yaml"]
+    assert 10 <= found["web"] < 12
+    assert found["db"] == 0
+
+
+def test_a_service_that_is_short_for_longer_than_tolerated_fails(
+    file: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert compared() == 0
+    before = times()["../killed.yaml"]["web"]
+    file.write_text(KILLED.replace("DELAY", "11500ms"))
+    assert compared() == 0, "15 % longer"
+    file.write_text(KILLED.replace("DELAY", "15s"))
+    capsys.readouterr()
+
+    assert compared("--junit", "junit.xml") == 1
+
+    out = capsys.readouterr().out
+    assert "killed.yaml  FAIL " in out
+    assert "  web: under-replicated for 15." in out
+    assert f"; {before} s in kept/times.json\n" in out
+    assert "db:" not in out
+    assert 'failures="1"' in Path("junit.xml").read_text()
+    assert compared("--tolerance", "60%") == 0
+
+
+def test_an_update_replaces_what_ran_and_keeps_other_files_that_are_still_there(file: Path) -> None:
+    for name in ("other.yaml", "gone.yaml"):
+        Path(name).write_text(KILLED.replace("DELAY", "1s"))
+    assert compared() == 0
+    Path("gone.yaml").unlink()
+    file.write_text(KILLED.replace("DELAY", "20s"))
+
+    assert (
+        app.main(["test", "killed.yaml", "--seeds", "1..2", "--baseline", "kept/times.json", "--update-baseline"]) == 0
+    )
+
+    assert [*times()] == ["../killed.yaml", "../other.yaml"]
+    assert times()["../killed.yaml"]["web"] >= 20
+
+
+def test_a_file_without_times_passes_and_is_named(file: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    assert compared() == 0
+    Path("new.yaml").write_text(file.read_text())
+
+    assert compared() == 0
+
+    assert "not in kept/times.json: new.yaml; --update-baseline adds it" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(
+    ("text", "said"),
+    [
+        ('{"seconds short": {}, "seeds": "1..9"}', "was recorded with different seeds; write --seeds 1..9, or"),
+        ('{"seconds short": {}, "seeds": null}', "was recorded with different seeds; omit --seeds, or"),
+        ('{\n"seconds short": {,', "times.json:2: invalid JSON"),
+        ("[]", "is not a baseline file: `seconds short` is missing"),
+        ('{"seconds short": {"a.yaml": 3}}', "`a.yaml`: `3` is not a mapping of services to seconds"),
+        ('{"seconds short": {"a.yaml": {"web": "3s"}}}', "`a.yaml`: `web`: `3s` is not a valid number of seconds"),
+    ],
+)
+def test_a_file_that_cannot_be_compared_is_told(
+    text: str, said: str, file: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    Path("kept").mkdir()
+    Path("kept/times.json").write_text(text)
+
+    assert compared() == 2
+
+    assert said in capsys.readouterr().err
+
+
+def test_a_new_baseline_holds_downtime_and_an_older_one_is_compared_as_it_was_measured(file: Path) -> None:
+    """The first releases counted a task on a partitioned node as serving, and wrote 3.3 s for `db` here."""
+    partitioned = KILLED.replace("DELAY", "10s").replace("kill: web", "partition: w1, for: 10s")
+    file.write_text(partitioned.replace("workers: 1}", "workers: 1, nodes: {m1: {availability: drain}}}"))
+    assert compared() == 0
+    assert times()["../killed.yaml"]["db"] == 10
+
+    Path("kept/times.json").write_text(
+        '{"seconds short": {"../killed.yaml": {"db": 3.3, "web": 7.8}}, "seeds": "1..2"}'
+    )
+    assert compared() == 0
+    file.write_text(KILLED.replace("DELAY", "20s"))
+    assert compared() == 1
+
+
+@pytest.mark.parametrize(
+    ("data", "may_be_deleted"),
+    [
+        (b"cluster: {managers: 1}\n", False),
+        (b'[{"ID": "node"}]', False),
+        (b"\x89PNG", False),
+        (b'{"seconds short": {"a.ya', True),
+    ],
+)
+def test_only_a_damaged_baseline_is_advised_to_be_deleted(
+    data: bytes, may_be_deleted: bool, file: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    Path("kept").mkdir()
+    Path("kept/times.json").write_bytes(data)
+
+    assert compared() == 2
+
+    assert ("delete it" in capsys.readouterr().err) == may_be_deleted
+
+
+EARLY_CRASH = """
+cluster: {managers: 1, workers: 2, nodes: {m1: {availability: drain}}}
+services: {web: {image: "web:1", deploy: {replicas: 2}, x-sim: {start: START}}}
+timeline: [{at: 8s, crash: w2, for: 80s}]
+"""
+
+
+@pytest.mark.parametrize("is_older", [False, True])
+def test_slower_containers_fail_although_the_crash_now_hits_the_first_start(is_older: bool, file: Path) -> None:
+    file.write_text(EARLY_CRASH.replace("START", "1s"))
+    assert compared() == 0
+    if is_older:
+        kept = json.loads(Path("kept/times.json").read_text())
+        del kept["interrupted starts"]
+        Path("kept/times.json").write_text(json.dumps(kept))
+    assert compared() == 0
+
+    file.write_text(EARLY_CRASH.replace("START", "25s"))
+
+    assert compared() == 1
+
+
+def test_a_baseline_that_has_zero_for_an_interrupted_start_still_passes(file: Path) -> None:
+    file.write_text(EARLY_CRASH.replace("START", "25s"))
+    Path("kept").mkdir()
+    kept = {
+        "seconds short": {"../killed.yaml": {"web": 0}},
+        "seeds": "1..2",
+        "measured as downtime": ["../killed.yaml"],
+    }
+    Path("kept/times.json").write_text(json.dumps(kept))
+
+    assert compared() == 0
+
+
+LATE_KILL = """
+duration: 30s
+cluster: {managers: 1}
+services: {web: {image: "web:1", deploy: {restart_policy: {condition: CONDITION}}}}
+timeline: [{at: 23s, kill: web}]
+expect: [{convergence: waived}]
+"""
+
+
+def test_a_service_that_no_longer_recovers_fails_however_soon_the_run_ends(
+    file: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    file.write_text(LATE_KILL.replace("CONDITION", "any"))
+    assert compared() == 0
+    file.write_text(LATE_KILL.replace("CONDITION", "none"))
+
+    assert compared("--tolerance", "100%") == 1
+
+    assert "  web: never recovered with seed 1; " in capsys.readouterr().out
+
+
+def test_no_recovery_is_saved_as_never_and_any_recovery_is_better(file: Path) -> None:
+    never = LATE_KILL.replace("CONDITION", "none")
+    file.write_text(never)
+    assert compared() == 0
+    assert times()["../killed.yaml"] == {"web": "never"}
+    assert compared() == 0
+
+    file.write_text(never.replace("23s", "10s"))
+    assert compared() == 1, "the outage begins earlier"
+    file.write_text(KILLED.replace("DELAY", "20s"))
+    assert compared() == 0
+
+
+def test_an_older_baseline_cannot_tell_whether_a_service_recovered(
+    file: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    file.write_text(LATE_KILL.replace("CONDITION", "none"))
+    Path("kept").mkdir()
+    Path("kept/times.json").write_text('{"seconds short": {"../killed.yaml": {"web": 7.0}}, "seeds": "1..2"}')
+
+    assert compared() == 0
+
+    assert "killed.yaml: web never recovered, and kept/times.json is too old" in capsys.readouterr().out

@@ -1,0 +1,91 @@
+"""`--baseline`, `--sarif`, and a report that fits on one screen."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from swarmsim.cli import app
+from tests.tools.survive.conftest import Survive, on, write_stack
+
+OPTIONS = "--managers 1 --workers 2 --failure gone:w1 --baseline known.json"
+TIED = on("node.hostname == w1")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("later", "code", "states"),
+    [({}, 0, {"unchanged"}), ({"mail": TIED}, 1, {"unchanged", "new"}), ({"app": {}}, 0, {"new"})],
+)
+def test_with_a_baseline_only_new_findings_fail(
+    later: dict[str, Any], code: int, states: set[str], survive: Survive
+) -> None:
+    assert survive({"app": TIED}, OPTIONS).code == 1
+    recorded = Path("known.json").read_text()
+
+    found = survive({"app": TIED, **later}, f"{OPTIONS} --junit out.xml")
+
+    assert found.code == code
+    assert {hit["baseline"] for hit in found.hits.values()} <= states
+    assert ("<failure" in Path("out.xml").read_text()) == bool(code)
+    assert Path("known.json").read_text() == recorded
+
+
+@pytest.mark.slow
+def test_a_finding_that_got_worse_fails_until_the_baseline_is_updated(survive: Survive) -> None:
+    options = "--managers 1 --workers 1 --failure missing-image --baseline known.json"
+    survive({"app": {"deploy": {"replicas": 2}}}, options)
+
+    worse = survive({"app": {}}, options)
+    survive("site.yml", f"{options} --update-baseline")
+
+    assert (worse.code, worse.hits["no-rollback", "app"]["baseline"]) == (1, "worse")
+    assert survive("site.yml", options).code == 0
+
+
+def test_a_baseline_does_not_excuse_a_stack_that_does_not_come_up(survive: Survive) -> None:
+    stack = {"app": on("node.id == 2ivku8v2gvtg4")}
+
+    assert [survive(stack, OPTIONS).code for _ in range(2)] == [1, 1]
+
+
+@pytest.mark.parametrize("text", ["services: {}", "[1]", '{"seconds short": {}}', '{"failures": [], "findings": [3]}'])
+def test_another_file_is_not_taken_for_a_baseline(
+    text: str, survive: Survive, capsys: pytest.CaptureFixture[str]
+) -> None:
+    Path("mine").write_text(text)
+
+    assert app.main(["survive", write_stack({"app": {}}), "--baseline", "mine", "--update-baseline"]) == 2
+    assert "name a file that `survive --baseline`" in capsys.readouterr().err
+    assert Path("mine").read_text() == text
+
+
+def test_sarif_puts_a_finding_on_the_line_to_change(survive: Survive) -> None:
+    lines = ["services:", "  db:", "    image: db:1", "    deploy:", "      placement:", "        constraints:"]
+    Path("my stack.yml").write_text("\n".join([*lines, "          - node.hostname == w1"]))
+
+    for _ in range(2):  # the second run replaces the file
+        survive("my stack.yml", "--stack shop --managers 1 --workers 1 --failure gone:w1 --sarif out.sarif")
+
+    (run,) = json.loads(Path("out.sarif").read_text())["runs"]
+    (result,) = run["results"]
+    assert (result["ruleId"], result["level"]) == (run["tool"]["driver"]["rules"][0]["id"], "error")
+    where = {"artifactLocation": {"uri": "my%20stack.yml"}, "region": {"startLine": 6}}
+    assert result["locations"] == [{"physicalLocation": where}]
+
+
+@pytest.mark.slow
+def test_sixteen_services_fit_on_a_screen_and_a_generic_finding_takes_one_line(survive: Survive) -> None:
+    kinds = [{}, {"deploy": {"replicas": 2}}, {"image": "postgres", "volumes": ["/data"]}, {"command": "cron"}]
+    stack = {f"service-{i}": kinds[i % 4] for i in range(16)}
+
+    found = survive(stack, "--managers 1 --workers 2 --failure gone:w1 --failure broken-image --failure unhealthy")
+
+    table = next(i for i, line in enumerate(found.lines) if line.startswith("--failure"))
+    assert len(found.lines) - (found.lines.index("", table) - table + 1) <= 50
+    for title in ("no rollback:", "no health check in the file:"):
+        (at,) = (i for i, line in enumerate(found.lines) if title in line and line.startswith(("FAIL", "warn")))
+        assert not found.lines[at + 1].startswith(" ")

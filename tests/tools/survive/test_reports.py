@@ -1,0 +1,164 @@
+"""The summary agrees with `run`, fits on a screen, and keeps the user's text as text."""
+
+from __future__ import annotations
+
+import re
+import shlex
+import sys
+import tempfile
+from contextlib import chdir
+from pathlib import Path
+from typing import Any
+from urllib.parse import unquote
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from swarmsim.analysis.report.summary import service_lines
+from swarmsim.runner.run import run as run_scenario
+from swarmsim.scenario.failure_cases import FailureGroup, cases_by_name, default_cases
+from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.tools.survive import deployment
+from swarmsim.tools.survive.findings import Survey, Surveyor
+from swarmsim.tools.survive.report import Report
+from swarmsim.tools.survive.trial import Policy
+from tests.tools.survive.conftest import Survive, on, write_stack
+
+ROOT = Path(__file__).parents[3]
+SERVICES = st.fixed_dictionaries(
+    {
+        "deploy": st.fixed_dictionaries(
+            {"replicas": st.integers(1, 3)},
+            optional={
+                "update_config": st.fixed_dictionaries(
+                    {},
+                    optional={"order": st.just("start-first"), "failure_action": st.just("rollback")},
+                ),
+                "placement": st.sampled_from(
+                    [{"constraints": [f"node.{one}"]} for one in ("role == worker", "hostname == w1")]
+                ),
+            },
+        )
+    },
+    optional={
+        "healthcheck": st.just({"test": "check", "interval": "5s", "start_period": "30s"}),
+        "x-sim": st.sampled_from([{"listen": "12s"}, {"stop": "15s"}, {"run": "1h"}]),
+        "volumes": st.just(["store:/data"]),
+    },
+)
+
+
+def surveyed(stack: dict[str, Any], seed: int) -> Survey:
+    return Surveyor([seed], Policy(), default_cases, jobs=1).survey(RunSpec(write_stack(stack)).load)
+
+
+@pytest.mark.slow
+@settings(derandomize=True, max_examples=6, deadline=None)
+@given(SERVICES, SERVICES, st.integers(1, 99))
+def test_each_figure_of_the_summary_is_what_run_prints(a: dict[str, Any], b: dict[str, Any], seed: int) -> None:
+    with tempfile.TemporaryDirectory() as folder, chdir(folder):
+        report = Report(surveyed({"a": a, "b": b}, seed), [seed])
+        cells = [
+            (name, *worst) for name in report.services for group in FailureGroup if (worst := report.worst(name, group))
+        ]
+
+        assert cells
+        for name, impact, trial in cells:
+            result = run_scenario(RunSpec("site.yml").adding(failure=trial.failure).load(), seed)
+            rows = [line.text for line in service_lines(result.history)]
+            row = next((re.split(" {2,}", text) for text in rows if text.startswith(f"{name}  ")), ["-"] * 6)
+            state, _, figure = str(impact).partition(" ")
+            if figure == "forever":
+                assert (row[5], result.history.downtime[name].ends_down) == ("never", state == "down")
+            elif state in ("down", "degraded"):
+                assert row[3 if state == "down" else 4] == figure
+            elif state == "unaffected":
+                assert row[3:5] == ["-", "-"]
+
+
+@pytest.mark.slow
+@settings(derandomize=True, max_examples=8, deadline=None)
+@given(SERVICES, SERVICES, st.booleans())
+def test_an_unrelated_service_hides_no_finding(own: dict[str, Any], other: dict[str, Any], first: bool) -> None:
+    with tempfile.TemporaryDirectory() as folder, chdir(folder):
+        alone = surveyed({"own": own}, 1)
+        beside = surveyed({"other": other, "own": own} if first else {"own": own, "other": other}, 1)
+
+    assert set(alone.symptoms) <= set(beside.symptoms)
+
+
+@pytest.mark.slow
+def test_the_report_of_ten_services_fits_in_forty_lines(survive: Survive) -> None:
+    found = survive(Path(__file__).with_name("ten.yml"))
+
+    assert len(found.lines) <= 40
+    assert sum(line.startswith(("FAIL ", "warn ")) for line in found.lines) == len(found.data["findings"]) >= 10
+
+
+@pytest.mark.slow
+def test_the_well_built_stack_has_no_findings(survive: Survive) -> None:
+    found = survive(ROOT / "scenarios/well-built.yml", "--seeds 1..3 --fail-on all")
+
+    assert (found.code, found.data["findings"]) == (0, [])
+
+
+def test_the_matrix_leads_to_the_worst_run_and_text_stays_text(survive: Survive) -> None:
+    stack = {"db": on("node.labels.rack == a*b|c"), "web": {"deploy": {"replicas": 2}}}
+
+    found = survive(stack, "--label w1:rack=a*b|c --env X=<b>& --failure gone:w1 --html my#.html --markdown out.md")
+
+    page, markdown = Path("my#.html").read_text(), Path("out.md").read_text()
+    link = re.search(r'<td class="never"><a class="run" href="([^"]+)">down forever', page)
+    assert link is not None
+    assert "gone:w1" in Path(unquote(link[1])).read_text()
+    assert "X=&lt;b&gt;&amp;" in page
+    assert "X=<b>" not in page
+    assert "| db ×1 | down forever |" in markdown
+    assert f"`{found.hits['one-node', 'db']['again']}`" in markdown
+    assert shlex.split(found.hits["one-node", "db"]["again"])[-4:] == ["--failure", "gone:w1", "--seed", "1"]
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="runs branch only on Linux")
+@pytest.mark.parametrize("name", ["off:m1", "reboots", "update", "deploy", "late-crash", "unhealthy"])
+@pytest.mark.mostly_slow(keep_every=4)
+def test_a_run_that_branches_from_the_deployment_equals_one_from_the_start(
+    name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(deployment, "_can_fork", lambda: True)  # other tests may have left threads
+    scenario = RunSpec(write_stack({"db": {"x-sim": {"listen": "3s"}}, "app": {"x-sim": {"needs": "db"}}})).load()
+    failing = scenario.then(cases_by_name(scenario, [name])[0].entries)
+
+    digest = deployment.CachedDeployment(scenario).run_forked(failing, 4, lambda result: result.digest)
+
+    assert digest == run_scenario(failing, 4).digest
+
+
+def test_jobs_and_services_without_replicas_are_not_reported_as_ok(survive: Survive) -> None:
+    stack = {"backup": {"deploy": {"mode": "replicated-job"}}, "cron": {"deploy": {"replicas": 0}}}
+
+    found = survive(stack, "--managers 1 --workers 0 --failure deploy")
+
+    assert "(1 job not judged)" in found.lines[-1]
+    assert "backup job not judged cron ×0 no replicas jobs must complete when the stack is deployed" in found.text
+
+
+def test_a_job_that_never_completes_fails_and_the_last_line_says_why(survive: Survive) -> None:
+    found = survive({"backup": {"deploy": {"mode": "replicated-job"}, "x-sim": {"run": "2s", "exit": 1}}})
+
+    assert found.code == 1
+    assert "(the stack does not come up)" in found.lines[-1]
+
+
+def test_the_run_that_is_offered_is_one_that_fails(survive: Survive) -> None:
+    found = survive({"app": {}}, "--managers 1 --workers 0 --failure update --failure missing-image")
+
+    assert [line[:4] for line in found.lines if line.startswith(("FAIL ", "warn "))] == ["FAIL", "warn"]
+    assert "--failure missing-image" in found.lines[-2]
+
+
+def test_a_service_that_serves_while_its_data_is_at_risk_is_not_ok(survive: Survive) -> None:
+    db = {"volumes": ["store:/data"], "deploy": {"update_config": {"order": "start-first"}}}
+
+    assert "db ×1 two writers" in survive({"db": db}, "--managers 1 --workers 0 --failure update").text

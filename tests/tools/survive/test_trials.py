@@ -1,0 +1,278 @@
+"""`swarmsim survive`: what is tried, how it is judged, and that each result can be repeated."""
+
+from __future__ import annotations
+
+import json
+import multiprocessing
+import re
+import shlex
+from functools import partial
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+
+import swarmsim
+from swarmsim.analysis.history import ServiceOutage
+from swarmsim.analysis.history.downtime import merge_close_outages
+from swarmsim.cli import app
+from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.failure_cases import KINDS, MAX_SAMPLED_NODES, cases_by_name, default_cases
+from swarmsim.scenario.loader import Scenario, load_stack_file
+from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.tools.survive.runs import judge, run_until_settled, try_all
+from swarmsim.tools.survive.trial import Trial
+
+STACK = """\
+services:
+  web:
+    image: nginx:1.27
+    deploy: {replicas: 3, update_config: {failure_action: rollback}}
+  db:
+    image: registry:5000/db@sha256:0123456789012345678901234567890123456789012345678901234567890123
+    deploy: {placement: {constraints: [node.labels.disk == ssd]}}
+"""
+
+
+@pytest.fixture
+def file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "shop.yml").write_text(STACK)
+    return "shop.yml"
+
+
+def tried(scenario: Scenario, name: str, seed: int = 1) -> Trial:
+    failure = cases_by_name(scenario, [name])[0]
+    trial = Trial(RunSpec(scenario.file), seed, "PASS", failure=failure.name)
+    judge(trial, swarmsim.run(scenario.then(failure.entries), seed), None)
+    return trial
+
+
+def test_each_kind_of_failure_is_tried_on_a_cluster_with_zones(file: str) -> None:
+    nodes = {"w1": {"labels": {"zone": "a"}}, "w2..w3": {"labels": {"zone": "b"}}}
+    names = [failure.name for failure in default_cases(load_stack_file(file, nodes=nodes))]
+
+    kinds = [kind.prefix for kind in KINDS if kind.prefix not in ("clean-exit", "storage")]  # these depend on the stack
+    assert list(dict.fromkeys(name.partition(":")[0] for name in names)) == kinds
+    assert {"off:m1", "gone:w3", "zone:zone=a", "zone:zone=b"} <= {*names}
+
+
+def test_a_label_that_names_no_place_makes_no_zone(file: str) -> None:
+    nodes = {"w1": {"labels": {"disk": "ssd", "blaze": "1"}}, "w2": {"labels": {"disk": "hdd", "blaze": "2"}}}
+
+    assert not [one for one in default_cases(load_stack_file(file, nodes=nodes)) if one.name.startswith("zone")]
+
+
+def test_a_single_manager_is_no_majority(file: str) -> None:
+    names = [failure.name for failure in default_cases(load_stack_file(file, 1, 1))]
+
+    assert not {"leader", "majority", "cut"} & {*names}
+
+
+def test_of_many_nodes_one_of_each_sort_is_lost_and_the_others_on_demand(file: str) -> None:
+    made = load_stack_file(file, 3, 60, nodes={"w60": {"labels": {"disk": "ssd"}}})
+
+    gone = [one.name for one in default_cases(made) if one.name.startswith("gone")]
+
+    assert len(gone) == MAX_SAMPLED_NODES
+    assert {"gone:m1", "gone:w1", "gone:w60"} <= {*gone}
+    assert cases_by_name(made, ["gone:w59"])[0].name == "gone:w59"
+
+
+def test_a_failure_that_there_is_not_is_told_with_those_that_there_are(file: str) -> None:
+    with pytest.raises(SwarmsimError, match="no failure `gone:w9` of this stack; did you mean `gone:w"):
+        cases_by_name(load_stack_file(file), ["gone:w9"])
+
+
+def test_the_cluster_that_is_made_has_a_node_to_spare(file: str) -> None:
+    """A failure that only an unsuited cluster has says nothing of the stack."""
+    assert tried(load_stack_file(file), "gone:w1").state == "PASS"
+
+
+def test_a_service_that_fits_no_other_node_never_comes_back(file: str) -> None:
+    trial = tried(load_stack_file(file, nodes={"w1": {"labels": {"disk": "ssd"}}}), "gone:w1")
+
+    assert (trial.state, trial.service, trial.lowest, trial.recovered) == ("FAIL", "db", 0, False)
+    assert "scheduling constraints not satisfied on 5 nodes" in trial.why
+    assert trial.why.endswith("the file ties shop_db to nodes with node.labels.disk == ssd")
+
+
+@pytest.mark.parametrize("name", ["missing-image", "broken-image"])
+def test_a_bad_image_stays_unless_the_update_rolls_back(name: str, file: str) -> None:
+    """docker service update pauses where nothing else is said; `web` has failure_action: rollback."""
+    trial = tried(load_stack_file(file), name)
+
+    assert (trial.service, trial.recovered) == ("db", False)
+    assert "failure_action: rollback" in trial.why
+
+
+def test_what_nothing_happened_to_survives(file: str) -> None:
+    trial = tried(load_stack_file(file), "deploy")
+
+    assert (trial.state, trial.longest_outage) == ("PASS", None)
+
+
+def test_a_service_that_is_back_for_a_moment_was_not_back() -> None:
+    s = 1_000_000
+    found = [
+        ServiceOutage(10 * s, 12 * s, 5, 1, 2),
+        ServiceOutage(12 * s + 200, 15 * s, 7, 0, 2),
+        ServiceOutage(30 * s, 31 * s, 9, 1, 2),
+    ]
+
+    assert merge_close_outages(found, 60 * s) == [
+        ServiceOutage(10 * s, 15 * s, 7, 0, 2),
+        ServiceOutage(30 * s, 31 * s, 9, 1, 2),
+    ]
+    assert not merge_close_outages(found, 31 * s + 10)[-1].is_over
+
+
+@pytest.mark.slow
+def test_each_row_says_what_was_hit_and_the_worst_how_to_see_it(file: str, capsys: pytest.CaptureFixture[str]) -> None:
+    options = [
+        "--label",
+        "w1:disk=ssd",
+        "--failure",
+        "gone:w1",
+        "--failure",
+        "gone:w2",
+        "--seeds",
+        "1..2",
+        "--jobs",
+        "2",
+    ]
+
+    code = app.main(["survive", file, *options, "--junit", "j.xml", "--json", "j.json"])
+
+    out = capsys.readouterr().out
+    assert code == 1
+    assert re.search(r"^gone:w1 +w1 .* never +never\n    db: down forever", out, re.MULTILINE)
+    assert re.search(r"FAIL: 1 outage, 0 data, 0 quorum, 0 release \(1 failing\) · .* exit 1$", out.strip())
+    again = re.search(r"see the worst run: swarmsim (run .*)", out)
+    assert again is not None
+    assert app.main([*shlex.split(again[1]), "--out", "", "--quiet"]) == 1
+    assert "shop_db.1: its" in capsys.readouterr().out
+    suite = ElementTree.parse("j.xml").getroot()
+    assert [case.get("name") for case in suite][:2] == ["gone:w1, seed 1", "gone:w1, seed 2"]
+    rows = json.loads(Path("j.json").read_text())["failures"]
+    assert [(row["name"], row["worst"] is None) for row in rows] == [("gone:w1", True), ("gone:w2", False)]
+
+
+@pytest.mark.parametrize(("within", "code"), [("60s", 0), ("1s", 1)])
+@pytest.mark.slow
+def test_the_threshold_decides_the_exit_code(
+    within: str, code: int, file: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert app.main(["survive", file, "--failure", "off:w1", "--seeds", "1", "--within", within]) == code
+    assert capsys.readouterr().out.splitlines()[-1].startswith("FAIL" if code else "PASS")
+
+
+def test_a_stack_that_does_not_come_up_is_told_and_not_broken_further(
+    file: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    code = app.main(["survive", file, "--label", "w1:disk=hdd", "--seeds", "1"])
+
+    out = capsys.readouterr().out
+    assert code == 1
+    assert "the stack does not come up by itself" in out
+    assert "why: 1 PENDING: no suitable node" in out
+
+
+@pytest.mark.parametrize(
+    ("arguments", "said"),
+    [
+        (["--within", "30"], "--within: `30` has no unit; write 30s"),
+        (["--seeds", "5..1"], "--seeds: `5..1` is in descending order"),
+        (["--fail-on", "data,outages"], "--fail-on: `outages` is not a category; choose from outage, data"),
+        (["--fix", "shop.yml"], "shop.yml: is an input of this command"),
+        (["--failure", "flood"], "there is no failure `flood` of this stack"),
+    ],
+)
+def test_a_wrong_option_is_told(arguments: list[str], said: str, file: str, capsys: pytest.CaptureFixture[str]) -> None:
+    assert app.main(["survive", file, *arguments]) == 2
+    assert said in capsys.readouterr().err
+
+
+def test_each_row_says_which_data_stays_behind_and_how_many_requests_are_lost(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """Only the node on which the only task runs has its volume."""
+    db = {"image": "db:1", "ports": ["5432:5432"], "volumes": ["data:/data"]}
+    stack = {"services": {"db": db}, "volumes": {"data": {}}}
+    file = tmp_path / "shop.yml"
+    file.write_text(json.dumps(stack))
+    out = tmp_path / "out.json"
+
+    app.main(["survive", str(file), "--failure", "gone", "--seeds", "1", "--request", "db@10/s", "--json", str(out)])
+
+    rows = {row["name"]: row for row in json.loads(out.read_text())["failures"]}
+    ((moved, row),) = [(name, row) for name, row in rows.items() if row["left_behind"]]
+    text = capsys.readouterr().out
+    assert row["left_behind"] == [f"shop_db.1 on {moved.removeprefix('gone:')} (volume shop_data)"]
+    assert f"    data left behind: {row['left_behind'][0]}\n" in text
+    requests = row["requests"]
+    assert f"    requests lost: {requests['lost']} of {requests['sent'] - requests['to_failed_nodes']};" in text
+    assert row["requests"]["lost"] > max(other["requests"]["lost"] for other in rows.values() if other is not row)
+
+
+@pytest.mark.slow
+def test_a_process_that_dies_changes_nothing(file: str) -> None:
+    load = partial(load_stack_file, file)
+    failures = cases_by_name(load(), ["off"])
+
+    def rows(killed_after: int) -> list[list[tuple[str, int, float | None]]]:
+        """The first process that is left is killed when so many runs are done."""
+
+        def progress(done: int, total: int) -> None:
+            if done == killed_after:
+                multiprocessing.active_children()[0].kill()
+
+        found = try_all(load, failures, [1, 2], RunSpec, None, progress, 2)
+        return [[(trial.digest, trial.seed, trial.longest_outage) for trial in row.trials] for row in found]
+
+    assert rows(killed_after=2) == rows(killed_after=0)
+
+
+def test_an_update_that_never_ends_is_no_update_that_was_survived(tmp_path: Path) -> None:
+    """Start-first keeps the old task until the new one runs, and both want one port of the node."""
+    path = tmp_path / "shop.yml"
+    path.write_text(
+        "services: {web: {image: 'a:1', ports: [{target: 80, published: 80, mode: host}],"
+        " deploy: {mode: global, update_config: {order: start-first}}}}"
+    )
+
+    trial = tried(load_stack_file(str(path)), "update")
+
+    assert (trial.state, trial.longest_outage) == ("FAIL", None)
+    assert "the old shop_web.m" in trial.stuck
+    assert "waits indefinitely" in trial.stuck
+
+
+def test_a_stack_that_cannot_be_deployed_survives_nothing(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """Nothing is wanted then, so nothing is ever short."""
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "meet.yml").write_text(
+        "services: {web: {image: 'a:1', networks: [meet.me]}}\nnetworks: {meet.me: {}}\n"
+    )
+
+    assert app.main(["survive", "meet.yml"]) == 1
+
+    text = " ".join(capsys.readouterr().out.split())
+    assert "the stack cannot be deployed, so no failure was tried: failed to create network meet_meet.me" in text
+
+
+def test_a_service_that_runs_twice_a_day_is_late_or_resting_and_not_lost(tmp_path: Path) -> None:
+    """Swarm has no timetable; people give a long restart delay instead. Only `x-sim` says that a container ends."""
+    renew = "services: {renew: {image: 'a:1', deploy: {restart_policy: {delay: 12h}}%s}}"
+    path = tmp_path / "shop.yml"
+
+    path.write_text(renew % "")
+    scenario = load_stack_file(str(path))
+    trial = Trial(RunSpec(""), 1, "PASS")
+    judge(trial, run_until_settled(scenario.then([{"at": "20s", "kill": "renew.1"}]), 1), None)
+    assert (trial.state, trial.recovered, round((trial.longest_outage or 0) / 3600)) == ("PASS", True, 12)
+
+    path.write_text(renew % ", x-sim: {run: 20s}")
+    assert tried(load_stack_file(str(path)), "off:m1").state == "PASS"

@@ -1,0 +1,61 @@
+"""Engines that cannot carry out a swarm command say why (moby daemon/cluster/cluster.go `errNoManager`)."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+import swarmsim
+from swarmsim.errors import ScenarioError
+from swarmsim.scenario.steps import STEPS, RaftStep
+from swarmsim.trace.events import StepAnswered
+
+WORKER = (
+    "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state. "
+    "Please run this command on a manager node or promote the current node to a manager."
+)
+SERVICES = {"web": {"image": "nginx"}, "later": {"image": "nginx"}}
+#: What each command needs beside its value.
+WORDS: dict[str, dict[str, Any]] = {
+    "api": {"api": "DELETE /services/web"},
+    "create": {"create": "later"},
+    "remove": {"remove": "web"},
+    "scale": {"scale": "web", "replicas": 2},
+    "update": {"update": "web", "force": True},
+    "rollback": {"rollback": "web"},
+    "label": {"label": "m1", "labels": {"a": "b"}},
+    "join_token": {"join_token": "worker"},
+    "update_swarm": {"update_swarm": "default", "task_history_limit": 2},
+    "unlock_key": {"unlock_key": "show"},
+    "rotate_ca": {"rotate_ca": "default"},
+    "create_volume": {"create_volume": "data", "driver": "ebs"},
+    "update_volume": {"update_volume": "data", "availability": "drain"},
+    **{verb: {verb: "data"} for verb in ("remove_volume", "create_network", "remove_network")},
+    **{verb: {verb: "m1"} for verb in ("drain", "pause", "activate", "promote", "demote", "remove_node")},
+}
+#: Those that are said to the engine itself or to no engine, or read files first.
+OTHERS = {"push", "request", "deploy", "remove_stack", "join", "leave", "init_swarm", "unlock_swarm"}
+
+
+def test_every_command_to_managers_is_tried_here() -> None:
+    assert {s.verb for s in STEPS if not issubclass(s, RaftStep)} == {*WORDS, *OTHERS}
+
+
+@pytest.mark.parametrize("verb", WORDS)
+def test_a_worker_refuses_every_swarm_command(verb: str) -> None:
+    entry = {"at": "3s", "via": "w1", "refused": "Worker nodes", "name": "asked", **WORDS[verb]}
+    cluster = {"managers": 1, "workers": 1, "defaults": {"plugins": ["csi:ebs"]}}
+    scenario = swarmsim.Scenario(cluster=cluster, services=SERVICES, timeline=[entry])
+
+    result = swarmsim.run(scenario, seed=1)
+
+    (answer,) = [r.event.error for r in result.trace.of(StepAnswered) if r.event.entry == "asked"]
+    assert WORKER in answer
+
+
+def test_a_worker_that_is_asked_by_mistake_is_found_in_the_file() -> None:
+    timeline = [{"at": "3s", "drain": "m1", "via": "w1"}]
+
+    with pytest.raises(ScenarioError, match="`w1` is a worker, but only managers accept commands"):
+        swarmsim.Scenario(cluster={"managers": 1, "workers": 1}, timeline=timeline)
