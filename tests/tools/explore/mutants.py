@@ -65,33 +65,33 @@ NEUTRAL = swarmsim.load(Path(__file__).with_name("neutral.yaml"))
 RUNS = 2_000
 
 _HANGS_UP = "self.host.network.reset_connections(self.host.name, out.cause)"
-_SAME_LIFE = "if life == self._manager_life:\n        self._awaits_role"
-_HEARD = "id in self._heard and self.now - self._heard[id]"
-_ASKS = "self._certificate(identity.node_id, "
+_SAME_LIFE = "if epoch == self._manager_epoch:\n        self._awaits_role"
+_HEARD = "id in self._last_contact and self.now - self._last_contact[id]"
+_ASKS = "self._poll_certificate(identity.node_id, "
 
 #: Bugs that swarmsim once had, and two of SwarmKit's with volumes.
 PUT_BACK: dict[str, tuple[Slip, ...]] = {
     "connections-outlive-their-manager": (Slip(SwarmNode, "close_connections", _HANGS_UP, "return"),),
     "certificate-awaited-from-a-dead-manager": (
         Slip(Supervisor, "_request_renewal", f"{_ASKS}manager,", f"{_ASKS}identity.managers[0],"),
-        Slip(Supervisor, "_poll_certificate", "self._other_than(manager, out)", "manager"),
+        Slip(Supervisor, "_poll_certificate", "self._pick_after_failure(manager, out)", "manager"),
     ),
     "demoted-manager-starts-again": (
         Slip(Supervisor, "_manager_ended", _SAME_LIFE, "if True:\n        self._awaits_role"),
     ),
-    "demotion-missed-while-joining": (Slip(Supervisor, "_join_raft", "if life != self._manager_life:", "if False:"),),
+    "demotion-missed-while-joining": (Slip(Supervisor, "_join_raft", "if epoch != self._manager_epoch:", "if False:"),),
     "unheard-manager-counts-as-reachable": (
-        Slip(RaftNodeState, "is_active", _HEARD, "self.now - self._heard.get(id, self.now)"),
+        Slip(RaftNodeState, "is_active", _HEARD, "self.now - self._last_contact.get(id, self.now)"),
         Slip(Peers, "has_failed", "outage is not None and", "False and"),
     ),
-    "closed-session-registers": (Slip(Agent, "_connect", "return  # this session", "pass  # this session"),),
+    "closed-session-registers": (Slip(Agent, "_connect", "return  # the session", "pass  # the session"),),
     "own-address-keeps-its-weight": (Slip(Agent, "_observe_failure", "and not local", "and manager != self.host"),),
-    "replaced-session-sleeps-on": (Slip(Dispatcher, "_wake_agent", "if session.dozing:", "if False:"),),
+    "replaced-session-sleeps-on": (Slip(Dispatcher, "_wake_agent", "if session.skips_heartbeats:", "if False:"),),
     "member-that-caught-up-is-blamed": (
-        Slip(RaftSafety, "_on_membership_changed", " and e.index > self._member(e.node).ahead", ""),
+        Slip(RaftSafety, "_on_membership_changed", " and e.index > self._member(e.node).snapshot_config_index", ""),
     ),
     "vote-for-a-newcomer-is-forgotten": (
-        Slip(RaftNode, "_host_of_candidate", ' or self.group.removed.get(id) or "".join(joined[-1:])', ""),
+        Slip(RaftNode, "_host_of_candidate", ' or self.group.removed.get(id) or (hosts[-1] if hosts else "")', ""),
     ),
     "manager-goes-on-with-a-full-disk": (
         Slip(
@@ -102,13 +102,13 @@ PUT_BACK: dict[str, tuple[Slip, ...]] = {
         Slip(ConvergenceWatch, "_task_problem", "self._is_paused(slot.key)", "False"),
     ),
     "assignments-lost-in-a-short-cut": (Slip(NetworkLink, "stall", "if pushed else", "if False else"),),
-    "write-lost-when-the-disk-fills": (Slip(HostDisk, "_settle", "self._keep(", "self.store("),),
+    "write-lost-when-the-disk-fills": (Slip(HostDisk, "_settle", "self._apply(", "self.store("),),
     "rollback-before-restart": (
         Slip(
             EventLoop, "on_message", "self.restarts.follow(", "self.updates.follow(change, out); self.restarts.follow("
         ),
     ),
-    "vxlan-id-given-twice": (Slip(VxlanIds, "take", "if wanted in self._owners:", "if False:"),),
+    "vxlan-id-given-twice": (Slip(VxlanIds, "take", "if requested in self._owners:", "if False:"),),
     "wrong-vxlan-id-replaced": (Slip(network, "requested_vxlan_ids", "raise Alloc", "return []; Alloc"),),
     "lost-leave-never-repaired": (Slip(push_pull, "make_message", "dict(db.left)", "{}"),),
     "draw-among-hosts-to-come": (Slip(targets, "_group_members", " if name in cluster.hosts]", "]"),),
@@ -119,8 +119,8 @@ PUT_BACK: dict[str, tuple[Slip, ...]] = {
     "spare-server-cut-off": (
         Slip(NodeHistories, "_on_fault_started", "self.get(name, recorded.at)", "self.by_name[name]"),
     ),
-    "global-job-demanded-on-a-new-node": (Slip(ConvergenceWatch, "_on_node_changed", "slot.owed and ", ""),),
-    "outage-counted-twice": (Slip(shortfalls, "outages_of_levels", " if one.until <= since", ""),),
+    "global-job-demanded-on-a-new-node": (Slip(ConvergenceWatch, "_on_node_changed", "slot.must_run_job and ", ""),),
+    "outage-counted-twice": (Slip(shortfalls, "outages_of_levels", " if period.until <= since", ""),),
     "update-refuses-deploy": (Slip(entries, "_find_verb", 'if "update" in verbs:', "if False:"),),
     "service-without-its-network": (Slip(steps, "call", "in request.spec.task.networks:", "in ():"),),
     "freed-vxlan-id-given-at-once": (Slip(VxlanIds, "_next_free", "self._next = vni + 1", "pass"),),
@@ -129,15 +129,15 @@ PUT_BACK: dict[str, tuple[Slip, ...]] = {
     ),
     "changes-beyond-the-log": (Slip(ApplyingLayer, "changes_between", "last > self.raw.log.last_index", "False"),),
     "constraint-refused-as-invalid": (Slip(validation, "check_task_spec", '"Unknown"', '"InvalidArgument"'),),
-    "too-few-unsuitable-nodes": (Slip(Spread, "explain", "if self._passed", "if True"),),
+    "too-few-unsuitable-nodes": (Slip(Spread, "explain", "if self._any_passed", "if True"),),
     "volume-never-freed": (Slip(Scheduler, "_apply", "if not changes", "if not decisions"),),
     "global-task-books-no-volume": (
-        Slip(Scheduler, "_assign", "self.volumes.reserve_of", "task.slot and self.volumes.reserve_of"),
+        Slip(Scheduler, "_assign", "self.volumes.reserve_for_task", "task.slot and self.volumes.reserve_for_task"),
     ),
-    "availability-of-a-volume-not-seen": (Slip(VolumeSet, "add_or_update", "known.volume = volume", "pass"),),
+    "availability-of-a-volume-not-seen": (Slip(VolumeSet, "add_or_update", "tracked.volume = volume", "pass"),),
     "node-without-topology-fits-nowhere": (Slip(volumes, "is_in_topology", "return True", "return not accessible"),),
     "unknown-leader-gets-no-answer": (Slip(ReadyLoop, "_send_to_unknown", "    peers = ", "    return; peers = "),),
-    "entry-applied-again-is-blamed": (Slip(RaftSafety, "_apply", " and index > self._handed_over", ""),),
+    "entry-applied-again-is-blamed": (Slip(RaftSafety, "_apply", " and index > self._preformed_applied", ""),),
     "registration-crosses-an-expiry": (
         Slip(Dispatcher, "_finish_registration", "if NodeState.DOWN in", "if False and NodeState.DOWN in"),
     ),
@@ -154,7 +154,9 @@ MADE_UP: dict[str, tuple[Slip, ...]] = {
         Slip(ConstraintEnforcer, "_meets_constraints", "return node_matches", "return 1 or node_matches"),
     ),
     "tasks-wait-for-a-dead-node": (
-        Slip(ReplicatedOrchestrator, "_note_node", "not is_invalid(node)", "node.spec.availability.name != 'DRAIN'"),
+        Slip(
+            ReplicatedOrchestrator, "_note_node", "not is_invalid_node(node)", "node.spec.availability.name != 'DRAIN'"
+        ),
     ),
     "silence-goes-unnoticed": (Slip(Dispatcher, "grace", "return ", "return 1000 * "),),
     "parallelism-ignored": (Slip(Updater, "_start_workers", "self.config.parallelism or ", ""),),
@@ -169,18 +171,20 @@ MADE_UP: dict[str, tuple[Slip, ...]] = {
     "rollback-ends-as-an-update": (
         Slip(updater, "_mark_completed", "UpdateState.ROLLBACK_COMPLETED", "UpdateState.COMPLETED"),
     ),
-    "address-never-freed": (Slip(network.AddressPools, "free", "self._around(address).free(address)", "pass"),),
+    "address-never-freed": (
+        Slip(network.AddressPools, "free", "self._pool_containing(address).free(address)", "pass"),
+    ),
     "port-never-freed": (Slip(network.NetworkAllocator, "free_service", "self.ports.free(service_id)", "False"),),
     "subnet-never-freed": (
         Slip(network.NetworkAllocator, "deallocate", "self.networks.pop(network_id, None)", "pass"),
     ),
     "restart-condition-ignored": (Slip(RestartSupervisor, "refusal", "condition is RestartCondition.NONE", "False"),),
-    "one-attempt-too-few": (Slip(RestartSupervisor, "refusal", "if done <", "if done + 1 <"),),
+    "one-attempt-too-few": (Slip(RestartSupervisor, "refusal", "if attempts <", "if attempts + 1 <"),),
     "job-starts-all-at-once": (Slip(job, "count_new_tasks", "min(possible, missing)", "missing"),),
-    "secret-stays-behind": (Slip(AssignmentSet, "_remove_user", "self._new[key] = False", "pass"),),
+    "secret-stays-behind": (Slip(AssignmentSet, "_remove_user", "self._dependency_changes[key] = False", "pass"),),
     "secret-goes-with-the-first-task": (Slip(AssignmentSet, "_remove_user", "if users:", "if False:"),),
     "endpoints-hidden-for-good": (
-        Slip(network_db, "restore_node", "_changed(state, network, None, row.event, out)", "pass"),
+        Slip(network_db, "restore_node", "_on_visibility_change(state, network, None, row.event, out)", "pass"),
     ),
 }
 MUTANTS = PUT_BACK | MADE_UP | UPSTREAM | RESERVE

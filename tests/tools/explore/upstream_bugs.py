@@ -23,18 +23,23 @@ from tests.slips import Slip
 
 UPSTREAM: dict[str, tuple[Slip, ...]] = {
     # 9a9ab364b: a scale-down does not ask which tasks run, so it may stop one that does and keep one that does not.
-    "scale-down-ignores-task-state": (Slip(slot, "survivors_first", "not _runs(slot), ", "0, "),),
+    "scale-down-ignores-task-state": (Slip(slot, "survivors_first", "not _is_running(slot), ", "0, "),),
     # dc1167216: when a global service changes, nodes that are down get a task too.
     "global-task-on-a-down-node": (
-        Slip(GlobalOrchestrator, "_remember_node", "is_invalid(node)", "node.spec.availability is Availability.DRAIN"),
+        Slip(
+            GlobalOrchestrator,
+            "_remember_node",
+            "is_invalid_node(node)",
+            "node.spec.availability is Availability.DRAIN",
+        ),
     ),
     # 56463e4f7: the global tasks of a removed node are only shut down, and nothing ever deletes them.
     "global-tasks-outlive-their-node": (
         Slip(
             GlobalOrchestrator,
             "_node_changed",
-            "delete(t.id, change.cause)",
-            "move_to(t.id, TaskState.SHUTDOWN, change.cause)",
+            "delete_task(t.id, change.cause)",
+            "set_desired_state(t.id, TaskState.SHUTDOWN, change.cause)",
         ),
     ),
     # 75e563b4b: the removal of a job goes unnoticed, so its tasks stay.
@@ -62,7 +67,7 @@ UPSTREAM: dict[str, tuple[Slip, ...]] = {
         ),
     ),
     # a7a78fbe7: a new leader starts to count restart attempts from zero.
-    "new-leader-forgets-attempts": (Slip(task_init, "_rebuild_history", "of_newest[1:]", "()"),),
+    "new-leader-forgets-attempts": (Slip(task_init, "_rebuild_history", "newest_tasks[1:]", "()"),),
     # 6728c5205: a start-first update stops the old task even if the new one has failed.
     "start-first-stops-after-a-failure": (Slip(Updater, "_replace", " and reached.value is task_state.RUNNING", ""),),
     # 0538dde60: a rollback restores the spec but not its version, so the tasks of the failed update look current.
@@ -106,10 +111,10 @@ UPSTREAM: dict[str, tuple[Slip, ...]] = {
         Slip(
             AssignmentSet,
             "_add_or_update",
-            "if task.status.state < ASSIGNED:\n        return False\n    known = self._tasks.get(task.id)\n"
-            "    self._tasks[task.id] = task\n    if known is not None and task.status.state > ASSIGNED and",
-            "known = self._tasks.get(task.id)\n    self._tasks[task.id] = task\n"
-            "    if task.status.state < ASSIGNED:\n        return False\n    if known is not None and",
+            "if task.status.state < ASSIGNED:\n        return False\n    previous = self._tasks.get(task.id)\n"
+            "    self._tasks[task.id] = task\n    if previous is not None and task.status.state > ASSIGNED and",
+            "previous = self._tasks.get(task.id)\n    self._tasks[task.id] = task\n"
+            "    if task.status.state < ASSIGNED:\n        return False\n    if previous is not None and",
         ),
     ),
     # e5b310727: a task that is to be removed is never deleted if it ended as COMPLETE.
@@ -134,7 +139,7 @@ RESERVE: dict[str, tuple[Slip, ...]] = {
     ),
     # 13a9e7851: new constraints replace all tasks, even those on nodes that meet them.
     "new-constraints-replace-all-tasks": (
-        Slip(task, "is_task_dirty", "placement_alone_differs(wanted, has) and", "False and"),
+        Slip(task, "is_task_dirty", "only_placement_differs(desired, actual) and", "False and"),
     ),
     # fc1338c6c: if the delay is at least as long as the monitor period, the failure of the last task goes unnoticed.
     "long-delay-hides-a-failure": (Slip(Updater, "_keep_monitoring", "self.config.delay >= self.monitor", "False"),),
@@ -146,7 +151,7 @@ RESERVE: dict[str, tuple[Slip, ...]] = {
     "host-port-keeps-its-target": (Slip(ports, "is_ports_allocated", "port.target_port in host_targets", "True"),),
     # 54c72000f: a service keeps its virtual IP on the ingress network when its last port is removed.
     "ingress-address-is-kept": (
-        Slip(NetworkAllocator, "_vip_networks", "if n in wanted]", "if n in wanted or n == self.ingress]"),
+        Slip(NetworkAllocator, "_vip_networks", "if n in needed]", "if n in needed or n == self.ingress]"),
         Slip(NetworkAllocator, "is_service_allocated", " and is_ingress_needed(service)", ""),
     ),
     # 9d977ce6f: a task that has no node yet when its service is removed is never deleted.
