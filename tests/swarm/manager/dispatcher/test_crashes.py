@@ -32,7 +32,7 @@ class Cut:
     """All that goes to or comes from a host vanishes."""
 
     entry = "cut"
-    hits = 0
+    effect_count = 0
     cause = 0
     port = 0
 
@@ -45,7 +45,7 @@ class Cut:
     def blocks(self, src: str, dst: str) -> bool:
         return self.name in (src, dst)
 
-    def touches(self, nodes: Collection[str]) -> bool:
+    def affects(self, nodes: Collection[str]) -> bool:
         return self.name in nodes
 
 

@@ -296,7 +296,7 @@ def test_trees_that_were_forgotten_grow_again(limit: int, monkeypatch: pytest.Mo
     """Only the kinds of tasks placed last are remembered; that must not show."""
     results = []
     for most in (1_000, limit):
-        monkeypatch.setattr("swarmsim.swarm.manager.scheduler.tree.Trees.MAX_TREES", most)
+        monkeypatch.setattr("swarmsim.swarm.manager.scheduler.tree.TreeCache.MAX_TREES", most)
         swarm = Swarm(seed=3).start(*(node(f"n{i}") for i in range(10)), *(service(f"s{i}") for i in range(6)))
         for round_ in range(5):
             new = [tasks(f"t{round_}-{i}-", 1 + i, spec(memory=i), service=f"s{i}") for i in range(6)]
