@@ -47,13 +47,14 @@ def test_the_package_uses_no_posix_only_name_without_a_fallback() -> None:
     names = "|".join(rf"{module}\.({names.replace(' ', '|')})" for module, names in POSIX_ONLY.items())
     pattern = re.compile(rf"\b({names}|import (fcntl|resource|termios|pwd))\b")
 
-    # `serve` needs Unix sockets, and says so where there are none.
-    everything = Path(swarmsim.__file__).parent.rglob("*.py")
-    files = [file for file in everything if "engine_api" not in file.parts and file.name != "serve.py"]
+    # `serve` and the scripts that run against it need Unix sockets, and report an error on a system without them.
+    package = Path(swarmsim.__file__).parent
+    skipped = (package / "tools/serve", package / "tools/scripts", package / "cli/commands/serve.py")
+    files = [file for file in package.rglob("*.py") if not any(file.is_relative_to(path) for path in skipped)]
     found = {(file.name, match[0]) for file in files for match in pattern.finditer(file.read_text(encoding="utf-8"))}
 
     # Each is used only after a check that it exists.
-    assert found == {("processes.py", "os.sched_getaffinity"), ("branch.py", "os.fork")}
+    assert found == {("processes.py", "os.sched_getaffinity"), ("deployment.py", "os.fork")}
 
 
 def test_survive_does_not_branch_without_fork(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -14,7 +14,7 @@ ROOT = Path(__file__).parent.parent
 FOLDERS = ("docs", "notebooks", "scenarios", "swarmsim", "tests")
 SUFFIXES = {".md", ".py", ".toml", ".yaml", ".yml"}
 #: Other people's stack files, and this file, which quotes what it forbids.
-LEFT_OUT = (ROOT / "tests" / "compose" / "stacks", Path(__file__))
+LEFT_OUT = (ROOT / "tests" / "scenario" / "compose" / "stacks", Path(__file__))
 
 FORBIDDEN = re.compile(
     r"""
