@@ -186,7 +186,7 @@ def test_an_orchestrator_that_makes_tasks_run_by_decree_is_found_out(monkeypatch
         return and_more
 
     for module in ("replicated", "task"):
-        monkeypatch.setattr(f"swarmsim.swarm.manager.orchestrator.{module}.move_to", decree)
+        monkeypatch.setattr(f"swarmsim.swarm.manager.orchestrator.{module}.set_desired_state", decree)
 
     found = failed(scenario({"at": "10s", "scale": "web", "replicas": 1}, duration="40s"))
 

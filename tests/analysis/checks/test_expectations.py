@@ -64,10 +64,10 @@ def two_of_three() -> Story:
 )
 def test_a_number_passes_exactly_within_its_counts(subject: str, names: Any, asked: Any, value: int) -> None:
     for counts in ((value, value), (value, None), (0, value)):
-        assert judge(two_of_three(), subject, *names, wanted=counts, **asked).state is PASS
+        assert judge(two_of_three(), subject, *names, expected=counts, **asked).state is PASS
     too_few: list[Any] = [(0, value - 1)] if value else []
     for counts in ((value + 1, value + 1), (value + 1, None), *too_few):
-        assert judge(two_of_three(), subject, *names, wanted=counts, **asked).state is FAIL
+        assert judge(two_of_three(), subject, *names, expected=counts, **asked).state is FAIL
 
 
 @pytest.mark.parametrize("state", ["ready", "down", "unknown", "disconnected"])
@@ -75,7 +75,7 @@ def test_a_node_s_state_is_the_one_in_the_replicated_store(state: str) -> None:
     story = Story().at(5).node("w1", state=NodeState[state.upper()])
 
     for asked in ("ready", "down", "unknown", "disconnected"):
-        verdict = judge(story, "node", "w1", property="state", wanted=asked)
+        verdict = judge(story, "node", "w1", property="state", expected=asked)
         assert (verdict.state is PASS) == (asked == state)
         assert verdict.seen == f"{state.upper()} at the end, 60.0 s"
 
@@ -87,27 +87,27 @@ def test_a_node_that_is_not_in_the_swarm_is_in_no_state() -> None:
 
     assert [nodes["w9"].state.at(us(t)) for t in (0, 5, 60)] == [None, NodeState.READY, NodeState.READY]
     assert [nodes["w1"].state.at(us(t)) for t in (0, 9)] == [NodeState.READY, None]
-    assert said(judge(story, "node", "w1", property="state", wanted="down")) == (
+    assert said(judge(story, "node", "w1", property="state", expected="down")) == (
         "FAIL",
         "not in the swarm at the end, 60.0 s",
     )
-    assert judge(story, "node", "nobody", property="state", wanted="unknown").state is FAIL
+    assert judge(story, "node", "nobody", property="state", expected="unknown").state is FAIL
 
 
 def test_nodes_means_each_of_them_and_the_worst_counts_and_is_named() -> None:
     story = Story().at(5).node("w2", state=NodeState.DOWN)
 
-    assert said(judge(story, "node", "w1", "w2", "m1", property="state", wanted="ready")) == (
+    assert said(judge(story, "node", "w1", "w2", "m1", property="state", expected="ready")) == (
         "FAIL",
         "w2: DOWN at the end, 60.0 s",
     )
     assert said(
-        judge(story.node("m1", state=NodeState.DOWN), "node", "m1", "w2", property="state", wanted="ready")
+        judge(story.node("m1", state=NodeState.DOWN), "node", "m1", "w2", property="state", expected="ready")
     ) == (
         "FAIL",
         "m1: DOWN at the end, 60.0 s (and 1 more)",
     )
-    assert said(judge(Story(), "node", "w1", "w2", property="state", wanted="ready")) == (
+    assert said(judge(Story(), "node", "w1", "w2", property="state", expected="ready")) == (
         "PASS",
         "each of 2; w2: READY at the end, 60.0 s",
     )
@@ -144,11 +144,11 @@ def test_a_cut_off_leader_leads_until_it_steps_down_or_a_higher_term_has_one() -
 
 @pytest.mark.parametrize(("counts", "state"), [((1, 1), PASS), ((0, 0), FAIL), ((2, None), FAIL), ((0, 3), PASS)])
 def test_leader_changes_count_how_often_a_manager_became_leader(counts: Any, state: object) -> None:
-    assert judge(leaders(), "leader_changes", wanted=counts).state is state
+    assert judge(leaders(), "leader_changes", expected=counts).state is state
 
 
 def test_who_led_from_the_beginning_is_no_change() -> None:
-    assert said(judge(Story(), "leader_changes", wanted=(0, 0))) == ("PASS", "m1 led throughout")
+    assert said(judge(Story(), "leader_changes", expected=(0, 0))) == ("PASS", "m1 led throughout")
 
 
 # ---- within ... after, and stays so -----------------------------------------------------------------------------
@@ -159,7 +159,7 @@ def restored(at: float = 25.0) -> Story:
 
 
 def running(story: Story, **asked: Any) -> Verdict:
-    return judge(story, "service", "web", property="running", wanted=(1, 1), **asked)
+    return judge(story, "service", "web", property="running", expected=(1, 1), **asked)
 
 
 @pytest.mark.parametrize(
@@ -282,7 +282,7 @@ def test_true_at_every_instant_between(from_: float, until: float | None, state:
 def test_several_values_that_were_right_are_told() -> None:
     story = Story().service().running().at(10).running("t2", "w2").at(20).exits("t2", "w2")
 
-    verdict = judge(story, "service", "web", property="running", wanted=(1, 3), from_=0)
+    verdict = judge(story, "service", "web", property="running", expected=(1, 3), from_=0)
 
     assert said(verdict) == ("PASS", "1 to 2 throughout")
     assert judge(leaders(), "leader", "any", "none", from_=0).state is FAIL
@@ -310,7 +310,7 @@ def three_starts() -> Story:
 
 
 def started(story: Story, *counts: int | None, **asked: Any) -> Verdict:
-    return judge(story, "service", "web", property="started", wanted=counts, **asked)
+    return judge(story, "service", "web", property="started", expected=counts, **asked)
 
 
 @pytest.mark.parametrize(
@@ -350,10 +350,10 @@ def test_a_counter_is_decided_early_only_by_too_many() -> None:
 
 
 def test_leader_changes_may_be_counted_in_a_part_of_the_run() -> None:
-    assert judge(leaders(), "leader_changes", wanted=(1, 1), from_=20, until=21).state is PASS
-    assert judge(leaders(), "leader_changes", wanted=(1, 1), from_=0, until=20).state is FAIL
-    assert said(judge(leaders(), "leader_changes", wanted=(0, 0), from_=0, until=10)) == ("PASS", "m1 led throughout")
-    assert said(judge(leaders(), "leader_changes", wanted=(0, 0), from_=0, until=15)) == (
+    assert judge(leaders(), "leader_changes", expected=(1, 1), from_=20, until=21).state is PASS
+    assert judge(leaders(), "leader_changes", expected=(1, 1), from_=0, until=20).state is FAIL
+    assert said(judge(leaders(), "leader_changes", expected=(0, 0), from_=0, until=10)) == ("PASS", "m1 led throughout")
+    assert said(judge(leaders(), "leader_changes", expected=(0, 0), from_=0, until=15)) == (
         "PASS",
         "no other manager became leader",
     )
@@ -362,7 +362,7 @@ def test_leader_changes_may_be_counted_in_a_part_of_the_run() -> None:
 # ---- what never came --------------------------------------------------------------------------------------------
 @pytest.mark.parametrize("subject", ["service", "leader_changes", "node"])
 def test_a_moment_that_never_came_leaves_it_unknown_and_is_named(subject: str) -> None:
-    verdict = judge(Story(), subject, "w1", property="running", wanted=(0, 0), missing="`steady` was never reached")
+    verdict = judge(Story(), subject, "w1", property="running", expected=(0, 0), missing="`steady` was never reached")
 
     assert said(verdict) == ("UNKNOWN", "`steady` was never reached")
     assert (verdict.name, verdict.line) == ("what is asked", 7)
@@ -379,7 +379,7 @@ def test_tasks_are_counted_by_the_state_the_store_knows() -> None:
     story.at(9).task("t2", S.FAILED, action="REMOVE")
 
     def count(state: str, number: int, at: float) -> str:
-        asked = {"property": "tasks", "state": state, "wanted": (number, number), "from_": at, "until": at + 1}
+        asked = {"property": "tasks", "state": state, "expected": (number, number), "from_": at, "until": at + 1}
         return str(judge(story, "service", "web", **asked).state)
 
     assert [count("running", n, t) for n, t in ((0, 1), (1, 3), (1, 20))] == ["PASS"] * 3
@@ -394,8 +394,8 @@ def test_completed_tasks_are_those_of_a_job_s_present_run() -> None:
 
     for number, at in ((0, 0), (1, 3), (2, 4), (0, 9), (1, 12)):
         asked: dict[str, Any] = {"property": "completed", "from_": at, "until": at + 0.5}
-        assert judge(story, "service", "web", wanted=(number, number), **asked).state is PASS
-        assert judge(story, "service", "web", wanted=(number + 1, None), **asked).state is FAIL
+        assert judge(story, "service", "web", expected=(number, number), **asked).state is PASS
+        assert judge(story, "service", "web", expected=(number + 1, None), **asked).state is FAIL
 
 
 @pytest.mark.parametrize("asked", ["none", "updating", "paused", "completed", "rollback_completed"])
@@ -403,7 +403,7 @@ def test_the_state_of_a_rolling_update(asked: str) -> None:
     states = {None: "none", UpdateState.UPDATING: "updating", UpdateState.PAUSED: "paused"}
     for update, name in states.items():
         story = Story().service().at(5).service(update=update)
-        verdict = judge(story, "service", "web", property="update", wanted=asked)
+        verdict = judge(story, "service", "web", property="update", expected=asked)
         assert (verdict.state is PASS) == (name == asked)
         assert verdict.seen == f"{name if update is not None else 'no update'} at the end, 60.0 s"
 

@@ -198,10 +198,10 @@ def test_a_graph_takes_seconds_or_a_duration_and_refuses_other_times_and_ports()
 def test_the_reports_of_a_run_without_a_partition_do_not_import_networkx() -> None:
     code = """
 import sys, swarmsim
-from swarmsim.analysis.report.causes import causes
+from swarmsim.analysis.report.causes import explain_causes
 timeline = [{"at": "1s", "crash": "m1"}, {"at": "2s", "loss": "m2", "share": "5%"}]
 result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 3}, timeline=timeline, duration="5s"))
-swarmsim.story(result), result.html(), result.plot(), causes(result.history, result.verdicts, "m1")
+swarmsim.story(result), result.html(), result.plot(), explain_causes(result.history, result.verdicts, "m1")
 assert "networkx" not in sys.modules
 """
 

@@ -25,7 +25,7 @@ BUGS = (
         "failure-goes-unnoticed": (
             Slip(ReplicatedOrchestrator, "_note_task", "self._check_task(task, change.cause)", ""),
         ),
-        "drain-goes-unnoticed": (Slip(ReplicatedOrchestrator, "_note_node", "not is_invalid(node)", "True"),),
+        "drain-goes-unnoticed": (Slip(ReplicatedOrchestrator, "_note_node", "not is_invalid_node(node)", "True"),),
         "ended-task-keeps-its-address": (
             Slip(Allocator, "_forget_task", 'self.networks.release(("task", task.id))', "0"),
         ),

@@ -29,8 +29,8 @@ def test_no_manager_is_removed_without_whom_the_others_have_no_majority(monkeypa
     )
     assert not _seen(*timeline)
 
-    heard = "id in self._heard and self.now - self._heard[id]"
-    Slip(RaftNodeState, "is_active", heard, "self.now - self._heard.get(id, self.now)").plant(monkeypatch)
+    contact = "id in self._last_contact and self.now - self._last_contact[id]"
+    Slip(RaftNodeState, "is_active", contact, "self.now - self._last_contact.get(id, self.now)").plant(monkeypatch)
     Slip(Peers, "has_failed", "outage is not None and", "False and").plant(monkeypatch)
 
     assert (
@@ -42,11 +42,11 @@ def test_a_worker_is_promoted_while_a_manager_is_off(monkeypatch: pytest.MonkeyP
     timeline = ({"at": "10s", "crash": "m1", "for": "90s"}, {"at": "50s", "promote": "w1"})
     assert not _seen(*timeline)
 
-    asked = "self._certificate(identity.node_id, manager, out)"
-    first = "self._certificate(identity.node_id, identity.managers[0], out)"
+    asked = "self._poll_certificate(identity.node_id, manager, out)"
+    first = "self._poll_certificate(identity.node_id, identity.managers[0], out)"
     Slip(Supervisor, "_request_renewal", asked, first).plant(monkeypatch)
-    other = "manager, heard = self._other_than(manager, out), out.now"
-    Slip(Supervisor, "_poll_certificate", other, "heard = out.now").plant(monkeypatch)
+    other = "manager, last_contact = self._pick_after_failure(manager, out), out.now"
+    Slip(Supervisor, "_poll_certificate", other, "last_contact = out.now").plant(monkeypatch)
 
     assert _seen(*timeline)[0] == "w1 was promoted, but is not a manager after 50 s without a disturbance"
 
@@ -59,6 +59,7 @@ def test_an_agent_hears_at_once_that_the_manager_of_its_node_has_ended(monkeypat
     )
     assert not _seen(*timeline)
 
-    Slip(SwarmNode, "close_connections", "driver.lost(self.host.name, out.cause)", "return").plant(monkeypatch)
+    reset = "driver.on_connection_reset(self.host.name, out.cause)"
+    Slip(SwarmNode, "close_connections", reset, "return").plant(monkeypatch)
 
     assert "'s agent kept its session for " in _seen(*timeline)[0]

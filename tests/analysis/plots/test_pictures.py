@@ -21,7 +21,7 @@ each_picture = pytest.mark.parametrize("name", PICTURES)
 @each_picture
 def test_a_picture_is_of_the_current_run(name: str, request: pytest.FixtureRequest) -> None:
     """The picture names the digest of its run, and so does the command. `pytest --rewrite` draws it anew."""
-    picture = ROOT / "docs" / name
+    picture = ROOT / "docs" / "images" / name
     result = swarmsim.run(str(ROOT / "scenarios" / PICTURES[name]), seed=1)
     if request.config.getoption("--rewrite"):
         result.plot(picture)
@@ -34,7 +34,7 @@ def test_a_picture_is_of_the_current_run(name: str, request: pytest.FixtureReque
 
 @each_picture
 def test_a_picture_is_small_and_a_page_shows_it(name: str) -> None:
-    picture, page = ROOT / "docs" / name, ROOT / PAGES[name]
+    picture, page = ROOT / "docs" / "images" / name, ROOT / PAGES[name]
 
     assert picture.stat().st_size < 200_000
     assert f"]({picture.relative_to(page.parent)})" in page.read_text(encoding="utf-8")

@@ -44,11 +44,11 @@ def main() -> None:
         with served(Session(scenario), PAUSED) as address, tab(browser, address) as page:
             page.wait_for_selector("#views button")
             page.evaluate(ELECTION)
-            page.screenshot(path=ROOT / "docs" / "play.png")
+            page.screenshot(path=ROOT / "docs" / "images" / "play.png")
         file = Path(folder, "report.html")
         file.write_text(result.html(), encoding="utf-8")
         with tab(browser, f"{file.as_uri()}#t=14") as page:
-            page.screenshot(path=ROOT / "docs" / "page.png")
+            page.screenshot(path=ROOT / "docs" / "images" / "page.png")
     readme = ROOT / "README.md"
     text = re.sub(
         r"(?<=\(digest )\w+(?=\)\]\(docs/images/page.png)", result.digest[:12], readme.read_text(encoding="utf-8")
