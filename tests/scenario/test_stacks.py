@@ -16,7 +16,7 @@ import pytest
 import swarmsim
 from swarmsim.trace.events import ContainerExited, ServiceChanged, TaskNotPlaced
 
-STACKS = Path(__file__).parent.parent / "compose" / "stacks"
+STACKS = Path(__file__).parent / "compose" / "stacks"
 
 
 @dataclass

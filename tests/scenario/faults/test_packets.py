@@ -26,7 +26,7 @@ class Ear:
     """A host that notes what arrives."""
 
     up = True
-    refuses = False
+    refuses_connections = False
 
     def __init__(self) -> None:
         self.heard: list[int] = []
