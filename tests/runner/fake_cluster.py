@@ -53,7 +53,7 @@ class FakeCluster:
         running = [c for e in self.engines.values() for c in e.running() if service in (None, c.service)]
         return sorted(running, key=lambda c: (c.started_at or 0, c.task))
 
-    def ask(
+    def send(
         self, via: str | None, request: Any, timeout: int = 20_000_000, cause: int = 0
     ) -> Generator[simpy.Event, Any, Any]:
         self.asked.append((self.env.now, via, request))

@@ -14,7 +14,7 @@ from swarmsim.trace.events import EVENTS
 
 PACKAGE = Path(swarmsim.__file__).parent
 #: These judge, draw and define events; they emit none.
-JUDGES = ("checks", "plots", "trace")
+JUDGES = ("analysis/checks/", "analysis/plots/", "trace/")
 #: A class that is handed to one of these is looked for, not emitted.
 QUESTIONS = {"of", "isinstance", "issubclass", "type"}
 
@@ -24,8 +24,7 @@ def emitted() -> dict[str, str]:
     """The names of event classes that some code makes, or hands to a function that does; and where."""
     found: dict[str, str] = {}
     for path in sorted(PACKAGE.rglob("*.py")):
-        room = path.relative_to(PACKAGE).parts[0]
-        if room in JUDGES:
+        if path.relative_to(PACKAGE).as_posix().startswith(JUDGES):
             continue
         for node in ast.walk(ast.parse(path.read_text(), str(path))):
             if isinstance(node, ast.Call):

@@ -312,4 +312,4 @@ def test_the_catalogue_can_be_listed_with_what_each_event_means() -> None:
     listed = dict(describe_events())
 
     assert set(listed) == {cls.__name__ for cls in EVENTS}
-    assert listed["HeartbeatExpired"].startswith("The dispatcher heard nothing from a node for the grace period")
+    assert listed["HeartbeatExpired"].startswith("The dispatcher got no heartbeat from a node for the grace period")

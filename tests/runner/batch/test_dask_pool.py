@@ -137,7 +137,7 @@ def test_the_command_stops_when_the_last_worker_is_gone(
     folder: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """The only worker dies in its fourth run, and no nanny restarts it."""
-    monkeypatch.setattr("swarmsim.runner.batch.dask_pool.PATIENCE", 3)
+    monkeypatch.setattr("swarmsim.runner.batch.dask_pool.WAIT_TIMEOUT", 3)
     with LocalCluster(n_workers=0, **LOOPBACK) as empty, Client(empty, set_as_default=False) as client:
         address = empty.scheduler_address
         options = ["--no-nanny", "--no-dashboard", "--nthreads", "1", "--host", "127.0.0.1"]
@@ -171,7 +171,7 @@ def test_a_folder_that_a_worker_does_not_have_is_told(folder: Path, address: str
 def test_a_scheduler_that_does_not_answer_is_told(
     folder: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setattr("swarmsim.runner.batch.dask_pool.PATIENCE", 0.5)
+    monkeypatch.setattr("swarmsim.runner.batch.dask_pool.WAIT_TIMEOUT", 0.5)
     with socket.socket() as silent:
         silent.bind(("127.0.0.1", 0))
         address = f"tcp://127.0.0.1:{silent.getsockname()[1]}"
@@ -191,7 +191,7 @@ def test_the_cluster_decides_how_many_runs_go_on_at_once(
 
 def test_a_run_that_does_not_end_is_given_up_on_a_worker_too(monkeypatch: pytest.MonkeyPatch) -> None:
     """A worker runs it in a thread."""
-    monkeypatch.setattr("swarmsim.runner.batch.time_limit.LIMIT", 0.1)
+    monkeypatch.setattr("swarmsim.runner.batch.time_limit.CPU_TIME_LIMIT", 0.1)
     with ThreadPoolExecutor(1) as thread, pytest.raises(TimeoutError, match=r"not done after 0\.1 s"):
         thread.submit(_never_done).result()
 
@@ -203,7 +203,7 @@ def _never_done() -> None:
 
 
 def test_a_worker_with_another_version_is_told(address: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("swarmsim.runner.batch.dask_pool.program", lambda: "another")
+    monkeypatch.setattr("swarmsim.runner.batch.dask_pool.source_version", lambda: "another")
 
     with (
         on_dask(address),

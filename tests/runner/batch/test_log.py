@@ -133,7 +133,7 @@ def test_a_component_without_a_source_file_cannot_be_logged(monkeypatch: pytest.
 def test_results_of_another_version_stay_in_the_file_and_are_not_used(monkeypatch: pytest.MonkeyPatch) -> None:
     saved(1, 2)
     with monkeypatch.context() as patch:
-        patch.setattr("swarmsim.runner.batch.log.program", lambda: "0.1.0+other")
+        patch.setattr("swarmsim.runner.batch.log.source_version", lambda: "0.1.0+other")
         assert saved(3) == []
         assert saved() == [3]
 
