@@ -5,8 +5,8 @@
         --adapter tests.conformance.raft_adapter:Node --quorum tests.conformance.raft_adapter:Quorum \
         --confchange tests.conformance.raft_adapter:Conf
 
-`model` and `adapter` are the harness's modules, found through the path. `Node` keeps a small disk of its own for
-what `persist` is told, and gives the core nothing but what it decoded from the harness's plain objects.
+`model` and `adapter` are the harness's modules, found through the path. `Node` keeps its own small disk for the data
+passed to `persist`, and gives the core only values that it decoded from the harness's plain objects.
 """
 
 from __future__ import annotations
@@ -104,7 +104,7 @@ def conf_change_in(cc: Any) -> ConfChange | ConfChangeV2:
 
 
 def conf_change_size(change: ConfChange | ConfChangeV2) -> int:
-    """As protobuf: a v1 change has id, type and node, a v2 change its transition and a list."""
+    """Return the protobuf size: a v1 change has an ID, a type and a node, a v2 change a transition and a list."""
     if isinstance(change, ConfChange):
         return 6
     return 2 + 6 * len(change.changes) if change.changes else 0
@@ -127,7 +127,7 @@ def snapshot_in(s: Any) -> Snapshot:
 
 
 def message_in(x: Any) -> m.Message:
-    """Rebuilt from its fields; only what the harness has no field for comes from the message we gave out."""
+    """Rebuild a message from its fields. Only fields that the harness lacks come from our original message."""
     src, dst, term, raw = x.frm, x.to, x.term, x.raw
     entries = tuple(entry_in(e) for e in x.entries)
     context = getattr(raw, "context", 0)
@@ -349,7 +349,7 @@ class Node:
     def stored_log(self) -> Any:
         return model.StoredLog(self.first, self.first + len(self.disk) - 1, tuple(self.disk))
 
-    # -- looking in --
+    # -- inspection --
     def sample(self) -> Any:
         core = self.core
         leads = core.role is Role.LEADER
@@ -389,7 +389,7 @@ class Quorum:
 
 
 class Conf:
-    """The arithmetic of `swarmsim.swarm.raft.membership`, from the empty configuration on."""
+    """The arithmetic of `swarmsim.swarm.raft.membership`, starting from the empty configuration."""
 
     def __init__(self) -> None:
         self.state: tuple[ConfState, dict[int, Progress]] = (ConfState(), {})

@@ -1,8 +1,8 @@
-"""Conversations from etcd/raft's own test suite, run against our core.
+"""Runs the interaction data from etcd/raft's own test suite against our core.
 
-The harness and its data lie beside the checkout in `../shared/conformance/raft` and are not part of the project;
-without them the tests are skipped. They run in a process of their own, since the harness has modules named `model` and
-`adapter`, and one that writes nothing: the folder is read-only.
+The harness and its data are in `../shared/conformance/raft`, outside the project; the tests are skipped without them.
+They run in a subprocess, because the harness has modules named `model` and `adapter`. The subprocess writes no
+bytecode, because the folder is read-only.
 """
 
 import os
@@ -25,7 +25,7 @@ SUITES = {
 @pytest.mark.skipif(not (HARNESS / "runner.py").exists(), reason=f"no conformance harness in {HARNESS}")
 @pytest.mark.parametrize("suite", sorted(SUITES))
 def test_core_answers_as_etcd_does(suite: str) -> None:
-    """Roles, terms, logs, messages and progress, fact by fact and in order."""
+    """Roles, terms, logs, messages and progress all match, in the same order."""
     command = [sys.executable, "-B", "runner.py", "data", "--strict-order", *SUITES[suite]]
     environment = {**os.environ, "PYTHONPATH": f"{CHECKOUT}{os.pathsep}{HARNESS}"}
 

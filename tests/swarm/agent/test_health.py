@@ -1,4 +1,4 @@
-"""Health checks: the engine's probes (moby daemon/health.go) and what the controller makes of them (controller.go)."""
+"""Health checks: the engine's probes (moby daemon/health.go) and how the controller reacts (controller.go)."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def checked(**fields: Any) -> Any:
 
 @pytest.fixture
 def world() -> World:
-    """A task whose container has started, and whose health is what the test says."""
+    """A task whose container has started, and whose health the test controls."""
     world = World(checked())
     world.watches: list[tuple[Health, Promise]] = []  # type: ignore[attr-defined]
     do = world.engine
@@ -57,7 +57,7 @@ def world() -> World:
     return world
 
 
-def say(world: World, health: Health | None) -> None:
+def set_health(world: World, health: Health | None) -> None:
     known, promise = world.watches[-1]  # type: ignore[attr-defined]
     assert known is not health
     promise.keep(health)
@@ -65,14 +65,14 @@ def say(world: World, health: Health | None) -> None:
 
 
 def test_a_task_is_starting_until_its_container_is_healthy(world: World) -> None:
-    """Then it is RUNNING, and only now takes traffic."""
+    """The task becomes RUNNING, and receives traffic, only once its container is healthy."""
     assert world.status().state is S.STARTING
-    say(world, Health.HEALTHY)
+    set_health(world, Health.HEALTHY)
 
     assert (world.status().state, world.status().message) == (S.RUNNING, "started")
 
 
-def test_the_binding_is_activated_when_it_is_healthy() -> None:
+def test_service_binding_is_activated_when_the_container_is_healthy() -> None:
     overlay = NetworkAttachment("ingress", ("10.0.0.5/24",))
     bound = checked(networks=(overlay,)).evolve(endpoint=Endpoint(EndpointSpec()))
     world = World(bound)
@@ -90,10 +90,10 @@ def test_the_binding_is_activated_when_it_is_healthy() -> None:
 
 
 def test_a_container_that_is_unhealthy_from_the_start_is_shut_down(world: World) -> None:
-    """FAILED, in the words of STARTING, with the cause."""
-    world.engine.waiting["t1"] = []  # it runs
+    """The task is FAILED with the message `starting`, and its error names the cause."""
+    world.engine.waiting["t1"] = []  # the container is running
     world.engine.broken[Wait] = 143  # type: ignore[assignment]
-    say(world, Health.UNHEALTHY)
+    set_health(world, Health.UNHEALTHY)
 
     assert world.reported()[-1] == (S.FAILED, "starting", UNHEALTHY)
     assert world.status().exit_code == 143
@@ -102,45 +102,45 @@ def test_a_container_that_is_unhealthy_from_the_start_is_shut_down(world: World)
 
 def test_a_container_that_turns_unhealthy_is_shut_down(world: World) -> None:
     """The task fails at the first `unhealthy`; other events do not matter (moby TestHealthStates)."""
-    say(world, Health.HEALTHY)
+    set_health(world, Health.HEALTHY)
     world.engine.waiting["t1"] = []
     world.engine.broken[Wait] = 143  # type: ignore[assignment]
-    say(world, Health.UNHEALTHY)
+    set_health(world, Health.UNHEALTHY)
 
     assert world.reported()[-1] == (S.FAILED, "started", UNHEALTHY)
     assert world.engine.count(Stop) == [1]
 
 
-def test_an_unhealthy_container_that_exits_well_is_complete(world: World) -> None:
-    """Its exit code is 0, so nothing has failed: at the start it counts as started, and then as finished."""
+def test_an_unhealthy_container_that_exits_with_zero_is_complete(world: World) -> None:
+    """Exit code 0 is not a failure, so a starting task becomes RUNNING and then COMPLETE."""
     world.engine.broken[Wait] = 0  # type: ignore[assignment]
-    say(world, Health.UNHEALTHY)
+    set_health(world, Health.UNHEALTHY)
     assert world.status().state is S.RUNNING
-    say(world, None)
+    set_health(world, None)
 
     assert [state for state, _, _ in world.reported()][-2:] == [S.RUNNING, S.COMPLETE]
 
 
 @pytest.mark.parametrize(("code", "end"), [(0, (S.COMPLETE, "finished", "")), (3, (S.FAILED, "starting", ""))])
-def test_a_container_that_exits_before_it_is_healthy(world: World, code: int, end: Any) -> None:
-    """0 counts as started; anything else fails the task, without a cause."""
+def test_exit_code_decides_the_state_after_an_early_exit(world: World, code: int, end: Any) -> None:
+    """Exit code 0 counts as started; any other code fails the task, and the error names no cause."""
     world.engine.broken[Wait] = code  # type: ignore[assignment]
-    say(world, None)
+    set_health(world, None)
     if code == 0:
-        say(world, None)
+        set_health(world, None)
 
     err = f"task: non-zero exit ({code})" if code else ""
     assert world.reported()[-1] == (*end[:2], err)
 
 
-def test_a_task_that_is_shut_down_while_it_starts_is_not_looked_at_any_more(world: World) -> None:
-    """The wait for its health is cancelled, and a second later it is stopped; health that is known late is no news."""
+def test_health_is_ignored_after_a_starting_task_is_shut_down(world: World) -> None:
+    """The wait for health is cancelled, and the container is stopped a second later."""
     world.update(checked(desired=S.SHUTDOWN))
     world.run(900 * MS)
     assert (world.status().state, world.engine.count(Stop)) == (S.STARTING, [0])
     world.run(100 * MS)
     assert world.status().state is S.SHUTDOWN
-    say(world, Health.UNHEALTHY)
+    set_health(world, Health.UNHEALTHY)
 
     assert world.reported()[-1] == (S.SHUTDOWN, "shutdown", "")
     assert world.engine.count(Stop) == [1]
@@ -149,15 +149,15 @@ def test_a_task_that_is_shut_down_while_it_starts_is_not_looked_at_any_more(worl
 # ---- probes ----------------------------------------------------------------------------------------------------------
 
 
-def test_what_is_checked() -> None:
-    """A check without a test tunes the image's own (daemon/commit.go `merge`), which most images lack."""
+def test_only_a_health_config_with_a_test_enables_checking() -> None:
+    """A config without a test only tunes the image's check (daemon/commit.go `merge`), and most images have none."""
     assert health_check(ContainerSpec("a")) is None
     assert health_check(ContainerSpec("a", healthcheck=HealthConfig(interval=SECOND))) is None
     assert health_check(ContainerSpec("a", healthcheck=CHECK)) == CHECK
 
 
-def test_an_image_has_a_check_of_its_own_if_the_scenario_says_when_it_succeeds() -> None:
-    """`x-sim: {health: ...}`; `test: NONE` switches it off."""
+def test_simulated_health_gives_the_image_its_own_check() -> None:
+    """`x-sim: {health: ...}` enables the check, and `test: NONE` disables it."""
     own = ContainerBehaviour(health=(0, 0))
 
     assert health_check(ContainerSpec("a", behaviour=own)) == HealthConfig()
@@ -168,14 +168,14 @@ def test_an_image_has_a_check_of_its_own_if_the_scenario_says_when_it_succeeds()
 
 
 def test_the_first_probe_comes_after_an_interval() -> None:
-    """Defaults: 30 s, three failures."""
+    """By default the interval is 30 s, and three failures make a container unhealthy."""
     assert first_verdict(HealthConfig(), 0) == HealthVerdict(30 * SECOND, Health.HEALTHY)
     assert first_verdict(HealthConfig(), 60 * SECOND + 1) == HealthVerdict(90 * SECOND, Health.HEALTHY)
     assert first_verdict(HealthConfig(), 90 * SECOND + 1) == HealthVerdict(90 * SECOND, Health.UNHEALTHY)
 
 
 def test_failures_of_the_start_period_do_not_count() -> None:
-    """And probes come more often then (5 s by default)."""
+    """Probes are also more frequent in the start period (every 5 s by default)."""
     check = HealthConfig(interval=10 * SECOND, start_period=12 * SECOND, retries=2)
 
     assert first_verdict(check, 0) == HealthVerdict(5 * SECOND, Health.HEALTHY)
@@ -184,14 +184,14 @@ def test_failures_of_the_start_period_do_not_count() -> None:
     assert first_verdict(check, 26 * SECOND) == HealthVerdict(25 * SECOND, Health.UNHEALTHY)
 
 
-def probe_by_probe(check: HealthConfig, able: int) -> HealthVerdict:
-    """The slow twin: daemon/health.go's loop."""
-    interval, early = check.interval or 30 * SECOND, check.start_interval or 5 * SECOND
+def probe_by_probe(check: HealthConfig, ready_at: int) -> HealthVerdict:
+    """Run the loop of daemon/health.go, as a reference implementation. Probes succeed from `ready_at` on."""
+    interval, start_interval = check.interval or 30 * SECOND, check.start_interval or 5 * SECOND
     period, retries = check.start_period or 0, check.retries or 3
     at = streak = 0
     while True:
-        at += interval if at >= period else early
-        if at >= able:
+        at += interval if at >= period else start_interval
+        if at >= ready_at:
             return HealthVerdict(at, Health.HEALTHY)
         if at >= period:
             streak += 1
@@ -203,17 +203,19 @@ times = st.none() | st.integers(0, 12)
 
 
 @given(times, times, times, st.integers(0, 4), st.integers(0, 60))
-def test_the_verdict_agrees_with_probing(interval: Any, early: Any, period: Any, retries: int, able: int) -> None:
-    check = HealthConfig((), interval, None, period, early, retries)
+def test_the_verdict_agrees_with_probing(
+    interval: Any, start_interval: Any, period: Any, retries: int, ready_at: int
+) -> None:
+    check = HealthConfig((), interval, None, period, start_interval, retries)
 
-    assert first_verdict(check, able) == probe_by_probe(check, able)
+    assert first_verdict(check, ready_at) == probe_by_probe(check, ready_at)
 
 
 # ---- in a cluster ----------------------------------------------------------------------------------------------------
 
 
 def run(health: tuple[int, int], seconds: float, **settings: Any) -> Cluster:
-    """A service of one task, whose container is able to answer probes `health` after its start."""
+    """Run a service with one task, whose container passes probes from `health` after its start."""
     behaviour = ContainerBehaviour((0, 0), (100 * MS, 100 * MS), (200 * MS, 200 * MS), health=health)
     container = ContainerSpec("busybox", healthcheck=CHECK, behaviour=behaviour, **settings)
     restart = RestartPolicy(RestartCondition.ANY, delay=SECOND)
@@ -243,7 +245,7 @@ def test_a_service_runs_when_its_containers_are_healthy() -> None:
 
 
 def test_a_container_that_never_gets_healthy_is_replaced_again_and_again() -> None:
-    """Three failures, SIGTERM, FAILED with the real text; the restart policy does the rest."""
+    """After three failed probes the container gets SIGTERM, and the task fails with Docker's error text."""
     cluster = run((60 * SECOND, 60 * SECOND), 12)
     exits = [(r.event.code, r.event.why) for r in cluster.trace.of(ContainerExited)]
 
@@ -254,7 +256,7 @@ def test_a_container_that_never_gets_healthy_is_replaced_again_and_again() -> No
 
 
 def test_a_container_that_ignores_sigterm_is_killed_after_its_grace() -> None:
-    """137, and no sooner than the grace period of the service."""
+    """The exit code is 137, and the kill comes no sooner than the service's grace period."""
     behaviour = ContainerBehaviour((0, 0), (0, 0), (600 * SECOND, 600 * SECOND))
     container = ContainerSpec("busybox", behaviour=behaviour, stop_grace_period=3 * SECOND)
     cluster = Cluster(describe(1, 1), 1)
@@ -273,8 +275,8 @@ def test_a_container_that_ignores_sigterm_is_killed_after_its_grace() -> None:
     assert 9 * SECOND <= exited.at <= 9_500 * MS
 
 
-def test_the_bound_of_convergence_knows_of_the_check() -> None:
-    """ServiceChanged: pull, start and the first word of the health check, at most."""
+def test_start_time_bound_includes_the_health_check() -> None:
+    """`ServiceChanged.start_time` is the longest time for the pull, the start and the first health verdict."""
     cluster = run((2_500 * MS, 2_500 * MS), 1)
     changed = next(r.event for r in cluster.trace.of(ServiceChanged))
 

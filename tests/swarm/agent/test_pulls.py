@@ -1,4 +1,4 @@
-"""A pull under way when its tasks are told to stop (daemon/cluster/executor/container/controller.go `Shutdown`)."""
+"""Stopping tasks during an image pull (daemon/cluster/executor/container/controller.go `Shutdown`)."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from swarmsim.api.states import TaskState
 from swarmsim.trace.events import ContainerStarted, ImagePulled, TaskChanged
 
 
-def test_a_service_that_is_removed_while_its_image_is_pulled_leaves_nothing() -> None:
+def test_removing_a_service_cancels_its_image_pulls() -> None:
     """Each node stops pulling; the tasks end as SHUTDOWN, not as REJECTED."""
     swarm = swarmsim.Cluster(managers=1, workers=1)
     swarm.create("web", image="nginx:1.27", replicas=2, **{"x-sim": {"pull": "20s"}})

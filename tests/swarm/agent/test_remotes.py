@@ -6,7 +6,7 @@ from random import Random
 from swarmsim.swarm.agent.session import WEIGHT_MAX, Remotes
 
 
-def test_there_must_be_a_peer() -> None:
+def test_pick_returns_none_without_peers() -> None:
     """SwarmKit reports `no remote hosts provided`."""
     assert Remotes(()).pick(Random(1)) is None
 
@@ -38,7 +38,7 @@ def test_a_peer_that_failed_once_is_hardly_ever_chosen() -> None:
     assert abs(counts["a"] / 100_000 - 0.5) < 0.2
 
 
-def test_weights_move_half_way_to_what_is_observed() -> None:
+def test_weights_move_halfway_to_the_observation() -> None:
     """`ceil(0.5 * observation + 0.5 * weight)`: 5, 8, 9, 10, 10 up, and 0, -5, -7 down."""
     remotes = Remotes(())
     up, down = [], []
@@ -64,8 +64,8 @@ def test_weights_never_exceed_their_limit() -> None:
     assert remotes.weights["a"] == -WEIGHT_MAX
 
 
-def test_after_long_good_service_one_bad_observation_still_counts() -> None:
-    """1000 rounds of +10, then -10 for one: it is out of the next 1000 draws."""
+def test_one_bad_observation_outweighs_many_good_ones() -> None:
+    """After 1000 rounds of +10, a peer that gets -10 is picked at most once in the next 1000 draws."""
     remotes = Remotes(("a", "b", "c"))
     for _ in range(1000):
         remotes.announce("abc")

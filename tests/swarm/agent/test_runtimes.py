@@ -1,4 +1,4 @@
-"""Tasks without a container: attachments, runtimes that nobody has (SwarmKit agent/exec/controller.go `Resolve`)."""
+"""Tasks without a container: attachments and unsupported runtimes (SwarmKit agent/exec/controller.go `Resolve`)."""
 
 from __future__ import annotations
 
@@ -39,10 +39,8 @@ def running(*tasks: Task) -> World:
         (S.ORPHANED, None),
     ],
 )
-def test_a_controller_that_cannot_be_made_rejects_fails_or_changes_nothing(
-    state: TaskState, becomes: TaskState | None
-) -> None:
-    """The result depends on how far the task had come (SwarmKit TestResolve)."""
+def test_result_of_a_resolve_failure_depends_on_the_task_state(state: TaskState, becomes: TaskState | None) -> None:
+    """The task is rejected, fails, or stays as it is (SwarmKit TestResolve)."""
     step = fail_to_resolve(state, "some error")
 
     assert (step.state if step else None) is becomes
@@ -61,16 +59,16 @@ def test_an_engine_rejects_a_runtime_that_it_does_not_know(kind: str, error: str
     world = running(generic(kind))
 
     assert world.reported() == [(S.REJECTED, "resolving controller failed", error)]
-    assert world.engine.did == []
+    assert world.engine.commands == []
 
 
-def test_accepted_is_accepted_once() -> None:
+def test_an_assigned_task_is_accepted_only_once() -> None:
     """An ASSIGNED task becomes ACCEPTED, and the next call changes nothing (SwarmKit TestResolve)."""
     assert advance(attachment(S.ASSIGNED, S.ACCEPTED), S.ASSIGNED) == (S.ACCEPTED, "accepted", "")
     assert advance(attachment(S.ASSIGNED, S.ACCEPTED), S.ACCEPTED) is None
 
 
-def test_an_attachment_goes_through_the_states_and_lasts() -> None:
+def test_an_attachment_reaches_running_and_stays_there() -> None:
     """A network attachment has no container of the swarm, so the engine gets no command."""
     world = running(attachment())
     world.run(3600 * SECOND)
@@ -79,11 +77,11 @@ def test_an_attachment_goes_through_the_states_and_lasts() -> None:
         world.reported()[-1][0] is S.RUNNING
     )
     assert world.status().state is S.RUNNING
-    assert world.engine.did == []
+    assert world.engine.commands == []
 
 
-def test_an_attachment_ends_when_it_shall() -> None:
-    """agent/exec `Do`: desired SHUTDOWN."""
+def test_an_attachment_is_shut_down_when_its_desired_state_is_shutdown() -> None:
+    """Follows `Do` in agent/exec."""
     world = running(attachment())
 
     world.update(attachment(desired=S.SHUTDOWN))

@@ -32,11 +32,11 @@ def failures(world: World) -> list[str]:
 
 
 def test_a_session_begins_with_a_heartbeat_and_the_assignments() -> None:
-    """The first heartbeat is sent at once; the next after the period that is answered."""
+    """The first heartbeat is sent immediately, and the next after the period that the dispatcher returned."""
     world = World().start()
     world.run(16 * SECOND)
 
-    assert [type(r).__name__ for _, _, r in world.asked[:3]] == [
+    assert [type(r).__name__ for _, _, r in world.request_log[:3]] == [
         "SessionRequest",
         "HeartbeatRequest",
         "AssignmentsRequest",
@@ -53,7 +53,7 @@ def test_backoff_grows_to_eight_seconds() -> None:
     assert [b // MS for b in backoffs[1:]] == [100, 300, 700, 1500, 3100, 6300, 8000, 8000, 8000]
 
 
-def test_attempts_are_drawn_within_the_backoff() -> None:
+def test_retry_delays_are_random_within_the_backoff() -> None:
     """The wait is uniform in [0, backoff); a session resets it."""
     world = World()
     world.on_session = lambda manager, request: REFUSED
@@ -75,8 +75,8 @@ def test_attempts_are_drawn_within_the_backoff() -> None:
     assert world.agent.manager
 
 
-def test_a_silent_dispatcher_is_given_up_after_five_seconds() -> None:
-    """`session initiation timed out`."""
+def test_a_session_request_times_out_after_five_seconds() -> None:
+    """SwarmKit reports `session initiation timed out`."""
     world = World()
     world.on_session = lambda manager, request: SILENCE
     world.start()
@@ -89,7 +89,7 @@ def test_a_silent_dispatcher_is_given_up_after_five_seconds() -> None:
 
 
 def test_a_new_attempt_offers_the_old_session_id() -> None:
-    """So a reconnection to the same leader within the grace goes on."""
+    """This lets an agent that reconnects to the same leader within the grace period continue its session."""
     world = World().start()
     world.push(SessionEnded("s1", "node must disconnect"))
     world.run(SECOND)
@@ -99,7 +99,7 @@ def test_a_new_attempt_offers_the_old_session_id() -> None:
 
 
 def test_a_heartbeat_that_fails_ends_the_session() -> None:
-    """`session invalid`, `node not registered` or no answer for 5 s."""
+    """A heartbeat fails with `session invalid` or `node not registered`, or gets no answer for 5 s."""
     world = World().start()
     world.on_beat = lambda request: ApiError("NotFound", "node not registered")
     world.run(6 * SECOND)
@@ -129,7 +129,7 @@ def test_assignments_that_are_refused_end_the_session() -> None:
 
 
 def test_a_reset_connection_ends_the_session_at_once() -> None:
-    """Only if it is the one to the session's manager."""
+    """Only the connection to the session's manager matters."""
     world = World(managers=("m1", "m2")).start()
     out = world.manager.machines["agent"]
     connected = world.agent.manager
@@ -143,22 +143,22 @@ def test_a_reset_connection_ends_the_session_at_once() -> None:
 
 
 def test_the_manager_is_chosen_before_the_wait() -> None:
-    """agent.go: the connection is selected when the session is made, which then sleeps."""
+    """In agent.go the connection is selected when the session is created, before the backoff sleep."""
     world = World(managers=("m1", "m2"))
     world.on_session = lambda manager, request: REFUSED
     world.start()
-    chosen = world.asked[-1][1]
-    world.agent.remotes.announce([chosen])  # the other is forgotten while it waits
+    chosen = world.request_log[-1][1]
+    world.agent.remotes.announce([chosen])  # the other manager is forgotten during the wait
     world.run(100 * MS)
 
-    assert world.asked[1][1] in ("m1", "m2")
+    assert world.request_log[1][1] in ("m1", "m2")
     world.run(SECOND)
-    assert world.asked[2][1] == chosen
+    assert world.request_log[2][1] == chosen
 
 
 def test_a_failed_manager_is_avoided() -> None:
-    """-10 is observed of it; a session message lifts the others."""
-    asked = []
+    """A failure is an observation of -10 for that manager, and a session message raises the others' weights."""
+    attempts = []
     for seed in range(8):
         world = World(managers=("m1", "m2"), seed=seed)
         give = world.give_session
@@ -166,14 +166,14 @@ def test_a_failed_manager_is_avoided() -> None:
         world.start()
         world.run(SECOND)
         assert world.agent.manager == "m2"
-        asked.append([m for _, m, _ in world.requests(SessionRequest)])
+        attempts.append([m for _, m, _ in world.requests(SessionRequest)])
 
-    assert ["m1", "m2"] in asked
-    assert all(ways in (["m2"], ["m1", "m2"]) for ways in asked)
+    assert ["m1", "m2"] in attempts
+    assert all(managers in (["m2"], ["m1", "m2"]) for managers in attempts)
 
 
 def test_a_managers_agent_uses_its_own_socket_after_its_first_attempt() -> None:
-    """Whatever the weights; and the socket has none."""
+    """The weights do not affect this choice, and the local socket has no weight."""
     world = World(managers=("m1",))
     world.local = True
     world.on_session = lambda manager, request: REFUSED
@@ -185,8 +185,8 @@ def test_a_managers_agent_uses_its_own_socket_after_its_first_attempt() -> None:
     assert world.agent.remotes.weights == {"m1": -2}
 
 
-def test_messages_of_another_way_are_ignored() -> None:
-    """A proxy that still thinks to serve this agent cannot end the session that it has elsewhere."""
+def test_messages_from_another_manager_do_not_affect_the_session() -> None:
+    """A proxy that still lists this agent cannot end the agent's session with another manager."""
     world = World(managers=("m1", "m2"))
     world.on_session = lambda manager, request: world.give_session(manager, request) if manager == "m1" else REFUSED
     world.start()
@@ -201,7 +201,7 @@ def test_messages_of_another_way_are_ignored() -> None:
 
 
 def test_managers_that_are_not_announced_are_forgotten() -> None:
-    """remotes.go; a message observes each with +10: 5, 8, 9, 10, 10."""
+    """Each message is an observation of +10 for the managers it lists, so weights go 5, 8, 9, 10 (remotes.go)."""
     world = World(managers=("m1", "m2")).start()
     weights = []
     for _ in range(4):
@@ -216,14 +216,14 @@ class Supervisor(Machine):
     """The node that the agent reports to."""
 
     def __init__(self) -> None:
-        self.told: list[NodeInfoUpdated] = []
+        self.received: list[NodeInfoUpdated] = []
 
     def on_message(self, src: Address, message: NodeInfoUpdated, out: Outbox) -> None:
-        self.told.append(message)
+        self.received.append(message)
 
 
-def test_the_node_is_told_of_changes_only() -> None:
-    """A new status of the node is no such change (SwarmKit TestHandleSessionMessageNodeChanges)."""
+def test_the_supervisor_is_notified_of_changes_only() -> None:
+    """A new node status does not count as a change (SwarmKit TestHandleSessionMessageNodeChanges)."""
     world = World()
     supervisor = Supervisor()
     world.manager.add_machine(supervisor, "node")
@@ -239,16 +239,16 @@ def test_the_node_is_told_of_changes_only() -> None:
     for message in messages:
         world.push(message)
 
-    told = [(news.node.spec.desired_role, news.managers) for news in supervisor.told]
+    updates = [(update.node.spec.desired_role, update.managers) for update in supervisor.received]
     worker, manager = NodeRole.WORKER, NodeRole.MANAGER
-    assert told == [(worker, ("m1",)), (manager, ("m1",)), (manager, ("m1", "m2"))]
+    assert updates == [(worker, ("m1",)), (manager, ("m1",)), (manager, ("m1", "m2"))]
 
 
-def test_without_managers_there_is_nobody_to_ask() -> None:
-    """`no remote hosts provided`: it goes on trying."""
+def test_an_agent_without_managers_keeps_trying() -> None:
+    """SwarmKit reports `no remote hosts provided`."""
     world = World(managers=()).start()
     world.run(SECOND)
-    assert world.asked == []
+    assert world.request_log == []
 
     world.agent.remotes.announce(["m1"])
     world.run(8 * SECOND)
@@ -256,8 +256,8 @@ def test_without_managers_there_is_nobody_to_ask() -> None:
     assert world.agent.manager == "m1"
 
 
-def test_another_certificate_opens_the_session_anew() -> None:
-    """At once and with the same session id (SwarmKit TestSessionRestartedOnNodeDescriptionChange)."""
+def test_a_new_certificate_reopens_the_session() -> None:
+    """The session reopens immediately, with the same ID (SwarmKit TestSessionRestartedOnNodeDescriptionChange)."""
     world = World().start()
     world.run(SECOND)
     world.manager.send("agent", CertificateReplaced("root-2"))
@@ -267,8 +267,8 @@ def test_another_certificate_opens_the_session_anew() -> None:
     assert failures(world) == []
 
 
-def test_a_gap_in_the_assignments_asks_for_everything() -> None:
-    """`AppliesTo` is not what was applied last."""
+def test_a_gap_in_the_assignments_triggers_a_complete_request() -> None:
+    """There is a gap when `AppliesTo` differs from the version that was applied last."""
     world = World(task("t1")).start()
     world.assigned = (task("t2"),)
     world.push(AssignmentsMessage(False, "7", "8", ((task("t9"), 0),)))
@@ -280,7 +280,7 @@ def test_a_gap_in_the_assignments_asks_for_everything() -> None:
 # ---- healthy heartbeats that are skipped ------------------------------------------------------------------------
 
 
-def dozing_world() -> World:
+def skipping_world() -> World:
     world = World()
     world.manager.disturbed = False
     world.on_beat = lambda request: Pulse(world.now, 5 * SECOND, skipping=request.skipping)
@@ -291,15 +291,15 @@ def beats(world: World) -> list[int]:
     return [at for at, _, _ in world.requests(HeartbeatRequest)]
 
 
-def test_while_all_is_quiet_heartbeats_are_skipped() -> None:
-    world = dozing_world()
+def test_heartbeats_are_skipped_while_no_host_is_disturbed() -> None:
+    world = skipping_world()
     world.run(1000 * SECOND)
 
     assert beats(world) == [0]
 
 
-def test_an_agent_does_not_doze_without_its_dispatcher() -> None:
-    """The dispatcher knows of a manager in trouble that the agent has not heard of."""
+def test_heartbeats_are_not_skipped_unless_the_dispatcher_agrees() -> None:
+    """The dispatcher may know of a disturbed manager that the agent does not know of."""
     world = World()
     world.manager.disturbed = False
     world.start()
@@ -308,8 +308,8 @@ def test_an_agent_does_not_doze_without_its_dispatcher() -> None:
     assert beats(world) == [0, 5 * SECOND, 10 * SECOND]
 
 
-def test_an_answer_from_before_a_disturbance_lets_no_agent_doze() -> None:
-    """Its dispatcher was woken meanwhile, and awaits the next heartbeat."""
+def test_a_reply_from_before_a_disturbance_does_not_allow_skipping() -> None:
+    """The dispatcher has been woken in the meantime, and expects the next heartbeat."""
     world = World()
     world.manager.disturbed = False
     answer = Promise()
@@ -326,9 +326,9 @@ def test_an_answer_from_before_a_disturbance_lets_no_agent_doze() -> None:
 
 
 @pytest.mark.parametrize("message", [Disturbed(""), WakeAgent("s1")])
-def test_a_dozing_agent_wakes_in_time_for_its_next_heartbeat(message: object) -> None:
-    """When the network is disturbed, or the dispatcher has news that only the answer brings."""
-    world = dozing_world()
+def test_a_skipping_agent_resumes_in_time_for_its_next_heartbeat(message: object) -> None:
+    """It resumes when the network is disturbed, or when the dispatcher has an update for the heartbeat reply."""
+    world = skipping_world()
     world.run(1000 * SECOND)
     world.manager.disturbed = isinstance(message, Disturbed)
     world.push(message)
@@ -338,9 +338,9 @@ def test_a_dozing_agent_wakes_in_time_for_its_next_heartbeat(message: object) ->
     assert 1000 * SECOND < beats(world)[1] <= 1005500 * MS
 
 
-def test_a_new_manager_in_trouble_wakes_the_agent() -> None:
-    """It learns of it by a session message; the disturbance itself came before."""
-    world = dozing_world()
+def test_a_new_disturbed_manager_makes_the_agent_resume_heartbeats() -> None:
+    """The agent learns of the manager from a session message, after the disturbance has started."""
+    world = skipping_world()
     world.run(1000 * SECOND)
     world.manager.disturbed = True
     world.push(SessionMessage("s1", world.node, ("m1", "m2"), (), ""))
@@ -353,10 +353,10 @@ def test_a_new_manager_in_trouble_wakes_the_agent() -> None:
 
 
 def test_all_statuses_are_reported_again_on_a_new_session() -> None:
-    """Whatever was reported before."""
+    """This includes the statuses that were already reported in the previous session."""
     world = World(task("t1"), task("t2", desired=S.READY)).start()
     world.run(SECOND)
-    world.asked.clear()
+    world.request_log.clear()
 
     world.push(SessionEnded("s1", "node must disconnect"))
     world.run(SECOND)
@@ -365,8 +365,8 @@ def test_all_statuses_are_reported_again_on_a_new_session() -> None:
     assert world.reported("t2") == [(S.READY, "prepared", "")]
 
 
-def test_a_report_under_way_is_given_back_when_its_session_fails() -> None:
-    """It goes out with the next session, not when the old request is given up."""
+def test_an_in_flight_report_is_requeued_when_its_session_fails() -> None:
+    """The report is sent in the next session, without waiting for the old request to fail."""
     world = World(task()).start()
     world.run(SECOND)
     held = Promise()
@@ -398,8 +398,8 @@ def test_a_report_that_fails_ends_the_session_and_is_kept() -> None:
     assert world.reported()[-1] == (S.COMPLETE, "finished", "")
 
 
-def test_one_report_at_a_time() -> None:
-    """What changes meanwhile joins the next, the newest status of each task only."""
+def test_only_one_report_is_in_flight_at_a_time() -> None:
+    """Changes in the meantime go into the next report, which has only the newest status of each task."""
     held = Promise()
     world = World(task("t1"), task("t2"))
     world.on_report = lambda request: held
@@ -421,7 +421,7 @@ def test_one_report_at_a_time() -> None:
 
 
 def test_tasks_run_and_end_without_managers_and_are_reported_on_reconnection() -> None:
-    """Nothing is stopped, nothing is restarted, the end is told later."""
+    """The agent neither stops nor restarts the task, and reports its exit later."""
     world = World(task()).start()
     world.run(SECOND)
     world.on_session = lambda manager, request: REFUSED
@@ -437,11 +437,11 @@ def test_tasks_run_and_end_without_managers_and_are_reported_on_reconnection() -
     world.run(9 * SECOND)
 
     assert world.reported()[-1] == (S.FAILED, "started", "task: non-zero exit (1)")
-    assert world.engine.did.count(("start", "t1")) == 1
+    assert world.engine.commands.count(("start", "t1")) == 1
 
 
-def test_a_session_that_is_closed_while_it_waits_never_begins() -> None:
-    """Who waits out a backoff asks after it whether it is still wanted: another session may have been opened."""
+def test_a_session_that_is_closed_during_its_backoff_never_starts() -> None:
+    """After the backoff the attempt must check that it is still current, because another session may be open."""
     for seed in range(10):
         world = World(seed=seed)
         world.on_session = lambda manager, request: REFUSED
@@ -457,8 +457,8 @@ def test_a_session_that_is_closed_while_it_waits_never_begins() -> None:
         assert failures(world) == []
 
 
-def test_only_the_local_socket_is_no_reason_to_avoid_a_manager() -> None:
-    """A node that was demoted while it was off knows itself as a manager, finds nobody there, and asks another one."""
+def test_an_agent_avoids_its_own_address_unless_it_uses_the_local_socket() -> None:
+    """A node that was demoted while down still lists itself as a manager, is refused there, and tries another."""
     world = World(managers=("w1", "m1"))
     world.on_session = lambda manager, request: REFUSED if manager == "w1" else world.give_session(manager, request)
     world.start()
@@ -468,7 +468,7 @@ def test_only_the_local_socket_is_no_reason_to_avoid_a_manager() -> None:
     assert len([manager for _, manager, _ in world.requests(SessionRequest) if manager == "w1"]) <= 2
 
 
-def test_the_local_socket_is_tried_again_whatever_happened() -> None:
+def test_the_local_socket_is_retried_after_every_failure() -> None:
     world = World(managers=("w1", "m1"))
     world.local = True
     world.on_session = lambda manager, request: REFUSED

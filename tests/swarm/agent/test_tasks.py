@@ -34,14 +34,14 @@ def running(*tasks: Any, **settings: Any) -> World:
 
 
 def with_attachments(world: World, *networks: str) -> None:
-    """The dispatcher tells the node of its addresses."""
+    """Send the node its addresses on these networks, as the dispatcher does."""
     attachments = tuple(NetworkAttachment(n, (f"10.9.{i}.2/24",)) for i, n in enumerate(networks))
     node = world.node.evolve(attachments=attachments)
     world.push(SessionMessage("s1", node, ("m1",), (), ""))
 
 
 def test_a_task_goes_through_all_its_states() -> None:
-    """The table of `exec.Do`, with the words of each state."""
+    """The states and their messages follow the table in `exec.Do`."""
     seen: list[tuple[Any, str]] = []
     world = World(task())
     world.agent.worker._report = lambda id, status, out: seen.append((status.state, status.message))
@@ -61,21 +61,21 @@ def test_a_task_goes_through_all_its_states() -> None:
     assert [e.task for e in world.manager.events(TaskAccepted)] == ["t1"]
 
 
-def test_an_assigned_task_is_accepted_whatever_its_engine_does() -> None:
+def test_an_assigned_task_is_accepted_without_an_engine_command() -> None:
     """A task that is further than ASSIGNED keeps its state (SwarmKit TestResolve)."""
     world = running(task("t1", desired=S.ACCEPTED), task("t2", S.COMPLETE))
 
     assert (world.status("t1").state, world.status("t1").message) == (S.ACCEPTED, "accepted")
     assert world.status("t2").state is S.COMPLETE
-    assert world.engine.did == []
+    assert world.engine.commands == []
 
 
-def test_a_task_waits_where_its_desired_state_ends() -> None:
+def test_a_task_does_not_advance_beyond_its_desired_state() -> None:
     """Each step of the container is done once (SwarmKit TestTaskManager)."""
     world = running(task(desired=S.ACCEPTED))
     world.update(task(desired=S.READY))
     world.run(SECOND)
-    assert (world.status().state, world.engine.did) == (S.READY, [("prepare", "t1")])
+    assert (world.status().state, world.engine.commands) == (S.READY, [("prepare", "t1")])
 
     world.update(task(desired=S.RUNNING))
     world.run(SECOND)
@@ -86,7 +86,7 @@ def test_a_task_waits_where_its_desired_state_ends() -> None:
 
 
 def test_a_lower_desired_state_is_ignored() -> None:
-    """task.go: it never goes back."""
+    """The desired state never decreases (task.go)."""
     world = running()
     world.update(task(desired=S.SHUTDOWN))
     world.update(task(desired=S.RUNNING))
@@ -107,7 +107,7 @@ def test_an_image_that_cannot_be_pulled_rejects_the_task() -> None:
 
 
 def test_a_container_that_cannot_be_started_fails_the_task() -> None:
-    """From STARTING on it is FAILED."""
+    """From STARTING on, an error makes the task FAILED rather than REJECTED."""
     world = World(task())
     world.engine.broken[Start] = ContainerError("port is already allocated", 128)
     world.start()
@@ -118,7 +118,7 @@ def test_a_container_that_cannot_be_started_fails_the_task() -> None:
 
 
 def test_a_container_that_exits_with_an_error_fails_the_task() -> None:
-    """`task: non-zero exit (N)`."""
+    """The error is `task: non-zero exit (N)`."""
     world = running()
     world.engine.exit("t1", 42)
     world.run(SECOND)
@@ -127,7 +127,7 @@ def test_a_container_that_exits_with_an_error_fails_the_task() -> None:
     assert world.status().exit_code == 42
 
 
-def test_a_wait_that_was_cancelled_is_taken_up_again() -> None:
+def test_a_cancelled_wait_is_retried() -> None:
     """The task stays RUNNING, and a second wait sees the container exit (SwarmKit TestReadyRunning)."""
     world = running()
     world.update(task(desired=S.COMPLETE))
@@ -141,7 +141,7 @@ def test_a_wait_that_was_cancelled_is_taken_up_again() -> None:
     assert [state for state, _, _ in world.reported()].count(S.COMPLETE) == 1
 
 
-def test_what_is_done_already_is_no_error() -> None:
+def test_starting_a_container_again_is_not_an_error() -> None:
     """The agent restarts while a task is STARTING and starts the container again (SwarmKit TestAlreadyStarted)."""
     started = task(state=S.STARTING)
     world = World(task(), saved={"t1": (started, TaskStatus(S.STARTING, "starting"))}).start()
@@ -154,24 +154,24 @@ def test_what_is_done_already_is_no_error() -> None:
 @pytest.mark.parametrize("desired", [S.SHUTDOWN, S.REMOVE])
 @pytest.mark.parametrize("state", [S.NEW, S.ASSIGNED, S.PREPARING, S.READY, S.RUNNING])
 def test_a_task_is_shut_down_from_any_state(desired: Any, state: Any) -> None:
-    """The container is told to stop exactly once (SwarmKit TestShutdown, TestDesiredStateRemove)."""
+    """The container is stopped exactly once (SwarmKit TestShutdown, TestDesiredStateRemove)."""
     world = running(task(state=state, desired=desired))
 
     assert world.reported()[-1] == (S.SHUTDOWN, "shutdown", "")
-    assert world.engine.did == [("stop", "t1")]
+    assert world.engine.commands == [("stop", "t1")]
 
 
 @pytest.mark.parametrize("state", [S.COMPLETE, S.FAILED, S.REJECTED, S.SHUTDOWN])
-def test_a_task_that_is_over_is_not_shut_down(state: Any) -> None:
-    """Desired SHUTDOWN or beyond, state COMPLETE or beyond: nothing."""
+def test_a_finished_task_is_not_shut_down(state: Any) -> None:
+    """The engine gets no command if the state is COMPLETE or later and the desired state is SHUTDOWN or later."""
     world = running(task(state=state, desired=S.REMOVE))
 
-    assert world.engine.did == []
+    assert world.engine.commands == []
     assert world.status().state is state
 
 
-def test_a_shutdown_before_the_pull_is_over_wins() -> None:
-    """If the pull goes on, since others wait for it, its end is not reported."""
+def test_a_task_that_is_shut_down_during_a_pull_never_starts() -> None:
+    """If the pull continues because other tasks wait for it, its completion is not reported for this task."""
     pull = Promise()
     world = World(task())
     world.engine.broken[Prepare] = pull
@@ -188,8 +188,8 @@ def test_a_shutdown_before_the_pull_is_over_wins() -> None:
     assert world.engine.count(Start) == [0]
 
 
-def test_a_container_that_fails_while_it_is_told_to_stop_was_shut_down() -> None:
-    """The end of the old operation is not looked at any more."""
+def test_a_container_that_fails_while_stopping_counts_as_shut_down() -> None:
+    """The result of the cancelled operation is ignored."""
     stop = Promise()
     world = running()
     world.engine.broken[Stop] = stop
@@ -201,8 +201,8 @@ def test_a_container_that_fails_while_it_is_told_to_stop_was_shut_down() -> None
     assert [state for state, _, _ in world.reported()][-2:] == [S.RUNNING, S.SHUTDOWN]
 
 
-def test_a_container_that_ends_well_when_stopped_may_say_so() -> None:
-    """`x-sim: {on_stop: complete}`, for executors whose containers do."""
+def test_a_stopped_container_can_be_configured_to_count_as_complete() -> None:
+    """`x-sim: {on_stop: complete}` models executors that report a clean stop as COMPLETE."""
     spec = {"behaviour": ContainerBehaviour(on_stop="complete")}
     world = running(task(**spec))
     world.engine.stop_code = 0
@@ -212,9 +212,9 @@ def test_a_container_that_ends_well_when_stopped_may_say_so() -> None:
     assert world.reported()[-1] == (S.COMPLETE, "finished", "")
 
 
-# ---- changes that meet an operation -------------------------------------------------------------------------------
-def test_a_running_container_that_is_told_to_stop_runs_on_for_a_second() -> None:
-    """The wait for its end is cancelled; what was cancelled is tried again after a second (agent/task.go `run`)."""
+# ---- changes during an operation ----------------------------------------------------------------------------------
+def test_a_running_container_is_stopped_one_second_after_the_request() -> None:
+    """The wait for its exit is cancelled, and a cancelled step is retried after a second (agent/task.go `run`)."""
     for desired in (S.SHUTDOWN, S.REMOVE):
         world = running()
         world.update(task(desired=desired))
@@ -227,8 +227,8 @@ def test_a_running_container_that_is_told_to_stop_runs_on_for_a_second() -> None
         assert world.status().state is S.SHUTDOWN
 
 
-def test_a_task_that_waits_for_nothing_is_stopped_at_once() -> None:
-    """READY, and not to run yet: no operation is under way."""
+def test_an_idle_task_is_stopped_immediately() -> None:
+    """The task is READY and not yet meant to run, so no operation is in progress."""
     world = running(task(desired=S.READY))
     world.update(task(desired=S.SHUTDOWN))
     world.run(0)
@@ -245,8 +245,8 @@ def test_a_task_that_was_deleted_is_stopped_at_once() -> None:
     assert world.engine.count(Stop, Remove) == [1, 1]
 
 
-def test_a_second_change_within_that_second_begins_at_once() -> None:
-    """Nothing is under way then that it would have to cancel."""
+def test_a_second_change_during_the_retry_delay_takes_effect_immediately() -> None:
+    """No operation is in progress during the delay, so there is nothing to cancel."""
     world = running()
     world.update(task(desired=S.SHUTDOWN))
     world.run(300 * MS)
@@ -260,7 +260,7 @@ def test_a_second_change_within_that_second_begins_at_once() -> None:
 
 
 def test_a_task_that_is_released_while_its_image_is_pulled_is_ready_a_second_later() -> None:
-    """The pull goes on, but the wait for it is taken up again only then."""
+    """The pull continues, but the task resumes waiting for it only after the retry delay."""
     pull = Promise()
     world = World(task(desired=S.READY))
     world.engine.broken[Prepare] = pull
@@ -279,7 +279,7 @@ def test_a_task_that_is_released_while_its_image_is_pulled_is_ready_a_second_lat
 
 
 def test_a_container_that_is_starting_is_started_before_it_is_stopped() -> None:
-    """Its start is not cancelled, so nothing is tried again, and it is stopped as soon as it runs."""
+    """The start is not cancelled, so there is no retry delay, and the container is stopped as soon as it runs."""
     start = Promise()
     world = World(task())
     world.engine.broken[Start] = start
@@ -296,8 +296,8 @@ def test_a_container_that_is_starting_is_started_before_it_is_stopped() -> None:
     assert world.engine.count(Start, Stop) == [1, 1]
 
 
-def test_an_attachment_that_is_taken_away_lasts_for_another_second() -> None:
-    """It waits for its end as a container does (executor/container/attachment.go `Wait`)."""
+def test_an_attachment_is_shut_down_one_second_after_the_request() -> None:
+    """An attachment waits for its end as a container does (executor/container/attachment.go `Wait`)."""
     attachment = task().evolve(spec=TaskSpec(NO_CONTAINER, runtime=NetworkAttachmentSpec("c1")))
     world = running(attachment)
     assert world.status().state is S.RUNNING
@@ -320,13 +320,13 @@ def test_an_attachment_that_is_taken_away_lasts_for_another_second() -> None:
         (Mount("npipe", "pipe"), "invalid npipe source, source must not be empty"),
     ],
 )
-def test_a_mount_that_makes_no_sense_is_refused_by_the_node(mount: Mount, error: str) -> None:
-    """The managers take it (executor/container/validate.go)."""
+def test_an_invalid_mount_is_rejected_by_the_node(mount: Mount, error: str) -> None:
+    """The managers accept the mount; only the node validates it (executor/container/validate.go)."""
     fine = Mount("tmpfs", "/tmp")
     world = running(task(mounts=(fine, mount)))
 
     assert world.reported() == [(S.REJECTED, "resolving controller failed", error)]
-    assert world.engine.did == []
+    assert world.engine.commands == []
 
 
 @pytest.mark.parametrize(
@@ -341,7 +341,7 @@ def test_a_mount_that_makes_no_sense_is_refused_by_the_node(mount: Mount, error:
         Mount("cluster", "/data", "v"),
     ],
 )
-def test_other_mounts_are_taken(mount: Mount) -> None:
+def test_valid_mounts_are_accepted(mount: Mount) -> None:
     assert running(task(mounts=(mount,))).status().state is S.RUNNING
 
 
@@ -352,7 +352,7 @@ def test_a_task_waits_for_its_nodes_own_addresses() -> None:
     """The node needs an address on each overlay network of the task (moby TestWaitNodeAttachment)."""
     world = running(task(networks=(NetworkAttachment("ingress", ("10.0.0.5/24",)), OVERLAY, LOCAL)))
     world.run(200 * MS)
-    assert (world.status().state, world.engine.did) == (S.PREPARING, [])
+    assert (world.status().state, world.engine.commands) == (S.PREPARING, [])
 
     with_attachments(world, "ingress", "net")
     world.run(200 * MS)
@@ -361,7 +361,7 @@ def test_a_task_waits_for_its_nodes_own_addresses() -> None:
 
 
 def test_a_task_without_addresses_is_rejected_after_half_a_minute() -> None:
-    """The exact text."""
+    """The error text is exactly Docker's."""
     world = running(task(networks=(OVERLAY,)))
     world.run(29 * SECOND)
     assert world.status().state is S.PREPARING
@@ -373,18 +373,18 @@ def test_a_task_without_addresses_is_rejected_after_half_a_minute() -> None:
 
 
 def test_a_cancelled_wait_for_addresses_prepares_nothing() -> None:
-    """Nothing is left behind by a task that was shut down meanwhile."""
+    """A task that was shut down during the wait leaves nothing behind."""
     world = running(task(networks=(OVERLAY,)))
     world.update(task(networks=(OVERLAY,), desired=S.SHUTDOWN))
     with_attachments(world, "ingress", "net")
     world.run(10 * SECOND)
 
-    assert world.engine.did == []
+    assert world.engine.commands == []
 
 
 @pytest.mark.parametrize(("before", "after"), [(S.RUNNING, S.SHUTDOWN), (S.RUNNING, S.REMOVE), (S.READY, S.RUNNING)])
 def test_any_change_of_a_task_that_waits_for_addresses_rejects_it_at_once(before: S, after: S) -> None:
-    """The engine's `waitNodeAttachments` gives the error of its time limit when it is cancelled."""
+    """The engine's `waitNodeAttachments` returns its timeout error when it is cancelled."""
     world = running(task(networks=(OVERLAY,), desired=before))
 
     world.update(task(networks=(OVERLAY,), desired=after))
@@ -412,8 +412,9 @@ def gossiped(world: World) -> list[str]:
 
 
 def test_a_running_task_takes_traffic_until_two_seconds_before_it_stops() -> None:
-    """Added when it runs; told to stop it serves for another second; then it is disabled, two seconds for gossip to
-    spread it, stopped, removed."""
+    """The endpoint is added when the task runs, and disabled a second after the request to stop.
+    Gossip then gets two seconds to spread the change before the container is stopped and the endpoint removed.
+    """
     endpoint = Endpoint(EndpointSpec(), virtual_ips=(("net", "10.0.1.2/24"),))
     bound = task(networks=(OVERLAY,)).evolve(endpoint=endpoint)
     world = running(bound)
@@ -434,8 +435,8 @@ def test_a_running_task_takes_traffic_until_two_seconds_before_it_stops() -> Non
     assert gossiped(world) == ["AddEndpoint", "DisableEndpoint", "RemoveEndpoint"]
 
 
-def test_published_ports_stand_in_the_record_of_the_ingress_network_only() -> None:
-    """It is the task's first; else its port would be known twice, and forgotten when either goes."""
+def test_only_the_ingress_record_has_the_published_ports() -> None:
+    """Otherwise a port would be registered twice, and forgotten when either record is removed."""
     port = PortConfig(target_port=80, published_port=8080)
     bound = task(networks=(NetworkAttachment("ingress", ("10.0.0.5/24",)), OVERLAY))
     world = running(bound.evolve(endpoint=Endpoint(EndpointSpec(), (port,))))
@@ -475,7 +476,7 @@ def complete(*ids: str) -> AssignmentsMessage:
     return AssignmentsMessage(True, "0", "1", tuple((task(f"t{id}"), 0) for id in ids), *files, *removes)
 
 
-def test_a_complete_message_replaces_the_world() -> None:
+def test_a_complete_message_replaces_all_assignments() -> None:
     """Everything that it does not list is removed (SwarmKit TestWorkerAssign)."""
     world = World().start()
     held = []
@@ -504,34 +505,34 @@ def test_an_incremental_message_adds_and_removes() -> None:
     )
 
 
-def test_tasks_that_are_taken_away_are_shut_down_and_removed() -> None:
+def test_unassigned_tasks_are_shut_down_and_removed() -> None:
     """An empty assignment leaves no task; containers stop before they are removed (SwarmKit TestWorkerWait)."""
     world = running(task("t1"), task("t2", networks=(OVERLAY,)))
     with_attachments(world, "net")
     world.run(SECOND)
     world.push(AssignmentsMessage(True, "0", "1", ()))
     world.run(SECOND)
-    assert ("remove", "t1") in world.engine.did
-    assert ("remove", "t2") not in world.engine.did
+    assert ("remove", "t1") in world.engine.commands
+    assert ("remove", "t2") not in world.engine.commands
 
     world.run(2 * SECOND)
 
     assert world.agent.worker.tasks == {}
-    assert [d for d in world.engine.did if d[1] == "t2"][-2:] == [("stop", "t2"), ("remove", "t2")]
+    assert [d for d in world.engine.commands if d[1] == "t2"][-2:] == [("stop", "t2"), ("remove", "t2")]
     assert gossiped(world) == ["AddEndpoint", "DisableEndpoint", "RemoveEndpoint"]
 
 
-def test_a_task_that_is_over_is_removed_at_once() -> None:
+def test_a_finished_task_is_removed_immediately() -> None:
     world = running(task(networks=()))
     world.engine.exit("t1", 0)
     world.update(removed=("t1",))
 
-    assert world.engine.did[-1] == ("remove", "t1")
+    assert world.engine.commands[-1] == ("remove", "t1")
     assert world.engine.count(Stop, Remove) == [0, 1]
 
 
 def test_an_unchanged_task_is_left_alone() -> None:
-    """task.go: an update that is equal but for the status is ignored; the agent's own status is canonical."""
+    """An update that differs only in its status is ignored, because the agent's own status is canonical (task.go)."""
     world = running()
     world.update(task(state=S.ASSIGNED))
     world.run(SECOND)
@@ -547,11 +548,11 @@ def test_a_new_task_begins_with_the_managers_status() -> None:
     world.start()
     world.run(SECOND)
 
-    assert world.engine.did == [("wait", "t1")]
+    assert world.engine.commands == [("wait", "t1")]
     assert world.reported()[-1] == (S.FAILED, "", "No such container: t1")
 
 
-# ---- what outlives the engine ---------------------------------------------------------------------------------------
+# ---- state that survives an engine restart --------------------------------------------------------------------------
 
 
 def test_tasks_and_statuses_are_saved() -> None:
@@ -565,7 +566,7 @@ def test_tasks_and_statuses_are_saved() -> None:
     assert saved["t2"] is None
 
 
-def test_after_a_restart_tasks_go_on_with_the_saved_status_before_any_manager_is_heard() -> None:
+def test_tasks_resume_from_the_saved_status_before_a_manager_answers() -> None:
     """Controllers resume where they were."""
     saved = {
         "t1": (task("t1"), TaskStatus(S.RUNNING, "started")),
@@ -577,21 +578,21 @@ def test_after_a_restart_tasks_go_on_with_the_saved_status_before_any_manager_is
     world.start()
     world.run(SECOND)
 
-    assert world.engine.did == [("wait", "t1"), ("start", "t2"), ("wait", "t2")]
+    assert world.engine.commands == [("wait", "t1"), ("start", "t2"), ("wait", "t2")]
 
 
 def test_a_known_task_keeps_its_own_status_when_it_is_assigned_again() -> None:
-    """worker.go: the status in the database is taken, the new desired state as well."""
+    """The agent uses the saved status and the new desired state (worker.go)."""
     saved = {"t1": (task("t1"), TaskStatus(S.RUNNING, "started"))}
     world = World(task("t1", state=S.ASSIGNED, desired=S.SHUTDOWN), saved=saved).start()
     world.run(SECOND)
 
-    assert world.engine.did == [("wait", "t1"), ("stop", "t1")]
+    assert world.engine.commands == [("wait", "t1"), ("stop", "t1")]
     assert world.status().state is S.SHUTDOWN
 
 
 def test_nothing_is_restarted_locally() -> None:
-    """A container that exits ends its task for good; the orchestrator replaces it."""
+    """A container that exits ends its task permanently; the orchestrator replaces the task."""
     world = running()
     world.engine.exit("t1", 1)
     world.push(SessionEnded("s1", "connection reset"))

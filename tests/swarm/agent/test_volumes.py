@@ -25,13 +25,13 @@ def mounting(*volumes: str) -> Task:
 
 
 class Node(World):
-    """`driver` is what the node's plugin was asked; it does all but what `broken` has."""
+    """A world with a CSI plugin that logs its commands in `driver` and fails the command types in `broken`."""
 
     def __init__(self, *assigned: Task) -> None:
         super().__init__(*assigned)
         self.driver: list[tuple[int, Any]] = []
         self.broken: set[type] = set()
-        self.volumes: tuple[VolumeAssignment, ...] = ()  # of the complete assignment
+        self.volumes: tuple[VolumeAssignment, ...] = ()  # sent in the complete assignment
         self.manager.on_execute = self._execute
 
     def _answer(self, effect: SendRequest) -> Any:
@@ -45,15 +45,15 @@ class Node(World):
         self.driver.append((self.now, command))
         return CsiError("busy") if type(command) in self.broken else None
 
-    def tell(self, *volumes: VolumeAssignment, removed: tuple[VolumeAssignment, ...] = (), **fields: Any) -> None:
+    def assign(self, *volumes: VolumeAssignment, removed: tuple[VolumeAssignment, ...] = (), **fields: Any) -> None:
         applies = self.agent._assignments_version
         message = AssignmentsMessage(False, applies, str(int(applies) + 1), (), volumes=volumes)
         self.push(message._replace(removed_volumes=removed, **fields))
 
-    def asked_for(self, kind: type) -> list[int]:
+    def command_times(self, kind: type) -> list[int]:
         return [at for at, command in self.driver if isinstance(command, kind)]
 
-    def gone(self) -> list[tuple[str, ...]]:
+    def unpublish_reports(self) -> list[tuple[str, ...]]:
         return [r.unpublished for _, _, r in self.requests(UpdateVolumeStatusRequest)]
 
 
@@ -61,105 +61,106 @@ def test_a_task_waits_for_its_volumes() -> None:
     """The image is pulled only when both volumes are on the node."""
     node = Node(mounting("v1", "v2")).start()
     node.run(SECOND)
-    node.tell(assigned("v1"))
+    node.assign(assigned("v1"))
     node.run(SECOND)
     assert node.status().state is S.PREPARING
     assert node.engine.count(Prepare) == [0]
 
-    node.tell(assigned("v2"))
+    node.assign(assigned("v2"))
     node.run(SECOND)
 
     assert node.status().state is S.RUNNING
     assert [command.assignment.id for _, command in node.driver] == ["v1", "v2"]
 
 
-def test_a_task_waits_for_its_volume_for_as_long_as_it_takes() -> None:
-    """After five minutes the wait ends with "deadline exceeded", which is no fatal error: a second later it begins anew
-    (executor/container/adapter.go `waitClusterVolumes`, SwarmKit agent/exec/controller.go `fatal`)."""
+def test_a_task_waits_for_its_volume_indefinitely() -> None:
+    """After five minutes the wait ends with "deadline exceeded", which is not fatal, and restarts a second later
+    (executor/container/adapter.go `waitClusterVolumes`, SwarmKit agent/exec/controller.go `fatal`).
+    """
     node = Node(mounting("v1")).start()
     node.run(1000 * SECOND)
     assert node.status().state is S.PREPARING
 
-    node.tell(assigned("v1"))
+    node.assign(assigned("v1"))
     node.run(2 * SECOND)
 
     assert node.status().state is S.RUNNING
 
 
-def test_a_volume_is_brought_with_its_secrets() -> None:
-    """agent/csi: by the driver's keys, as they are on the node."""
+def test_a_volume_is_published_with_its_secrets() -> None:
+    """The driver gets the secrets that the node has, under the driver's keys (agent/csi)."""
     node = Node().start()
     secret = Secret("s1", SecretSpec("password", data=b"p"))
 
-    node.tell(assigned("v1", secrets=(("key", "s1"), ("other", "missing"))), secrets=(secret,))
+    node.assign(assigned("v1", secrets=(("key", "s1"), ("other", "missing"))), secrets=(secret,))
 
     assert node.driver[0][1].secrets == (("key", b"p"),)
 
 
-def test_a_volume_that_cannot_be_brought_is_tried_again() -> None:
+def test_a_failed_publish_is_retried() -> None:
     """The agent waits 200 ms, then 400 ms and so on (SwarmKit agent/csi)."""
     node = Node().start()
     node.broken.add(NodePublish)
 
-    node.tell(assigned("v1"))
+    node.assign(assigned("v1"))
     node.run(SECOND)
 
-    assert node.asked_for(NodePublish) == [0, 200 * MS, 600 * MS]
+    assert node.command_times(NodePublish) == [0, 200 * MS, 600 * MS]
 
 
-def test_a_volume_that_is_let_go_of_is_reported() -> None:
+def test_an_unpublished_volume_is_reported() -> None:
     """The agent reports it only when the driver has unpublished it from the node."""
     node = Node().start()
-    node.tell(assigned("v1"))
+    node.assign(assigned("v1"))
     node.broken.add(NodeUnpublish)
-    node.tell(removed=(assigned("v1"),))
-    assert node.gone() == []
+    node.assign(removed=(assigned("v1"),))
+    assert node.unpublish_reports() == []
 
     node.broken.clear()
     node.run(SECOND)
 
-    assert node.asked_for(NodeUnpublish) == [0, 200 * MS]
-    assert node.gone() == [("v1",)]
+    assert node.command_times(NodeUnpublish) == [0, 200 * MS]
+    assert node.unpublish_reports() == [("v1",)]
 
 
-def test_a_volume_that_the_agent_never_had_is_let_go_of_too() -> None:
+def test_a_volume_that_the_agent_never_had_is_unpublished_too() -> None:
     """agent/csi: after a restart of the agent the driver may still have it on the node."""
     node = Node().start()
 
-    node.tell(removed=(assigned("v1"),))
+    node.assign(removed=(assigned("v1"),))
 
-    assert node.asked_for(NodeUnpublish) == [0]
-    assert node.gone() == [("v1",)]
+    assert node.command_times(NodeUnpublish) == [0]
+    assert node.unpublish_reports() == [("v1",)]
 
 
-def test_a_report_is_made_again_at_the_next_manager() -> None:
-    """agent/reporter.go: until a dispatcher has it."""
+def test_a_failed_volume_report_is_repeated_in_the_next_session() -> None:
+    """The agent repeats the report until a dispatcher has received it (agent/reporter.go)."""
     node = Node().start()
     node.on_report = lambda request: REFUSED
-    node.tell(removed=(assigned("v1"),))
+    node.assign(removed=(assigned("v1"),))
     assert node.agent.manager == "", "a request that fails ends the session"
 
     node.on_report = lambda request: None
     node.run(10 * SECOND)
 
-    assert node.gone() == [("v1",), ("v1",)]
+    assert node.unpublish_reports() == [("v1",), ("v1",)]
     assert len(node.requests(SessionRequest)) == 2
 
 
-def test_a_volume_that_comes_back_is_brought_again() -> None:
-    """agent/csi: what is let go of is not here any more for the tasks that follow."""
+def test_a_reassigned_volume_is_published_again() -> None:
+    """An unpublished volume is no longer available to later tasks (agent/csi)."""
     node = Node().start()
     for _ in range(2):
-        node.tell(assigned("v1"))
-        node.tell(removed=(assigned("v1"),))
+        node.assign(assigned("v1"))
+        node.assign(removed=(assigned("v1"),))
 
-    assert len(node.asked_for(NodePublish)) == len(node.asked_for(NodeUnpublish)) == 2
+    assert len(node.command_times(NodePublish)) == len(node.command_times(NodeUnpublish)) == 2
 
 
-def test_a_complete_assignment_brings_only_what_is_not_here() -> None:
+def test_a_complete_assignment_publishes_only_new_volumes() -> None:
     """A complete assignment replaces the volumes of the node; those that it already has are not published again."""
     node = Node().start()
-    node.tell(assigned("v1"), assigned("v3"))
+    node.assign(assigned("v1"), assigned("v3"))
     node.volumes = (assigned("v1"), assigned("v2"))
 
     node.push(SessionEnded("s1", "node must disconnect"))

@@ -1,4 +1,4 @@
-"""One agent on w1, a dispatcher and a container engine that do what a test says."""
+"""A test rig: one agent on w1, with a fake dispatcher and a fake container engine."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from tests.fake_manager import FakeManager, Promise
 MS: Micros = 1_000
 SECOND: Micros = 1_000_000
 S = TaskState
-SILENCE = object()  # nobody answers until the caller gives up
+SILENCE = object()  # the request gets no answer and times out
 REFUSED = ApiError("Unavailable", "connection error: refused")
 
 
@@ -42,10 +42,13 @@ def task(
 
 
 class Engine:
-    """Does everything at once but Wait, which is answered by `exit`. `broken[Prepare]`: what it raises instead."""
+    """A fake engine that completes commands immediately, except for Wait, which `exit` completes.
+
+    `broken` maps a command type to the error or promise that is returned instead.
+    """
 
     def __init__(self) -> None:
-        self.did: list[tuple[str, str]] = []
+        self.commands: list[tuple[str, str]] = []
         self.broken: dict[type, Exception | Promise] = {}
         self.waiting: dict[str, list[Promise]] = {}
         self.stop_code: int | None = 143
@@ -53,7 +56,7 @@ class Engine:
     def __call__(self, effect: Execute) -> Any:
         command = effect.command
         id = command.task_id if isinstance(command, Remove) else command.task.id
-        self.did.append((type(command).__name__.lower(), id))
+        self.commands.append((type(command).__name__.lower(), id))
         if type(command) in self.broken:
             return self.broken[type(command)]
         if isinstance(command, Wait):
@@ -68,16 +71,16 @@ class Engine:
         return None
 
     def exit(self, id: str, code: int) -> None:
-        """The container ends by itself."""
+        """Make the container exit with this code."""
         for promise in self.waiting.pop(id, []):
             promise.keep(code)
 
     def count(self, *kinds: type) -> list[int]:
-        return [sum(what == kind.__name__.lower() for what, _ in self.did) for kind in kinds]
+        return [sum(name == kind.__name__.lower() for name, _ in self.commands) for kind in kinds]
 
 
 class World:
-    """`asked` are the requests, with time and manager. A session is given unless `on_session` says otherwise."""
+    """An agent whose requests are logged in `request_log`. Sessions are granted unless `on_session` is replaced."""
 
     def __init__(self, *assigned: Task, saved: Any = None, managers: tuple[str, ...] = ("m1",), seed: int = 0) -> None:
         self.manager = FakeManager(seed=seed)
@@ -86,7 +89,7 @@ class World:
         self.engine = Engine()
         self.manager.on_execute = self.engine
         self.manager.on_request = self._answer
-        self.asked: list[tuple[Micros, str, Any]] = []
+        self.request_log: list[tuple[Micros, str, Any]] = []
         self.assigned = assigned
         self.node = Node("w1", NodeSpec(), attachments=(NetworkAttachment("ingress", ("10.0.0.9/24",)),))
         self.managers = managers
@@ -108,7 +111,7 @@ class World:
 
     def _answer(self, effect: SendRequest) -> Any:
         request = effect.request
-        self.asked.append((self.now, effect.dst.node, request))
+        self.request_log.append((self.now, effect.dst.node, request))
         if isinstance(request, SessionRequest):
             answer = self.on_session(effect.dst.node, request)
         elif isinstance(request, HeartbeatRequest):
@@ -130,12 +133,12 @@ class World:
         self.run(0)
 
     def update(self, *tasks: Task, removed: tuple[str, ...] = ()) -> None:
-        """An incremental message, in order."""
+        """Send the next incremental assignments message."""
         applies = self.agent._assignments_version
         message = AssignmentsMessage(False, applies, str(int(applies) + 1), tuple((t, 0) for t in tasks))
         self.push(message._replace(removed_tasks=removed))
 
-    # -- what came of it --
+    # -- results --
     @property
     def now(self) -> Micros:
         return self.manager.now
@@ -144,10 +147,10 @@ class World:
         self.manager.run_for(duration)
 
     def requests(self, kind: type) -> list[tuple[Micros, str, Any]]:
-        return [a for a in self.asked if isinstance(a[2], kind)]
+        return [a for a in self.request_log if isinstance(a[2], kind)]
 
     def reported(self, id: str = "t1") -> list[tuple[TaskState, str, str]]:
-        """(state, message, err) of each report of the task."""
+        """Return (state, message, err) for each report of the task."""
         updates = [u for _, _, r in self.requests(UpdateTaskStatusRequest) for u in r.updates]
         return [(s.state, s.message, s.err) for task_id, s, _ in updates if task_id == id]
 

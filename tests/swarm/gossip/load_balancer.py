@@ -1,9 +1,9 @@
-"""A node's load balancer: where traffic to a virtual IP or a published port goes (IPVS and the routing mesh).
+"""A node's load balancer: picks the backend for a virtual IP or a published port (IPVS and the routing mesh).
 
-libnetwork service_linux.go `addServiceBinding`, `rmServiceBinding`. Round robin among destinations of weight
-1; a disabled one stays with weight 0, so that its connections may end. Only this node's knowledge counts: a
-destination that has died is still picked until gossip says so. No request is an event of a run: `history.requests`
-counts them by the same rules from the trace, and its test sends each of them through this table.
+Follows `addServiceBinding` and `rmServiceBinding` in libnetwork's service_linux.go. It uses round robin among
+destinations of weight 1. A disabled destination stays with weight 0, so that its connections can finish, and a dead one
+is still picked until gossip removes it. A simulation has no event per request: `history.requests` counts requests from
+the trace by the same rules, and its test sends each request through this table.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from swarmsim.swarm.gossip.messages import EndpointRecord
 
 
 class Destinations:
-    """Of one virtual service, in the order of their coming."""
+    """The destinations of one virtual service, in the order in which they were added."""
 
     __slots__ = ("cursor", "endpoints", "weights")
 
@@ -23,7 +23,7 @@ class Destinations:
         self.cursor = 0
 
     def pick(self) -> EndpointRecord | None:
-        """IPVS's rr: the next one of weight 1 after the last that was picked."""
+        """Return the next destination of weight 1, as IPVS's round robin does."""
         ready = [endpoint for task, endpoint in self.endpoints.items() if self.weights[task]]
         if not ready:
             return None
@@ -36,15 +36,15 @@ Key = tuple[str, str] | tuple[str, int]
 
 
 class LoadBalancer:
-    """Of one node; each change says whether new traffic to the endpoint began or ended here."""
+    """One node's load balancer. Each change returns whether the endpoint started or stopped getting new traffic."""
 
     def __init__(self) -> None:
         self._services: dict[Key, Destinations] = {}
         self._known: dict[tuple[str, str], EndpointRecord] = {}  # (network, task id) -> as it was learned
 
-    # -- what gossip tells --
+    # -- updates from gossip --
     def learn(self, endpoint: EndpointRecord) -> bool:
-        """Weight 1, whether it is new or was disabled."""
+        """Give a new or disabled endpoint weight 1."""
         id = endpoint.network_id, endpoint.task_id
         known = self._known.get(id)
         if known is not None and known != endpoint:
@@ -53,12 +53,12 @@ class LoadBalancer:
         return self._weigh(endpoint, 1)
 
     def disable(self, endpoint: EndpointRecord) -> bool:
-        """Weight 0: connections stay, new ones avoid it."""
+        """Give the endpoint weight 0, so that it keeps its connections but gets no new ones."""
         known = self._known.get((endpoint.network_id, endpoint.task_id))
         return known is not None and self._weigh(known, 0)
 
     def drop(self, endpoint: EndpointRecord) -> bool:
-        """Take it out; with its last destination the service goes."""
+        """Remove the endpoint, and also its service if no destination is left."""
         known = self._known.pop((endpoint.network_id, endpoint.task_id), None)
         if known is None:
             return False
@@ -72,7 +72,7 @@ class LoadBalancer:
         return had
 
     def clear(self) -> None:
-        """The daemon started anew."""
+        """Forget all endpoints, as a daemon restart does."""
         self._services.clear()
         self._known.clear()
 
@@ -85,19 +85,19 @@ class LoadBalancer:
             service.weights[endpoint.task_id] = weight
         return changed
 
-    # -- what traffic asks --
+    # -- routing --
     def pick(self, network_id: str, vip: str) -> EndpointRecord | None:
-        """Where the next connection to a virtual IP goes; None: no backend, refused."""
+        """Return the backend for the next connection to a virtual IP, or None if the connection is refused."""
         service = self._services.get((network_id, vip))
         return service.pick() if service else None
 
     def pick_port(self, port: int, protocol: str = "tcp") -> EndpointRecord | None:
-        """Where the next connection to a published port of this node goes (routing mesh)."""
+        """Return the backend for the next connection to a published port of this node (routing mesh)."""
         service = self._services.get((protocol, port))
         return service.pick() if service else None
 
     def destinations(self, network_id: str, vip: str) -> dict[str, int]:
-        """Task id -> weight."""
+        """Return the weights by task ID."""
         service = self._services.get((network_id, vip))
         return dict(service.weights) if service else {}
 

@@ -1,4 +1,4 @@
-"""Local health (memberlist awareness.go): who may be slow itself gives others more time."""
+"""Local health (memberlist awareness.go): a node that may itself be slow gives its peers more time."""
 
 import pytest
 
@@ -20,19 +20,19 @@ def health(world: World, node: str) -> int:
 
 
 def probe_of(world: World, node: str, target: str) -> tuple[int, int]:
-    """When that node's next probe of the target sets out, and when it has failed."""
+    """Run until the node's next probe of the target has failed, and return the probe's start and end times."""
     prober = world.machines[node].state.prober
 
     def under_way() -> bool:
         return prober.current is not None and prober.current.target == target
 
     world.run_until(under_way, 60 * SECOND, MILLISECOND)
-    began = world.now
+    started = world.now
     world.run_until(lambda: not under_way(), 60 * SECOND, MILLISECOND)
-    return began, world.now
+    return started, world.now
 
 
-def test_the_score_stays_between_healthy_and_the_greatest() -> None:
+def test_the_score_stays_between_zero_and_the_maximum() -> None:
     """The time for a probe is multiplied by one more than the score."""
     awareness = Awareness(8)
     scores = []
@@ -51,20 +51,20 @@ def test_the_first_probe_of_a_dead_member_costs_three_points_and_a_longer_one_no
     awareness = world.machines["n000"].state.awareness
     world.crash("n004")
 
-    began, ended = probe_of(world, "n000", "n004")
-    first = ended - began, awareness.score
+    started, ended = probe_of(world, "n000", "n004")
+    first = ended - started, awareness.score
     awareness.change(+4)
-    began, ended = probe_of(world, "n000", "n004")
+    started, ended = probe_of(world, "n000", "n004")
 
     assert first == (SECOND, 3)
     assert awareness.score > 0
-    assert ended - began == (awareness.score + 1) * SECOND
+    assert ended - started == (awareness.score + 1) * SECOND
     assert world.sent["Nack"] >= 3
 
 
 @pytest.mark.parametrize("exact", [False, True])
-def test_each_probe_that_succeeds_gives_a_point_back(exact: bool) -> None:
-    """Also those that are not simulated, because nothing is wrong with the member."""
+def test_each_successful_probe_lowers_the_score_by_one(exact: bool) -> None:
+    """This includes the probes that are skipped because the member is healthy."""
     world = World(5, exact=exact)
     world.run(10 * SECOND)
     world.machines["n000"].state.catch_up(world.now)
@@ -78,8 +78,8 @@ def test_each_probe_that_succeeds_gives_a_point_back(exact: bool) -> None:
     assert scores == [5, 4, 3, 2, 1, 0, 0]
 
 
-def test_a_node_without_anybody_to_probe_does_not_get_better() -> None:
-    """An isolated node holds all others for dead; its doubts stay until it has found one again."""
+def test_the_score_does_not_improve_without_a_peer_to_probe() -> None:
+    """An isolated node considers all others dead, and keeps its score until it finds a peer again."""
     world = World(4, seed=1)
     world.partition("n000")
     world.run(200 * SECOND)
@@ -94,15 +94,15 @@ def test_a_node_without_anybody_to_probe_does_not_get_better() -> None:
     assert health(world, "n000") == 0
 
 
-def test_who_must_refute_doubts_itself() -> None:
-    """There may have been a reason to accuse it; a replay of what it said itself is none."""
+def test_refuting_an_accusation_raises_the_score() -> None:
+    """The accusation may have been justified. A replay of the node's own statement does not raise the score."""
     world = World(3)
     state, out = world.machines["n000"].state, world.outs["n000"]
     scores = []
 
-    for number, said in enumerate((Suspect, Dead), 1):
-        rule = suspect_node if said is Suspect else dead_node
-        rule(state, said("n000", Incarnation(0, number), "x"), out)
+    for number, kind in enumerate((Suspect, Dead), 1):
+        rule = suspect_node if kind is Suspect else dead_node
+        rule(state, kind("n000", Incarnation(0, number), "x"), out)
         scores.append(state.awareness.score)
     alive_node(state, Alive("n000", Incarnation(0, 9)), out)
     alive_node(state, Alive("n000", Incarnation(0, 9)), out)
@@ -111,8 +111,8 @@ def test_who_must_refute_doubts_itself() -> None:
     assert state.queue.statements() == [Alive("n000", Incarnation(0, 10))]
 
 
-def test_a_helper_that_is_dead_itself_costs_a_point() -> None:
-    """With a timeout far below the interval nacks come in time: one of two helpers sends his."""
+def test_a_dead_helper_costs_a_point() -> None:
+    """With a timeout far below the interval, nacks arrive in time. Only one of the two helpers sends one."""
     config = GossipConfig(probe_timeout=10 * MILLISECOND, probe_interval=200 * MILLISECOND)
     world = World(4, seed=5, config=config)
     world.crash("n002")
@@ -124,26 +124,26 @@ def test_a_helper_that_is_dead_itself_costs_a_point() -> None:
     assert world.seen(PeerSuspected, node="n000", peer="n002")
 
 
-def test_a_helper_says_that_the_target_is_silent_only_if_asked() -> None:
-    """The nack carries the asker's number, and an answer after it is not passed on."""
+def test_a_helper_sends_a_nack_only_if_requested() -> None:
+    """The nack carries the requester's sequence number, and a later ack is not forwarded."""
     world = World(3)
     sent: list[tuple[str, object]] = []
     world.carry = lambda src, dst, message, transport, out: sent.append((dst, message))  # type: ignore[method-assign]
 
     for seq, nack in ((100, True), (200, False)):
-        world.tell_from("n000", "n001", IndirectPing(seq, "n002", 0, nack))
+        world.send_from("n000", "n001", IndirectPing(seq, "n002", 0, nack))
     world.run(SECOND)
     helpers = [message.seq for dst, message in sent if dst == "n002"]  # type: ignore[attr-defined]
-    world.tell_from("n002", "n001", Ack(helpers[0]))
+    world.send_from("n002", "n001", Ack(helpers[0]))
 
     assert [message for dst, message in sent if dst == "n000"] == [Nack(100)]
 
 
-def test_in_plain_swim_nothing_is_stretched() -> None:
-    """With a greatest multiplier of one, each failed probe takes a second."""
+def test_timeouts_are_not_scaled_in_plain_swim() -> None:
+    """With a maximum multiplier of one, each failed probe takes a second."""
     world = World(5, seed=2, config=GossipConfig(awareness_max_multiplier=1))
     world.crash("n004")
 
-    took = [ended - began for began, ended in (probe_of(world, "n000", "n004") for _ in range(2))]
+    took = [ended - started for started, ended in (probe_of(world, "n000", "n004") for _ in range(2))]
 
     assert [round(t / SECOND) for t in took] == [1, 1]

@@ -26,7 +26,7 @@ def test_retransmit_limit_grows_with_the_logarithm_of_the_cluster(n: int, limit:
 
 
 def test_fewest_transmits_go_first_then_the_longest_then_the_newest() -> None:
-    """News that was sent least often goes first; among equals the longest does, then the newest."""
+    """The least often sent statement goes first; ties go to the longest, then to the newest."""
     queue = Queue()
     for name, transmits, length in [("a", 1, 20), ("b", 0, 10), ("c", 0, 12), ("d", 0, 12), ("e", 7, 99)]:
         queue.insert(name, alive(name), transmits, length)
@@ -34,8 +34,8 @@ def test_fewest_transmits_go_first_then_the_longest_then_the_newest() -> None:
     assert named(queue.statements()) == ["d", "c", "b", "a", "e"]
 
 
-def test_a_packet_takes_what_fits() -> None:
-    """Each message takes its length and an overhead, and only what fits into the packet is sent."""
+def test_a_packet_holds_only_the_statements_that_fit() -> None:
+    """Each statement needs room for its length plus an overhead."""
     queue = Queue()
     for name in "abcd":
         queue.insert(name, alive(name), length=18)
@@ -58,8 +58,8 @@ def test_a_statement_is_forgotten_when_its_transmits_are_spent() -> None:
     assert not queue
 
 
-def test_only_the_latest_news_of_a_member_is_kept() -> None:
-    """Later news of a member replaces what is queued about it; news of another member stays."""
+def test_only_the_latest_statement_about_a_member_is_kept() -> None:
+    """A later statement replaces the queued one about the same member, and leaves the others."""
     queue = Queue()
     queue.insert("x", Suspect("x", ONE, "first"))
     queue.insert("y", Dead("y", ONE, "me"))

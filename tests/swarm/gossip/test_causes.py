@@ -1,4 +1,4 @@
-"""In the real driver and network: why did this happen? Chains of causes end at the fault."""
+"""With the real driver and network, the chain of causes of each gossip event ends at the fault."""
 
 from swarmsim.machine import SECOND, Address
 from swarmsim.swarm.gossip import AddEndpoint, Gossip, JoinNetwork
@@ -39,7 +39,7 @@ def cluster(n: int) -> tuple[SimClock, Trace, list[Host]]:
     return env, trace, hosts
 
 
-def test_what_gossip_says_of_a_crash_was_caused_by_it() -> None:
+def test_gossip_events_are_traced_to_the_crash_or_restart() -> None:
     env, trace, hosts = cluster(6)
     for task in "abc":
         hosts[1].wake("gossip", AddEndpoint(endpoint(task)))

@@ -1,4 +1,4 @@
-"""Whole clusters: convergence, what it costs, and that skipping changes no distribution."""
+"""Whole clusters: convergence, its cost in events, and that skipping idle gossip changes no distribution."""
 
 from collections.abc import Callable
 from random import Random
@@ -17,86 +17,84 @@ from .world import World, WorldOutbox, endpoint
 def formed(n: int, seed: int = 0, exact: bool = False, loss: float = 0.0) -> World:
     world = World(n, seed, exact, loss)
     for name in world.names:
-        world.tell(name, JoinNetwork("ingress", formed=tuple(world.names)))
+        world.send_local(name, JoinNetwork("ingress", formed=tuple(world.names)))
     return world
 
 
 def populated(n: int, seed: int = 0, loss: float = 0.0) -> World:
-    """With a task on each node that all others know."""
+    """Return a cluster with one task on each node, which all nodes have learned."""
     world = formed(n, seed, loss=loss)
     world.run(SECOND)
     for i, name in enumerate(world.names):
-        world.tell(name, AddEndpoint(endpoint(f"t{i}")))
+        world.send_local(name, AddEndpoint(endpoint(f"t{i}")))
     world.run_until(agreed(world, n), 60 * SECOND)
     return world
 
 
 def agreed(world: World, rows: int) -> Callable[[], bool]:
-    """All are alive to each other and show that many rows."""
+    """Return a predicate: all nodes see each other as alive, and each has `rows` rows."""
     return lambda: all(world.sees_all_alive(name) and len(world.rows(name)) == rows for name in world.names)
 
 
 # ---- cost ----------------------------------------------------------------------------------------------
 @pytest.mark.parametrize("n", [1, 3, 50])
 def test_an_idle_healthy_cluster_costs_nothing(n: int) -> None:
-    """Each node looks around once at its start, and then does nothing while all is well."""
+    """Each node handles one timer after its start, and then does nothing while the cluster is healthy."""
     world = formed(n)
 
     world.run(3600 * SECOND)
 
-    assert world.served == n
+    assert world.event_count == n
     assert not world.sent
     assert not world.pending()
 
 
 @pytest.mark.parametrize("n", [3, 10, 50])
-def test_a_write_in_a_calm_cluster_costs_a_message_for_each_peer(n: int) -> None:
+def test_a_write_in_a_stable_cluster_costs_one_message_per_peer(n: int) -> None:
     """A new row costs one packet for each peer, and at most two events for each node."""
     world = formed(n)
     world.run(SECOND)
 
-    before = world.served
-    world.tell("n001", AddEndpoint(endpoint("t")))
+    before = world.event_count
+    world.send_local("n001", AddEndpoint(endpoint("t")))
     world.run(3600 * SECOND)
 
     assert world.sent == {"Packet": n - 1}
-    assert world.served - before <= 2 * n
+    assert world.event_count - before <= 2 * n
     assert not world.pending()
 
 
 @pytest.mark.parametrize(("n", "bound"), [(3, 120), (10, 700), (50, 5000)])
 def test_a_crash_costs_a_bounded_number_of_events(n: int, bound: int) -> None:
-    """Probes of the dead node only, four rumours, one comparison with the neighbour; then all is still
-    again.
-    """
+    """The cost is the probes of the dead node, four rumours and one comparison with the neighbour."""
     world = populated(n)
     world.run(120 * SECOND)
-    before = world.served
+    before = world.event_count
     world.sent.clear()
 
     world.crash("n001")
     world.run(3600 * SECOND)
 
-    assert world.served - before < bound
+    assert world.event_count - before < bound
     assert world.sent["Ping"] < 60
     assert not world.sent["Ack"]
     assert not world.pending()
 
 
 def count_statements(world: World, kind: type) -> None:
-    """From now on `sent` counts the packets with such a statement, too."""
+    """Make `world.sent` also count the packets that contain a statement of this kind."""
     carry = world.carry
 
     def counted(src: str, dst: str, message: Any, transport: Transport, out: WorldOutbox) -> None:
-        world.sent[kind.__name__] += any(type(said) is kind for said in getattr(message, "parts", ()))
+        world.sent[kind.__name__] += any(type(statement) is kind for statement in getattr(message, "parts", ()))
         carry(src, dst, message, transport, out)
 
     world.carry = counted  # type: ignore[method-assign]
 
 
 @pytest.mark.parametrize("n", [10, 50])
-def test_a_death_that_many_find_out_at_once_is_spread_once(n: int) -> None:
-    """Some hear of it, others count to the end of their own suspicion: each node is told once, not by each of them."""
+def test_a_death_that_many_nodes_detect_is_spread_only_once(n: int) -> None:
+    """Each node receives the statement at most once, even if the suspicions of several nodes time out."""
     world = populated(n)
     count_statements(world, Dead)
 
@@ -107,26 +105,26 @@ def test_a_death_that_many_find_out_at_once_is_spread_once(n: int) -> None:
     assert 0 < world.sent["Dead"] < n
 
 
-def test_a_node_that_is_off_passes_no_rumour_on() -> None:
-    """It is told as the others are, which is a waste; with all others off only those are told whom the origin tells."""
-    heard = infect(Random(1), 40, 4, 3, 200, per_recipient=False, offline=range(40))
+def test_an_offline_node_forwards_no_rumour() -> None:
+    """Offline nodes are still sent the rumour. If all are offline, it reaches only the origin's recipients."""
+    arrivals = infect(Random(1), 40, 4, 3, 200, per_recipient=False, offline=range(40))
 
-    assert 3 < sum(at is not None for at in heard) <= 12
+    assert 3 < sum(at is not None for at in arrivals) <= 12
     assert None not in infect(Random(1), 40, 12, 3, 200, per_recipient=False, offline=[7])
 
 
-def test_nobody_reachable_is_no_reason_to_hurry() -> None:
-    """A node whose peers are all gone slows down to a try a minute, and never stands still in time."""
+def test_a_node_without_reachable_peers_retries_slowly() -> None:
+    """A node whose peers are all gone slows down to one attempt a minute, and simulated time keeps advancing."""
     world = populated(3)
     world.crash("n001")
     world.crash("n002")
     world.run(300 * SECOND)
-    before = world.served
+    before = world.event_count
 
     world.run(3600 * SECOND)
 
     assert world.view("n000") == {"n001": "dead", "n002": "dead"}
-    assert world.served - before < 200
+    assert world.event_count - before < 200
 
 
 # ---- convergence ---------------------------------------------------------------------------------------
@@ -139,7 +137,7 @@ def test_every_row_reaches_every_node(n: int, loss: float) -> None:
     assert all(len(world.rows(name)) == n for name in world.names)
 
 
-def test_a_crash_takes_the_rows_of_the_node_from_everybody() -> None:
+def test_a_crash_removes_the_rows_of_the_node_everywhere() -> None:
     """Each node drops the rows when it learns of the death, and all nodes learn of it within a second."""
     world = populated(10)
     world.crash("n004")
@@ -153,14 +151,14 @@ def test_a_crash_takes_the_rows_of_the_node_from_everybody() -> None:
 
 
 def test_a_node_that_restarts_joins_again_and_learns_the_table() -> None:
-    """A new run of the daemon: members by push/pull, rows by bulk sync, its old rows gone everywhere."""
+    """The new daemon gets the members by push/pull and the rows by bulk sync. Its old rows are gone everywhere."""
     world = populated(10)
     world.crash("n004")
     world.run(60 * SECOND)
 
     world.start("n004")
-    world.tell("n004", JoinNetwork("ingress"))
-    world.tell("n004", AddEndpoint(endpoint("new")))
+    world.send_local("n004", JoinNetwork("ingress"))
+    world.send_local("n004", AddEndpoint(endpoint("new")))
     took = world.run_until(agreed(world, 10), 60 * SECOND)
     world.run(120 * SECOND)
 
@@ -170,21 +168,21 @@ def test_a_node_that_restarts_joins_again_and_learns_the_table() -> None:
     assert not world.pending()
 
 
-def test_a_restart_that_nobody_noticed_replaces_the_old_rows() -> None:
-    """`purgeReincarnation`: no suspicion is needed."""
+def test_an_undetected_restart_replaces_the_old_rows() -> None:
+    """`purgeReincarnation` removes the rows without a suspicion."""
     world = populated(5)
     world.crash("n004")
     world.run(100 * MILLISECOND)
 
     world.start("n004")
-    world.tell("n004", JoinNetwork("ingress"))
+    world.send_local("n004", JoinNetwork("ingress"))
     world.run(60 * SECOND)
 
     assert not world.seen(PeerDeclaredDead)
     assert all(world.rows(name) == {"t0", "t1", "t2", "t3"} for name in world.names)
 
 
-def test_a_cluster_that_lost_all_power_finds_together_again() -> None:
+def test_a_cluster_converges_again_after_a_total_power_loss() -> None:
     world = populated(7)
     for name in world.names:
         world.crash(name)
@@ -192,8 +190,8 @@ def test_a_cluster_that_lost_all_power_finds_together_again() -> None:
 
     for name in world.names:
         world.start(name)
-        world.tell(name, JoinNetwork("ingress"))
-        world.tell(name, AddEndpoint(endpoint(f"again-{name}")))
+        world.send_local(name, JoinNetwork("ingress"))
+        world.send_local(name, AddEndpoint(endpoint(f"again-{name}")))
         world.run(700 * MILLISECOND)
     world.run_until(agreed(world, 7), 60 * SECOND)
     world.run(200 * SECOND)
@@ -203,7 +201,7 @@ def test_a_cluster_that_lost_all_power_finds_together_again() -> None:
 
 @pytest.mark.parametrize(("n", "side"), [(3, 1), (5, 2), (10, 1), (10, 5)])
 def test_a_partition_heals(n: int, side: int) -> None:
-    """Each side declares the other dead and hides its rows; after the healing all is back within 5 seconds."""
+    """Each side declares the other dead and hides its rows. All rows are back within 5 seconds of healing."""
     world = populated(n, seed=4)
     world.partition(*world.names[:side])
     world.run(120 * SECOND)
@@ -218,11 +216,11 @@ def test_a_partition_heals(n: int, side: int) -> None:
     assert not world.pending()
 
 
-def test_a_rumour_that_trouble_overtakes_still_arrives() -> None:
-    """What was planned in the calm is queued when the calm ends."""
+def test_a_planned_rumour_still_arrives_after_a_disturbance() -> None:
+    """A rumour that was planned while the cluster was stable is queued when a disturbance starts."""
     world = formed(20)
     world.run(SECOND)
-    world.tell("n000", AddEndpoint(endpoint("t")))
+    world.send_local("n000", AddEndpoint(endpoint("t")))
     world.run_until(lambda: bool(world.machines["n000"].state.planned), SECOND, MILLISECOND)
 
     world.loss = 0.5
@@ -250,36 +248,36 @@ def test_the_same_seed_gives_the_same_run() -> None:
         world = populated(10, seed=5, loss=0.2)
         world.crash("n003")
         world.run(30 * SECOND)
-        return [*world.events, world.served]
+        return [*world.events, world.event_count]
 
     assert events() == events()
 
 
 # ---- skipping changes no distribution ------------------------------------------------------------------
 def distance(a: list[int], b: list[int]) -> float:
-    """Kolmogorov and Smirnov's: the greatest difference between two empirical distributions."""
+    """Return the Kolmogorov-Smirnov distance: the greatest difference between two empirical distributions."""
     points = sorted(a + b)
     return max(abs(sum(x <= p for x in a) / len(a) - sum(x <= p for x in b) / len(b)) for p in points)
 
 
 def crash_times(n: int, seed: int, exact: bool) -> tuple[int, int]:
-    """From the crash to the first suspicion, and to the first death."""
+    """Return the times from a crash to the first suspicion and to the first declared death."""
     world = World(n, seed=seed + 10_000 * exact, exact=exact)
     world.run(SECOND + world.rng.randrange(SECOND))
-    began = world.now
+    started = world.now
     world.crash(world.names[seed % n])
     world.run_until(lambda: bool(world.seen(PeerDeclaredDead)), 60 * SECOND, 250 * MILLISECOND)
-    return world.seen(PeerSuspected)[0][0] - began, world.seen(PeerDeclaredDead)[0][0] - began
+    return world.seen(PeerSuspected)[0][0] - started, world.seen(PeerDeclaredDead)[0][0] - started
 
 
 @pytest.mark.parametrize(("n", "suspect", "dead"), [(3, 1.72, 5.60), (10, 1.86, 5.67)])
 @pytest.mark.slow
-def test_lazy_probes_find_the_dead_as_exact_ones_do(
+def test_lazy_probes_detect_a_crash_as_fast_as_exact_probes(
     n: int,
     suspect: float,
     dead: float,
 ) -> None:
-    """Both ways give the same times until the first suspicion and until the first death, and the expected ones."""
+    """Both modes give the same, expected times until the first suspicion and the first declared death."""
     runs = 240
     lazy = [crash_times(n, seed, exact=False) for seed in range(runs)]
     exact = [crash_times(n, seed, exact=True) for seed in range(runs)]
@@ -292,20 +290,20 @@ def test_lazy_probes_find_the_dead_as_exact_ones_do(
 
 
 def write_time(n: int, seed: int, exact: bool) -> int:
-    """Until the last node has learned a row."""
+    """Return the time until the last node has learned a new row."""
     world = formed(n, seed + 10_000 * exact, exact)
     world.run(SECOND + world.rng.randrange(SECOND))
-    began = world.now
-    world.tell("n000", AddEndpoint(endpoint("t")))
+    started = world.now
+    world.send_local("n000", AddEndpoint(endpoint("t")))
     world.run(1500 * MILLISECOND)
     learned = world.seen(EndpointLearned)
     assert len(learned) == n
-    return learned[-1][0] - began
+    return learned[-1][0] - started
 
 
 @pytest.mark.parametrize(("n", "runs", "mean"), [(3, 160, 0.10), (10, 160, 0.30), (25, 80, 0.46)])
 @pytest.mark.slow
-def test_planned_rumours_arrive_as_played_ones_do(n: int, runs: int, mean: float) -> None:
+def test_planned_rumours_spread_as_fast_as_exact_gossip(n: int, runs: int, mean: float) -> None:
     """The time until the last node has a row has the same distribution both ways, and the expected mean."""
     lazy = [write_time(n, seed, exact=False) for seed in range(runs)]
     exact = [write_time(n, seed, exact=True) for seed in range(runs)]

@@ -1,4 +1,4 @@
-"""Tables that are kept once: they act as the plain dicts and lists that each node would hold otherwise."""
+"""Tables that nodes share: they behave like the plain dicts and lists that each node would otherwise hold."""
 
 from __future__ import annotations
 
@@ -20,8 +20,8 @@ CHANGES = st.lists(st.tuples(KEYS, st.none() | st.integers(0, 3)), max_size=12)
 
 @given(st.dictionaries(KEYS, st.integers(0, 3)), CHANGES)
 @settings(max_examples=300, derandomize=True, database=None)
-def test_a_layered_table_is_a_dict(common: dict[str, int], changes: list[tuple[str, int | None]]) -> None:
-    """Setting, deleting, finding and counting; and what it shares with others stays as it was."""
+def test_a_layered_table_behaves_like_a_dict(common: dict[str, int], changes: list[tuple[str, int | None]]) -> None:
+    """Setting, deleting, lookup and length all agree, and the shared layer is unchanged."""
     table, plain = LayeredTable(SharedTable(common)), dict(common)
 
     for key, value in changes:
@@ -39,13 +39,13 @@ def test_a_layered_table_is_a_dict(common: dict[str, int], changes: list[tuple[s
 
 @given(st.dictionaries(KEYS, st.integers(0, 3)), CHANGES, CHANGES)
 @settings(max_examples=300, derandomize=True, database=None)
-def test_tables_are_compared_where_they_may_differ_only(
-    common: dict[str, int], mine: list[tuple[str, int | None]], others: list[tuple[str, int | None]]
+def test_possible_differences_include_every_actual_difference(
+    common: dict[str, int], first_changes: list[tuple[str, int | None]], second_changes: list[tuple[str, int | None]]
 ) -> None:
-    """Whatever is not among the keys to be compared is the same in both, or is not in the first at all."""
+    """Any other key has the same value in both tables, or is missing from the first."""
     shared = SharedTable(common)
     tables = [LayeredTable(shared), LayeredTable(shared)]
-    for table, changes in zip(tables, (mine, others), strict=True):
+    for table, changes in zip(tables, (first_changes, second_changes), strict=True):
         for key, value in changes:
             if value is None:
                 table.pop(key, None)
@@ -60,7 +60,7 @@ def test_tables_are_compared_where_they_may_differ_only(
 
 @given(st.integers(0, 12), st.sets(st.integers(0, 11)), st.lists(KEYS, max_size=3))
 @settings(max_examples=300, derandomize=True, database=None)
-def test_names_are_a_list(n: int, without: set[int], more: list[str]) -> None:
+def test_a_name_list_behaves_like_a_list(n: int, without: set[int], more: list[str]) -> None:
     common = [f"n{i}" for i in range(n)]
     without &= set(range(n))
 
@@ -72,7 +72,7 @@ def test_names_are_a_list(n: int, without: set[int], more: list[str]) -> None:
     assert names[1:3] == expected[1:3]
 
 
-def test_who_is_deleted_is_nobodys_peer() -> None:
+def test_a_deleted_member_is_not_a_live_peer() -> None:
     """A node that joins again takes over a table from which the dead are deleted."""
     state = World(4).machines["n001"].state
 
@@ -82,7 +82,7 @@ def test_who_is_deleted_is_nobodys_peer() -> None:
 
 
 def known(state: GossipState) -> tuple[Any, ...]:
-    """What the digest stands for, written out."""
+    """Return the state that the digest summarizes."""
     members = [(m.name, m.incarnation) for m in state.members.values() if m.live]
     networks = [(state.node, network, own.ltime) for network, own in state.db.own.items()]
     for network, on in state.db.attachments.items():
@@ -90,14 +90,14 @@ def known(state: GossipState) -> tuple[Any, ...]:
     return sorted([(state.node, state.me), *members]), sorted(networks)
 
 
-def test_digests_are_equal_where_the_same_is_known() -> None:
-    """At any time of a crash, a return and a new network, for any two nodes."""
+def test_digests_are_equal_exactly_when_the_states_are() -> None:
+    """This holds for any two nodes, throughout a crash, a restart and the joining of a new network."""
     world = World(6, seed=3)
     for name in world.names:
-        world.tell(name, JoinNetwork("ingress", formed=world.names))
+        world.send_local(name, JoinNetwork("ingress", formed=world.names))
     compared = {True: 0, False: 0}
 
-    def look() -> None:
+    def compare_all() -> None:
         states = [machine.state for machine in world.machines.values()]
         for a in states:
             for b in states:
@@ -110,24 +110,24 @@ def test_digests_are_equal_where_the_same_is_known() -> None:
             world.crash("n004")
         if step == 150:
             world.start("n004")
-            world.tell("n004", JoinNetwork("ingress"))
+            world.send_local("n004", JoinNetwork("ingress"))
         if step == 200:
-            world.tell("n001", JoinNetwork("other"))
+            world.send_local("n001", JoinNetwork("other"))
         world.run(SECOND // 10)
-        look()
+        compare_all()
 
     assert min(compared.values()) > 50
 
 
-def test_a_push_pull_tells_all_to_a_stranger_and_the_differences_to_a_peer() -> None:
+def test_a_push_pull_gives_a_new_node_everything_and_a_peer_the_differences() -> None:
     world = World(50)
     for name in world.names:
-        world.tell(name, JoinNetwork("ingress", formed=world.names))
+        world.send_local(name, JoinNetwork("ingress", formed=world.names))
     peer, other = (world.machines[name].state for name in ("n001", "n002"))
 
-    told = make_message(peer, world.outs["n001"], reply=False, join=False).told
+    remote = make_message(peer, world.outs["n001"], reply=False, join=False).told
 
-    assert len(list(told.member_statements(LayeredTable()))) == 50
-    assert len(list(told.member_statements(other.members))) <= 2
-    assert len(list(told.network_events({}))) == 50
-    assert len(list(told.network_events(other.db.attachments))) <= 2
+    assert len(list(remote.member_statements(LayeredTable()))) == 50
+    assert len(list(remote.member_statements(other.members))) <= 2
+    assert len(list(remote.network_events({}))) == 50
+    assert len(list(remote.network_events(other.db.attachments))) <= 2

@@ -8,8 +8,8 @@ VIP = "10.0.0.5"
 
 
 def picked(balancer: LoadBalancer, times: int) -> str:
-    found = [balancer.pick("ingress", VIP) for _ in range(times)]
-    return "".join(one.task_id if one else "-" for one in found)
+    backends = [balancer.pick("ingress", VIP) for _ in range(times)]
+    return "".join(backend.task_id if backend else "-" for backend in backends)
 
 
 def test_round_robin_takes_turns() -> None:
@@ -20,7 +20,7 @@ def test_round_robin_takes_turns() -> None:
     assert picked(balancer, 7) == "abcabca"
 
 
-def test_a_disabled_destination_stays_and_gets_nothing_new() -> None:
+def test_a_disabled_destination_stays_but_gets_no_new_connections() -> None:
     """While a task stops, its destination has weight 0: no new connections, but the old ones go on."""
     balancer = LoadBalancer()
     for task in "abc":
@@ -33,7 +33,7 @@ def test_a_disabled_destination_stays_and_gets_nothing_new() -> None:
     assert balancer.destinations("ingress", VIP) == {"a": 1, "b": 0, "c": 1}
 
 
-def test_the_last_destination_takes_the_service_along() -> None:
+def test_dropping_the_last_destination_removes_the_service() -> None:
     """Without a destination there is no service, and connections are refused."""
     balancer = LoadBalancer()
     balancer.learn(endpoint("a"))
@@ -45,7 +45,7 @@ def test_the_last_destination_takes_the_service_along() -> None:
     assert balancer.destinations("ingress", VIP) == {}
 
 
-def test_to_drop_what_was_disabled_ends_no_traffic() -> None:
+def test_dropping_a_disabled_destination_reports_no_change() -> None:
     balancer = LoadBalancer()
     balancer.learn(endpoint("a"))
     balancer.disable(endpoint("a"))
@@ -54,15 +54,15 @@ def test_to_drop_what_was_disabled_ends_no_traffic() -> None:
 
 
 def test_published_ports_lead_to_the_same_tasks() -> None:
-    """The routing mesh: on any node, by protocol and port."""
+    """The routing mesh finds tasks by protocol and port, on any node."""
     port = PortConfig(protocol="udp", target_port=53, published_port=5300)
     balancer = LoadBalancer()
     balancer.learn(endpoint("a", ingress_ports=(port,)))
 
-    found = balancer.pick_port(5300, "udp")
+    backend = balancer.pick_port(5300, "udp")
 
-    assert found is not None
-    assert found.task_id == "a"
+    assert backend is not None
+    assert backend.task_id == "a"
     assert balancer.pick_port(5300) is None
     assert balancer.port_destinations(5300, "udp") == {"a": 1}
 

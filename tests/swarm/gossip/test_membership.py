@@ -1,4 +1,4 @@
-"""How news of a member changes its record (memberlist state.go `aliveNode`, `suspectNode`, `deadNode`)."""
+"""How statements change a member's record (memberlist state.go `aliveNode`, `suspectNode`, `deadNode`)."""
 
 from swarmsim.machine import SECOND, Address, RecordingOutbox
 from swarmsim.swarm.gossip import Gossip
@@ -17,7 +17,7 @@ def at(number: int, born: int = 0) -> Incarnation:
 
 
 def node(*peers: str, state: MemberState = ALIVE, number: int = 1) -> tuple[GossipState, RecordingOutbox]:
-    """Node `me`, which holds each peer in that state."""
+    """Return the node `me`, with each peer in the given state."""
     machine, out = Gossip("me", peers), RecordingOutbox(Address("me", "gossip"))
     machine.on_start({}, out)
     for peer in peers:
@@ -27,7 +27,7 @@ def node(*peers: str, state: MemberState = ALIVE, number: int = 1) -> tuple[Goss
 
 
 def test_an_unknown_member_is_added_and_passed_on() -> None:
-    """A member that is heard of for the first time is stored as alive, and the news is passed on."""
+    """A new member is stored as alive, and the statement is queued for other nodes."""
     state, out = node()
 
     alive_node(state, Alive("test", at(1)), out)
@@ -48,7 +48,7 @@ def test_a_suspected_member_needs_a_newer_incarnation() -> None:
     assert len(state.queue) == 1
 
 
-def test_statements_about_strangers_are_ignored() -> None:
+def test_statements_about_unknown_members_are_ignored() -> None:
     """A suspicion or a death of an unknown member is neither stored nor passed on."""
     state, out = node()
 
@@ -59,8 +59,8 @@ def test_statements_about_strangers_are_ignored() -> None:
     assert not state.queue
 
 
-def test_a_suspicion_that_nobody_refutes_ends_in_death() -> None:
-    """When the suspicion timer ends, the member counts as dead, and the others are told."""
+def test_an_unrefuted_suspicion_ends_in_death() -> None:
+    """When the suspicion times out, the member is declared dead and the statement is queued for other nodes."""
     state, out = node("test")
     machine = Gossip("me", ("test",))
     machine.state = state
@@ -89,7 +89,7 @@ def test_an_old_accusation_is_ignored() -> None:
     assert not state.queue
 
 
-def test_i_refute_what_is_said_of_me() -> None:
+def test_a_node_refutes_accusations_against_itself() -> None:
     """A node that is called suspect or dead answers that it is alive, with a higher incarnation than the accuser's."""
     state, out = node()
     state.me = at(2)
@@ -102,8 +102,8 @@ def test_i_refute_what_is_said_of_me() -> None:
     assert state.queue.statements() == [Alive("me", at(8))]
 
 
-def test_i_refute_a_newer_incarnation_of_myself() -> None:
-    """A node that hears of itself with a higher incarnation than its own answers with one that is higher still."""
+def test_a_node_refutes_a_newer_incarnation_of_itself() -> None:
+    """A node that receives a higher incarnation of itself answers with one that is higher still."""
     state, out = node()
 
     alive_node(state, Alive("me", at(2)), out)
@@ -111,7 +111,7 @@ def test_i_refute_a_newer_incarnation_of_myself() -> None:
     assert state.queue.statements() == [Alive("me", at(3))]
 
 
-def test_the_dead_are_not_killed_twice_nor_revived_by_a_replay() -> None:
+def test_a_dead_member_neither_dies_again_nor_is_revived_by_a_replay() -> None:
     """A member dies only once, and an alive message with the known incarnation does not revive it."""
     state, out = node("test", number=10)
 
@@ -124,7 +124,7 @@ def test_the_dead_are_not_killed_twice_nor_revived_by_a_replay() -> None:
     assert len(out.events) == 1
 
 
-def test_a_dead_member_heard_with_a_newer_incarnation_recovers() -> None:
+def test_a_dead_member_recovers_with_a_newer_incarnation() -> None:
     state, out = node("test")
     dead_node(state, Dead("test", at(1), "x"), out)
 
@@ -135,7 +135,7 @@ def test_a_dead_member_heard_with_a_newer_incarnation_recovers() -> None:
 
 
 def test_a_reaped_record_is_readmitted_at_any_incarnation_of_its_run() -> None:
-    """A member that has been dead for 30 seconds is forgotten, so news with its old incarnation counts again."""
+    """A member is forgotten 30 seconds after its death, so a statement with its old incarnation counts again."""
     state, out = node("test", number=5)
     dead_node(state, Dead("test", at(5), "x"), out)
     assert state.count(out.now) == 2
@@ -147,8 +147,8 @@ def test_a_reaped_record_is_readmitted_at_any_incarnation_of_its_run() -> None:
     assert state.members["test"].state is ALIVE
 
 
-def test_a_new_run_of_a_daemon_beats_all_that_is_said_of_the_old() -> None:
-    """networkdb `purgeReincarnation`."""
+def test_statements_about_the_previous_run_of_a_daemon_are_ignored() -> None:
+    """Follows `purgeReincarnation` in networkdb."""
     state, out = node("test", number=9)
 
     alive_node(state, Alive("test", at(1, born=5)), out)
@@ -159,15 +159,15 @@ def test_a_new_run_of_a_daemon_beats_all_that_is_said_of_the_old() -> None:
     assert state.members["test"].incarnation == at(1, born=5)
 
 
-def told_by_x(*members: GossipMember, reply: bool) -> PushPull:
-    """A push/pull in which node x tells of itself and of these."""
+def push_pull_from_x(*members: GossipMember, reply: bool) -> PushPull:
+    """Return a push/pull in which node x describes itself and these members."""
     known = LayeredTable[GossipMember]()
     known.update((member.name, member) for member in members)
     return PushPull(1, RemoteState("x", at(1), known, {}, {}, {}), reply, join=False)
 
 
-def test_a_remote_dead_accuses_only_but_a_remote_left_is_believed() -> None:
-    """In a push/pull a member called dead is only suspected, but one that left by itself is recorded as left."""
+def test_a_push_pull_turns_dead_into_suspect_but_keeps_left() -> None:
+    """In a push/pull, a member listed as dead is only suspected, but one listed as left is recorded as left."""
     machine, out = Gossip("me", ("a", "b")), RecordingOutbox(Address("me", "gossip"))
     machine.on_start({}, out)
 
@@ -175,7 +175,7 @@ def test_a_remote_dead_accuses_only_but_a_remote_left_is_believed() -> None:
         machine,
         out,
         "x",
-        told_by_x(GossipMember("a", at(1), DEAD, 0, 0), GossipMember("b", at(1), LEFT, 0, 0), reply=True),
+        push_pull_from_x(GossipMember("a", at(1), DEAD, 0, 0), GossipMember("b", at(1), LEFT, 0, 0), reply=True),
     )
 
     assert machine.state.members["a"].state is SUSPECT
@@ -183,27 +183,27 @@ def test_a_remote_dead_accuses_only_but_a_remote_left_is_believed() -> None:
 
 
 def test_a_push_pull_is_answered_with_the_state_before_the_merge() -> None:
-    """The answer does not hold the news that the request has just brought."""
+    """The answer does not contain the changes that the request has just brought."""
     machine, out = Gossip("me", ("a",)), RecordingOutbox(Address("me", "gossip"))
     machine.on_start({}, out)
     before = make_message(machine.state, out, reply=True, join=False)
 
-    drive(machine, out, "x", told_by_x(reply=False))
+    drive(machine, out, "x", push_pull_from_x(reply=False))
 
     assert ("send", Address("x", "gossip"), before) in out.effects
     assert machine.state.members["x"].state is ALIVE
 
 
 def thirds() -> tuple[GossipState, RecordingOutbox]:
-    """Node `me` among 90, of which a third is alive, a third suspected and a third dead."""
+    """Return the node `me` with 90 peers: a third alive, a third suspected and a third dead."""
     state, out = node(*(f"n{i}" for i in range(90)))
     for i in range(90):
         state.set_member(GossipMember(f"n{i}", at(1), (ALIVE, SUSPECT, DEAD)[i % 3], 0, 0))
     return state, out
 
 
-def test_helpers_are_drawn_from_those_that_are_alive() -> None:
-    """They are distinct, and neither the node itself nor the member in question; too few are all taken."""
+def test_helpers_are_sampled_from_the_alive_members() -> None:
+    """Helpers are distinct and exclude the node and the target. If there are too few members, all are used."""
     state, out = thirds()
     alive = state.others(lambda member: member.state is ALIVE, exclude="n0")
 
@@ -216,21 +216,21 @@ def test_helpers_are_drawn_from_those_that_are_alive() -> None:
     assert sample(out.rng, [], 3) == []
 
 
-def test_the_dead_are_told_news_for_half_a_minute_and_those_who_left_never() -> None:
-    """A dead member may not be dead, and can refute it then."""
+def test_gossip_reaches_dead_members_for_30_seconds_and_left_members_never() -> None:
+    """A member that was wrongly declared dead gets a chance to refute it."""
     machine, out = Gossip("me", ("a", "dead", "left")), RecordingOutbox(Address("me", "gossip"))
     machine.on_start({}, out)
     state = machine.state
     dead_node(state, Dead("dead", at(1), "x"), out)
     dead_node(state, Dead("left", at(1), "left"), out)
 
-    told = []
+    recipients = []
     for now in (0, 29, 31):
         out.now = now * SECOND
         out.effects.clear()
-        alive_node(state, Alive("me", state.me._replace(number=state.me.number + 1)), out)  # which I refute
+        alive_node(state, Alive("me", state.me._replace(number=state.me.number + 1)), out)  # triggers a refutation
         state.uncertain = None
         machine.on_timer("gossip", out)
-        told.append({effect[1].node for effect in out.effects if effect[0] == "send"})
+        recipients.append({effect[1].node for effect in out.effects if effect[0] == "send"})
 
-    assert told == [{"a", "dead"}, {"a", "dead"}, {"a"}]
+    assert recipients == [{"a", "dead"}, {"a", "dead"}, {"a"}]

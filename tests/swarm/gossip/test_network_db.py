@@ -1,4 +1,4 @@
-"""Networks and rows (libnetwork/networkdb), and what they do to the load balancer."""
+"""Networks and table rows (libnetwork/networkdb), and their effect on the load balancer."""
 
 import pytest
 
@@ -32,17 +32,17 @@ class Node:
         self.machine.on_start({}, self.out)
         drive(self.machine, self.out, "me", JoinNetwork("net"))
         if attached:
-            self.hear(NetworkEvent("b", 0, "net", 1, False))
+            self.receive(NetworkEvent("b", 0, "net", 1, False))
 
     @property
     def state(self) -> GossipState:
         return self.machine.state
 
-    def hear(self, *parts: TableEvent | NetworkEvent | Dead) -> None:
+    def receive(self, *parts: TableEvent | NetworkEvent | Dead) -> None:
         drive(self.machine, self.out, "c", Packet(parts))
 
     def watched(self) -> list[str]:
-        """What the load balancer did: + learned, - dropped."""
+        """Return the load balancer's changes: `+task` for learned, `-task` for dropped."""
         signs = {EndpointLearned: "+", EndpointDropped: "-"}
         return [signs[type(event)] + event.task for event in self.out.events if type(event) in signs]
 
@@ -55,13 +55,13 @@ def row(key: str, ltime: int, deleting: bool = False, owner: str = "b", ip: str 
     return TableEvent(owner, 0, ltime, "net", key, record, deleting, RESIDUAL if deleting else 0)
 
 
-def test_late_news_of_a_row_is_ignored_and_differences_are_local() -> None:
+def test_outdated_row_events_are_ignored() -> None:
     """The row with the highest Lamport time counts, and only a visible change reaches the load balancer."""
     node = Node()
 
-    node.hear(row("k", 4), row("k", 6, deleting=True), row("k", 8, deleting=True), row("k", 10, ip="new"))
-    node.hear(row("l", 11, ip="b"), row("l", 10, ip="a"))
-    node.hear(row("m", 16, deleting=True), row("m", 15), row("m", 18, deleting=True))
+    node.receive(row("k", 4), row("k", 6, deleting=True), row("k", 8, deleting=True), row("k", 10, ip="new"))
+    node.receive(row("l", 11, ip="b"), row("l", 10, ip="a"))
+    node.receive(row("m", 16, deleting=True), row("m", 15), row("m", 18, deleting=True))
 
     assert node.watched() == ["+k", "-k", "+k", "+l"]
     rows = node.state.db.rows["net"]
@@ -73,19 +73,19 @@ def test_a_row_of_an_owner_that_is_not_on_the_network_is_refused() -> None:
     """A row is neither stored nor passed on while its owner is not known to be on the network."""
     node = Node(attached=False)
 
-    node.hear(row("k", 4))
+    node.receive(row("k", 4))
 
     assert not node.state.db.rows["net"]
     assert not node.relayed()
 
 
 def test_a_planned_row_waits_for_its_owner_to_be_known() -> None:
-    """Ours: no repetition comes of it (swarmsim.swarm.gossip, departures)."""
+    """Unlike in Docker, a planned row is sent only once, so it must be kept (see swarmsim.swarm.gossip)."""
     node = Node(attached=False)
 
     drive(node.machine, node.out, "b", Packet((row("k", 4),), relay=False, complete=True))
     before = node.watched()
-    node.hear(NetworkEvent("b", 0, "net", 1, False))
+    node.receive(NetworkEvent("b", 0, "net", 1, False))
 
     assert (before, node.watched()) == ([], ["+k"])
 
@@ -94,7 +94,7 @@ def test_a_planned_row_waits_for_its_owner_to_be_known() -> None:
     ("by_sync", "residual", "relayed"),
     [(False, 1800, []), (True, 301, ["k"]), (True, 300, [])],
 )
-def test_a_deletion_of_what_was_never_known_is_rarely_passed_on(
+def test_deletion_of_an_unknown_row_is_relayed_only_after_a_bulk_sync(
     by_sync: bool, residual: int, relayed: list[str]
 ) -> None:
     """The deletion is always stored, but passed on only if it came by bulk sync and is kept for over 300 seconds."""
@@ -105,13 +105,13 @@ def test_a_deletion_of_what_was_never_known_is_rarely_passed_on(
     if by_sync:
         drive(node.machine, node.out, "b", BulkSync(1, {}, (deletion,), ()))
     else:
-        node.hear(deletion)
+        node.receive(deletion)
 
     assert node.relayed() == relayed
     assert node.state.db.rows["net"]["k"].event.deleting
 
 
-def test_a_lamport_clock_runs_ahead_of_what_it_hears() -> None:
+def test_a_lamport_clock_stays_ahead_of_received_times() -> None:
     """After a message with the same or a higher time the clock is one ahead of it; an older message changes nothing."""
     node = Node()
     db = node.state.db
@@ -119,7 +119,7 @@ def test_a_lamport_clock_runs_ahead_of_what_it_hears() -> None:
 
     seen = []
     for ltime in (3, 5, 9):
-        node.hear(row(f"k{ltime}", ltime))
+        node.receive(row(f"k{ltime}", ltime))
         seen.append(db.table_clock)
 
     assert seen == [5, 6, 10]
@@ -128,11 +128,11 @@ def test_a_lamport_clock_runs_ahead_of_what_it_hears() -> None:
 def test_a_failed_nodes_rows_are_hidden_and_come_back_with_it() -> None:
     """Changes that arrive meanwhile are stored, and show when the node is back (as in moby after v28.5.2)."""
     node = Node()
-    node.hear(row("k", 4), row("l", 5), row("m", 6))
+    node.receive(row("k", 4), row("l", 5), row("m", 6))
 
-    node.hear(Dead("b", Incarnation(0, 1), "c"))
+    node.receive(Dead("b", Incarnation(0, 1), "c"))
     hidden = node.watched()[3:]
-    node.hear(row("k", 7, ip="new"), row("l", 8, deleting=True))
+    node.receive(row("k", 7, ip="new"), row("l", 8, deleting=True))
     meanwhile = node.watched()[6:]
     drive(node.machine, node.out, "c", Packet((_alive("b", 2),)))
 
@@ -149,8 +149,8 @@ def _alive(name: str, number: int, born: int = 0) -> Alive:
 def test_hidden_rows_are_reaped_after_half_an_hour() -> None:
     """The rows of a failed node do not come back with it after 30 minutes."""
     node = Node()
-    node.hear(row("k", 4))
-    node.hear(Dead("b", Incarnation(0, 1), "c"))
+    node.receive(row("k", 4))
+    node.receive(Dead("b", Incarnation(0, 1), "c"))
 
     node.out.now = 1801 * SECOND
     drive(node.machine, node.out, "c", Packet((_alive("b", 2),)))
@@ -162,7 +162,7 @@ def test_hidden_rows_are_reaped_after_half_an_hour() -> None:
 def test_a_new_run_of_the_owner_has_none_of_the_old_rows() -> None:
     """A restarted daemon is a new member, so the rows and networks of its last run are removed."""
     node = Node()
-    node.hear(row("k", 4))
+    node.receive(row("k", 4))
 
     drive(node.machine, node.out, "c", Packet((_alive("b", 1, born=9),)))
 
@@ -170,14 +170,14 @@ def test_a_new_run_of_the_owner_has_none_of_the_old_rows() -> None:
     assert all("b" not in on for on in node.state.db.attachments.values())
 
 
-def test_leaving_a_network_takes_the_rows_along() -> None:
+def test_leaving_a_network_removes_its_rows() -> None:
     """The rows of an owner that leaves are removed; a node that leaves itself forgets all rows of the network."""
     node = Node()
-    node.hear(row("k", 4))
+    node.receive(row("k", 4))
 
-    node.hear(NetworkEvent("b", 0, "net", 2, True))
+    node.receive(NetworkEvent("b", 0, "net", 2, True))
     after_owner_left = node.watched()
-    node.hear(NetworkEvent("b", 0, "net", 3, False), row("k", 5))
+    node.receive(NetworkEvent("b", 0, "net", 3, False), row("k", 5))
     drive(node.machine, node.out, "me", LeaveNetwork("net"))
 
     assert after_owner_left == ["+k", "-k"]
@@ -186,18 +186,18 @@ def test_leaving_a_network_takes_the_rows_along() -> None:
 
 
 @pytest.mark.parametrize("exact", [False, True])
-def test_a_node_that_is_back_at_once_brings_none_of_its_old_rows(exact: bool) -> None:
-    """Leaving a network deletes the node's rows at its peers, also if it joins again before they hear that it left."""
+def test_a_node_that_rejoins_immediately_loses_its_old_rows(exact: bool) -> None:
+    """Leaving a network deletes the node's rows at its peers, even if it rejoins before they learn that it left."""
     world = World(5, exact=exact)
     for name in world.names:
-        world.tell(name, JoinNetwork("back"))
-    world.tell("n000", AddEndpoint(endpoint("old", "back")))
+        world.send_local(name, JoinNetwork("back"))
+    world.send_local("n000", AddEndpoint(endpoint("old", "back")))
     world.run(60 * SECOND)
     before = [world.rows(name, "back") for name in world.names]
 
-    world.tell("n000", LeaveNetwork("back"))
-    world.tell("n000", JoinNetwork("back"))
-    world.tell("n000", AddEndpoint(endpoint("new", "back")))
+    world.send_local("n000", LeaveNetwork("back"))
+    world.send_local("n000", JoinNetwork("back"))
+    world.send_local("n000", AddEndpoint(endpoint("new", "back")))
     world.run(60 * SECOND)
 
     assert before == [{"old"}] * 5
@@ -208,26 +208,26 @@ def test_a_node_that_is_back_at_once_brings_none_of_its_old_rows(exact: bool) ->
 def test_a_row_deleted_by_a_leave_is_learned_again_only_if_its_owner_is_back(back: bool, watched: list[str]) -> None:
     """A leave that arrives late deletes rows that were written after it, so it must leave no tombstones."""
     node = Node()
-    node.hear(row("k", 4))
+    node.receive(row("k", 4))
 
-    node.hear(NetworkEvent("b", 0, "net", 2, True))
+    node.receive(NetworkEvent("b", 0, "net", 2, True))
     if back:
-        node.hear(NetworkEvent("b", 0, "net", 3, False))
+        node.receive(NetworkEvent("b", 0, "net", 3, False))
     drive(node.machine, node.out, "c", BulkSync(1, {}, (row("k", 4),), ()))
 
     assert node.watched() == watched
 
 
-def test_a_leave_that_was_lost_is_told_at_the_next_push_pull() -> None:
-    """A node goes on telling at push/pull which networks it has left."""
+def test_a_lost_leave_is_repeated_at_the_next_push_pull() -> None:
+    """Each push/pull still lists the networks that the node has left."""
     world = World(5, seed=1)
     for name in world.names:
-        world.tell(name, JoinNetwork("back"))
-    world.tell("n000", AddEndpoint(endpoint("t", "back")))
+        world.send_local(name, JoinNetwork("back"))
+    world.send_local("n000", AddEndpoint(endpoint("t", "back")))
     world.run(60 * SECOND)
 
     world.partition("n000")
-    world.tell("n000", LeaveNetwork("back"))
+    world.send_local("n000", LeaveNetwork("back"))
     world.run(3 * SECOND)
     lost = world.rows("n001", "back")
     world.heal()
@@ -259,8 +259,7 @@ def test_a_service_task_is_added_disabled_and_removed() -> None:
     assert node.watched() == ["+k", "-k", "+k", "-k"]
 
 
-def test_a_tombstone_takes_no_update_and_no_second_deletion() -> None:
-    """A deleted row can be neither changed nor deleted again."""
+def test_a_tombstone_ignores_updates_and_deletions() -> None:
     node = Node()
     drive(node.machine, node.out, "me", AddEndpoint(endpoint("k", "net")))
     drive(node.machine, node.out, "me", RemoveEndpoint("k", "net"))
@@ -273,16 +272,15 @@ def test_a_tombstone_takes_no_update_and_no_second_deletion() -> None:
 
 
 def test_rows_reach_the_members_of_their_network_only() -> None:
-    """A node that has not joined the network gets none of its rows."""
     world = World(3)
     for name in ("n000", "n001"):
-        world.tell(name, JoinNetwork("back"))
+        world.send_local(name, JoinNetwork("back"))
     world.run(5 * SECOND)
 
-    world.tell("n000", AddEndpoint(endpoint("t", "back")))
+    world.send_local("n000", AddEndpoint(endpoint("t", "back")))
     world.run(5 * SECOND)
     created = world.rows("n001", "back"), world.rows("n002", "back")
-    world.tell("n000", RemoveEndpoint("t", "back"))
+    world.send_local("n000", RemoveEndpoint("t", "back"))
     world.run(5 * SECOND)
 
     assert created == ({"t"}, set())
@@ -293,27 +291,27 @@ def test_a_node_that_joins_a_network_gets_its_rows_at_once() -> None:
     """The rows come by bulk sync, without waiting for gossip."""
     world = World(4)
     for name in world.names[:3]:
-        world.tell(name, JoinNetwork("back"))
+        world.send_local(name, JoinNetwork("back"))
     for i, name in enumerate(world.names[:3]):
-        world.tell(name, AddEndpoint(endpoint(f"t{i}", "back")))
+        world.send_local(name, AddEndpoint(endpoint(f"t{i}", "back")))
     world.run(60 * SECOND)
 
-    world.tell("n003", JoinNetwork("back"))
+    world.send_local("n003", JoinNetwork("back"))
     took = world.run_until(lambda: len(world.rows("n003", "back")) == 3, SECOND)
 
     assert took < SECOND // 10
 
 
 @pytest.mark.parametrize("exact", [False, True])
-def test_write_in_the_same_breath_as_the_join_is_repaired_by_gossip(exact: bool) -> None:
-    """Nodes that have not heard of the join yet refuse the row, and accept it when gossip repeats it."""
+def test_a_write_immediately_after_a_join_is_repaired_by_gossip(exact: bool) -> None:
+    """Nodes that have not received the join yet refuse the row, and accept it when gossip repeats it."""
     world = World(10, seed=3, exact=exact)
     for name in world.names[1:]:
-        world.tell(name, JoinNetwork("back"))
+        world.send_local(name, JoinNetwork("back"))
     world.run(40 * SECOND)
 
-    world.tell("n000", JoinNetwork("back"))
-    world.tell("n000", AddEndpoint(endpoint("t", "back")))
+    world.send_local("n000", JoinNetwork("back"))
+    world.send_local("n000", AddEndpoint(endpoint("t", "back")))
 
     def all_know() -> bool:
         return all("t" in world.rows(name, "back") for name in world.names)
@@ -330,11 +328,11 @@ def test_the_record_of_a_dnsrr_service_has_no_virtual_ip() -> None:
     assert balancer.pick("net", "web") == record
 
 
-def test_a_hidden_row_can_be_taken_over_and_not_changed() -> None:
-    """While its owner is failed it does not exist for others; the new row is later, so the old one stays away."""
+def test_a_hidden_row_can_be_replaced_but_not_removed_by_another_node() -> None:
+    """A failed owner's row does not exist for other nodes. The new row is later, so the old one does not return."""
     node = Node()
-    node.hear(row("k", 4), row("l", 5))
-    node.hear(Dead("b", Incarnation(0, 1), "c"))
+    node.receive(row("k", 4), row("l", 5))
+    node.receive(Dead("b", Incarnation(0, 1), "c"))
 
     drive(node.machine, node.out, "me", RemoveEndpoint("l", "net"))
     drive(node.machine, node.out, "me", AddEndpoint(endpoint("k", "net")._replace(ip="mine")))
@@ -346,9 +344,9 @@ def test_a_hidden_row_can_be_taken_over_and_not_changed() -> None:
     assert node.watched() == ["+k", "+l", "-k", "-l", "+k", "+l"]
 
 
-def test_tombstones_are_sent_with_the_time_they_have_left_and_forgotten_after_half_an_hour() -> None:
+def test_tombstones_carry_their_remaining_time_and_expire_after_half_an_hour() -> None:
     node = Node()
-    node.hear(row("k", 4), row("k", 5, deleting=True))
+    node.receive(row("k", 4), row("k", 5, deleting=True))
 
     left = []
     for minutes in (0, 10, 29, 30):

@@ -13,7 +13,7 @@ BORN = Incarnation(0, 1)
 
 
 def replies(world: World, node: str, message: object) -> list[tuple[str, object]]:
-    """What a node sends at once when it hears that from n000."""
+    """Deliver a message from n000 to the node, and return the messages that the node sends immediately."""
     sent: list[tuple[str, object]] = []
 
     def carry(src: str, dst: str, message: object, transport: object, out: object) -> None:
@@ -32,7 +32,7 @@ def test_a_ping_is_answered() -> None:
     assert replies(world, "n001", Ping(7, "n001", 0)) == [("n000", Ack(7))]
 
 
-def test_a_ping_for_another_is_ignored() -> None:
+def test_a_ping_for_another_node_is_ignored() -> None:
     """The ping names another node, or another run of this one (in Docker each run has a name of its own)."""
     world = World(2)
 
@@ -40,8 +40,8 @@ def test_a_ping_for_another_is_ignored() -> None:
     assert replies(world, "n001", Ping(7, "n001", 5)) == []
 
 
-def test_an_answer_carries_what_is_queued() -> None:
-    """The acknowledgment of a ping takes queued news along, and that counts as one time that it was sent."""
+def test_an_ack_carries_queued_statements() -> None:
+    """Being carried by an ack counts as one transmission of the statement."""
     world = World(3)
     state = world.machines["n001"].state
     suspect_node(state, Suspect("n002", BORN, "x"), world.outs["n001"])
@@ -50,7 +50,7 @@ def test_an_answer_carries_what_is_queued() -> None:
     assert [item.transmits for item in state.queue.items] == [1]
 
 
-def test_an_accused_answers_with_a_refutation() -> None:
+def test_a_suspected_node_answers_with_a_refutation() -> None:
     """The ping carries the suspicion, and the accused queues an alive message with a higher incarnation."""
     world = World(2)
 
@@ -60,8 +60,8 @@ def test_an_accused_answers_with_a_refutation() -> None:
     assert refutation == ("n001", Incarnation(0, 2))
 
 
-def test_an_indirect_ping_is_answered_under_the_number_of_the_asker() -> None:
-    """The helper pings the target with a number of its own, and answers the asker with the asker's number."""
+def test_an_indirect_ping_is_answered_with_the_sequence_number_of_the_requester() -> None:
+    """The helper uses its own sequence number to ping the target."""
     world = World(3)
     world.machines["n000"].state.next_seq = 500
 
@@ -73,22 +73,22 @@ def test_an_indirect_ping_is_answered_under_the_number_of_the_asker() -> None:
     assert answered == [("n000", Ack(100))]
 
 
-def test_a_member_that_answers_nobody_is_suspected_at_the_end_of_the_probe() -> None:
-    """A ping, after 500 ms a request to three helpers and a ping over TCP, and after a second the suspicion."""
+def test_a_silent_member_is_suspected_at_the_end_of_the_probe() -> None:
+    """The node pings, tries three helpers and TCP after 500 ms, and suspects the member after a second."""
     world = World(6, seed=2)
     world.crash("n005")
     world.run_until(lambda: world.sent["Ping"] > 0, 10 * SECOND, MILLISECOND)
-    began = world.now
+    started = world.now
 
     world.run_until(lambda: bool(world.seen(PeerSuspected)), 3 * SECOND, MILLISECOND)
 
-    assert 999 * MILLISECOND <= world.now - began <= 1001 * MILLISECOND
+    assert 999 * MILLISECOND <= world.now - started <= 1001 * MILLISECOND
     assert world.sent["IndirectPing"] == 3
     assert world.sent["StreamPing"] == 1
 
 
-def test_loss_of_datagrams_alone_suspects_nobody() -> None:
-    """A ping over TCP still reaches the member, so nobody suspects it."""
+def test_datagram_loss_alone_causes_no_suspicion() -> None:
+    """A ping over TCP still reaches the member."""
     world = World(4, loss=1.0)
 
     world.run(20 * SECOND)
@@ -97,7 +97,7 @@ def test_loss_of_datagrams_alone_suspects_nobody() -> None:
     assert not world.seen(PeerSuspected)
 
 
-def test_the_way_through_a_helper_is_enough() -> None:
+def test_a_member_that_a_helper_can_reach_is_not_suspected() -> None:
     """Only one link is cut, for datagrams and streams alike, so a helper still reaches the member (SWIM, section 4)."""
     world = World(5)
     world.cut = lambda a, b: {a, b} == {"n000", "n001"}
@@ -110,7 +110,7 @@ def test_the_way_through_a_helper_is_enough() -> None:
 
 
 def test_a_member_that_returns_within_its_suspicion_refutes_it() -> None:
-    """A member that was cut off for a moment is suspected but never declared dead."""
+    """A member that was cut off briefly is suspected but never declared dead."""
     world = World(5, seed=2)
     world.partition("n004")
     world.run_until(lambda: bool(world.seen(PeerSuspected, peer="n004")), 20 * SECOND)
@@ -125,8 +125,8 @@ def test_a_member_that_returns_within_its_suspicion_refutes_it() -> None:
     assert not world.pending()
 
 
-def test_the_isolated_are_slower_to_declare_than_the_many() -> None:
-    """Nobody confirms the suspicions of an isolated node, so their timeouts are six times as long."""
+def test_an_isolated_node_declares_deaths_later_than_the_majority() -> None:
+    """No peer confirms the suspicions of an isolated node, so their timeouts are six times as long."""
     world = World(10, seed=1)
     world.partition("n000")
 
@@ -138,8 +138,8 @@ def test_the_isolated_are_slower_to_declare_than_the_many() -> None:
     assert by_one > 24 * SECOND
 
 
-def test_a_farewell_is_no_failure() -> None:
-    """The others record that the node left, and nobody declares it dead."""
+def test_a_graceful_leave_is_not_a_failure() -> None:
+    """The other nodes record that the node left, and none declares it dead."""
     world = World(4)
     leaver = world.machines["n003"]
 
@@ -153,7 +153,7 @@ def test_a_farewell_is_no_failure() -> None:
 
 @pytest.mark.parametrize("way", ["cut", "not tried"])
 def test_without_tcp_a_member_that_gets_no_datagrams_is_suspected(way: str) -> None:
-    """The ping over TCP is what saved it: it does not come through, or the setting forbids it."""
+    """The fallback ping over TCP is either cut off or disabled by the setting."""
     world = World(4, config=GossipConfig(stream_pings=way == "cut"), loss=1.0)
     if way == "cut":
         world.cut = lambda a, b: "n003" in (a, b)
@@ -169,12 +169,12 @@ def test_each_member_has_one_turn_in_a_round_and_each_round_its_own_order() -> N
     world = World(9, seed=2, exact=True)
     carry, asked = world.carry, []
 
-    def noted(src: str, dst: str, message: object, transport: Transport, out: WorldOutbox) -> None:
+    def record(src: str, dst: str, message: object, transport: Transport, out: WorldOutbox) -> None:
         if src == "n000" and isinstance(message, Ping):
             asked.append(dst)
         carry(src, dst, message, transport, out)
 
-    world.carry = noted  # type: ignore[method-assign]
+    world.carry = record  # type: ignore[method-assign]
     world.run(40 * SECOND)
 
     ends = [i for i in range(1, 9) if len(set(asked[i : i + 8])) == len(set(asked[i + 8 : i + 16])) == 8]
@@ -185,7 +185,7 @@ def test_each_member_has_one_turn_in_a_round_and_each_round_its_own_order() -> N
 
 
 def test_the_turn_of_a_dead_member_goes_to_the_next() -> None:
-    """A node that holds half of the others for dead still probes somebody each second."""
+    """A node that considers half of its peers dead still probes one peer each second."""
     world = World(8, seed=1, exact=True)
     state, out = world.machines["n000"].state, world.outs["n000"]
     world.run(3 * SECOND)
@@ -196,7 +196,7 @@ def test_the_turn_of_a_dead_member_goes_to_the_next() -> None:
     for _ in range(6):
         state.prober.current = None
         state.members_changed = True
-        world.tell("n000", Disturbed(""))
+        world.send_local("n000", Disturbed(""))
         world.run(SECOND)
         asked.append(state.prober.current)
 

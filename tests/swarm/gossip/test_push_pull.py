@@ -13,16 +13,16 @@ from .world import World, endpoint
     [(0, 30), (32, 30), (33, 60), (64, 60), (65, 90), (128, 90), (256, 120), (512, 150), (1000, 180), (10_000, 300)],
 )
 def test_the_interval_grows_beyond_32_nodes(n: int, seconds: int) -> None:
-    """By 30 s for each doubling, or less."""
+    """The interval grows by at most 30 s each time the cluster doubles."""
     assert 30 * interval_scale(n) == seconds
 
 
 @pytest.mark.parametrize(("n", "interval"), [(20, 30), (40, 60), (70, 90)])
 def test_members_are_compared_once_in_an_interval(n: int, interval: int) -> None:
-    """Each node asks one other, while there may be a difference; the turns are spread over the interval."""
+    """While the states may differ, each node contacts one peer. The turns are spread over the interval."""
     world = World(n)
     world.run(SECOND)
-    world.loss = 0.01  # it might lose anything, so that nobody comes to rest
+    world.loss = 0.01  # any message may be lost, so no node becomes idle
     world.disturb()
 
     asked = []
@@ -31,14 +31,14 @@ def test_members_are_compared_once_in_an_interval(n: int, interval: int) -> None
         world.run(interval * SECOND // 3)
         for machine in world.machines.values():
             machine.state.agreed = None  # as if something had changed
-        asked.append((world.sent["PushPull"] - before) / 2)  # and an answer to each
+        asked.append((world.sent["PushPull"] - before) / 2)  # each request has a reply
 
     assert sum(asked[:3]) == sum(asked[3:]) == n
     assert min(asked) > n / 8
 
 
 def test_a_node_that_starts_compares_after_one_to_two_intervals() -> None:
-    """Until then it has what its first peers told it, and what gossip brings."""
+    """Until then the node has only the state from its first peers and from gossip."""
     world = World(6)
     world.run(100 * SECOND)
 
@@ -53,8 +53,8 @@ def test_a_node_that_starts_compares_after_one_to_two_intervals() -> None:
     assert max(waits) - min(waits) > 20 * SECOND
 
 
-def test_workers_find_managers_again_that_were_all_restarted_in_good_order() -> None:
-    """The managers ask only each other, and nobody tries those who left; so it takes up to a minute."""
+def test_workers_find_the_managers_again_after_all_restart_gracefully() -> None:
+    """This takes up to a minute: the managers contact only each other, and members that left are not retried."""
     world = World(5, seed=2)
     managers, workers = world.names[:3], world.names[3:]
     for name in world.names:
@@ -80,7 +80,7 @@ def test_workers_find_managers_again_that_were_all_restarted_in_good_order() -> 
 
 @pytest.mark.parametrize(("managers", "found"), [(1, True), (4, False)])
 def test_a_failed_node_is_forgotten_after_a_day(managers: int, found: bool) -> None:
-    """Two halves that were apart for longer find each other only if somebody has no other manager on his side."""
+    """After a longer partition, the halves find each other only if a node has no other manager on its side."""
     world = World(4, seed=2, config=GossipConfig(node_reap_period=60 * SECOND))  # a day is twelve minutes
     for name in world.names:
         world.machines[name].state.bootstrap = world.names[:managers]
@@ -96,22 +96,22 @@ def test_a_failed_node_is_forgotten_after_a_day(managers: int, found: bool) -> N
 def with_one_endpoint(seed: int) -> World:
     world = World(2, seed=seed)
     for name in world.names:
-        world.tell(name, JoinNetwork("ingress", world.names))
-    world.tell("n000", AddEndpoint(endpoint("old")))
+        world.send_local(name, JoinNetwork("ingress", world.names))
+    world.send_local("n000", AddEndpoint(endpoint("old")))
     world.run(100 * SECOND)
     return world
 
 
 @pytest.mark.parametrize("first_join", ["has nobody to ask", "fails"])
-def test_a_restarted_node_that_is_found_again_gets_the_endpoints_only_at_a_periodic_sync(first_join: str) -> None:
-    """Its peer asks for a bulk sync by the NodeID that failed, and the new engine has another."""
+def test_a_rediscovered_node_gets_the_endpoints_only_at_a_periodic_sync(first_join: str) -> None:
+    """The peer requests a bulk sync from the NodeID that failed, but the restarted engine has a new NodeID."""
     waits = []
     for seed in range(10):
         world = with_one_endpoint(seed)
         world.crash("n001")
         world.run(20 * SECOND)
         world.start("n001", peers=("gone",) if first_join == "fails" else ())
-        world.tell("n001", JoinNetwork("ingress"))
+        world.send_local("n001", JoinNetwork("ingress"))
         world.run_until(lambda world=world: world.sees_all_alive("n000"), 5 * SECOND)
 
         waits.append(world.run_until(lambda world=world: world.rows("n001") == {"old"}, 31 * SECOND))
@@ -124,7 +124,7 @@ def test_a_restarted_node_that_joins_through_a_peer_gets_the_endpoints_at_once()
     world.crash("n001")
     world.run(20 * SECOND)
     world.start("n001")
-    world.tell("n001", JoinNetwork("ingress"))
+    world.send_local("n001", JoinNetwork("ingress"))
     world.run(SECOND // 10)
 
     assert world.rows("n001") == {"old"}

@@ -29,21 +29,21 @@ def test_the_shortest_timeout_grows_with_log10_of_the_cluster(n: int, scale: int
 )
 def test_lan_suspicions_run_between_the_shortest_and_six_times_that(n: int, shortest: int) -> None:
     """With the settings for a local network the longest timeout is six times the shortest."""
-    begun = Suspicion.begin(GossipConfig(), n, "me", ONE, now=0)
+    pending = Suspicion.begin(GossipConfig(), n, "me", ONE, now=0)
 
-    assert (begun.shortest, begun.longest) == (shortest * MILLISECOND, 6 * shortest * MILLISECOND)
+    assert (pending.shortest, pending.longest) == (shortest * MILLISECOND, 6 * shortest * MILLISECOND)
 
 
 @pytest.mark.parametrize(
     ("confirmations", "elapsed", "remaining"),
     [(0, 0, 30_000), (1, 2, 14_000), (2, 3, 4_810), (3, 4, -2_000), (4, 5, -3_000), (5, 10, -8_000)],
 )
-def test_each_confirmation_brings_the_end_nearer(confirmations: int, elapsed: int, remaining: int) -> None:
+def test_each_confirmation_shortens_the_timeout(confirmations: int, elapsed: int, remaining: int) -> None:
     """The more members confirm a suspicion, the sooner it ends; a negative value means that it is over."""
-    begun = suspicion(3, 2, 30)
-    begun.confirmations = confirmations
+    pending = suspicion(3, 2, 30)
+    pending.confirmations = confirmations
 
-    assert begun.remaining(elapsed * SECOND) == remaining * MILLISECOND
+    assert pending.remaining(elapsed * SECOND) == remaining * MILLISECOND
 
 
 @pytest.mark.parametrize(
@@ -57,21 +57,20 @@ def test_each_confirmation_brings_the_end_nearer(confirmations: int, elapsed: in
     ],
 )
 def test_only_new_accusers_confirm(accusers: list[str], counted: int, fires: float) -> None:
-    begun = suspicion(3, 0.5, 2.0)
+    pending = suspicion(3, 0.5, 2.0)
 
     for accuser in accusers:
-        begun.confirm(accuser)
+        pending.confirm(accuser)
 
-    assert begun.confirmations == counted
-    assert begun.timeout == round(fires * SECOND)
+    assert pending.confirmations == counted
+    assert pending.timeout == round(fires * SECOND)
 
 
-def test_without_others_to_confirm_the_shortest_timeout_holds() -> None:
-    """If no confirmations are wanted, none counts, and the suspicion ends after the shortest timeout."""
-    begun = suspicion(0, 0.025, 30)
+def test_the_shortest_timeout_applies_if_no_confirmations_are_expected() -> None:
+    pending = suspicion(0, 0.025, 30)
 
-    assert not begun.confirm("foo")
-    assert begun.timeout == 25 * MILLISECOND
+    assert not pending.confirm("foo")
+    assert pending.timeout == 25 * MILLISECOND
 
 
 @pytest.mark.parametrize(
@@ -89,16 +88,16 @@ def test_without_others_to_confirm_the_shortest_timeout_holds() -> None:
     ],
 )
 def test_death_comes_sooner_with_confirmations(n: int, confirmations: int, dead_after: int) -> None:
-    """Up to three confirmations bring the death nearer; with four nodes or fewer none is awaited."""
+    """Up to three confirmations shorten the timeout. With four nodes or fewer, none is expected."""
     config = GossipConfig(probe_interval=100 * MILLISECOND, suspicion_mult=5, suspicion_max_timeout_mult=2)
-    begun = Suspicion.begin(config, n, "me", ONE, now=0)
+    pending = Suspicion.begin(config, n, "me", ONE, now=0)
 
     for i in range(confirmations):
-        begun.confirm(f"n{i}")
+        pending.confirm(f"n{i}")
 
-    assert abs(begun.timeout - dead_after * MILLISECOND) <= MILLISECOND
+    assert abs(pending.timeout - dead_after * MILLISECOND) <= MILLISECOND
 
 
-def test_confirmations_are_wanted_only_where_they_can_come() -> None:
+def test_confirmations_are_expected_only_if_there_are_enough_peers() -> None:
     """memberlist state.go `suspectNode`: k = 0 when n - 2 < k."""
     assert [expected_confirmations(2, n) for n in (2, 3, 4, 50)] == [0, 0, 2, 2]

@@ -1,6 +1,4 @@
-"""A world for gossip machines: an event heap instead of SimPy, hosts that go off, a network that loses and
-cuts.
-"""
+"""A test world for gossip machines: an event heap instead of SimPy, crashing hosts and an unreliable network."""
 
 from __future__ import annotations
 
@@ -18,7 +16,7 @@ DELAY = 500
 
 
 class WorldOutbox(RecordingOutbox):
-    """Effects happen in the world."""
+    """An outbox whose messages, timers and events take effect in the test world."""
 
     def __init__(self, world: World, node: str, rng: Random) -> None:
         super().__init__(Address(node, "gossip"))
@@ -31,7 +29,7 @@ class WorldOutbox(RecordingOutbox):
     def set_timer(self, name: Any, delay: int, awaits: str | None = None) -> None:
         assert delay >= 0, (name, delay)
         self.timers[name] = self.now + delay
-        self.world.at(delay, lambda: self.world.ring(self, name))
+        self.world.at(delay, lambda: self.world.fire_timer(self, name))
 
     def emit(self, event: Any) -> int:
         self.world.events.append((self.now, event))
@@ -75,7 +73,7 @@ class World:
         self.streams = {name: Random(f"{name} {seed}") for name in self.names}
         self.events: list[tuple[int, Any]] = []
         self.sent: Counter[str] = Counter()
-        self.served = 0  # timers that rang and messages that arrived: SimPy events, roughly
+        self.event_count = 0  # fired timers and delivered messages; roughly the number of SimPy events
         if start:
             for name in self.names:
                 self.start(name)
@@ -97,17 +95,17 @@ class World:
         self.now = end
 
     def run_until(self, done: Callable[[], bool], limit: int, step: int = 10_000) -> int:
-        """The time when `done` first held, at the grain of `step`."""
-        began = self.now
+        """Run until `done` is true, checking every `step`, and return the elapsed time."""
+        started = self.now
         while not done():
-            assert self.now - began < limit, f"not within {limit / SECOND} s"
+            assert self.now - started < limit, f"not within {limit / SECOND} s"
             self.run(step)
-        return self.now - began
+        return self.now - started
 
-    def ring(self, out: WorldOutbox, name: Any) -> None:
+    def fire_timer(self, out: WorldOutbox, name: Any) -> None:
         if self.outs.get(out.address.node) is out and out.timers.get(name) == self.now:
             del out.timers[name]
-            self.served += 1
+            self.event_count += 1
             out.now = self.now
             self.machines[out.address.node].on_timer(name, out)
 
@@ -132,7 +130,7 @@ class World:
 
     def disturb(self, node: str = "") -> None:
         for name in list(self.machines):
-            self.tell(name, Disturbed(node))
+            self.send_local(name, Disturbed(node))
 
     def quiet(self, a: str, b: str) -> bool:
         return not self.loss and self.cut is None and a in self.machines and b in self.machines
@@ -147,13 +145,13 @@ class World:
         self.disturb()
 
     # -- messages --
-    def tell(self, name: str, message: Any) -> None:
-        """What a machine of the same host says."""
+    def send_local(self, name: str, message: Any) -> None:
+        """Deliver a message from the agent on the same host."""
         self.outs[name].now = self.now
         self.machines[name].on_message(Address(name, "agent"), message, self.outs[name])
 
-    def tell_from(self, src: str, dst: str, message: Any) -> None:
-        """What another node's gossip says, at once."""
+    def send_from(self, src: str, dst: str, message: Any) -> None:
+        """Deliver a message from another node's gossip machine immediately."""
         self.outs[dst].now = self.now
         self.machines[dst].on_message(Address(src, "gossip"), message, self.outs[dst])
 
@@ -164,11 +162,11 @@ class World:
             self.at(DELAY + self.rng.randrange(200), lambda: self.arrive(src, dst, message))
 
     def arrive(self, src: str, dst: str, message: Any) -> None:
-        self.served += 1
+        self.event_count += 1
         if dst in self.machines:
-            self.tell_from(src, dst, message)
+            self.send_from(src, dst, message)
 
-    # -- what is seen --
+    # -- results --
     def seen(self, kind: type, **fields: str) -> list[tuple[int, Any]]:
         return [
             (at, event)
@@ -184,7 +182,7 @@ class World:
         return len(view) == len(self.names) - 1 and all(state == "alive" for state in view.values())
 
     def rows(self, node: str, network: str = "ingress") -> set[str]:
-        """Keys of the rows that this node shows."""
+        """Return the keys of the rows that are visible on this node."""
         state = self.machines[node].state
         return {key for key, row in state.db.rows.get(network, {}).items() if not row.event.deleting
                 and state.is_live(row.event.owner)}  # fmt: skip
@@ -198,5 +196,5 @@ def endpoint(task: str, network: str = "ingress", vip: str = "10.0.0.5", **more:
 
 
 def drive(machine: Machine, out: RecordingOutbox, src: str, message: Any) -> None:
-    """One stimulus by hand."""
+    """Deliver one message directly to the machine."""
     machine.on_message(Address(src, "gossip"), message, out)

@@ -1,10 +1,10 @@
-"""Find, for rules that are switched off, walks that break a property; this is where `test_ablation.FOUND` comes from.
+"""Searches for random walks that break a property when a rule is off, for `test_ablation.COUNTEREXAMPLES`.
 
-    python -m tests.swarm.raft.find                          for every rule, some minutes each at most
-    python -m tests.swarm.raft.find one-change --runs 8000   for this one, longer
+    python -m tests.swarm.raft.find                          every rule, at most a few minutes each
+    python -m tests.swarm.raft.find one-change --runs 8000   one rule, with more runs
 
-It prints a line of `FOUND` for each rule: the kind of cluster, the seed, the step at which the walk (0: the calm after
-it) broke the property, and how many runs it took. The runs are the same for all rules, and each time.
+It prints one line of that table per rule: the kind of cluster, the seed, the step at which the property broke (0 for
+the recovery after the walk), and the number of runs needed. The runs are deterministic and the same for all rules.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from typing import NamedTuple
 from swarmsim.errors import Panic
 from swarmsim.swarm.raft import RaftError
 from swarmsim.swarm.raft.ablation import RULES, node_class
-from tests.swarm.raft import calm
+from tests.swarm.raft import recovery
 from tests.swarm.raft.hostile import Hostile, HostileToFive, walk
 from tests.swarm.raft.safety import PROGRESS, STABILITY, Violation
 
@@ -23,54 +23,58 @@ STEPS = 80
 RUNS = 6000
 
 
-class Found(NamedTuple):
+class Counterexample(NamedTuple):
     hostile: type[Hostile]
     seed: int
-    step: int  # 0: in the calm after the walk
+    step: int  # 0 if the property broke during the recovery after the walk
     breaks: str
 
 
 def without(name: str, hostile: type[Hostile]) -> type[Hostile]:
-    """The same world for servers that lack a rule."""
+    """Return a subclass of `hostile` whose servers lack the named rule."""
     return type(f"{hostile.__name__}Without[{name}]", (hostile,), {"CORE": node_class([name])})
 
 
 def run(hostile: type[Hostile], seed: int, steps: int = STEPS) -> None:
-    """A storm and the calm after it; raises `Violation`."""
-    calm.judge(walk(hostile, seed, steps).world)
+    """Run a random walk and the recovery checks; raise `Violation` if a property breaks."""
+    recovery.check(walk(hostile, seed, steps).world)
 
 
-def outcome(name: str, hostile: type[Hostile], seed: int) -> Found | None:
-    """What a run without this rule breaks: a promise of `calm` for a rule that is about these, else a property.
+def outcome(name: str, hostile: type[Hostile], seed: int) -> Counterexample | None:
+    """Return what a run without this rule breaks: a recovery check for a liveness rule, otherwise a safety property.
 
-    A server that panics ends its run: that the core noticed in time proves nothing about the property. (KeyError: a
-    candidate that has removed itself wins, of which etcd dies too.)
+    A panic ends the run without a result, because the core stopped before the property could break. (KeyError means
+    that a candidate that has removed itself won, which crashes etcd too.)
     """
-    alive = RULES[name].breaks in (PROGRESS, STABILITY)
+    is_liveness_rule = RULES[name].breaks in (PROGRESS, STABILITY)
     try:
-        (run if alive else walk)(without(name, hostile), seed, STEPS)
+        (run if is_liveness_rule else walk)(without(name, hostile), seed, STEPS)
     except Violation as violation:
-        return Found(hostile, seed, violation.step, violation.name) if alive is (violation.step == 0) else None
+        return (
+            Counterexample(hostile, seed, violation.step, violation.name)
+            if is_liveness_rule is (violation.step == 0)
+            else None
+        )
     except (Panic, RaftError, AssertionError, KeyError):
         pass
     return None
 
 
-def find(name: str, runs: int) -> tuple[int, Found | None]:
-    """How many runs it takes, three servers and five by turns, and what the last of them breaks."""
+def find(name: str, runs: int) -> tuple[int, Counterexample | None]:
+    """Alternate between three and five servers, and return the number of runs and the first counterexample."""
     for number in range(runs):
-        found = outcome(name, (Hostile, HostileToFive)[number % 2], number // 2)
-        if found:
-            return number + 1, found
+        example = outcome(name, (Hostile, HostileToFive)[number % 2], number // 2)
+        if example:
+            return number + 1, example
     return runs, None
 
 
 def report(name: str, runs: int) -> str:
-    took, found = find(name, runs)
-    if found is None:
+    took, example = find(name, runs)
+    if example is None:
         return f"    # {name}: not found in {took} runs"
-    what = f'{found.hostile.__name__}, {found.seed}, {found.step}, "{found.breaks}"'
-    return f'    "{name}": Found({what}),  # {took} runs'
+    arguments = f'{example.hostile.__name__}, {example.seed}, {example.step}, "{example.breaks}"'
+    return f'    "{name}": Counterexample({arguments}),  # {took} runs'
 
 
 def main() -> None:

@@ -1,7 +1,7 @@
-"""Fakes for the tests of the Raft core: dice that always fall the same way, a disk, a network in memory.
+"""Fakes for the tests of the Raft core: a fixed random stream, ready-made servers and an in-memory network.
 
-`server` makes one server by hand, `leader` one that has just won an election, `pump` runs its Readies and gives the
-messages that left. `Network` joins several; it loses what `cut` and `ignore` say.
+`server` builds one server, and `leader` one that has just won an election. `pump` runs a server's Readies and returns
+the messages sent. `Network` connects several servers, and drops the messages selected by `cut` and `ignore`.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from swarmsim.swarm.raft import (
 from swarmsim.swarm.raft.messages import AppendEntries, AppendEntriesResponse, RequestVote, RequestVoteResponse
 
 
-class Dice:
+class FixedRandom:
     """A random stream that always gives the same number: 0 makes the shortest election timeout."""
 
     def __init__(self, value: int = 0) -> None:
@@ -36,12 +36,12 @@ class Dice:
 
 
 def entries(*terms: int, first: int = 1) -> list[Entry]:
-    """Entries of these terms, with consecutive indexes."""
+    """Return entries of these terms, with consecutive indexes."""
     return [Entry(term, index) for index, term in enumerate(terms, first)]
 
 
 def terms(raft: RawNode) -> list[int]:
-    """The log as a list of terms."""
+    """Return the log as a list of terms."""
     log = raft.log
     return [entry.term for entry in log.entries_from(log.first_index)]
 
@@ -57,8 +57,8 @@ def server(
     base: tuple[int, int] = (0, 0),
     **options: Any,
 ) -> RawNode:
-    """A server whose durable log has these terms; `base` is the (index, term) of a snapshot below it."""
-    config = Config(id=id, rng=Dice(dice), **options)
+    """Return a server whose durable log has these terms, after a snapshot at `base`, an (index, term)."""
+    config = Config(id=id, rng=FixedRandom(dice), **options)
     start = Snapshot(*base, conf or ConfState(tuple(voters)))
     term = max(log, default=base[1])
     hard = hard or HardState(term, 0, base[0])
@@ -66,7 +66,7 @@ def server(
 
 
 def run_ready(raft: RawNode) -> Ready:
-    """One Ready: applied and advanced."""
+    """Take one Ready, apply it and advance."""
     ready = raft.ready()
     for entry in ready.committed_entries:
         if entry.type is not EntryType.NORMAL:
@@ -76,7 +76,7 @@ def run_ready(raft: RawNode) -> Ready:
 
 
 def pump(raft: RawNode) -> list[Any]:
-    """All there is to do; gives the messages that left, in order."""
+    """Run all Readies, and return the messages sent, in order."""
     sent: list[Any] = []
     while raft.has_ready():
         sent += run_ready(raft).messages
@@ -84,7 +84,7 @@ def pump(raft: RawNode) -> list[Any]:
 
 
 def leader(peers_match: bool = False, **kwargs: Any) -> RawNode:
-    """A server that has been elected by all other voters; `peers_match`: they hold its whole log, too."""
+    """Return a newly elected leader. With `peers_match`, its peers have acknowledged its whole log."""
     raft = server(**kwargs)
     raft.campaign()
     pump(raft)
@@ -101,13 +101,13 @@ def leader(peers_match: bool = False, **kwargs: Any) -> RawNode:
 
 
 def ack(raft: RawNode, peer: int, index: int | None = None) -> None:
-    """`peer` says that it holds the log up to `index`, by default all of it."""
+    """Deliver `peer`'s acknowledgment of the log up to `index`, by default the whole log."""
     last = raft.log.last_index if index is None else index
     raft.step(AppendEntriesResponse(peer, raft.id, raft.current_term, last))
 
 
 def grant(raft: RawNode, voter: int, granted: bool = True) -> None:
-    """`voter` answers a request for its vote in the present term."""
+    """Deliver `voter`'s answer to a vote request in the current term."""
     raft.step(RequestVoteResponse(voter, raft.id, raft.current_term, granted))
 
 
@@ -116,13 +116,13 @@ def refuse(raft: RawNode, peer: int, index: int, hint: int = 0, log_term: int = 
 
 
 def append(raft: RawNode, prev: tuple[int, int], new: Sequence[int] = (), commit: int = 0, **kw: int) -> None:
-    """A leader (2, of the server's own term) sends entries of terms `new` after `prev`, an (index, term)."""
+    """Deliver entries of terms `new` after `prev`, an (index, term); by default from 2, in the current term."""
     src, term = kw.get("src", 2), kw.get("term", raft.current_term)
     raft.step(AppendEntries(src, raft.id, term, *prev, tuple(entries(*new, first=prev[0] + 1)), commit))
 
 
 def ask_vote(raft: RawNode, src: int, term: int, last: tuple[int, int] = (99, 99), transfer: bool = False) -> None:
-    """`src` asks for a vote; its last entry is at `last`, an (index, term)."""
+    """Deliver a vote request from `src`, whose last entry is at `last`, an (index, term)."""
     raft.step(RequestVote(src, raft.id, term, *last, transfer))
 
 
@@ -132,12 +132,12 @@ def ticks(raft: RawNode, count: int) -> None:
 
 
 def only(messages: Iterable[Message], kind: type, dst: int | None = None) -> list[Any]:
-    """The messages of one class, perhaps to one server."""
+    """Return the messages of one class, optionally only those to `dst`."""
     return [m for m in messages if type(m) is kind and (dst is None or m.dst == dst)]
 
 
 class Network:
-    """Servers that talk until all is quiet. Lost is what `cut` pairs, or `ignore` classes, say."""
+    """Connected servers. Messages between the pairs in `cut`, or of the classes in `ignore`, are lost."""
 
     def __init__(self, *servers: RawNode) -> None:
         self.servers = {raft.id: raft for raft in servers}
@@ -188,7 +188,7 @@ class Network:
         self.settle()
 
     def beat(self, id: int, rounds: int = 1) -> None:
-        """Heartbeats of a leader, without the clock."""
+        """Send rounds of heartbeats from a leader without advancing its clock."""
         for _ in range(rounds):
             self[id].broadcast_heartbeat()
             self.settle()
@@ -198,6 +198,6 @@ class Network:
 
 
 def cluster(size: int = 3, **options: Any) -> Network:
-    """Servers 1 to `size`, all voters, with empty logs."""
+    """Return a network of voters 1 to `size`, with empty logs."""
     voters = tuple(range(1, size + 1))
     return Network(*(server(id, voters, **options) for id in voters))

@@ -1,7 +1,7 @@
-"""What must hold of any group of Raft servers, whatever happens to them: the properties of the paper's Figure 3.
+"""Checks the safety properties of Figure 3 in the Raft paper on a set of servers.
 
-The judge sees every server after each step, keeps a history of its own, and uses nothing of the code it judges: an
-entry is what it is by (index, term), a log is a list, a configuration is none of its business.
+The checker sees every server after each step, keeps its own history, and uses none of the code under test. It
+identifies an entry by (index, term), treats a log as a list, and ignores configurations.
 """
 
 from __future__ import annotations
@@ -16,14 +16,14 @@ LEADER_COMPLETENESS = "leader completeness"
 STATE_MACHINE_SAFETY = "state-machine safety"
 LINEARIZABLE_READS = "linearizable reads"
 MONOTONIC_STATE = "monotonic state"
-PROGRESS = "progress"  # this and the next are for `calm`, when the storm is over
+PROGRESS = "progress"  # this and the next are checked by `recovery`
 STABILITY = "stable leadership"
 
 
 class Violation(Exception):
-    """A property does not hold. It is no AssertionError, so that the core's own assertions stay apart."""
+    """A broken property. It is not an AssertionError, to tell it apart from the core's own assertions."""
 
-    step = 0  # of a walk, the first is 1
+    step = 0  # the step of the walk, counted from 1
 
     def __init__(self, name: str, text: str) -> None:
         self.name = name
@@ -31,10 +31,10 @@ class Violation(Exception):
 
 
 class View(NamedTuple):
-    """A server as seen from outside at one moment. `base_term` is the term of the entry before `first`."""
+    """A server's observable state after one step. `base_term` is the term of the entry before `first`."""
 
     id: int
-    life: int  # counts restarts
+    incarnation: int  # counts restarts
     leads: bool
     term: int
     commit: int
@@ -47,37 +47,38 @@ class View(NamedTuple):
         return self.first + len(self.log) - 1
 
     def entry(self, index: int) -> Any:
-        """The entry at `index`, or None where the log does not reach."""
+        """Return the entry at `index`, or None if it is outside the log."""
         return self.log[index - self.first] if self.first <= index <= self.last else None
 
 
 def chain(digest: int, entry: Any) -> int:
-    """The state machine: what has been applied, as one number."""
+    """Return the state machine's digest after it applies `entry`."""
     return crc32(f"{digest} {entry.index} {entry.term} {entry.data}".encode())
 
 
 class Safety:
     def __init__(self) -> None:
-        self.leader_of: dict[int, tuple[int, int]] = {}  # term -> (id, life)
+        self.leader_of: dict[int, tuple[int, int]] = {}  # term -> (id, incarnation)
         self.content: dict[tuple[int, int], tuple[int, Any]] = {}  # (index, term) -> (term before it, data)
         self.committed: dict[int, tuple[Any, int]] = {}  # index -> (entry, term in which it was seen committed)
         self.applied: dict[int, Any] = {}
         self.digests: dict[int, int] = {}  # index -> state machine after it
         self.seen: dict[int, View] = {}
-        self.complete: dict[tuple[int, int, int], int] = {}  # a leader -> its log is complete up to here
-        self.reads: dict[Any, int] = {}  # request -> what was committed when it was asked
+        # Leader -> index up to which its log is known to be complete.
+        self.complete: dict[tuple[int, int, int], int] = {}
+        self.reads: dict[Any, int] = {}  # request -> commit index when it was made
         self.highest_commit = 0
 
     def begin(self, index: int, term: int, digest: int) -> None:
-        """All servers begin with a snapshot at `index`."""
+        """Record the snapshot at `index` with which all servers start."""
         self.highest_commit = index
         self.digests[index] = digest
         self.content[index, term] = (-1, None)
 
-    def look(self, view: View) -> None:
-        """Judge a server after a step of it."""
+    def check_server(self, view: View) -> None:
+        """Check a server after one of its steps."""
         before = self.seen.get(view.id)
-        if before is not None and before.life != view.life:
+        if before is not None and before.incarnation != view.incarnation:
             before = None
         self.seen[view.id] = view
         if before is not None:
@@ -93,13 +94,13 @@ class Safety:
                 self._complete(other)
         self._complete(view)
 
-    def gone(self, id: int) -> None:
-        """A server crashed: it leads no more."""
+    def on_crash(self, id: int) -> None:
+        """Forget a crashed server, which is no longer a leader."""
         self.seen.pop(id, None)
 
     # -- Figure 3, line by line --
     def _one_leader(self, view: View) -> None:
-        me = (view.id, view.life)
+        me = (view.id, view.incarnation)
         first = self.leader_of.setdefault(view.term, me)
         if first != me:
             raise Violation(ELECTION_SAFETY, f"{first[0]} and {view.id} lead in term {view.term}")
@@ -114,16 +115,16 @@ class Safety:
         """If (index, term) names one entry and one predecessor, logs that share an entry agree up to it."""
         term = view.base_term
         for entry in view.log:
-            what = (term, (entry.type, entry.data))
-            known = self.content.setdefault((entry.index, entry.term), what)
-            if known != what:
+            content = (term, (entry.type, entry.data))
+            known = self.content.setdefault((entry.index, entry.term), content)
+            if known != content:
                 raise Violation(
-                    LOG_MATCHING, f"{view.id} holds ({entry.index}, term {entry.term}) as {what}, another as {known}"
+                    LOG_MATCHING, f"{view.id} holds ({entry.index}, term {entry.term}) as {content}, another as {known}"
                 )
             term = entry.term
 
     def _commit(self, view: View, before: int) -> bool:
-        """State-machine safety, as soon as it is decided: what is committed at an index is the same for all."""
+        """Check state-machine safety at commit time: all servers commit the same entry at an index."""
         grew = False
         for index in range(max(before + 1, view.first), view.commit + 1):
             entry = view.entry(index)
@@ -147,7 +148,7 @@ class Safety:
         """Entries committed in a term are in the log of the leaders of all later terms."""
         if not view.leads:
             return
-        key = (view.id, view.life, view.term)
+        key = (view.id, view.incarnation, view.term)
         upto = self.complete.get(key, view.first - 1)
         while upto < self.highest_commit:
             entry, term = self.committed.get(upto + 1, (None, view.term))
@@ -169,21 +170,21 @@ class Safety:
 
     # -- the state machines --
     def apply(self, id: int, digest: int, entry: Any) -> int:
-        """A server applies an entry; the digest of its state machine afterwards."""
+        """Check an entry that a server applies, and return the new digest of its state machine."""
         self._same(self.applied.setdefault(entry.index, entry), entry, id)
         digest = chain(digest, entry)
         self.restored(id, entry.index, digest)
         return digest
 
     def restored(self, id: int, index: int, digest: int) -> None:
-        """A server's state machine has this digest at `index`."""
+        """Check that a server's digest at `index` equals that of the other servers."""
         if self.digests.setdefault(index, digest) != digest:
             raise Violation(STATE_MACHINE_SAFETY, f"the state of {id} at {index} is not that of others")
 
-    def asked(self, request: Any) -> None:
+    def on_read_requested(self, request: Any) -> None:
         self.reads[request] = self.highest_commit
 
-    def answered(self, id: int, request: Any, index: int) -> None:
+    def on_read_answered(self, id: int, request: Any, index: int) -> None:
         """A read must see all that was committed when it was asked (Raft thesis 6.4)."""
         floor = self.reads[request]
         if index < floor:

@@ -1,8 +1,8 @@
-"""What each rule of Raft is for: a schedule that breaks a property without the rule, and does not with it.
+"""Shows why Raft needs each rule, with a schedule that breaks a property only if the rule is switched off.
 
-A schedule is the shortest that we know, in the manner of the paper's Figure 8: 1, 2, 3 … are servers, `elect(3, 2)`
-lets 3 campaign and 2 answer while the others hear nothing, `talk(1, [2])` carries what 1 has to say to 2 and back.
-The judge of `safety.py` looks at every step.
+Each schedule is the shortest we know, in the style of the paper's Figure 8. Servers are numbered 1, 2, 3 and so on.
+`elect(3, 2)` lets 3 campaign and only 2 answer, and `talk(1, [2])` delivers 1's messages to 2 and the replies to 1. The
+checker in `safety.py` runs after every step.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from swarmsim.swarm.raft import (
 )
 from swarmsim.swarm.raft.ablation import RULES, node_class
 from swarmsim.swarm.raft.messages import AppendEntries
-from tests.swarm.raft.find import Found, run, without
+from tests.swarm.raft.find import Counterexample, run, without
 from tests.swarm.raft.hostile import Hostile, HostileToFive
 from tests.swarm.raft.safety import Violation
 from tests.swarm.raft.world import World
@@ -29,11 +29,11 @@ from tests.swarm.raft.world import World
 Core = type[RawNode]
 ADD, REMOVE = ConfChangeType.ADD_NODE, ConfChangeType.REMOVE_NODE
 UNSAFE: dict[str, Callable[[Core], None]] = {}
-LIFELESS: dict[str, Callable[[Core], bool]] = {}
+LIVENESS: dict[str, Callable[[Core], bool]] = {}
 
 
 def unsafe(*names: str) -> Callable[[Callable[[Core], None]], Callable[[Core], None]]:
-    """A schedule that is safe with the rules of these names, and ends in a violation without any of them."""
+    """Register a schedule that is safe with the named rules, and ends in a violation without any one of them."""
 
     def register(schedule: Callable[[Core], None]) -> Callable[[Core], None]:
         UNSAFE.update(dict.fromkeys(names, schedule))
@@ -42,11 +42,11 @@ def unsafe(*names: str) -> Callable[[Callable[[Core], None]], Callable[[Core], N
     return register
 
 
-def lifeless(name: str) -> Callable[[Callable[[Core], bool]], Callable[[Core], bool]]:
-    """A schedule that tells whether all went well."""
+def liveness(name: str) -> Callable[[Callable[[Core], bool]], Callable[[Core], bool]]:
+    """Register a schedule that returns whether the cluster behaved well, which it does only with the named rule."""
 
     def register(schedule: Callable[[Core], bool]) -> Callable[[Core], bool]:
-        LIFELESS[name] = schedule
+        LIVENESS[name] = schedule
         return schedule
 
     return register
@@ -111,7 +111,7 @@ def old_leader_comes_back(core: Core) -> None:
 
 @unsafe("earlier-term")
 def old_vote_arrives(core: Core) -> None:
-    """2 votes for 1, but the answer is late: 1 is one term further by then, in which 2 votes for 3."""
+    """2 votes for 1, but the vote arrives when 1 is in the next term, in which 2 has voted for 3."""
     w = World(core=core)
     w.campaign(1)
     w.talk(1, [2], back=False)
@@ -145,7 +145,7 @@ def candidate_is_behind(core: Core) -> None:
 
 @unsafe("log-matching")
 def follower_differs_before_the_new_entry(core: Core) -> None:
-    """1 has three entries of its own where 2 and 3 have two of theirs; it is sent what comes after these."""
+    """1 has three uncommitted entries where 2 and 3 have two others, and is sent the entry after those two."""
     w = World(core=core)
     w.elect(1, 2)
     w.settle()
@@ -185,7 +185,7 @@ def old_entries_arrive_again(core: Core) -> None:
 
 
 def leftover_of_an_old_leader(core: Core) -> World:
-    """2 holds "old" of term 2 where 3, 4 and 5 have committed the first entry of leader 3."""
+    """Return a world in which 2 holds "old" of term 2 at the index where 3, 4 and 5 committed 3's first entry."""
     w = World((1, 2, 3, 4, 5), core=core)
     w.elect(1, 2, 3)
     w.settle()
@@ -212,7 +212,7 @@ def empty_message_with_a_commit_index(core: Core) -> None:
 
 @unsafe("commit-matched-only")
 def heartbeat_with_a_commit_index(core: Core) -> None:
-    """etcd's heartbeat, which has no place to compare."""
+    """etcd's heartbeat, which has no previous index and term to compare."""
     w = leftover_of_an_old_leader(core)
     w.lose_all()
     w.tick(3)
@@ -224,15 +224,15 @@ def heartbeat_with_a_commit_index(core: Core) -> None:
 def figure_8(core: Core) -> None:
     """Figure 8, (a) to (d): an entry of term 2 gets on a majority in term 4, and is overwritten by 5's of term 3."""
     w = World((1, 2, 3, 4, 5), core=core, max_size_per_msg=0)
-    w.elect(1, 2, 3)  # (a) 1 leads and brings its entry to 2 only
+    w.elect(1, 2, 3)  # (a) 1 leads and replicates its entry to 2 only
     w.talk(1, [2])
     w.lose_all()
     w.crash(1)
-    w.elect(5, 3, 4)  # (b) 5 leads in the next term, with an entry that nobody else has
+    w.elect(5, 3, 4)  # (b) 5 leads in the next term, with an entry that no other server has
     w.lose_all()
     w.crash(5)
     w.restart(1)
-    w.elect(1, 2, 3)  # (c) 1 leads again, and brings its old entry to 3
+    w.elect(1, 2, 3)  # (c) 1 leads again, and replicates its old entry to 3
     w.talk(1, [2, 3])
     w.talk(1, [3])
     w.crash(1)
@@ -242,7 +242,7 @@ def figure_8(core: Core) -> None:
 
 @unsafe("joint-majorities", "joint-consensus")
 def half_of_the_cluster_is_replaced(core: Core) -> None:
-    """From 1 2 3 to 3 4 5. 1 and 2 do not know yet that this is committed, and elect 1; 3 and 5 elect 4."""
+    """The voters change from 1 2 3 to 3 4 5. Unaware of the commit, 1 and 2 elect 1, while 3 and 5 elect 4."""
     w = World(spare=(4, 5), core=core)
     w.elect(3, 1)
     w.settle()
@@ -259,7 +259,7 @@ def half_of_the_cluster_is_replaced(core: Core) -> None:
 
 
 def grows_by_two(w: World) -> World:
-    """1 brings its log to 2, commits it, and 4 and 5 join; 2 and 3 hear no more."""
+    """Let 1 replicate its log to 2 and commit it, so that 4 and 5 join while 2 and 3 are cut off."""
     w.talk(1, [2])
     w.lose_all()
     w.isolate(2, 3)
@@ -270,7 +270,7 @@ def grows_by_two(w: World) -> World:
 
 @unsafe("one-change")
 def two_changes_at_once(core: Core) -> None:
-    """1 adds 4 and 5 at once. 2 and 3 are still a majority for themselves; 1, 4 and 5 are one of the new cluster."""
+    """1 adds 4 and 5 together. 2 and 3 are a majority of the old cluster, and 1, 4 and 5 of the new one."""
     w = World(spare=(4, 5), core=core)
     w.elect(1, 2)
     w.settle()
@@ -306,7 +306,7 @@ def change_after_an_inherited_one(core: Core) -> None:
 
 @unsafe("apply-change-before-campaign")
 def follower_is_behind_in_applying(core: Core) -> None:
-    """2 applies one entry per Ready, so that it has not come to "add 4" yet when it holds "add 5"."""
+    """2 applies one entry per Ready, so it has not applied "add 4" yet when it holds "add 5"."""
     w = World(spare=(4, 5), core=core, max_committed_size_per_ready=1)
     w.elect(1, 2)
     w.settle()
@@ -372,7 +372,7 @@ def deposed_leader_is_asked(core: Core) -> None:
 
 @unsafe("read-after-own-commit")
 def new_leader_is_asked(core: Core) -> None:
-    """1 and 2 commit x, and 2, elected before it hears that, is asked to read."""
+    """1 and 2 commit x. 2 is elected before it learns of the commit, and is asked to read."""
     w = World(core=core)
     w.elect(1, 2)
     w.settle()
@@ -388,10 +388,10 @@ def new_leader_is_asked(core: Core) -> None:
     w.settle(2, 3)
 
 
-# -- staying alive --
-@lifeless("random-timeouts")
+# -- liveness --
+@liveness("random-timeouts")
 def all_start_together(core: Core) -> bool:
-    """Three servers that tick together, a message takes less than a tick: is one elected within 300 ticks?"""
+    """Three servers tick in step, and messages take less than a tick. One must be elected within 300 ticks."""
     w = World(core=core)
     for _ in range(300):
         for id in (1, 2, 3):
@@ -402,9 +402,9 @@ def all_start_together(core: Core) -> bool:
     return bool(w.leaders())
 
 
-@lifeless("empty-entry")
+@liveness("empty-entry")
 def leader_inherits(core: Core) -> bool:
-    """1 crashes after x has reached 2; does x commit under 2, although no client sends more?"""
+    """1 crashes after x has reached 2. Leader 2 must commit x, although no client sends more."""
     w = World(core=core)
     w.elect(1, 2)
     w.settle()
@@ -417,9 +417,9 @@ def leader_inherits(core: Core) -> bool:
     return any(entry.data == "x" for entry, _ in w.safety.committed.values())
 
 
-@lifeless("check-quorum")
+@liveness("check-quorum")
 def leader_is_cut_off(core: Core) -> bool:
-    """Does a leader that hears nobody step down within two election timeouts?"""
+    """An isolated leader must step down within two election timeouts."""
     w = World(core=core, check_quorum=True)
     w.elect(1, 2)
     w.settle()
@@ -428,9 +428,9 @@ def leader_is_cut_off(core: Core) -> bool:
     return w.leaders() == []
 
 
-@lifeless("lease")
+@liveness("lease")
 def server_comes_back(core: Core) -> bool:
-    """3 was cut off and campaigns when it is back; does 1, whom 2 hears, stay leader?"""
+    """3 was cut off and campaigns when it returns. 1, which is in contact with 2, must stay leader."""
     w = World(core=core, check_quorum=True)
     w.elect(1, 2)
     w.settle()
@@ -444,9 +444,9 @@ def server_comes_back(core: Core) -> bool:
     return w.leaders() == [1]
 
 
-@lifeless("pre-vote")
+@liveness("pre-vote")
 def server_times_out_alone(core: Core) -> bool:
-    """With PreVote: 3 is cut off for a long time; is it still in the term of the others when it is back?"""
+    """With PreVote, 3 must still be in the others' term after it was cut off for a long time."""
     w = World(core=core, pre_vote=True)
     w.elect(1, 2)
     w.settle()
@@ -457,27 +457,25 @@ def server_times_out_alone(core: Core) -> bool:
 
 
 @pytest.mark.parametrize("name", UNSAFE)
-def test_rule_is_what_keeps_its_property(name: str) -> None:
-    """RULES: without the rule the schedule breaks the property that it names, with it none."""
+def test_schedule_breaks_a_safety_property_only_without_its_rule(name: str) -> None:
+    """The property that breaks is the one that `RULES` names."""
     schedule = UNSAFE[name]
     schedule(RawNode)
 
-    with pytest.raises(Violation) as found:
+    with pytest.raises(Violation) as violation:
         schedule(node_class([name]))
 
-    assert found.value.name == RULES[name].breaks
+    assert violation.value.name == RULES[name].breaks
 
 
-@pytest.mark.parametrize("name", LIFELESS)
-def test_rule_is_what_keeps_the_cluster_alive(name: str) -> None:
-    """RULES: without the rule the cluster gets stuck, with it it does not."""
-    assert LIFELESS[name](RawNode)
-    assert not LIFELESS[name](node_class([name]))
+@pytest.mark.parametrize("name", LIVENESS)
+def test_schedule_breaks_liveness_only_without_its_rule(name: str) -> None:
+    assert LIVENESS[name](RawNode)
+    assert not LIVENESS[name](node_class([name]))
 
 
 def test_every_rule_has_a_schedule() -> None:
-    """RULES is complete, and so are the schedules."""
-    assert sorted([*UNSAFE, *LIFELESS]) == sorted(RULES)
+    assert sorted([*UNSAFE, *LIVENESS]) == sorted(RULES)
 
 
 @pytest.mark.parametrize("name", RULES)
@@ -492,14 +490,13 @@ def test_each_override_switches_off_methods_of_the_core(name: str) -> None:
     assert override.__base__ is RawNode
 
 
-def test_core_without_nothing_is_the_core() -> None:
-    """`core()`."""
+def test_node_class_without_ablations_is_raw_node() -> None:
     assert node_class() is RawNode
     assert node_class([]) is RawNode
 
 
-def test_several_rules_go_together() -> None:
-    """`core`: in any order, and the same class each time."""
+def test_several_rules_can_be_switched_off_together() -> None:
+    """`node_class` returns the same class for any order of the names."""
     both = node_class(["persist-vote", "one-vote"])
 
     assert both is node_class(["one-vote", "persist-vote", "one-vote"])
@@ -509,59 +506,55 @@ def test_several_rules_go_together() -> None:
         voter_restarts(both)
 
 
-def test_unknown_rule_is_refused_with_a_list_of_the_known() -> None:
-    """`core`."""
+def test_unknown_rule_is_refused_with_a_list_of_the_known_rules() -> None:
     with pytest.raises(ValueError, match="no rule named 'paxos'; choose from persist-vote, "):
         node_class(["paxos"])
 
 
-# What `python -m tests.swarm.raft.find` printed; the comment says how many runs of 80 steps it took. Whoever changes an
-# action of `hostile.py` or what the core does finds other seeds with the same command.
-FOUND: dict[str, Found] = {
-    "persist-vote": Found(HostileToFive, 83, 65, "election safety"),  # 168 runs
-    "persist-term": Found(Hostile, 2, 1, "election safety"),  # 5 runs
-    "persist-log": Found(Hostile, 2, 78, "leader completeness"),  # 5 runs
-    "persist-before-answer": Found(HostileToFive, 38, 15, "leader completeness"),  # 78 runs
-    "higher-term": Found(Hostile, 0, 1, "election safety"),  # 1 runs
-    "earlier-term": Found(Hostile, 2, 13, "monotonic state"),  # 5 runs
-    "one-vote": Found(HostileToFive, 2, 58, "election safety"),  # 6 runs
-    "up-to-date": Found(Hostile, 0, 14, "leader completeness"),  # 1 runs
-    "log-matching": Found(HostileToFive, 2, 40, "log matching"),  # 6 runs
-    "cut-conflicts-only": Found(HostileToFive, 47, 41, "leader completeness"),  # 96 runs
-    "commit-new-only": Found(Hostile, 485, 29, "state-machine safety"),  # 971 runs
-    "commit-matched-only": Found(Hostile, 76, 21, "state-machine safety"),  # 153 runs
-    "commit-own-term": Found(Hostile, 53, 35, "leader completeness"),  # 107 runs
-    "joint-majorities": Found(Hostile, 95, 43, "leader completeness"),  # 191 runs
-    "joint-consensus": Found(Hostile, 95, 43, "leader completeness"),  # 191 runs
-    "one-change": Found(Hostile, 341, 12, "leader completeness"),  # 683 runs
-    "own-commit-before-change": Found(Hostile, 999, 68, "leader completeness"),  # 1999 runs
-    "apply-change-before-campaign": Found(Hostile, 1043, 63, "leader completeness"),  # 2087 runs
-    "newer-snapshot-only": Found(Hostile, 1641, 27, "monotonic state"),  # 3283 runs
-    "read-quorum": Found(HostileToFive, 125, 54, "linearizable reads"),  # 252 runs
-    "read-after-own-commit": Found(HostileToFive, 145, 24, "linearizable reads"),  # 292 runs
-    "random-timeouts": Found(Hostile, 1, 0, "progress"),  # 3 runs
-    "empty-entry": Found(Hostile, 2, 0, "progress"),  # 5 runs
-    "check-quorum": Found(Hostile, 5, 0, "progress"),  # 11 runs
-    "lease": Found(Hostile, 5, 0, "stable leadership"),  # 11 runs
-    "pre-vote": Found(Hostile, 1, 0, "stable leadership"),  # 3 runs
+# The output of `python -m tests.swarm.raft.find`; each comment says how many runs of 80 steps it took. After changing
+# an action in `hostile.py` or the behaviour of the core, run that command to find new seeds.
+COUNTEREXAMPLES: dict[str, Counterexample] = {
+    "persist-vote": Counterexample(HostileToFive, 83, 65, "election safety"),  # 168 runs
+    "persist-term": Counterexample(Hostile, 2, 1, "election safety"),  # 5 runs
+    "persist-log": Counterexample(Hostile, 2, 78, "leader completeness"),  # 5 runs
+    "persist-before-answer": Counterexample(HostileToFive, 38, 15, "leader completeness"),  # 78 runs
+    "higher-term": Counterexample(Hostile, 0, 1, "election safety"),  # 1 runs
+    "earlier-term": Counterexample(Hostile, 2, 13, "monotonic state"),  # 5 runs
+    "one-vote": Counterexample(HostileToFive, 2, 58, "election safety"),  # 6 runs
+    "up-to-date": Counterexample(Hostile, 0, 14, "leader completeness"),  # 1 runs
+    "log-matching": Counterexample(HostileToFive, 2, 40, "log matching"),  # 6 runs
+    "cut-conflicts-only": Counterexample(HostileToFive, 47, 41, "leader completeness"),  # 96 runs
+    "commit-new-only": Counterexample(Hostile, 485, 29, "state-machine safety"),  # 971 runs
+    "commit-matched-only": Counterexample(Hostile, 76, 21, "state-machine safety"),  # 153 runs
+    "commit-own-term": Counterexample(Hostile, 53, 35, "leader completeness"),  # 107 runs
+    "joint-majorities": Counterexample(Hostile, 95, 43, "leader completeness"),  # 191 runs
+    "joint-consensus": Counterexample(Hostile, 95, 43, "leader completeness"),  # 191 runs
+    "one-change": Counterexample(Hostile, 341, 12, "leader completeness"),  # 683 runs
+    "own-commit-before-change": Counterexample(Hostile, 999, 68, "leader completeness"),  # 1999 runs
+    "apply-change-before-campaign": Counterexample(Hostile, 1043, 63, "leader completeness"),  # 2087 runs
+    "newer-snapshot-only": Counterexample(Hostile, 1641, 27, "monotonic state"),  # 3283 runs
+    "read-quorum": Counterexample(HostileToFive, 125, 54, "linearizable reads"),  # 252 runs
+    "read-after-own-commit": Counterexample(HostileToFive, 145, 24, "linearizable reads"),  # 292 runs
+    "random-timeouts": Counterexample(Hostile, 1, 0, "progress"),  # 3 runs
+    "empty-entry": Counterexample(Hostile, 2, 0, "progress"),  # 5 runs
+    "check-quorum": Counterexample(Hostile, 5, 0, "progress"),  # 11 runs
+    "lease": Counterexample(Hostile, 5, 0, "stable leadership"),  # 11 runs
+    "pre-vote": Counterexample(Hostile, 1, 0, "stable leadership"),  # 3 runs
 }
 
 
-@pytest.mark.parametrize("name", FOUND)
-def test_the_machine_finds_what_a_rule_prevents(name: str) -> None:
-    """The walk of `test_state_machine` that keeps all promises with the rule breaks one without it.
-
-    No walk is made for its rule: which actions, how often, among whom is drawn from the seed alone.
-    """
-    found = FOUND[name]
-    run(found.hostile, found.seed)
+@pytest.mark.parametrize("name", COUNTEREXAMPLES)
+def test_random_walk_breaks_a_property_only_without_the_rule(name: str) -> None:
+    """The walks are those of `test_state_machine`. None is tailored to its rule: the seed alone determines it."""
+    example = COUNTEREXAMPLES[name]
+    run(example.hostile, example.seed)
 
     with pytest.raises(Violation) as violation:
-        run(without(name, found.hostile), found.seed)
+        run(without(name, example.hostile), example.seed)
 
-    assert (violation.value.step, violation.value.name) == (found.step, found.breaks)
+    assert (violation.value.step, violation.value.name) == (example.step, example.breaks)
 
 
-def test_the_machine_finds_every_rule() -> None:
-    """No rule is left to schedules alone."""
-    assert sorted(FOUND) == sorted(RULES)
+def test_every_rule_has_a_random_walk() -> None:
+    """No rule is covered only by a fixed schedule."""
+    assert sorted(COUNTEREXAMPLES) == sorted(RULES)

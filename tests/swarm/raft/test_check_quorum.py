@@ -1,4 +1,4 @@
-"""CheckQuorum: a leader must hear a majority, and its followers ignore candidates (Raft thesis 6.2 and 4.2.3)."""
+"""CheckQuorum: a leader needs replies from a majority, and followers ignore candidates (Raft thesis 6.2, 4.2.3)."""
 
 import pytest
 
@@ -9,7 +9,7 @@ from tests.swarm.raft.network import ack, ask_vote, cluster, leader, only, pump,
 F, C, L = Role.FOLLOWER, Role.CANDIDATE, Role.LEADER
 
 
-def test_leader_that_hears_nobody_since_its_election_steps_down() -> None:
+def test_leader_without_any_reply_since_its_election_steps_down() -> None:
     """The leader steps down after one election timeout and stays in its term (Raft thesis 6.2)."""
     raft = leader(check_quorum=True, election_tick=5)
 
@@ -36,7 +36,7 @@ def test_leader_is_deposed_after_the_first_silent_interval(answered_at: int) -> 
 
 
 def test_leader_that_is_answered_in_each_interval_stays() -> None:
-    """Any message of a peer counts as a sign of life."""
+    """Any message from a peer marks the peer as active."""
     raft = leader(check_quorum=True, election_tick=5)
 
     for interval in range(6):
@@ -50,8 +50,8 @@ def test_leader_that_is_answered_in_each_interval_stays() -> None:
         assert raft.role is L
 
 
-def test_without_check_quorum_a_lonely_leader_stays() -> None:
-    """By the rules of the Raft paper, section 5.2, a leader that hears nobody stays leader."""
+def test_without_check_quorum_an_isolated_leader_stays() -> None:
+    """By the rules of the Raft paper, section 5.2, a leader that gets no replies stays leader."""
     raft = leader()
 
     ticks(raft, 100)
@@ -99,7 +99,7 @@ def test_leader_itself_is_protected_by_the_lease() -> None:
     assert (raft.role, raft.current_term) == (L, 1)
 
 
-def test_vote_that_the_leader_itself_asked_for_passes_the_lease() -> None:
+def test_vote_request_of_a_transfer_target_bypasses_the_lease() -> None:
     """Voters answer the marked request of a transfer target although they know a leader (Raft thesis 3.10, 4.2.3)."""
     raft = server(check_quorum=True, hard=HardState(1, 0, 0))
     raft.step(Heartbeat(2, 1, 1, 0))
@@ -112,7 +112,7 @@ def test_vote_that_the_leader_itself_asked_for_passes_the_lease() -> None:
 
 
 def test_stuck_candidate_is_freed_by_the_leader_it_answers() -> None:
-    """Nobody votes for the candidate, but it answers a heartbeat with its higher term, and the leader steps down."""
+    """The candidate gets no votes, but it answers a heartbeat with its higher term, and the leader steps down."""
     net = cluster(check_quorum=True)
     net.campaign(1)
     net.isolate(3)
@@ -160,7 +160,7 @@ def test_new_member_counts_as_active_until_it_could_answer() -> None:
 
 
 @pytest.mark.parametrize(("heard", "role"), [((2, 3), F), ((4, 5), F), ((2, 4), L), ((4, 6), F), ((6,), F)])
-def test_leader_must_hear_both_halves_of_a_joint_configuration(heard: tuple[int, ...], role: Role) -> None:
+def test_leader_needs_replies_from_both_halves_of_a_joint_configuration(heard: tuple[int, ...], role: Role) -> None:
     """The leader needs a majority of each half; learners (here 6) do not count."""
     raft = server(conf=ConfState((1, 2, 3), (1, 4, 5), (6,)), check_quorum=True)
     raft.campaign()

@@ -1,4 +1,4 @@
-"""What commits, and who is told (Raft paper, sections 5.3 and 5.4.2)."""
+"""Committing entries, and announcing the commit index (Raft paper, sections 5.3 and 5.4.2)."""
 
 import pytest
 
@@ -53,7 +53,7 @@ def test_entry_on_a_minority_does_not_commit_under_the_next_leader_either() -> N
     assert net[2].commit_index == 5
 
 
-def test_empty_entry_of_a_new_leader_carries_the_rest() -> None:
+def test_empty_entry_of_a_new_leader_commits_the_earlier_entries() -> None:
     """The empty entry that a new leader appends commits all entries before it (Raft paper, section 8)."""
     net = cluster(5)
     net.campaign(1)
@@ -135,9 +135,9 @@ def test_heartbeat_carries_no_commit_index_beyond_the_match() -> None:
     assert beats == {2: 11, 3: 11, 4: 0, 5: 0}
 
 
-# -- who is told --
+# -- announcing the commit index --
 def two_in_flight() -> RawNode:
-    """A leader with the log [1…] to 13, 11 acknowledged by all, 12 and 13 on their way to both peers."""
+    """Return a leader with 13 entries: all peers have acknowledged 11, and 12 and 13 are in flight to both."""
     raft = leader(log=[1] * 10, hard=HardState(1, 0, 10))
     ack(raft, 2, 11)
     ack(raft, 3, 11)
@@ -149,7 +149,7 @@ def two_in_flight() -> RawNode:
 
 
 def test_commit_index_is_pushed_again_after_a_heartbeat_that_lowered_it() -> None:
-    """The heartbeat told the peer 11, so its late acknowledgment of 12 is answered with the commit index 13."""
+    """The heartbeat carried 11, so the peer's late acknowledgment of 12 is answered with the commit index 13."""
     raft = two_in_flight()
     ack(raft, 2, 13)
     pump(raft)
@@ -163,7 +163,7 @@ def test_commit_index_is_pushed_again_after_a_heartbeat_that_lowered_it() -> Non
 
 
 def test_commit_index_is_not_pushed_twice() -> None:
-    """An empty message has already told the peer the commit index, so its acknowledgment is not answered with it."""
+    """An empty message has already carried the commit index, so the peer's acknowledgment gets no reply."""
     raft = two_in_flight()
     ack(raft, 2, 13)
     raft.broadcast_heartbeat()
@@ -177,7 +177,7 @@ def test_commit_index_is_not_pushed_twice() -> None:
     assert only(pump(raft), AppendEntries, 3) == []
 
 
-def test_commit_index_is_told_to_a_peer_that_was_unreachable() -> None:
+def test_commit_index_is_resent_to_a_peer_that_was_unreachable() -> None:
     """After a report that the peer was unreachable, the leader no longer assumes that it knows the commit index."""
     raft = leader(log=[1] * 10, hard=HardState(1, 0, 10))
     ack(raft, 2, 11)

@@ -5,7 +5,7 @@ import pytest
 from swarmsim.swarm.raft import Config, ReadOnly
 from swarmsim.swarm.raft.config import swarmkit
 from swarmsim.swarm.raft.messages import NO_LIMIT
-from tests.swarm.raft.network import Dice
+from tests.swarm.raft.network import FixedRandom
 
 
 @pytest.mark.parametrize(
@@ -24,7 +24,7 @@ from tests.swarm.raft.network import Dice
 def test_impossible_options_are_refused(options: dict[str, object], complaint: str) -> None:
     """A value outside the limits of an option is refused (etcd raft.go, `Config.validate`)."""
     with pytest.raises(ValueError, match=complaint):
-        Config(**{"id": 1, "rng": Dice(), **options})  # type: ignore[arg-type]
+        Config(**{"id": 1, "rng": FixedRandom(), **options})  # type: ignore[arg-type]
 
 
 @pytest.mark.parametrize(
@@ -37,14 +37,13 @@ def test_impossible_options_are_refused(options: dict[str, object], complaint: s
         {"read_only": ReadOnly.LEASE_BASED, "check_quorum": True},
     ],
 )
-def test_limits_themselves_are_allowed(options: dict[str, object]) -> None:
+def test_boundary_values_are_allowed(options: dict[str, object]) -> None:
     """The lowest value that an option allows is accepted."""
-    Config(**{"id": 1, "rng": Dice(), **options})  # type: ignore[arg-type]
+    Config(**{"id": 1, "rng": FixedRandom(), **options})  # type: ignore[arg-type]
 
 
 def test_by_default_no_size_is_limited_and_no_feature_is_on() -> None:
-    """By default no size is limited, and every optional feature is off."""
-    config = Config(id=1, rng=Dice())
+    config = Config(id=1, rng=FixedRandom())
 
     assert (config.election_tick, config.heartbeat_tick) == (10, 1)
     assert (config.max_size_per_msg, config.max_committed_size_per_ready) == (NO_LIMIT, 0)
@@ -57,19 +56,19 @@ def test_by_default_no_size_is_limited_and_no_feature_is_on() -> None:
 
 def test_swarmkit_switches_on_check_quorum_and_nothing_else() -> None:
     """SwarmKit also limits the size of messages and their number in flight (manager/state/raft/raft.go, `NewNode`)."""
-    dice = Dice()
-    config = swarmkit(7, dice)
+    rng = FixedRandom()
+    config = swarmkit(7, rng)
 
-    assert config.rng is dice
+    assert config.rng is rng
     assert config == Config(id=7, rng=config.rng, max_size_per_msg=65535, max_inflight_msgs=256, check_quorum=True)
-    assert swarmkit(7, Dice(), election_tick=30, heartbeat_tick=3).election_tick == 30
-    assert swarmkit(7, Dice(), election_tick=30, heartbeat_tick=3).heartbeat_tick == 3
+    assert swarmkit(7, FixedRandom(), election_tick=30, heartbeat_tick=3).election_tick == 30
+    assert swarmkit(7, FixedRandom(), election_tick=30, heartbeat_tick=3).heartbeat_tick == 3
 
 
-def test_swarmkit_takes_snapshots_from_where_it_is_told() -> None:
+def test_swarmkit_uses_the_given_snapshot_source() -> None:
     """The snapshots that a leader sends come from the application."""
 
     def source() -> None:
         return None
 
-    assert swarmkit(7, Dice(), snapshot_source=source).snapshot_source is source
+    assert swarmkit(7, FixedRandom(), snapshot_source=source).snapshot_source is source

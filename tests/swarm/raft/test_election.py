@@ -179,7 +179,7 @@ def test_candidate_concedes_to_a_leader_of_its_term(term: int, beat: bool) -> No
     assert len(pump(raft)) == 1
 
 
-def test_late_pre_vote_is_no_vote() -> None:
+def test_late_pre_vote_does_not_count_as_a_vote() -> None:
     """A candidate counts only answers to its vote requests, not pre-votes that arrive late (Raft thesis 9.6)."""
     raft = server(pre_vote=True)
     raft.campaign()
@@ -198,7 +198,7 @@ def test_late_pre_vote_is_no_vote() -> None:
 
 @pytest.mark.parametrize("pre_vote", [False, True])
 def test_single_voter_elects_itself(pre_vote: bool) -> None:
-    """A single voter is a majority by itself, with PreVote or without."""
+    """A single voter is a majority alone, with or without PreVote."""
     raft = server(voters=(1,), pre_vote=pre_vote)
 
     raft.campaign()
@@ -208,7 +208,7 @@ def test_single_voter_elects_itself(pre_vote: bool) -> None:
 
 
 def test_leader_ignores_a_call_to_campaign() -> None:
-    """A leader stays leader in the same term and asks nobody for a vote."""
+    """A leader stays leader in the same term and requests no votes."""
     raft = leader()
 
     raft.campaign()
@@ -264,7 +264,7 @@ def test_pre_vote_keeps_a_rejoining_server_from_disturbing() -> None:
 
 
 def joining(raft_term: int = 1) -> RawNode:
-    """A follower with a committed membership change that it has not applied."""
+    """Return a follower with a committed membership change that it has not applied."""
     raft = server(log=[1], hard=HardState(raft_term, 0, 0))
     change = ConfChange(ConfChangeType.ADD_NODE, 4)
     raft.log.append([raft.log.entries_from(1)[0]._replace(type=EntryType.CONF_CHANGE, data=change)])
@@ -292,7 +292,7 @@ def test_no_election_with_an_unapplied_membership_change(how: str) -> None:
     assert raft.role is C
 
 
-def test_applied_membership_change_does_not_stand_in_the_way() -> None:
+def test_applied_membership_change_does_not_prevent_an_election() -> None:
     """Other committed entries that are not applied yet do not prevent an election."""
     raft = joining()
     pump(raft)
@@ -318,7 +318,7 @@ def test_own_acknowledgment_of_an_earlier_term_is_ignored() -> None:
     assert only(pump(raft), AppendEntriesResponse) == []
 
 
-def test_both_halves_of_a_joint_configuration_elect() -> None:
+def test_election_needs_both_halves_of_a_joint_configuration() -> None:
     """A candidate needs a majority of the old voters and one of the new voters (Raft paper, section 6)."""
     raft = server(conf=ConfState((1, 2, 3), (1, 4, 5)))
     raft.campaign()
@@ -333,7 +333,6 @@ def test_both_halves_of_a_joint_configuration_elect() -> None:
 
 
 def test_learners_are_not_asked_for_votes() -> None:
-    """A candidate sends its vote requests to voters only."""
     raft = server(conf=ConfState((1, 2, 3), learners=(4,)))
 
     raft.campaign()
@@ -387,7 +386,7 @@ def test_logs_of_figure_7_agree_after_one_proposal() -> None:
         assert terms(net[2]) == [*head, 8, 8]
 
 
-def test_append_wins_over_a_vote_cast() -> None:
+def test_server_follows_a_leader_that_it_did_not_vote_for() -> None:
     """A server that voted for 2 still follows 3 if 3 leads the term (Raft paper, section 5.2)."""
     raft = server(hard=HardState(1, 2, 0))
 

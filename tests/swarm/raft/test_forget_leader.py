@@ -21,7 +21,7 @@ def test_follower_forgets_its_leader_and_nothing_else() -> None:
     assert (ready.soft_state, ready.hard_state, ready.messages) == ((0, Role.FOLLOWER), None, [])
 
 
-def test_lease_is_gone_with_the_leader_but_not_the_log_rule() -> None:
+def test_forgetting_the_leader_ends_the_lease_but_keeps_the_log_check() -> None:
     """A follower that forgot its leader grants pre-votes, but not to a server whose log is behind."""
     raft = server(hard=HardState(1, 0, 0), log=[1, 1], check_quorum=True, pre_vote=True)
     raft.step(Heartbeat(2, 1, 1, 0))
@@ -37,8 +37,7 @@ def test_lease_is_gone_with_the_leader_but_not_the_log_rule() -> None:
     assert [m.vote_granted for m in pump(raft)] == [False, True]
 
 
-def test_next_message_of_the_leader_brings_it_back() -> None:
-    """A heartbeat makes the follower know its leader again."""
+def test_next_heartbeat_restores_the_forgotten_leader() -> None:
     raft = server(hard=HardState(1, 0, 0))
     raft.step(Heartbeat(2, 1, 1, 0))
 
@@ -59,7 +58,7 @@ def test_leader_is_not_forgotten_where_reads_rely_on_the_lease() -> None:
     assert (raft.leader_id, raft.current_term) == (2, 1)
 
 
-def test_leader_and_candidate_ignore_it() -> None:
+def test_leader_and_candidate_ignore_forget_leader() -> None:
     """Only a follower can forget its leader."""
     head, candidate = leader(), server()
     candidate.campaign()
@@ -74,7 +73,7 @@ def test_leader_and_candidate_ignore_it() -> None:
 
 @pytest.mark.parametrize("forget", [False, True])
 def test_followers_that_forget_can_elect_another_within_the_lease(forget: bool) -> None:
-    """Followers that heard a leader lately ignore pre-votes, unless they have forgotten it."""
+    """Followers with a recent message from a leader ignore pre-votes, unless they have forgotten the leader."""
     net = cluster(check_quorum=True, pre_vote=True)
     net.campaign(1)
     net.isolate(1)

@@ -34,7 +34,7 @@ LETTERS = {"v": ADD, "r": REMOVE, "u": UPDATE, "l": LEARN}
 
 
 def singles(text: str) -> tuple[ConfChangeSingle, ...]:
-    """ "v1 l2 r3": add a voter, add a learner, remove."""
+    """Parse changes such as "v1 l2 r3": add a voter, add a learner, remove a server."""
     return tuple(ConfChangeSingle(LETTERS[word[0]], int(word[1:])) for word in text.split())
 
 
@@ -48,7 +48,7 @@ def new_progress(next_index: int, is_learner: bool) -> Progress:
 
 @dataclass
 class Arithmetic:
-    """Configurations one after the other, beginning with none."""
+    """A configuration to which changes are applied in turn, starting empty."""
 
     state: tuple[ConfState, dict[int, Progress]] = field(default_factory=lambda: (ConfState(), {}))
 
@@ -67,13 +67,13 @@ class Arithmetic:
 
 
 def of(*texts: str) -> Arithmetic:
-    made = Arithmetic()
+    conf = Arithmetic()
     for text in texts:
-        made.simple(text)
-    return made
+        conf.simple(text)
+    return conf
 
 
-# -- which operation is it? --
+# -- classifying a change --
 @pytest.mark.parametrize(
     ("change", "leaves", "enters"),
     [
@@ -117,7 +117,7 @@ def test_simple_change_adds_or_removes_one_voter() -> None:
         ((), "", "no-voters-left"),
     ],
 )
-def test_simple_change_of_too_much_is_refused(before: tuple[str, ...], text: str, reason: str) -> None:
+def test_invalid_simple_change_is_refused(before: tuple[str, ...], text: str, reason: str) -> None:
     """A simple change may add or remove one voter and must leave at least one; a refused one changes nothing."""
     conf = of(*before)
     kept = conf.state[0]
@@ -129,12 +129,12 @@ def test_simple_change_of_too_much_is_refused(before: tuple[str, ...], text: str
     assert conf.state[0] == kept
 
 
-def test_joint_operations_are_refused_out_of_turn() -> None:
+def test_operations_are_refused_in_the_wrong_configuration() -> None:
     """Each refusal has etcd's message, because a server that must apply such a change panics with it."""
     plain, joint = of("v1"), of("v1")
     joint.enter("v2")
 
-    said = {}
+    messages = {}
     for call in (
         lambda: Arithmetic().enter("v1"),
         plain.leave,
@@ -145,9 +145,9 @@ def test_joint_operations_are_refused_out_of_turn() -> None:
     ):
         with pytest.raises(ConfChangeError) as refused:
             call()
-        said[refused.value.reason] = str(refused.value)
+        messages[refused.value.reason] = str(refused.value)
 
-    assert said == {
+    assert messages == {
         "zero-voters-joint": "can't make a zero-voter config joint",
         "not-joint": "can't leave a non-joint config",
         "already-joint": "config is already joint",
@@ -179,7 +179,7 @@ def test_voter_that_becomes_a_learner_waits_until_the_joint_configuration_is_lef
     assert (left, conf.state[1][2].is_learner) == (ConfState((1, 3), (), (2,)), True)
 
 
-def test_learner_to_be_can_be_made_a_voter_again_or_removed() -> None:
+def test_pending_learner_can_be_made_a_voter_again_or_removed() -> None:
     """A voter that is to become a learner can be made a voter again, or removed, in the same change."""
     assert of("v1", "v2").enter("l2 v2") == ConfState((1, 2), (1, 2))
     assert of("v1", "v2").enter("l2 r2") == ConfState((1,), (1, 2))
@@ -197,8 +197,7 @@ def test_learner_is_promoted_and_keeps_its_record() -> None:
     assert (conf.state[1][2].match_index, conf.state[1][2].is_learner) == (7, False)
 
 
-def test_learner_is_removed_for_good() -> None:
-    """A removed learner loses its progress record."""
+def test_removed_learner_loses_its_record() -> None:
     conf = of("v1", "l2 l3")
 
     assert conf.simple("r2") == ConfState((1,), (), (3,))
@@ -241,8 +240,8 @@ CHANGES = st.lists(st.tuples(st.sampled_from("vrlu"), st.integers(0, 5)), max_si
 OPERATIONS = st.lists(st.tuples(st.sampled_from(["simple", "enter", "leave"]), CHANGES, st.booleans()), max_size=12)
 
 
-class OneLineEach:
-    """The slow twin: what each member is, as flags."""
+class SetModel:
+    """A reference implementation that keeps the members in plain sets."""
 
     def __init__(self) -> None:
         self.incoming: set[int] = set()
@@ -288,14 +287,14 @@ class OneLineEach:
 
 
 @given(OPERATIONS)
-def test_arithmetic_agrees_with_its_slow_twin(operations: list[tuple[str, list[tuple[str, int]], bool]]) -> None:
+def test_changer_agrees_with_a_set_model(operations: list[tuple[str, list[tuple[str, int]], bool]]) -> None:
     """A simple model made of sets gives the same configurations and refusals; each result restores to itself."""
     conf = of("v1", "v2")
-    twin = OneLineEach()
-    twin.incoming = {1, 2}
+    model = SetModel()
+    model.incoming = {1, 2}
     for operation, changes, auto in operations:
-        trial = OneLineEach()
-        trial.__dict__.update({k: set(v) if isinstance(v, set) else v for k, v in vars(twin).items()})
+        trial = SetModel()
+        trial.__dict__.update({k: set(v) if isinstance(v, set) else v for k, v in vars(model).items()})
         expected = trial.do(operation, changes, auto)
         text = " ".join(f"{kind}{id}" for kind, id in changes)
         arguments = {"simple": (text,), "enter": (text, auto), "leave": ()}[operation]
@@ -305,9 +304,9 @@ def test_arithmetic_agrees_with_its_slow_twin(operations: list[tuple[str, list[t
         except ConfChangeError as refused:
             outcome = refused.reason
         assert outcome == expected
-        twin = twin if expected else trial
+        model = model if expected else trial
         state, records = conf.state
-        assert state == twin.conf()
+        assert state == model.conf()
         assert sorted(records) == sorted({*state.voters, *state.voters_outgoing, *state.learners})
         assert [id for id, record in records.items() if record.is_learner] == list(state.learners)
         assert restore_configuration(state, new_progress, 1)[0] == state
@@ -315,7 +314,7 @@ def test_arithmetic_agrees_with_its_slow_twin(operations: list[tuple[str, list[t
 
 # -- on servers --
 def commit(raft: RawNode, *peers: int) -> None:
-    """These peers acknowledge the whole log, and what commits is applied."""
+    """Let these peers acknowledge the whole log, and apply the committed entries."""
     pump(raft)
     for peer in peers:
         ack(raft, peer)
@@ -332,7 +331,7 @@ def commit(raft: RawNode, *peers: int) -> None:
         (v2("v2 l1 l3"), ConfState((2,), (1,), (3,), (1,), True), True),
     ],
 )
-def test_each_form_of_change_on_a_single_voter(change: ConfChangeV2, conf: ConfState, leaves_by_itself: bool) -> None:
+def test_single_voter_applies_any_change(change: ConfChangeV2, conf: ConfState, leaves_by_itself: bool) -> None:
     """A single change is applied directly; several, or a transition other than auto, make a joint configuration."""
     raft = leader(voters=(1,))
     raft.propose_conf_change(change)
@@ -394,7 +393,9 @@ def test_explicit_joint_configuration_is_left_when_asked() -> None:
         (False, v2("", EXPLICIT), False),
     ],
 )
-def test_leader_lets_in_what_fits_the_configuration(joint: bool, change: ConfChangeV2, let_in: bool) -> None:
+def test_leader_accepts_only_changes_that_fit_the_configuration(
+    joint: bool, change: ConfChangeV2, let_in: bool
+) -> None:
     """A joint configuration accepts only an empty change, any other configuration all but an empty one."""
     raft = leader(peers_match=True)
     if joint:
@@ -488,11 +489,11 @@ def test_configuration_survives_restoring() -> None:
 
 # -- learners --
 def with_learner(**options: object) -> RawNode:
-    """Leader 1 of voters 1 and 2, learner 3; all have its first entry."""
+    """Return leader 1, with voter 2 and learner 3, which both have its first entry."""
     return leader(conf=ConfState((1, 2), (), (3,)), peers_match=True, **options)
 
 
-def test_learner_receives_everything_and_counts_in_nothing() -> None:
+def test_learner_receives_entries_but_does_not_count_for_commit() -> None:
     """A learner gets all entries and heartbeats, but its acknowledgment commits nothing."""
     raft = with_learner()
     raft.propose(b"x", 1)
@@ -509,7 +510,7 @@ def test_learner_receives_everything_and_counts_in_nothing() -> None:
 
 
 def test_learner_never_campaigns_until_it_is_promoted() -> None:
-    """A learner does not campaign, however long it hears nothing; as a voter it does so with the next tick."""
+    """A learner does not campaign after any timeout; once it is a voter, it campaigns at the next tick."""
     raft = server(id=3, conf=ConfState((1, 2), (), (3,)), hard=HardState(1, 0, 0))
     ticks(raft, 50)
     quiet = raft.role
@@ -522,7 +523,7 @@ def test_learner_never_campaigns_until_it_is_promoted() -> None:
 
 
 def test_learner_follows_and_applies() -> None:
-    """In a group of real servers a learner applies all entries, and becomes a voter when the leader promotes it."""
+    """In a cluster of real servers a learner applies all entries, and becomes a voter when the leader promotes it."""
     conf = ConfState((1, 2), (), (3,))
     net = Network(*(server(id, conf=conf) for id in (1, 2, 3)))
     net.campaign(1)

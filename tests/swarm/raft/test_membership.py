@@ -16,14 +16,14 @@ from swarmsim.swarm.raft import (
     Role,
 )
 from swarmsim.swarm.raft.messages import AppendEntries, Heartbeat, Propose, RequestVote
-from tests.swarm.raft.network import Dice, Network, ack, cluster, grant, leader, only, pump, server
+from tests.swarm.raft.network import FixedRandom, Network, ack, cluster, grant, leader, only, pump, server
 
 ADD, REMOVE = ConfChangeType.ADD_NODE, ConfChangeType.REMOVE_NODE
 UPDATE, LEARN = ConfChangeType.UPDATE_NODE, ConfChangeType.ADD_LEARNER_NODE
 
 
 def change(raft: RawNode, kind: ConfChangeType, id: int) -> None:
-    """Propose, and let a single voter commit and apply."""
+    """Propose a change and run the Readies, in which a single voter commits and applies it."""
     raft.propose_conf_change(ConfChange(kind, id), 6)
     pump(raft)
 
@@ -32,7 +32,7 @@ def kinds(raft: RawNode) -> list[EntryType]:
     return [entry.type for entry in raft.log.entries_from(raft.log.first_index)]
 
 
-# -- what the leader lets in --
+# -- which changes the leader accepts --
 def test_change_takes_effect_when_it_is_applied() -> None:
     """In the Raft paper a change counts as soon as it is appended; in etcd only when it is applied."""
     raft = leader(peers_match=True)
@@ -73,8 +73,8 @@ def test_second_change_of_one_proposal_becomes_an_empty_entry() -> None:
     assert raft.pending_conf_index == 3
 
 
-def test_change_that_is_too_large_stands_in_the_way_of_the_next_all_the_same() -> None:
-    """etcd raft.go `stepLeader`: its index is noted before the append is refused. A quirk, until that is applied."""
+def test_change_refused_for_its_size_still_blocks_the_next_change() -> None:
+    """etcd records the index before it refuses the append, and waits for it to be applied (raft.go `stepLeader`)."""
     raft = leader(peers_match=True, max_uncommitted_size=10)
     raft.propose(b"0123456789", 10)
 
@@ -87,7 +87,7 @@ def test_change_that_is_too_large_stands_in_the_way_of_the_next_all_the_same() -
     assert kinds(raft)[2:] == [EntryType.NORMAL]
 
 
-def test_next_change_is_let_in_when_the_first_is_applied() -> None:
+def test_next_change_is_accepted_when_the_first_is_applied() -> None:
     """The next change is accepted only when the first is applied; committed is not enough."""
     raft = leader(peers_match=True)
     raft.propose_conf_change(ConfChange(ADD, 4))
@@ -102,7 +102,7 @@ def test_next_change_is_let_in_when_the_first_is_applied() -> None:
 
 
 @pytest.mark.parametrize("inherited", [0, 1, 3])
-def test_new_leader_lets_no_change_in_before_it_has_applied_what_it_inherited(inherited: int) -> None:
+def test_new_leader_accepts_no_change_before_applying_its_inherited_entries(inherited: int) -> None:
     """A new change could otherwise overlap with an inherited one (Raft thesis 4.1, as corrected in 2015)."""
     raft = server(log=[1] * inherited, hard=HardState(1, 0, 0))
     raft.campaign()
@@ -122,7 +122,7 @@ def test_new_leader_lets_no_change_in_before_it_has_applied_what_it_inherited(in
     assert kinds(raft)[inherited:] == [EntryType.NORMAL, first, EntryType.CONF_CHANGE]
 
 
-def test_without_validation_every_change_is_let_in() -> None:
+def test_without_validation_every_change_is_accepted() -> None:
     """With disable_conf_change_validation the leader accepts every change; checking is up to the application."""
     raft = leader(peers_match=True, disable_conf_change_validation=True)
 
@@ -154,7 +154,7 @@ def pump_without_applying(raft: RawNode) -> None:
 
 
 # -- what a change does --
-def test_voters_come_and_go() -> None:
+def test_voters_can_be_added_and_removed() -> None:
     """Adding a present voter, removing an unknown one and updating one change nothing."""
     raft = leader(voters=(1,))
 
@@ -189,7 +189,7 @@ def test_last_voter_cannot_be_removed() -> None:
     assert (raft.conf.voters, list(raft.progress)) == ((1,), [1])
 
 
-def test_adding_the_same_server_twice_and_then_another() -> None:
+def test_adding_a_server_twice_does_not_block_the_next_change() -> None:
     """Adding a member again has no effect: all three entries are in the log, and both servers are members."""
     raft = leader(voters=(1,))
 
@@ -205,7 +205,7 @@ def test_adding_the_same_server_twice_and_then_another() -> None:
     assert raft.conf.voters == (1, 2, 3)
 
 
-def test_change_of_server_zero_is_a_change_of_nobody() -> None:
+def test_change_of_server_zero_has_no_effect() -> None:
     """An application can cancel a change by setting its server id to 0."""
     raft = leader(voters=(1, 2))
 
@@ -231,7 +231,7 @@ def test_joining_server_with_an_empty_log_is_brought_up_to_date() -> None:
     net = Network(server(1, voters=(1,)))
     net.campaign(1)
     net.propose(1)
-    net.add(RawNode(Config(id=2, rng=Dice())))
+    net.add(RawNode(Config(id=2, rng=FixedRandom())))
 
     net[1].propose_conf_change(ConfChange(ADD, 2))
     net.settle()
@@ -241,8 +241,8 @@ def test_joining_server_with_an_empty_log_is_brought_up_to_date() -> None:
     assert net[2].commit_index == 3
 
 
-def test_removing_a_voter_commits_what_the_rest_has() -> None:
-    """A removal makes the majority smaller; the leader tells all members what is committed by that."""
+def test_removing_a_voter_commits_entries_that_the_new_majority_has() -> None:
+    """A removal makes the majority smaller, and the leader sends the new commit index to all members."""
     raft = leader(voters=(1, 2, 3, 4), peers_match=True)
     raft.propose(b"x", 1)
     pump(raft)
@@ -281,18 +281,18 @@ def test_removed_leader_goes_on_without_counting_itself() -> None:
     with pytest.raises(ProposalDropped, match="removed"):
         raft.propose(b"y", 1)
     ack(raft, 2)
-    one = raft.commit_index
+    after_first_ack = raft.commit_index
     ack(raft, 3)
     pump(raft)
     raft.tick()
 
-    assert (one, raft.commit_index) == (1, 2)
+    assert (after_first_ack, raft.commit_index) == (1, 2)
     assert raft.role is Role.LEADER
     assert [m.dst for m in only(pump(raft), Heartbeat)] == [2, 3]
 
 
-def test_removed_leader_stops_at_once() -> None:
-    """A leader that applies its own removal commits and sends nothing by it, although a majority is smaller now."""
+def test_leader_sends_nothing_when_it_applies_its_own_removal() -> None:
+    """The commit index does not move either, although the majority is now smaller."""
     raft = leader(voters=(1, 2, 3, 4), peers_match=True)
     raft.propose(b"x", 1)
     pump(raft)
@@ -336,7 +336,6 @@ def test_demoted_leader_stays_and_proposes() -> None:
 
 
 def test_removed_follower_does_not_campaign() -> None:
-    """A server that is no longer a member never starts an election."""
     raft = server(log=[1])
 
     raft.apply_conf_change(ConfChange(REMOVE, 1))

@@ -32,7 +32,7 @@ def test_majority_of_pre_votes_starts_the_election() -> None:
     assert only(pump(raft), RequestVote) == [RequestVote(1, peer, 1, 0, 0) for peer in (2, 3)]
 
 
-def test_refused_pre_vote_of_the_own_term_makes_a_follower() -> None:
+def test_refused_pre_vote_of_the_current_term_makes_a_follower() -> None:
     """A majority of refusals makes a pre-candidate a follower again; its term and its vote stay."""
     raft = server(hard=HardState(2, 3, 0), pre_vote=True)
     raft.campaign()
@@ -70,8 +70,8 @@ def test_pre_candidate_waits_a_whole_timeout_before_it_asks_again() -> None:
 
 
 @pytest.mark.parametrize("reason", ["vote", "leader", "none"])
-def test_pre_vote_of_the_own_term_is_answered_as_a_vote_is(reason: str) -> None:
-    """A pre-vote of the own term is refused if another server has the vote or a leader is known."""
+def test_pre_vote_of_the_current_term_is_answered_like_a_vote(reason: str) -> None:
+    """A pre-vote of the current term is refused if another server has the vote or a leader is known."""
     raft = server(hard=HardState(2, 3 if reason == "vote" else 0, 0))
     if reason == "leader":
         raft.step(Heartbeat(3, 1, 2, 0))
@@ -109,7 +109,7 @@ def test_rejoining_server_without_pre_vote_disturbs_the_leader() -> None:
     assert [raft.current_term for raft in net.servers.values()] == [3, 3, 3]
 
 
-def test_late_heartbeat_to_a_pre_candidate_disturbs_nobody() -> None:
+def test_late_heartbeat_to_a_pre_candidate_does_not_depose_the_leader() -> None:
     """A pre-candidate follows its leader again after a heartbeat, because PreVote has not raised its term."""
     net = cluster(check_quorum=True, pre_vote=True)
     net.campaign(1)
@@ -130,8 +130,8 @@ def test_late_heartbeat_to_a_pre_candidate_disturbs_nobody() -> None:
     assert [raft.current_term for raft in net.servers.values()] == [term] * 3
 
 
-def test_pre_candidate_helps_another_since_it_knows_no_leader() -> None:
-    """A server that heard the leader lately ignores a pre-vote; a pre-candidate knows no leader and grants it."""
+def test_pre_candidate_grants_pre_votes_because_it_knows_no_leader() -> None:
+    """A server with a recent message from the leader ignores a pre-vote, but a pre-candidate grants it."""
     net = cluster(check_quorum=True, pre_vote=True)
     net.campaign(1)
     net.isolate(1)
@@ -145,7 +145,7 @@ def test_pre_candidate_helps_another_since_it_knows_no_leader() -> None:
     assert net[2].current_term == net[3].current_term == 2
 
 
-def test_pre_vote_brings_a_server_of_a_lower_term_along() -> None:
+def test_refused_pre_vote_updates_a_server_of_a_lower_term() -> None:
     """A pre-candidate of an old term learns the present term from a refusal, and can then vote for another server."""
     servers = [server(1, hard=HardState(3, 2, 0), pre_vote=True), server(2, hard=HardState(3, 2, 0), pre_vote=True)]
     net = Network(*servers, server(3, hard=HardState(1, 0, 0), pre_vote=True))

@@ -1,4 +1,4 @@
-"""What a leader knows of each member, and flow control; etcd tracker/."""
+"""The leader's progress record of each member, and flow control (etcd tracker/)."""
 
 import pytest
 from hypothesis import given
@@ -15,9 +15,9 @@ PROBE, REPLICATE, SNAPSHOT = ProgressState.PROBE, ProgressState.REPLICATE, Progr
 def record(
     state: ProgressState = PROBE, match: int = 0, next_index: int = 1, pending: int = 0, window: int = 256
 ) -> Progress:
-    made = Progress(next_index, Inflights(window))
-    made.state, made.match_index, made.pending_snapshot = state, match, pending
-    return made
+    progress = Progress(next_index, Inflights(window))
+    progress.state, progress.match_index, progress.pending_snapshot = state, match, pending
+    return progress
 
 
 # -- the record --
@@ -35,32 +35,32 @@ def test_refusal_moves_next_index_back(
     state: ProgressState, match: int, next_index: int, rejected: int, hint: int, expected: int | None
 ) -> None:
     """A refusal moves next_index back, but never to what is known to match; while streaming the hint is not used."""
-    made = record(state, match, next_index)
+    progress = record(state, match, next_index)
 
-    moved = made.maybe_decrement(rejected, hint)
+    moved = progress.maybe_decrement(rejected, hint)
 
     assert moved is (expected is not None)
-    assert made.next_index == (next_index if expected is None else expected)
+    assert progress.next_index == (next_index if expected is None else expected)
 
 
-def test_refusal_lets_a_probe_go_on_and_takes_back_what_was_told() -> None:
+def test_refusal_unpauses_a_probe_and_lowers_sent_commit() -> None:
     """A refusal clears the paused flag and lowers sent_commit to the index before next_index."""
-    made = record(PROBE, 0, 10)
-    made.paused, made.sent_commit = True, 8
+    progress = record(PROBE, 0, 10)
+    progress.paused, progress.sent_commit = True, 8
 
-    made.maybe_decrement(9, 3)
+    progress.maybe_decrement(9, 3)
 
-    assert (made.paused, made.sent_commit) == (False, 3)
+    assert (progress.paused, progress.sent_commit) == (False, 3)
 
 
 def test_old_refusal_changes_nothing() -> None:
     """While probing, only a refusal of the index before next_index counts; an older one is ignored."""
-    made = record(PROBE, 0, 10)
-    made.paused, made.sent_commit = True, 8
+    progress = record(PROBE, 0, 10)
+    progress.paused, progress.sent_commit = True, 8
 
-    made.maybe_decrement(4, 3)
+    progress.maybe_decrement(4, 3)
 
-    assert (made.paused, made.sent_commit, made.next_index) == (True, 8, 10)
+    assert (progress.paused, progress.sent_commit, progress.next_index) == (True, 8, 10)
 
 
 @pytest.mark.parametrize(
@@ -71,104 +71,104 @@ def test_acknowledgment_moves_match_index_forward(
     match: int, next_index: int, acked: int, news: bool, expected: tuple[int, int]
 ) -> None:
     """An acknowledgment above match_index moves the indexes forward and clears the paused flag; others do nothing."""
-    made = record(PROBE, match, next_index)
-    made.paused = True
+    progress = record(PROBE, match, next_index)
+    progress.paused = True
 
-    assert made.maybe_update(acked) is news
-    assert (made.match_index, made.next_index) == expected
-    assert made.paused is not news
+    assert progress.maybe_update(acked) is news
+    assert (progress.match_index, progress.next_index) == expected
+    assert progress.paused is not news
 
 
 @pytest.mark.parametrize(("state", "pending", "expected"), [(REPLICATE, 0, 2), (SNAPSHOT, 10, 11), (SNAPSHOT, 0, 2)])
-def test_probing_begins_behind_what_is_known(state: ProgressState, pending: int, expected: int) -> None:
+def test_probing_begins_after_the_match_or_the_snapshot(state: ProgressState, pending: int, expected: int) -> None:
     """A probe starts after match_index, or after the snapshot that was sent, and with an empty window."""
-    made = record(state, 1, 5, pending)
-    made.sent_commit = 20
-    made.inflights.add(4, 1)
-    made.paused = True
+    progress = record(state, 1, 5, pending)
+    progress.sent_commit = 20
+    progress.inflights.add(4, 1)
+    progress.paused = True
 
-    made.become_probe()
+    progress.become_probe()
 
-    assert (made.state, made.match_index, made.next_index) == (PROBE, 1, expected)
-    assert (made.pending_snapshot, made.paused, len(made.inflights.window)) == (0, False, 0)
-    assert made.sent_commit == expected - 1
+    assert (progress.state, progress.match_index, progress.next_index) == (PROBE, 1, expected)
+    assert (progress.pending_snapshot, progress.paused, len(progress.inflights.window)) == (0, False, 0)
+    assert progress.sent_commit == expected - 1
 
 
-def test_streaming_begins_behind_the_match() -> None:
+def test_streaming_begins_after_the_match() -> None:
     """Streaming starts at match_index + 1; sent_commit, the commit index that the peer was last sent, stays."""
-    made = record(PROBE, 1, 5)
-    made.sent_commit, made.paused = 3, True
+    progress = record(PROBE, 1, 5)
+    progress.sent_commit, progress.paused = 3, True
 
-    made.become_replicate()
+    progress.become_replicate()
 
-    assert (made.state, made.match_index, made.next_index) == (REPLICATE, 1, 2)
-    assert (made.sent_commit, made.paused) == (3, False)
+    assert (progress.state, progress.match_index, progress.next_index) == (REPLICATE, 1, 2)
+    assert (progress.sent_commit, progress.paused) == (3, False)
 
 
 def test_waiting_for_a_snapshot_pauses() -> None:
     """A peer that is being sent a snapshot is paused, and next_index is the one after the snapshot."""
-    made = record(PROBE, 1, 5)
+    progress = record(PROBE, 1, 5)
 
-    made.become_snapshot(10)
+    progress.become_snapshot(10)
 
-    assert (made.state, made.match_index, made.next_index) == (SNAPSHOT, 1, 11)
-    assert (made.pending_snapshot, made.sent_commit, made.is_paused()) == (10, 10, True)
+    assert (progress.state, progress.match_index, progress.next_index) == (SNAPSHOT, 1, 11)
+    assert (progress.pending_snapshot, progress.sent_commit, progress.is_paused()) == (10, 10, True)
 
 
 @pytest.mark.parametrize(
     ("commit", "sent_commit", "next_index", "worth"),
     [(5, 4, 10, True), (5, 5, 10, False), (5, 6, 10, False), (9, 9, 10, False), (12, 9, 10, False), (12, 8, 10, True)],
 )
-def test_commit_index_is_worth_a_message_if_it_is_news_within_what_was_sent(
+def test_commit_index_is_sent_only_if_the_peer_can_advance(
     commit: int, sent_commit: int, next_index: int, worth: bool
 ) -> None:
     """The commit index is sent if it is higher than the last one sent, and that one did not cover all sent entries."""
-    made = record(REPLICATE, 4, next_index)
-    made.sent_commit = sent_commit
+    progress = record(REPLICATE, 4, next_index)
+    progress.sent_commit = sent_commit
 
-    assert made.can_bump_commit(commit) is worth
+    assert progress.can_bump_commit(commit) is worth
 
 
 @pytest.mark.parametrize("state", ProgressState)
 @pytest.mark.parametrize("paused", [False, True])
-def test_paused_is_the_flag_and_always_in_snapshot_state(state: ProgressState, paused: bool) -> None:
+def test_peer_is_paused_by_its_flag_or_by_snapshot_state(state: ProgressState, paused: bool) -> None:
     """A peer that waits for a snapshot is always paused, any other only if its flag is set."""
-    made = record(state)
-    made.paused = paused
+    progress = record(state)
+    progress.paused = paused
 
-    assert made.is_paused() is (paused or state is SNAPSHOT)
+    assert progress.is_paused() is (paused or state is SNAPSHOT)
 
 
-def test_streaming_pauses_with_a_full_window_and_goes_on_without() -> None:
+def test_streaming_is_paused_exactly_while_the_window_is_full() -> None:
     """Each message, even an empty one, sets the paused flag if the window is full and clears it if not."""
-    made = record(REPLICATE, 0, 1, window=2)
+    progress = record(REPLICATE, 0, 1, window=2)
 
     flags = []
     for count in (1, 1, 0):
-        made.paused = False
-        made.sent_entries(count, 10 * count)
-        flags.append(made.paused)
-    made.inflights.free_up_to(1)
-    made.sent_entries(0, 0)
+        progress.paused = False
+        progress.sent_entries(count, 10 * count)
+        flags.append(progress.paused)
+    progress.inflights.free_up_to(1)
+    progress.sent_entries(0, 0)
 
     assert flags == [False, True, True]
-    assert (made.paused, made.next_index) == (False, 3)
+    assert (progress.paused, progress.next_index) == (False, 3)
 
 
-def test_copy_of_a_record_changes_nothing_else() -> None:
-    """`Status` and the trial of a new configuration."""
-    made = record(REPLICATE, 3, 5)
+def test_copy_of_a_record_is_independent() -> None:
+    """`Status` and the trial of a new configuration both work on copies."""
+    progress = record(REPLICATE, 3, 5)
 
-    twin = made.copy()
-    twin.is_learner, twin.match_index = True, 9
+    duplicate = progress.copy()
+    duplicate.is_learner, duplicate.match_index = True, 9
 
-    assert (made.is_learner, made.match_index) == (False, 3)
-    assert (twin.state, twin.next_index, twin.recent_active) == (REPLICATE, 5, True)
+    assert (progress.is_learner, progress.match_index) == (False, 3)
+    assert (duplicate.state, duplicate.next_index, duplicate.recent_active) == (REPLICATE, 5, True)
 
 
 # -- the window --
 def filled(count: int, max_count: int, max_bytes: int = 0) -> Inflights:
-    """Messages with last indexes 0, 1, 2, … and 100, 101, … bytes, until the window is full."""
+    """Return a window filled with messages whose last indexes are 0, 1, 2, … and sizes 100, 101, … bytes."""
     window = Inflights(max_count, max_bytes)
     for index in range(count):
         if not window.full():
@@ -188,14 +188,14 @@ def test_window_is_full_by_count_or_by_bytes(max_count: int, max_bytes: int, fit
         window.add(99, 1)
 
 
-def test_copied_window_keeps_its_limits_and_what_is_in_it() -> None:
-    """A new configuration is tried on copies of the records: the limit of bytes must outlive it."""
+def test_copied_window_keeps_its_limits_and_contents() -> None:
+    """A new configuration is tried on copies of the records, so a copy must keep the byte limit."""
     window = filled(3, 8, 400)
 
-    twin = window.copy()
-    twin.add(3, 103)
+    duplicate = window.copy()
+    duplicate.add(3, 103)
 
-    assert (twin.full(), window.full()) == (True, False)
+    assert (duplicate.full(), window.full()) == (True, False)
     assert (len(window.window), window.total_bytes) == (3, 303)
 
 
@@ -214,7 +214,6 @@ def test_window_is_freed_from_the_front() -> None:
 
 
 def test_window_of_size_zero_is_always_full() -> None:
-    """A window of size 0 never has room for a message."""
     assert Inflights(0).full()
 
 
@@ -225,25 +224,25 @@ def test_window_of_size_zero_is_always_full() -> None:
 )
 def test_window_counts_as_a_plain_list_does(max_count: int, max_bytes: int, steps: list[tuple[bool, int, int]]) -> None:
     """The window agrees with a plain list whose sizes are added up at each step."""
-    window, twin, last = Inflights(max_count, max_bytes), [], 0
+    window, reference, last = Inflights(max_count, max_bytes), [], 0
     for add, by, size in steps:
-        full = len(twin) >= max_count or (max_bytes > 0 and sum(bytes for _, bytes in twin) >= max_bytes)
+        full = len(reference) >= max_count or (max_bytes > 0 and sum(bytes for _, bytes in reference) >= max_bytes)
         assert window.full() is full
         if add and not full:
             last += by
             window.add(last, size)
-            twin.append((last, size))
+            reference.append((last, size))
         elif not add:
             window.free_up_to(last - by)
-            while twin and twin[0][0] <= last - by:
-                twin.pop(0)
-        assert list(window.window) == twin
-        assert window.total_bytes == sum(bytes for _, bytes in twin)
+            while reference and reference[0][0] <= last - by:
+                reference.pop(0)
+        assert list(window.window) == reference
+        assert window.total_bytes == sum(bytes for _, bytes in reference)
 
 
 # -- the leader --
 def indexes(raft: RawNode, dst: int = 2) -> list[list[int]]:
-    """The indexes of the entries in each AppendEntries that leaves for `dst`."""
+    """Return the indexes of the entries in each AppendEntries sent to `dst`."""
     return [[e.index for e in m.entries] for m in only(pump(raft), AppendEntries, dst)]
 
 
@@ -330,7 +329,7 @@ def test_full_window_lets_an_empty_message_through_per_heartbeat_answer() -> Non
 
 
 def test_empty_message_does_not_pause_a_probe() -> None:
-    """The leader probes a peer that was unreachable for a moment and already has all entries."""
+    """The leader probes a peer that was briefly unreachable and already has all entries."""
     raft = leader(peers_match=True)
     raft.report_unreachable(2)
 
@@ -357,14 +356,14 @@ def test_unreachable_peer_is_probed_from_what_it_acknowledged() -> None:
 def test_only_a_streaming_peer_becomes_unreachable(state: ProgressState) -> None:
     """The report is ignored if the peer is being probed or waits for a snapshot."""
     raft = leader()
-    made = raft.progress[2]
+    progress = raft.progress[2]
     if state is SNAPSHOT:
-        made.become_snapshot(10)
-    before = (made.state, made.next_index, made.pending_snapshot, made.paused)
+        progress.become_snapshot(10)
+    before = (progress.state, progress.next_index, progress.pending_snapshot, progress.paused)
 
     raft.report_unreachable(2)
 
-    assert (made.state, made.next_index, made.pending_snapshot, made.paused) == before
+    assert (progress.state, progress.next_index, progress.pending_snapshot, progress.paused) == before
 
 
 @pytest.mark.parametrize("ok", [False, True])
@@ -377,7 +376,7 @@ def test_snapshot_status_of_a_streaming_peer_is_ignored(ok: bool) -> None:
     assert (raft.progress[2].state, raft.progress[2].paused) == (REPLICATE, False)
 
 
-def test_reports_about_strangers_are_ignored() -> None:
+def test_reports_about_non_members_are_ignored() -> None:
     """A leader has no progress record of a server that is not a member, so it ignores reports about it."""
     raft = leader(hard=HardState(1, 0, 0))
 

@@ -1,4 +1,4 @@
-"""Proposals and what refuses them (Raft paper, section 5.1)."""
+"""Proposals, and when they are refused (Raft paper, section 5.1)."""
 
 import pytest
 
@@ -8,7 +8,7 @@ from tests.swarm.raft.network import ack, leader, only, pump, server, terms
 
 
 def follower(**options: object) -> RawNode:
-    """A follower of 2."""
+    """Return a follower of server 2."""
     raft = server(hard=HardState(1, 0, 0), **options)
     raft.step(Heartbeat(2, 1, 1, 0))
     pump(raft)
@@ -38,7 +38,7 @@ def test_follower_forwards_a_membership_change() -> None:
     assert pump(raft) == [Propose(1, 2, 0, (Entry(0, 0, EntryType.CONF_CHANGE, change, 6),))]
 
 
-def test_follower_refuses_where_forwarding_is_off() -> None:
+def test_follower_refuses_proposals_if_forwarding_is_off() -> None:
     """With disable_proposal_forwarding a follower refuses proposals."""
     raft = follower(disable_proposal_forwarding=True)
 
@@ -48,14 +48,14 @@ def test_follower_refuses_where_forwarding_is_off() -> None:
     assert pump(raft) == []
 
 
-def test_follower_without_a_leader_refuses() -> None:
+def test_follower_without_a_leader_refuses_proposals() -> None:
     """A follower that knows no leader cannot forward a proposal."""
     with pytest.raises(ProposalDropped, match="no leader is known"):
         server().propose(b"x", 1)
 
 
 @pytest.mark.parametrize("pre_vote", [False, True])
-def test_candidate_refuses(pre_vote: bool) -> None:
+def test_candidate_refuses_proposals(pre_vote: bool) -> None:
     """During an election a server refuses proposals, as a candidate and as a pre-candidate."""
     raft = server(pre_vote=pre_vote)
     raft.campaign()
@@ -85,7 +85,6 @@ def test_leader_numbers_the_entries_of_a_proposal() -> None:
 
 
 def test_proposal_without_entries_is_a_bug() -> None:
-    """A proposal without entries fails an assertion."""
     with pytest.raises(AssertionError, match="a proposal without entries"):
         leader().step(Propose(2, 1, 0, ()))
 
@@ -102,9 +101,9 @@ def test_leader_keeps_data_as_it_is() -> None:
     assert (entry.size, entry.type) == (12, EntryType.NORMAL)
 
 
-# -- the limit of what is uncommitted --
+# -- the limit on uncommitted entries --
 def full() -> RawNode:
-    """A leader that accepts ten bytes of uncommitted payload, and has them."""
+    """Return a leader that has reached its limit of ten bytes of uncommitted payload."""
     raft = leader(peers_match=True, max_uncommitted_size=10)
     raft.propose(b"x" * 5, 5)
     raft.propose(b"x" * 5, 5)
@@ -144,7 +143,7 @@ def test_oversized_proposal_passes_when_nothing_is_uncommitted() -> None:
 
 
 @pytest.mark.parametrize(("limit", "first", "second", "fits"), [(1, 1, 1, False), (10, 1, 10, False), (10, 1, 9, True)])
-def test_limit_is_for_the_sum(limit: int, first: int, second: int, fits: bool) -> None:
+def test_limit_applies_to_the_total_uncommitted_size(limit: int, first: int, second: int, fits: bool) -> None:
     """The uncommitted payload may reach the limit but not exceed it."""
     raft = leader(peers_match=True, max_uncommitted_size=limit)
     raft.propose(b"", first)
@@ -158,7 +157,7 @@ def test_limit_is_for_the_sum(limit: int, first: int, second: int, fits: bool) -
     assert raft.uncommitted_size == first + second * fits
 
 
-def test_room_is_made_by_applying() -> None:
+def test_applying_entries_frees_uncommitted_size() -> None:
     """An entry counts until it is applied, not only until it is committed."""
     raft = full()
     ack(raft, 2)

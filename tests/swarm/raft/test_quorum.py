@@ -22,14 +22,14 @@ VOTERS = st.lists(st.integers(1, 7), unique=True, max_size=7).map(sorted)
 
 
 def counted(voters: list[int], acked: dict[int, int]) -> int:
-    """The slow twin: the highest index that more than half of the voters have reached."""
+    """Return the highest index that more than half of the voters have reached (reference implementation)."""
     if not voters:
         return UNBOUNDED
     return max(i for i in (0, *acked.values()) if 2 * sum(acked.get(v, 0) >= i for v in voters) > len(voters))
 
 
 def possible(voters: list[int], votes: dict[int, bool]) -> VoteResult:
-    """The slow twin: try all that those who have not answered could still say."""
+    """Return the result by trying all combinations of the missing votes (reference implementation)."""
     missing = [voter for voter in voters if voter not in votes]
     outcomes = {
         2 * sum(dict(zip(missing, rest, strict=True)).get(v, votes.get(v, False)) for v in voters) > len(voters)
@@ -49,7 +49,7 @@ def possible(voters: list[int], votes: dict[int, bool]) -> VoteResult:
         ([1, 2, 3, 4, 5], {1: 1, 2: 2, 3: 3, 4: 4, 5: 5}, 3),
     ],
 )  # fmt: skip
-def test_index_of_a_majority(voters: list[int], acked: dict[int, int], index: int) -> None:
+def test_majority_decides_the_commit_index(voters: list[int], acked: dict[int, int], index: int) -> None:
     """The highest index that a majority has acknowledged; silent voters count as 0, and only voters count."""
     assert majority_committed(voters, acked) == index
 
@@ -64,7 +64,7 @@ def test_index_of_a_majority(voters: list[int], acked: dict[int, int], index: in
         ([1, 2, 3], {1: True, 7: True, 8: True}, PENDING),
     ],
 )  # fmt: skip
-def test_vote_of_a_majority(voters: list[int], votes: dict[int, bool], result: VoteResult) -> None:
+def test_majority_decides_a_vote(voters: list[int], votes: dict[int, bool], result: VoteResult) -> None:
     """A vote is won with a majority of yes, lost when that has become impossible, and pending until then."""
     assert majority_vote(voters, votes) is result
 

@@ -8,11 +8,11 @@ from tests.swarm.raft.network import ack, append, cluster, grant, leader, only, 
 
 
 def answers(raft: RawNode) -> list[ReadState]:
-    """The read states of all Readies there are."""
-    found: list[ReadState] = []
+    """Run all Readies, and return their read states."""
+    states: list[ReadState] = []
     while raft.has_ready():
-        found += run_ready(raft).read_states
-    return found
+        states += run_ready(raft).read_states
+    return states
 
 
 # -- confirmed by a round of heartbeats --
@@ -41,7 +41,7 @@ def test_answer_to_an_older_heartbeat_confirms_nothing() -> None:
     assert answers(raft) == []
 
 
-def test_read_sees_the_commit_index_of_its_time() -> None:
+def test_read_sees_the_commit_index_at_the_time_of_the_request() -> None:
     """A read need not wait for what commits after it was requested (Raft thesis 6.4)."""
     raft = leader(peers_match=True)
     raft.read_index("r")
@@ -89,7 +89,7 @@ def test_heartbeat_names_the_newest_read_until_all_are_confirmed() -> None:
     assert {m.context for m in only(pump(raft), Heartbeat)} == {0}
 
 
-def test_older_acknowledgment_takes_nothing_back() -> None:
+def test_older_acknowledgment_does_not_undo_a_confirmation() -> None:
     """For each server the highest read that it has confirmed counts."""
     raft = leader(voters=(1, 2, 3, 4, 5), peers_match=True)
     raft.read_index("a")
@@ -125,7 +125,7 @@ def test_both_halves_of_a_joint_configuration_confirm() -> None:
 
 
 def test_single_voter_answers_at_once() -> None:
-    """A single voter has nobody to ask, unless the configuration is joint."""
+    """A single voter needs no confirmation, unless the configuration is joint."""
     raft = leader(voters=(1,))
 
     raft.read_index("r")
@@ -138,7 +138,7 @@ def test_single_voter_answers_at_once() -> None:
 
 
 def test_single_voter_waits_for_its_own_commit_too() -> None:
-    """It may have been elected before it heard what the leader before it had committed."""
+    """The voter may have been elected before it learned the previous leader's commit index."""
     raft = server(log=[1, 1, 1], hard=HardState(1, 0, 2), conf=ConfState((1,)))
     raft.become_candidate()
     raft.become_leader()
@@ -160,8 +160,8 @@ def test_removed_leader_does_not_answer_for_the_voter_that_is_left() -> None:
     assert answers(raft) == []
 
 
-# -- who asks --
-def test_follower_passes_the_question_on_and_gets_the_answer() -> None:
+# -- forwarded reads --
+def test_follower_forwards_a_read_and_reports_the_answer() -> None:
     """A follower forwards read requests to the leader, without a term, and reports the leader's answer."""
     raft = server(hard=HardState(1, 0, 0))
     raft.step(Heartbeat(2, 1, 1, 0))
@@ -188,7 +188,7 @@ def test_leader_answers_a_follower_by_message() -> None:
 
 
 @pytest.mark.parametrize("campaigns", [False, True])
-def test_question_is_lost_without_a_leader(campaigns: bool) -> None:
+def test_read_is_dropped_without_a_leader(campaigns: bool) -> None:
     """A follower without a leader and a candidate drop the request without an answer."""
     raft = server()
     if campaigns:
@@ -200,8 +200,8 @@ def test_question_is_lost_without_a_leader(campaigns: bool) -> None:
     assert (pump(raft), answers(raft)) == ([], [])
 
 
-def test_question_of_a_follower_goes_the_whole_way() -> None:
-    """In a group of real servers the follower gets the commit index of the leader."""
+def test_read_at_a_follower_completes_in_a_cluster() -> None:
+    """In a cluster of real servers the follower gets the commit index of the leader."""
     net = cluster()
     net.campaign(1)
     net.propose(1)
@@ -301,7 +301,7 @@ def test_lease_answers_without_a_round_of_heartbeats() -> None:
     assert ready.messages == [ReadIndexResponse(1, 3, 1, 1, "s")]
 
 
-def test_lease_needs_a_commit_in_the_own_term_as_well() -> None:
+def test_lease_read_also_waits_for_a_commit_in_the_current_term() -> None:
     """Before its first commit of the term a new leader does not know what is committed, with a lease or without."""
     raft = leader(check_quorum=True, read_only=ReadOnly.LEASE_BASED)
 
@@ -313,7 +313,7 @@ def test_lease_needs_a_commit_in_the_own_term_as_well() -> None:
     assert answers(raft) == [ReadState(1, "r")]
 
 
-def test_deposed_leader_answers_nobody() -> None:
+def test_deposed_leader_answers_no_reads() -> None:
     """Heartbeat answers of an earlier term do not count (Raft thesis 6.4)."""
     raft = leader(peers_match=True)
     raft.read_index("r")

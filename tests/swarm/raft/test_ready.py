@@ -26,21 +26,33 @@ from swarmsim.swarm.raft.messages import (
     RequestVote,
     RequestVoteResponse,
 )
-from tests.swarm.raft.network import Dice, ack, append, ask_vote, entries, grant, leader, pump, run_ready, server, terms
+from tests.swarm.raft.network import (
+    FixedRandom,
+    ack,
+    append,
+    ask_vote,
+    entries,
+    grant,
+    leader,
+    pump,
+    run_ready,
+    server,
+    terms,
+)
 
 L, F, C = Role.LEADER, Role.FOLLOWER, Role.CANDIDATE
 
 
 def restarted(hard: HardState, log: list[int], base: tuple[int, int] = (0, 0), applied: int = 0) -> RawNode:
-    """A server of 1 2 3 from its disk."""
+    """Return server 1 of voters 1, 2 and 3, restarted from this disk state."""
     snapshot = Snapshot(*base, ConfState((1, 2, 3)))
-    return RawNode(Config(id=1, rng=Dice()), hard, snapshot, entries(*log, first=base[0] + 1), applied)
+    return RawNode(Config(id=1, rng=FixedRandom()), hard, snapshot, entries(*log, first=base[0] + 1), applied)
 
 
 # -- first start --
 def test_bootstrapped_server_commits_its_own_membership() -> None:
     """The first Ready holds its own membership; a single voter needs three Readies from its campaign to a commit."""
-    raft = RawNode(Config(id=1, rng=Dice()))
+    raft = RawNode(Config(id=1, rng=FixedRandom()))
     raft.bootstrap([(1, b"address")])
     join = Entry(1, 1, EntryType.CONF_CHANGE, ConfChange(ConfChangeType.ADD_NODE, 1, context=b"address"))
 
@@ -64,7 +76,7 @@ def test_bootstrapped_server_commits_its_own_membership() -> None:
 
 def test_bootstrap_of_several_members_is_in_effect_at_once() -> None:
     """All members count from the start, and the application still gets the membership entries to apply."""
-    raft = RawNode(Config(id=2, rng=Dice()))
+    raft = RawNode(Config(id=2, rng=FixedRandom()))
 
     raft.bootstrap([(1, None), (2, None), (3, None)])
 
@@ -76,7 +88,6 @@ def test_bootstrap_of_several_members_is_in_effect_at_once() -> None:
 
 
 def test_bootstrap_needs_an_empty_log() -> None:
-    """A server that already has a log must not be bootstrapped."""
     with pytest.raises(AssertionError, match="has a log"):
         server(log=[1]).bootstrap([(1, None)])
 
@@ -93,7 +104,7 @@ def test_restarted_server_hands_out_what_is_committed_again() -> None:
     assert not raft.has_ready()
 
 
-def test_restart_from_a_snapshot() -> None:
+def test_server_restarts_from_a_snapshot() -> None:
     """The entries after the snapshot are handed out; the snapshot itself is on the disk already."""
     raft = restarted(HardState(1, 0, 3), [1], base=(2, 1))
 
@@ -145,9 +156,9 @@ def test_hard_state_older_than_the_snapshot_is_raised_to_it() -> None:
     assert (raft.commit_index, raft.last_applied, raft.current_term) == (9, 9, 1)
 
 
-def test_server_without_a_disk_has_nothing_to_say() -> None:
+def test_server_with_an_empty_disk_stays_idle() -> None:
     """A joining server has no configuration, so it does not campaign but waits for a leader."""
-    raft = RawNode(Config(id=1, rng=Dice()))
+    raft = RawNode(Config(id=1, rng=FixedRandom()))
 
     for _ in range(50):
         raft.tick()
@@ -189,7 +200,7 @@ def test_answers_leave_after_all_other_messages() -> None:
     ]
 
 
-def test_messages_to_itself_stay_inside() -> None:
+def test_messages_to_itself_are_not_sent() -> None:
     """A candidate's own vote is not among the messages of the Ready; it counts when advance is called."""
     raft = server(voters=(1, 2))
 
@@ -202,7 +213,7 @@ def test_messages_to_itself_stay_inside() -> None:
     assert (before, raft.votes) == ({}, {1: True})
 
 
-def test_message_to_itself_among_the_others_is_a_bug() -> None:
+def test_sending_a_request_to_itself_is_a_bug() -> None:
     """A server may answer itself, but any other message to itself fails an assertion."""
     raft = server()
 
@@ -235,7 +246,7 @@ def test_vote_must_be_synced_before_it_is_answered() -> None:
 
 
 @pytest.mark.parametrize(("kind", "must"), [("term", True), ("commit", False), ("snapshot", False), ("entries", True)])
-def test_sync_is_for_term_vote_and_entries(kind: str, must: bool) -> None:
+def test_only_term_vote_and_entries_require_a_sync(kind: str, must: bool) -> None:
     """A new term, vote or entry must be synced; a new commit index or a snapshot alone need not be."""
     raft = server(log=[1, 1], hard=HardState(1, 0, 0))
     if kind == "term":
@@ -250,7 +261,7 @@ def test_sync_is_for_term_vote_and_entries(kind: str, must: bool) -> None:
     assert raft.ready().must_sync is must
 
 
-def test_what_has_not_changed_is_not_reported() -> None:
+def test_unchanged_state_is_not_reported() -> None:
     """A Ready holds the soft and the hard state only if they have changed since the last Ready."""
     raft = server(hard=HardState(1, 0, 0))
     raft.step(Heartbeat(2, 1, 1, 0))
@@ -264,7 +275,7 @@ def test_what_has_not_changed_is_not_reported() -> None:
     assert second.messages == [HeartbeatResponse(1, 2, 1)]
 
 
-def test_role_alone_is_news() -> None:
+def test_role_change_alone_produces_a_ready() -> None:
     """A new role makes a Ready even if term, vote and leader stay the same."""
     raft = server(hard=HardState(1, 1, 0), voters=(1, 2, 3), pre_vote=True)
     raft.become_pre_candidate()
@@ -289,7 +300,7 @@ def test_entries_are_handed_out_once() -> None:
     assert [entry.data for entry in second.entries] == [b"z"]
 
 
-def test_advance_makes_durable_what_the_ready_held() -> None:
+def test_advance_makes_only_the_entries_of_the_ready_durable() -> None:
     """Entries that arrive after the Ready was taken have to be written with the next one."""
     raft = server(hard=HardState(1, 0, 0))
     append(raft, (0, 0), [1, 1])
@@ -299,7 +310,7 @@ def test_advance_makes_durable_what_the_ready_held() -> None:
 
     raft.advance()
 
-    # As in etcd the write of a Ready covers what is the last entry when it is taken.
+    # As in etcd, the write of a Ready ends at the entry that was last when the Ready was taken.
     assert (before, raft.log.unstable_from, raft.log.next_to_write) == (1, 3, 3)
     run_ready(raft)
     assert raft.log.unstable_from == 4
@@ -360,7 +371,7 @@ def test_page_is_as_large_as_a_message_unless_configured() -> None:
 
 
 def test_leader_steps_down_within_a_ready() -> None:
-    """A leader that hears of a higher term between ready and advance is a follower in that term after advance."""
+    """A leader that sees a higher term between ready and advance is a follower in that term after advance."""
     raft = leader(voters=(1, 2))
     raft.propose(b"x", 1)
     raft.ready()
@@ -386,7 +397,6 @@ def test_status_shows_progress_of_a_leader_only() -> None:
 
 
 def test_status_is_a_copy() -> None:
-    """Looking in changes nothing."""
     raft = leader(peers_match=True)
     raft.propose(b"x", 1)
 
@@ -399,8 +409,7 @@ def test_status_is_a_copy() -> None:
     assert (raft.progress[2].match_index, raft.progress[2].inflights.total_bytes) == (1, 1)
 
 
-def test_votes_of_the_present_election_only() -> None:
-    """A new campaign forgets the votes of the last one."""
+def test_new_campaign_forgets_the_previous_votes() -> None:
     raft = server()
     raft.campaign()
     pump(raft)

@@ -79,7 +79,7 @@ def test_own_acknowledgment_counts_only_when_the_entry_is_durable() -> None:
 
 
 def indexes(messages: list[Message], dst: int) -> list[list[int]]:
-    """The indexes of the entries in each AppendEntries to `dst`."""
+    """Return the indexes of the entries in each AppendEntries to `dst`."""
     return [[entry.index for entry in m.entries] for m in only(messages, AppendEntries, dst)]
 
 
@@ -171,7 +171,7 @@ def test_reordered_entries_are_refused_and_sent_again() -> None:
     assert (again.prev_log_index, [e.data for e in again.entries]) == (2, [b"y"])
 
 
-def test_refusal_of_an_earlier_probe_is_old_news() -> None:
+def test_refusal_of_an_earlier_probe_is_ignored() -> None:
     """A probe asks about the index before next_index; the refusal of another index is out of date."""
     raft = leader(log=[1] * 9)
     refuse(raft, 2, 9, hint=5, log_term=1)
@@ -189,7 +189,7 @@ def test_refusal_of_an_earlier_probe_is_old_news() -> None:
     assert record.next_index == 3
 
 
-def test_acknowledgment_of_a_probe_that_teaches_nothing_ends_probing() -> None:
+def test_acknowledgment_of_the_match_index_ends_probing() -> None:
     """An acknowledgment of match_index shows that the peer is in step, so the leader streams to it again."""
     raft = leader(peers_match=True)
     raft.report_unreachable(2)
@@ -233,7 +233,7 @@ def test_follower_compares_the_entry_before_the_new_ones(prev: tuple[int, int], 
         ((0, 0), [3], [3], [3]),
     ],
 )
-def test_follower_replaces_what_conflicts_and_nothing_else(
+def test_follower_replaces_only_conflicting_entries(
     prev: tuple[int, int], new: list[int], log: list[int], unstable: list[int]
 ) -> None:
     """The first conflicting entry and all after it are replaced (AppendEntries rules 3 and 4); the log is [1 2]."""
@@ -293,7 +293,7 @@ def test_heartbeat_beyond_the_log_is_a_bug() -> None:
         raft.step(Heartbeat(2, 1, 1, 2))
 
 
-# -- where do the logs part? (Raft paper, section 5.3) --
+# -- finding where the logs diverge (Raft paper, section 5.3) --
 @pytest.mark.parametrize(
     ("mine", "theirs", "hint", "next_prev"),
     [
@@ -307,7 +307,7 @@ def test_heartbeat_beyond_the_log_is_a_bug() -> None:
         ([1, 2, 2], [1, 1, 1], (3, 1), (1, 1)),
     ],
 )
-def test_one_probe_per_term_finds_where_logs_part(
+def test_one_probe_per_term_finds_where_logs_diverge(
     mine: list[int], theirs: list[int], hint: tuple[int, int], next_prev: tuple[int, int]
 ) -> None:
     """The follower's hint lets the leader skip a whole term with each refusal (Raft paper, section 5.3)."""
@@ -330,7 +330,7 @@ def test_one_probe_per_term_finds_where_logs_part(
 
 
 def probes(lead: RawNode) -> list[AppendEntries]:
-    """What a leader that has just been elected sent to 2; `leader()` has pumped it away, so it is asked again."""
+    """Make a new leader resend its probe to 2, because `leader()` discarded the first one, and return it."""
     lead.step(HeartbeatResponse(2, 1, lead.current_term))
     return only(pump(lead), AppendEntries, 2)
 
@@ -365,7 +365,7 @@ def test_hint_of_unknown_term_is_taken_as_it_is() -> None:
     (probe,) = probes(lead)
 
     follower.step(probe)
-    (refusal,) = follower.after_append  # it is in no state to be pumped
+    (refusal,) = follower.after_append  # its artificial state cannot be pumped
     lead.step(refusal)
     (again,) = only(pump(lead), AppendEntries, 2)
 
@@ -394,7 +394,7 @@ def test_proposal_needs_a_live_majority(size: int, dead: tuple[int, ...], lives:
 
 
 def test_old_candidate_catches_up_after_healing() -> None:
-    """A candidate that was cut off follows the leader of its term when it hears from it (Raft paper, section 5.2)."""
+    """A candidate that was cut off follows the leader of its term on the first message (Raft paper, section 5.2)."""
     net = cluster()
     net.isolate(1)
     net.campaign(1)
@@ -433,7 +433,6 @@ def test_lost_entries_are_sent_again_after_a_heartbeat() -> None:
 
 
 def test_single_server_commits_alone() -> None:
-    """A single server is a majority by itself."""
     net = Network(server(voters=(1,)))
     net.campaign(1)
 

@@ -20,12 +20,12 @@ PROBE, REPLICATE, SNAPSHOT = ProgressState.PROBE, ProgressState.REPLICATE, Progr
 
 
 def compacted() -> RawNode:
-    """A leader whose log begins at 12: snapshot at 11 of term 1, its empty entry is 12 of term 2."""
+    """Return a leader with a snapshot at 11 of term 1, followed by its empty entry 12 of term 2."""
     return leader(base=(11, 1), hard=HardState(1, 0, 11))
 
 
 def offer(raft: RawNode, index: int, term: int, conf: ConfState = THREE, src: int = 2) -> list[Message]:
-    """A leader sends a snapshot; what the server answers."""
+    """Deliver a snapshot from a leader, and return the server's replies."""
     raft.step(InstallSnapshot(src, raft.id, raft.current_term, Snapshot(index, term, conf, b"state", 5)))
     return pump(raft)
 
@@ -83,7 +83,7 @@ def test_peer_that_acknowledges_too_little_waits_for_a_snapshot_to_be_made() -> 
     assert (raft.progress[2].state, raft.progress[2].next_index) == (REPLICATE, 6)
 
 
-def test_empty_snapshot_helps_nobody() -> None:
+def test_empty_snapshot_is_a_bug() -> None:
     """A snapshot with index 0 is a bug of the application and fails an assertion."""
     raft = leader(base=(11, 1), hard=HardState(1, 0, 11), snapshot_source=lambda: Snapshot(0, 0, THREE))
 
@@ -118,7 +118,7 @@ def test_acknowledged_snapshot_is_followed_by_the_entries_after_it() -> None:
 
 
 @pytest.mark.parametrize(("acked", "state"), [(9, SNAPSHOT), (10, REPLICATE), (12, REPLICATE)])
-def test_peer_leaves_snapshot_state_when_its_log_meets_ours(acked: int, state: ProgressState) -> None:
+def test_peer_leaves_snapshot_state_when_its_log_reaches_the_leaders_log(acked: int, state: ProgressState) -> None:
     """The peer need not reach the index of the snapshot, if the leader still has the next entry for it."""
     raft = leader(base=(10, 1), log=[1] * 5, hard=HardState(1, 0, 10))
     raft.progress[2].become_snapshot(14)
@@ -158,7 +158,7 @@ def test_snapshot_replaces_the_log() -> None:
     assert raft.progress[2].next_index == 11
 
 
-def test_snapshot_tells_who_leads() -> None:
+def test_snapshot_identifies_the_leader() -> None:
     """A follower takes the sender of a snapshot as the leader of the term."""
     raft = server(hard=HardState(2, 0, 0))
 
@@ -200,7 +200,7 @@ def test_snapshot_must_name_its_receiver(conf: ConfState, accepted: bool) -> Non
     assert raft.log.last_index == (11 if accepted else 2)
 
 
-def test_learner_by_snapshot_is_a_learner() -> None:
+def test_snapshot_can_make_a_server_a_learner() -> None:
     """A server that the snapshot lists as a learner does not campaign."""
     raft = server(hard=HardState(1, 0, 0))
 
@@ -259,7 +259,7 @@ def test_newer_snapshot_replaces_one_that_is_being_written() -> None:
     assert (raft.last_applied, raft.promotable()) == (21, True)
 
 
-def test_snapshot_is_stored_before_it_is_the_one_to_send() -> None:
+def test_received_snapshot_is_the_newest_before_and_after_it_is_stored() -> None:
     """The snapshot that a server has received is its newest one, before it is written and after."""
     raft = server(hard=HardState(1, 0, 0))
     raft.step(InstallSnapshot(2, 1, 1, Snapshot(11, 1, THREE)))
@@ -285,7 +285,6 @@ def test_application_snapshots_what_it_has_applied_and_compacts() -> None:
 
 
 def test_older_snapshot_is_refused() -> None:
-    """A snapshot must be newer than the one before."""
     raft = leader(voters=(1,), log=[1, 1])
     raft.create_snapshot(3, raft.conf, b"state")
 

@@ -1,11 +1,11 @@
-"""Servers in a hostile world, driven by Hypothesis and by dice: whatever happens, Figure 3 holds.
+"""Checks that Figure 3 of the Raft paper holds under faults chosen by Hypothesis and by random walks.
 
-    pytest tests/swarm/raft/test_state_machine.py                             some thousands of steps, always the same
-    SWARMSIM_RAFT_STEPS=100000 pytest tests/swarm/raft/test_state_machine.py  that many, other ones each time
+    pytest tests/swarm/raft/test_state_machine.py                             a few thousand fixed steps
+    SWARMSIM_RAFT_STEPS=100000 pytest tests/swarm/raft/test_state_machine.py  that many steps, new ones each time
 
-The actions are in `hostile.py`, the judges in `safety.py` and `calm.py`. Hypothesis shrinks what it finds; the walk
-gets further. That the walk finds each rule of `swarmsim.swarm.raft.ablation` that is off is shown in
-`test_ablation.py`.
+The actions are in `hostile.py`, and the checks in `safety.py` and `recovery.py`. Hypothesis shrinks its failures,
+while the walk reaches deeper states. `test_ablation.py` shows that the walk detects the absence of each rule in
+`swarmsim.swarm.raft.ablation`.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from hypothesis import HealthCheck, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule, run_state_machine_as_test
 
-from tests.swarm.raft import calm
+from tests.swarm.raft import recovery
 from tests.swarm.raft.hostile import ACTIONS, OPTIONS, Hostile, HostileToFive, walk
 
 STEPS = int(os.environ.get("SWARMSIM_RAFT_STEPS", "0"))
@@ -27,7 +27,7 @@ STEPS_PER_RUN = 100
 
 
 def machine(hostile: type[Hostile]) -> type[RuleBasedStateMachine]:
-    """Each action a rule, each list of arguments a strategy."""
+    """Return a Hypothesis state machine with a rule for each action and a strategy for each argument."""
     options = st.fixed_dictionaries({name: st.sampled_from(choices) for name, choices in OPTIONS.items()})
     rules: dict[str, Any] = {"begin": initialize(options=options, seed=st.integers(0, 1000))(hostile.begin)}
     for name, (method, _, when, _, choices) in ACTIONS.items():
@@ -37,7 +37,7 @@ def machine(hostile: type[Hostile]) -> type[RuleBasedStateMachine]:
 
 
 def search(hostile: type[Hostile], steps: int, derandomize: bool) -> None:
-    """Run the machine for about so many steps."""
+    """Run the state machine for about `steps` steps."""
     run_state_machine_as_test(
         machine(hostile),
         settings=settings(
@@ -62,11 +62,11 @@ def test_figure_3_holds_in_a_hostile_world(hostile: type[Hostile]) -> None:
 @pytest.mark.parametrize("hostile", [Hostile, HostileToFive])
 @pytest.mark.slow
 def test_figure_3_holds_on_a_random_walk(hostile: type[Hostile]) -> None:
-    """The same, further: runs of 300 actions, and the calm after them."""
+    """Longer runs of 300 actions, each followed by the recovery checks."""
     first = randrange(1 << 30) if STEPS else 0
     for seed in range(first, first + (STEPS // 600 or 15)):
         try:
-            calm.judge(walk(hostile, seed, steps=300).world)
+            recovery.check(walk(hostile, seed, steps=300).world)
         except Exception as error:
-            error.add_note(f"reproduce: calm.judge(walk({hostile.__name__}, seed={seed}, steps=300).world)")
+            error.add_note(f"reproduce: recovery.check(walk({hostile.__name__}, seed={seed}, steps=300).world)")
             raise

@@ -40,7 +40,7 @@ def test_server_of_any_role_follows_the_leader_of_a_higher_term(role: Role) -> N
 
 
 def test_message_of_a_lower_term_is_ignored_without_an_answer() -> None:
-    """Without CheckQuorum and PreVote the sender is not told about the higher term."""
+    """Without CheckQuorum and PreVote, the sender does not learn of the higher term."""
     raft = server(hard=HardState(2, 0, 0))
 
     raft.step(AppendEntries(2, 1, 1, 0, 0, tuple(entries(1)), 0))
@@ -52,7 +52,7 @@ def test_message_of_a_lower_term_is_ignored_without_an_answer() -> None:
 
 
 @pytest.mark.parametrize("option", ["check_quorum", "pre_vote"])
-def test_stale_leader_is_told_of_the_term_with_check_quorum_or_pre_vote(option: str) -> None:
+def test_stale_leader_learns_the_term_with_check_quorum_or_pre_vote(option: str) -> None:
     """The answer carries the higher term, so the old leader steps down."""
     raft = server(hard=HardState(3, 0, 0), **{option: True})
 
@@ -105,7 +105,7 @@ def test_vote_is_kept_for_the_term_and_cleared_with_it() -> None:
     assert raft.voted_for == 0
 
 
-def test_leader_begins_with_what_it_knows_of_its_own_log() -> None:
+def test_new_leader_initializes_progress_from_its_own_log() -> None:
     """For the others matchIndex is 0 and nextIndex the last index + 1 (Raft paper, Figure 2); none counts as active."""
     raft = server(log=[1, 1], hard=HardState(1, 0, 0))
     raft.campaign()
@@ -118,7 +118,7 @@ def test_leader_begins_with_what_it_knows_of_its_own_log() -> None:
 
 
 def test_pre_candidate_keeps_term_vote_and_timer() -> None:
-    """A pre-candidate has not begun a new term yet (Raft thesis 9.6)."""
+    """A pre-candidate has not started a new term yet (Raft thesis 9.6)."""
     raft = server(hard=HardState(4, 3, 0), pre_vote=True, dice=4)
     ticks(raft, 5)
 
@@ -156,15 +156,15 @@ def test_chance_of_having_timed_out_grows_evenly(elapsed: int, share: float) -> 
     raft = server()
     timeouts = []
 
-    for face in range(10):  # the dice show each face in turn
-        raft.config.rng.value = face  # type: ignore[attr-defined]
+    for value in range(10):  # try each value of the random stream
+        raft.config.rng.value = value  # type: ignore[attr-defined]
         timeouts.append(raft.draw_election_timeout())
 
     assert sum(elapsed >= timeout for timeout in timeouts) / 10 == share
 
 
 @pytest.mark.parametrize("candidate", [False, True])
-def test_server_that_hears_nothing_starts_an_election(candidate: bool) -> None:
+def test_server_starts_an_election_after_its_timeout(candidate: bool) -> None:
     """After its timeout a follower or a candidate asks for votes in a new term (Raft paper, section 5.2)."""
     raft = server(dice=9, hard=HardState(1, 0, 0))
     if candidate:
@@ -284,7 +284,7 @@ def test_local_messages_from_outside_are_refused() -> None:
             raft.step(m)
 
 
-def test_responses_of_strangers_are_refused_but_not_their_requests() -> None:
+def test_responses_of_non_members_are_refused_but_not_their_requests() -> None:
     """An answer from a server that is not a member raises an error, but its heartbeat is followed and answered."""
     raft = server(hard=HardState(1, 0, 0))
 

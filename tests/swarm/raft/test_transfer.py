@@ -17,7 +17,7 @@ F, C, L = Role.FOLLOWER, Role.CANDIDATE, Role.LEADER
 
 
 def behind() -> RawNode:
-    """A leader whose peer 2 lacks the last entry, and to which a transfer is pending; nothing is in its outbox."""
+    """Return a leader with an empty outbox and a pending transfer to peer 2, which lacks the last entry."""
     raft = leader(peers_match=True)
     raft.propose(b"x", 1)
     pump(raft)
@@ -43,7 +43,7 @@ def test_leadership_goes_to_an_up_to_date_follower_and_back(check_quorum: bool) 
     assert net[1].current_term == 3
 
 
-def test_up_to_date_target_is_told_at_once() -> None:
+def test_up_to_date_target_gets_timeout_now_immediately() -> None:
     """If the target has the whole log, the leader tells it to campaign at once."""
     raft = leader(peers_match=True)
 
@@ -64,7 +64,7 @@ def test_follower_forwards_a_transfer_request() -> None:
     assert net.roles() == [F, L, F]
 
 
-def test_transfer_request_is_forwarded_a_second_time_if_need_be() -> None:
+def test_forwarded_transfer_request_is_forwarded_again() -> None:
     """A request that another follower has forwarded already is forwarded again, where etcd would panic."""
     raft = server(hard=HardState(1, 0, 0))
     raft.leader_id = 3
@@ -131,7 +131,7 @@ def test_transfer_waits_for_a_snapshot() -> None:
 
 
 @pytest.mark.parametrize("target", [1, 9])
-def test_transfer_to_itself_or_to_a_stranger_does_nothing(target: int) -> None:
+def test_transfer_to_itself_or_to_a_non_member_does_nothing(target: int) -> None:
     """The request is ignored: no message is sent, no transfer is pending, and the timer goes on."""
     raft = leader(peers_match=True)
     ticks(raft, 3)
@@ -158,7 +158,7 @@ def test_learner_cannot_be_the_target() -> None:
 
 
 def test_transfer_is_given_up_after_an_election_timeout() -> None:
-    """The timeout is counted from the request on, whatever the leader's timer stood at."""
+    """The timeout is counted from the request, regardless of the leader's timer."""
     raft = leader(peers_match=True)
     ticks(raft, 9)
     raft.transfer_leader(2)
@@ -185,7 +185,6 @@ def test_asking_again_for_the_same_target_does_not_restart_the_clock() -> None:
 
 
 def test_another_target_takes_the_place_of_the_first() -> None:
-    """A request for another target replaces the pending one."""
     net = cluster()
     net.campaign(1)
     net.isolate(3)
@@ -247,7 +246,7 @@ def test_deposed_leader_accepts_proposals_when_elected_again() -> None:
 
 
 @pytest.mark.parametrize("kind", [ConfChangeType.REMOVE_NODE, ConfChangeType.ADD_LEARNER_NODE])
-def test_transfer_ends_when_the_target_is_no_voter_any_more(kind: ConfChangeType) -> None:
+def test_transfer_ends_when_the_target_is_no_longer_a_voter(kind: ConfChangeType) -> None:
     """The transfer ends when the target is removed or becomes a learner, not when another member changes."""
     raft = behind()
 
@@ -286,7 +285,7 @@ def test_target_campaigns_at_once_and_its_requests_are_marked(pre_vote: bool) ->
     assert (raft.role, raft.current_term) == (C, 2)
 
 
-def test_campaign_of_its_own_is_not_marked() -> None:
+def test_ordinary_campaign_is_not_marked_as_a_transfer() -> None:
     """Voters always answer marked requests, so only the target of a transfer may mark them (Raft thesis 3.10)."""
     raft = server()
 
@@ -296,7 +295,7 @@ def test_campaign_of_its_own_is_not_marked() -> None:
 
 
 @pytest.mark.parametrize("conf", [ConfState((2, 3), (), (1,)), ConfState((2, 3))])
-def test_learner_or_stranger_does_not_campaign_when_told_to(conf: ConfState) -> None:
+def test_learner_or_non_member_ignores_timeout_now(conf: ConfState) -> None:
     """A server that is not a voter ignores the call to campaign."""
     raft = server(hard=HardState(1, 0, 0), conf=conf)
 
@@ -307,7 +306,7 @@ def test_learner_or_stranger_does_not_campaign_when_told_to(conf: ConfState) -> 
 
 @pytest.mark.parametrize("role", [C, L])
 def test_candidate_and_leader_ignore_timeout_now(role: Role) -> None:
-    """Only a follower campaigns when it is told to."""
+    """Only a follower campaigns on TimeoutNow."""
     raft = server() if role is C else leader()
     raft.campaign()
     pump(raft)

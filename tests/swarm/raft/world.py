@@ -1,8 +1,8 @@
-"""A hostile world for Raft servers: a network that loses, repeats and reorders, disks that forget what was not synced.
+"""A hostile world for Raft servers: the network loses, repeats and reorders, and disks lose unsynced writes.
 
-`World` does one thing at a time (deliver this message, run this stage of a Ready, crash that server) and lets
-`safety.Safety` judge after each. Nothing happens by itself, so a schedule is a list of calls; `settle` and `elect`
-abbreviate the usual ones. The state machine of Hypothesis and the schedules of `test_ablation` both drive it.
+`World` does one thing at a time (deliver a message, run a stage of a Ready, crash a server), and `safety.Safety` checks
+the result. Nothing happens without a call, so a schedule is a list of calls; `settle` and `elect` abbreviate common
+sequences. Both the Hypothesis state machine and the schedules in `test_ablation` use it.
 """
 
 from __future__ import annotations
@@ -35,12 +35,12 @@ from swarmsim.swarm.raft.messages import AppendEntries
 from tests.swarm.raft.safety import Safety, View
 
 AUTO = ConfChangeTransition.AUTO
-REMEMBERED = 256  # messages sent, for a network that repeats old ones
+MAX_PAST_MESSAGES = 256  # number of sent messages that are kept for repeated delivery
 FIRST = 1  # all but spare servers begin with a snapshot at this index, of term 1
 
 
 class Disk:
-    """Writes in order; those since the last sync may be lost, the later before the earlier (a write-ahead log)."""
+    """A write-ahead log. A crash may lose a suffix of the writes since the last sync."""
 
     def __init__(self, snapshot: Snapshot | None) -> None:
         self.snapshot = snapshot
@@ -60,7 +60,7 @@ class Disk:
                 self.entries = [entry for entry in self.entries if entry.index < write.index] + [write]
 
     def _snapshot(self, snapshot: Snapshot) -> None:
-        """What it covers goes; what follows stays only if the log leads up to it."""
+        """Drop the entries that the snapshot covers, and keep later ones only if the log matches the snapshot."""
         same = any(e.index == snapshot.index and e.term == snapshot.term for e in self.entries)
         self.entries = [entry for entry in self.entries if same and entry.index > snapshot.index]
         self.snapshot = snapshot
@@ -73,7 +73,7 @@ class Node:
         self.id = id
         self.disk = disk
         self.stream = stream
-        self.life = 0
+        self.incarnation = 0
         self.raft: RawNode | None = None
         self.ready: Ready | None = None
         self.stages: list[str] = []
@@ -97,11 +97,11 @@ class World:
         self.core = core
         self.options = options
         self.safety = Safety()
-        self.flying: list[Message] = []
-        self.past: deque[Message] = deque(maxlen=REMEMBERED)
-        self.pace: dict[int, int | None] = {}  # Readys that a server works on at a time
-        self.echoes = False  # the first of some messages arrives again after the last
-        self.keep: int | None = None  # entries of an AppendEntries that arrive
+        self.in_flight: list[Message] = []
+        self.past: deque[Message] = deque(maxlen=MAX_PAST_MESSAGES)
+        self.pace: dict[int, int | None] = {}  # maximum number of Readys that a server handles at a time
+        self.echoes = False  # whether `pass_on` repeats its first message at the end
+        self.keep: int | None = None  # maximum number of entries delivered per AppendEntries
         self.cut: set[tuple[int, int]] = set()
         self.reads = 0
         snapshot = Snapshot(FIRST, 1, ConfState(tuple(voters), (), tuple(learners)), (FIRST, 0))
@@ -117,7 +117,7 @@ class World:
         assert raft is not None, f"{id} is down"
         return raft
 
-    # -- who is there --
+    # -- servers --
     def up(self) -> list[int]:
         return [id for id, node in self.nodes.items() if node.raft is not None]
 
@@ -128,16 +128,16 @@ class World:
         return [id for id in self.up() if self[id].role is Role.LEADER]
 
     def leader(self) -> int:
-        """The leader of the highest term, or 0."""
+        """Return the leader of the highest term, or 0."""
         return max(((self[id].current_term, id) for id in self.leaders()), default=(0, 0))[1]
 
-    def look(self, id: int) -> None:
-        """Let the judge see a server."""
+    def check_server(self, id: int) -> None:
+        """Check the safety properties on a server's current state."""
         node, raft = self.nodes[id], self[id]
         log = raft.log
         view = View(
             id,
-            node.life,
+            node.incarnation,
             raft.role is Role.LEADER,
             raft.current_term,
             raft.commit_index,
@@ -145,11 +145,11 @@ class World:
             log.term(log.first_index - 1) or 0,
             log.entries_from(log.first_index),
         )
-        self.safety.look(view)
+        self.safety.check_server(view)
 
     # -- crashing and starting --
     def crash(self, id: int, lose: bool = False, torn: int = 0) -> None:
-        """Power off. `lose`: unsynced writes go, but the first `torn` of them and of those that were being written."""
+        """Power a server off. With `lose`, or during a write, only the first `torn` unsynced writes survive."""
         node = self.nodes[id]
         if "write" in node.stages and node.ready is not None:
             node.disk.unsynced += writes_of(node.ready)
@@ -158,25 +158,25 @@ class World:
         node.disk.unsynced = []
         node.raft = node.ready = None
         node.stages = []
-        self.safety.gone(id)
+        self.safety.on_crash(id)
 
     def restart(self, id: int) -> None:
-        """A server comes up with what its disk holds; its state machine begins with the snapshot."""
+        """Start a server from its disk, with its state machine restored from the snapshot."""
         node, disk = self.nodes[id], self.nodes[id].disk
-        node.life += 1
+        node.incarnation += 1
         config = Config(id=id, rng=node.stream, snapshot_source=lambda: self.newest(id), **self.options)
         node.raft = self.core(config, disk.hard_state, disk.snapshot, disk.entries)
         node.applied, node.digest = disk.snapshot.data if disk.snapshot else (0, 0)
         node.conf = disk.snapshot.conf_state if disk.snapshot else ConfState()
-        self.look(id)
+        self.check_server(id)
 
     # -- the Ready cycle --
     def busy(self) -> list[int]:
-        """Servers with something to do."""
+        """Return the servers that have work to do."""
         return [id for id in self.up() if self.nodes[id].stages or self[id].has_ready()]
 
     def stage(self, id: int) -> None:
-        """The next stage of the Ready at hand: write, send, apply, advance; or take a new one."""
+        """Run the next stage of the current Ready (write, send, apply, advance), or take a new Ready."""
         node = self.nodes[id]
         if not node.stages:
             node.ready = self[id].ready()
@@ -185,23 +185,23 @@ class World:
         stage = node.stages.pop(0)
         if stage != "take":
             getattr(self, f"_{stage}")(node, self[id], node.ready)
-        self.look(id)
+        self.check_server(id)
 
     def run(self, id: int) -> None:
-        """All stages of the Ready at hand, and of a new one if there was none."""
+        """Run the remaining stages of the current Ready, or all stages of a new one."""
         self.stage(id)
         while self.nodes[id].stages:
             self.stage(id)
 
     def work(self, id: int) -> None:
-        """All Readys that there are, or as many as the pace allows."""
+        """Run all pending Readys, or as many as the server's pace allows."""
         done, pace = 0, self.pace.get(id)
         while done != pace and (self.nodes[id].stages or self[id].has_ready()):
             self.run(id)
             done += 1
 
     def answer(self, id: int) -> None:
-        """All stages up to sending."""
+        """Run stages until the messages are sent."""
         while self.nodes[id].stages or self[id].has_ready():
             self.stage(id)
             if "send" not in self.nodes[id].stages:
@@ -213,10 +213,10 @@ class World:
             node.disk.sync()
 
     def _send(self, node: Node, raft: RawNode, ready: Ready) -> None:
-        self.flying += ready.messages
+        self.in_flight += ready.messages
         self.past += ready.messages
         for read in ready.read_states:
-            self.safety.answered(node.id, read.request, read.index)
+            self.safety.on_read_answered(node.id, read.request, read.index)
 
     def _apply(self, node: Node, raft: RawNode, ready: Ready) -> None:
         if ready.snapshot is not None:
@@ -235,8 +235,8 @@ class World:
 
     # -- the network --
     def deliver(self, position: int = 0) -> None:
-        """The message at `position` arrives, or is lost if it cannot."""
-        m = self.flying.pop(position)
+        """Deliver the message at `position`, or drop it if its destination is unreachable."""
+        m = self.in_flight.pop(position)
         if isinstance(m, AppendEntries) and self.keep is not None:
             m = m._replace(entries=m.entries[: self.keep])
         node = self.nodes.get(m.dst)
@@ -249,43 +249,43 @@ class World:
         except Panic:
             if self.core is RawNode:
                 raise
-            self.crash(m.dst)  # without a rule that happens: the process dies, as etcd's does, and is started again
+            self.crash(m.dst)  # possible without a rule: the process dies, as etcd's does, and restarts
             self.restart(m.dst)
             return
-        self.look(m.dst)
+        self.check_server(m.dst)
 
     def arrive(self, *messages: Message) -> None:
-        """These messages arrive now, whether they were in flight or not."""
+        """Deliver these messages now, whether or not they were in flight."""
         for m in messages:
-            self.flying.insert(0, m)
+            self.in_flight.insert(0, m)
             self.deliver(0)
 
     def take(self, src: int, dst: int) -> list[Message]:
-        """Take what flies from `src` to `dst` out of the air: to lose it, or to let it arrive later."""
-        taken = [m for m in self.flying if m.src == src and m.dst == dst]
-        self.flying = [m for m in self.flying if m.src != src or m.dst != dst]
+        """Remove and return the messages in flight from `src` to `dst`, to lose or delay them."""
+        taken = [m for m in self.in_flight if m.src == src and m.dst == dst]
+        self.in_flight = [m for m in self.in_flight if m.src != src or m.dst != dst]
         return taken
 
     def take_all(self, dst: int) -> list[Message]:
-        """Take out of flight what is on its way to `dst`."""
-        taken = [m for m in self.flying if m.dst == dst]
-        self.flying = [m for m in self.flying if m.dst != dst]
+        """Remove and return the messages in flight to `dst`."""
+        taken = [m for m in self.in_flight if m.dst == dst]
+        self.in_flight = [m for m in self.in_flight if m.dst != dst]
         return taken
 
     def pass_on(self, src: int, dst: int) -> None:
-        """All messages now flying from `src` to `dst` arrive."""
+        """Deliver all messages in flight from `src` to `dst`."""
         messages = self.take(src, dst)
         self.arrive(*messages, *(messages[:1] if self.echoes else ()))
 
     def lose_all(self) -> None:
-        """What is in flight is lost."""
-        self.flying = []
+        """Drop all messages in flight."""
+        self.in_flight = []
 
     def duplicate(self, position: int = 0) -> None:
-        self.flying.append(self.flying[position])
+        self.in_flight.append(self.in_flight[position])
 
     def isolate(self, *ids: int) -> None:
-        """Nothing passes between these servers and the others."""
+        """Cut all links between these servers and the others."""
         for a in self.nodes:
             for b in self.nodes:
                 if (a in ids) != (b in ids):
@@ -295,20 +295,20 @@ class World:
         self.cut.clear()
 
     def settle(self, *ids: int, rounds: int = 40) -> None:
-        """Let these servers (default: all) work and talk with each other until all is quiet."""
+        """Let these servers (default: all) exchange messages until they are idle."""
         only = set(ids or self.nodes)
         for _ in range(rounds):
             for id in self.up():
                 if id in only:
                     self.work(id)
-            arriving = [m for m in self.flying if m.src in only and m.dst in only]
+            arriving = [m for m in self.in_flight if m.src in only and m.dst in only]
             if not arriving:
                 return
-            self.flying = [m for m in self.flying if m.src not in only or m.dst not in only]
+            self.in_flight = [m for m in self.in_flight if m.src not in only or m.dst not in only]
             self.arrive(*arriving)
 
     def talk(self, id: int, others: Sequence[int], back: bool = True) -> None:
-        """`id` works and these others hear it; `back`: they work too, and it hears and works again."""
+        """Run `id` and deliver its messages to `others`. With `back`, also deliver and process their replies."""
         self.settle(id)
         for other in others:
             self.pass_on(id, other)
@@ -322,19 +322,19 @@ class World:
     def tick(self, id: int, count: int = 1) -> None:
         for _ in range(count):
             self[id].tick()
-            self.look(id)
+            self.check_server(id)
 
     def campaign(self, id: int) -> None:
         self[id].campaign()
-        self.look(id)
+        self.check_server(id)
 
     def elect(self, id: int, *voters: int, tries: int = 5) -> bool:
-        """`id` campaigns and these servers answer, nobody else hears of it; again in the next term if it fails.
+        """Let `id` campaign among only these voters, in a new term for each try, and return whether it won.
 
-        Who wins has written its first entry, and its messages fly.
+        The winner has written its first entry, and its messages are in flight.
         """
         for _ in range(tries):
-            self.flying = [m for m in self.flying if id not in (m.src, m.dst)]
+            self.in_flight = [m for m in self.in_flight if id not in (m.src, m.dst)]
             self.campaign(id)
             self.talk(id, voters)
             if self[id].role is Role.LEADER:
@@ -347,7 +347,7 @@ class World:
         except ProposalDropped:
             return False
         finally:
-            self.look(id)
+            self.check_server(id)
         return True
 
     def change(self, id: int, change: ConfChange | ConfChangeV2) -> bool:
@@ -356,24 +356,24 @@ class World:
         except ProposalDropped:
             return False
         finally:
-            self.look(id)
+            self.check_server(id)
         return True
 
     def read(self, id: int) -> None:
         """Ask for a linearizable read; the answer comes in a Ready of this server."""
         self.reads += 1
-        self.safety.asked(self.reads)
+        self.safety.on_read_requested(self.reads)
         self[id].read_index(self.reads)
-        self.look(id)
+        self.check_server(id)
 
     def newest(self, id: int) -> Snapshot | None:
-        """What a leader sends to those who are behind: what it has applied."""
+        """Return a snapshot of what the server has applied, for a leader to send to lagging peers."""
         node = self.nodes[id]
         term = self[id].log.term(node.applied)
         return None if term is None else Snapshot(node.applied, term, node.conf, (node.applied, node.digest))
 
     def snapshot(self, id: int, keep: int = 0) -> None:
-        """The application snapshots what it has applied, and drops all but `keep` entries before it."""
+        """Snapshot what the server has applied, and drop all but `keep` entries before the snapshot."""
         node, raft = self.nodes[id], self[id]
         newest = raft.log.snapshot
         if node.applied <= (newest.index if newest else 0) or raft.log.term(node.applied) is None:
@@ -383,18 +383,18 @@ class World:
         node.disk.sync()
         if raft.log.first_index <= node.applied - keep:
             raft.compact(node.applied - keep)
-        self.look(id)
+        self.check_server(id)
 
 
 def writes_of(ready: Ready) -> list[Any]:
-    """What a Ready asks the disk for, in order: snapshot, entries, hard state."""
+    """Return the disk writes of a Ready, in order: snapshot, entries, hard state."""
     first = [] if ready.snapshot is None else [ready.snapshot]
     last = [] if ready.hard_state is None else [ready.hard_state]
     return [*first, *ready.entries, *last]
 
 
 def is_possible(conf: ConfState, change: ConfChange | ConfChangeV2 | None) -> bool:
-    """The application's own check of a committed change, the same on every server: would it leave no voter?"""
+    """Return whether a committed change can be applied and leaves a voter. Every server decides the same way."""
     singles = () if change is None else getattr(change, "changes", (change,))
     if conf.voters_outgoing or not singles:
         leaves = not singles and getattr(change, "transition", AUTO) is AUTO

@@ -23,37 +23,37 @@ def filled(*objects: Any, index: int = 1) -> MemoryStore:
     return store
 
 
-def test_a_snapshot_replaces_everything_and_tells_what_changed() -> None:
+def test_restoring_a_snapshot_replaces_everything_and_returns_the_changes() -> None:
     """For each kind of object one is updated, two are created and one is removed (TestStoreSaveRestore)."""
-    theirs = filled(*(make(f"id{n}", f"name{n}") for make in MAKERS if make is not node for n in (1, 2, 3)), index=7)
-    theirs.apply([Action(CREATE, node(f"id{n}"), 0) for n in (1, 2, 3)], 8)
-    ours = filled(*(make(id, f"old{id}") for make in MAKERS if make is not node for id in ("id1", "extra")))
-    ours.apply([Action(CREATE, node(id), 0) for id in ("id1", "extra")], 2)
+    source = filled(*(make(f"id{n}", f"name{n}") for make in MAKERS if make is not node for n in (1, 2, 3)), index=7)
+    source.apply([Action(CREATE, node(f"id{n}"), 0) for n in (1, 2, 3)], 8)
+    store = filled(*(make(id, f"old{id}") for make in MAKERS if make is not node for id in ("id1", "extra")))
+    store.apply([Action(CREATE, node(id), 0) for id in ("id1", "extra")], 2)
 
-    changes = ours.restore(theirs.save())
+    changes = store.restore(source.save())
 
-    assert ours.tables == theirs.tables
-    assert ours.index == 8
-    told = Counter((type(c.new).__name__, c.kind) for c in changes)
+    assert store.tables == source.tables
+    assert store.index == 8
+    counts = Counter((type(c.new).__name__, c.kind) for c in changes)
     for make in MAKERS:
         kind = type(make("x")).__name__
-        assert [told[kind, k] for k in (UPDATE, CREATE, REMOVE)] == [1, 2, 1], kind
-    assert ours.by_name(Service, "name2").id == "id2"
-    assert ours.by_name(Service, "oldid1") is None
+        assert [counts[kind, k] for k in (UPDATE, CREATE, REMOVE)] == [1, 2, 1], kind
+    assert store.by_name(Service, "name2").id == "id2"
+    assert store.by_name(Service, "oldid1") is None
 
 
 def test_a_name_that_passed_to_another_object_survives_a_snapshot() -> None:
     """A follower that missed `rm web` and `create web` must still find `web`."""
-    ours = filled(service("old", "web"))
-    theirs = filled(service("new", "web"), index=9)
+    store = filled(service("old", "web"))
+    source = filled(service("new", "web"), index=9)
 
-    ours.restore(theirs.save())
+    store.restore(source.save())
 
-    assert ours.by_name(Service, "web").id == "new"
+    assert store.by_name(Service, "web").id == "new"
 
 
-def test_followers_apply_actions_word_for_word() -> None:
-    """Objects are shared, versions are the leader's."""
+def test_followers_apply_actions_unchanged() -> None:
+    """The follower shares the leader's objects, including their versions."""
     store, follower = MemoryStore(), MemoryStore()
     tx = Transaction(store, now=3)
     tx.create(service("s1"))
@@ -66,7 +66,7 @@ def test_followers_apply_actions_word_for_word() -> None:
     assert follower.tasks["t1"] is store.tasks["t1"]
 
 
-def test_a_slot_is_told_by_number_or_by_node() -> None:
+def test_a_slot_is_identified_by_number_or_by_node() -> None:
     """orchestrator/slot.go `SlotTuple`: global services' tasks have no slot."""
     spec = replace(service("s").spec, mode=Global())
     store = filled(Service("agent", spec), task("g1", "agent", slot=0, node_id="n1"), task("r1", "web", 2, "n1"))
@@ -76,7 +76,7 @@ def test_a_slot_is_told_by_number_or_by_node() -> None:
 
 
 class SlowIndexes:
-    """The obvious twin: scan all tasks for every question."""
+    """A reference implementation that scans all tasks for every query."""
 
     def __init__(self, store: MemoryStore) -> None:
         self.tasks = list(store.tasks.values())
@@ -107,7 +107,7 @@ steps = st.lists(
 @settings(deadline=None)
 @given(steps)
 def test_indexes_agree_with_a_scan(history: Any) -> None:
-    """Whatever is created, updated and removed, in this order and through a snapshot."""
+    """The indexes are right after any sequence of actions, and after restoring a snapshot."""
     store = MemoryStore()
     known: dict[str, Task] = {}
     for index, (kind, id, service_id, slot, node_id) in enumerate(history, start=1):
@@ -124,12 +124,12 @@ def test_indexes_agree_with_a_scan(history: Any) -> None:
     late.restore(store.save())
 
     for member in (store, late):
-        twin = SlowIndexes(member)
+        reference = SlowIndexes(member)
         assert {t.id for t in member.tasks.values()} == set(known)
         for node_id in ("n1", "n2"):
-            assert sorted(t.id for t in member.tasks_on_node(node_id)) == twin.on_node(node_id)
+            assert sorted(t.id for t in member.tasks_on_node(node_id)) == reference.on_node(node_id)
         for service_id in ("a", "b"):
-            assert sorted(t.id for t in member.tasks_of_service(service_id)) == twin.of_service(service_id)
+            assert sorted(t.id for t in member.tasks_of_service(service_id)) == reference.of_service(service_id)
             for slot in (0, 1, 2, "n1", "n2", ""):
                 key = (service_id, slot)
-                assert sorted(t.id for t in member.tasks_in_slot(key)) == twin.in_slot(key)
+                assert sorted(t.id for t in member.tasks_in_slot(key)) == reference.in_slot(key)

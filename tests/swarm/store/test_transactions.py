@@ -43,7 +43,7 @@ def test_created_and_updated_at_are_stamped(leader: Leader) -> None:
     assert (updated.created_at, updated.updated_at) == (5, 9)
 
 
-def test_a_transaction_that_fails_leaves_nothing(leader: Leader) -> None:
+def test_a_failed_transaction_changes_nothing(leader: Leader) -> None:
     """Neither the object nor its name is stored (TestFailedTransaction)."""
     leader.create(service("s1", "one"))
 
@@ -81,14 +81,14 @@ def test_names_are_unique_without_regard_to_case(leader: Leader, make: Any) -> N
 
 
 def test_hostnames_and_task_names_need_not_be_unique(leader: Leader) -> None:
-    """Two tasks of one slot have one name."""
+    """Two tasks in the same slot have the same name."""
     leader.create(task("t1"), task("t2"))
 
     assert leader.store.tasks["t1"].name == leader.store.tasks["t2"].name
     assert [t.id for t in leader.store.tasks_in_slot(("web", 1))] == ["t1", "t2"]
 
 
-def test_what_is_unknown_cannot_be_updated_or_deleted(leader: Leader) -> None:
+def test_an_unknown_object_cannot_be_updated_or_deleted(leader: Leader) -> None:
     """Both fail with "object does not exist" (TestStoreService)."""
     tx = begin(leader)
 
@@ -99,7 +99,7 @@ def test_what_is_unknown_cannot_be_updated_or_deleted(leader: Leader) -> None:
 
 
 def test_an_update_needs_the_stored_version(leader: Leader) -> None:
-    """`update out of sequence`, code Unknown."""
+    """The error is `update out of sequence`, with code Unknown."""
     leader.create(service("s1"))
     stale = leader.store.services["s1"]
     leader.update("u", lambda tx: tx.update(tx.get(Service, "s1")))
@@ -110,7 +110,7 @@ def test_an_update_needs_the_stored_version(leader: Leader) -> None:
 
 
 def test_the_version_is_the_index_at_the_start_of_the_transaction(leader: Leader) -> None:
-    """Not the index of its own entry; yet no two commits give an object one version."""
+    """The version is not the index of its own entry, but two commits never give an object the same version."""
     leader.create(node("other"))
     leader.create(service("s1"))
     assert (leader.store.services["s1"].version, leader.store.index) == (1, 2)
@@ -140,7 +140,7 @@ def test_a_transaction_sees_its_own_writes(leader: Leader) -> None:
 
 
 def test_an_object_may_be_written_twice_in_one_transaction(leader: Leader) -> None:
-    """memory.go `update`: the first write gives the object the transaction's version, and both are told."""
+    """The first write gives the object the transaction's version, and watchers see both (memory.go `update`)."""
     leader.create(node("n0"), task("t1"))
 
     def twice(tx: Transaction) -> None:
@@ -150,7 +150,7 @@ def test_an_object_may_be_written_twice_in_one_transaction(leader: Leader) -> No
     leader.update("u", twice)
     leader.commit()
 
-    assert [c.new.desired_state for c in leader.told[-1]] == [TaskState.RUNNING, TaskState.SHUTDOWN]
+    assert [c.new.desired_state for c in leader.commits[-1]] == [TaskState.RUNNING, TaskState.SHUTDOWN]
     assert [t.id for t in leader.store.tasks_on_node("n0")] == ["t1"]
 
 
@@ -159,9 +159,9 @@ def test_two_names_can_be_swapped_in_one_transaction(leader: Leader) -> None:
     leader.create(service("s1", "a"), service("s2", "b"))
 
     def swap(tx: Transaction) -> None:
-        one = tx.update(renamed(tx.get(Service, "s1"), "c"))
+        first = tx.update(renamed(tx.get(Service, "s1"), "c"))
         tx.update(renamed(tx.get(Service, "s2"), "a"))
-        tx.update(renamed(one, "b"))
+        tx.update(renamed(first, "b"))
 
     leader.update("u", swap)
     leader.commit()
@@ -172,7 +172,7 @@ def test_two_names_can_be_swapped_in_one_transaction(leader: Leader) -> None:
 
 
 class PlainDict:
-    """The slow, obvious twin of a transaction: every object in one dictionary, names by looking at them all."""
+    """A reference implementation of a transaction, which keeps all objects in a dictionary and scans for names."""
 
     def __init__(self, objects: dict[str, Service], version: int) -> None:
         self.objects = dict(objects)
@@ -181,14 +181,14 @@ class PlainDict:
     def taken(self, name: str, by_other_than: str) -> bool:
         return any(o.name.lower() == name.lower() and o.id != by_other_than for o in self.objects.values())
 
-    def act(self, what: str, id: str, name: str, version: int) -> str:
-        """What happens: `ok`, or the error's text."""
+    def act(self, operation: str, id: str, name: str, version: int) -> str:
+        """Apply the operation, and return `ok` or the error text."""
         known = self.objects.get(id)
-        if what == "delete":
+        if operation == "delete":
             return "ok" if self.objects.pop(id, None) else "object does not exist"
-        if self.taken(name, "" if what == "create" else id):
+        if self.taken(name, "" if operation == "create" else id):
             return "name conflicts with an existing object"
-        if what == "create":
+        if operation == "create":
             if known:
                 return "object already exists"
             self.objects[id] = service(id, name).evolve(version=self.version)
@@ -212,29 +212,29 @@ acts = st.tuples(
 @settings(deadline=None)
 @given(st.lists(st.lists(acts, max_size=6), max_size=4))
 def test_transactions_agree_with_a_plain_dictionary(transactions: Any) -> None:
-    """Own writes, names and versions, one transaction after another: each sees what those before it committed."""
+    """In a series of transactions, each sees its own writes and the names and versions committed before it."""
     leader = Leader()
-    twin = PlainDict({}, 0)
-    for wanted in transactions:
-        twin = PlainDict(twin.objects, leader.store.index)
+    reference = PlainDict({}, 0)
+    for operations in transactions:
+        reference = PlainDict(reference.objects, leader.store.index)
         tx = begin(leader)
-        for what, id, name, version in wanted:
-            assert _attempt(tx, what, id, name, version) == twin.act(what, id, name, version)
-            assert {o.id: (o.name, o.version) for o in tx.all(Service)} == _summary(twin)
+        for operation, id, name, version in operations:
+            assert _attempt(tx, operation, id, name, version) == reference.act(operation, id, name, version)
+            assert {o.id: (o.name, o.version) for o in tx.all(Service)} == _summary(reference)
             assert tx.by_name(Service, name) == next((o for o in tx.all(Service) if _same(o.name, name)), None)
         if tx.actions:
             leader.store.apply(tx.actions, leader.store.index + 1)
-        assert {o.id: (o.name, o.version) for o in leader.store.services.values()} == _summary(twin)
+        assert {o.id: (o.name, o.version) for o in leader.store.services.values()} == _summary(reference)
         for name in "abc":
             holder = leader.store.by_name(Service, name)
-            assert ([holder.id] if holder else []) == [o.id for o in twin.objects.values() if _same(o.name, name)]
+            assert ([holder.id] if holder else []) == [o.id for o in reference.objects.values() if _same(o.name, name)]
 
 
-def _attempt(tx: Transaction, what: str, id: str, name: str, version: int) -> str:
+def _attempt(tx: Transaction, operation: str, id: str, name: str, version: int) -> str:
     try:
-        if what == "create":
+        if operation == "create":
             tx.create(service(id, name))
-        elif what == "update":
+        elif operation == "update":
             tx.update(service(id, name).evolve(version=version))
         else:
             tx.delete(Service, id)
@@ -243,27 +243,27 @@ def _attempt(tx: Transaction, what: str, id: str, name: str, version: int) -> st
     return "ok"
 
 
-def _same(one: str, other: str) -> bool:
-    return one.lower() == other.lower()
+def _same(first: str, second: str) -> bool:
+    return first.lower() == second.lower()
 
 
-def _summary(twin: PlainDict) -> dict[str, tuple[str, int]]:
-    return {o.id: (o.name, o.version) for o in twin.objects.values()}
+def _summary(reference: PlainDict) -> dict[str, tuple[str, int]]:
+    return {o.id: (o.name, o.version) for o in reference.objects.values()}
 
 
 def test_a_transaction_finds_names_by_an_index(leader: Leader, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A name is not looked for among all that was written before, so thousands in one transaction take no time."""
-    asked = 0
+    """A lookup does not scan the earlier writes, so a transaction with thousands of objects stays fast."""
+    name_reads = 0
 
     def name(self: Service) -> str:
-        nonlocal asked
-        asked += 1
+        nonlocal name_reads
+        name_reads += 1
         return self.spec.name
 
     monkeypatch.setattr(Service, "name", property(name))
     leader.create(*(service(f"s{i}") for i in range(500)))
 
-    assert asked < 10 * 500
+    assert name_reads < 10 * 500
 
 
 def test_a_name_that_was_freed_in_a_transaction_may_be_taken_there(leader: Leader) -> None:

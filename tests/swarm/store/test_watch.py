@@ -19,7 +19,7 @@ SERVICE_CREATES = Specifier(Service, (CREATE,))
 
 
 class Log:
-    """A store with what Raft keeps of its transactions: versions 3, 6, 9 ... as the original's mock has them."""
+    """A store with a Raft log of its transactions. The versions are 3, 6, 9 ..., as in SwarmKit's mock."""
 
     def __init__(self) -> None:
         self.store = MemoryStore()
@@ -28,9 +28,9 @@ class Log:
 
     def commit(self, *actions: tuple[Any, Any]) -> None:
         index = self.store.index + 3
-        made = tuple(Action(kind, obj, 0) for kind, obj in actions)
-        self.entries.append((index, made))
-        self.store.apply(made, index, index)
+        entry_actions = tuple(Action(kind, obj, 0) for kind, obj in actions)
+        self.entries.append((index, entry_actions))
+        self.store.apply(entry_actions, index, index)
 
     def between(self, after: int, last: int) -> Sequence[tuple[int, Sequence[Action]]]:
         if after > last:
@@ -52,12 +52,12 @@ def five() -> Log:
     return log
 
 
-def told(watch: StoreWatch) -> list[str | int | None]:
-    """`id` of each change, and the version of each commit."""
+def take_events(watch: StoreWatch) -> list[str | int | None]:
+    """Take the watch's events, and return the ID for each change and the version for each commit."""
     return [e.new.id if isinstance(e, Change) else e.version for e in watch.take()]
 
 
-def test_a_version_that_is_still_to_come_is_refused(five: Log) -> None:
+def test_a_future_version_is_refused(five: Log) -> None:
     """The store has not reached version 5000 yet (TestWatchFrom)."""
     with pytest.raises(ApiError, match="versions are out of order"):
         five.watch_from(5000, NODE_CREATES)
@@ -65,24 +65,24 @@ def test_a_version_that_is_still_to_come_is_refused(five: Log) -> None:
     assert not five.store.watchers
 
 
-def test_what_lies_behind_a_version_is_seen_first(five: Log) -> None:
+def test_past_changes_are_replayed_before_new_ones(five: Log) -> None:
     """A watch from version 10 first gets nodes 4 and 5 with their commits, then what is new (TestWatchFrom)."""
     watch = five.watch_from(10, NODE_CREATES)
-    assert told(watch) == ["id4", 12, "id5", 15]
+    assert take_events(watch) == ["id4", 12, "id5", 15]
 
     five.commit((CREATE, node("id6")), (CREATE, service("id6")))
 
-    assert told(watch) == ["id6", 18]
+    assert take_events(watch) == ["id6", 18]
 
 
-def test_each_watch_sees_what_it_asked_for(five: Log) -> None:
+def test_each_watch_sees_only_matching_changes(five: Log) -> None:
     """A watch for services from version 13 gets service 5 and its commit, but no nodes (TestWatchFrom)."""
-    assert told(five.watch_from(13, SERVICE_CREATES)) == ["id5", 15]
-    assert told(five.watch_from(15, SERVICE_CREATES)) == []
-    assert told(five.watch_from(13, NODE_CREATES, SERVICE_CREATES)) == ["id5", "id5", 15]
+    assert take_events(five.watch_from(13, SERVICE_CREATES)) == ["id5", 15]
+    assert take_events(five.watch_from(15, SERVICE_CREATES)) == []
+    assert take_events(five.watch_from(13, NODE_CREATES, SERVICE_CREATES)) == ["id5", "id5", 15]
 
 
-def test_a_commit_without_anything_that_matches_is_told_of(five: Log) -> None:
+def test_a_commit_without_matching_changes_is_still_reported(five: Log) -> None:
     """Each transaction sends its commit event, even if none of its changes matches (TestWatchFrom)."""
     watch = five.watch_from(15, NODE_CREATES)
 
@@ -90,19 +90,19 @@ def test_a_commit_without_anything_that_matches_is_told_of(five: Log) -> None:
     five.commit((UPDATE, node("id1")))
     five.commit((REMOVE, node("id1")))
 
-    assert told(watch) == [18, 21, 24]
+    assert take_events(watch) == [18, 21, 24]
 
 
-def test_what_was_compacted_cannot_be_watched(five: Log) -> None:
+def test_a_compacted_version_cannot_be_watched(five: Log) -> None:
     """The log no longer holds the changes since that version."""
     five.compacted = 6
 
     with pytest.raises(ApiError, match="compaction"):
         five.watch_from(5, NODE_CREATES)
-    assert told(five.watch_from(6, NODE_CREATES)) == ["id3", 9, "id4", 12, "id5", 15]
+    assert take_events(five.watch_from(6, NODE_CREATES)) == ["id3", 9, "id4", 12, "id5", 15]
 
 
-def test_the_past_knows_no_old_objects(five: Log) -> None:
+def test_replayed_changes_have_no_old_object(five: Log) -> None:
     """memory.go `changelistBetweenVersions`: events are made of store actions, which have the new object only."""
     five.commit((UPDATE, node("id1").evolve(version=15)))
     past = five.watch_from(15, Specifier(Node))
@@ -118,21 +118,21 @@ def test_the_past_knows_no_old_objects(five: Log) -> None:
     assert isinstance(live.take()[0], Change)
 
 
-def test_a_specifier_may_ask_about_the_object(five: Log) -> None:
-    """api/storeobject.go: checks of events."""
+def test_a_specifier_can_filter_by_a_predicate(five: Log) -> None:
+    """Predicates correspond to the event checks in api/storeobject.go."""
     watch = five.watch_from(0, Specifier(Node, (CREATE,), lambda obj: obj.id in ("id2", "id4")))
 
-    assert [e for e in told(watch) if isinstance(e, str)] == ["id2", "id4"]
+    assert [e for e in take_events(watch) if isinstance(e, str)] == ["id2", "id4"]
 
 
-def test_a_closed_watch_hears_no_more(five: Log) -> None:
+def test_a_closed_watch_receives_no_events(five: Log) -> None:
     watch = five.store.watchers.open([NODE_CREATES])
     five.store.watchers.close(watch)
     five.store.watchers.close(watch)
 
     five.commit((CREATE, node("id6")))
 
-    assert told(watch) == []
+    assert take_events(watch) == []
     assert not five.store.watchers
 
 

@@ -1,4 +1,4 @@
-"""A store with its proposer over a Raft that commits when a test says so."""
+"""A store and its proposer, over a fake Raft that commits when the test calls `commit`."""
 
 from __future__ import annotations
 
@@ -58,13 +58,13 @@ def cluster(id: str, name: str = "") -> Cluster:
 
 
 class Leader:
-    """Proposals wait in `proposed` until `commit`; `told` has what watchers see of each commit."""
+    """A leader whose proposals wait in `proposed` until `commit`. `commits` holds the changes of each commit."""
 
     def __init__(self) -> None:
         self.store = MemoryStore()
         self.now = 0
         self.proposed: list[tuple[Proposal, Callable[[int], None]]] = []
-        self.told: list[list[Change]] = []
+        self.commits: list[list[Change]] = []
         self.proposer = Proposer(self.store, self._propose, lambda: self.now)
         self.proposer.on_leadership_gained()
         self.stepped_down = False
@@ -75,24 +75,24 @@ class Leader:
             raise LeadershipLost
         self.proposed.append((proposal, on_commit))
 
-    def update(self, who: str, change: Callable[[Any], Any]) -> None:
+    def update(self, writer: str, change: Callable[[Any], Any]) -> None:
         """Ask for one transaction; its result or error appears in `results`."""
-        self.proposer.update(who, change, 0, self._keep(who))
+        self.proposer.update(writer, change, 0, self._keep(writer))
 
-    def batch(self, who: str, changes: list[Callable[[Any], Any]]) -> None:
-        self.proposer.batch(who, changes, 0, self._keep(who))
+    def batch(self, writer: str, changes: list[Callable[[Any], Any]]) -> None:
+        self.proposer.batch(writer, changes, 0, self._keep(writer))
 
-    def _keep(self, who: str) -> Callable[[Any, Exception | None, int], None]:
+    def _keep(self, writer: str) -> Callable[[Any, Exception | None, int], None]:
         def done(result: Any, error: Exception | None, cause: int) -> None:
-            assert who not in self.results, f"{who} was answered twice"
-            self.results[who] = error if error is not None else result
+            assert writer not in self.results, f"{writer} was answered twice"
+            self.results[writer] = error if error is not None else result
 
         return done
 
     def commit(self) -> None:
-        """The oldest proposal is committed and applied."""
+        """Commit and apply the oldest proposal."""
         proposal, on_commit = self.proposed.pop(0)
-        self.told.append(self.store.apply(proposal.actions, self.store.index + 1))
+        self.commits.append(self.store.apply(proposal.actions, self.store.index + 1))
         on_commit(0)
 
     def commit_all(self) -> None:

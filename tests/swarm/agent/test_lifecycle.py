@@ -1,4 +1,4 @@
-"""How an agent begins, says what its node is, and gives up (SwarmKit agent/agent.go, node/node.go)."""
+"""How an agent starts, describes its node, and gives up (SwarmKit agent/agent.go, node/node.go)."""
 
 from __future__ import annotations
 
@@ -16,17 +16,17 @@ UNTRUSTED = ApiError("Internal", 'connection error: desc = "transport: x509: cer
 
 
 class Listener(Machine):
-    """In the supervisor's place."""
+    """A fake supervisor that records the messages it receives."""
 
     def __init__(self) -> None:
-        self.told: list[object] = []
+        self.received: list[object] = []
 
     def on_message(self, src: Address, message: object, out: object) -> None:
-        self.told.append(message)
+        self.received.append(message)
 
 
-class Patient:
-    """Gives up when the `limit`-th session is closed."""
+class LimitedTracker:
+    """A session tracker that gives up when the `limit`-th session is closed."""
 
     def __init__(self, limit: int) -> None:
         self.limit = limit
@@ -45,12 +45,12 @@ class Patient:
 
 
 def sessions(world: World) -> list[tuple[int, str, str]]:
-    """(when, session id that was offered, hostname) of each request for one."""
+    """Return (time, offered session ID, hostname) for each session request."""
     return [(at, r.session_id, r.description.hostname) for at, _, r in world.requests(SessionRequest)]
 
 
 # -- the node's description --
-def test_another_hostname_opens_one_session_anew() -> None:
+def test_a_changed_hostname_reopens_the_session_once() -> None:
     """The agent checks its description every 20 s (SwarmKit TestSessionRestartedOnNodeDescriptionChange)."""
     world = World().start()
     world.run(5 * SECOND)
@@ -61,7 +61,7 @@ def test_another_hostname_opens_one_session_anew() -> None:
     assert sessions(world) == [(0, "", "w1"), (20 * SECOND, "s1", "other")]
 
 
-def test_a_description_that_is_as_before_changes_nothing() -> None:
+def test_an_unchanged_description_does_not_reopen_the_session() -> None:
     """The agent does not notice a change that is undone before its next check."""
     world = World().start()
     world.manager.send("agent", DescriptionChanged(NodeDescription("other")))
@@ -72,7 +72,7 @@ def test_a_description_that_is_as_before_changes_nothing() -> None:
     assert len(sessions(world)) == 1
 
 
-def test_the_same_issuer_opens_no_session_and_another_one_does() -> None:
+def test_only_a_new_certificate_issuer_reopens_the_session() -> None:
     """A new issuer of the TLS certificate restarts the session at once."""
     world = World().start()
     world.manager.send("agent", CertificateReplaced("root-1"))
@@ -88,7 +88,7 @@ def test_the_same_issuer_opens_no_session_and_another_one_does() -> None:
     assert [r.description.tls_issuer for _, _, r in world.requests(SessionRequest)] == ["", "root-1", "root-2"]
 
 
-def test_descriptions_are_equal_by_what_they_say() -> None:
+def test_descriptions_are_compared_by_value() -> None:
     """Missing and empty lists are equal; CSI plugins and their topology count (SwarmKit TestNodeDescriptionsEqual)."""
     plain = NodeDescription("w1")
     with_csi = plain.evolve(csi=(NodeCsiInfo("csi", "n1", {"zone": "Z1"}),))
@@ -100,7 +100,7 @@ def test_descriptions_are_equal_by_what_they_say() -> None:
 
 
 # -- starting and stopping --
-def test_an_agent_is_started_once_and_stopped_when_it_runs() -> None:
+def test_an_agent_cannot_be_started_twice() -> None:
     """A second start is an error, and stopping an agent that does not run does nothing (SwarmKit TestAgentStartStop).
 
     SwarmKit's agent returns both errors itself. Here the agent is a machine, which its host starts and stops.
@@ -121,7 +121,7 @@ def test_an_agent_is_started_once_and_stopped_when_it_runs() -> None:
 # -- giving up --
 def test_an_agent_ends_when_its_tracker_gives_up() -> None:
     """The tracker gives up after three failed sessions (SwarmKit TestAgentExitsBasedOnSessionTracker)."""
-    tracker, listener = Patient(3), Listener()
+    tracker, listener = LimitedTracker(3), Listener()
     world = World()
     world.agent.tracker = tracker
     world.on_session = lambda manager, request: REFUSED
@@ -132,12 +132,12 @@ def test_an_agent_ends_when_its_tracker_gives_up() -> None:
 
     assert len(sessions(world)) == 3
     assert tracker.sessions == 0
-    assert listener.told == [AgentFailed(tracker.error)]
+    assert listener.received == [AgentFailed(tracker.error)]
 
 
-def test_a_closed_session_counts_too() -> None:
+def test_the_tracker_may_give_up_after_an_established_session() -> None:
     """The agent asks its tracker after every session, even one that was established (SwarmKit agent.go)."""
-    tracker, listener = Patient(1), Listener()
+    tracker, listener = LimitedTracker(1), Listener()
     tracker.failed = lambda error: None  # type: ignore[method-assign]
     world = World()
     world.agent.tracker = tracker
@@ -148,7 +148,7 @@ def test_a_closed_session_counts_too() -> None:
     world.run(3600 * SECOND)
 
     assert len(sessions(world)) == 1
-    assert listener.told[-1] == AgentFailed(tracker.error)
+    assert listener.received[-1] == AgentFailed(tracker.error)
 
 
 @pytest.mark.parametrize(
@@ -160,7 +160,7 @@ def test_a_closed_session_counts_too() -> None:
         (REFUSED, False),
     ],
 )
-def test_only_a_certificate_that_nobody_trusts_ends_a_new_node(error: ApiError, fatal: bool) -> None:
+def test_only_an_untrusted_certificate_stops_a_new_node(error: ApiError, fatal: bool) -> None:
     """After its first session a node never gives up (SwarmKit node.go, firstSessionErrorTracker)."""
     tracker = FirstSessionTracker()
     assert tracker.closed() is None
