@@ -1,9 +1,9 @@
-"""A leader without a cluster: machines, one store, a virtual clock, and commits that take `commit_latency`.
+"""A fake leader without a cluster: machines, one store, a virtual clock and commits that take `commit_latency`.
 
-What `sim.driver` and `manager.proposer` do for a real run, in one page, for tests of leader-only machines: a
-transaction is run on the store, applied at the next index, and told to every machine as one `Committed`
-message. Machines are served in the order in which they were added; a machine whose main handler waits keeps
-its inbox closed; handlers begun with `out.start` wait beside it.
+It replaces the simulator's driver and the proposer in tests of the machines that run only on the leader. A transaction
+runs on the store, is applied at the next index, and is sent to every machine as one `Committed` message. Machines are
+served in the order in which they were added. A machine takes nothing from its inbox while its main handler waits, but
+handlers started with `out.start` wait concurrently.
 
     manager = FakeManager()
     manager.create(node, service)
@@ -31,29 +31,29 @@ MAX_CHANGES_PER_TRANSACTION = 200  # manager/state/store/memory.go
 
 
 class Promise:
-    """What `on_request` or `on_execute` may return: the answer comes when the test keeps it."""
+    """A deferred result for `on_request` or `on_execute`. The test supplies the value by calling `keep`."""
 
     def __init__(self) -> None:
         self._then: Callable[[Any], None] | None = None
-        self._kept: list[Any] = []
+        self._values: list[Any] = []
 
     def keep(self, value: Any = None) -> None:
         """Resume the handler with `value`, or raise it there if it is an exception."""
         if self._then is None:
-            self._kept.append(value)
+            self._values.append(value)
         else:
             then, self._then = self._then, None
             then(value)
 
     def resume(self, then: Callable[[Any], None]) -> None:
-        if self._kept:
-            then(self._kept.pop())
+        if self._values:
+            then(self._values.pop())
         else:
             self._then = then
 
 
 class FakeOutbox(Outbox):
-    """Effects that do not wait, performed on the fake manager."""
+    """An outbox that performs the non-blocking effects on the fake manager."""
 
     def __init__(self, manager: FakeManager, name: str, machine: Machine, seed: int) -> None:
         self.manager = manager
@@ -64,7 +64,7 @@ class FakeOutbox(Outbox):
         self.inbox: deque[tuple[Any, ...]] = deque()
         self.waiting = False
         self.timers: dict[Any, int] = {}
-        self.rings = 0
+        self.timer_count = 0
 
     @property
     def now(self) -> Micros:  # type: ignore[override]
@@ -80,15 +80,15 @@ class FakeOutbox(Outbox):
         self.manager.answers[call.id] = error
 
     def set_timer(self, name: Any, delay: Micros, awaits: str | None = None) -> None:
-        self.rings += 1
-        self.timers[name] = self.rings
-        self.manager.at(self.now + delay, lambda ring=self.rings: self._ring(name, ring))
+        self.timer_count += 1
+        self.timers[name] = self.timer_count
+        self.manager.at(self.now + delay, lambda timer_id=self.timer_count: self._fire_timer(name, timer_id))
 
     def cancel_timer(self, name: Any) -> None:
         self.timers.pop(name, None)
 
-    def _ring(self, name: Any, ring: int) -> None:
-        if self.timers.get(name) == ring:
+    def _fire_timer(self, name: Any, timer_id: int) -> None:
+        if self.timers.get(name) == timer_id:
             del self.timers[name]
             self.inbox.append(("timer", name))
             self.manager.serve(self)
@@ -102,7 +102,7 @@ class FakeOutbox(Outbox):
 
     def start(self, handler: Any) -> None:
         if handler is not None:
-            self.manager.carry(self, handler, main=False)
+            self.manager.run_handler(self, handler, main=False)
 
     def spawn(self, name: str, machine: Machine, saved: Any = None) -> None:
         self.manager.add_machine(machine, name)
@@ -128,7 +128,7 @@ class FakeOutbox(Outbox):
 
 
 class FakeManager:
-    """Runs machines over one store. `interfere(tx)` is run, once, as a commit of its own before the next proposal."""
+    """Runs machines over one store. If set, `interfere(tx)` runs once, in its own commit, before the next proposal."""
 
     def __init__(self, store: MemoryStore | None = None, seed: int = 0, commit_latency: Micros = 0) -> None:
         self.node = "m1"
@@ -145,9 +145,9 @@ class FakeManager:
         self.interfere: Callable[[Transaction], Any] | None = None
         self.on_request: Callable[[SendRequest], Any] | None = None
         self.on_execute: Callable[[Execute], Any] | None = None
-        self.disturbed = False  # what `out.quiet` denies
-        self.saved: dict[str, dict[Any, Any]] = {}  # by machine: what it wrote to its disk
-        self._agenda: list[tuple[Micros, int, Callable[[], Any]]] = []
+        self.disturbed = False  # while this is true, `out.quiet` returns False
+        self.saved: dict[str, dict[Any, Any]] = {}  # each machine's disk contents
+        self._scheduled: list[tuple[Micros, int, Callable[[], Any]]] = []
         self._count = 0
         self._waiting_for_lock: deque[Callable[[], Any]] = deque()
         self._locked = False
@@ -155,9 +155,9 @@ class FakeManager:
         self._ready: deque[Callable[[], Any]] = deque()
         self._draining = False
 
-    # -- what a test does --
+    # -- methods for tests --
     def add_machine(self, machine: Machine, name: str | None = None, saved: Any = None) -> FakeOutbox:
-        """Start `machine` now, with what its disk holds; by default it is named after its class, in lower case."""
+        """Start `machine` with the disk contents `saved`. The default name is its class name in lower case."""
         name = name or type(machine).__name__.lower()
         out = FakeOutbox(self, name, machine, self.seed)
         self.machines[name] = out
@@ -166,7 +166,7 @@ class FakeManager:
         return out
 
     def stream_of(self, name: str, seed: int) -> Random:
-        """A machine's random stream goes on over restarts of the machine."""
+        """Return the machine's random stream, which continues across restarts of the machine."""
         return self._streams.setdefault(name, Random(f"{seed}/{name}"))
 
     def stop(self, name: str) -> None:
@@ -176,14 +176,14 @@ class FakeManager:
         out.machine.on_stop(out)
 
     def at(self, when: Micros, action: Callable[[], Any]) -> None:
-        """Do `action` at `when`."""
+        """Schedule `action` for the time `when`."""
         self._count += 1
-        heapq.heappush(self._agenda, (when, self._count, action))
+        heapq.heappush(self._scheduled, (when, self._count, action))
 
     def run(self, until: Micros) -> None:
-        """Let virtual time pass until `until` (absolute), included."""
-        while self._agenda and self._agenda[0][0] <= until:
-            self.now, _, action = heapq.heappop(self._agenda)
+        """Advance the virtual clock up to and including the absolute time `until`."""
+        while self._scheduled and self._scheduled[0][0] <= until:
+            self.now, _, action = heapq.heappop(self._scheduled)
             self._soon(action)
         self.now = max(self.now, until)
 
@@ -191,7 +191,7 @@ class FakeManager:
         self.run(self.now + duration)
 
     def commit(self, change: Callable[[Transaction], Any], cause: int = 0) -> Any:
-        """A transaction by somebody else, committed at once (a test with latency keeps clear of other commits)."""
+        """Commit an outside writer's transaction immediately. No other commit may be in progress."""
         assert not self._locked, "a commit is under way"
         tx = Transaction(self.store, self.now, cause)
         result = change(tx)
@@ -212,7 +212,7 @@ class FakeManager:
 
     @property
     def busy(self) -> bool:
-        """Is a commit under way, or does a writer wait for the lock?"""
+        """True if a commit is in progress or a writer is waiting for the lock."""
         return self._locked or bool(self._waiting_for_lock)
 
     def task(self, id: str) -> Task:
@@ -239,15 +239,15 @@ class FakeManager:
         self.serve(out)
 
     def events(self, *kinds: type) -> list[Any]:
-        """What was emitted, of these classes, in order."""
+        """Return the emitted events of these classes, in order."""
         return [r.event for r in self.trace if not kinds or type(r.event) in kinds]
 
-    # -- the machinery --
+    # -- internals --
     def serve(self, out: FakeOutbox) -> None:
-        """Let `out` take what is in its inbox, now or when what runs at present is done."""
+        """Process the inbox of `out`, either now or when the running action has finished."""
         self._soon(lambda: self._serve(out))
 
-    def carry(self, out: FakeOutbox, handler: Any, main: bool) -> None:
+    def run_handler(self, out: FakeOutbox, handler: Any, main: bool) -> None:
         """Run a handler to its end or its next wait."""
         if main:
             out.waiting = True
@@ -283,7 +283,7 @@ class FakeManager:
                 src = rest[1] if len(rest) > 1 else Address(self.node, "store")
                 handler = out.machine.on_message(src, rest[0], out)
             if handler is not None:
-                self.carry(out, handler, main=True)
+                self.run_handler(out, handler, main=True)
 
     def _resume(self, out: FakeOutbox, handler: Any, main: bool, result: Any, cause: int) -> None:
         if not self._alive(out):
@@ -318,7 +318,7 @@ class FakeManager:
             _answer(self.on_execute(effect), resume)
 
     def _propose(self, changes: list[Callable[[Any], Any]], cause: int, done: Callable[[list[Any]], None]) -> None:
-        """One transaction for each 200 changes; writers queue for the store's lock. `done` gets (error, result)s."""
+        """Commit in transactions of up to 200 changes, under the store's lock. Pass (error, result) pairs to `done`."""
         results: list[tuple[Exception | None, Any]] = []
 
         def next_transaction() -> None:
@@ -331,13 +331,13 @@ class FakeManager:
             if self.interfere is not None:
                 change, self.interfere = self.interfere, None
                 self.commit(change)
-            self._locked = True  # while it runs, too: what a change starts must wait for the commit
+            self._locked = True  # lock first: a write that a change triggers must wait for this commit
             tx = Transaction(self.store, self.now, cause)
             while len(results) < len(changes) and len(tx.actions) < MAX_CHANGES_PER_TRANSACTION:
                 results.append(_attempt(changes[len(results)], tx))
             if len(changes) == 1 and results[0][0] is not None:
-                tx.actions.clear()  # a transaction that fails leaves nothing
-            self._take_time(tx, next_transaction)
+                tx.actions.clear()  # a failed transaction writes nothing
+            self._finish_commit(tx, next_transaction)
 
         next_transaction()
 
@@ -347,7 +347,7 @@ class FakeManager:
         else:
             action()
 
-    def _take_time(self, tx: Transaction, then: Callable[[], None]) -> None:
+    def _finish_commit(self, tx: Transaction, then: Callable[[], None]) -> None:
         if tx.actions and self.commit_latency:
             self.at(self.now + self.commit_latency, lambda: self._unlock(tx, then))
         else:
@@ -356,7 +356,7 @@ class FakeManager:
     def _unlock(self, tx: Transaction, then: Callable[[], None]) -> None:
         self._locked = False
         self._apply(tx)
-        self._soon(then)  # not at once: a long batch must not pile up calls
+        self._soon(then)  # deferred, so that a long batch does not deepen the call stack
         self._soon(self._next_writer)
 
     def _next_writer(self) -> None:
@@ -371,7 +371,7 @@ class FakeManager:
         message = Committed(self.store.index, changes)
         for out in self.machines.values():
             if type(out.machine).on_message is Machine.on_message:
-                continue  # it watches nothing
+                continue  # this machine does not handle messages
             out.inbox.append(("message", message))
             self.serve(out)
 

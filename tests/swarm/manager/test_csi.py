@@ -17,34 +17,34 @@ from tests.fake_manager import FakeManager, Promise
 
 PENDING_PUBLISH, PUBLISHED, PENDING_NODE_UNPUBLISH, PENDING_UNPUBLISH = PublishState
 SPEC = VolumeSpec("data", Driver("csi"), VolumeAccessMode())
-MADE = VolumeInfo("csi-data")
+CREATED = VolumeInfo("csi-data")
 
 
 def node(id: str) -> Node:
     return Node(id, NodeSpec(), description=NodeDescription(id, csi=(NodeCsiInfo("csi", f"csi-{id}"),)))
 
 
-def volume(*statuses: tuple[str, PublishState], info: VolumeInfo | None = MADE, **fields: Any) -> Volume:
+def volume(*statuses: tuple[str, PublishState], info: VolumeInfo | None = CREATED, **fields: Any) -> Volume:
     return Volume("v1", SPEC, tuple(VolumePublishStatus(*s) for s in statuses), info, **fields)
 
 
 class World:
-    """A leader with the CSI manager; `asked` is what the driver was asked, and when. It does all but `broken`."""
+    """A leader with the CSI manager and a fake driver, which logs its `commands` and fails those in `broken`."""
 
     def __init__(self, *objects: Any) -> None:
         self.manager = FakeManager()
         self.store = self.manager.store
-        self.asked: list[tuple[int, Any]] = []
+        self.commands: list[tuple[int, Any]] = []
         self.broken: dict[Any, str] = {}  # command, or the driver's id of a node -> error
-        self.on_ask: Callable[[Any], Any] = lambda command: None
+        self.on_command: Callable[[Any], Any] = lambda command: None
         self.manager.on_execute = self._driver
         self.manager.create(*objects)
         self.manager.add_machine(CsiManager("m1", self.store), "csi")
 
     def _driver(self, effect: Any) -> Any:
         command = effect.command
-        self.asked.append((self.manager.now, command))
-        special = self.on_ask(command)
+        self.commands.append((self.manager.now, command))
+        special = self.on_command(command)
         if special is not None:
             return special
         for key in (type(command), getattr(command, "csi_node", None)):
@@ -54,9 +54,9 @@ class World:
             return VolumeInfo(f"csi-{command.volume.name}")
         return {"device": command.csi_node} if isinstance(command, ControllerPublish) else None
 
-    def did(self, kind: type) -> list[int]:
-        """When it was asked that."""
-        return [at for at, command in self.asked if isinstance(command, kind)]
+    def times_of(self, kind: type) -> list[int]:
+        """Return the times at which the driver received a command of this kind."""
+        return [at for at, command in self.commands if isinstance(command, kind)]
 
     @property
     def volume(self) -> Volume:
@@ -67,7 +67,7 @@ class World:
 
 
 # -- the queue --
-def test_what_failed_less_often_comes_first() -> None:
+def test_entries_with_fewer_attempts_are_dequeued_first() -> None:
     """An entry waits longer the more attempts it has had (SwarmKit volumequeue, `should dequeue ready entries`)."""
     queue = VolumeQueue()
     for id, attempt in (("late", 2), ("first", 0), ("second", 0), ("soon", 1)):
@@ -81,7 +81,7 @@ def test_what_failed_less_often_comes_first() -> None:
     assert queue.next_due() is None
 
 
-def test_news_of_a_volume_end_its_wait() -> None:
+def test_enqueuing_a_volume_again_ends_its_backoff() -> None:
     """The queue holds a volume only once; adding it again with attempt 0 makes it due at once."""
     queue = VolumeQueue()
     queue.enqueue("v", 5, now=0)
@@ -92,7 +92,7 @@ def test_news_of_a_volume_end_its_wait() -> None:
     assert queue.next_due() is None
 
 
-def test_retries_come_later_each_time_up_to_ten_minutes() -> None:
+def test_the_retry_delay_doubles_up_to_ten_minutes() -> None:
     """The first attempt has no delay, the second waits 200 ms, and each later one twice as long."""
     dues = []
     for attempt in range(16):
@@ -106,7 +106,7 @@ def test_retries_come_later_each_time_up_to_ten_minutes() -> None:
 
 
 # -- the manager --
-def test_a_new_volume_is_made_by_its_driver() -> None:
+def test_a_new_volume_is_created_by_its_driver() -> None:
     """The driver gets the volume's secrets under its own keys (SwarmKit manager/csi, createVolume)."""
     secret = Secret("s1", SecretSpec("password", data=b"p"))
     world = World(secret)
@@ -114,23 +114,23 @@ def test_a_new_volume_is_made_by_its_driver() -> None:
 
     world.manager.create(Volume("v1", spec))
 
-    ((_, command),) = world.asked
+    ((_, command),) = world.commands
     assert command == MakeVolume("csi", command.volume, (("key", b"p"),))
     assert world.volume.info == VolumeInfo("csi-data")
 
 
-def test_a_driver_that_fails_is_asked_again_later_and_later() -> None:
+def test_a_failing_driver_is_retried_with_backoff() -> None:
     """manager/csi `processVolume`."""
     world = World()
     world.broken[MakeVolume] = "no space"
 
     world.manager.create(volume(info=None))
     world.manager.run_for(SECOND)
-    assert world.did(MakeVolume) == [0, 200_000, 600_000]
+    assert world.times_of(MakeVolume) == [0, 200_000, 600_000]
     world.broken.clear()
     world.manager.run_for(SECOND)
 
-    assert world.did(MakeVolume) == [0, 200_000, 600_000, 1_400_000]
+    assert world.times_of(MakeVolume) == [0, 200_000, 600_000, 1_400_000]
     assert world.volume.info is not None
 
 
@@ -140,24 +140,24 @@ def test_a_volume_is_published_on_the_drivers_node() -> None:
 
     world.manager.write(volume(("n1", PENDING_PUBLISH)))
 
-    assert world.asked[0][1].csi_node == "csi-n1"
+    assert world.commands[0][1].csi_node == "csi-n1"
     assert world.volume.publish_status == (VolumePublishStatus("n1", PUBLISHED, context={"device": "csi-n1"}),)
-    assert len(world.asked) == 1, "once is enough"
+    assert len(world.commands) == 1, "once is enough"
 
 
-def test_a_volume_is_unpublished_once_its_node_let_go_of_it() -> None:
-    """manager/csi: PENDING_NODE_UNPUBLISH is the agent's turn; PENDING_UNPUBLISH, ControllerUnpublish, gone."""
+def test_a_volume_is_unpublished_once_its_node_has_released_it() -> None:
+    """manager/csi: the agent handles PENDING_NODE_UNPUBLISH, and PENDING_UNPUBLISH triggers ControllerUnpublish."""
     world = World(node("n1"), node("n2"), volume(("n1", PENDING_NODE_UNPUBLISH), ("n2", PUBLISHED)))
-    assert not world.asked
+    assert not world.commands
 
     world.manager.write(volume(("n1", PENDING_UNPUBLISH), ("n2", PUBLISHED)))
 
-    assert world.did(ControllerUnpublish) == [0]
+    assert world.times_of(ControllerUnpublish) == [0]
     assert world.states() == {"n2": PUBLISHED}
 
 
-def test_what_goes_well_is_written_whatever_else_fails() -> None:
-    """manager/csi `handleVolume`: it is tried again; the failure's text is written with the success."""
+def test_a_successful_publish_is_written_even_if_another_one_fails() -> None:
+    """manager/csi `handleVolume`: the error message is written along with the success, and the failure is retried."""
     world = World(node("n1"), node("n2"))
     world.broken["csi-n2"] = "too many"
     world.manager.create(volume(("n2", PENDING_PUBLISH), ("n1", PENDING_PUBLISH)))
@@ -183,10 +183,10 @@ def test_a_failure_alone_is_not_written() -> None:
     world.manager.run_for(SECOND)
 
     assert len(world.manager.commits) == 2, "the test's own two"
-    assert world.did(ControllerPublish) == [0, 200_000, 600_000]
+    assert world.times_of(ControllerPublish) == [0, 200_000, 600_000]
 
 
-def test_a_node_that_the_driver_does_not_know_gets_nothing_until_it_does() -> None:
+def test_publishing_waits_until_the_driver_knows_the_node() -> None:
     """manager/csi/plugin.go: the node must have reported the driver's id for it."""
     stranger = Node("n1", NodeSpec(), description=NodeDescription("n1"))
     world = World(stranger, node("n2"))
@@ -201,18 +201,18 @@ def test_a_node_that_the_driver_does_not_know_gets_nothing_until_it_does() -> No
 
 
 def test_a_removed_node_is_forgotten() -> None:
-    """manager/csi `handleNodeRemove`: what was published there cannot be taken away from it any more."""
+    """manager/csi `handleNodeRemove`: a volume published on that node can no longer be unpublished."""
     world = World(node("n1"), volume(("n1", PUBLISHED)))
     world.manager.delete(node("n1"))
 
     world.manager.write(volume(("n1", PENDING_UNPUBLISH)))
     world.manager.run_for(SECOND)
 
-    assert world.did(ControllerUnpublish) == []
+    assert world.times_of(ControllerUnpublish) == []
     assert world.states() == {"n1": PENDING_UNPUBLISH}
 
 
-def test_a_removed_volume_goes_when_its_driver_has_destroyed_it() -> None:
+def test_a_removed_volume_is_deleted_when_its_driver_has_destroyed_it() -> None:
     """manager/csi `deleteVolume`."""
     world = World(volume())
     world.broken[DestroyVolume] = "busy"
@@ -222,36 +222,36 @@ def test_a_removed_volume_goes_when_its_driver_has_destroyed_it() -> None:
     world.broken.clear()
     world.manager.run_for(SECOND)
 
-    assert world.did(DestroyVolume) == [0, 200_000]
+    assert world.times_of(DestroyVolume) == [0, 200_000]
     assert not world.store.volumes
 
 
-def test_a_new_leader_goes_on_with_what_it_finds() -> None:
-    """manager/csi `init`: all volumes are looked at."""
+def test_a_new_leader_resumes_pending_volume_operations() -> None:
+    """manager/csi `init` checks all volumes."""
     world = World(node("n1"), volume(("n1", PENDING_PUBLISH)))
 
     assert world.states() == {"n1": PUBLISHED}
 
 
-def test_one_volume_is_worked_on_at_a_time() -> None:
+def test_volumes_are_processed_one_at_a_time() -> None:
     """manager/csi `processVolumes` is one loop: a slow driver holds up all others."""
     world = World()
     slow = Promise()
-    world.on_ask = lambda command: slow if command.volume.name == "slow" else None
+    world.on_command = lambda command: slow if command.volume.name == "slow" else None
     world.manager.create(Volume("v0", replace(SPEC, name="slow")), volume(info=None))
-    assert len(world.asked) == 1
+    assert len(world.commands) == 1
 
     slow.keep(VolumeInfo("csi-slow"))
 
-    assert [command.volume.name for _, command in world.asked] == ["slow", "data"]
+    assert [command.volume.name for _, command in world.commands] == ["slow", "data"]
     assert world.volume.info is not None
 
 
 def test_a_node_that_is_added_while_the_driver_works_is_lost() -> None:
-    """A quirk of manager/csi `handleVolume`: what is written is what was read, with the driver's answers."""
+    """A quirk of manager/csi `handleVolume`: it writes back the statuses that it read, with the driver's results."""
     world = World(node("n1"), node("n2"))
     slow = Promise()
-    world.on_ask = lambda command: slow
+    world.on_command = lambda command: slow
     world.manager.create(volume(("n1", PENDING_PUBLISH)))
     world.manager.write(volume(("n1", PENDING_PUBLISH), ("n2", PENDING_PUBLISH)))
 

@@ -28,7 +28,7 @@ CLIENT = Address("client", "test")
 
 
 class World:
-    """A manager with the watch API, and what Raft keeps of its commits."""
+    """A manager with the watch API, and a fake Raft log of its commits."""
 
     def __init__(self) -> None:
         self.manager = FakeManager()
@@ -43,7 +43,7 @@ class World:
         return [entry for entry in self.log if after < entry[0] <= last]
 
     def commit(self, change: Any) -> None:
-        """As the Raft member of a leader does: apply, then tell."""
+        """Apply a transaction and then notify the watch API, as the leader's Raft member does."""
         tx = Transaction(self.store, 0)
         change(tx)
         index = self.store.index + 1
@@ -56,7 +56,7 @@ class World:
         return self.manager.answers[id]
 
     def pushed(self) -> list[tuple[list[str], int | None]]:
-        """Of each message the actions with ids, and the version; they are taken."""
+        """Return the actions and the version of each message sent since the last call."""
         messages = [m for _, dst, m in self.manager.sent if dst == CLIENT]
         self.manager.sent.clear()
         return [([f"{e.action} {e.object.id}" for e in m.events], m.version) for m in messages]
@@ -68,12 +68,12 @@ def world() -> World:
 
 
 def test_the_first_message_is_empty(world: World) -> None:
-    """It tells the client that the watch has begun (SwarmKit TestWatch)."""
+    """The empty message signals that the watch has started (SwarmKit TestWatch)."""
     assert world.watch(WatchEntry("node")) == WatchMessage((), None)
     assert world.pushed() == []
 
 
-def test_a_client_hears_of_the_kinds_and_actions_that_it_asked_for(world: World) -> None:
+def test_a_client_receives_only_the_requested_kinds_and_actions(world: World) -> None:
     """Each commit makes one message with its version (SwarmKit TestWatch, TestWatchMultipleActions)."""
     world.watch(WatchEntry("node", ("CREATE", "REMOVE")), WatchEntry("service", ("UPDATE",)))
 
@@ -84,7 +84,7 @@ def test_a_client_hears_of_the_kinds_and_actions_that_it_asked_for(world: World)
     assert world.pushed() == [(["CREATE n1", "CREATE n2"], 1), (["UPDATE s1", "REMOVE n2"], 3)]
 
 
-def test_old_objects_come_if_asked_for(world: World) -> None:
+def test_old_objects_are_included_on_request(world: World) -> None:
     """The old object is the one before the update (SwarmKit TestWatchIncludeOldObject)."""
     world.commit(lambda tx: tx.create(node("n1")))
     world.watch(WatchEntry("node"), include_old_object=True)
@@ -106,7 +106,7 @@ def test_a_client_may_ask_for_single_objects(world: World) -> None:
     assert world.pushed() == [(["CREATE n2"], 1)]
 
 
-def test_a_client_goes_on_where_it_was(world: World) -> None:
+def test_a_client_can_resume_from_a_version(world: World) -> None:
     """An object's version is older than its commit, so that commit is sent again (SwarmKit TestWatchResumeFrom)."""
     for n in (1, 2, 3):
         world.commit(lambda tx, n=n: tx.create(node(f"n{n}")))
@@ -117,15 +117,14 @@ def test_a_client_goes_on_where_it_was(world: World) -> None:
     assert world.pushed() == [(["CREATE n2"], 2), (["CREATE n3"], 3), (["CREATE n4"], 4)]
 
 
-def test_what_cannot_be_watched_is_refused(world: World) -> None:
+def test_invalid_watch_requests_are_refused(world: World) -> None:
     """An unknown kind of object is refused, and so is a version in the future (SwarmKit TestWatchFrom)."""
     assert str(world.watch(WatchEntry("pod")).text) == "unrecognized object kind pod"
     assert world.watch(WatchEntry("node"), resume_from=7).text == "versions are out of order"
     assert not world.store.watchers
 
 
-def test_who_is_gone_is_told_nothing(world: World) -> None:
-    """watchapi: the stream's context ends with its connection, and all do with the manager."""
+def test_a_watch_ends_when_its_client_disconnects_or_the_manager_stops(world: World) -> None:
     world.watch(WatchEntry("node"))
     world.api.on_lost("other", world.manager.machines["watchapi"])
     assert world.store.watchers
@@ -140,10 +139,10 @@ def test_who_is_gone_is_told_nothing(world: World) -> None:
 
 class Client(Machine):
     def __init__(self) -> None:
-        self.heard: list[Any] = []
+        self.received: list[Any] = []
 
     def on_message(self, src: Address, message: Any, out: Any) -> None:
-        self.heard.append(message)
+        self.received.append(message)
 
     def watch(self, cluster: Cluster, manager: str, **fields: Any) -> None:
         driver = cluster.hosts[manager].spawn("watcher", self, {}, 0)
@@ -154,13 +153,13 @@ class Client(Machine):
                 answer = yield out.call(Address(manager, "watchapi"), WatchRequest((entry,), **fields), 10**6)
             except ApiError as error:
                 answer = error.text
-            self.heard.append(answer)
+            self.received.append(answer)
 
         driver.out.now = cluster.env.now
         driver.out.start(go(driver.out))
 
 
-def test_every_manager_tells_of_its_own_store() -> None:
+def test_every_manager_reports_changes_of_its_own_store() -> None:
     """Only the leader's messages have a version, because only the leader wrote the transaction itself."""
     cluster = Cluster(describe(3, 1))
     clients = {name: Client() for name in ("m1", "m2")}
@@ -173,10 +172,10 @@ def test_every_manager_tells_of_its_own_store() -> None:
     run_for(cluster, 1)
 
     for client in clients.values():
-        first, second = client.heard
+        first, second = client.received
         assert first == WatchMessage((), None)
         assert [e.object.name for e in second.events] == ["net"]
-    leader, follower = clients["m1"].heard[1], clients["m2"].heard[1]
+    leader, follower = clients["m1"].received[1], clients["m2"].received[1]
     assert cluster.leader() == "m1"
     assert leader.version is not None
     assert leader.version > leader.events[0].object.version, "an object has the version of before its commit"
@@ -193,8 +192,8 @@ def test_a_follower_replays_its_log() -> None:
 
     late.watch(cluster, "m2", resume_from=before)
     run_for(cluster, 1)
-    assert [[e.object.name for e in m.events] for m in late.heard] == [[], ["net"]]
+    assert [[e.object.name for e in m.events] for m in late.received] == [[], ["net"]]
 
     early.watch(cluster, "m3", resume_from=0)
     run_for(cluster, 1)
-    assert early.heard == ["requested index is unavailable due to compaction"]
+    assert early.received == ["requested index is unavailable due to compaction"]

@@ -1,4 +1,4 @@
-"""Whatever is created, updated and removed: nothing is ever given twice, and nothing is lost."""
+"""Random histories of creations, updates and removals never allocate an address or port twice and never leak one."""
 
 from __future__ import annotations
 
@@ -25,19 +25,19 @@ ports = st.lists(
 )
 networks = st.sampled_from([("small",), ("big",), ("big", "small"), ("big", "gone"), ("vlan", "big"), ()])
 specs = st.tuples(ports, networks, st.sampled_from([VIP, VIP, VIP, DNSRR]), st.sampled_from([True, True, True, False]))
-few, any_task = st.integers(0, 2), st.integers(0, 9)
-services = st.tuples(st.just("service"), few, specs)
-tasks = st.tuples(st.just("task"), few, st.integers(0, 2))
-runs = st.tuples(st.just("run"), any_task, st.sampled_from(["n1", "n2"]))
-ends = st.tuples(st.sampled_from(["end", "end", "untask"]), any_task, st.none())
+service_index, task_index = st.integers(0, 2), st.integers(0, 9)
+services = st.tuples(st.just("service"), service_index, specs)
+tasks = st.tuples(st.just("task"), service_index, st.integers(0, 2))
+runs = st.tuples(st.just("run"), task_index, st.sampled_from(["n1", "n2"]))
+ends = st.tuples(st.sampled_from(["end", "end", "untask"]), task_index, st.none())
 leaders = st.tuples(st.just("leader"), st.none(), st.none())
 rare = st.one_of(
-    st.tuples(st.just("unservice"), few, st.none()),
+    st.tuples(st.just("unservice"), service_index, st.none()),
     st.tuples(st.just("node"), st.sampled_from([1, 2]), st.booleans()),
     st.tuples(st.just("network"), st.sampled_from(["small", "gone"]), st.booleans()),
 )
-#: A service and some of its tasks first, so that a history has something to work on.
-moves = st.tuples(
+#: Each history starts with a service and some of its tasks, so that the later steps have objects to act on.
+histories = st.tuples(
     services,
     tasks,
     st.lists(st.one_of(services, tasks, tasks, runs, ends, ends, leaders, rare), min_size=4, max_size=25),
@@ -45,71 +45,73 @@ moves = st.tuples(
 
 
 def small(name: str) -> Network:
-    """Two subnets with room for five and one."""
+    """Return a network with two subnets, which have five free addresses and one."""
     return Network(name, NetworkSpec(name, ipam=(IpamConfig("10.7.0.0/29"), IpamConfig("10.7.1.0/30"))))
 
 
 @settings(deadline=None, max_examples=120)
-@given(moves)
-def test_no_address_and_no_port_is_given_twice(history: Any) -> None:
-    """The twin is a count of everything that the store says is held, after every step."""
+@given(histories)
+def test_no_address_or_port_is_allocated_twice(history: Any) -> None:
+    """After every step, the allocator is compared with a count of the allocations in the store."""
     world = World(small("small"), network("big"), network("vlan", driver="macvlan"), node("n1"))
     world.start()
-    for n, move in enumerate(history):
-        _do(world, n, *move)
-        assert set(world.doubles()) <= _freed_too_early(world)
-        _books_agree(world)
-    _nothing_is_lost(world)
+    for n, step in enumerate(history):
+        _apply_step(world, n, *step)
+        assert set(world.duplicates()) <= _freed_too_early(world)
+        _check_against_store(world)
+    _check_no_leaks(world)
 
 
-def _do(world: World, n: int, what: str, which: Any, how: Any) -> None:
+def _apply_step(world: World, n: int, action: str, target: Any, argument: Any) -> None:
     store = world.store
-    if what == "service":
-        wanted_ports, wanted_networks, mode, has_endpoint = how
-        wanted = service(f"s{which}", *wanted_ports, networks=wanted_networks, mode=mode, endpoint=has_endpoint)
-        if wanted.id in store.services:
-            world.respec(wanted.id, wanted)
+    if action == "service":
+        port_configs, network_names, mode, has_endpoint = argument
+        new_service = service(f"s{target}", *port_configs, networks=network_names, mode=mode, endpoint=has_endpoint)
+        if new_service.id in store.services:
+            world.set_spec(new_service.id, new_service)
         else:
-            world.create(wanted)
-    elif what == "unservice" and f"s{which}" in store.services:
-        world.delete(store.services[f"s{which}"])
-    elif what == "task" and f"s{which}" in store.services:
-        world.create(*(task(f"t{n}.{i}", store.services[f"s{which}"]) for i in range(how + 1)))
-    elif what in ("run", "end", "untask") and store.tasks:
-        found = list(store.tasks.values())[which % len(store.tasks)]
-        if what == "untask":
-            world.delete(found)
-        elif what == "end":
-            world.to(found.id, S.FAILED)
-        elif found.status.state is S.PENDING:
-            world.to(found.id, S.RUNNING, how)
-    elif what == "node":
-        known = store.nodes.get(f"n{which}")
-        if how and known is None:
-            world.create(node(f"n{which}"))
-        elif known is not None and not how:
-            world.delete(known)
-    elif what == "network":
-        known = store.by_name(Network, which)
-        if how and known is None:
-            made = small(which) if which == "small" else network(which)
-            world.create(made.evolve(id=f"{which}{n}"))  # ids never come back
-        elif known is not None and not how:
-            world.delete(known)
-    elif what == "leader":
+            world.create(new_service)
+    elif action == "unservice" and f"s{target}" in store.services:
+        world.delete(store.services[f"s{target}"])
+    elif action == "task" and f"s{target}" in store.services:
+        world.create(*(task(f"t{n}.{i}", store.services[f"s{target}"]) for i in range(argument + 1)))
+    elif action in ("run", "end", "untask") and store.tasks:
+        target_task = list(store.tasks.values())[target % len(store.tasks)]
+        if action == "untask":
+            world.delete(target_task)
+        elif action == "end":
+            world.set_state(target_task.id, S.FAILED)
+        elif target_task.status.state is S.PENDING:
+            world.set_state(target_task.id, S.RUNNING, argument)
+    elif action == "node":
+        existing = store.nodes.get(f"n{target}")
+        if argument and existing is None:
+            world.create(node(f"n{target}"))
+        elif existing is not None and not argument:
+            world.delete(existing)
+    elif action == "network":
+        existing = store.by_name(Network, target)
+        if argument and existing is None:
+            new_network = small(target) if target == "small" else network(target)
+            world.create(new_network.evolve(id=f"{target}{n}"))  # ids are never reused
+        elif existing is not None and not argument:
+            world.delete(existing)
+    elif action == "leader":
         world.start()
 
 
 def _freed_too_early(world: World) -> set[tuple[str, str]]:
-    """SwarmKit frees what a service without an endpoint spec had before it finds out that there is nothing new for it
-    (`allocateService`), and the store goes on naming it."""
+    """Return the virtual IPs that were freed but are still in the store.
+
+    Without an endpoint spec, SwarmKit frees a service's addresses before it tries for new ones (`allocateService`).
+    """
     waiting = [world.store.services[id] for id in world.allocator.unallocated_services]
     return {vip for s in waiting if s.spec.endpoint is None for vip in world.vips(s.id).items()}
 
 
-def _books_agree(world: World) -> None:
-    """What the allocator has booked for somebody is what the store says, but for what is being given up."""
-    booked = {
+def _check_against_store(world: World) -> None:
+    """Check that the allocator's records match the store, except for addresses that are being released."""
+    reserved = {
         (network_id, address)
         for owner, held in world.allocator.networks._held.items()
         for network_id, address in held.items()
@@ -117,16 +119,16 @@ def _books_agree(world: World) -> None:
     }
     stored = {
         (network_id, address)
-        for (network_id, address), _ in world.everything_given().items()
+        for (network_id, address), _ in world.holder_counts().items()
         if not network_id.startswith("port/") and network_id in world.store.networks
     }
     vips = {vip for s in world.store.services.values() for vip in world.vips(s.id).items()}
-    assert booked <= stored
-    assert {(n, a) for n, a in stored - vips if world.allocator.networks.is_global(n)} <= booked
+    assert reserved <= stored
+    assert {(n, a) for n, a in stored - vips if world.allocator.networks.is_global(n)} <= reserved
 
 
-def _nothing_is_lost(world: World) -> None:
-    """When all is gone, all is free: each pool and each port can be given out in full once more."""
+def _check_no_leaks(world: World) -> None:
+    """Remove all objects and check that every pool and every port is free again."""
     for table in (world.store.tasks, world.store.services, world.store.nodes):
         for obj in list(table.values()):
             world.delete(obj)

@@ -19,33 +19,33 @@ from swarmsim.swarm.manager.allocator.ports import (
 from .world import HOST, S, World, node, port, service, task
 
 
-def stored(wanted: Any, given: Any) -> Service:
-    """A service with this spec and that endpoint; None for what it lacks."""
-    made = service("web", *(wanted or ()), endpoint=wanted is not None)
-    return made.evolve(endpoint=None if given is None else Endpoint(EndpointSpec(), tuple(given)))
+def stored(spec_ports: Any, endpoint_ports: Any) -> Service:
+    """Return a service with these ports in its spec and in its endpoint. None omits the spec or the endpoint."""
+    web = service("web", *(spec_ports or ()), endpoint=spec_ports is not None)
+    return web.evolve(endpoint=None if endpoint_ports is None else Endpoint(EndpointSpec(), tuple(endpoint_ports)))
 
 
-def test_a_published_port_is_kept_and_a_dynamic_one_found() -> None:
-    """From 30000 up, serially."""
+def test_a_fixed_port_is_kept_and_a_dynamic_port_is_allocated() -> None:
+    """Dynamic ports are allocated sequentially from 30000."""
     world = World(service("a", port(8080), port(0, 81)), service("b", port(0))).start()
 
     assert (world.ports("a"), world.ports("b")) == ([8080, 30000], [30001])
 
 
-def test_a_freed_dynamic_port_is_not_given_at_once() -> None:
-    """The next free after the last; round the end it comes again."""
+def test_a_freed_dynamic_port_is_not_reused_immediately() -> None:
+    """The allocator takes the next free port after the last one, and wraps around at the end of the range."""
     allocator = PortAllocator()
-    given = []
+    numbers = []
     for i in range(2_768 + 2):
         ports = allocator.allocate(service(f"s{i}", port(0)))
-        given.append(ports[0].published_port)
+        numbers.append(ports[0].published_port)
         allocator.free(f"s{i}")
 
-    assert given == [*range(30_000, 32_768), 30_000, 30_001]
+    assert numbers == [*range(30_000, 32_768), 30_000, 30_001]
 
 
 def test_dynamic_ports_run_out() -> None:
-    """2768 of them for each protocol, less those that somebody asked for by number."""
+    """Each protocol has 2768 dynamic ports, minus those that were requested by number."""
     allocator = PortAllocator()
     allocator.allocate(service("fixed", port(30_005)))
     many = service("many", *(port(0, 1 + i) for i in range(2_767)))
@@ -58,7 +58,7 @@ def test_dynamic_ports_run_out() -> None:
     assert allocator.allocate(service("more", port(0)))[0].published_port == 30_005
 
 
-def test_a_service_that_wants_one_port_twice_is_not_allocated() -> None:
+def test_a_service_that_publishes_a_port_twice_is_not_allocated() -> None:
     """A service that publishes one port twice gets no ports until its spec is corrected.
 
     Even then its tasks wait for the next retry (SwarmKit TestAllocateServiceConflictingUserDefinedPorts).
@@ -67,7 +67,7 @@ def test_a_service_that_wants_one_port_twice_is_not_allocated() -> None:
     assert world.store.services["web"].endpoint is None
     assert world.state("t1") is S.NEW
 
-    world.respec("web", service("web", port(1234), port(1235, 81)))
+    world.set_spec("web", service("web", port(1234), port(1235, 81)))
 
     assert world.ports("web") == [1234, 1235]
     assert world.state("t1") is S.NEW
@@ -76,7 +76,7 @@ def test_a_service_that_wants_one_port_twice_is_not_allocated() -> None:
     assert world.state("t1") is S.PENDING
 
 
-def test_a_port_passes_on_within_one_transaction() -> None:
+def test_a_port_can_move_to_another_service_within_one_transaction() -> None:
     """A deleted service's port is free in the same transaction (SwarmKit TestDeallocateServiceAllocate)."""
     world = World(service("old", port(1234))).start()
 
@@ -87,7 +87,7 @@ def test_a_port_passes_on_within_one_transaction() -> None:
 
 
 def test_a_conflicting_service_waits_until_the_port_is_free() -> None:
-    """Its tasks stay NEW; see the control API, which looks first but outside of the transaction."""
+    """The tasks stay NEW. The control API also checks for conflicts, but outside of the transaction."""
     late = service("late", port(1234))
     world = World(service("old", port(1234))).start()
     world.create(late, task("t1", late))
@@ -103,19 +103,19 @@ def test_an_update_changes_one_port_and_keeps_the_other() -> None:
     world = World(service("web", port(1234), port(0, 81))).start()
     assert world.ports("web") == [1234, 30000]
 
-    world.respec("web", service("web", port(1234), port(1235, 81)))
+    world.set_spec("web", service("web", port(1234), port(1235, 81)))
 
     assert world.ports("web") == [1234, 1235]
 
 
-def test_ports_are_given_alike_in_every_cluster() -> None:
+def test_port_allocation_is_repeatable() -> None:
     """The same spec gets the same dynamic port (SwarmKit TestServicePortAllocationIsRepeatable)."""
     worlds = [World(service("web", port(1234), port(0, 81))).start() for _ in range(2)]
 
     assert worlds[0].ports("web") == worlds[1].ports("web")
 
 
-def test_what_is_taken_is_refused() -> None:
+def test_a_port_that_is_in_use_is_refused() -> None:
     """Two services cannot have the same published port (SwarmKit TestAllocateServicePorts)."""
     allocator = PortAllocator()
 
@@ -127,20 +127,20 @@ def test_what_is_taken_is_refused() -> None:
 
 
 def named(name: str, published: int, target: int = 80, **kwargs: Any) -> PortConfig:
-    made: PortConfig = port(published, target, name=name, **kwargs)
-    return made
+    config: PortConfig = port(published, target, name=name, **kwargs)
+    return config
 
 
 def test_dynamic_ports_keep_their_numbers() -> None:
     """Dynamic ports keep their numbers in whatever order they are listed (SwarmKit TestReconcilePortConfigs)."""
-    wanted = [named("one", 0), named("two", 0)]
-    given = [named("two", 10_001), named("one", 10_000)]
-    assert [p.published_port for p in reconcile_ports(stored(wanted, given))] == [10_000, 10_001]
+    spec_ports = [named("one", 0), named("two", 0)]
+    endpoint_ports = [named("two", 10_001), named("one", 10_000)]
+    assert [p.published_port for p in reconcile_ports(stored(spec_ports, endpoint_ports))] == [10_000, 10_001]
 
     fixed = [named("one", 0), named("two", 20_000)]
-    assert reconcile_ports(stored(fixed, given)) == [named("two", 20_000), named("one", 10_000)]
-    assert reconcile_ports(stored(wanted, None)) == wanted
-    assert reconcile_ports(stored(wanted, given[:1])) == wanted
+    assert reconcile_ports(stored(fixed, endpoint_ports)) == [named("two", 20_000), named("one", 10_000)]
+    assert reconcile_ports(stored(spec_ports, None)) == spec_ports
+    assert reconcile_ports(stored(spec_ports, endpoint_ports[:1])) == spec_ports
 
 
 ALLOCATED = [
@@ -160,10 +160,10 @@ ALLOCATED = [
 ]
 
 
-@pytest.mark.parametrize(("wanted", "given", "allocated"), ALLOCATED)
-def test_when_ports_are_allocated(wanted: Any, given: Any, allocated: bool) -> None:
+@pytest.mark.parametrize(("spec_ports", "endpoint_ports", "allocated"), ALLOCATED)
+def test_ports_are_allocated_if_they_match_the_spec(spec_ports: Any, endpoint_ports: Any, allocated: bool) -> None:
     """A service is allocated if its endpoint has the spec's ports, in any order (SwarmKit TestIsPortsAllocated)."""
-    assert is_ports_allocated(stored(wanted, given)) is allocated
+    assert is_ports_allocated(stored(spec_ports, endpoint_ports)) is allocated
 
 
 HOST_PORTS = [
@@ -176,24 +176,24 @@ HOST_PORTS = [
 ]
 
 
-@pytest.mark.parametrize(("wanted", "given", "needed"), HOST_PORTS)
-def test_when_host_ports_need_an_update(wanted: Any, given: Any, needed: bool) -> None:
+@pytest.mark.parametrize(("spec_ports", "endpoint_ports", "needed"), HOST_PORTS)
+def test_changed_host_ports_need_an_update(spec_ports: Any, endpoint_ports: Any, needed: bool) -> None:
     """Host ports are updated if their mode or a fixed number changes (SwarmKit TestHostPublishPortsNeedUpdate)."""
-    assert bool(host_publish_ports_need_update(stored(wanted, given))) is needed
+    assert bool(host_publish_ports_need_update(stored(spec_ports, endpoint_ports))) is needed
 
 
-def test_equal_host_ports_are_updated_once() -> None:
-    """The control API lets none pass; the allocator must not write such a service again and again."""
+def test_duplicate_host_ports_are_written_only_once() -> None:
+    """The control API rejects duplicates, but the allocator still must not rewrite such a service forever."""
     twins = (port(80, mode=HOST), port(80, mode=HOST))
     world = World(service("web")).start()
     commits = len(world.manager.commits)
-    world.respec("web", service("web", *twins))
+    world.set_spec("web", service("web", *twins))
 
     assert len(world.manager.commits) == commits + 2
     assert world.ports("web") == [80, 80]
 
 
-def test_host_ports_are_copied_as_they_are() -> None:
+def test_host_ports_are_copied_from_the_spec() -> None:
     """A host port's new number replaces the old one (SwarmKit TestUpdatePortsInHostPublishMode)."""
     updated = update_ports_in_host_publish_mode(
         stored([named("a", 10_000, mode=HOST)], [named("a", 15_000, mode=HOST)])
@@ -202,13 +202,13 @@ def test_host_ports_are_copied_as_they_are() -> None:
     assert [p.published_port for p in updated.ports] == [10_000]
 
 
-def test_host_ports_never_conflict_here() -> None:
-    """The scheduler sees to them; they need no ingress address either."""
+def test_host_ports_never_conflict_in_the_allocator() -> None:
+    """The scheduler handles host ports, and they need no ingress address."""
     world = World(service("a", port(80, mode=HOST)), service("b", port(80, mode=HOST))).start()
     assert (world.ports("a"), world.ports("b")) == ([80], [80])
     assert world.vips("a") == {}
 
-    world.respec("a", service("a", port(81, mode=HOST)))
+    world.set_spec("a", service("a", port(81, mode=HOST)))
     assert world.ports("a") == [81]
 
 

@@ -1,4 +1,4 @@
-"""A new leader's allocator finds everything as its predecessor left it (SwarmKit manager/allocator `doNetworkInit`)."""
+"""A new leader's allocator restores its predecessor's allocations (SwarmKit manager/allocator `doNetworkInit`)."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from swarmsim.api.specs import EndpointSpec
 from .world import DNSRR, HOST, S, World, network, node, port, service, task
 
 
-def given(world: World) -> Any:
-    """All that the store says was given."""
+def allocations(world: World) -> Any:
+    """Return all allocations in the store."""
     return (
         {s.id: s.endpoint for s in world.store.services.values()},
         {t.id: t.networks for t in world.store.tasks.values()},
@@ -21,7 +21,7 @@ def given(world: World) -> Any:
     )
 
 
-def test_nothing_is_written_when_all_is_there() -> None:
+def test_a_restart_writes_nothing_when_everything_is_allocated() -> None:
     """Every kind of service: VIP, DNSRR, ingress, dynamic and host ports, no endpoint spec, local networks."""
     services = [
         service("vip", networks=("net",)),
@@ -36,15 +36,15 @@ def test_nothing_is_written_when_all_is_there() -> None:
     world = World(network("net"), network("vlan", driver="macvlan"), node("w1"), *services).start()
     world.create(*(task(f"t-{s.id}", s) for s in services))
     for s in services:
-        world.to(f"t-{s.id}", S.RUNNING, "w1")
-    before, commits = given(world), len(world.manager.commits)
+        world.set_state(f"t-{s.id}", S.RUNNING, "w1")
+    before, commits = allocations(world), len(world.manager.commits)
 
     world.start()
     world.start()
 
-    assert given(world) == before
+    assert allocations(world) == before
     assert len(world.manager.commits) == commits
-    assert world.doubles() == []
+    assert world.duplicates() == []
 
 
 def test_stored_addresses_without_an_endpoint_spec_stay() -> None:
@@ -64,8 +64,8 @@ def test_stored_addresses_without_an_endpoint_spec_stay() -> None:
     assert [world.addresses(f"t{i}") for i in range(3)] == [{"net": f"10.0.1.{i}/24"} for i in (5, 6, 7)]
 
 
-def test_what_a_task_has_is_booked_before_a_service_gets_any() -> None:
-    """First all that exists, of every kind, then what is missing, of every kind."""
+def test_stored_task_and_node_addresses_are_reserved_before_a_service_gets_one() -> None:
+    """The existing allocations of all kinds are restored first, and only then are the missing ones made."""
     web = service("web", networks=("net",))
     busy = task("t1", web, S.RUNNING, "w1", networks=(NetworkAttachment("net", ("10.0.1.2/24",)),))
     held = node("w1").evolve(attachments=(NetworkAttachment("net", ("10.0.1.3/24",)),))
@@ -78,8 +78,8 @@ def test_what_a_task_has_is_booked_before_a_service_gets_any() -> None:
     assert world.attachments("w1")["net"] == "10.0.1.3/24"
 
 
-def test_a_task_between_two_leaders_is_finished_by_the_second() -> None:
-    """NEW tasks of an allocated service go on to PENDING at the start."""
+def test_a_task_created_between_two_leaders_is_allocated_by_the_second() -> None:
+    """NEW tasks of an allocated service become PENDING when the allocator starts."""
     world = World(network("net"), service("web", port(80), networks=("net",))).start()
     world.manager.stop("allocator")
     world.create(task("t1", world.store.services["web"]))
@@ -92,47 +92,46 @@ def test_a_task_between_two_leaders_is_finished_by_the_second() -> None:
 
 
 @pytest.mark.parametrize("restart", [False, True])
-def test_ports_come_and_go_with_the_ingress_address(restart: bool) -> None:
-    """TestServiceAddRemovePorts: without ports there is no address on ingress, and the number is free again."""
+def test_a_service_has_an_ingress_address_only_while_it_publishes_ports(restart: bool) -> None:
+    """The port number is freed too (SwarmKit TestServiceAddRemovePorts)."""
     world = World(service("web", port(8080))).start()
     assert (world.ports("web"), list(world.vips("web"))) == ([8080], ["ingress"])
 
-    world.respec("web", service("web"))
+    world.set_spec("web", service("web"))
     if restart:
         world.start()
     assert (world.ports("web"), world.vips("web")) == ([], {})
 
     world.create(service("other", port(8080)))
-    world.respec("web", service("web", port(8081)))
+    world.set_spec("web", service("web", port(8081)))
     assert (world.ports("other"), world.ports("web")) == ([8080], [8081])
     assert list(world.vips("web")) == ["ingress"]
 
 
 @pytest.mark.parametrize("restart", [False, True])
-def test_a_service_that_asks_for_what_it_has_by_another_mode(restart: bool) -> None:
-    """From VIP to DNSRR and back: the address goes, and another comes."""
+def test_switching_from_vip_to_dnsrr_and_back_reallocates_the_virtual_ip(restart: bool) -> None:
     world = World(network("net"), service("web", networks=("net",))).start()
     first = world.vips("web")["net"]
 
-    world.respec("web", service("web", networks=("net",), mode=DNSRR))
+    world.set_spec("web", service("web", networks=("net",), mode=DNSRR))
     if restart:
         world.start()
     assert world.vips("web") == {}
-    world.respec("web", service("web", networks=("net",)))
+    world.set_spec("web", service("web", networks=("net",)))
 
     assert world.vips("web")["net"] == (first if restart else "10.0.1.3/24")
 
 
-def test_a_port_that_two_services_have_in_the_store_is_the_firsts() -> None:
-    """A race that the control API could not see: the second waits, until the first lets go of it."""
+def test_a_port_that_is_stored_for_two_services_goes_to_the_first() -> None:
+    """The control API cannot see this race. The second service waits until the first releases the port."""
     claims = [
         service(id, port(8080)).evolve(endpoint=Endpoint(EndpointSpec(ports=(port(8080),)), (port(8080),)))
         for id in ("a", "b")
     ]
     world = World(*claims).start()
-    assert world.why("b") == "requested bit is already allocated"
+    assert world.error("b") == "requested bit is already allocated"
 
     world.delete(world.store.services["a"])
 
-    assert world.why("b") == ""
+    assert world.error("b") == ""
     assert world.ports("b") == [8080]

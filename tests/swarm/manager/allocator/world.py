@@ -1,4 +1,4 @@
-"""A leader's allocator over a fake manager; a fresh one is a new leadership."""
+"""Runs the allocator on a fake manager. Restarting the allocator simulates a change of leader."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def port(published: int = 0, target: int = 80, mode: PublishMode = INGRESS, name
 def service(
     id: str, *ports: PortConfig, networks: tuple[str, ...] = (), mode: ResolutionMode = VIP, endpoint: bool = True
 ) -> Service:
-    """With an endpoint spec, as Docker's client always sends one."""
+    """Return a service that by default has an endpoint spec, because Docker's client always sends one."""
     attachments = tuple(NetworkAttachmentConfig(n) for n in networks)
     template = TaskSpec(ContainerSpec("busybox"), networks=attachments)
     return Service(id, ServiceSpec(id, template, endpoint=EndpointSpec(mode, ports) if endpoint else None))
@@ -63,7 +63,7 @@ class World:
             self.manager.create(*objects)
 
     def start(self) -> World:
-        """Begin the allocator, or another one in its place."""
+        """Start the allocator, replacing the running one if there is one."""
         if "allocator" in self.manager.machines:
             self.manager.stop("allocator")
         self.allocator = Allocator("m1", self.store)
@@ -73,19 +73,19 @@ class World:
     def create(self, *objects: Any) -> None:
         self.manager.create(*objects)
 
-    def respec(self, id: str, wanted: Service) -> None:
-        """The service gets another spec."""
-        self.manager.write(self.store.services[id].evolve(spec=wanted.spec))
+    def set_spec(self, id: str, source: Service) -> None:
+        """Give the service the spec of `source`."""
+        self.manager.write(self.store.services[id].evolve(spec=source.spec))
 
-    def to(self, id: str, state: TaskState, node_id: str | None = None) -> None:
-        known = self.store.tasks[id]
-        node_id = known.node_id if node_id is None else node_id
-        self.manager.write(known.evolve(status=TaskStatus(state), node_id=node_id))
+    def set_state(self, id: str, state: TaskState, node_id: str | None = None) -> None:
+        current = self.store.tasks[id]
+        node_id = current.node_id if node_id is None else node_id
+        self.manager.write(current.evolve(status=TaskStatus(state), node_id=node_id))
 
     def delete(self, *objects: Any) -> None:
         self.manager.delete(*objects)
 
-    # -- what was given --
+    # -- allocations --
     def vips(self, id: str) -> dict[str, str]:
         endpoint = self.store.services[id].endpoint
         return dict(endpoint.virtual_ips) if endpoint else {}
@@ -103,32 +103,32 @@ class World:
     def state(self, id: str) -> TaskState:
         return self.store.tasks[id].status.state
 
-    def why(self, id: str) -> str:
+    def error(self, id: str) -> str:
         return self.allocator.reasons.get(id, "")
 
-    def everything_given(self) -> Counter[tuple[str, str]]:
-        """The slow twin: each address and port that somebody holds by what the store says."""
-        given: Counter[tuple[str, str]] = Counter()
+    def holder_counts(self) -> Counter[tuple[str, str]]:
+        """Count the holders of each address and port, using only the store."""
+        holders: Counter[tuple[str, str]] = Counter()
         for s in self.store.services.values():
             endpoint = s.endpoint or Endpoint(EndpointSpec())
-            given.update(endpoint.virtual_ips)
-            given.update(
+            holders.update(endpoint.virtual_ips)
+            holders.update(
                 (f"port/{p.protocol}", str(p.published_port))
                 for p in endpoint.ports
                 if p.publish_mode is INGRESS and p.published_port
             )
         for t in self.store.tasks.values():
             if t.status.state <= S.RUNNING:
-                given.update((a.network_id, a.addresses[0]) for a in t.networks if a.addresses)
+                holders.update((a.network_id, a.addresses[0]) for a in t.networks if a.addresses)
         for n in self.store.nodes.values():
-            given.update((a.network_id, a.addresses[0]) for a in n.attachments if a.addresses)
-        return given
+            holders.update((a.network_id, a.addresses[0]) for a in n.attachments if a.addresses)
+        return holders
 
-    def doubles(self) -> list[tuple[str, str]]:
+    def duplicates(self) -> list[tuple[str, str]]:
         gateways = {(n.id, n.gateway) for n in self.store.networks.values() if n.gateway}
-        given = self.everything_given()
-        shared = [what for what, count in given.items() if count > 1]
-        return shared + [what for what in given if (what[0], what[1].partition("/")[0]) in gateways]
+        holders = self.holder_counts()
+        shared = [key for key, count in holders.items() if count > 1]
+        return shared + [key for key in holders if (key[0], key[1].partition("/")[0]) in gateways]
 
 
 def node(id: str) -> Node:

@@ -1,4 +1,4 @@
-"""The resource API: a node's own container on a network of the swarm (SwarmKit manager/resourceapi)."""
+"""The resource API attaches a node's standalone container to a swarm network (SwarmKit manager/resourceapi)."""
 
 from __future__ import annotations
 
@@ -13,19 +13,19 @@ from .world import World
 
 @pytest.fixture
 def world() -> World:
-    made = World()
-    made.ask(CreateNetwork(NetworkSpec("open", attachable=True)))
-    made.ask(CreateNetwork(NetworkSpec("closed")))
-    return made
+    world = World()
+    world.send(CreateNetwork(NetworkSpec("open", attachable=True)))
+    world.send(CreateNetwork(NetworkSpec("closed")))
+    return world
 
 
 def attached(world: World, network: str = "open") -> Task:
-    id = world.ask(AttachNetwork("w1", "c1", network))
+    id = world.send(AttachNetwork("w1", "c1", network))
     return world.store.tasks[id]
 
 
-def test_an_attachment_is_a_task_of_the_node_that_asked(world: World) -> None:
-    """An attachment is a task without a service, on the node that asked; its network is given by name or id."""
+def test_an_attachment_is_a_task_on_the_requesting_node(world: World) -> None:
+    """The task has no service, and the request names the network by name or id."""
     task = attached(world)
     network = world.store.networks[task.spec.networks[0].target]
 
@@ -43,8 +43,8 @@ def test_only_attachable_networks_take_attachments(world: World) -> None:
     assert world.refused(AttachNetwork("w1", "c1", "closed")) == refusal
 
 
-def test_an_attachment_is_taken_away_by_its_own_node(world: World) -> None:
-    """DetachNetwork deletes the task; no other node may ask for it."""
+def test_only_the_owning_node_can_detach_an_attachment(world: World) -> None:
+    """DetachNetwork deletes the task."""
     id = attached(world).id
     assert world.refused(DetachNetwork("w2", id)) == (
         "PermissionDenied",
@@ -52,7 +52,7 @@ def test_an_attachment_is_taken_away_by_its_own_node(world: World) -> None:
     )
     assert world.refused(DetachNetwork("w1", "")) == ("InvalidArgument", "invalid argument")
 
-    world.ask(DetachNetwork("w1", id))
+    world.send(DetachNetwork("w1", id))
 
     assert not world.store.tasks
     assert world.refused(DetachNetwork("w1", id)) == ("NotFound", f"attachment {id} not found")

@@ -33,15 +33,15 @@ def world() -> World:
 
 
 def names(world: World, kind: str = "service", **filters: Any) -> list[str]:
-    return sorted(obj.name for obj in world.ask(ListObjects(kind, **filters)))
+    return sorted(obj.name for obj in world.send(ListObjects(kind, **filters)))
 
 
 def ids(world: World, kind: str, **filters: Any) -> list[str]:
-    return [obj.id for obj in world.ask(ListObjects(kind, **filters))]
+    return [obj.id for obj in world.send(ListObjects(kind, **filters))]
 
 
-def test_all_labels_that_are_asked_for_are_needed(world: World) -> None:
-    """common.go `filterMatchLabels`: an empty value stands for any."""
+def test_a_label_filter_requires_all_of_its_labels(world: World) -> None:
+    """common.go `filterMatchLabels`: an empty value matches any value."""
     assert names(world) == ["cron", "db", "web"]
     assert names(world, labels=(("tier", ""),)) == ["db", "web"]
     assert names(world, labels=(("tier", "back"),)) == ["db"]
@@ -50,7 +50,7 @@ def test_all_labels_that_are_asked_for_are_needed(world: World) -> None:
     assert names(world, names=("web", "db"), labels=(("tier", "front"),)) == ["web"]
 
 
-def test_nodes_are_told_by_role_membership_and_both_kinds_of_labels() -> None:
+def test_nodes_are_filtered_by_role_membership_and_both_kinds_of_labels() -> None:
     """node.go `ListNodes`."""
     engine = NodeDescription("w1", engine_labels={"disk": "ssd"})
     pending = NodeSpec({"zone": "a"}, membership=Membership.PENDING)
@@ -68,7 +68,7 @@ def test_nodes_are_told_by_role_membership_and_both_kinds_of_labels() -> None:
     assert ids(world, "node", roles=(NodeRole.WORKER,), names=("m1",)) == []
 
 
-def test_tasks_are_told_by_service_node_and_desired_state() -> None:
+def test_tasks_are_filtered_by_service_node_and_desired_state() -> None:
     """task.go `ListTasks`."""
     world = World(
         task("a", S.RUNNING, "w1", "web", service_labels={"tier": "front"}),
@@ -82,24 +82,24 @@ def test_tasks_are_told_by_service_node_and_desired_state() -> None:
     assert ids(world, "task", labels=(("tier", ""),)) == ["a"]
 
 
-def test_single_objects_are_shown_without_what_is_secret(world: World) -> None:
-    network = world.ask(CreateNetwork(NetworkSpec("net")))
-    secret = world.ask(CreateSecret(SecretSpec("s", data=b"1")))
-    config = world.ask(CreateConfig(ConfigSpec("c", data=b"1")))
+def test_single_objects_are_returned_without_their_secret_data(world: World) -> None:
+    network = world.send(CreateNetwork(NetworkSpec("net")))
+    secret = world.send(CreateSecret(SecretSpec("s", data=b"1")))
+    config = world.send(CreateConfig(ConfigSpec("c", data=b"1")))
     world.manager.write(world.store.clusters["c"].evolve(unlock_key="key"))
 
-    assert world.ask(GetNetwork("net")) == world.ask(GetNetwork(network.id)) == network
-    assert (world.ask(GetSecret(secret.id)).name, world.ask(GetSecret("s")).spec.data) == ("s", b"")
-    assert world.ask(GetConfig(config.id)).spec.data == b"1"
-    assert (world.ask(GetCluster()).id, world.ask(GetCluster("c")).unlock_key) == ("c", "")
+    assert world.send(GetNetwork("net")) == world.send(GetNetwork(network.id)) == network
+    assert (world.send(GetSecret(secret.id)).name, world.send(GetSecret("s")).spec.data) == ("s", b"")
+    assert world.send(GetConfig(config.id)).spec.data == b"1"
+    assert (world.send(GetCluster()).id, world.send(GetCluster("c")).unlock_key) == ("c", "")
 
 
 @pytest.mark.parametrize(
-    ("request_type", "word"),
+    ("request_type", "kind"),
     [(GetNetwork, "network"), (GetSecret, "secret"), (GetConfig, "config"), (GetCluster, "cluster")],
 )
-def test_what_is_not_there_is_not_found(world: World, request_type: Any, word: str) -> None:
-    assert world.refused(request_type("nobody")) == ("NotFound", f"{word} nobody not found")
+def test_a_missing_object_is_reported_as_not_found(world: World, request_type: Any, kind: str) -> None:
+    assert world.refused(request_type("nobody")) == ("NotFound", f"{kind} nobody not found")
     assert world.refused(request_type("")) == ("InvalidArgument", "invalid argument")
 
 

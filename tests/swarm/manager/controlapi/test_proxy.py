@@ -1,4 +1,4 @@
-"""A follower's way to the leader (SwarmKit protobuf/plugin/raftproxy, manager/state/raft/raft.go `LeaderConn`)."""
+"""Forwarding calls to the leader (SwarmKit protobuf/plugin/raftproxy, manager/state/raft/raft.go `LeaderConn`)."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ RESET = ApiError("Unavailable", "connection error: reset by m2")
 
 
 class Raft:
-    """What this manager knows of the leader."""
+    """A fake of this manager's view of the leader."""
 
     def __init__(self, leader: str = "m2", ticks_without_leader: int = 0) -> None:
         self.leader = leader
@@ -42,7 +42,7 @@ class Raft:
 
 
 class World:
-    """m1's proxy; other managers answer with what the test has put into `answers`, in turn."""
+    """The proxy of m1. The other managers respond with the items of `answers`, in order."""
 
     def __init__(self, raft: Raft, *answers: Any) -> None:
         self.raft = raft
@@ -50,15 +50,15 @@ class World:
         self.proxy = Proxy("m1", raft)
         self.manager.add_machine(self.proxy, "api")
         self.answers = list(answers)
-        self.asked: list[tuple[int, str, Any]] = []
+        self.requests: list[tuple[int, str, Any]] = []
         self.manager.on_request = self._answer
 
     def _answer(self, effect: SendRequest) -> Any:
-        self.asked.append((self.manager.now, str(effect.dst), effect.request))
+        self.requests.append((self.manager.now, str(effect.dst), effect.request))
         return self.answers.pop(0)
 
     def call(self, service: str, request: Any, seconds: float = 20) -> int:
-        """An agent or a client of w1 asks m1's `service`."""
+        """Send a request from w1 to m1's `service`, and return the id of the call."""
         self.manager._calls += 1
         out = self.manager.machines["api"]
         deadline = self.manager.now + int(seconds * SECOND)
@@ -73,18 +73,18 @@ class World:
 
 @pytest.mark.parametrize("way", ["control -> controlapi", "dispatcher -> dispatcher", "ca -> ca"])
 def test_a_request_goes_to_the_leader_and_the_answer_comes_back(way: str) -> None:
-    """With the identity of who asked."""
+    """The forwarded request carries the identity of the caller."""
     service, _, machine = way.split()
     world = World(Raft(), "answer")
 
     id = world.call(service, GetNode("w1"))
 
     assert world.answered(id) == "answer"
-    assert world.asked == [(0, f"m2/{machine}", Forwarded(GetNode("w1"), "w1"))]
+    assert world.requests == [(0, f"m2/{machine}", Forwarded(GetNode("w1"), "w1"))]
 
 
-def test_there_is_one_hop_at_most() -> None:
-    """Two managers that think differently of the leader."""
+def test_a_request_is_forwarded_at_most_once() -> None:
+    """This happens when two managers disagree about who the leader is."""
     world = World(Raft("m3"))
 
     id = world.call("dispatcher", Forwarded(GetNode("w1"), "w1"))
@@ -93,8 +93,8 @@ def test_there_is_one_hop_at_most() -> None:
     assert world.manager.answers[id].code == "ResourceExhausted"
 
 
-def test_a_leader_whose_dispatcher_has_not_begun_says_so() -> None:
-    """Aborted `dispatcher is stopped`, asked by an agent or through another manager."""
+def test_a_leader_refuses_calls_until_its_dispatcher_has_started() -> None:
+    """Direct and forwarded calls both get Aborted `dispatcher is stopped`."""
     world = World(Raft("m1"))
 
     for request in (HeartbeatRequest("w1", "s"), Forwarded(HeartbeatRequest("w1", "s"), "w1")):
@@ -104,7 +104,7 @@ def test_a_leader_whose_dispatcher_has_not_begun_says_so() -> None:
 
 
 def test_a_call_waits_for_a_leader() -> None:
-    """A look each second."""
+    """The proxy checks for a leader once per second."""
     world = World(Raft(""), "answer")
     id = world.call("control", GetNode("w1"))
     world.manager.run_for(2 * SECOND + 1)
@@ -114,11 +114,11 @@ def test_a_call_waits_for_a_leader() -> None:
     world.manager.run_for(SECOND)
 
     assert world.answered(id) == "answer"
-    assert world.asked[0][:2] == (3 * SECOND, "m3/controlapi")
+    assert world.requests[0][:2] == (3 * SECOND, "m3/controlapi")
 
 
-def test_a_call_gives_up_with_its_caller() -> None:
-    """An agent's session after 5 s, an operator's command after 20 s."""
+def test_a_call_fails_at_its_callers_deadline() -> None:
+    """The deadline is 5 s for an agent's session and 20 s for an operator's command."""
     world = World(Raft(""))
     id = world.call("dispatcher", SessionRequest("w1", None, ""), seconds=5)
     world.manager.run_for(5 * SECOND - 1)
@@ -129,8 +129,8 @@ def test_a_call_gives_up_with_its_caller() -> None:
     assert world.answered(id) == "context deadline exceeded"
 
 
-def test_without_a_leader_for_more_than_ten_ticks_the_refusal_is_immediate() -> None:
-    """`lostQuorumTimeout`; also for those who wait already."""
+def test_calls_are_refused_immediately_after_ten_ticks_without_a_leader() -> None:
+    """`lostQuorumTimeout` also applies to calls that are already waiting."""
     world = World(Raft("", ticks_without_leader=10))
     early = world.call("control", GetNode("w1"))
     assert world.answered(early) == "nothing yet"
@@ -144,23 +144,23 @@ def test_without_a_leader_for_more_than_ten_ticks_the_refusal_is_immediate() -> 
     assert world.manager.answers[early].code == "Unknown"
 
 
-def test_a_call_that_a_broken_connection_ended_is_tried_once_more() -> None:
-    """Every 500 ms until a leader serves, then exactly once."""
+def test_a_call_is_retried_once_after_a_broken_connection() -> None:
+    """The proxy probes every 500 ms until a leader responds, and then retries the call exactly once."""
     world = World(Raft(), RESET, ApiError("Unavailable", "connection error: refused"), True, "answer")
     id = world.call("control", GetNode("w1"))
     world.manager.run_for(SECOND)
 
     assert world.answered(id) == "answer"
-    assert [(at, dst) for at, dst, _ in world.asked] == [
+    assert [(at, dst) for at, dst, _ in world.requests] == [
         (0, "m2/controlapi"),
         (SECOND // 2, "m2/raft"),
         (SECOND, "m2/raft"),
         (SECOND, "m2/controlapi"),
     ]
-    assert world.asked[1][2] == KeepAlive()
+    assert world.requests[1][2] == KeepAlive()
 
 
-def test_a_second_broken_connection_goes_to_the_client() -> None:
+def test_a_second_broken_connection_is_reported_to_the_client() -> None:
     world = World(Raft(), RESET, True, RESET)
     id = world.call("control", GetNode("w1"))
     world.manager.run_for(5 * SECOND)
@@ -168,21 +168,21 @@ def test_a_second_broken_connection_goes_to_the_client() -> None:
     assert world.answered(id) == RESET.text
 
 
-def test_any_other_error_goes_to_the_client() -> None:
+def test_any_other_error_is_reported_to_the_client() -> None:
     world = World(Raft(), ApiError("NotFound", "node w1 not found"))
 
     assert world.answered(world.call("control", GetNode("w1"))) == "node w1 not found"
 
 
 @pytest.mark.parametrize("request_", [SessionRequest("w1", None, ""), AssignmentsRequest("w1", "s")])
-def test_streams_are_not_tried_again(request_: Any) -> None:
+def test_streams_are_not_retried(request_: Any) -> None:
     """An error ends the client's stream."""
     world = World(Raft(), RESET)
 
     assert world.answered(world.call("dispatcher", request_)) == RESET.text
 
 
-def test_what_the_dispatcher_pushes_is_passed_down() -> None:
+def test_dispatcher_messages_are_relayed_to_the_agent() -> None:
     world = World(Raft())
     message = SessionMessage("s", None, (), (), "")
 
@@ -191,8 +191,8 @@ def test_what_the_dispatcher_pushes_is_passed_down() -> None:
     assert world.manager.sent == [(Address("m1", "api"), Address("w1", "agent"), message)]
 
 
-def test_the_death_of_the_leader_ends_the_sessions_that_went_there() -> None:
-    """And only these; a session that has moved to another leader is left alone."""
+def test_losing_the_leader_ends_the_sessions_that_were_forwarded_to_it() -> None:
+    """Losing another manager ends no session."""
     world = World(Raft(), "session", "session")
     world.call("dispatcher", SessionRequest("w1", None, ""))
     out = world.manager.machines["api"]
@@ -206,7 +206,7 @@ def test_the_death_of_the_leader_ends_the_sessions_that_went_there() -> None:
     assert world.manager.sent == [(Address("m1", "api"), Address("w1", "agent"), ended)]
 
 
-def test_sessions_of_a_cluster_that_is_handed_over_are_known() -> None:
+def test_the_proxy_adopts_the_sessions_of_a_preformed_cluster() -> None:
     world = World(Raft())
     world.proxy.adopt_sessions({"w1": ("s1", "m1"), "w2": ("s2", "m2"), "m1": ("s3", "m1")}, "m2")
 
@@ -215,7 +215,7 @@ def test_sessions_of_a_cluster_that_is_handed_over_are_known() -> None:
     assert [str(dst) for _, dst, _ in world.manager.sent] == ["w1/agent", "m1/agent"]
 
 
-def test_a_proxy_says_that_it_listens() -> None:
+def test_the_proxy_answers_keep_alive_calls() -> None:
     """The leader dials back to a manager that wants to join."""
     world = World(Raft(""))
 

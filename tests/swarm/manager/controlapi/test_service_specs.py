@@ -1,4 +1,4 @@
-"""What a service's spec may say (SwarmKit manager/controlapi/service.go, common.go), text by text."""
+"""Validation of service specs, with the exact error messages (SwarmKit manager/controlapi/service.go, common.go)."""
 
 from __future__ import annotations
 
@@ -36,18 +36,18 @@ from swarmsim.swarm.manager.validation import check_name, check_service_spec
 from .world import HOST, INGRESS, SECOND, World, container, port, publishing, spec
 
 
-def refusal(wanted: Any) -> str:
-    """The text; every one of these is InvalidArgument."""
+def refusal(service_spec: Any) -> str:
+    """Return the message of the InvalidArgument error, or "" if the spec is valid."""
     try:
-        check_service_spec(wanted)
+        check_service_spec(service_spec)
     except ApiError as error:
         assert error.code == "InvalidArgument"
         return error.text
     return ""
 
 
-def resources(**wanted: int) -> TaskSpec:
-    limits = ResourceRequirements(limits=Resources(**wanted))
+def resources(**amounts: int) -> TaskSpec:
+    limits = ResourceRequirements(limits=Resources(**amounts))
     return TaskSpec(ContainerSpec("busybox"), resources=limits)
 
 
@@ -56,13 +56,13 @@ BAD_NAMES = ["_nam", ".nam", "-nam", "nam-", "n/me", "n&me", "////", "name\n", "
 
 
 @pytest.mark.parametrize("name", GOOD_NAMES)
-def test_good_names(name: str) -> None:
+def test_valid_names_are_accepted(name: str) -> None:
     """Letters, digits, `-` and `_` are allowed inside of a name (SwarmKit TestValidateAnnotations)."""
     assert refusal(spec(name)) == ""
 
 
 @pytest.mark.parametrize("name", BAD_NAMES)
-def test_bad_names(name: str) -> None:
+def test_invalid_names_are_refused(name: str) -> None:
     """A name must be valid as one component of a DNS name (SwarmKit TestValidateAnnotations)."""
     assert refusal(spec(name)) == "name must be valid as a DNS name component"
 
@@ -73,8 +73,8 @@ def test_a_name_is_needed_and_has_at_most_63_characters() -> None:
     assert refusal(spec("a" * 64)) == "name must be 63 characters or fewer"
 
 
-def test_a_long_bad_name_is_refused_in_no_time() -> None:
-    """The original's expression would try every way to split it."""
+def test_a_long_invalid_name_is_refused_quickly() -> None:
+    """SwarmKit's regular expression would backtrack through every way to split the name."""
     with pytest.raises(ApiError):
         check_name("a" * 5_000 + "!")
 
@@ -84,7 +84,7 @@ def test_a_spec_is_needed() -> None:
     assert refusal(None) == "invalid argument"
 
 
-def test_resources_are_nothing_or_enough() -> None:
+def test_resources_must_be_zero_or_at_least_the_minimum() -> None:
     """Limits and reservations have the same minimum: 4 MiB and 0.001 CPUs (SwarmKit TestValidateResources)."""
     assert refusal(spec(task=resources(memory_bytes=1))) == "invalid memory value 1: Must be at least 4MiB"
     assert refusal(spec(task=resources(nano_cpus=42))) == "invalid cpu value 4.2e-08: Must be at least 0.001"
@@ -112,12 +112,12 @@ IMAGES = {
 
 
 @pytest.mark.parametrize(("image", "text"), IMAGES.items())
-def test_the_image_is_a_reference(image: str, text: str) -> None:
+def test_the_image_must_be_a_valid_reference(image: str, text: str) -> None:
     """A missing or malformed image name is refused (SwarmKit TestValidateContainerSpec)."""
     assert refusal(spec(task=container(image=image))) == text
 
 
-def test_mount_targets_differ() -> None:
+def test_duplicate_mount_targets_are_refused() -> None:
     """Two mounts cannot have the same path in the container."""
     mounts = (Mount("bind", "/data", "/a"), Mount("volume", "/data", "b"))
 
@@ -133,15 +133,14 @@ HEALTH = {
 
 
 @pytest.mark.parametrize(("field", "text"), HEALTH.items())
-def test_health_checks_take_their_time(field: str, text: str) -> None:
+def test_health_check_durations_below_one_millisecond_are_refused(field: str, text: str) -> None:
     """Each duration of a health check is 0 or at least 1 ms."""
     for value, expected in ((-1, text), (999, text), (0, ""), (1_000, "")):
         health = HealthConfig(("CMD", "true"), **{field: value})  # type: ignore[arg-type]
         assert refusal(spec(task=container(healthcheck=health))) == expected
 
 
-def test_health_checks_are_not_retried_a_negative_number_of_times() -> None:
-    """The number of retries is 0 or more."""
+def test_negative_health_check_retries_are_refused() -> None:
     text = "ContainerSpec: Retries in HealthConfig cannot be negative"
     assert refusal(spec(task=container(healthcheck=HealthConfig(retries=-1)))) == text
 
@@ -160,14 +159,14 @@ TEMPLATES = {
 
 
 @pytest.mark.parametrize(("text", "problem"), TEMPLATES.items())
-def test_templates_name_what_there_is(text: str, problem: str) -> None:
+def test_templates_with_errors_or_unknown_fields_are_refused(text: str, problem: str) -> None:
     """Templates for the hostname, the environment and mounts can only use fields that exist."""
-    for what, task in (
+    for field, task in (
         ("hostname", container(hostname=text)),
         ("env", container(env=("PLAIN=1", f"NAME={text}"))),
         ("mounts", container(mounts=(Mount("volume", "/data", text),))),
     ):
-        expected = f"expanding {what} failed: template: expansion:{problem}" if problem else ""
+        expected = f"expanding {field} failed: template: expansion:{problem}" if problem else ""
         assert refusal(spec(task=task)) == expected
 
 
@@ -175,14 +174,14 @@ def policy(**fields: Any) -> str:
     return refusal(spec(task=TaskSpec(ContainerSpec("busybox"), restart=RestartPolicy(**fields))))
 
 
-def test_restart_policies() -> None:
+def test_negative_restart_durations_are_refused() -> None:
     """The delay and the window of a restart policy cannot be negative (SwarmKit TestValidateRestartPolicy)."""
     assert policy(delay=-1 * SECOND) == "TaskSpec: restart-delay cannot be negative"
     assert policy(window=-4 * SECOND) == "TaskSpec: restart-window cannot be negative"
     assert policy(delay=10 * SECOND, window=SECOND) == ""
 
 
-def test_update_configs() -> None:
+def test_invalid_update_configs_are_refused() -> None:
     """Negative times and ratios outside of 0 to 1 are refused, but not for a rollback (SwarmKit TestValidateUpdate)."""
     ratio = "TaskSpec: update-maxfailureratio cannot be less than 0 or bigger than 1"
     delay, monitor = "TaskSpec: update-delay cannot be negative", "TaskSpec: update-monitor cannot be negative"
@@ -207,8 +206,7 @@ def test_constraints_must_parse() -> None:
     assert (refused.value.code, refused.value.text) == ("Unknown", "constraint expected one operator from ==, !=")
 
 
-def test_modes() -> None:
-    """The numbers of replicas and of jobs; jobs are not updated."""
+def test_negative_replica_counts_and_job_update_configs_are_refused() -> None:
     assert refusal(spec(mode=Replicated(-1))) == "Number of replicas must be non-negative"
     assert refusal(spec(mode=ReplicatedJob(-1, 1))) == "Maximum concurrent jobs must not be negative"
     assert refusal(spec(mode=ReplicatedJob(1, -1))) == "Total completed jobs must not be negative"
@@ -218,7 +216,7 @@ def test_modes() -> None:
     assert refusal(spec(mode=Replicated(0))) == refusal(spec(mode=Global())) == ""
 
 
-def test_ports_of_one_service_differ() -> None:
+def test_duplicate_published_ports_are_refused() -> None:
     """A service can publish a port once for each protocol, whatever the mode; unpublished ports never conflict."""
     twice = "EndpointSpec: duplicate published ports provided"
     assert refusal(publishing("a", port(9000), port(9000, target=81))) == twice
@@ -227,7 +225,7 @@ def test_ports_of_one_service_differ() -> None:
     assert refusal(publishing("a", port(0), port(0))) == ""
 
 
-def test_round_robin_by_dns_publishes_nothing_through_ingress() -> None:
+def test_a_dnsrr_service_cannot_publish_ingress_ports() -> None:
     text = "EndpointSpec: port published with ingress mode can't be used with dnsrr mode"
     ingress = spec(endpoint=EndpointSpec(ResolutionMode.DNSRR, (port(0, INGRESS),)))
     host = spec(endpoint=EndpointSpec(ResolutionMode.DNSRR, (port(80, HOST),)))
@@ -235,17 +233,17 @@ def test_round_robin_by_dns_publishes_nothing_through_ingress() -> None:
     assert (refusal(ingress), refusal(host)) == (text, "")
 
 
-@pytest.mark.parametrize("word", ["secret", "config"])
-def test_references_to_files_are_well_formed(word: str) -> None:
+@pytest.mark.parametrize("kind", ["secret", "config"])
+def test_malformed_secret_and_config_references_are_refused(kind: str) -> None:
     """Each secret or config has a name and its own target (SwarmKit TestSecretValidation, TestConfigValidation)."""
 
     def references(*pairs: tuple[str, str]) -> str:
         files = tuple(FileReference(name, target) for name, target in pairs)
-        return refusal(spec(task=container(**{f"{word}s": files})))
+        return refusal(spec(task=container(**{f"{kind}s": files})))
 
-    assert references(("", "file")) == f"malformed {word} reference"
-    assert references(("a", "")) == f"malformed file {word} reference, invalid target file name provided"
-    conflict = f"{word} references 'a' and '{{}}' have a conflicting target: 'file'"
+    assert references(("", "file")) == f"malformed {kind} reference"
+    assert references(("a", "")) == f"malformed file {kind} reference, invalid target file name provided"
+    conflict = f"{kind} references 'a' and '{{}}' have a conflicting target: 'file'"
     assert references(("a", "file"), ("b", "file")) == conflict.format("b")
     assert references(("a", "file"), ("a", "file")) == conflict.format("a")
     assert references(("a", "file"), ("a", "other")) == ""
@@ -253,7 +251,7 @@ def test_references_to_files_are_well_formed(word: str) -> None:
         assert references(("a", target)) == ""
 
 
-def test_a_service_is_not_attached_to_ingress_by_hand() -> None:
+def test_a_service_cannot_be_attached_to_ingress_explicitly() -> None:
     """A spec cannot name the ingress network; a network that does not exist is accepted here."""
     world = World()
     task = TaskSpec(ContainerSpec("busybox"), networks=(NetworkAttachmentConfig("ingress"),))
@@ -263,16 +261,16 @@ def test_a_service_is_not_attached_to_ingress_by_hand() -> None:
     world.create(spec(task=TaskSpec(ContainerSpec("busybox"), networks=(NetworkAttachmentConfig("nobody"),))))
 
 
-def test_ports_are_looked_at_one_by_one() -> None:
-    """service.go `validateEndpointSpec`: the first port that is wrong names the reason."""
+def test_the_first_invalid_port_determines_the_error() -> None:
+    """service.go `validateEndpointSpec`."""
     twice = port(80, HOST), port(80, HOST), port(81)
     late = port(81), port(80, HOST), port(80, HOST)
 
-    def said(*ports: PortConfig) -> str:
+    def error_for(*ports: PortConfig) -> str:
         return refusal(spec(endpoint=EndpointSpec(ResolutionMode.DNSRR, ports)))
 
-    assert said(*twice) == "EndpointSpec: duplicate published ports provided"
-    assert said(*late) == "EndpointSpec: port published with ingress mode can't be used with dnsrr mode"
+    assert error_for(*twice) == "EndpointSpec: duplicate published ports provided"
+    assert error_for(*late) == "EndpointSpec: port published with ingress mode can't be used with dnsrr mode"
 
 
 def generic(kind: str, payload: tuple[str, bytes] | None = ("type", b"1")) -> str:
@@ -291,7 +289,7 @@ def test_a_generic_runtime_has_a_name_and_a_payload() -> None:
     assert generic("plugin", ("type", b"")) == "Generic runtime has an empty payload"
 
 
-def test_an_attachment_is_no_service() -> None:
+def test_a_network_attachment_runtime_is_refused() -> None:
     """A service cannot be a network attachment; the code is Unimplemented (SwarmKit TestValidateTaskSpec)."""
     attached = spec(task=TaskSpec(NO_CONTAINER, runtime=NetworkAttachmentSpec("c1")))
 
@@ -304,6 +302,6 @@ def test_an_attachment_is_no_service() -> None:
     )
 
 
-def test_something_must_run() -> None:
-    """A service without a task template is refused (SwarmKit TestValidateTaskSpec)."""
+def test_a_service_needs_a_task_template() -> None:
+    """SwarmKit TestValidateTaskSpec."""
     assert refusal(ServiceSpec("web", None)) == "TaskSpec: missing runtime"  # type: ignore[arg-type]

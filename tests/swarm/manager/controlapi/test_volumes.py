@@ -31,7 +31,7 @@ def world() -> World:
 
 
 def created(world: World, spec: VolumeSpec = SPEC) -> Volume:
-    volume: Volume = world.ask(CreateVolume(spec))
+    volume: Volume = world.send(CreateVolume(spec))
     return volume
 
 
@@ -39,14 +39,14 @@ def change(volume: Volume, version: int | None = None, **fields: Any) -> UpdateV
     return UpdateVolume(volume.id, volume.version if version is None else version, replace(volume.spec, **fields))
 
 
-def test_a_volume_is_written_down_before_its_driver_makes_it(world: World) -> None:
+def test_a_volume_is_stored_before_its_driver_creates_it(world: World) -> None:
     """A new volume can be found at once, still without the driver's information (SwarmKit TestCreateVolume)."""
     volume = created(world)
 
     assert world.store.volumes == {volume.id: volume}
     assert volume.info is None
-    assert world.ask(GetVolume("data")) == world.ask(GetVolume(volume.id)) == volume
-    assert world.ask(ListObjects("volume")) == (volume,)
+    assert world.send(GetVolume("data")) == world.send(GetVolume(volume.id)) == volume
+    assert world.send(ListObjects("volume")) == (volume,)
 
 
 @pytest.mark.parametrize(
@@ -63,21 +63,21 @@ def test_a_volume_is_written_down_before_its_driver_makes_it(world: World) -> No
         (replace(SPEC, name="", driver=None), "driver must be specified"),
     ],
 )
-def test_a_volume_says_its_name_driver_and_access_mode(world: World, spec: VolumeSpec | None, text: str) -> None:
+def test_a_volume_needs_a_name_a_driver_and_an_access_mode(world: World, spec: VolumeSpec | None, text: str) -> None:
     """A volume without a name, a driver or an access mode is refused (SwarmKit TestCreateVolumeInvalid)."""
     assert world.refused(CreateVolume(spec)) == ("InvalidArgument", text)
 
 
-def test_all_secrets_that_are_missing_are_named(world: World) -> None:
+def test_the_error_names_all_missing_secrets(world: World) -> None:
     """A volume can use existing secrets only (SwarmKit TestCreateVolumeMissingSecrets, TestCreateVolumeWithSecrets)."""
-    known = world.ask(CreateSecret(SecretSpec("s", data=b"1"))).id
+    existing = world.send(CreateSecret(SecretSpec("s", data=b"1"))).id
 
     def needs(*ids: str) -> CreateVolume:
         return CreateVolume(replace(SPEC, secrets=tuple(VolumeSecret(f"key-{id}", id) for id in ids)))
 
-    assert world.refused(needs("x", known)) == ("InvalidArgument", "secret not found: x")
-    assert world.refused(needs("x", known, "y")) == ("InvalidArgument", "secrets not found: x, y")
-    assert world.ask(needs(known)).spec.secrets[0].secret == known
+    assert world.refused(needs("x", existing)) == ("InvalidArgument", "secret not found: x")
+    assert world.refused(needs("x", existing, "y")) == ("InvalidArgument", "secrets not found: x, y")
+    assert world.send(needs(existing)).spec.secrets[0].secret == existing
 
 
 def test_names_of_volumes_are_unique_without_regard_to_case(world: World) -> None:
@@ -90,7 +90,7 @@ def test_names_of_volumes_are_unique_without_regard_to_case(world: World) -> Non
 
 
 @pytest.mark.parametrize(
-    ("word", "fields"),
+    ("field", "fields"),
     [
         ("Name", {"name": "other"}),
         ("Group", {"group": "fast"}),
@@ -101,18 +101,18 @@ def test_names_of_volumes_are_unique_without_regard_to_case(world: World) -> Non
         ("CapacityRange", {"capacity_range": CapacityRange(1)}),
     ],
 )
-def test_what_the_driver_was_told_cannot_be_updated(world: World, word: str, fields: dict[str, Any]) -> None:
+def test_fields_passed_to_the_driver_cannot_be_updated(world: World, field: str, fields: dict[str, Any]) -> None:
     """Whatever the driver needed to create the volume is immutable (SwarmKit TestUpdateVolumeImmutableFields)."""
     volume = created(world)
 
-    assert world.refused(change(volume, **fields)) == ("InvalidArgument", f"{word} cannot be updated")
+    assert world.refused(change(volume, **fields)) == ("InvalidArgument", f"{field} cannot be updated")
 
 
-def test_labels_and_availability_can(world: World) -> None:
-    """The labels and the availability of a volume can be updated (SwarmKit TestUpdateVolumeValid)."""
+def test_labels_and_availability_can_be_updated(world: World) -> None:
+    """SwarmKit TestUpdateVolumeValid."""
     volume = created(world)
 
-    written = world.ask(change(volume, labels={"a": "b"}, availability=Availability.DRAIN))
+    written = world.send(change(volume, labels={"a": "b"}, availability=Availability.DRAIN))
 
     assert written.spec == replace(SPEC, labels={"a": "b"}, availability=Availability.DRAIN)
     assert world.store.volumes[volume.id] == written
@@ -122,7 +122,7 @@ def test_an_update_names_the_volume_the_version_and_the_spec(world: World) -> No
     """An update needs an id, the current version and a spec (SwarmKit TestUpdateVolumeMissingRequestComponents)."""
     volume = created(world)
     invalid = ("InvalidArgument", "invalid argument")
-    world.ask(change(volume, labels={"a": "b"}))
+    world.send(change(volume, labels={"a": "b"}))
 
     assert world.refused(UpdateVolume("", 1, SPEC)) == invalid
     assert world.refused(UpdateVolume(volume.id, None, SPEC)) == invalid
@@ -135,7 +135,7 @@ def test_a_removed_volume_waits_for_its_driver(world: World) -> None:
     """Removal only marks a volume, and its driver deletes it later (SwarmKit TestRemoveVolume)."""
     volume = created(world)
 
-    world.ask(RemoveVolume(volume.id))
+    world.send(RemoveVolume(volume.id))
 
     assert world.store.volumes[volume.id].pending_delete
 
@@ -149,7 +149,7 @@ def test_a_volume_in_use_is_removed_by_force_only(world: World) -> None:
     assert world.refused(RemoveVolume(volume.id)) == ("FailedPrecondition", "volume is still in use")
     assert world.store.volumes
 
-    world.ask(RemoveVolume(volume.id, force=True))
+    world.send(RemoveVolume(volume.id, force=True))
 
     assert not world.store.volumes
     assert world.refused(RemoveVolume(volume.id)) == ("NotFound", f"volume {volume.id} not found")

@@ -54,7 +54,7 @@ def task(id: str, state: TaskState, node_id: str = "", service: str = "", **fiel
 
 
 class World:
-    """Every node is a Raft member unless `members` says otherwise; `reachable` are those whose transport is active."""
+    """The control API of m1. `members` are the Raft members, and `reachable` are those whose transport is active."""
 
     def __init__(self, *objects: Any, ingress: bool = True) -> None:
         self.manager = FakeManager()
@@ -66,17 +66,17 @@ class World:
         self.api = ControlApi("m1", self.store, lambda: self.members, self.can_remove)
         self.manager.add_machine(self.api, "controlapi")
         if ingress:
-            self.ask(CreateNetwork(NetworkSpec("ingress", ingress=True)))
+            self.send(CreateNetwork(NetworkSpec("ingress", ingress=True)))
         if objects:
             self.manager.create(*objects)
 
     def can_remove(self, host: str) -> bool:
         """membership/cluster.go `CanRemoveMember`."""
-        left = [m for m in self.members if m != host and m in self.reachable]
-        return len(left) >= (len(self.members) - 1) // 2 + 1
+        remaining = [m for m in self.members if m != host and m in self.reachable]
+        return len(remaining) >= (len(self.members) - 1) // 2 + 1
 
-    def ask(self, request: Any) -> Any:
-        """The answer; an error is raised."""
+    def send(self, request: Any) -> Any:
+        """Return the response, or raise the error."""
         id = self.manager.request("controlapi", request)
         answer = self.manager.answers[id]
         if isinstance(answer, Exception):
@@ -84,25 +84,25 @@ class World:
         return answer
 
     def refused(self, request: Any) -> tuple[str, str]:
-        """Code and text of the refusal; and nothing was written."""
+        """Return the code and message of the refusal, and check that nothing was written."""
         commits = len(self.manager.commits)
         try:
-            answer = self.ask(request)
+            answer = self.send(request)
         except ApiError as error:
             assert len(self.manager.commits) == commits, "a refusal left something behind"
             return error.code, error.text
         raise AssertionError(f"{request} was answered with {answer}")
 
-    def create(self, wanted: ServiceSpec) -> Service:
-        created: Service = self.ask(CreateService(wanted))
+    def create(self, service_spec: ServiceSpec) -> Service:
+        created: Service = self.send(CreateService(service_spec))
         return created
 
     def service(self, name: str = "web") -> Service:
-        found: Service = self.store.by_name(Service, name)
-        return found
+        service: Service = self.store.by_name(Service, name)
+        return service
 
     def change(self, name: str = "web", /, version: int | None = None, **fields: Any) -> UpdateService:
-        """An update of the service, as it is now but for these fields."""
+        """Build an update request that changes only these fields of the service's spec."""
         service = self.service(name)
         spec = replace(service.spec, **fields)
         return UpdateService(service.id, service.version if version is None else version, spec)

@@ -1,4 +1,4 @@
-"""What a node is sent (SwarmKit manager/dispatcher/assignments.go and `Assignments` of dispatcher.go)."""
+"""The assignments sent to a node (SwarmKit manager/dispatcher/assignments.go and `Assignments` in dispatcher.go)."""
 
 from typing import Any
 
@@ -36,7 +36,7 @@ def started(*objects: Any) -> World:
 
 
 def pushed(world: World) -> list[AssignmentsMessage]:
-    """The incremental messages so far, a second after the last change."""
+    """Run for a second and return all incremental messages so far."""
     world.run(SECOND)
     return world.pushed("w1", AssignmentsMessage)
 
@@ -49,8 +49,8 @@ def with_state(world: World, id: str, state: TaskState) -> Task:
     return world.store.tasks[id].evolve(status=TaskStatus(state))
 
 
-def twelve() -> list[Any]:
-    """One task in each state; each uses a secret and a config of its own and shares another of each."""
+def task_in_each_state() -> list[Any]:
+    """Return one task in each state. Each has its own secret and config, and all share a second secret and config."""
     objects: list[Any] = [secret("shared"), config("shared")]
     for state in STATES:
         name = state.name.lower()
@@ -70,7 +70,7 @@ def test_the_first_message_is_complete() -> None:
 
     Secrets and configs are sent only for tasks up to RUNNING.
     """
-    world = started(*twelve())
+    world = started(*task_in_each_state())
 
     message = world.assignments()
 
@@ -82,9 +82,9 @@ def test_the_first_message_is_complete() -> None:
     assert (message.applies_to, message.results_in) == ("", "1")
 
 
-def test_only_what_matters_is_sent_again() -> None:
-    """Of unchanged tasks only the ASSIGNED one is sent; what only ended tasks used is removed."""
-    world = started(*twelve())
+def test_rewriting_unchanged_tasks_resends_only_the_assigned_task() -> None:
+    """Secrets and configs that only ended tasks used are removed."""
+    world = started(*task_in_each_state())
     world.assignments()
 
     world.manager.write(*world.store.tasks.values())
@@ -99,7 +99,7 @@ def test_only_what_matters_is_sent_again() -> None:
 
 def test_deleted_tasks_are_removed_with_their_dependencies() -> None:
     """The message names all ten tasks that the node had been sent, with their secrets and configs."""
-    world = started(*twelve())
+    world = started(*task_in_each_state())
     world.assignments()
 
     world.manager.delete(*world.store.tasks.values())
@@ -135,8 +135,8 @@ def test_a_secret_is_sent_again_with_each_new_task_and_a_config_is_not() -> None
     assert (tasks_of(message), [s.id for s in message.secrets], message.configs) == (["t2"], ["id-s"], ())
 
 
-def test_a_dependency_that_is_gone_from_the_store_is_still_taken_back() -> None:
-    """What was sent is known by its id."""
+def test_a_dependency_deleted_from_the_store_is_still_removed_from_the_node() -> None:
+    """The dispatcher remembers the ids of the dependencies that it sent."""
     world = started(secret("s"), task("t1", secrets=("s",)))
     world.assignments()
     world.manager.delete(world.store.secrets["id-s"])
@@ -156,8 +156,8 @@ def test_a_change_of_status_is_not_sent() -> None:
     assert pushed(world) == []
 
 
-def test_a_task_that_ends_releases_what_nobody_else_uses() -> None:
-    """A Remove for each dependency without another user, and nothing of the task."""
+def test_an_ended_task_releases_the_dependencies_that_no_other_task_uses() -> None:
+    """The message removes those dependencies and does not mention the task."""
     both = ("own", "shared")
     world = started(
         secret("own"), secret("shared"), task("t1", S.RUNNING, secrets=both), task("t2", S.RUNNING, secrets=("shared",))
@@ -171,7 +171,7 @@ def test_a_task_that_ends_releases_what_nobody_else_uses() -> None:
 
 
 def test_a_change_of_the_desired_state_is_sent() -> None:
-    """And a task below ASSIGNED is not."""
+    """A task below ASSIGNED is not sent."""
     world = started(task("t1", S.RUNNING), task("t2", S.PENDING))
     world.assignments()
 
@@ -183,7 +183,7 @@ def test_a_change_of_the_desired_state_is_sent() -> None:
 
 
 def test_the_creation_of_a_task_is_not_noticed() -> None:
-    """Only updates and deletions are watched; the scheduler's update is what brings it."""
+    """Only updates and deletions are watched, so the task is first sent after the scheduler's update."""
     world = started()
     world.assignments()
     world.manager.create(task("t1", S.ASSIGNED))
@@ -195,7 +195,7 @@ def test_the_creation_of_a_task_is_not_noticed() -> None:
 
 
 def test_an_assigned_task_is_always_sent_again() -> None:
-    """States up to ASSIGNED are the managers', so the agent must hear of them."""
+    """The managers set the states up to ASSIGNED, so the agent must be notified of them."""
     world = started(task("t1", S.ASSIGNED))
     world.assignments()
 
@@ -213,7 +213,7 @@ def test_other_nodes_tasks_are_not_sent() -> None:
 
 
 def test_a_missing_dependency_is_left_out() -> None:
-    """The task is sent all the same."""
+    """The task is still sent."""
     world = started(secret("s"), task("t1", secrets=("missing", "s")))
 
     message = world.assignments()
@@ -223,7 +223,7 @@ def test_a_missing_dependency_is_left_out() -> None:
 
 
 def test_messages_are_numbered() -> None:
-    """`ResultsIn` counts, `AppliesTo` is the one before: the agent notices a gap."""
+    """`ResultsIn` counts up and `AppliesTo` is the previous number, so the agent can detect a gap."""
     world = started(task("t1", S.ASSIGNED))
     world.assignments()
     for _ in range(2):
@@ -233,8 +233,8 @@ def test_messages_are_numbered() -> None:
     assert [(m.applies_to, m.results_in) for m in pushed(world)] == [("1", "2"), ("2", "3")]
 
 
-def test_a_message_waits_for_100_ms_of_silence() -> None:
-    """Each modification begins the wait anew."""
+def test_a_message_is_sent_after_100_ms_without_changes() -> None:
+    """Each modification restarts the wait."""
     world = started(task("t1", S.ASSIGNED), task("t2", S.ASSIGNED))
     world.assignments()
     for _ in range(5):
@@ -247,8 +247,8 @@ def test_a_message_waits_for_100_ms_of_silence() -> None:
     assert len(world.pushed("w1", AssignmentsMessage)) == 1
 
 
-def test_the_hundredth_modification_is_not_waited_for() -> None:
-    """Modifications are counted, not what comes of them: one task written a hundred times will do."""
+def test_the_hundredth_modification_is_sent_without_waiting() -> None:
+    """Every modification counts, even if the same task is written a hundred times."""
     world = started(task("t1", S.ASSIGNED))
     world.assignments()
     for _ in range(99):
@@ -262,14 +262,13 @@ def test_the_hundredth_modification_is_not_waited_for() -> None:
     assert len(world.pushed("w1", AssignmentsMessage)) == 1
 
 
-def test_secrets_leave_with_the_tasks_that_use_them_only() -> None:
-    """A node never holds a secret that none of its tasks uses."""
+def test_a_secret_is_sent_only_to_nodes_whose_tasks_use_it() -> None:
     world = started(secret("s"), task("t1", node_id="w2", secrets=("s",)))
 
     assert world.assignments().secrets == ()
 
 
-def test_each_message_with_tasks_is_told_to_the_trace() -> None:
+def test_each_message_with_tasks_is_recorded_in_the_trace() -> None:
     world = started(task("t1"))
     world.assignments()
 
@@ -278,7 +277,7 @@ def test_each_message_with_tasks_is_told_to_the_trace() -> None:
 
 
 class Agent:
-    """Applies what it is sent, as an agent does."""
+    """A fake agent that applies assignment messages."""
 
     def __init__(self) -> None:
         self.tasks: dict[str, Task] = {}
@@ -295,7 +294,7 @@ class Agent:
             self.secrets.pop(id, None)
 
 
-moves = st.lists(
+histories = st.lists(
     st.tuples(
         st.sampled_from(["create", "assign", "run", "end", "shut", "delete"]),
         st.integers(0, 3),
@@ -306,48 +305,48 @@ moves = st.lists(
 
 
 @settings(deadline=None, max_examples=60)
-@given(moves, st.integers(0, 2))
-def test_an_agent_that_applies_what_it_is_sent_has_what_it_needs(history: Any, wait: int) -> None:
-    """Whatever happens: it knows all tasks from ASSIGNED on, and holds the secrets of those that live, only those."""
+@given(histories, st.integers(0, 2))
+def test_an_agent_that_applies_all_messages_has_exactly_its_tasks_and_secrets(history: Any, wait: int) -> None:
+    """After any history, the agent has all tasks from ASSIGNED on, and only the secrets of the live ones."""
     world = started(secret("a"), secret("b"))
     agent = Agent()
     agent.apply(world.assignments())
     seen = 0
-    for n, (what, which, secrets) in enumerate(history):
-        _move(world, what, f"t{which}", secrets)
+    for n, (action, index, secrets) in enumerate(history):
+        _apply_step(world, action, f"t{index}", secrets)
         if n % 3 == wait:
             world.run(200 * MS)
     world.run(SECOND)
     for message in world.pushed("w1", AssignmentsMessage)[seen:]:
         agent.apply(message)
 
-    wanted = {t.id: t for t in world.store.tasks.values() if t.status.state >= S.ASSIGNED}
-    assert agent.tasks.keys() == wanted.keys()
-    assert {id: t.desired_state for id, t in agent.tasks.items()} == {id: t.desired_state for id, t in wanted.items()}
-    used = {f"id-{r.name}" for t in wanted.values() if t.status.state <= S.RUNNING for r in t.spec.container.secrets}
+    expected = {t.id: t for t in world.store.tasks.values() if t.status.state >= S.ASSIGNED}
+    assert agent.tasks.keys() == expected.keys()
+    assert {id: t.desired_state for id, t in agent.tasks.items()} == {id: t.desired_state for id, t in expected.items()}
+    used = {f"id-{r.name}" for t in expected.values() if t.status.state <= S.RUNNING for r in t.spec.container.secrets}
     assert set(agent.secrets) == used
 
 
-def _move(world: World, what: str, id: str, secrets: tuple[str, ...]) -> None:
-    known = world.store.tasks.get(id)
-    if what == "create" and known is None:
+def _apply_step(world: World, action: str, id: str, secrets: tuple[str, ...]) -> None:
+    current = world.store.tasks.get(id)
+    if action == "create" and current is None:
         world.manager.create(task(id, S.PENDING, secrets=secrets))
-    elif known is None:
+    elif current is None:
         return
-    elif what == "assign" and known.status.state is S.PENDING:
+    elif action == "assign" and current.status.state is S.PENDING:
         world.manager.write(with_state(world, id, S.ASSIGNED))
-    elif what == "run" and known.status.state is S.ASSIGNED:
+    elif action == "run" and current.status.state is S.ASSIGNED:
         world.manager.write(with_state(world, id, S.RUNNING))
-    elif what == "end" and known.status.state is S.RUNNING:
+    elif action == "end" and current.status.state is S.RUNNING:
         world.manager.write(with_state(world, id, S.FAILED))
-    elif what == "shut" and known.desired_state is S.RUNNING:
-        world.manager.write(known.evolve(desired_state=S.SHUTDOWN))
-    elif what == "delete":
-        world.manager.delete(known)
+    elif action == "shut" and current.desired_state is S.RUNNING:
+        world.manager.write(current.evolve(desired_state=S.SHUTDOWN))
+    elif action == "delete":
+        world.manager.delete(current)
 
 
-def test_a_reference_with_an_id_brings_the_file_of_that_id() -> None:
-    """assignments.go `addTaskDependencies`: by id."""
+def test_a_reference_with_an_id_is_resolved_by_that_id() -> None:
+    """assignments.go `addTaskDependencies`."""
     world = World(node("w1"), secret("a"), task("t1"))
     reference = FileReference("a", "file", id="id-a")
     lost = FileReference("a", "file", id="gone")
@@ -362,8 +361,8 @@ def test_a_reference_with_an_id_brings_the_file_of_that_id() -> None:
     assert tasks_of(message) == ["t1", "t2", "t3"]
 
 
-def test_a_reference_to_what_never_existed_is_removed_with_its_task() -> None:
-    """Its users are counted like those of any other (assignments.go `releaseTaskDependencies`)."""
+def test_a_dangling_reference_is_removed_with_its_last_task() -> None:
+    """The users of a missing dependency are counted like any others (assignments.go `releaseTaskDependencies`)."""
     lost = FileReference("a", "file", id="gone")
     spec = TaskSpec(ContainerSpec("busybox", secrets=(lost,), configs=(lost,)))
     world = started(task("t1").evolve(spec=spec), task("t2").evolve(spec=spec))

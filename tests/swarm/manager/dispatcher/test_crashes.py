@@ -29,7 +29,7 @@ FAST = ContainerBehaviour((0, 0), (0, 0), (0, 0))
 
 
 class Cut:
-    """All that goes to or comes from a host vanishes."""
+    """A network rule that drops all packets to and from one host."""
 
     entry = "cut"
     effect_count = 0
@@ -53,7 +53,7 @@ def service(name: str, replicas: int) -> ServiceSpec:
     return ServiceSpec(name, TaskSpec(ContainerSpec("busybox", behaviour=FAST)), Replicated(replicas))
 
 
-def ask(cluster: Cluster, request: Any, via: str | None = None) -> Any:
+def send(cluster: Cluster, request: Any, via: str | None = None) -> Any:
     answers: list[Any] = []
 
     def client() -> Any:
@@ -67,9 +67,9 @@ def ask(cluster: Cluster, request: Any, via: str | None = None) -> Any:
 
 
 def running_cluster(seed: int, managers: int = 3, workers: int = 3, replicas: int = 6) -> Cluster:
-    """Some seconds after the service was created."""
+    """Return a cluster at 10 s, some seconds after its service was created."""
     cluster = Cluster(describe(managers, workers), seed)
-    answer = ask(cluster, CreateService(service("web", replicas)))
+    answer = send(cluster, CreateService(service("web", replicas)))
     assert not isinstance(answer, ApiError), answer
     cluster.run(10 * SECOND)
     return cluster
@@ -85,11 +85,11 @@ def node_states(cluster: Cluster, name: str, at: int = 0) -> list[tuple[NodeStat
 
 @pytest.mark.parametrize("seed", [1, 2, 3])
 @pytest.mark.parametrize("how", ["process", "power"])
-def test_a_leaders_crash(seed: int, how: str) -> None:
-    """After a leader's crash the other nodes are UNKNOWN for a moment and never DOWN (SwarmKit TestRestartLeader).
+def test_after_a_leaders_crash_only_the_old_leader_goes_down(seed: int, how: str) -> None:
+    """After a leader's crash the other nodes are briefly UNKNOWN and never DOWN (SwarmKit TestRestartLeader).
 
-    The old leader is DOWN after 27 to 33 s, and its tasks are replaced; no container on another node is touched. Those
-    of an engine that was killed run on beside their successors.
+    The old leader is DOWN after 27 to 33 s, and its tasks are replaced. No container on another node is touched. If
+    only the engine was killed, its containers keep running along with their replacements.
     """
     cluster = running_cluster(seed)
     leader = cluster.leader()
@@ -118,17 +118,17 @@ def test_a_leaders_crash(seed: int, how: str) -> None:
     ]
     registered = after(cluster, NodeRegistered, crash)
     assert sorted(r.event.node for r in registered) == sorted(n for n in cluster.names if n != leader)
-    soon = [r for r in registered if r.at <= gained.at + 8 * SECOND]  # the rest drew the dead leader once more
+    soon = [r for r in registered if r.at <= gained.at + 8 * SECOND]  # the rest picked the dead leader again
     assert 2 * len(soon) > len(registered)
     exited = [r.event.node for r in after(cluster, ContainerExited, crash)]
     assert set(exited) <= {leader}
-    left = [c.node for c in cluster.containers("web")]
-    assert len(left) - left.count(leader) == 6
-    assert (leader in left) == (how == "process")
+    container_nodes = [c.node for c in cluster.containers("web")]
+    assert len(container_nodes) - container_nodes.count(leader) == 6
+    assert (leader in container_nodes) == (how == "process")
 
 
 @pytest.mark.parametrize("seed", range(1, 9))
-def test_a_workers_crash(seed: int) -> None:
+def test_a_crashed_worker_goes_down_and_its_tasks_are_replaced(seed: int) -> None:
     """A worker is DOWN 13.5 to 16.5 s after its last heartbeat, and its tasks are replaced on other nodes."""
     cluster = running_cluster(seed, 1, 3)
     crash = int(cluster.env.now)
@@ -149,7 +149,7 @@ def test_a_workers_crash(seed: int) -> None:
     assert {c.node for c in cluster.containers("web")} <= {"m1", "w2", "w3"}
 
 
-def test_a_worker_that_comes_back_in_time_was_never_down() -> None:
+def test_a_worker_that_restarts_in_time_is_never_marked_down() -> None:
     """A restarted engine has no session, so the node registers again."""
     cluster = running_cluster(1, 1, 3)
     crash = int(cluster.env.now)
@@ -164,8 +164,8 @@ def test_a_worker_that_comes_back_in_time_was_never_down() -> None:
     assert len(cluster.containers("web")) == 6
 
 
-def test_a_worker_that_returns_stops_what_was_replaced() -> None:
-    """When a worker returns, its old tasks are shut down, and no task is moved back to it."""
+def test_a_worker_that_returns_stops_its_replaced_tasks() -> None:
+    """No task is moved back to the worker."""
     cluster = running_cluster(2, 1, 3)
     crash = int(cluster.env.now)
     cluster.hosts["w1"].crash("power", 0)
@@ -181,8 +181,8 @@ def test_a_worker_that_returns_stops_what_was_replaced() -> None:
     assert {c.node for c in cluster.containers("web")} <= {"m1", "w2", "w3"}
 
 
-def test_a_follower_that_dies_ends_the_sessions_that_went_through_it() -> None:
-    """The agents that it proxied for go elsewhere, with the session that they have; nobody goes DOWN."""
+def test_a_followers_crash_ends_the_sessions_that_it_proxied() -> None:
+    """The agents connect to other managers and keep their sessions, so no worker goes DOWN."""
     for seed in range(1, 30):
         cluster = Cluster(describe(3, 6), seed)
         follower = next(m for m in cluster.managers if m != cluster.leader())
@@ -205,14 +205,14 @@ def _manager_of(cluster: Cluster, name: str) -> str:
     return str(agent.manager)
 
 
-def test_a_removed_node_hears_of_it_and_keeps_trying() -> None:
+def test_a_removed_node_is_refused_and_keeps_trying() -> None:
     """Every request of a removed node is refused with `removed from swarm`.
 
-    Its stream stays open until then, so it still hears that its tasks must stop; others have replaced them.
+    Until its first refused request, its stream stays open, so it still learns that its replaced tasks must stop.
     """
     cluster = running_cluster(3, 1, 3)
     removal = int(cluster.env.now)
-    assert ask(cluster, RemoveNode(ask(cluster, GetNode("w1")).id, force=True)) is None
+    assert send(cluster, RemoveNode(send(cluster, GetNode("w1")).id, force=True)) is None
     cluster.run(removal + 6 * SECOND)
 
     failed = [r.event for r in after(cluster, SessionFailed, removal)]
@@ -223,13 +223,13 @@ def test_a_removed_node_hears_of_it_and_keeps_trying() -> None:
     assert len(cluster.containers("web")) == 6
 
 
-def test_a_removed_node_that_cannot_be_told_runs_its_containers_on() -> None:
-    """Behind a partition a removed node hears nothing, so its containers run beside those that replaced them."""
+def test_an_unreachable_removed_node_keeps_running_its_containers() -> None:
+    """A partitioned node does not learn of its removal, so its containers run along with their replacements."""
     cluster = running_cluster(3, 1, 3)
     before = [c.task for c in cluster.containers("web") if c.node == "w1"]
     cluster.network.install(Cut("w1"))
     cluster.run(int(cluster.env.now) + 20 * SECOND)
-    ask(cluster, RemoveNode("w1"))
+    send(cluster, RemoveNode("w1"))
     cluster.run(int(cluster.env.now) + 60 * SECOND)
 
     assert [c.task for c in cluster.containers("web") if c.node == "w1"] == before

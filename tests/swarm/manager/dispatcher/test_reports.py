@@ -1,4 +1,4 @@
-"""Reports of task statuses, gathered for 100 ms (SwarmKit manager/dispatcher/dispatcher.go `UpdateTaskStatus`)."""
+"""Task status reports, batched for 100 ms (SwarmKit manager/dispatcher/dispatcher.go `UpdateTaskStatus`)."""
 
 from typing import Any
 
@@ -45,8 +45,8 @@ def test_a_report_needs_a_session() -> None:
     assert refusal(world, UpdateTaskStatusRequest("w9", "x", update)) == ("NotFound", "node not registered")
 
 
-def test_another_nodes_task_refuses_the_whole_request() -> None:
-    """If a report is on another node's task, the other reports of the request are not stored either."""
+def test_a_report_on_another_nodes_task_fails_the_whole_request() -> None:
+    """The other reports of the request are not stored either."""
     world = world_with(task("mine"), task("yours", node_id="w2"))
     session = world.dispatcher.sessions["w1"].id
     updates = tuple((id, TaskStatus(S.RUNNING), 0) for id in ("mine", "yours"))
@@ -69,15 +69,15 @@ def test_a_status_never_goes_back() -> None:
 
 
 def test_an_identical_status_is_not_written_again() -> None:
-    """A new session reports everything anew, and the store is spared."""
+    """A new session reports every status again, and this must not cause writes."""
     world = world_with(task("t1"))
     world.report("w1", ("t1", S.ACCEPTED))
     world.run(SECOND)
     commits = len(world.manager.commits)
-    known = world.store.tasks["t1"].status
+    stored = world.store.tasks["t1"].status
 
     session = world.dispatcher.sessions["w1"].id
-    again = TaskStatus(known.state, known.message, timestamp=known.timestamp)
+    again = TaskStatus(stored.state, stored.message, timestamp=stored.timestamp)
     world.answer(UpdateTaskStatusRequest("w1", session, (("t1", again, 0),)), "w1")
     world.run(SECOND)
 
@@ -85,7 +85,7 @@ def test_an_identical_status_is_not_written_again() -> None:
 
 
 def test_the_last_report_of_a_batch_wins() -> None:
-    """ACCEPTED and PREPARING of one 100 ms are never seen in the store."""
+    """If ACCEPTED and PREPARING are superseded within the same 100 ms, they never reach the store."""
     world = world_with(task("t1"))
     for step in (S.ACCEPTED, S.PREPARING, S.READY):
         world.report("w1", ("t1", step))
@@ -97,7 +97,7 @@ def test_the_last_report_of_a_batch_wins() -> None:
 
 
 def test_an_unknown_task_is_skipped() -> None:
-    """It was deleted; the others of the request are stored."""
+    """The task was deleted. The other reports of the request are stored."""
     world = world_with(task("t1"))
     world.report("w1", ("gone", S.RUNNING), ("t1", S.ACCEPTED))
     world.run(SECOND)
@@ -106,7 +106,7 @@ def test_an_unknown_task_is_skipped() -> None:
 
 
 def test_a_task_that_is_deleted_before_the_batch_is_skipped() -> None:
-    """`task unavailable`."""
+    """SwarmKit's message for this case is `task unavailable`."""
     world = world_with(task("t1"), task("t2"))
     world.report("w1", ("t1", S.ACCEPTED), ("t2", S.ACCEPTED))
     world.manager.delete(world.store.tasks["t1"])
@@ -116,13 +116,13 @@ def test_a_task_that_is_deleted_before_the_batch_is_skipped() -> None:
     assert state(world, "t2") is S.ACCEPTED
 
 
-def test_one_batch_serves_all_nodes_statuses_before_nodes() -> None:
-    """At most one proposal in 100 ms for the whole cluster (200 changes each); then registrations are answered."""
+def test_one_batch_writes_the_task_statuses_of_all_nodes_and_then_the_nodes() -> None:
+    """There is at most one batch per 100 ms (200 changes per proposal). Registrations are answered after it."""
     world = world_with(task("t1"), task("t2", node_id="w2"))
     world.manager.create(node("w3"))
     commits = len(world.manager.commits)
 
-    id = world.ask(SessionRequest("w3", None, ""), "w3")
+    id = world.send(SessionRequest("w3", None, ""), "w3")
     world.report("w1", ("t1", S.RUNNING))
     world.report("w2", ("t2", S.RUNNING))
     world.run(100 * MS)
@@ -131,8 +131,8 @@ def test_one_batch_serves_all_nodes_statuses_before_nodes() -> None:
     assert world.manager.answers[id].session_id
 
 
-def test_ten_thousand_statuses_do_not_wait() -> None:
-    """`maxBatchItems`: the batch is processed at once."""
+def test_a_batch_of_ten_thousand_statuses_is_processed_immediately() -> None:
+    """The limit is `maxBatchItems`."""
     tasks = [task(f"t{i}") for i in range(MAX_BATCH_ITEMS)]
     world = world_with(*tasks)
     world.run(3 * MS)
@@ -148,7 +148,7 @@ def test_ten_thousand_statuses_do_not_wait() -> None:
 
 
 def test_reports_that_come_during_a_batch_wait_for_the_next() -> None:
-    """Updates are processed one batch at a time; the ticker starts anew when one is done."""
+    """Updates are processed one batch at a time, and the ticker restarts when a batch is done."""
     world = world_with(task("t1"))
     world.manager.commit_latency = 30 * MS
     world.report("w1", ("t1", S.ACCEPTED))
@@ -168,7 +168,7 @@ def test_reports_that_come_during_a_batch_wait_for_the_next() -> None:
 
 
 def test_an_update_without_a_status_is_skipped() -> None:
-    """dispatcher.go `UpdateTaskStatus`: also one for another node's task."""
+    """dispatcher.go `UpdateTaskStatus`: it is skipped even if the task belongs to another node."""
     world = World(node("w1"), node("w2"), task("t1"), task("t2", node_id="w2")).start()
     session = world.register("w1").session_id
     failed = TaskStatus(TaskState.FAILED)

@@ -51,7 +51,7 @@ def test_the_fourth_registration_of_a_node_that_was_unknown_is_refused() -> None
 
 
 def test_a_brand_new_nodes_first_registration_is_not_counted() -> None:
-    """It has no entry yet: four pass, the fifth fails."""
+    """The node has no session entry yet, so four registrations pass and the fifth fails."""
     world = World().start()
     world.manager.create(node("w1", UNKNOWN))
     for _ in range(4):
@@ -60,24 +60,23 @@ def test_a_brand_new_nodes_first_registration_is_not_counted() -> None:
     assert refusal(world, SessionRequest("w1", None, ""))[0] == "Unavailable"
 
 
-def test_the_rate_limit_is_forgotten_after_eight_quiet_seconds() -> None:
-    """Counted from the last attempt that was accepted; refused ones do not lengthen it."""
+def test_the_rate_limit_resets_after_eight_seconds() -> None:
+    """The time counts from the last accepted attempt. Refused attempts do not extend it."""
     limit = RateLimit()
     assert [limit.allows(at * SECOND) for at in (0, 1, 2, 3, 9, 10)] == [True, True, True, False, False, False]
     assert limit.allows(10 * SECOND + 1)
 
 
 def test_an_unknown_node_cannot_register() -> None:
-    """`node not found`."""
     world = World().start()
 
     assert refusal(world, SessionRequest("ghost", None, "")) == ("NotFound", "node not found")
 
 
 def test_a_registration_is_answered_when_the_node_is_ready_in_the_store() -> None:
-    """It waits for the next batch, at most 100 ms."""
+    """The response waits for the next batch, at most 100 ms."""
     world = World(node("w1", UNKNOWN)).start()
-    id = world.ask(SessionRequest("w1", None, "", "10.1.1.1"), "w1")
+    id = world.send(SessionRequest("w1", None, "", "10.1.1.1"), "w1")
     assert id not in world.manager.answers
 
     world.run(100 * MS)
@@ -98,8 +97,8 @@ def test_the_first_message_has_a_session_and_the_managers() -> None:
     assert message.node.id == "w1"
 
 
-def test_a_live_session_goes_on_without_a_new_id_or_a_count() -> None:
-    """Reconnecting within the grace: no rate limit, READY is written again, the timer is not touched."""
+def test_reconnecting_to_a_live_session_keeps_its_id_and_is_not_rate_limited() -> None:
+    """Within the grace period, a reconnection writes READY again and does not restart the heartbeat timer."""
     world = World(node("w1")).start()
     session = world.register().session_id
     last_beat = world.dispatcher.sessions["w1"].pulse
@@ -125,7 +124,7 @@ def test_a_heartbeat_is_answered_with_the_time_to_the_next() -> None:
     assert world.state("w1")[0] is READY
 
 
-def test_a_node_that_never_beats_is_down_after_three_periods() -> None:
+def test_a_node_without_heartbeats_is_down_after_three_periods() -> None:
     """A node that registers but sends no heartbeat is soon DOWN (SwarmKit TestHeartbeatTimeout)."""
     world = World(node("w1"), period=100 * MS).start()
     session = world.register().session_id
@@ -138,8 +137,8 @@ def test_a_node_that_never_beats_is_down_after_three_periods() -> None:
     assert refusal(world, HeartbeatRequest("w1", session)) == ("NotFound", "node not registered")
 
 
-def test_the_grace_is_three_times_the_period_that_was_drawn() -> None:
-    """13.5 to 16.5 s, and a new one at each beat."""
+def test_the_grace_is_three_times_the_randomized_period() -> None:
+    """The grace period is 13.5 to 16.5 s and changes with each heartbeat."""
     world = World(node("w1")).start()
     world.register()
     graces = []
@@ -152,7 +151,7 @@ def test_the_grace_is_three_times_the_period_that_was_drawn() -> None:
     assert 16 * SECOND < max(graces) <= 16_500 * MS
 
 
-def test_drawn_periods_lie_within_epsilon() -> None:
+def test_random_periods_stay_within_epsilon() -> None:
     """A period varies by up to 0.5 s, or by its own length if that is shorter (SwarmKit TestPeriodChooser)."""
     rng = Random(1)
     draws = [random_period(5 * SECOND, rng) for _ in range(1024)]
@@ -162,7 +161,7 @@ def test_drawn_periods_lie_within_epsilon() -> None:
     assert 0 <= min(short) < max(short) <= 200 * MS
 
 
-def test_a_timer_that_is_beaten_in_time_never_fires() -> None:
+def test_a_session_with_timely_heartbeats_never_expires() -> None:
     """Heartbeats and registrations restart the timer (SwarmKit TestHeartbeatBeat, TestHeartbeatReactivate)."""
     world = World(node("w1")).start()
     world.register()
@@ -204,8 +203,8 @@ def test_a_new_leader_marks_all_nodes_unknown_but_those_that_are_down() -> None:
     assert list(world.dispatcher.down) == ["w2"]
 
 
-def test_an_unknown_node_has_twice_the_time() -> None:
-    """27 to 33 s; then DOWN with a message of its own."""
+def test_an_unknown_node_has_twice_the_grace_period() -> None:
+    """After 27 to 33 s the node is DOWN, with a different message."""
     world = World(*(node(f"w{i}") for i in range(40))).start()
     world.run(26_900 * MS)
     assert not world.expired()
@@ -238,12 +237,12 @@ def test_a_broken_stream_changes_nothing() -> None:
 
 
 def test_a_node_that_is_marked_down_keeps_the_description_of_a_waiting_registration() -> None:
-    """`markNodeNotReady`: the timer ran out between the registration and its batch, and DOWN is what is written."""
+    """`markNodeNotReady`: the timer expires between the registration and its batch, so DOWN is written."""
     world = World(node("w1")).start()
     world.register()
     entry = world.dispatcher.sessions["w1"]
     world.run(entry.pulse.at + entry.grace - 1 - world.now)
-    id = world.ask(SessionRequest("w1", NodeDescription("w1", engine_version="99"), ""), "w1")
+    id = world.send(SessionRequest("w1", NodeDescription("w1", engine_version="99"), ""), "w1")
     world.run(1)
     waiting, expired = id not in world.manager.answers, len(world.expired())
 
@@ -254,8 +253,8 @@ def test_a_node_that_is_marked_down_keeps_the_description_of_a_waiting_registrat
     assert world.store.nodes["w1"].description.engine_version == "99"
 
 
-def test_a_message_follows_each_change_of_its_contents() -> None:
-    """Node object, managers, keys: all fields, with the present values. A change of status is not told."""
+def test_a_session_message_is_sent_whenever_its_contents_change() -> None:
+    """Each message has the current node object, managers and keys. A change of the node's status sends none."""
     world = World(node("w1"), node("w2")).start()
     world.register("w1")
     world.register("w2")
@@ -270,25 +269,25 @@ def test_a_message_follows_each_change_of_its_contents() -> None:
     world.manager.write(cluster.evolve(network_keys=(EncryptionKey("gossip", 1, "k"),)))
     world.register("w1", session=world.dispatcher.sessions["w1"].id)
 
-    told = [(m.node.spec.labels, m.managers, len(m.network_keys)) for m in world.pushed("w1", SessionMessage)]
-    assert told == [({"a": "1"}, ("m1",), 0), ({"a": "1"}, ("m1", "m2"), 0), ({"a": "1"}, ("m1", "m2"), 1)]
+    contents = [(m.node.spec.labels, m.managers, len(m.network_keys)) for m in world.pushed("w1", SessionMessage)]
+    assert contents == [({"a": "1"}, ("m1",), 0), ({"a": "1"}, ("m1", "m2"), 0), ({"a": "1"}, ("m1", "m2"), 1)]
     assert len(world.pushed("w2", SessionMessage)) == 2
 
 
-def test_what_is_pushed_goes_through_the_manager_that_the_agent_is_connected_to() -> None:
-    """A session moves: the latest way counts."""
+def test_messages_go_through_the_manager_that_the_agent_is_connected_to() -> None:
+    """When a session moves, its latest route is used."""
     world = World(node("w1")).start()
     session = world.register(via="m2").session_id
     world.manager.send("dispatcher", MembersChanged(("m1",)))
     world.register(session=session)
     world.manager.send("dispatcher", MembersChanged(("m1",)))
 
-    ways = [(dst, type(m)) for _, dst, m in world.manager.sent]
-    assert ways == [(Address("m2", "api"), ToAgent), (Address("w1", "agent"), SessionMessage)]
+    routes = [(dst, type(m)) for _, dst, m in world.manager.sent]
+    assert routes == [(Address("m2", "api"), ToAgent), (Address("w1", "agent"), SessionMessage)]
 
 
 def test_a_dispatcher_that_stops_ends_all_streams() -> None:
-    """A last message, then Aborted `node must disconnect`; nodes that never registered have no stream."""
+    """Each stream gets a last message and then Aborted `node must disconnect`. Unregistered nodes have no stream."""
     world = World(node("w1"), node("w2")).start()
     first = world.register("w1")
 
@@ -301,8 +300,8 @@ def test_a_dispatcher_that_stops_ends_all_streams() -> None:
     assert world.state("w1")[0] is READY
 
 
-def test_after_a_day_down_the_tasks_are_orphaned() -> None:
-    """ASSIGNED to RUNNING change their state and nothing else; the rest is rewritten as it is."""
+def test_tasks_are_orphaned_when_their_node_has_been_down_for_a_day() -> None:
+    """For tasks from ASSIGNED to RUNNING only the state changes. The node's other tasks are rewritten unchanged."""
     tasks = [
         task("t1", TaskState.ASSIGNED),
         task("t2", TaskState.RUNNING),
@@ -330,7 +329,7 @@ def test_after_a_day_down_the_tasks_are_orphaned() -> None:
 
 
 def test_a_node_that_returns_keeps_its_tasks() -> None:
-    """A registration takes it off the list of those that are down."""
+    """A registration removes the node from the list of down nodes."""
     world = World(node("w1"), task("t1", TaskState.RUNNING)).start()
     world.register()
     world.run(20 * SECOND)
@@ -339,7 +338,7 @@ def test_a_node_that_returns_keeps_its_tasks() -> None:
 
     world.register()
     world.manager.disturbed = False
-    world.beat(dozing=True)
+    world.beat(skipping=True)
     world.run(3 * HOUR)
 
     assert world.state("w1")[0] is READY
@@ -347,7 +346,7 @@ def test_a_node_that_returns_keeps_its_tasks() -> None:
 
 
 def test_a_new_leader_gives_a_node_that_is_down_another_day() -> None:
-    """The clock of 24 h starts anew."""
+    """The 24-hour timer restarts."""
     world = World(node("w1", DOWN), task("t1", TaskState.RUNNING)).start()
     world.run(24 * HOUR - 1)
     assert world.store.tasks["t1"].status.state is TaskState.RUNNING
@@ -365,7 +364,7 @@ def remove(world: World, name: str) -> None:
     assert not isinstance(world.manager.answers[id], ApiError), world.manager.answers[id]
 
 
-def test_a_removed_node_is_refused_whatever_it_asks() -> None:
+def test_all_requests_of_a_removed_node_are_refused() -> None:
     """Every request of a removed node gets the same error (SwarmKit TestManager)."""
     world = World(node("w1")).start()
     session = world.register().session_id
@@ -382,58 +381,58 @@ def test_a_removed_node_is_refused_whatever_it_asks() -> None:
     assert not world.expired()
 
 
-# ---- healthy heartbeats that are skipped ------------------------------------------------------------------------
+# ---- skipped heartbeats -----------------------------------------------------------------------------------------
 
 
 @pytest.fixture
-def dozing() -> World:
-    """w1 beats once, and both sides agree that the next beats need not be sent."""
+def skipping() -> World:
+    """Return a world in which w1 and the dispatcher have agreed that w1's next heartbeats are skipped."""
     world = World(node("w1"), node("w2")).start()
     world.register("w1")
     world.register("w2")
     world.manager.disturbed = False
-    assert world.beat("w1", dozing=True).skipping
+    assert world.beat("w1", skipping=True).skipping
     return world
 
 
-def test_a_dozing_node_does_not_expire(dozing: World) -> None:
-    dozing.run(HOUR)
+def test_a_node_that_skips_heartbeats_does_not_expire(skipping: World) -> None:
+    skipping.run(HOUR)
 
-    assert [e.node for e in dozing.expired()] == ["w2"]
+    assert [e.node for e in skipping.expired()] == ["w2"]
 
 
-def test_a_disturbance_is_no_heartbeat_of_those_that_are_awake(dozing: World) -> None:
-    """Only what dozes is put where it would be by now."""
+def test_a_disturbance_does_not_renew_a_session_that_is_not_skipping(skipping: World) -> None:
+    """Only sessions that skip heartbeats are fast-forwarded to the current time."""
     for _ in range(8):
-        dozing.run(3 * SECOND)
-        dozing.manager.disturbed = True
-        dozing.manager.send("dispatcher", Disturbed(""))
+        skipping.run(3 * SECOND)
+        skipping.manager.disturbed = True
+        skipping.manager.send("dispatcher", Disturbed(""))
 
-    assert "w2" in [e.node for e in dozing.expired()]
-
-
-def test_a_disturbance_elsewhere_wakes_nobody(dozing: World) -> None:
-    """It is about one host, and a worker's session depends on itself and the managers."""
-    dozing.manager.disturbed = True
-    dozing.manager.send("dispatcher", Disturbed("w2"))
-    assert dozing.dispatcher.sessions["w1"].skips_heartbeats
-
-    dozing.manager.send("dispatcher", Disturbed("m1"))
-    assert not dozing.dispatcher.sessions["w1"].skips_heartbeats
-    dozing.run(17 * SECOND)
-    assert "w1" in [e.node for e in dozing.expired()]
+    assert "w2" in [e.node for e in skipping.expired()]
 
 
-def test_the_dispatcher_does_not_doze_where_the_network_is_not_quiet() -> None:
-    """The answer says so, or the agent would fall silent on its own."""
+def test_a_disturbance_of_another_worker_does_not_end_skipping(skipping: World) -> None:
+    """A disturbance concerns one host, and a worker's session depends only on that worker and the managers."""
+    skipping.manager.disturbed = True
+    skipping.manager.send("dispatcher", Disturbed("w2"))
+    assert skipping.dispatcher.sessions["w1"].skips_heartbeats
+
+    skipping.manager.send("dispatcher", Disturbed("m1"))
+    assert not skipping.dispatcher.sessions["w1"].skips_heartbeats
+    skipping.run(17 * SECOND)
+    assert "w1" in [e.node for e in skipping.expired()]
+
+
+def test_heartbeats_are_not_skipped_while_the_network_is_disturbed() -> None:
+    """The response must refuse the skipping, or the agent would stop sending heartbeats anyway."""
     world = World(node("w1")).start()
     world.register()
 
-    assert not world.beat(dozing=True).skipping
+    assert not world.beat(skipping=True).skipping
 
 
-def test_a_heartbeat_from_before_a_disturbance_lets_no_node_doze() -> None:
-    """Who sent it may have lost its power since: it must expire if it says nothing more."""
+def test_a_heartbeat_sent_before_a_disturbance_does_not_start_skipping() -> None:
+    """The sender may have lost power since then, so its session must expire if no further heartbeat arrives."""
     world = World(node("w1")).start()
     world.register()
     world.manager.disturbed = False
@@ -447,26 +446,26 @@ def test_a_heartbeat_from_before_a_disturbance_lets_no_node_doze() -> None:
     assert [e.node for e in world.expired()] == ["w1"]
 
 
-def test_a_dozing_node_is_roused_when_the_period_changes(dozing: World) -> None:
+def test_a_skipping_node_is_woken_when_the_period_changes(skipping: World) -> None:
     """Only the answer to a heartbeat brings the new period."""
-    cluster = dozing.store.cluster
+    cluster = skipping.store.cluster
     assert cluster is not None
-    session = dozing.dispatcher.sessions["w1"].id
-    dozing.run(HOUR)
+    session = skipping.dispatcher.sessions["w1"].id
+    skipping.run(HOUR)
 
-    dozing.manager.write(cluster.evolve(spec=ClusterSpec(heartbeat_period=SECOND)))
+    skipping.manager.write(cluster.evolve(spec=ClusterSpec(heartbeat_period=SECOND)))
 
-    assert dozing.pushed("w1", WakeAgent) == [WakeAgent(session)]
-    assert dozing.pushed("w2", WakeAgent) == []
-    last = dozing.dispatcher.sessions["w1"].pulse
-    assert dozing.now - last.period < last.at <= dozing.now
+    assert skipping.pushed("w1", WakeAgent) == [WakeAgent(session)]
+    assert skipping.pushed("w2", WakeAgent) == []
+    last = skipping.dispatcher.sessions["w1"].pulse
+    assert skipping.now - last.period < last.at <= skipping.now
 
 
-def test_a_dozing_node_is_roused_when_it_is_removed(dozing: World) -> None:
-    """It must hear its heartbeat refused, as it would within 5.5 s."""
-    remove(dozing, "w1")
+def test_a_skipping_node_is_woken_when_it_is_removed(skipping: World) -> None:
+    """The node must send a heartbeat and have it refused, as it would within 5.5 s without skipping."""
+    remove(skipping, "w1")
 
-    assert len(dozing.pushed("w1", WakeAgent)) == 1
+    assert len(skipping.pushed("w1", WakeAgent)) == 1
 
 
 def test_the_stream_of_a_node_that_is_down_ends_with_its_next_event() -> None:
@@ -484,11 +483,11 @@ def test_the_stream_of_a_node_that_is_down_ends_with_its_next_event() -> None:
 
 
 def test_only_a_registration_that_succeeds_takes_a_node_from_the_down_list() -> None:
-    """dispatcher.go `markNodeReady`: after the batch; one that is marked DOWN meanwhile is not orphaned a day later."""
+    """dispatcher.go `markNodeReady` does this after the batch. A node marked DOWN meanwhile is not orphaned later."""
     world = World(node("w1", DOWN)).start()
     assert list(world.dispatcher.down) == ["w1"]
 
-    world.ask(SessionRequest("w1", NodeDescription("w1"), ""), "w1")
+    world.send(SessionRequest("w1", NodeDescription("w1"), ""), "w1")
     assert list(world.dispatcher.down) == ["w1"]
     world.run(100 * MS)
     assert list(world.dispatcher.down) == []
@@ -496,10 +495,10 @@ def test_only_a_registration_that_succeeds_takes_a_node_from_the_down_list() -> 
 
 @pytest.mark.parametrize("latency", [0, SECOND])
 def test_registrations_that_wait_are_refused_when_the_dispatcher_stops(latency: int) -> None:
-    """dispatcher.go `Stop`: whoever waits for a batch is woken, also for one that is under way, to find it stopped."""
+    """dispatcher.go `Stop` wakes every call that waits for a batch, even if the batch is already in progress."""
     world = World(node("w1", DOWN)).start()
     world.manager.commit_latency = latency
-    id = world.ask(SessionRequest("w1", NodeDescription("w1"), ""), "w1")
+    id = world.send(SessionRequest("w1", NodeDescription("w1"), ""), "w1")
     world.run(100 * MS if latency else 0)
 
     world.manager.stop("dispatcher")
@@ -508,18 +507,18 @@ def test_registrations_that_wait_are_refused_when_the_dispatcher_stops(latency: 
     assert (answer.code, answer.text) == ("Aborted", "dispatcher is stopped")
 
 
-def test_a_registration_that_arrives_late_rouses_the_agent_whose_session_it_replaces(dozing: World) -> None:
-    """The agent gave that request up and registered anew: its next heartbeat must be sent, to be refused."""
-    session = dozing.dispatcher.sessions["w1"].id
+def test_a_late_registration_wakes_the_agent_whose_session_it_replaces(skipping: World) -> None:
+    """The agent abandoned that request and registered again. Its next heartbeat must be sent so that it is refused."""
+    session = skipping.dispatcher.sessions["w1"].id
 
-    dozing.register("w1", session="")
+    skipping.register("w1", session="")
 
-    assert dozing.pushed("w1", WakeAgent) == [WakeAgent(session)]
-    assert refusal(dozing, HeartbeatRequest("w1", session)) == ("InvalidArgument", "session invalid")
+    assert skipping.pushed("w1", WakeAgent) == [WakeAgent(session)]
+    assert refusal(skipping, HeartbeatRequest("w1", session)) == ("InvalidArgument", "session invalid")
 
 
-def test_a_registration_that_crosses_the_expiry_of_the_session_before_it_is_refused() -> None:
-    """The write of DOWN would come last, and a node with a session would stay DOWN; so its agent asks once more."""
+def test_a_registration_that_races_with_the_expiry_of_its_session_is_refused() -> None:
+    """Otherwise DOWN would be written last, and a node with a session would stay DOWN. The agent registers again."""
     world = World(node("w1")).start()
     first = world.register()
     expiry = world.dispatcher.sessions["w1"].pulse.at + world.dispatcher.sessions["w1"].grace
@@ -534,8 +533,8 @@ def test_a_registration_that_crosses_the_expiry_of_the_session_before_it_is_refu
     assert world.state("w1")[0] is READY
 
 
-def test_a_stream_that_its_agent_gave_up_changes_nothing_when_it_comes_at_last() -> None:
-    """The agent is connected elsewhere by then: what is pushed would go the way that the late request came."""
+def test_a_late_request_for_an_abandoned_stream_is_canceled() -> None:
+    """The agent is connected elsewhere by then, so messages must not follow the route of the late request."""
     world = World(node("w1")).start()
     id = world.register().session_id
     world.answer(SessionRequest("w1", None, id, stream=2), "w1", via="m2")

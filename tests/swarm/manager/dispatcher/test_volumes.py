@@ -1,4 +1,4 @@
-"""Cluster volumes and drivers of secrets in what a node is sent (SwarmKit assignments.go, drivers/secrets.go)."""
+"""Cluster volumes and secret drivers in a node's assignments (SwarmKit assignments.go, drivers/secrets.go)."""
 
 from __future__ import annotations
 
@@ -26,8 +26,8 @@ PENDING_PUBLISH, PUBLISHED, PENDING_NODE_UNPUBLISH, PENDING_UNPUBLISH = PublishS
 
 
 def volume(id: str, state: PublishState, on: str = "w1", secrets: tuple[str, ...] = ()) -> Volume:
-    wanted = tuple(VolumeSecret(f"key-{name}", f"id-{name}") for name in secrets)
-    spec = VolumeSpec(id, Driver("csi"), VolumeAccessMode(), secrets=wanted)
+    references = tuple(VolumeSecret(f"key-{name}", f"id-{name}") for name in secrets)
+    spec = VolumeSpec(id, Driver("csi"), VolumeAccessMode(), secrets=references)
     return Volume(id, spec, (VolumePublishStatus(on, state, "", {"device": id}),), VolumeInfo(f"csi-{id}"))
 
 
@@ -85,8 +85,8 @@ def test_a_volume_of_another_node_is_not_sent() -> None:
     assert pushed(world) == []
 
 
-def test_a_volume_is_taken_back_and_its_secrets_with_the_nodes_word() -> None:
-    """A node is told to release the volume; the volume's secrets are removed when the node has confirmed that."""
+def test_a_volumes_secrets_are_removed_after_the_node_has_released_it() -> None:
+    """The node is first asked to release the volume, and then confirms that it has done so."""
     world = started(secret("a"), volume("v1", PUBLISHED, secrets=("a",)))
     world.assignments()
 
@@ -110,8 +110,8 @@ def test_a_secret_that_a_task_uses_too_stays() -> None:
     assert pushed(world) == []
 
 
-def test_a_node_that_begins_anew_is_told_what_to_let_go_of() -> None:
-    """assignments.go `addOrUpdateVolume`: its agent may have forgotten that it was told."""
+def test_a_new_stream_repeats_the_pending_volume_removals() -> None:
+    """assignments.go `addOrUpdateVolume`: the agent may have lost the earlier message."""
     world = started(volume("v1", PENDING_NODE_UNPUBLISH), volume("v2", PENDING_UNPUBLISH))
 
     first = world.assignments()
@@ -121,18 +121,18 @@ def test_a_node_that_begins_anew_is_told_what_to_let_go_of() -> None:
 
 
 def test_other_changes_of_a_volume_are_not_sent() -> None:
-    """assignments.go: only a new state on this node is news."""
+    """assignments.go: only a change of the state on this node is sent."""
     world = started(volume("v1", PUBLISHED))
     world.assignments()
-    known = world.store.volumes["v1"]
+    current = world.store.volumes["v1"]
 
     elsewhere = VolumePublishStatus("w2", PENDING_PUBLISH)
-    world.manager.write(known.evolve(publish_status=(*known.publish_status, elsewhere)))
+    world.manager.write(current.evolve(publish_status=(*current.publish_status, elsewhere)))
 
     assert pushed(world) == []
 
 
-def test_what_nodes_let_go_of_is_written_with_the_next_batch() -> None:
+def test_volume_releases_are_written_with_the_next_batch() -> None:
     """The confirmations of several nodes for one volume are stored together."""
     both = volume("v1", PENDING_NODE_UNPUBLISH)
     both = both.evolve(publish_status=tuple(both.publish_status[0].evolve(node_id=n) for n in ("w1", "w2", "w3")))
@@ -140,7 +140,7 @@ def test_what_nodes_let_go_of_is_written_with_the_next_batch() -> None:
     commits = len(world.manager.commits)
 
     for host in ("w1", "w2"):
-        world.ask(UpdateVolumeStatusRequest(host, world.dispatcher.sessions[host].id, ("v1", "gone")), host)
+        world.send(UpdateVolumeStatusRequest(host, world.dispatcher.sessions[host].id, ("v1", "gone")), host)
     assert world.store.volumes["v1"] == both.evolve(
         version=world.store.volumes["v1"].version,
         created_at=world.store.volumes["v1"].created_at,
@@ -160,15 +160,15 @@ def test_a_report_on_volumes_needs_the_session() -> None:
     assert refusal(world, UpdateVolumeStatusRequest("w1", "other", ("v",))) == ("InvalidArgument", "session invalid")
 
 
-# -- drivers of secrets --
+# -- secret drivers --
 class Plugin:
-    """Gives each secret its own name as value; `asked` is what it was told."""
+    """A secret driver that returns each secret's name as its value and records its `requests`."""
 
     def __init__(self) -> None:
-        self.asked: list[tuple[str, SecretRequest]] = []
+        self.requests: list[tuple[str, SecretRequest]] = []
 
     def get(self, driver: str, request: SecretRequest) -> SecretValue:
-        self.asked.append((driver, request))
+        self.requests.append((driver, request))
         if "failing" in request.secret_name:
             raise DriverError("no such secret")
         if "empty" in request.secret_name:
@@ -176,7 +176,7 @@ class Plugin:
         return SecretValue(request.secret_name.encode(), "DoNotReuse" in request.secret_name)
 
 
-def driven(name: str) -> Secret:
+def from_driver(name: str) -> Secret:
     return Secret(f"id-{name}", SecretSpec(name, {"of": name}, driver=Driver("vault")))
 
 
@@ -194,9 +194,9 @@ def test_the_plugin_is_asked_for_the_values_of_its_secrets() -> None:
     """
     names = ("driverSecret", "driverDoNotReuseSecret", "failingSecret")
     endpoint = EndpointSpec(ports=(PortConfig(target_port=80, published_port=8080),))
-    wanted = task("t", secrets=names).evolve(service_name="web", service_labels={"a": "b"}, endpoint=Endpoint(endpoint))
-    container = replace(wanted.spec.container, hostname="host")
-    world, plugin = with_plugin(*map(driven, names), wanted.evolve(spec=replace(wanted.spec, container=container)))
+    user = task("t", secrets=names).evolve(service_name="web", service_labels={"a": "b"}, endpoint=Endpoint(endpoint))
+    container = replace(user.spec.container, hostname="host")
+    world, plugin = with_plugin(*map(from_driver, names), user.evolve(spec=replace(user.spec, container=container)))
 
     message = world.assignments()
 
@@ -206,7 +206,7 @@ def test_the_plugin_is_asked_for_the_values_of_its_secrets() -> None:
         "id-driverDoNotReuseSecret.t": (b"driverDoNotReuseSecret", True),
     }
     assert [t.id for t, _ in message.tasks] == ["t"]
-    driver, request = plugin.asked[0]
+    driver, request = plugin.requests[0]
     assert driver == "vault"
     assert (request.secret_name, request.secret_labels) == ("driverSecret", {"of": "driverSecret"})
     assert (request.service_name, request.service_labels) == ("web", {"a": "b"})
@@ -216,13 +216,13 @@ def test_the_plugin_is_asked_for_the_values_of_its_secrets() -> None:
 
 
 def test_the_plugin_is_asked_for_each_new_task() -> None:
-    """Also for a value that may be reused: the latest one counts for all tasks of the node (assignments.go)."""
+    """This includes reusable values: the latest one applies to all tasks of the node (assignments.go)."""
     tasks = [task(id, secrets=("shared", "ownDoNotReuse")) for id in ("t1", "t2")]
-    world, plugin = with_plugin(driven("shared"), driven("ownDoNotReuse"), *tasks)
+    world, plugin = with_plugin(from_driver("shared"), from_driver("ownDoNotReuse"), *tasks)
 
     message = world.assignments()
 
-    assert [r.secret_name for _, r in plugin.asked] == ["shared", "ownDoNotReuse"] * 2
+    assert [r.secret_name for _, r in plugin.requests] == ["shared", "ownDoNotReuse"] * 2
     assert [s.id for s in message.secrets] == ["id-shared", "id-ownDoNotReuse.t1", "id-ownDoNotReuse.t2"]
 
     world.manager.write(tasks[0].evolve(status=TaskStatus(TaskState.FAILED)))
@@ -230,17 +230,17 @@ def test_the_plugin_is_asked_for_each_new_task() -> None:
     assert pushed(world)[0].removed_secrets == ("id-ownDoNotReuse.t1",)
 
 
-def test_a_value_that_no_secret_may_have_is_left_out() -> None:
+def test_an_invalid_value_from_the_plugin_is_left_out() -> None:
     """A plugin's value is checked like any secret's data, and an empty one is not sent."""
-    world, plugin = with_plugin(driven("empty"), task("t", secrets=("empty",)))
+    world, plugin = with_plugin(from_driver("empty"), task("t", secrets=("empty",)))
 
     assert world.assignments().secrets == ()
-    assert len(plugin.asked) == 1
+    assert len(plugin.requests) == 1
 
 
 def test_a_host_without_the_plugin_sends_the_task_without_the_secret() -> None:
     """If the driver's plugin is missing, the task is sent without the secret (drivers/secrets.go)."""
-    world = started(driven("s"), task("t", secrets=("s",)))
+    world = started(from_driver("s"), task("t", secrets=("s",)))
 
     message = world.assignments()
 

@@ -1,4 +1,4 @@
-"""A leader's dispatcher over a fake manager, and agents that only speak when a test does."""
+"""Runs the dispatcher on a fake manager. The tests send the agents' requests themselves."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def config(name: str) -> Config:
 
 
 class World:
-    """`pushed[host]` holds what was sent down an agent's stream. Agents do not doze unless a test lets them."""
+    """The dispatcher of m1. Heartbeats are not skipped unless a test sets `manager.disturbed` to False."""
 
     def __init__(self, *objects: Any, period: Micros = 5 * SECOND, seed: int = 0) -> None:
         self.manager = FakeManager(seed=seed)
@@ -78,15 +78,15 @@ class World:
     def run(self, duration: Micros) -> None:
         self.manager.run_for(duration)
 
-    def ask(self, request: Any, host: str, via: str = "") -> int:
-        """Send it; the answer is in `manager.answers` once it comes."""
+    def send(self, request: Any, host: str, via: str = "") -> int:
+        """Send the request and return its id, under which the response will appear in `manager.answers`."""
         if via:
             return self.manager.request("dispatcher", Forwarded(request, host), Address(via, "api"))
         return self.manager.request("dispatcher", request, Address(host, "agent"))
 
     def answer(self, request: Any, host: str, via: str = "") -> Any:
-        """Send it, let a batch pass, and give the answer; an error is raised."""
-        id = self.ask(request, host, via)
+        """Send the request, wait for a batch if necessary, and return the response or raise the error."""
+        id = self.send(request, host, via)
         if id not in self.manager.answers:
             self.run(100 * MS)
         answer = self.manager.answers[id]
@@ -94,26 +94,26 @@ class World:
             raise answer
         return answer
 
-    def register(self, host: str = "w1", session: str = "", via: str = "", **about: Any) -> Any:
-        description = NodeDescription(host).evolve(**about)
+    def register(self, host: str = "w1", session: str = "", via: str = "", **fields: Any) -> Any:
+        description = NodeDescription(host).evolve(**fields)
         return self.answer(SessionRequest(host, description, session), host, via)
 
-    def beat(self, host: str = "w1", session: str = "", dozing: bool = False) -> Any:
+    def beat(self, host: str = "w1", session: str = "", skipping: bool = False) -> Any:
         session = session or self.dispatcher.sessions[host].id
-        return self.answer(HeartbeatRequest(host, session, dozing, self.now), host)
+        return self.answer(HeartbeatRequest(host, session, skipping, self.now), host)
 
     def assignments(self, host: str = "w1") -> Any:
         return self.answer(AssignmentsRequest(host, self.dispatcher.sessions[host].id), host)
 
     def report(self, host: str, *updates: tuple[str, TaskState], session: str | None = None) -> Any:
         session = self.dispatcher.sessions[host].id if session is None else session
-        wanted = tuple((id, TaskStatus(state, state.name.lower(), timestamp=self.now), 0) for id, state in updates)
-        return self.answer(UpdateTaskStatusRequest(host, session, wanted), host)
+        statuses = tuple((id, TaskStatus(state, state.name.lower(), timestamp=self.now), 0) for id, state in updates)
+        return self.answer(UpdateTaskStatusRequest(host, session, statuses), host)
 
     def pushed(self, host: str, *kinds: type) -> list[Any]:
-        """Messages sent to the agent of that host, directly or through a manager."""
-        found = [getattr(m, "message", m) for _, dst, m in self.manager.sent if self._goes_to(dst, m, host)]
-        return [m for m in found if not kinds or type(m) in kinds]
+        """Return the messages sent to the host's agent, directly or through a manager."""
+        messages = [getattr(m, "message", m) for _, dst, m in self.manager.sent if self._goes_to(dst, m, host)]
+        return [m for m in messages if not kinds or type(m) in kinds]
 
     def _goes_to(self, dst: Address, message: Any, host: str) -> bool:
         return dst == Address(host, "agent") or (dst.machine == "api" and message.node == host)
@@ -127,7 +127,7 @@ class World:
 
 
 def refusal(world: World, request: Any, host: str = "w1") -> tuple[str, str]:
-    """Code and text of the error that a request is answered with."""
+    """Return the code and message of the error with which the request is refused."""
     try:
         answer = world.answer(request, host)
     except ApiError as error:

@@ -1,4 +1,4 @@
-"""The constraint enforcer rejects tasks that their node no longer suits (SwarmKit orchestrator/constraintenforcer)."""
+"""The constraint enforcer rejects tasks that no longer fit their node (SwarmKit orchestrator/constraintenforcer)."""
 
 import pytest
 
@@ -16,19 +16,19 @@ def rejected(leader: Leader) -> list[str]:
     return [t.id for t in leader.store.tasks.values() if t.status.state is REJECTED]
 
 
-def loose(*constraints: str, id: str, state=RUNNING, desired=RUNNING, **resources):
-    """A task on n1 of a service that does not exist (any more), so that its own spec counts."""
+def lone_task(*constraints: str, id: str, state=RUNNING, desired=RUNNING, **resources):
+    """Return a task on n1 whose service does not exist, so that the task's own spec is checked."""
     of = service("gone", constraints=constraints, **resources)
     return task(of, 1, state, desired, "n1", id=id)
 
 
-def test_tasks_that_do_not_suit_their_node_are_rejected_at_the_start():
+def test_tasks_that_violate_their_constraints_are_rejected_at_startup():
     """Tasks without constraints stay (SwarmKit TestConstraintEnforcer)."""
     leader = Leader(
         node("n1"),
-        loose("node.role==manager", id="wrong", state=NEW),
-        loose(id="free"),
-        loose(id="job", desired=COMPLETE),
+        lone_task("node.role==manager", id="wrong", state=NEW),
+        lone_task(id="free"),
+        lone_task(id="job", desired=COMPLETE),
     )
 
     leader.start(ConstraintEnforcer)
@@ -40,9 +40,9 @@ def test_tasks_that_do_not_suit_their_node_are_rejected_at_the_start():
     assert leader.store.tasks["wrong"].desired_state is RUNNING
 
 
-def test_tasks_that_do_not_suit_any_more_are_rejected_when_their_node_changes():
+def test_tasks_are_rejected_when_a_node_change_violates_their_constraints():
     """A worker becomes a manager and loses its task for workers (SwarmKit TestConstraintEnforcer)."""
-    leader = Leader(node("n1"), loose("node.role==worker", id="worker"), loose("node.id==n1", id="here"))
+    leader = Leader(node("n1"), lone_task("node.role==worker", id="worker"), lone_task("node.id==n1", id="here"))
     leader.start(ConstraintEnforcer)
     assert not rejected(leader)
 
@@ -54,8 +54,8 @@ def test_tasks_that_do_not_suit_any_more_are_rejected_when_their_node_changes():
 def test_memory_and_processors_are_enforced_in_the_order_of_the_store():
     """A task that no longer fits is rejected; a smaller one after it may stay."""
     needs = [Resources(memory_bytes=3 * GB), Resources(memory_bytes=4 * GB), Resources(memory_bytes=GB)]
-    tasks = [loose(id=f"t{i}", reservations=r) for i, r in enumerate(needs)]
-    leader = Leader(node("n1"), *tasks, loose(id="busy", reservations=Resources(nano_cpus=3_000_000_000)))
+    tasks = [lone_task(id=f"t{i}", reservations=r) for i, r in enumerate(needs)]
+    leader = Leader(node("n1"), *tasks, lone_task(id="busy", reservations=Resources(nano_cpus=3_000_000_000)))
     leader.start(ConstraintEnforcer)
     assert not rejected(leader)
     smaller = NodeDescription("n1", resources=Resources(2_000_000_000, 5 * GB))
@@ -65,7 +65,7 @@ def test_memory_and_processors_are_enforced_in_the_order_of_the_store():
     assert rejected(leader) == ["t1", "busy"]
 
 
-def test_the_services_present_constraints_count_and_not_the_tasks_own():
+def test_the_services_current_constraints_apply_instead_of_the_tasks():
     """The task's own spec has no constraint here (SwarmKit TestOutdatedTaskPlacementConstraints)."""
     web = service("web", constraints=("node.labels.foo==bar",))
     own = web.spec.task
@@ -78,15 +78,15 @@ def test_the_services_present_constraints_count_and_not_the_tasks_own():
     assert rejected(leader) == ["t"]
 
 
-def test_a_task_whose_named_resource_is_gone_is_rejected_and_what_follows_is_not_looked_at():
+def test_a_task_whose_named_resource_is_gone_is_rejected_and_later_tasks_are_skipped():
     """The task holds a generic resource by name (SwarmKit TestGenericResourcesPlacementConstraints).
 
     Like SwarmKit, the enforcer stops checking a node at the first task whose generic resource is missing.
     """
-    mine = (GenericResource("mygeneric", names=("1",)),)
-    holder = loose(id="holder", reservations=Resources(generic=(GenericResource("mygeneric", 1),)))
-    holder = holder.evolve(assigned_generic=mine)
-    leader = Leader(node("n1", generic=mine), holder, loose("node.labels.a!=b", id="later"))
+    resources = (GenericResource("mygeneric", names=("1",)),)
+    holder = lone_task(id="holder", reservations=Resources(generic=(GenericResource("mygeneric", 1),)))
+    holder = holder.evolve(assigned_generic=resources)
+    leader = Leader(node("n1", generic=resources), holder, lone_task("node.labels.a!=b", id="later"))
     leader.start(ConstraintEnforcer)
     assert not rejected(leader)
 
@@ -98,7 +98,7 @@ def test_a_task_whose_named_resource_is_gone_is_rejected_and_what_follows_is_not
 @pytest.mark.parametrize("availability", [Availability.DRAIN, Availability.PAUSE])
 def test_nodes_that_are_not_active_are_left_alone(availability):
     """Only nodes with the availability ACTIVE are checked."""
-    leader = Leader(node("n1", availability=availability), loose("node.role==manager", id="wrong"))
+    leader = Leader(node("n1", availability=availability), lone_task("node.role==manager", id="wrong"))
 
     leader.start(ConstraintEnforcer)
 
@@ -108,14 +108,14 @@ def test_nodes_that_are_not_active_are_left_alone(availability):
 @pytest.mark.parametrize(("state", "desired"), [(RUNNING, SHUTDOWN), (COMPLETE, COMPLETE), (NEW, NEW)])
 def test_tasks_that_are_ending_or_have_ended_are_left_alone(state, desired):
     """Only tasks that are desired ASSIGNED to COMPLETE and observed below COMPLETE are checked."""
-    leader = Leader(node("n1"), loose("node.role==manager", id="wrong", state=state, desired=desired))
+    leader = Leader(node("n1"), lone_task("node.role==manager", id="wrong", state=state, desired=desired))
 
     leader.start(ConstraintEnforcer)
 
     assert not rejected(leader)
 
 
-def test_a_change_of_the_service_alone_evicts_nobody():
+def test_a_change_of_the_service_alone_evicts_no_task():
     """The enforcer checks a node when the node changes, not when a service does."""
     web = service("web")
     leader = Leader(web, node("n1"), task(web, 1, RUNNING, node="n1", id="t"))
@@ -131,21 +131,20 @@ def test_a_change_of_the_service_alone_evicts_nobody():
 def test_a_task_that_was_shut_down_meanwhile_is_not_rejected():
     """The desired state is checked again within the transaction that rejects the task."""
     job = service("job", ReplicatedJob(), iteration=0)
-    one = task(job, 0, ASSIGNED, COMPLETE, "n1", id="t").evolve(
+    job_task = task(job, 0, ASSIGNED, COMPLETE, "n1", id="t").evolve(
         spec=type(job.spec.task)(job.spec.task.container, placement=Placement(("node.role==manager",)))
     )
-    leader = Leader(node("n1"), one)
-    leader.fake.interfere = lambda tx: tx.update(tx.get(type(one), "t").evolve(desired_state=SHUTDOWN))
+    leader = Leader(node("n1"), job_task)
+    leader.fake.interfere = lambda tx: tx.update(tx.get(type(job_task), "t").evolve(desired_state=SHUTDOWN))
 
     leader.start(ConstraintEnforcer)
 
     assert not rejected(leader)
 
 
-def test_resources_of_tasks_without_reservations_count_as_nothing():
-    """A task without resources at all neither needs nor takes any."""
-    full = loose(id="full", reservations=Resources(4_000_000_000, 8 * GB))
-    limits_only = loose(id="free").evolve()
+def test_a_task_without_reservations_uses_no_resources():
+    full = lone_task(id="full", reservations=Resources(4_000_000_000, 8 * GB))
+    limits_only = lone_task(id="free").evolve()
     limits_only = limits_only.evolve(
         spec=type(limits_only.spec)(limits_only.spec.container, resources=ResourceRequirements(Resources(1, 1)))
     )
@@ -157,9 +156,11 @@ def test_resources_of_tasks_without_reservations_count_as_nothing():
 
 
 @pytest.mark.parametrize(("running", "waiting"), [("a", "b"), ("b", "a")])
-def test_on_a_full_node_the_task_with_the_higher_id_is_rejected_even_if_it_is_older_and_runs(running, waiting):
+def test_a_full_node_rejects_the_task_with_the_higher_id_even_if_it_is_older_and_running(running, waiting):
     large = Resources(memory_bytes=6 * GB)
-    leader = Leader(node("n1"), loose(id=running, reservations=large), loose(id=waiting, state=NEW, reservations=large))
+    leader = Leader(
+        node("n1"), lone_task(id=running, reservations=large), lone_task(id=waiting, state=NEW, reservations=large)
+    )
 
     leader.start(ConstraintEnforcer)
 

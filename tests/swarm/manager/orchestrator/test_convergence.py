@@ -1,8 +1,8 @@
-"""Whatever happens, once it has stopped the cluster comes to be as it shall be, and stays so.
+"""After any sequence of disturbances has ended, the cluster reaches its desired state and stays there.
 
-Random histories of creating, scaling, updating and removing services, of failing tasks, of nodes that die, are drained,
-paused and come back, and of leaders that change, with commits that take time. The stalls that the original is known for
-are kept out: no restart policy that ends, no update that pauses.
+The random histories create, scale, update and remove services, fail tasks, take nodes down, drain, pause and restore
+them, and change the leader, with commits that take time. They avoid SwarmKit's known stalls: there are no restart
+policies that give up and no updates that pause.
 """
 
 from __future__ import annotations
@@ -25,11 +25,11 @@ from .world import ANY, ON_FAILURE, RUNNING, SECOND, Leader, cluster, node, poli
 NODES = ("n0", "n1", "n2", "n3")
 SERVICES = ("a", "b", "c")
 SWEEP = SECOND // 2
-PATIENCE = 2_000 * SECOND
+CONVERGENCE_TIMEOUT = 2_000 * SECOND
 
 
 class Sweeper(Machine):
-    """Scheduler, dispatcher and agents in one: every half second it moves each task one step to where it shall be."""
+    """A fake scheduler, dispatcher and agents. Every half second it moves each task toward its desired state."""
 
     def __init__(self, leader: Leader) -> None:
         self.store = leader.store
@@ -66,35 +66,35 @@ def _step(task_id: str) -> Any:
 
 
 def _place(tx: Transaction, task: Task) -> str:
-    free = [n for n in tx.all(Node) if _takes(n)]
-    return min(free, key=lambda n: len(tx.tasks_on_node(n.id))).id if free else ""
+    candidates = [n for n in tx.all(Node) if _accepts_tasks(n)]
+    return min(candidates, key=lambda n: len(tx.tasks_on_node(n.id))).id if candidates else ""
 
 
-def _takes(n: Node) -> bool:
+def _accepts_tasks(n: Node) -> bool:
     return n.status.state is NodeState.READY and n.spec.availability is Availability.ACTIVE
 
 
 def _next_state(task: Task, home: Node | None) -> TaskState:
-    """Nothing moves on a node that is not READY; a task that has no node yet needs one that takes tasks."""
+    """Return the task's next state. It advances only on a READY node, and is assigned only to an active one."""
     state, desired = task.status.state, task.desired_state
     if home is None or home.status.state is not NodeState.READY:
         return state
     if desired > TaskState.COMPLETE:
         return TaskState.SHUTDOWN if state >= TaskState.ASSIGNED else state
     if state < TaskState.ASSIGNED:
-        return TaskState.ASSIGNED if _takes(home) else state
+        return TaskState.ASSIGNED if _accepts_tasks(home) else state
     return desired
 
 
 class History:
-    """Interprets random steps: each is a verb and numbers that pick what it is done to."""
+    """Interprets random steps. Each step is a verb and two numbers that select its target and parameters."""
 
     def __init__(self, latency: int, seed: int) -> None:
         self.leader = Leader(
             cluster(task_history_limit=2), *(node(n) for n in NODES), seed=seed, commit_latency=latency
         )
         self.out = self.leader.fake.add_machine(Sweeper(self.leader))
-        self.made = 0
+        self.counter = 0
         self.lead()
 
     def lead(self) -> None:
@@ -105,7 +105,7 @@ class History:
         getattr(self, verb)(i, j)
 
     def write(self, change: Any) -> None:
-        """By an operator: waits for the lock like everybody."""
+        """Commit an operator's change, which waits for the store's lock like any other write."""
 
         def handler() -> Any:
             yield self.out.update(change)
@@ -113,11 +113,14 @@ class History:
         self.out.start(handler())
 
     def change_service(self, i: int, evolve: Any, mode: type = object) -> None:
-        """Every update differs in a label: one that changes nothing lets the running updater end without a word, and
-        without the reconcile that mends a slot with two tasks (as in the original)."""
+        """Update a service and always change a label.
+
+        As in SwarmKit, an update that changes nothing lets the running updater end silently, without the reconcile
+        that repairs a slot with two tasks.
+        """
         name = SERVICES[i % len(SERVICES)]
-        self.made += 1
-        labels = {"made": str(self.made)}
+        self.counter += 1
+        labels = {"made": str(self.counter)}
 
         def change(tx: Transaction) -> None:
             old = next((s for s in tx.all(Service) if s.spec.name == name), None)
@@ -139,8 +142,8 @@ class History:
         self.leader.run_for(i * 300_000 + j * 7_000)
 
     def create(self, i: int, j: int) -> None:
-        self.made += 1
-        name, id = SERVICES[i % len(SERVICES)], f"id{self.made}"
+        self.counter += 1
+        name, id = SERVICES[i % len(SERVICES)], f"id{self.counter}"
         mode = Global() if j % 3 == 0 else Replicated(j)
         config = UpdateConfig(j % 3, (j % 2) * SECOND, FailureAction.CONTINUE, SECOND, order=UpdateOrder(i % 2))
         restart = policy(ON_FAILURE if j % 2 else ANY, (i % 4) * SECOND)
@@ -177,8 +180,8 @@ class History:
         def change(tx: Transaction) -> None:
             running = [t for t in tx.all(Task) if TaskState.ASSIGNED <= t.status.state <= RUNNING]
             if running:
-                one = running[(i * 8 + j) % len(running)]
-                tx.update(one.evolve(status=TaskStatus(TaskState.FAILED, timestamp=tx.now, applied_at=tx.now)))
+                victim = running[(i * 8 + j) % len(running)]
+                tx.update(victim.evolve(status=TaskStatus(TaskState.FAILED, timestamp=tx.now, applied_at=tx.now)))
 
         self.write(change)
 
@@ -192,7 +195,7 @@ class History:
         self.change_node(i, lambda n: n.evolve(spec=replace(n.spec, availability=Availability(j % 3))))
 
     def new_leader(self, i: int, j: int) -> None:
-        """What the last leader proposed is committed, or lost, before the next one begins."""
+        """Restart the orchestrators after the old leader's proposals have been committed or lost."""
         for name in ORCHESTRATORS:
             self.leader.fake.stop(name)
         while self.leader.fake.busy:
@@ -201,9 +204,11 @@ class History:
 
     # -- the end --
     def heal(self) -> None:
-        """All nodes are back. Then global services are touched: where a node came and went beside an update, its
-        updater may wait for good for a task that was shut down before it began, or a node may have two tasks (as in the
-        original)."""
+        """Restore all nodes, and then update the global services.
+
+        As in SwarmKit, a node that left and returned during an update may have two tasks, or the updater may wait
+        forever for a task that was shut down before it started.
+        """
         for i in range(len(NODES)):
             self.up(i, 0)
             self.available(i, 0)
@@ -211,19 +216,23 @@ class History:
         for i in range(len(SERVICES)):
             self.change_service(i, lambda spec: spec, Global)
 
-    def complaints(self) -> list[str]:
-        """What is not as it shall be."""
+    def differences(self) -> list[str]:
+        """Return the differences from the desired state."""
         store = self.leader.store
-        found = [f"{t.name} of a removed service" for t in store.tasks.values() if t.service_id not in store.services]
-        for one in store.services.values():
-            live = [t for t in store.tasks_of_service(one.id) if t.desired_state <= TaskState.COMPLETE]
-            places = sorted(t.node_id if isinstance(one.spec.mode, Global) else t.slot for t in live)
-            wanted = list(NODES) if isinstance(one.spec.mode, Global) else list(range(1, one.spec.mode.replicas + 1))
-            if len(set(places)) != len(places) or len(places) != len(wanted):
-                found.append(f"{one.name}: {places} instead of {wanted}")
-            found += [f"{t.name} is {t.status.state.name}" for t in live if t.status.state is not RUNNING]
-            found += [f"{t.name} is outdated" for t in live if t.spec.container != one.spec.task.container]
-        return found
+        problems = [
+            f"{t.name} of a removed service" for t in store.tasks.values() if t.service_id not in store.services
+        ]
+        for service in store.services.values():
+            live = [t for t in store.tasks_of_service(service.id) if t.desired_state <= TaskState.COMPLETE]
+            places = sorted(t.node_id if isinstance(service.spec.mode, Global) else t.slot for t in live)
+            expected = (
+                list(NODES) if isinstance(service.spec.mode, Global) else list(range(1, service.spec.mode.replicas + 1))
+            )
+            if len(set(places)) != len(places) or len(places) != len(expected):
+                problems.append(f"{service.name}: {places} instead of {expected}")
+            problems += [f"{t.name} is {t.status.state.name}" for t in live if t.status.state is not RUNNING]
+            problems += [f"{t.name} is outdated" for t in live if t.spec.container != service.spec.task.container]
+        return problems
 
 
 VERBS = ["create", "wait", "wait", "scale", "update", "remove", "fail", "down", "up", "available", "new_leader"]
@@ -234,27 +243,27 @@ STEPS = st.tuples(
 )
 
 
-# Shrinking takes minutes, and says no more than `steps` does.
+# Shrinking takes minutes and adds nothing to the printed `steps`.
 @settings(max_examples=60, deadline=None, derandomize=True, phases=[Phase.generate])
 @given(st.lists(STEPS, max_size=40), st.sampled_from([0, 5_000]), st.integers(0, 3))
 def test_any_history_ends_in_the_desired_state(steps, latency, seed):
-    """design/tla EventuallyAsDesired: unless somebody goes on disturbing, what is wanted comes about and stays."""
+    """design/tla EventuallyAsDesired: once the disturbances stop, the desired state is reached and kept."""
     history = History(latency, seed)
     for step in steps:
         history.step(*step)
     history.heal()
 
-    while history.complaints() and history.leader.fake.now < PATIENCE:
+    while history.differences() and history.leader.fake.now < CONVERGENCE_TIMEOUT:
         history.leader.run_for(5 * SECOND)
-    history.leader.run_for(400 * SECOND)  # an old task is waited for 60 s, in an update one after another
+    history.leader.run_for(400 * SECOND)  # each old task is awaited for 60 s, one by one in an update
 
-    assert not history.complaints()
+    assert not history.differences()
     written = [when for when, _ in history.leader.fake.commits]
     assert not written or written[-1] <= history.leader.fake.now - 60 * SECOND
 
 
 def test_the_same_history_gives_the_same_store():
-    """Everything that is left to chance comes from the machines' own streams."""
+    """All randomness comes from the machines' own streams."""
     script = [("create", 0, 5), ("create", 1, 3), ("wait", 4, 0), ("update", 0, 2), ("wait", 3, 1), ("fail", 1, 1)]
     script += [("down", 1, 0), ("wait", 5, 5), ("new_leader", 0, 0), ("scale", 0, 7), ("wait", 7, 7), ("remove", 1, 0)]
     stores = []
@@ -271,7 +280,7 @@ def test_the_same_history_gives_the_same_store():
 
 @pytest.mark.parametrize("verb", ["down", "available"])
 def test_a_history_that_is_not_healed_is_noticed(verb):
-    """The test above can fail: with all nodes gone nothing runs."""
+    """The convergence test can fail: nothing runs when all nodes are unavailable."""
     history = History(0, 0)
     history.step("create", 0, 4)
     for i in range(len(NODES)):
@@ -279,4 +288,4 @@ def test_a_history_that_is_not_healed_is_noticed(verb):
 
     history.leader.run_for(100 * SECOND)
 
-    assert history.complaints()
+    assert history.differences()

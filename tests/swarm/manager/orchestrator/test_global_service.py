@@ -1,4 +1,4 @@
-"""Global services: one task on every node that may have one (SwarmKit orchestrator/global/global_test.go)."""
+"""Global services run one task on every eligible node (SwarmKit orchestrator/global/global_test.go)."""
 
 import pytest
 
@@ -43,15 +43,15 @@ def started(*objects) -> Leader:
 
 def running(*objects) -> Leader:
     leader = started(*objects)
-    for one in list(leader.store.tasks.values()):
-        leader.report(one, RUNNING)
+    for t in list(leader.store.tasks.values()):
+        leader.report(t, RUNNING)
     return leader
 
 
 def on(leader: Leader, node_id: str, service_id: str = "service1") -> list[str]:
-    """`OBSERVED/DESIRED` of the service's tasks on a node, oldest first."""
-    found = leader.store.tasks_in_slot((service_id, node_id))
-    return [f"{t.status.state.name}/{t.desired_state.name}" for t in found]
+    """Return `OBSERVED/DESIRED` for each of the service's tasks on the node, oldest first."""
+    tasks = leader.store.tasks_in_slot((service_id, node_id))
+    return [f"{t.status.state.name}/{t.desired_state.name}" for t in tasks]
 
 
 # -- nodes --
@@ -67,7 +67,7 @@ def test_each_node_gets_a_task_bound_to_it():
 
 
 def test_the_tasks_of_a_node_that_is_deleted_are_deleted():
-    """They leave the store at once and are not shut down first (SwarmKit TestDeleteNode)."""
+    """The tasks are deleted immediately and are not shut down first (SwarmKit TestDeleteNode)."""
     leader = started()
 
     leader.fake.delete(leader.store.nodes["nodeid1"])
@@ -120,7 +120,7 @@ def test_a_task_that_fails_on_a_paused_node_is_shut_down_without_a_successor():
     assert on(leader, "nodeid1") == ["FAILED/SHUTDOWN"]
 
 
-def test_a_dead_node_loses_its_task_and_gets_none_by_an_update():
+def test_a_down_node_loses_its_task_and_an_update_creates_no_new_one():
     """The node gets a new task when it is READY again (SwarmKit TestNodeState)."""
     leader = running()
 
@@ -186,8 +186,8 @@ def test_a_new_global_service_gets_its_tasks():
     assert on(leader, "nodeid1", "service2") == ["NEW/RUNNING"]
 
 
-def test_a_service_that_is_removed_marks_its_tasks():
-    """Its tasks get the desired state REMOVE and stay in the store for now (SwarmKit TestDeleteService)."""
+def test_removing_a_service_marks_its_tasks_for_removal():
+    """The tasks get the desired state REMOVE and stay in the store for now (SwarmKit TestDeleteService)."""
     leader = running()
 
     leader.fake.delete(leader.store.services["service1"])
@@ -195,8 +195,8 @@ def test_a_service_that_is_removed_marks_its_tasks():
     assert on(leader, "nodeid1") == ["RUNNING/REMOVE"]
 
 
-def test_a_deleted_task_is_not_created_anew_before_the_next_reconcile():
-    """An update of the service is such a reconcile (SwarmKit TestRemoveTask)."""
+def test_a_deleted_task_is_not_recreated_before_the_next_reconcile():
+    """An update of the service triggers a reconcile (SwarmKit TestRemoveTask)."""
     leader = running()
 
     leader.fake.delete(leader.tasks("service1")[0])
@@ -207,7 +207,7 @@ def test_a_deleted_task_is_not_created_anew_before_the_next_reconcile():
     assert on(leader, "nodeid1") == ["NEW/RUNNING"]
 
 
-def test_constraints_decide_which_nodes_count_and_a_node_that_no_longer_meets_them_loses_its_task():
+def test_constraints_select_the_nodes_and_a_node_that_stops_matching_loses_its_task():
     """A constraint that does not parse is ignored."""
     leader = running(node("a", zone="1"), node("b", zone="2"), agent(constraints=("node.labels.zone==1",)))
     assert (on(leader, "a"), on(leader, "b")) == (["RUNNING/RUNNING"], [])
@@ -224,7 +224,7 @@ def test_a_task_rejected_because_its_node_changed_is_shut_down_without_a_success
     """The constraint enforcer rejects the task; its node no longer matches, so no new task is created."""
     leader = running(node("a", zone="1"), agent(constraints=("node.labels.zone==1",)))
     leader.fake.write(node("a", zone="9"))
-    assert on(leader, "a") == ["RUNNING/RUNNING"]  # not this orchestrator's business
+    assert on(leader, "a") == ["RUNNING/RUNNING"]  # the constraint enforcer handles this
 
     leader.report(leader.tasks("service1")[0], REJECTED)
     leader.run_for(SECOND)
@@ -291,7 +291,7 @@ def test_a_rejected_task_found_at_the_start_is_replaced():
     assert on(leader, "nodeid1") == ["REJECTED/SHUTDOWN", "NEW/READY"]
 
 
-def test_one_task_too_many_on_a_node_found_at_the_start_is_shut_down():
+def test_a_duplicate_task_on_a_node_is_shut_down_at_startup():
     """Two tasks of one service run on the same node (SwarmKit TestInitializationExtraTask)."""
     web = agent()
     twins = [task(web, 0, RUNNING, node="nodeid1", id=id) for id in ("one", "two")]
@@ -302,7 +302,7 @@ def test_one_task_too_many_on_a_node_found_at_the_start_is_shut_down():
     assert sorted(on(leader, "nodeid1")) == ["RUNNING/RUNNING", "RUNNING/SHUTDOWN"]
 
 
-def test_services_that_are_as_they_shall_be_are_left_alone_and_a_failure_concerns_its_own_only():
+def test_converged_services_are_left_alone_and_a_failure_affects_only_its_own_service():
     """Only the service whose task failed gets a new task (SwarmKit TestInitializationMultipleServices)."""
     first, second = agent(), agent("service2")
     tasks = [task(s, 0, RUNNING, node="nodeid1") for s in (first, second)]
@@ -328,7 +328,7 @@ def test_a_task_on_a_node_that_does_not_exist_is_shut_down_at_the_start():
     assert len(leader.store.tasks) == 1
 
 
-def test_a_task_removed_before_it_ran_is_marked():
+def test_a_task_that_never_ran_is_marked_for_removal_with_its_service():
     """A task that is still NEW gets the desired state REMOVE when its service is deleted."""
     leader = started()
     assert leader.tasks("service1")[0].status.state is NEW

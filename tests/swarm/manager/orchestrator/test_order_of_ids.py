@@ -1,6 +1,6 @@
-"""Where tasks compete for room, their random ids decide, not their age: SwarmKit's store lists objects by id.
+"""Random ids, not age, decide between tasks that compete for room, because SwarmKit's store lists objects by id.
 
-The first in that order still passes through a Go map, which keeps it first seven times out of eight.
+The list then passes through a Go map, which keeps the first item first seven times out of eight.
 """
 
 from swarmsim.api.specs import Global, Replicated, Resources
@@ -13,7 +13,7 @@ OLD, NEW = (service(name, Replicated(1), reservations=Resources(memory_bytes=5 <
 SEEDS = range(40)
 
 
-def test_of_the_tasks_of_a_drained_node_the_one_with_the_lower_id_is_usually_replaced_first():
+def test_a_drain_usually_replaces_the_task_with_the_lower_id_first():
     def replaced_first(seed: int) -> str:
         tasks = [task(OLD, 1, RUNNING, node="n1", id="b"), task(NEW, 1, RUNNING, node="n1", id="a")]
         leader = Leader(node("n1"), OLD, NEW, *tasks, seed=seed)
@@ -36,7 +36,7 @@ def test_a_new_leader_usually_gives_the_last_place_to_the_waiting_task_with_the_
     assert [placed(seed) for seed in SEEDS].count("new") > 28
 
 
-def test_of_two_tasks_of_a_global_service_on_a_node_the_one_with_the_lower_id_stays():
+def test_the_duplicate_global_task_with_the_lower_id_is_kept():
     agent = service("agent", Global())
     leader = Leader(node("n1"), agent, task(agent, 0, RUNNING, RUNNING, "n1", id="b"))
     leader.start(GlobalOrchestrator)

@@ -1,4 +1,4 @@
-"""The registry of this package against the list of components that a leader starts."""
+"""Checks the registry of orchestrators against the list of components that a leader starts."""
 
 from swarmsim.machine import Machine
 from swarmsim.swarm.manager.component import START_ORDER, STOP_ORDER, WATCHES
@@ -6,7 +6,7 @@ from swarmsim.swarm.manager.orchestrator import ORCHESTRATORS
 from swarmsim.swarm.store import MemoryStore
 
 
-def test_each_orchestrator_is_started_and_told_of_commits():
+def test_each_orchestrator_is_started_and_notified_of_commits():
     """SwarmKit's manager.go stops all of them when leadership is lost, except the jobs orchestrator."""
     store = MemoryStore()
 

@@ -47,7 +47,7 @@ def test_a_new_service_gets_its_tasks_in_one_transaction():
     assert len(leader.fake.commits[-1][1]) == 1
 
 
-def test_more_replicas_make_more_tasks_and_fewer_mark_the_surplus_to_be_removed():
+def test_scaling_up_creates_tasks_and_scaling_down_marks_the_surplus_for_removal():
     """Surplus tasks get the desired state REMOVE (SwarmKit TestReplicatedOrchestrator)."""
     leader = Leader(service("web", Replicated(1)))
     leader.start()
@@ -59,7 +59,7 @@ def test_more_replicas_make_more_tasks_and_fewer_mark_the_surplus_to_be_removed(
     assert leader.pairs("web") == ["NEW/REMOVE", "NEW/REMOVE", "NEW/RUNNING"]
 
 
-def test_a_live_task_that_is_deleted_is_created_anew():
+def test_a_live_task_that_is_deleted_is_recreated():
     """A new task takes the slot of the deleted one (SwarmKit TestReplicatedOrchestrator)."""
     leader = Leader(service("web", Replicated(2)))
     leader.start()
@@ -72,7 +72,7 @@ def test_a_live_task_that_is_deleted_is_created_anew():
 
 
 def seven_tasks() -> Leader:
-    """One task on node1, two on node2, three on node3; slot 6 is not assigned yet."""
+    """Return a leader with one task on node1, two on node2, three on node3, and slot 6 still unassigned."""
     web = service("web", Replicated(7))
     placed = {1: "node1", 2: "node2", 3: "node2", 4: "node3", 5: "node3", 6: "", 7: "node3"}
     running = (1, 2, 4)
@@ -97,8 +97,8 @@ def test_a_scale_down_takes_unassigned_tasks_first_then_those_on_crowded_nodes()
     assert removed(leader) == [5, 7]  # node3 keeps slot 4, which runs
 
 
-def test_a_scale_down_keeps_what_runs_on_each_node():
-    """Of two tasks on node2 the running one is kept (SwarmKit TestReplicatedScaleDown)."""
+def test_a_scale_down_keeps_the_running_task_on_each_node():
+    """node2 has two tasks, and the running one is kept (SwarmKit TestReplicatedScaleDown)."""
     web = service("web", Replicated(4))
     placed = {1: ("node1", NEW), 2: ("node2", RUNNING), 3: ("node2", NEW), 4: ("node3", RUNNING)}
     tasks = [task(web, slot, state, node=on) for slot, (on, state) in placed.items()]
@@ -110,7 +110,7 @@ def test_a_scale_down_keeps_what_runs_on_each_node():
     assert removed(leader) == [1, 3]
 
 
-def test_slots_with_several_tasks_go_before_crowded_nodes():
+def test_slots_with_several_tasks_are_removed_before_slots_on_crowded_nodes():
     """A scale-down keeps the slots at the front of this order, so the slot with two tasks goes first."""
     web = service("web")
     single = [task(web, 1, RUNNING, node="n1")]
@@ -178,7 +178,7 @@ def test_a_task_that_appears_on_a_dead_node_is_shut_down_at_once():
 
 
 def test_a_node_that_is_deleted_loses_its_tasks():
-    """Its tasks get the desired state SHUTDOWN (SwarmKit TestDrain)."""
+    """The node's tasks get the desired state SHUTDOWN (SwarmKit TestDrain)."""
     leader = drained_world()
     leader.start()
 
@@ -188,7 +188,7 @@ def test_a_node_that_is_deleted_loses_its_tasks():
 
 
 def test_a_drained_nodes_tasks_move_without_restart_delay_once_they_have_stopped():
-    """The old task stops after 300 ms, and the new one may run at the same moment."""
+    """The old task stops after 300 ms, and the new one may run immediately."""
     web = service("web", restart=policy(ANY, 100 * MS))
     leader = Leader(web, node("n1"), node("n2"), task(web, 1, RUNNING, node="n1"))
     leader.start()
@@ -204,12 +204,12 @@ def test_a_drained_nodes_tasks_move_without_restart_delay_once_they_have_stopped
 
 
 @pytest.mark.parametrize(("condition", "live"), [(NONE, 1), (ANY, 2)])
-def test_a_slot_scaled_away_and_back_before_it_stopped_is_lost_when_its_policy_forbids_restarts(condition, live):
+def test_scaling_down_and_quickly_up_again_loses_a_slot_if_the_policy_forbids_restarts(condition, live):
     """Like SwarmKit, a reconcile counts the stopping task as live if its policy forbids a restart."""
     leader = Leader(service("web", Replicated(2), restart=policy(condition)))
     leader.start()
-    for one in leader.tasks("web"):
-        leader.report(one, RUNNING)
+    for t in leader.tasks("web"):
+        leader.report(t, RUNNING)
 
     leader.update("web", replicas=1)
     leader.update("web", replicas=2)
@@ -222,8 +222,8 @@ def test_a_dead_slot_loses_its_tasks_at_the_next_reconcile_even_while_they_run()
     """After a scale-down, the change of a label is enough for a reconcile, as in SwarmKit."""
     leader = Leader(service("web", Replicated(3)))
     leader.start()
-    for one in leader.tasks("web"):
-        leader.report(one, RUNNING)
+    for t in leader.tasks("web"):
+        leader.report(t, RUNNING)
     leader.update("web", replicas=1)
     assert leader.pairs("web") == ["RUNNING/REMOVE", "RUNNING/REMOVE", "RUNNING/RUNNING"]
 
@@ -232,7 +232,7 @@ def test_a_dead_slot_loses_its_tasks_at_the_next_reconcile_even_while_they_run()
     assert leader.pairs("web") == ["RUNNING/RUNNING"]
 
 
-def test_a_service_that_is_removed_takes_all_its_tasks_along_history_included():
+def test_removing_a_service_marks_all_its_tasks_including_the_history():
     """All tasks get the desired state REMOVE, whatever it was before."""
     web = service("web", Replicated(2), restart=policy(ANY, 0, max_attempts=3))
     leader = Leader(web)
@@ -247,7 +247,7 @@ def test_a_service_that_is_removed_takes_all_its_tasks_along_history_included():
     assert not orchestrator.restarts.history
 
 
-def test_history_of_a_slot_that_lives_again_is_kept_and_that_of_others_is_not():
+def test_only_the_history_of_a_refilled_slot_is_kept():
     """Slots 1 and 3 hold only old tasks; the one new task takes slot 1, so the old task of slot 3 is deleted."""
     web = service("web", Replicated(2), restart=policy(ANY))
     history = [task(web, slot, SHUTDOWN, SHUTDOWN) for slot in (1, 3)]
@@ -258,8 +258,8 @@ def test_history_of_a_slot_that_lives_again_is_kept_and_that_of_others_is_not():
     assert sorted((t.slot, t.desired_state) for t in leader.tasks("web")) == [(1, RUNNING), (1, SHUTDOWN), (2, RUNNING)]
 
 
-def test_a_restart_ends_its_chain_of_causes_at_the_event_that_made_it():
-    """The replaced and the new task, and the record of the restart, carry the cause of the node's change."""
+def test_a_restart_carries_the_cause_of_the_node_change():
+    """The cause appears on the replaced task, the new task and the restart event."""
     web = service("web", Replicated(2), restart=policy(ANY, 10 * MS))
     leader = Leader(web, node("n1"), *(task(web, i, RUNNING, node="n1") for i in (1, 2)))
     leader.start()
@@ -271,39 +271,39 @@ def test_a_restart_ends_its_chain_of_causes_at_the_event_that_made_it():
     changes = leader.fake.commits[-1][1]
     assert len(changes) == 4
     assert {change.cause for change in changes} == {42}
-    told = [r for r in leader.fake.trace if type(r.event) is RestartScheduled]
-    assert [r.cause for r in told] == [42, 42]
-    assert {r.event.reason for r in told} == {"n1 is down"}
+    restarts = [r for r in leader.fake.trace if type(r.event) is RestartScheduled]
+    assert [r.cause for r in restarts] == [42, 42]
+    assert {r.event.reason for r in restarts} == {"n1 is down"}
 
 
-def test_two_thousand_tasks_cost_no_more_each_than_twenty():
-    """The work of one restart does not grow with the service: it looks at one task, not at all."""
+def test_a_restart_reads_as_many_tasks_with_two_thousand_replicas_as_with_twenty():
+    """A restart reads one task, not all tasks of the service."""
     costs = []
     for replicas in (20, 2_000):
         leader = Leader(cluster(), service("web", Replicated(replicas)))
         leader.start()
         leader.fake.add_machine(Agents(leader))
         leader.run_for(MS)
-        unlucky = leader.tasks("web")[7]
-        looked_at = count_reads(leader)
-        leader.report(unlucky, FAILED)
-        costs.append(looked_at())
+        victim = leader.tasks("web")[7]
+        reads = count_reads(leader)
+        leader.report(victim, FAILED)
+        costs.append(reads())
     assert costs[0] == costs[1]
     assert READY in {t.desired_state for t in leader.tasks("web")}
 
 
 def count_reads(leader: Leader):
-    """How many tasks the store's lists give away from now on."""
-    given: list[int] = []
+    """Return a function that counts the tasks returned by the store's list methods from now on."""
+    sizes: list[int] = []
 
     def counted(read):
         def counting(key):
-            found = read(key)
-            given.append(len(found))
-            return found
+            tasks = read(key)
+            sizes.append(len(tasks))
+            return tasks
 
         return counting
 
     for name in ("tasks_of_service", "tasks_on_node", "tasks_in_slot"):
         setattr(leader.store, name, counted(getattr(leader.store, name)))
-    return lambda: sum(given)
+    return lambda: sum(sizes)

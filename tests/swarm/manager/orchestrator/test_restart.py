@@ -31,12 +31,12 @@ from .world import (
 
 
 def running(replicas: int = 2, **restart) -> Leader:
-    """A service whose tasks run, one in each slot."""
+    """Return a leader whose service has one running task in each slot."""
     web = service("web", Replicated(replicas), restart=policy(**restart))
     leader = Leader(web)
     leader.orchestrator = leader.start()
-    for one in leader.tasks("web"):
-        leader.report(one, RUNNING)
+    for t in leader.tasks("web"):
+        leader.report(t, RUNNING)
     return leader
 
 
@@ -44,8 +44,8 @@ def newest(leader: Leader, slot: int):
     return [t for t in leader.tasks("web") if t.slot == slot][-1]
 
 
-def ended(leader: Leader, slot: int, state) -> None:
-    """The slot's newest task runs, then ends like that."""
+def end_task(leader: Leader, slot: int, state) -> None:
+    """Report the slot's newest task as RUNNING and then as ended in `state`."""
     if newest(leader, slot).status.state < RUNNING:
         leader.report(newest(leader, slot), RUNNING)
     leader.report(newest(leader, slot), state)
@@ -56,7 +56,7 @@ def test_condition_any_replaces_a_failed_task():
     """The restart delay is 0, so the new task may run at once (SwarmKit TestOrchestratorRestartOnAny)."""
     leader = running(condition=ANY)
 
-    ended(leader, 1, FAILED)
+    end_task(leader, 1, FAILED)
 
     assert leader.pairs("web") == ["FAILED/SHUTDOWN", "NEW/RUNNING", "RUNNING/RUNNING"]
     desired = [
@@ -69,7 +69,7 @@ def test_condition_any_replaces_a_complete_task():
     """The task ended without an error and is replaced all the same."""
     leader = running(condition=ANY)
 
-    ended(leader, 2, COMPLETE)
+    end_task(leader, 2, COMPLETE)
 
     assert leader.pairs("web") == ["COMPLETE/SHUTDOWN", "NEW/RUNNING", "RUNNING/RUNNING"]
 
@@ -78,7 +78,7 @@ def test_condition_on_failure_replaces_a_failed_task():
     """The restart delay is 0, so the new task may run at once (SwarmKit TestOrchestratorRestartOnFailure)."""
     leader = running(condition=ON_FAILURE)
 
-    ended(leader, 1, FAILED)
+    end_task(leader, 1, FAILED)
 
     assert leader.pairs("web") == ["FAILED/SHUTDOWN", "NEW/RUNNING", "RUNNING/RUNNING"]
 
@@ -87,7 +87,7 @@ def test_condition_on_failure_leaves_a_complete_task_until_an_update_replaces_it
     """A task that ended without an error is not restarted (SwarmKit TestOrchestratorRestartOnFailure)."""
     leader = running(condition=ON_FAILURE)
 
-    ended(leader, 2, COMPLETE)
+    end_task(leader, 2, COMPLETE)
     leader.run_for(100 * MS)
     assert leader.pairs("web") == ["COMPLETE/SHUTDOWN", "RUNNING/RUNNING"]
     leader.fake.add_machine(Agents(leader))
@@ -97,11 +97,11 @@ def test_condition_on_failure_leaves_a_complete_task_until_an_update_replaces_it
     assert [t.desired_state for t in leader.tasks("web") if t.slot == 2] == [SHUTDOWN, RUNNING]
 
 
-def test_condition_none_replaces_nothing_until_an_update_does_one_slot_after_the_other():
+def test_condition_none_replaces_no_task_until_an_update_replaces_them_one_by_one():
     """The update has the default parallelism of 1 (SwarmKit TestOrchestratorRestartOnNone)."""
     leader = running(condition=NONE)
-    ended(leader, 1, FAILED)
-    ended(leader, 2, COMPLETE)
+    end_task(leader, 1, FAILED)
+    end_task(leader, 2, COMPLETE)
     assert leader.pairs("web") == ["COMPLETE/SHUTDOWN", "FAILED/SHUTDOWN"]
     assert [e.reason for e in leader.fake.events(RestartRefused)] == ["restart condition none"] * 2
 
@@ -113,8 +113,7 @@ def test_condition_none_replaces_nothing_until_an_update_does_one_slot_after_the
     assert sorted(t.slot for t in leader.live("web")) == [1, 2]
 
 
-def test_no_policy_at_all_means_any_with_five_seconds():
-    """A service without a restart policy gets the defaults: condition any and a delay of 5 seconds."""
+def test_the_default_policy_is_condition_any_with_a_five_second_delay():
     leader = Leader(service("web"))
     leader.start()
 
@@ -129,10 +128,10 @@ def test_no_policy_at_all_means_any_with_five_seconds():
 
 # -- delays --
 def test_a_replacement_is_prepared_at_once_and_released_after_the_delay():
-    """Its desired state is READY, and RUNNING 100 ms later (SwarmKit TestOrchestratorRestartDelay)."""
+    """The desired state is READY at first and RUNNING 100 ms later (SwarmKit TestOrchestratorRestartDelay)."""
     leader = running(condition=ANY, delay=100 * MS)
 
-    ended(leader, 1, FAILED)
+    end_task(leader, 1, FAILED)
     assert leader.pairs("web") == ["FAILED/SHUTDOWN", "NEW/READY", "RUNNING/RUNNING"]
     leader.run_for(100 * MS - 1)
     assert newest(leader, 1).desired_state is READY
@@ -144,7 +143,7 @@ def test_a_replacement_is_prepared_at_once_and_released_after_the_delay():
 def test_a_replacement_that_is_rejected_while_it_waits_is_replaced_when_its_delay_is_over():
     """The next replacement then waits for a full delay of its own."""
     leader = running(replicas=1, condition=ANY, delay=500 * MS)
-    ended(leader, 1, FAILED)
+    end_task(leader, 1, FAILED)
 
     leader.run_for(100 * MS)
     leader.report(newest(leader, 1), REJECTED)
@@ -161,9 +160,9 @@ def test_a_replacement_that_is_rejected_while_it_waits_is_replaced_when_its_dela
 
 
 def test_a_waiting_task_that_is_deleted_is_not_released():
-    """Its delayed start is cancelled, and a new task fills the slot at once."""
+    """The delayed start is cancelled, and a new task fills the slot immediately."""
     leader = running(replicas=1, condition=ANY, delay=500 * MS)
-    ended(leader, 1, FAILED)
+    end_task(leader, 1, FAILED)
     waiting = newest(leader, 1)
 
     leader.fake.delete(waiting)
@@ -173,8 +172,8 @@ def test_a_waiting_task_that_is_deleted_is_not_released():
 
 
 # -- waiting for the old task --
-def moved(delay: int = 100 * MS, state=RUNNING) -> Leader:
-    """A task still runs on n1, which its operator drains; n2 is there to take the successor."""
+def task_on_n1(delay: int = 100 * MS, state=RUNNING) -> Leader:
+    """Return a leader with a task on n1, which the test drains or removes, and a node n2 for the replacement."""
     web = service("web", restart=policy(ANY, delay))
     leader = Leader(web, node("n1"), node("n2"), task(web, 1, state, node="n1", id="old"))
     leader.orchestrator = leader.start()
@@ -183,7 +182,7 @@ def moved(delay: int = 100 * MS, state=RUNNING) -> Leader:
 
 def test_a_successor_waits_for_the_old_task_to_stop_at_most_sixty_seconds():
     """The 60 seconds begin when the restart is scheduled."""
-    leader = moved()
+    leader = task_on_n1()
     leader.change_node("n1", availability=Availability.DRAIN)
 
     leader.run(OLD_TASK_TIMEOUT - 1)
@@ -195,7 +194,7 @@ def test_a_successor_waits_for_the_old_task_to_stop_at_most_sixty_seconds():
 
 def test_a_successor_of_a_task_on_a_dead_node_waits_only_for_the_delay():
     """If the node of the old task is DOWN, the new task does not wait for the old one to stop."""
-    leader = moved()
+    leader = task_on_n1()
 
     leader.change_node("n1", NodeState.DOWN)
     leader.run_for(99 * MS)
@@ -208,7 +207,7 @@ def test_a_successor_of_a_task_on_a_dead_node_waits_only_for_the_delay():
 
 def test_a_node_that_is_deleted_without_orphaning_its_tasks_makes_successors_wait_sixty_seconds():
     """The node is gone before the wait begins, so no event of the node can end the wait."""
-    leader = moved()
+    leader = task_on_n1()
 
     leader.fake.delete(leader.store.nodes["n1"])
     leader.run(OLD_TASK_TIMEOUT - 1)
@@ -218,10 +217,9 @@ def test_a_node_that_is_deleted_without_orphaning_its_tasks_makes_successors_wai
     assert newest(leader, 1).desired_state is RUNNING
 
 
-def test_a_node_that_dies_or_goes_while_a_successor_waits_for_its_task_releases_it():
-    """The wait for the old task ends when its node becomes DOWN or is deleted."""
+def test_a_waiting_successor_is_released_when_the_old_node_goes_down_or_is_deleted():
     for how in ("down", "deleted"):
-        leader = moved()
+        leader = task_on_n1()
         leader.change_node("n1", availability=Availability.DRAIN)
         leader.run_for(SECOND)
         assert newest(leader, 1).desired_state is READY
@@ -232,9 +230,9 @@ def test_a_node_that_dies_or_goes_while_a_successor_waits_for_its_task_releases_
         assert newest(leader, 1).desired_state is RUNNING, how
 
 
-def test_the_deletion_of_the_old_task_wakes_nobody():
+def test_deleting_the_old_task_does_not_release_its_successor():
     """The wait ends when the old task is reported as stopped, not when its object is deleted."""
-    leader = moved()
+    leader = task_on_n1()
     leader.change_node("n1", availability=Availability.DRAIN)
     leader.run_for(SECOND)
 
@@ -245,8 +243,8 @@ def test_the_deletion_of_the_old_task_wakes_nobody():
 
 
 def test_an_old_task_that_stops_before_the_delay_is_over_does_not_shorten_it():
-    """Release = max(delay, min(old task gone, 60 s))."""
-    leader = moved(delay=500 * MS)
+    """The release time is max(delay, min(time when the old task stops, 60 s))."""
+    leader = task_on_n1(delay=500 * MS)
     supervisor = leader.orchestrator.restarts
     old = leader.store.tasks["old"]
     new = task(leader.store.services["web"], 2, desired=READY, id="new")
@@ -264,7 +262,7 @@ def test_an_old_task_that_stops_before_the_delay_is_over_does_not_shorten_it():
 
 def test_api_removal_of_a_node_restarts_its_orphans_after_the_delay():
     """One transaction marks the tasks ORPHANED and deletes the node, so only the restart delay is left."""
-    leader = moved()
+    leader = task_on_n1()
     old = leader.store.tasks["old"]
 
     def remove_node(tx):
@@ -286,18 +284,18 @@ def test_max_attempts_counts_the_replacements_of_each_slot():
     leader = running(condition=ANY, max_attempts=1)
 
     for slot in (1, 2, 1, 2):
-        ended(leader, slot, FAILED)
+        end_task(leader, slot, FAILED)
     leader.run_for(200 * MS)
 
     assert leader.pairs("web") == ["FAILED/SHUTDOWN"] * 4
     assert [e.reason for e in leader.fake.events(RestartRefused)] == ["max attempts 1 used up"] * 2
 
 
-def test_an_update_gives_each_slot_its_attempts_anew():
+def test_an_update_resets_the_attempts_of_each_slot():
     """Restarts are counted per spec version (SwarmKit TestOrchestratorRestartMaxAttempts)."""
     leader = running(condition=ANY, max_attempts=1)
     for slot in (1, 2, 1, 2):
-        ended(leader, slot, FAILED)
+        end_task(leader, slot, FAILED)
 
     leader.update("web", image="v:2")
     first = leader.live("web")
@@ -306,7 +304,7 @@ def test_an_update_gives_each_slot_its_attempts_anew():
     assert len(leader.live("web")) == 2
     leader.run_for(6 * SECOND)
     for slot in (1, 2, 1, 2):
-        ended(leader, slot, FAILED)
+        end_task(leader, slot, FAILED)
     leader.run_for(SECOND)
 
     assert leader.pairs("web") == ["FAILED/SHUTDOWN"] * 8
@@ -316,25 +314,25 @@ def test_attempts_are_counted_within_the_window_only():
     """Max attempts is 1 within 1 second (SwarmKit TestOrchestratorRestartWindow)."""
     leader = running(condition=ANY, max_attempts=1, window=SECOND)
     for slot in (1, 2):
-        ended(leader, slot, FAILED)
+        end_task(leader, slot, FAILED)
 
     leader.run_for(100 * MS)
-    ended(leader, 1, FAILED)
+    end_task(leader, 1, FAILED)
     leader.run_for(SECOND)
-    ended(leader, 2, FAILED)
+    end_task(leader, 2, FAILED)
 
     assert [t.desired_state for t in leader.tasks("web") if t.slot == 1] == [SHUTDOWN, SHUTDOWN]
     assert [t.desired_state for t in leader.tasks("web") if t.slot == 2] == [SHUTDOWN, SHUTDOWN, RUNNING]
 
 
-def test_moves_count_like_failures():
+def test_moving_off_a_down_node_counts_as_an_attempt():
     """Max attempts is 1: the replacement for the dead node uses it up, so the next failure is final."""
     web = service("web", restart=policy(ANY, max_attempts=1))
     leader = Leader(web, node("n1"), node("n2"), task(web, 1, RUNNING, node="n1"))
     leader.start()
 
     leader.change_node("n1", NodeState.DOWN)
-    ended(leader, 1, FAILED)
+    end_task(leader, 1, FAILED)
 
     assert len(leader.tasks("web")) == 2
     assert not leader.live("web")
@@ -344,20 +342,20 @@ def test_exhausted_attempts_do_not_let_a_reconcile_refill_the_slot():
     """A slot whose last task must not be restarted counts as live, although nothing runs in it."""
     leader = running(replicas=1, condition=ANY, max_attempts=1)
     for _ in range(2):
-        ended(leader, 1, FAILED)
+        end_task(leader, 1, FAILED)
 
     leader.update("web", labels={"touched": "yes"})
 
     assert not leader.live("web")
 
 
-def test_a_restart_takes_the_service_as_it_is_now():
+def test_a_restart_uses_the_services_current_spec():
     """While an update is paused, a failed old task is replaced by one with the new image, as in SwarmKit."""
     leader = running(condition=ANY)
     web = leader.store.services["web"]
     newer = replace(web.spec, task=replace(web.spec.task, container=replace(web.spec.task.container, image="v:2")))
     leader.fake.write(web.evolve(spec=newer, spec_version=9, update_status=UpdateStatus(UpdateState.PAUSED)))
-    ended(leader, 1, FAILED)
+    end_task(leader, 1, FAILED)
 
     assert newest(leader, 1).spec.container.image == "v:2"
     assert newest(leader, 2).spec.container.image == "v:1"
@@ -367,7 +365,7 @@ def test_an_old_spec_version_in_the_history_does_not_count_against_the_new_one()
     """The first restart with a new spec version resets the count of its slot."""
     leader = running(replicas=1, condition=ANY, max_attempts=2)
     for _ in range(2):
-        ended(leader, 1, FAILED)
+        end_task(leader, 1, FAILED)
     history = leader.orchestrator.restarts.history["web"]
     assert [h.total for h in history.values()] == [2]
 
@@ -376,7 +374,7 @@ def test_an_old_spec_version_in_the_history_does_not_count_against_the_new_one()
     leader.report(old, SHUTDOWN)
     leader.report(newest(leader, 1), RUNNING)
     leader.run_for(6 * SECOND)
-    ended(leader, 1, FAILED)
+    end_task(leader, 1, FAILED)
 
     assert [h.total for h in leader.orchestrator.restarts.history["web"].values()] == [1]
     assert len(leader.live("web")) == 1

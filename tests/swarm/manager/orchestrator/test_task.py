@@ -1,4 +1,4 @@
-"""How tasks are created, and which ones an update makes outdated (SwarmKit orchestrator/task_test.go)."""
+"""Creating tasks, and deciding which tasks an update makes outdated (SwarmKit orchestrator/task_test.go)."""
 
 from dataclasses import replace
 
@@ -48,7 +48,7 @@ def test_an_unparseable_constraint_alone_leaves_a_task_clean():
     assert not is_task_dirty(changed(placement=Placement(("node=node1",))), OLD, HOME)
 
 
-def test_a_constraint_that_the_node_meets_leaves_a_task_clean_and_one_that_it_does_not_makes_it_dirty():
+def test_a_new_constraint_makes_a_task_dirty_only_if_its_node_violates_it():
     """If only the placement changed, the node decides; an unknown node satisfies no constraint."""
     here = changed(placement=Placement(("node.id==node1",)))
     there = changed(placement=Placement(("node.id!=node1",)))
@@ -63,7 +63,7 @@ def test_another_image_makes_a_task_dirty():
     assert is_task_dirty(changed(4, "v:2", placement=Placement()), OLD, HOME)
 
 
-def test_placement_alone_does_not_differ_when_nothing_or_more_changed():
+def test_only_placement_differs_is_false_for_equal_specs_and_for_other_changes():
     """True only if the placement and nothing else changed (SwarmKit TestIsTaskDirtyPlacementConstraintsOnly)."""
     constrained = Placement(("node.id==node1",))
 
@@ -88,7 +88,7 @@ def test_another_endpoint_makes_a_task_dirty_and_service_level_fields_do_not():
     assert not is_task_dirty(WEB.evolve(spec=relabelled, spec_version=2), OLD, HOME)
 
 
-def test_credentials_for_the_registry_matter_only_before_the_image_is_there():
+def test_registry_credentials_matter_only_before_the_image_is_pulled():
     """New pull options do not matter for a task that is READY to RUNNING and is still meant to run."""
     template = replace(WEB.spec.task, container=ContainerSpec("v:1", options={PULL_OPTIONS: "secret"}))
     newer = WEB.evolve(spec=replace(WEB.spec, task=template), spec_version=2)
@@ -99,8 +99,8 @@ def test_credentials_for_the_registry_matter_only_before_the_image_is_there():
         (RUNNING, SHUTDOWN, True),
         (FAILED, RUNNING, True),
     ):
-        one = OLD.evolve(status=TaskStatus(state), desired_state=desired)
-        assert is_task_dirty(newer, one, HOME) == dirty, (state, desired)
+        old_task = OLD.evolve(status=TaskStatus(state), desired_state=desired)
+        assert is_task_dirty(newer, old_task, HOME) == dirty, (state, desired)
 
 
 def test_the_leaders_clock_wins_over_the_agents():
@@ -111,7 +111,7 @@ def test_the_leaders_clock_wins_over_the_agents():
     assert sorted([written, reported], key=task_time) == [reported, written]
 
 
-def test_each_mode_is_its_own_kind():
+def test_each_mode_predicate_matches_exactly_one_mode():
     """Each check is true for exactly one service mode (SwarmKit TestIsReplicatedJob, TestIsGlobalJob)."""
     kinds = (is_replicated_job, is_global_job, is_replicated, is_global)
     modes: list[ServiceMode] = [ReplicatedJob(), GlobalJob(), Replicated(), Global()]
@@ -120,18 +120,18 @@ def test_each_mode_is_its_own_kind():
         assert [kind(service("x", mode)) for kind in kinds] == [i == k for k in range(4)]
 
 
-def test_a_new_task_takes_everything_from_the_service_and_its_log_driver_from_the_cluster_if_it_names_none():
+def test_a_new_task_copies_the_service_and_defaults_to_the_clusters_log_driver():
     """A new task has the state NEW and the desired state RUNNING."""
     syslog, journal = Driver("syslog"), Driver("journald")
     home = cluster(log_driver=syslog)
     named = service("logs", log_driver=journal, spec_version=3)
 
-    made = new_task(home, named, 2, "", 77, "id")
+    created = new_task(home, named, 2, "", 77, "id")
     plain = new_task(home, WEB, 1, "", 77, "id")
 
-    assert (made.service_id, made.slot, made.spec_version, made.service_name) == ("logs", 2, 3, "logs")
-    assert (made.status.state.name, made.status.message, made.status.timestamp) == ("NEW", "created", 77)
-    assert made.desired_state is RUNNING
-    assert made.log_driver == journal
+    assert (created.service_id, created.slot, created.spec_version, created.service_name) == ("logs", 2, 3, "logs")
+    assert (created.status.state.name, created.status.message, created.status.timestamp) == ("NEW", "created", 77)
+    assert created.desired_state is RUNNING
+    assert created.log_driver == journal
     assert plain.log_driver == syslog
     assert new_task(None, WEB, 1, "", 77, "id").log_driver is None

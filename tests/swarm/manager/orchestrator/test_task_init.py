@@ -1,4 +1,4 @@
-"""What a new leader checks and repairs when its orchestrators start (SwarmKit orchestrator/taskinit/init.go)."""
+"""The checks and repairs that a new leader's orchestrators make at startup (SwarmKit orchestrator/taskinit/init.go)."""
 
 import pytest
 
@@ -28,7 +28,7 @@ ALL = (ReplicatedOrchestrator, GlobalOrchestrator, JobsOrchestrator)
 
 @pytest.mark.parametrize("orchestrator", ALL)
 def test_tasks_of_deleted_services_are_deleted_outright(orchestrator):
-    """Even running ones go; tasks without a service id stay (SwarmKit TestInitializationTaskWithoutService)."""
+    """This includes running tasks. Tasks without a service id stay (SwarmKit TestInitializationTaskWithoutService)."""
     gone = service("gone")
     alone = task(gone, 7, RUNNING, id="alone").evolve(service_id="")
     leader = Leader(task(gone, 1, RUNNING), task(gone, 2, RUNNING, REMOVED), alone)
@@ -39,7 +39,7 @@ def test_tasks_of_deleted_services_are_deleted_outright(orchestrator):
 
 
 @pytest.mark.parametrize("orchestrator", ALL)
-def test_each_orchestrator_looks_after_its_own_mode(orchestrator):
+def test_each_orchestrator_handles_only_its_own_mode(orchestrator):
     """At the start an orchestrator skips tasks whose service has another mode."""
     modes = {
         ReplicatedOrchestrator: (Global(), ReplicatedJob(), GlobalJob()),
@@ -56,7 +56,7 @@ def test_each_orchestrator_looks_after_its_own_mode(orchestrator):
     assert leader.store.index == before
 
 
-def test_interrupted_delays_go_on_where_they_were():
+def test_interrupted_restart_delays_are_resumed():
     """A waiting task waits only for the rest of its restart delay (SwarmKit TestInitializationDelayStart)."""
     web = service("web", Replicated(2), restart=policy(ANY, 400 * MS))
     leader = Leader(web)
@@ -75,7 +75,7 @@ def test_interrupted_delays_go_on_where_they_were():
     assert leader.store.tasks["waits"].desired_state is RUNNING
 
 
-def test_a_delay_is_never_longer_than_the_policys():
+def test_a_resumed_delay_never_exceeds_the_restart_delay():
     """A status time that lies in the future does not make the restart delay longer."""
     web = service("web", restart=policy(ANY, 400 * MS))
     leader = Leader(web, task(web, 1, READY, READY, at=9 * SECOND, id="waits"))
@@ -86,7 +86,7 @@ def test_a_delay_is_never_longer_than_the_policys():
     assert leader.store.tasks["waits"].desired_state is RUNNING
 
 
-def test_a_new_leader_goes_on_with_an_update_but_releases_without_waiting():
+def test_a_new_leader_resumes_an_update_without_waiting_for_the_old_task():
     """The new task may run when its restart delay is over, although the old task never stops."""
     old = service("web", Replicated(2), restart=policy(ANY, 400 * MS))
     new = service("web", Replicated(2), "v:2", restart=policy(ANY, 400 * MS), spec_version=5)
@@ -109,7 +109,7 @@ def test_a_new_leader_goes_on_with_an_update_but_releases_without_waiting():
     assert leader.store.services["web"].update_status.started_at == 7
 
 
-def test_an_update_of_which_nothing_is_left_is_completed_at_once():
+def test_an_update_with_no_outdated_tasks_left_is_completed_immediately():
     """No task is outdated any more, so there is no monitor period either."""
     new = service("web", image="v:2", spec_version=5)
     status = UpdateStatus(UpdateState.UPDATING, "update in progress", started_at=7)
@@ -121,9 +121,9 @@ def test_an_update_of_which_nothing_is_left_is_completed_at_once():
 
 
 def test_the_history_of_restarts_is_rebuilt_from_the_tasks():
-    """In each slot all tasks of the newest spec version but the oldest count as restarts.
+    """All of a slot's tasks with the newest spec version, except the oldest, count as restarts.
 
-    Max attempts is 3, and of three restarts one is older than the window of 10 minutes, so one more is allowed
+    Max attempts is 3, and one of the three restarts is older than the window of 10 minutes, so one more is allowed
     (SwarmKit TestInitializationRestartHistory).
     """
     minute = 60 * SECOND
@@ -132,8 +132,8 @@ def test_the_history_of_restarts_is_rebuilt_from_the_tasks():
     for age, version in ((12, 2), (11, 2), (9, 2), (8, 2), (5, 1)):
         leader.run((20 - age) * minute)
         state, desired = (RUNNING, RUNNING) if age == 8 else (FAILED, SHUTDOWN)
-        one = task(agent, 0, state, desired, "n1", id=f"age{age}", at=leader.fake.now, spec_version=version)
-        leader.fake.create(one)
+        old_task = task(agent, 0, state, desired, "n1", id=f"age{age}", at=leader.fake.now, spec_version=version)
+        leader.fake.create(old_task)
     leader.run(20 * minute)
     orchestrator = leader.start(GlobalOrchestrator)
     (history,) = orchestrator.restarts.history["agent"].values()
@@ -144,7 +144,7 @@ def test_the_history_of_restarts_is_rebuilt_from_the_tasks():
     assert len(leader.live("agent")) == 1
 
 
-def test_one_more_restart_within_the_window_is_too_many():
+def test_rebuilt_restarts_within_the_window_use_up_the_attempts():
     """Max attempts is 2 and both restarts lie within the window, so the slot stays empty."""
     minute = 60 * SECOND
     agent = service("agent", Global(), restart=policy(ANY, 0, 2, 10 * minute), spec_version=2)

@@ -38,12 +38,12 @@ def world(limit: int, *objects, orchestrator=None) -> Leader:
 
 
 def deletions(leader: Leader) -> list[int]:
-    """When tasks were deleted, in milliseconds."""
+    """Return the times at which tasks were deleted, in milliseconds."""
     return [w // MS for w, changes in leader.fake.commits for c in changes if c.kind is REMOVE]
 
 
 # -- starting --
-def test_what_can_be_removed_is_removed_at_the_start_and_history_is_kept():
+def test_removable_tasks_are_deleted_at_startup_and_history_is_kept():
     """Tasks with the desired state REMOVE go unless they are assigned and have not ended (SwarmKit TestTaskReaperInit).
 
     Tasks without a service go only if they are ORPHANED.
@@ -69,14 +69,14 @@ def test_what_can_be_removed_is_removed_at_the_start_and_history_is_kept():
 
 
 # -- history --
-def test_history_beyond_the_limit_goes_oldest_first():
+def test_history_beyond_the_limit_is_deleted_oldest_first():
     """The limit is 2 and each of two replicas fails twice, so 4 of 6 tasks stay (SwarmKit TestTaskHistory)."""
     leader = world(2, service("web", Replicated(2), restart=policy(ANY)), orchestrator=ReplicatedOrchestrator)
     originals = [t.id for t in leader.tasks("web")]
     for _ in range(2):
-        for one in leader.live("web"):
-            leader.report(one, RUNNING)
-            leader.report(one, FAILED)
+        for t in leader.live("web"):
+            leader.report(t, RUNNING)
+            leader.report(t, FAILED)
         leader.run_for(SECOND)
 
     assert len(leader.tasks("web")) == 4
@@ -88,7 +88,7 @@ def test_history_beyond_the_limit_goes_oldest_first():
     ("limit", "attempts", "left"),
     [(5, 0, 5), (1, 0, 1), (0, 0, 1), (-1, 0, 9), (5, 1, 2), (-1, 2, 3)],
 )
-def test_the_limit_counts_all_tasks_of_the_slot_and_is_replaced_by_limited_attempts(limit, attempts, left):
+def test_the_limit_counts_all_tasks_of_the_slot_and_max_attempts_overrides_it(limit, attempts, left):
     """Eight tasks failed and one runs. If max attempts is set, the limit is max attempts + 1."""
     web = service("web", restart=policy(ANY, max_attempts=attempts))
     failed = [task(web, 1, FAILED, SHUTDOWN, id=f"f{i}", at=i) for i in range(8)]
@@ -100,8 +100,7 @@ def test_the_limit_counts_all_tasks_of_the_slot_and_is_replaced_by_limited_attem
     assert list(leader.store.tasks) == [f"f{i}" for i in range(9 - left, 8)] + ["lives"]
 
 
-def test_of_a_global_service_the_history_of_each_node_counts():
-    """The history limit applies to each node separately."""
+def test_a_global_service_has_a_history_limit_per_node():
     web = service("web", Global())
     leader = world(1, web, node("n1"), node("n2"))
     tasks = [task(web, 0, FAILED, SHUTDOWN, n, id=f"{n}.{i}", at=i) for n in ("n1", "n2") for i in range(2)]
@@ -124,7 +123,7 @@ def test_finished_tasks_of_jobs_stay():
 
 
 @pytest.mark.parametrize(
-    ("state", "goes_if_wanted", "goes_if_not"),
+    ("state", "deleted_if_live", "deleted_if_stopping"),
     [
         (NEW, False, True),
         (PENDING, False, True),
@@ -136,18 +135,18 @@ def test_finished_tasks_of_jobs_stay():
         (ORPHANED, True, True),
     ],
 )
-def test_with_limit_zero_what_ended_or_will_never_begin_goes(state, goes_if_wanted, goes_if_not):
-    """A task that never began goes only if it is meant to stop (SwarmKit TestTickHistoryCleanup)."""
+def test_a_limit_of_zero_deletes_tasks_that_ended_or_will_never_start(state, deleted_if_live, deleted_if_stopping):
+    """A task that never started is deleted only if it is meant to stop (SwarmKit TestTickHistoryCleanup)."""
     web = service("web")
-    for desired, goes in ((RUNNING, goes_if_wanted), (SHUTDOWN, goes_if_not)):
+    for desired, deleted in ((RUNNING, deleted_if_live), (SHUTDOWN, deleted_if_stopping)):
         leader = world(0, web)
         leader.fake.create(task(web, 1, state, desired, id="t"))
         leader.run_for(SECOND)
-        assert ("t" not in leader.store.tasks) == goes, desired
+        assert ("t" not in leader.store.tasks) == deleted, desired
         assert not leader.reaper.dirty
 
 
-def test_a_slot_with_several_living_tasks_stays_dirty_until_they_are_fewer():
+def test_a_slot_stays_dirty_while_it_has_several_live_tasks():
     """The reaper checks the slot again at its next tick, which needs a new event (SwarmKit TestTick)."""
     web = service("web")
     leader = world(1, web)
@@ -177,16 +176,16 @@ def test_a_slot_without_tasks_is_forgotten():
     """The reaper does not check the slot again (SwarmKit TestTick)."""
     web = service("web")
     leader = world(0, web)
-    one = task(web, 1, NEW, id="t")
-    leader.fake.create(one)
-    leader.fake.delete(one)
+    new_task = task(web, 1, NEW, id="t")
+    leader.fake.create(new_task)
+    leader.fake.delete(new_task)
 
     leader.run_for(SECOND)
 
     assert not leader.reaper.dirty
 
 
-def test_a_new_limit_of_the_cluster_counts_from_the_next_tick_on():
+def test_a_new_history_limit_applies_from_the_next_tick():
     """The reaper reads the limit from each update of the cluster object."""
     web = service("web")
     leader = world(5, web)
@@ -199,28 +198,28 @@ def test_a_new_limit_of_the_cluster_counts_from_the_next_tick_on():
 
 
 # -- removal --
-def test_tasks_of_a_removed_service_go_when_they_have_stopped():
-    """They go even though the limit -1 keeps all history (SwarmKit TestTaskStateRemoveOnServiceRemoval)."""
+def test_tasks_of_a_removed_service_are_deleted_when_they_have_stopped():
+    """This holds even though the limit -1 keeps all history (SwarmKit TestTaskStateRemoveOnServiceRemoval)."""
     leader = world(-1, service("web", Replicated(2)), orchestrator=ReplicatedOrchestrator)
-    for one in leader.tasks("web"):
-        leader.report(one, RUNNING)
+    for t in leader.tasks("web"):
+        leader.report(t, RUNNING)
 
     leader.fake.delete(leader.store.services["web"])
     leader.run_for(SECOND)
     assert leader.pairs("web") == ["RUNNING/REMOVE"] * 2
-    for one in leader.tasks("web"):
-        leader.report(one, SHUTDOWN)
+    for t in leader.tasks("web"):
+        leader.report(t, SHUTDOWN)
     leader.run_for(SECOND)
 
     assert not leader.store.tasks
 
 
-def test_tasks_of_a_removed_service_that_have_stopped_already_go_without_their_agent():
-    """They are COMPLETE, so no report is awaited (SwarmKit TestServiceRemoveDeadTasks)."""
+def test_stopped_tasks_of_a_removed_service_are_deleted_without_a_report():
+    """The tasks are already COMPLETE (SwarmKit TestServiceRemoveDeadTasks)."""
     web = service("web", Replicated(2), restart=policy(NONE))
     leader = world(-1, web, orchestrator=ReplicatedOrchestrator)
-    for one in leader.tasks("web"):
-        leader.report(one, COMPLETE)
+    for t in leader.tasks("web"):
+        leader.report(t, COMPLETE)
 
     leader.fake.delete(leader.store.services["web"])
     leader.run_for(SECOND)
@@ -229,7 +228,7 @@ def test_tasks_of_a_removed_service_that_have_stopped_already_go_without_their_a
 
 
 # -- ticks --
-def test_a_tick_comes_250_ms_after_the_first_event_and_then_none():
+def test_one_tick_runs_250_ms_after_the_first_event():
     """Later events do not postpone the tick (SwarmKit TestTaskReaperBatching)."""
     web = service("web", Replicated(9))
     leader = world(5, web, *(task(web, i, SHUTDOWN, SHUTDOWN, id=f"t{i}") for i in range(1, 5)))
@@ -248,7 +247,7 @@ def test_a_tick_comes_250_ms_after_the_first_event_and_then_none():
     assert deletions(leader) == [250, 250, 1250]
 
 
-def test_more_than_a_thousand_are_not_kept_waiting():
+def test_more_than_a_thousand_tasks_are_deleted_without_waiting():
     """The reaper deletes 1001 tasks at once instead of after 250 ms (SwarmKit TestTaskReaperBatching)."""
     web = service("web", Replicated(2000))
     tasks = [task(web, i, SHUTDOWN, SHUTDOWN, id=f"t{i}") for i in range(1, 1003)]
@@ -265,8 +264,8 @@ def test_more_than_a_thousand_are_not_kept_waiting():
     assert deletions(leader)[-1] == 1250
 
 
-def test_deletions_carry_the_cause_of_what_doomed_the_task():
-    """A tick does many things for many reasons."""
+def test_each_deletion_carries_the_cause_of_its_tasks_removal():
+    """One tick handles many tasks, each with a different cause."""
     web = service("web", Replicated(2))
     leader = world(5, web, *(task(web, i, SHUTDOWN, SHUTDOWN, id=f"t{i}") for i in (1, 2)))
     for i in (1, 2):

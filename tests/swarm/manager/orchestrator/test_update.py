@@ -38,21 +38,21 @@ from .world import (
     task,
 )
 
-PAUSE, GO_ON, ROLLBACK = FailureAction.PAUSE, FailureAction.CONTINUE, FailureAction.ROLLBACK
+PAUSE, CONTINUE, ROLLBACK = FailureAction.PAUSE, FailureAction.CONTINUE, FailureAction.ROLLBACK
 UPDATING, PAUSED, COMPLETED = UpdateState.UPDATING, UpdateState.PAUSED, UpdateState.COMPLETED
 ROLLBACK_STARTED, ROLLBACK_PAUSED = UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_PAUSED
 ROLLBACK_COMPLETED = UpdateState.ROLLBACK_COMPLETED
 DONE = (COMPLETED, "update completed")
-FIRST = "update {} due to failure or early termination of task {}"
+FAILURE_MESSAGE = "update {} due to failure or early termination of task {}"
 
 
-def bad(image: str):
-    """A fate: tasks of that image fail instead of running."""
-    return lambda one: FAILED if one.spec.container.image == image else RUNNING
+def failing(image: str):
+    """Return an outcome function under which tasks with this image fail instead of running."""
+    return lambda t: FAILED if t.spec.container.image == image else RUNNING
 
 
 def rolled_out(replicas: int = 3, agents: dict | None = None, **spec) -> Leader:
-    """A service whose tasks all run v:1, with agents that need no time unless told otherwise."""
+    """Return a leader whose service's tasks all run v:1. By default the agents act instantly."""
     spec = {"restart": policy(NONE), **spec}
     leader = Leader(service("web", Replicated(replicas), **spec))
     leader.orchestrator = leader.start()
@@ -64,7 +64,7 @@ def rolled_out(replicas: int = 3, agents: dict | None = None, **spec) -> Leader:
 
 
 def states(leader: Leader, since: int = 0) -> list[tuple[int, UpdateState]]:
-    """When which update state was first written, in milliseconds after `since`."""
+    """Return each change of the update state with its time, in milliseconds after `since`."""
     seen: list[tuple[int, UpdateState]] = []
     for when, changes in leader.fake.commits:
         for change in changes:
@@ -75,7 +75,7 @@ def states(leader: Leader, since: int = 0) -> list[tuple[int, UpdateState]]:
 
 
 def created(leader: Leader, image: str, since: int = 0) -> list[int]:
-    """When tasks of that image were created, in milliseconds after `since`."""
+    """Return the times at which tasks with this image were created, in milliseconds after `since`."""
     return [
         (when - since) // MS
         for when, changes in leader.fake.commits
@@ -85,7 +85,7 @@ def created(leader: Leader, image: str, since: int = 0) -> list[int]:
 
 
 # -- what is updated --
-def test_an_update_replaces_every_task_and_says_so():
+def test_an_update_replaces_every_task_and_records_its_status():
     """The status changes from UPDATING to COMPLETED and records when the update started and ended."""
     leader = rolled_out(update=UpdateConfig(monitor=100 * MS))
 
@@ -102,15 +102,15 @@ def test_an_update_replaces_every_task_and_says_so():
 
 def test_updated_tasks_keep_the_tasks_log_driver_or_fall_back_to_the_clusters():
     """The cluster's log driver is used only if the task spec names none (SwarmKit TestUpdater)."""
-    mine, default = Driver("mine"), Driver("default")
-    leader = Leader(cluster(log_driver=default), service("web", Replicated(3), log_driver=mine))
+    own, default = Driver("mine"), Driver("default")
+    leader = Leader(cluster(log_driver=default), service("web", Replicated(3), log_driver=own))
     leader.start()
     leader.fake.add_machine(Agents(leader))
     leader.run_for(SECOND)
 
     leader.update("web", image="v:3")
     leader.run_for(10 * SECOND)
-    assert [t.log_driver for t in leader.live("web")] == [mine] * 3
+    assert [t.log_driver for t in leader.live("web")] == [own] * 3
     leader.update("web", image="v:4", log_driver=None, update=UpdateConfig(1, 10 * MS))
     leader.run_for(10 * SECOND)
 
@@ -130,7 +130,7 @@ def test_an_update_of_the_endpoint_replaces_tasks():
     assert len(leader.live("web")) == 3
 
 
-def test_new_credentials_alone_replace_no_running_task_but_those_that_ended():
+def test_new_credentials_alone_replace_only_tasks_that_have_ended():
     """Only the credentials for the registry change (SwarmKit TestUpdater)."""
     leader = rolled_out(update=UpdateConfig(0))
     before = [t.id for t in leader.live("web")]
@@ -139,8 +139,8 @@ def test_new_credentials_alone_replace_no_running_task_but_those_that_ended():
     leader.run_for(10 * SECOND)
     assert [t.id for t in leader.live("web")] == before
     assert leader.status("web") is None
-    for one in leader.live("web"):
-        leader.report(one, SHUTDOWN)
+    for t in leader.live("web"):
+        leader.report(t, SHUTDOWN)
     assert not leader.live("web")
     leader.update("web", options={PULL_OPTIONS: "b"})
     leader.run_for(10 * SECOND)
@@ -148,7 +148,7 @@ def test_new_credentials_alone_replace_no_running_task_but_those_that_ended():
     assert len(leader.live("web")) == 3
 
 
-def test_a_scale_or_a_label_alone_is_no_update():
+def test_scaling_or_relabeling_alone_starts_no_update():
     """No task is outdated after such a change, so no update status appears either."""
     leader = rolled_out()
 
@@ -169,7 +169,7 @@ def test_a_scale_or_a_label_alone_is_no_update():
         (4, 0, 50, 0, 300, [0, 0, 0, 0], 50 + 300),
     ],
 )
-def test_an_undisturbed_update_takes_batches_times_stop_and_delay_and_one_monitor_period(
+def test_update_duration_is_batches_times_stop_and_delay_plus_one_monitor_period(
     replicas, parallelism, stop, delay, monitor, batches, took
 ):
     """If the delay is not shorter than the monitor period, that period lasts the delay plus 1 second."""
@@ -225,7 +225,7 @@ def test_start_first_starts_the_new_task_before_it_stops_the_old_one():
 
 def test_start_first_leaves_the_old_task_alone_if_the_new_one_never_ran():
     """The new tasks fail before they are RUNNING."""
-    leader = rolled_out(agents={"fate": bad("v:2")}, update=UpdateConfig(0, order=UpdateOrder.START_FIRST))
+    leader = rolled_out(agents={"start_outcome": failing("v:2")}, update=UpdateConfig(0, order=UpdateOrder.START_FIRST))
 
     leader.update("web", image="v:2")
     leader.run_for(10 * SECOND)
@@ -235,10 +235,10 @@ def test_start_first_leaves_the_old_task_alone_if_the_new_one_never_ran():
     assert leader.status("web")[0] is PAUSED
 
 
-def test_an_update_that_completes_with_outdated_tasks_left_begins_again_without_a_word():
+def test_an_update_that_completes_with_outdated_tasks_left_restarts_silently():
     """Writing COMPLETED triggers a reconcile, which finds the outdated tasks and starts a new updater."""
-    config = UpdateConfig(0, order=UpdateOrder.START_FIRST, failure_action=GO_ON)
-    leader = rolled_out(agents={"fate": bad("v:2")}, update=config)
+    config = UpdateConfig(0, order=UpdateOrder.START_FIRST, failure_action=CONTINUE)
+    leader = rolled_out(agents={"start_outcome": failing("v:2")}, update=config)
 
     leader.update("web", image="v:2")
     leader.run_for(11 * SECOND)
@@ -251,7 +251,7 @@ def test_an_update_that_completes_with_outdated_tasks_left_begins_again_without_
 def test_a_new_task_that_never_runs_stalls_the_update():
     """An update has no timeout, so with parallelism 1 it stays at the first slot, as in SwarmKit."""
     leader = rolled_out()
-    leader.agents.fate = lambda one: NEW if one.spec.container.image == "v:2" else RUNNING
+    leader.agents.start_outcome = lambda t: NEW if t.spec.container.image == "v:2" else RUNNING
 
     leader.update("web", image="v:2")
     leader.run_for(3600 * SECOND)
@@ -261,7 +261,7 @@ def test_a_new_task_that_never_runs_stalls_the_update():
 
 
 def test_a_task_that_never_left_new_is_waited_for_like_any_other():
-    """Nobody can report that the old task stopped, so the new one waits for the timeout, here 900 ms."""
+    """No agent can report that the old task stopped, so the new one waits for the timeout, here 900 ms."""
     leader = Leader(service("web"))
     orchestrator = leader.start()
     orchestrator.restarts.task_timeout = 900 * MS
@@ -299,15 +299,15 @@ def test_a_slot_that_has_its_new_task_already_uses_it():
 
 
 # -- failures --
-def test_a_failure_pauses_an_update_and_nothing_goes_on_while_it_is_paused():
+def test_a_failure_pauses_an_update_and_a_reconcile_does_not_resume_it():
     """One task has the new image and two keep the old one (SwarmKit TestUpdaterFailureAction)."""
     config = UpdateConfig(1, 500 * MS, PAUSE, 500 * MS)
-    leader = rolled_out(agents={"fate": bad("v:2")}, update=config)
+    leader = rolled_out(agents={"start_outcome": failing("v:2")}, update=config)
 
     leader.update("web", image="v:2")
     leader.run_for(10 * SECOND)
     (failed,) = [t for t in leader.tasks("web") if t.status.state is FAILED]
-    assert leader.status("web") == (PAUSED, FIRST.format("paused", failed.id))
+    assert leader.status("web") == (PAUSED, FAILURE_MESSAGE.format("paused", failed.id))
     assert sorted(t.spec.container.image for t in leader.tasks("web") if t.status.state is not SHUTDOWN) == [
         "v:1",
         "v:1",
@@ -316,19 +316,19 @@ def test_a_failure_pauses_an_update_and_nothing_goes_on_while_it_is_paused():
     assert leader.store.services["web"].update_status.completed_at is None
     before = leader.store.index
     touched = leader.store.services["web"]
-    leader.fake.write(touched.evolve(endpoint=None))  # somebody writes the service: a reconcile
+    leader.fake.write(touched.evolve(endpoint=None))  # any write to the service triggers a reconcile
     leader.run_for(10 * SECOND)
 
     assert leader.store.index == before + 1
 
 
-def test_any_update_of_the_service_sets_a_paused_update_going_again():
+def test_any_update_of_the_service_resumes_a_paused_update():
     """The control API clears the update status whenever a service is updated."""
-    leader = rolled_out(agents={"fate": bad("v:2")}, update=UpdateConfig(1, 500 * MS, PAUSE, 500 * MS))
+    leader = rolled_out(agents={"start_outcome": failing("v:2")}, update=UpdateConfig(1, 500 * MS, PAUSE, 500 * MS))
     leader.update("web", image="v:2")
     leader.run_for(10 * SECOND)
     assert leader.status("web")[0] is PAUSED
-    leader.agents.fate = lambda one: RUNNING
+    leader.agents.start_outcome = lambda t: RUNNING
 
     leader.update("web", labels={"again": "yes"})
     leader.run_for(10 * SECOND)
@@ -338,10 +338,10 @@ def test_any_update_of_the_service_sets_a_paused_update_going_again():
 
 
 @pytest.mark.parametrize(("ratio", "tasks"), [(0.0, 1), (0.25, 2), (0.5, 3)])
-def test_the_share_of_failures_must_be_exceeded(ratio, tasks):
-    """With four slots and a maximum of 0.25, one failure is still allowed and the second one pauses the update."""
+def test_an_update_pauses_only_when_the_failure_ratio_is_exceeded(ratio, tasks):
+    """For example, with four slots and a maximum of 0.25, the first failure is allowed and the second one is not."""
     config = UpdateConfig(1, 300 * MS, PAUSE, SECOND, ratio)
-    leader = rolled_out(4, {"fate": bad("v:2")}, update=config)
+    leader = rolled_out(4, {"start_outcome": failing("v:2")}, update=config)
 
     leader.update("web", image="v:2")
     leader.run_for(10 * SECOND)
@@ -352,7 +352,7 @@ def test_the_share_of_failures_must_be_exceeded(ratio, tasks):
 
 def test_continue_ignores_failures():
     """All new tasks fail, and the update still replaces every slot and completes."""
-    leader = rolled_out(agents={"fate": bad("v:2")}, update=UpdateConfig(failure_action=GO_ON))
+    leader = rolled_out(agents={"start_outcome": failing("v:2")}, update=UpdateConfig(failure_action=CONTINUE))
 
     leader.update("web", image="v:2")
     leader.run_for(10 * SECOND)
@@ -386,7 +386,7 @@ def test_a_failure_after_the_monitor_period_does_not_count():
     assert leader.status("web") == DONE
 
 
-def test_the_last_batch_is_judged_by_the_stretched_monitor_period():
+def test_the_last_batch_uses_the_extended_monitor_period():
     """The delay of 200 ms exceeds the monitor period of 100 ms, so the last period lasts 1.2 s, as in SwarmKit."""
     config = UpdateConfig(1, 200 * MS, PAUSE, 100 * MS)
     leader = rolled_out(1, update=config)
@@ -415,7 +415,9 @@ def test_tasks_that_the_update_did_not_create_do_not_count():
 def test_a_failed_update_is_rolled_back():
     """The rollback restores the previous spec with its version and keeps the start time of the update."""
     config = UpdateConfig(1, 0, ROLLBACK, 500 * MS, 0.4)
-    leader = rolled_out(agents={"fate": bad("v:2")}, update=config, rollback=UpdateConfig(monitor=500 * MS))
+    leader = rolled_out(
+        agents={"start_outcome": failing("v:2")}, update=config, rollback=UpdateConfig(monitor=500 * MS)
+    )
     old_version = leader.store.services["web"].spec_version
 
     leader.update("web", image="v:2")
@@ -430,10 +432,10 @@ def test_a_failed_update_is_rolled_back():
 
 
 def test_a_failed_task_is_restarted_before_its_service_is_rolled_back():
-    """So its successor has the new spec, too; the rollback replaces that at once, without the restart delay."""
+    """The replacement therefore has the new spec too, and the rollback replaces it without the restart delay."""
     config = UpdateConfig(1, 0, ROLLBACK, 500 * MS)
     an_hour = policy(ANY, 3600 * SECOND)
-    agents = {"run": 100 * MS, "ends": bad("v:2")}
+    agents = {"run": 100 * MS, "run_outcome": failing("v:2")}
     leader = rolled_out(1, agents, update=config, rollback=UpdateConfig(monitor=0), restart=an_hour)
 
     leader.update("web", image="v:2")
@@ -444,22 +446,22 @@ def test_a_failed_task_is_restarted_before_its_service_is_rolled_back():
     assert leader.pairs("web") == ["FAILED/SHUTDOWN", "RUNNING/RUNNING", "SHUTDOWN/SHUTDOWN", "SHUTDOWN/SHUTDOWN"]
 
 
-def test_the_monitor_period_is_five_seconds_unless_it_is_given():
-    given = [None, UpdateConfig(), UpdateConfig(monitor=0), UpdateConfig(monitor=SECOND)]
+def test_the_monitor_period_defaults_to_five_seconds():
+    configs = [None, UpdateConfig(), UpdateConfig(monitor=0), UpdateConfig(monitor=SECOND)]
 
-    assert [monitor_period(config) for config in given] == [5 * SECOND, 5 * SECOND, 0, SECOND]
+    assert [monitor_period(config) for config in configs] == [5 * SECOND, 5 * SECOND, 0, SECOND]
 
 
-def worse(rollback: UpdateConfig) -> Leader:
-    """Of four tasks of v:2 two run and two fail; v:1, once rolled back to, fails too."""
+def failed_rollback(rollback: UpdateConfig) -> Leader:
+    """Run an update in which two of four v:2 tasks fail, and the rollback's v:1 tasks fail too."""
     config = UpdateConfig(1, 10 * MS, ROLLBACK, 500 * MS, 0.4)
     leader = rolled_out(4, update=config, rollback=rollback)
 
-    def fate(one):
-        runs = one.spec.container.image == "v:2" and leader.images("web")["v:2"] <= 2
+    def start_outcome(t):
+        runs = t.spec.container.image == "v:2" and leader.images("web")["v:2"] <= 2
         return RUNNING if runs else FAILED
 
-    leader.agents.fate = fate
+    leader.agents.start_outcome = start_outcome
     leader.update("web", image="v:2")
     leader.run_for(20 * SECOND)
     return leader
@@ -467,7 +469,7 @@ def worse(rollback: UpdateConfig) -> Leader:
 
 def test_a_rollback_that_fails_is_paused():
     """SwarmKit's TestUpdaterRollback expects this state; its message says `update paused` even for a rollback."""
-    leader = worse(UpdateConfig(1, 10 * MS, PAUSE, 500 * MS, 0.4))
+    leader = failed_rollback(UpdateConfig(1, 10 * MS, PAUSE, 500 * MS, 0.4))
 
     state, message = leader.status("web")
 
@@ -475,20 +477,20 @@ def test_a_rollback_that_fails_is_paused():
     assert message.startswith("update paused due to failure or early termination of task ")
 
 
-def test_a_rollback_that_goes_on_in_spite_of_failures_completes():
+def test_a_rollback_that_continues_after_failures_completes():
     """The failure action of the rollback is `continue` (SwarmKit TestUpdaterRollback)."""
-    leader = worse(UpdateConfig(1, 10 * MS, GO_ON, 500 * MS))
+    leader = failed_rollback(UpdateConfig(1, 10 * MS, CONTINUE, 500 * MS))
 
     assert leader.status("web") == (ROLLBACK_COMPLETED, "rollback completed")
 
 
-def test_a_rollback_is_never_rolled_back_but_in_the_end_it_says_completed():
+def test_a_rollback_is_never_rolled_back_and_ends_as_completed():
     """As in SwarmKit, COMPLETED overwrites ROLLBACK_PAUSED after the monitor period."""
-    leader = worse(UpdateConfig(1, 10 * MS, ROLLBACK, 500 * MS))
+    leader = failed_rollback(UpdateConfig(1, 10 * MS, ROLLBACK, 500 * MS))
 
-    told = [state for _, state in states(leader)]
+    sequence = [state for _, state in states(leader)]
 
-    assert told[:4] == [UPDATING, ROLLBACK_STARTED, ROLLBACK_PAUSED, COMPLETED]
+    assert sequence[:4] == [UPDATING, ROLLBACK_STARTED, ROLLBACK_PAUSED, COMPLETED]
     messages = [
         change.new.update_status.message
         for _, changes in leader.fake.commits
@@ -498,10 +500,10 @@ def test_a_rollback_is_never_rolled_back_but_in_the_end_it_says_completed():
     assert any(m.startswith("rollback paused due to failure or early termination of task ") for m in messages)
 
 
-def test_a_rollback_without_a_previous_spec_leaves_updating_for_good():
+def test_a_rollback_without_a_previous_spec_stays_in_the_state_updating():
     """The rollback fails and the updater stops without changing the status, as in SwarmKit."""
     leader = rolled_out(2, update=UpdateConfig(1, 100 * MS, ROLLBACK, 500 * MS))
-    leader.agents.fate = bad("v:2")
+    leader.agents.start_outcome = failing("v:2")
     web = leader.store.services["web"]
     template = replace(web.spec.task, container=ContainerSpec("v:2"))
 
@@ -512,7 +514,7 @@ def test_a_rollback_without_a_previous_spec_leaves_updating_for_good():
     assert not [t for t in leader.live("web") if t.spec.container.image == "v:2"]
 
 
-def test_a_manual_rollback_uses_the_rollback_settings_and_ends_as_one():
+def test_a_manual_rollback_uses_the_rollback_settings_and_states():
     """The control API swaps the two specs and sets the status to ROLLBACK_STARTED."""
     leader = rolled_out(4, update=UpdateConfig(1, 0, monitor=0), rollback=UpdateConfig(2, 100 * MS, monitor=0))
     leader.update("web", image="v:2")
@@ -600,14 +602,14 @@ def test_a_service_removed_in_the_middle_of_an_update_leaves_nothing_behind():
 
 
 def test_a_slot_whose_task_was_restarted_meanwhile_is_left_to_its_new_task():
-    """updater.go removeOldTasks: somebody else was quicker, so no third task appears."""
-    leader = rolled_out(3, restart=policy(ON_FAILURE), update=UpdateConfig(1, 300 * MS, GO_ON, 0))
+    """updater.go `removeOldTasks`: the restart already replaced the old task, so no third task appears."""
+    leader = rolled_out(3, restart=policy(ON_FAILURE), update=UpdateConfig(1, 300 * MS, CONTINUE, 0))
     leader.update("web", image="v:2")
     leader.run_for(100 * MS)
     olds = [t for t in leader.live("web") if t.spec.container.image == "v:1"]
 
-    for one in olds:
-        leader.report(one, FAILED)
+    for t in olds:
+        leader.report(t, FAILED)
     leader.run_for(20 * SECOND)
 
     assert sorted(t.slot for t in leader.live("web")) == [1, 2, 3]

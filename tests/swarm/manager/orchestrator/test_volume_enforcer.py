@@ -1,4 +1,4 @@
-"""The volume enforcer: tasks that use a cluster volume which is drained (SwarmKit volumeenforcer)."""
+"""The volume enforcer rejects tasks that use a drained cluster volume (SwarmKit volumeenforcer)."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def test_a_paused_volume_keeps_its_tasks() -> None:
 
 
 def test_a_drained_volume_loses_its_tasks() -> None:
-    """Its tasks become REJECTED with SwarmKit's message and error; their desired state stays."""
+    """The tasks become REJECTED with SwarmKit's message and error, and keep their desired state."""
     leader = Leader(volume(), volume(id="v2"), user("t"), user("other", of="v2"))
     leader.start(VolumeEnforcer)
 
@@ -52,7 +52,7 @@ def test_a_drained_volume_loses_its_tasks() -> None:
     assert leader.store.tasks["t"].desired_state is RUNNING
 
 
-def test_a_new_leader_drains_what_its_predecessor_had_not() -> None:
+def test_a_new_leader_rejects_the_tasks_of_an_already_drained_volume() -> None:
     """The enforcer checks all volumes when it starts."""
     leader = Leader(volume(DRAIN), user("t"))
 
@@ -64,7 +64,7 @@ def test_a_new_leader_drains_what_its_predecessor_had_not() -> None:
 @pytest.mark.parametrize(
     ("state", "desired"), [(COMPLETE, RUNNING), (FAILED, RUNNING), (RUNNING, SHUTDOWN), (RUNNING, TaskState.REMOVE)]
 )
-def test_tasks_that_ended_or_shall_end_are_left_alone(state: TaskState, desired: TaskState) -> None:
+def test_ended_and_stopping_tasks_are_left_alone(state: TaskState, desired: TaskState) -> None:
     """Only tasks that are desired COMPLETE or lower and observed below COMPLETE are rejected."""
     leader = Leader(volume(DRAIN), user("t", state, desired))
 
@@ -73,8 +73,8 @@ def test_tasks_that_ended_or_shall_end_are_left_alone(state: TaskState, desired:
     assert states(leader) == {"t": state}
 
 
-def test_a_task_that_changed_until_the_commit_is_looked_at_again() -> None:
-    """volume_enforcer.go: within the transaction its liveness is asked once more."""
+def test_a_task_that_ends_before_the_commit_is_not_rejected() -> None:
+    """volume_enforcer.go checks again within the transaction that the task is live."""
     leader = Leader(volume(), user("t"))
     leader.start(VolumeEnforcer)
     ended = user("t", COMPLETE)
@@ -85,7 +85,7 @@ def test_a_task_that_changed_until_the_commit_is_looked_at_again() -> None:
     assert states(leader) == {"t": COMPLETE}
 
 
-def test_the_orchestrator_replaces_what_the_enforcer_evicted() -> None:
+def test_the_orchestrator_replaces_an_evicted_task() -> None:
     """The enforcer only rejects the task; the restart policy decides about a replacement."""
     of = service("web")
     leader = Leader(node("n1"), of, volume(), user("t"))
@@ -99,5 +99,5 @@ def test_the_orchestrator_replaces_what_the_enforcer_evicted() -> None:
     assert new.desired_state <= RUNNING
 
 
-def replace_availability(known: Volume, availability: Availability) -> Volume:
-    return known.evolve(spec=replace(known.spec, availability=availability))
+def replace_availability(current: Volume, availability: Availability) -> Volume:
+    return current.evolve(spec=replace(current.spec, availability=availability))

@@ -1,4 +1,4 @@
-"""A leader with one orchestrator, objects in a line each, and agents that need no simulator."""
+"""A fake leader for orchestrator tests, with one-line object builders and fake agents that need no simulator."""
 
 from __future__ import annotations
 
@@ -85,7 +85,7 @@ def service_spec(
 
 
 def service(name: str, *args: Any, spec_version: int = 0, iteration: int | None = None, **kwargs: Any) -> Service:
-    """The service `name`, whose id is its name too."""
+    """Return a service whose id and name are both `name`."""
     return Service(name, service_spec(name, *args, **kwargs), spec_version, job_iteration=iteration)
 
 
@@ -99,8 +99,8 @@ def task(
     at: Micros = 0,
     **fields: Any,
 ) -> Task:
-    made = new_task(None, of, slot, node, at, id or f"{of.id}.{slot or node}", desired_state=desired)
-    return made.evolve(status=TaskStatus(state, timestamp=at), **fields)
+    created = new_task(None, of, slot, node, at, id or f"{of.id}.{slot or node}", desired_state=desired)
+    return created.evolve(status=TaskStatus(state, timestamp=at), **fields)
 
 
 def cluster(**settings: Any) -> Cluster:
@@ -109,7 +109,7 @@ def cluster(**settings: Any) -> Cluster:
 
 # -- the leader --
 class Leader:
-    """A fake manager that runs orchestrators, with questions and reports in a line each."""
+    """A fake manager that runs orchestrators, with shortcuts for querying and changing the store."""
 
     def __init__(self, *objects: Any, seed: int = 0, commit_latency: Micros = 0) -> None:
         self.fake = FakeManager(seed=seed, commit_latency=commit_latency)
@@ -118,9 +118,9 @@ class Leader:
             self.fake.create(*objects)
 
     def start(self, machine: Callable[[str, MemoryStore], Machine] = ReplicatedOrchestrator, name: str = "") -> Any:
-        made = machine("m1", self.store)
-        self.fake.add_machine(made, name or None)
-        return made
+        instance = machine("m1", self.store)
+        self.fake.add_machine(instance, name or None)
+        return instance
 
     def run_for(self, duration: Micros) -> None:
         self.fake.run_for(duration)
@@ -129,33 +129,33 @@ class Leader:
         self.fake.run(until)
 
     def tasks(self, service: str, desired: TaskState | None = None) -> list[Task]:
-        """Of the service, in order of creation; only those with that desired state."""
+        """Return the service's tasks in order of creation, optionally only those with this desired state."""
         return [t for t in self.store.tasks_of_service(service) if desired in (None, t.desired_state)]
 
     def live(self, service: str) -> list[Task]:
         return [t for t in self.tasks(service) if t.desired_state <= RUNNING]
 
     def pairs(self, service: str) -> list[str]:
-        """`OBSERVED/DESIRED` of each task, sorted."""
+        """Return `OBSERVED/DESIRED` for each task, sorted."""
         return sorted(f"{t.status.state.name}/{t.desired_state.name}" for t in self.tasks(service))
 
     def report(self, task: Task | str, state: TaskState, at: Micros | None = None) -> None:
-        """An agent's report, applied now."""
+        """Store a status as if an agent had reported it."""
         id = task if isinstance(task, str) else task.id
         now = self.fake.now if at is None else at
         status = TaskStatus(state, state.name.lower(), timestamp=now, applied_at=now, applied_by="m1")
         self.fake.write(self.store.tasks[id].evolve(status=status))
 
     def change_node(self, id: str, state: NodeState | None = None, availability: Availability | None = None) -> None:
-        now = self.store.nodes[id]
+        current = self.store.nodes[id]
         if state is not None:
-            now = now.evolve(status=now.status.evolve(state=state))
+            current = current.evolve(status=current.status.evolve(state=state))
         if availability is not None:
-            now = now.evolve(spec=NodeSpec(now.spec.labels, availability=availability))
-        self.fake.write(now)
+            current = current.evolve(spec=NodeSpec(current.spec.labels, availability=availability))
+        self.fake.write(current)
 
     def update(self, of: Service | str, **changes: Any) -> None:
-        """What the control API leaves behind: the old spec as the previous one, a new version, no update status."""
+        """Update a service like the control API: keep the previous spec, set a new version and clear the status."""
         old = self.store.services[of if isinstance(of, str) else of.id]
         spec = _changed(old.spec, changes)
         iteration = None if old.job_iteration is None else old.job_iteration + 1
@@ -178,7 +178,7 @@ class Leader:
         return None if status is None else (status.state, status.message)
 
     def images(self, service: str) -> dict[str, int]:
-        """How many live tasks have which image."""
+        """Count the live tasks by image."""
         counts: dict[str, int] = {}
         for live in self.live(service):
             image = live.spec.container.image
@@ -187,8 +187,7 @@ class Leader:
 
 
 def _changed(spec: ServiceSpec, changes: dict[str, Any]) -> ServiceSpec:
-    """`image`, `force`, `replicas`, `constraints`, `restart`, `labels`, `update`, `rollback`, or any field of the
-    task."""
+    """Apply `image`, `force`, `replicas`, `constraints`, `restart`, `labels`, `update`, `rollback` or a task field."""
     from dataclasses import replace
 
     of_service = {k: changes.pop(k) for k in ("labels", "update", "rollback", "mode", "endpoint") if k in changes}
@@ -207,13 +206,13 @@ def _changed(spec: ServiceSpec, changes: dict[str, Any]) -> ServiceSpec:
 
 
 # -- agents --
-Fate = Callable[[Task], TaskState]
+OutcomeOf = Callable[[Task], TaskState]
 
 
 class Agents(Machine):
-    """All stages after the orchestrator in one: tasks go to their desired state, each after its time.
+    """A fake of all stages after the orchestrator, which moves tasks to their desired state after fixed delays.
 
-    `fate` says what a task that is to run becomes; `ends` what becomes of one that runs, `run` later.
+    `start_outcome` gives the state that a starting task reaches, and `run_outcome` its state after running for `run`.
     """
 
     def __init__(
@@ -223,31 +222,31 @@ class Agents(Machine):
         start: Micros = 0,
         stop: Micros | None = 0,
         run: Micros | None = None,
-        fate: Fate = lambda task: RUNNING,
-        ends: Fate = lambda task: COMPLETE,
+        start_outcome: OutcomeOf = lambda task: RUNNING,
+        run_outcome: OutcomeOf = lambda task: COMPLETE,
     ) -> None:
         self.leader = leader
         self.nodes = list(nodes)
         self.start = start
-        self.stop = stop  # None: they never stop
+        self.stop = stop  # None means that tasks never stop
         self.run = run
-        self.fate = fate
-        self.ends = ends
+        self.start_outcome = start_outcome
+        self.run_outcome = run_outcome
         self.placed = 0
 
     def on_start(self, saved: Any, out: Outbox) -> Handler:
         for present in list(self.leader.store.tasks.values()):
-            self._see(present)
+            self._on_task(present)
         return None
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
         assert isinstance(message, Committed)
         for change in message.changes:
             if type(change.new) is Task and change.kind is not REMOVE:
-                self._see(change.new)
+                self._on_task(change.new)
         return None
 
-    def _see(self, task: Task) -> None:
+    def _on_task(self, task: Task) -> None:
         state, desired = task.status.state, task.desired_state
         if state > RUNNING:
             return
@@ -256,23 +255,23 @@ class Agents(Machine):
                 self._later(task.id, self.stop, SHUTDOWN)
         elif state is RUNNING:
             if self.run is not None:
-                self._later(task.id, self.run, self.ends(task))
+                self._later(task.id, self.run, self.run_outcome(task))
         elif desired is READY:
             self._later(task.id, 0, READY)
         else:
-            self._later(task.id, self.start, self.fate(task))
+            self._later(task.id, self.start, self.start_outcome(task))
 
     def _later(self, id: str, delay: Micros, state: TaskState) -> None:
         fake = self.leader.fake
-        fake.at(fake.now + delay, lambda: self._go(id, state))
+        fake.at(fake.now + delay, lambda: self._advance(id, state))
 
-    def _go(self, id: str, state: TaskState) -> None:
-        now = self.leader.store.tasks.get(id)
-        if now is None or now.status.state >= state:
+    def _advance(self, id: str, state: TaskState) -> None:
+        current = self.leader.store.tasks.get(id)
+        if current is None or current.status.state >= state:
             return
-        if state in (READY, RUNNING) and now.desired_state > COMPLETE:
+        if state in (READY, RUNNING) and current.desired_state > COMPLETE:
             return
-        if not now.node_id and self.nodes:
+        if not current.node_id and self.nodes:
             self.placed += 1
-            self.leader.fake.write(now.evolve(node_id=self.nodes[self.placed % len(self.nodes)]))
+            self.leader.fake.write(current.evolve(node_id=self.nodes[self.placed % len(self.nodes)]))
         self.leader.report(id, state)

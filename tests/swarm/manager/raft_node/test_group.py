@@ -19,13 +19,13 @@ def test_three_managers_that_joined_one_after_the_other_know_each_other() -> Non
     cluster = Cluster.joined(describe(3, 0))
     run_for(cluster, 3)
 
-    found = [member(cluster, name) for name in cluster.managers]
+    members = [member(cluster, name) for name in cluster.managers]
 
-    assert [sorted(raft.members()) for raft in found] == [["m1", "m2", "m3"]] * 3
-    assert {raft.raw.leader_id for raft in found} == {member(cluster, "m1").id}
+    assert [sorted(raft.members()) for raft in members] == [["m1", "m2", "m3"]] * 3
+    assert {raft.raw.leader_id for raft in members} == {member(cluster, "m1").id}
 
 
-def test_a_follower_that_is_down_is_still_a_member_and_hinders_nobody() -> None:
+def test_a_follower_that_is_down_stays_a_member_and_does_not_block_commits() -> None:
     """The leader stays, and a new service reaches both managers that are up (TestRaftFollowerDown)."""
     cluster = group()
     stop(cluster, "m3")
@@ -37,7 +37,7 @@ def test_a_follower_that_is_down_is_still_a_member_and_hinders_nobody() -> None:
     assert len(member(cluster, "m1").members()) == 3
 
 
-def test_what_is_committed_reaches_every_member() -> None:
+def test_a_committed_entry_reaches_every_member() -> None:
     """SwarmKit TestRaftLogReplication."""
     cluster = group()
 
@@ -46,7 +46,7 @@ def test_what_is_committed_reaches_every_member() -> None:
 
 
 def test_without_a_quorum_nothing_is_committed() -> None:
-    """With two of five managers up a proposal fails, and neither store has it (TestRaftQuorumFailure)."""
+    """Only two of five managers are up, so a proposal fails and neither store has it (TestRaftQuorumFailure)."""
     cluster = group(5)
     stop(cluster, "m3", "m4", "m5")
 
@@ -56,8 +56,8 @@ def test_without_a_quorum_nothing_is_committed() -> None:
     assert (services(cluster, "m1"), services(cluster, "m2")) == ([], [])
 
 
-def test_a_quorum_that_is_back_elects_a_leader() -> None:
-    """With three of five managers up again, a proposal reaches all three (TestRaftQuorumRecovery)."""
+def test_a_restored_quorum_elects_a_leader() -> None:
+    """Three of five managers are up again, and a proposal reaches all three (TestRaftQuorumRecovery)."""
     cluster = group(5)
     stop(cluster, "m1", "m2", "m3")
     run_for(cluster, 5)
@@ -72,8 +72,8 @@ def test_a_quorum_that_is_back_elects_a_leader() -> None:
 
 @pytest.mark.parametrize("apart", [0, 1])
 @pytest.mark.parametrize("how", ["process", "power"])
-def test_a_group_that_stopped_altogether_comes_back_with_all_it_had(apart: int, how: str) -> None:
-    """They start together or one tick apart (TestRaftRestartClusterSimultaneously, TestRaftRestartClusterStaggered)."""
+def test_restarting_all_managers_loses_no_data(apart: int, how: str) -> None:
+    """Managers start 0 or 1 tick apart (TestRaftRestartClusterSimultaneously, TestRaftRestartClusterStaggered)."""
     cluster = group()
     propose(cluster, "one")
     for name in cluster.managers:
@@ -93,32 +93,32 @@ def test_a_group_that_stopped_altogether_comes_back_with_all_it_had(apart: int, 
 
 @pytest.mark.parametrize("seed", range(1, 6))
 def test_random_kills_lose_nothing_that_was_acknowledged(seed: int) -> None:
-    """In the end all stores are equal and hold every acknowledged service (TestStress, here also with power cuts)."""
+    """All stores end up equal and hold every acknowledged service (TestStress, here also with power cuts)."""
     cluster = group(5, seed=seed)
-    dice = rng.stream(seed, "stress")
+    random_source = rng.stream(seed, "stress")
     acknowledged, proposed = [], []
     for i in range(40):
         up = [name for name in cluster.managers if cluster.hosts[name].up]
         down = [name for name in cluster.managers if not cluster.hosts[name].up]
         if len(up) < 3:
-            start(cluster, dice.choice(down))
-        elif dice.random() < 0.5:
-            how = dice.choice(("process", "power"))
-            cluster.hosts[dice.choice(up)].crash(how, 0, dice if how == "power" else None)
+            start(cluster, random_source.choice(down))
+        elif random_source.random() < 0.5:
+            how = random_source.choice(("process", "power"))
+            cluster.hosts[random_source.choice(up)].crash(how, 0, random_source if how == "power" else None)
         elif down:
-            start(cluster, dice.choice(down))
-        run_for(cluster, dice.choice((0.002, 1, 20)))
+            start(cluster, random_source.choice(down))
+        run_for(cluster, random_source.choice((0.002, 1, 20)))
         if cluster.leader() is not None:
             proposed.append(f"s{i}")
-            if propose(cluster, f"s{i}", wait=dice.choice((0.004, 1))) == "":
+            if propose(cluster, f"s{i}", wait=random_source.choice((0.004, 1))) == "":
                 acknowledged.append(f"s{i}")
     start(cluster, *(name for name in cluster.managers if not cluster.hosts[name].up))
     run_for(cluster, 60)
 
-    found = [services(cluster, name) for name in cluster.managers]
+    stored = [services(cluster, name) for name in cluster.managers]
 
-    assert found == [found[0]] * 5
-    assert set(acknowledged) <= set(found[0]) <= set(proposed)
+    assert stored == [stored[0]] * 5
+    assert set(acknowledged) <= set(stored[0]) <= set(proposed)
     assert len(acknowledged) > 5
 
 
@@ -132,11 +132,11 @@ def test_changes_beyond_the_end_of_the_log_are_an_error() -> None:
         member(cluster, "m1").changes_between(last, last + 1)
 
 
-def test_a_member_ignores_what_is_meant_for_another_one_of_its_host() -> None:
+def test_a_member_ignores_messages_for_another_raft_id_on_its_host() -> None:
     """raft.go `ProcessRaftMessage`: a message to another Raft id is dropped."""
     cluster = group()
     raft = member(cluster, "m3")
-    raft.id = 99  # as one that lost all, and joined anew
+    raft.id = 99  # as if the member had lost its data and rejoined
     before = raft.raw.log.last_index
 
     propose(cluster, "web")
@@ -145,7 +145,7 @@ def test_a_member_ignores_what_is_meant_for_another_one_of_its_host() -> None:
     assert services(cluster, "m2") == ["web"]
 
 
-def test_a_leader_that_is_asked_to_let_itself_go_does_and_the_others_elect_one() -> None:
+def test_a_leader_leaves_on_request_and_the_others_elect_a_new_one() -> None:
     """The two members that are left elect a leader and accept proposals (TestRaftLeaderLeave)."""
     cluster = group()
     answers: list[object] = []
@@ -156,7 +156,7 @@ def test_a_leader_that_is_asked_to_let_itself_go_does_and_the_others_elect_one()
         answers.append((yield host.drivers["agent"].request(call)))
 
     cluster.env.process(client())
-    run_for(cluster, 15)  # after 16 s its node, whose certificate is a manager's, asks to be let in again
+    run_for(cluster, 15)  # after 16 s m1, which still has a manager's certificate, asks to rejoin
 
     assert answers == [None]
     assert cluster.leader() in ("m2", "m3")
@@ -164,8 +164,8 @@ def test_a_leader_that_is_asked_to_let_itself_go_does_and_the_others_elect_one()
     assert propose(cluster, "web", via="m2") == ""
 
 
-def test_a_peer_that_a_new_leader_never_heard_is_not_reachable() -> None:
-    """So it refuses a removal that would lose the quorum: a peer is inactive until a message got through."""
+def test_a_peer_that_never_contacted_the_new_leader_is_unreachable() -> None:
+    """A peer is inactive until a message gets through, so the leader refuses a removal that would lose the quorum."""
     cluster = group(5)
     run_for(cluster, 5)
     stop(cluster, "m1", "m2", "m3", "m4", "m5", how="power")
@@ -181,15 +181,15 @@ def test_a_peer_that_a_new_leader_never_heard_is_not_reachable() -> None:
     assert raft.can_remove("m5")
 
 
-def under_a_newcomer(cluster: Cluster) -> None:
-    """m4 joins and leads while m3 hears of nothing."""
+def add_new_leader(cluster: Cluster) -> None:
+    """Add m4 and make it the leader. The caller has cut off or stopped m3."""
     cluster.add_host("m4", cluster.spec.newcomer)
     cluster.join("m4", "manager")
     run_for(cluster, 10)
-    hand_over(cluster, "m4")
+    transfer_leadership(cluster, "m4")
 
 
-def hand_over(cluster: Cluster, to: str) -> None:
+def transfer_leadership(cluster: Cluster, to: str) -> None:
     leader = cluster.leader()
     assert leader is not None
     raft, driver = member(cluster, leader), cluster.hosts[leader].drivers["raft"]
@@ -199,12 +199,12 @@ def hand_over(cluster: Cluster, to: str) -> None:
     assert cluster.leader() == to
 
 
-def test_a_member_asks_another_one_where_the_leader_is_that_it_does_not_know() -> None:
-    """Its log lacks the entry by which the leader joined (transport, TestSendUnknown)."""
+def test_a_member_asks_a_peer_for_the_address_of_an_unknown_leader() -> None:
+    """The member's log lacks the entry that added the leader (transport, TestSendUnknown)."""
     cluster = swarmsim.Cluster(3, 0)
     run_for(cluster, 3)
-    cluster.partition("m3", for_="20s")  # from m1 and m2: the newcomer reaches it
-    under_a_newcomer(cluster)
+    cluster.partition("m3", for_="20s")  # from m1 and m2 only; m4 will reach it
+    add_new_leader(cluster)
     before = sorted(member(cluster, "m3").members())
     run_for(cluster, 20)
 
@@ -212,19 +212,19 @@ def test_a_member_asks_another_one_where_the_leader_is_that_it_does_not_know() -
     assert sorted(member(cluster, "m3").members()) == ["m1", "m2", "m3", "m4"]
 
 
-def test_a_member_that_restarts_under_an_unknown_leader_has_nobody_to_ask() -> None:
-    """Only who was sent something since the start counts as active (transport.go `longestActive`).
+def test_a_member_that_restarts_under_an_unknown_leader_has_no_peer_to_ask() -> None:
+    """A peer counts as active only if it was sent a message since the start (transport.go `longestActive`).
 
-    So it stays behind until one leads whom it knows.
+    The member therefore stays behind until a manager that it knows becomes the leader.
     """
     cluster = group()
     stop(cluster, "m3")
-    under_a_newcomer(cluster)
+    add_new_leader(cluster)
     start(cluster, "m3")
     run_for(cluster, 60)
     behind = sorted(member(cluster, "m3").members())
     term = member(cluster, "m4").raw.current_term
-    hand_over(cluster, "m1")
+    transfer_leadership(cluster, "m1")
     run_for(cluster, 5)
 
     assert behind == ["m1", "m2", "m3"]

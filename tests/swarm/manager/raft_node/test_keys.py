@@ -1,4 +1,4 @@
-"""The key that a node's log is encrypted with: made once, kept with its certificate, gone with its role (deks.go)."""
+"""The log's encryption key is created once, kept with the certificate and deleted on demotion (deks.go)."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from tests.swarm.manager.raft_node.world import group, member, propose, run_for,
 
 
 def used(cluster: Cluster, name: str) -> set[str]:
-    """The keys that the records on a manager's disk carry."""
+    """Return the keys with which the records on a manager's disk are encrypted."""
     records = cluster.hosts[name].disk.peek("raft").values()
     return {record.key for record in records if type(record) is Record and record.key}
 
 
 def key(cluster: Cluster, name: str) -> Keys | None:
-    found: Keys | None = cluster.hosts[name].disk.peek("node").get("raft-dek")
-    return found
+    keys: Keys | None = cluster.hosts[name].disk.peek("node").get("raft-dek")
+    return keys
 
 
 def test_each_manager_has_a_key_of_its_own_for_log_and_snapshots() -> None:
@@ -31,13 +31,13 @@ def test_each_manager_has_a_key_of_its_own_for_log_and_snapshots() -> None:
     assert [used(cluster, name) for name in cluster.managers] == [{f"m{i}/dek-1"} for i in (1, 2, 3)]
 
 
-def test_a_manager_that_joins_makes_one() -> None:
+def test_a_joining_manager_creates_a_key() -> None:
     cluster = Cluster.joined(describe(2, 0))
 
     assert used(cluster, "m2") == {"m2/dek-1"}
 
 
-def test_a_restart_goes_on_with_the_same_key() -> None:
+def test_a_restart_keeps_the_same_key() -> None:
     cluster = group()
     stop(cluster, "m2", how="power")
     run_for(cluster, 2)
@@ -53,7 +53,7 @@ def test_a_demoted_manager_loses_log_and_key_and_makes_another_when_promoted_aga
     """manager.go `Stop(clearData)`."""
     cluster = group()
 
-    def desire(role: NodeRole) -> None:
+    def set_role(role: NodeRole) -> None:
         def operator() -> Any:
             node = yield from cluster.send("m1", GetNode("m3"))
             yield from cluster.send("m1", UpdateNode("m3", node.version, replace(node.spec, desired_role=role)))
@@ -61,9 +61,9 @@ def test_a_demoted_manager_loses_log_and_key_and_makes_another_when_promoted_aga
         cluster.env.run(until=cluster.env.process(operator()))
         run_for(cluster, 20)
 
-    desire(NodeRole.WORKER)
+    set_role(NodeRole.WORKER)
     demoted = (key(cluster, "m3"), used(cluster, "m3"))
-    desire(NodeRole.MANAGER)
+    set_role(NodeRole.MANAGER)
 
     assert demoted == (None, set())
     assert used(cluster, "m3") == {"m3/dek-2"}
@@ -71,7 +71,7 @@ def test_a_demoted_manager_loses_log_and_key_and_makes_another_when_promoted_aga
 
 
 def test_while_a_key_is_pending_new_records_are_written_with_it() -> None:
-    """raft.go: the write-ahead log switches to the pending key; the old one is needed until a snapshot replaced all."""
+    """raft.go: the write-ahead log switches to the pending key. The old key is needed until the next snapshot."""
     storage = RaftStorage(Keys("old", pending="new"))
     content = storage.create(1) | storage.save(None, [], HardState(1, 0, 0), 0)
 

@@ -1,4 +1,4 @@
-"""A connection is reset long after its peer has restarted, when the group skips its heartbeats again."""
+"""A connection is reset long after its peer has restarted, when the managers are skipping heartbeats again."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import swarmsim
 from swarmsim.trace.events import BecameCandidate
 
 
-def test_a_follower_that_a_reset_wakes_gets_heartbeats_again() -> None:
+def test_a_follower_woken_by_a_connection_reset_gets_heartbeats_again() -> None:
     result = swarmsim.run(Path(__file__).with_name("late-reset.yaml"))
 
     assert not [r for r in result.trace.of(BecameCandidate) if r.at > 60_000_000]

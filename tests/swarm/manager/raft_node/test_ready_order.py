@@ -1,4 +1,4 @@
-"""What the Ready loop does in which order (raft.go `Run`)."""
+"""The order of the steps in the Ready loop (raft.go `Run`)."""
 
 from __future__ import annotations
 
@@ -12,21 +12,21 @@ from swarmsim.swarm.raft.messages import RequestVote
 from tests.swarm.manager.raft_node.world import group, member, run_for
 
 
-def test_leadership_that_is_lost_during_a_write_is_lost_with_the_next_ready() -> None:
-    """What the current Ready commits was committed by a leader, so the client that waits for it hears of a success."""
+def test_leadership_lost_during_a_write_takes_effect_with_the_next_ready() -> None:
+    """The current Ready's entries were committed by a leader, so the waiting client gets a success."""
     cluster = group()
     m1 = member(cluster, "m1")
     cluster.hosts["m1"].disk.fsync = (100 * MILLISECOND, 100 * MILLISECOND)
-    told: list[str] = []
+    responses: list[str] = []
 
     def client() -> Any:
         try:
             yield from cluster.send(
                 "m1", CreateService(ServiceSpec("web", TaskSpec(ContainerSpec("nginx")), Replicated(0)))
             )
-            told.append("done")
+            responses.append("done")
         except ApiError as error:
-            told.append(error.text)
+            responses.append(error.text)
 
     cluster.env.process(client())
     for _ in range(2):  # each entry is written alone, the second together with the commit of the service
@@ -40,5 +40,5 @@ def test_leadership_that_is_lost_during_a_write_is_lost_with_the_next_ready() ->
     run_for(cluster, 0.3)
 
     assert (committed_by_then, signalled_then, signalled_still) == (True, True, True)
-    assert told == ["done"]
+    assert responses == ["done"]
     assert not m1.leadership_signaled

@@ -1,4 +1,4 @@
-"""Snapshot settings and ticks: the stored cluster object's, or the manager's own (raft.go `getCurrentRaftConfig`)."""
+"""Snapshot settings come from the cluster object, and ticks from the manager (raft.go `getCurrentRaftConfig`)."""
 
 from __future__ import annotations
 
@@ -31,30 +31,30 @@ def update(cluster: Cluster, **settings: Any) -> None:
     """`docker swarm update`."""
 
     def client() -> Any:
-        known = cluster.store().cluster
-        assert known is not None
-        yield from cluster.send(cluster.leader(), UpdateCluster(known.version, replace(known.spec, **settings)))
+        current = cluster.store().cluster
+        assert current is not None
+        yield from cluster.send(cluster.leader(), UpdateCluster(current.version, replace(current.spec, **settings)))
 
     cluster.env.run(until=cluster.env.process(client()))
     run_for(cluster, 3)
 
 
-def test_a_snapshot_is_made_every_so_many_entries_and_the_old_one_goes() -> None:
+def test_a_snapshot_is_taken_at_each_interval_and_replaces_the_old_one() -> None:
     """A snapshot comes every 9 entries; a manager that joins later gets it and all services (TestRaftSnapshot)."""
     cluster = group(snapshot_interval=9, log_entries_for_slow_followers=0)
-    handed_over = snapshots(cluster, "m1")
-    made = []
+    initial = snapshots(cluster, "m1")
+    history = []
     for i in range(12):
         fill(cluster, 1, f"s{i}-")
-        made.append([tuple(snapshots(cluster, name)) for name in cluster.managers])
+        history.append([tuple(snapshots(cluster, name)) for name in cluster.managers])
     cluster.add_host("m4")
     cluster.join("m4", "manager")
     run_for(cluster, 20)
 
-    first = next(i for i, now in enumerate(made) if now[0] != tuple(handed_over))
-    assert handed_over == [1]
-    assert all(len(names) == 1 for now in made for names in now)
-    assert made[first] == [made[first][0]] * 3
+    first = next(i for i, state in enumerate(history) if state[0] != tuple(initial))
+    assert initial == [1]
+    assert all(len(names) == 1 for state in history for names in state)
+    assert history[first] == [history[first][0]] * 3
     assert member(cluster, "m1").raw.log.first_index > 10
     assert [e.node for e in events(cluster, SnapshotInstalled)] == ["m4"]
     assert len(services(cluster, "m4")) == 12
@@ -86,7 +86,7 @@ def test_a_member_that_was_down_while_the_log_was_compacted_gets_a_snapshot() ->
 
 
 def test_a_follower_that_lags_little_is_sent_the_kept_entries_instead() -> None:
-    """LogEntriesForSlowFollowers: the log keeps so many entries behind its snapshot."""
+    """The log keeps LogEntriesForSlowFollowers entries from before its snapshot."""
     cluster = group(snapshot_interval=5, log_entries_for_slow_followers=500)
     stop(cluster, "m3")
     fill(cluster, 8)
@@ -99,8 +99,8 @@ def test_a_follower_that_lags_little_is_sent_the_kept_entries_instead() -> None:
     assert services(cluster, "m3") == services(cluster, "m1")
 
 
-def test_settings_of_the_stored_cluster_object_act_at_once() -> None:
-    """`docker swarm update --snapshot-interval 4 --max-snapshots 2`: looked up whenever something was applied."""
+def test_snapshot_settings_in_the_cluster_object_apply_immediately() -> None:
+    """`docker swarm update --snapshot-interval 4 --max-snapshots 2`. The settings are read after each apply."""
     cluster = group()
     fill(cluster, 6)
     before = snapshots(cluster, "m2")
@@ -124,7 +124,7 @@ def test_an_interval_of_zero_makes_no_snapshots() -> None:
     assert snapshots(cluster, "m1") == before
 
 
-def test_ticks_of_the_stored_cluster_object_change_nothing_but_a_warning_at_the_next_start() -> None:
+def test_ticks_in_the_cluster_object_only_cause_a_warning_at_the_next_start() -> None:
     """manager.go `Run`: "the cluster may be unstable"."""
     cluster = group()
     update(cluster, heartbeat_tick=2, election_tick=20)

@@ -1,4 +1,4 @@
-"""What a member writes to its disk, and what a start makes of what it finds (`manager.raft_node.storage`)."""
+"""The records that a member writes to its disk, and their recovery at startup (`manager.raft_node.storage`)."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ class Disk:
         self.write(self.storage.save_snapshot(Snapshot(index, term, GROUP, f"store at {index}"), keep))
 
     def start(self, keys: Keys | None = None) -> Recovered:
-        """A restart: what is found, after the repair."""
+        """Restart, repair the log if necessary, and return the recovered state."""
         self.storage, repair = RaftStorage.open(self.content, keys or self.storage.keys, self.storage.segment_bytes)
         self.write(repair)
         return self.storage.recovered
@@ -64,11 +64,11 @@ class Disk:
         return [e.index for e in self.start().entries]
 
     def find(self, kind: RecordKind, nth: int = -1) -> int:
-        found = [seq for seq, r in self.content.items() if type(r) is Record and r.kind is kind and type(seq) is int]
-        return found[nth]
+        seqs = [seq for seq, r in self.content.items() if type(r) is Record and r.kind is kind and type(seq) is int]
+        return seqs[nth]
 
 
-# ---- what was written is found ---------------------------------------------------------------------------------
+# ---- recovery --------------------------------------------------------------------------------------------------
 
 
 def test_a_new_disk_holds_nothing() -> None:
@@ -78,18 +78,18 @@ def test_a_new_disk_holds_nothing() -> None:
     assert (storage.segments, repair) == ([], {})
 
 
-def test_entries_hard_state_and_whose_log_it_is_survive_a_restart() -> None:
+def test_entries_hard_state_and_raft_id_survive_a_restart() -> None:
     disk = Disk()
     disk.append(entries(1, 3), HardState(1, 2, 0))
     disk.append(entries(4, 5), HardState(2, 3, 3))
 
-    found = disk.start()
+    recovered = disk.start()
 
-    assert found == Recovered(7, None, entries(1, 5), HardState(2, 3, 3))
+    assert recovered == Recovered(7, None, entries(1, 5), HardState(2, 3, 3))
 
 
-def test_an_entry_takes_the_place_of_what_stood_there_and_after() -> None:
-    """etcd wal.go `ReadAll`: records are only added, so the last one at an index counts, and cuts."""
+def test_an_entry_overwrites_its_index_and_truncates_later_entries() -> None:
+    """etcd wal.go `ReadAll`: records are only appended, so the last record for an index wins."""
     disk = Disk()
     disk.append(entries(1, 5))
     disk.append(entries(3, 3, term=2))
@@ -97,42 +97,42 @@ def test_an_entry_takes_the_place_of_what_stood_there_and_after() -> None:
     assert disk.start().entries == [*entries(1, 2), entry(3, term=2)]
 
 
-def test_a_restart_goes_on_writing_where_the_log_ends() -> None:
+def test_writing_continues_at_the_end_of_the_log_after_a_restart() -> None:
     disk = Disk()
     disk.append(entries(1, 3), HardState(1, 1, 2))
     disk.start()
     disk.append(entries(4, 4))
 
-    found = disk.start()
+    recovered = disk.start()
 
-    assert [e.index for e in found.entries] == [1, 2, 3, 4]
-    assert found.hard_state == HardState(1, 1, 2)
+    assert [e.index for e in recovered.entries] == [1, 2, 3, 4]
+    assert recovered.hard_state == HardState(1, 1, 2)
 
 
-def test_reading_begins_behind_the_newest_snapshot() -> None:
+def test_reading_starts_after_the_newest_snapshot() -> None:
     disk = Disk()
     disk.append(entries(1, 6), HardState(1, 1, 6))
     disk.snapshot(4)
 
-    found = disk.start()
+    recovered = disk.start()
 
-    assert found.snapshot is not None
-    assert (found.snapshot.index, [e.index for e in found.entries]) == (4, [5, 6])
+    assert recovered.snapshot is not None
+    assert (recovered.snapshot.index, [e.index for e in recovered.entries]) == (4, [5, 6])
 
 
-def test_a_leaders_snapshot_voids_a_log_that_was_another() -> None:
-    """Raft Figure 13, rule 7: entry 5 was of term 1 here, the snapshot says term 2, so 6 is void as well."""
+def test_a_leaders_snapshot_discards_a_conflicting_log() -> None:
+    """Raft Figure 13, rule 7: entry 5 has term 1 here but term 2 in the snapshot, so entry 6 is discarded too."""
     disk = Disk()
     disk.append(entries(1, 6))
     disk.write(disk.storage.save(Snapshot(5, 2, GROUP, ""), [], HardState(2, 0, 5), 0))
 
-    found = disk.start()
+    recovered = disk.start()
 
-    assert (found.entries, found.hard_state) == ([], HardState(2, 0, 5))
+    assert (recovered.entries, recovered.hard_state) == ([], HardState(2, 0, 5))
 
 
-def test_snapshots_stay_as_long_as_keep_old_snapshots_says() -> None:
-    """KeepOldSnapshots: so many besides the newest (storage.go `GC`)."""
+def test_keep_old_snapshots_limits_the_number_of_snapshots() -> None:
+    """KeepOldSnapshots is the number kept in addition to the newest (storage.go `GC`)."""
     disk = Disk()
     disk.append(entries(1, 9))
     for index in (2, 4, 6):
@@ -147,7 +147,7 @@ def test_snapshots_stay_as_long_as_keep_old_snapshots_says() -> None:
 
 
 def test_files_of_the_log_that_end_before_the_oldest_snapshot_are_deleted() -> None:
-    """A snapshot just after the second file was begun leaves both files, a later one only the second (TestGCWAL)."""
+    """A snapshot early in the second file keeps both files, and a later one keeps only the second (TestGCWAL)."""
     rotated = Disk(segment_bytes=64 << 10)
     for index in range(1, 8):
         rotated.append([entry(index, size=10_000)], HardState(1, 1, index))
@@ -162,7 +162,7 @@ def test_files_of_the_log_that_end_before_the_oldest_snapshot_are_deleted() -> N
     assert (snapshot_indices(rotated.content), rotated.storage.raft_id) == ([8], 7)
 
 
-def test_a_file_that_a_snapshot_needs_stays_with_it() -> None:
+def test_a_log_file_that_a_snapshot_needs_is_kept() -> None:
     disk = Disk(segment_bytes=100)
     for index in range(1, 9):
         disk.append([entry(index, size=40)])
@@ -179,15 +179,15 @@ def test_a_file_that_a_snapshot_needs_stays_with_it() -> None:
 # ---- a torn end ------------------------------------------------------------------------------------------------
 
 
-def test_a_torn_last_record_is_cut_off_and_the_start_goes_on() -> None:
+def test_a_torn_last_record_is_cut_off_at_startup() -> None:
     """A file that ends in the middle of a record is repaired, and the Raft id is still known (TestReadRepairWAL)."""
     disk = Disk()
     disk.append(entries(1, 3), HardState(1, 1, 2))
     disk.content[max(disk.content) + 1] = TornValue(Record(RecordKind.ENTRY, entry(4), "key 1"))
 
-    found = disk.start()
+    recovered = disk.start()
 
-    assert ([e.index for e in found.entries], found.torn, found.raft_id) == ([1, 2, 3], "entry 4", 7)
+    assert ([e.index for e in recovered.entries], recovered.torn, recovered.raft_id) == ([1, 2, 3], "entry 4", 7)
     assert not any(type(value) is TornValue for value in disk.content.values())
     assert disk.start().torn == ""
 
@@ -206,47 +206,47 @@ def test_after_a_repair_the_same_index_is_written_again() -> None:
 @settings(max_examples=300, deadline=None)
 @given(st.lists(st.tuples(st.integers(1, 3), st.integers(1, 4), st.booleans()), min_size=1, max_size=8), st.data())
 def test_a_write_torn_anywhere_leaves_a_prefix_of_the_log(
-    story: list[tuple[int, int, bool]], data: st.DataObject
+    appends: list[tuple[int, int, bool]], data: st.DataObject
 ) -> None:
-    """Twin: apply whole writes, then the first records of the last one. The hard state is never ahead of the log."""
+    """Expect the complete writes plus the first records of the last one. The hard state is never ahead of the log."""
     disk = Disk(segment_bytes=120)
     log: list[Entry] = []
     state = HardState()
-    for term, (back, count, snap) in enumerate(story, 1):
+    for term, (back, count, snap) in enumerate(appends, 1):
         applied = disk.storage.snapshots[-1] if disk.storage.snapshots else 0
         first = max(len(log) + 1 - back, applied + 1)
         before, kept_state = list(log), state
         log = log[: first - 1] + entries(first, first + count - 1, term)
         state = HardState(term, 1, first)
-        last = term == len(story)
+        last = term == len(appends)
         writes = disk.storage.save(None, log[first - 1 :], state, 0)
         if not last:
             disk.write(writes)
             if snap:
                 disk.snapshot(first, log[first - 1].term)
             continue
-        made = [(key, value) for key, value in writes.items() if value is not None]
-        whole = data.draw(st.integers(0, len(made) - 1))
-        disk.write({**dict(made[:whole]), made[whole][0]: TornValue(made[whole][1])})
-        written = [value.data for _, value in made[:whole] if value.kind is RecordKind.ENTRY]
+        records = [(key, value) for key, value in writes.items() if value is not None]
+        whole = data.draw(st.integers(0, len(records) - 1))
+        disk.write({**dict(records[:whole]), records[whole][0]: TornValue(records[whole][1])})
+        written = [value.data for _, value in records[:whole] if value.kind is RecordKind.ENTRY]
         expected = before[: first - 1] + written if written else before
         if whole > count:
             kept_state = state
 
-    found = disk.start()
+    recovered = disk.start()
 
-    base = found.snapshot.index if found.snapshot else 0
-    assert found.entries == expected[base:]
-    assert found.hard_state == kept_state
-    assert found.torn
+    base = recovered.snapshot.index if recovered.snapshot else 0
+    assert recovered.entries == expected[base:]
+    assert recovered.hard_state == kept_state
+    assert recovered.torn
 
 
 # ---- damage that is refused ------------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize("kind", [RecordKind.METADATA, RecordKind.ENTRY, RecordKind.STATE])
-def test_a_record_that_is_wrong_is_refused_wherever_it_stands(kind: RecordKind) -> None:
-    """etcd decoder.go: a checksum that does not match is no end of a file, and nobody repairs it."""
+def test_a_corrupted_record_of_any_kind_is_refused(kind: RecordKind) -> None:
+    """etcd decoder.go: a checksum mismatch is not treated as the end of the file, so it is not repaired."""
     disk = Disk()
     disk.append(entries(1, 3), HardState(1, 1, 2))
     seq = disk.find(kind, 0)
@@ -256,7 +256,7 @@ def test_a_record_that_is_wrong_is_refused_wherever_it_stands(kind: RecordKind) 
         disk.start()
 
 
-def test_the_last_record_is_refused_too_when_it_is_wrong_and_not_half() -> None:
+def test_a_corrupted_last_record_is_refused_unlike_a_torn_one() -> None:
     disk = Disk()
     disk.append(entries(1, 3))
     disk.content[max(disk.content)] = CorruptedValue(disk.content[max(disk.content)])
@@ -265,7 +265,7 @@ def test_the_last_record_is_refused_too_when_it_is_wrong_and_not_half() -> None:
         disk.start()
 
 
-def test_damage_in_a_file_that_no_start_reads_goes_unnoticed() -> None:
+def test_damage_in_a_file_that_startup_does_not_read_goes_unnoticed() -> None:
     disk = Disk(segment_bytes=100)
     for index in range(1, 9):
         disk.append([entry(index, size=40)])
@@ -277,7 +277,7 @@ def test_damage_in_a_file_that_no_start_reads_goes_unnoticed() -> None:
     assert disk.start().snapshot == Snapshot(8, 1, GROUP, "store at 8")
 
 
-def test_a_broken_snapshot_is_put_aside_and_an_older_one_taken() -> None:
+def test_a_broken_snapshot_is_set_aside_and_an_older_one_is_used() -> None:
     """etcd snapshotter.go `Load`."""
     disk = Disk()
     disk.append(entries(1, 6), HardState(1, 1, 6))
@@ -285,10 +285,10 @@ def test_a_broken_snapshot_is_put_aside_and_an_older_one_taken() -> None:
     disk.snapshot(5, keep=1)
     disk.content["snap", 5] = CorruptedValue(disk.content["snap", 5])
 
-    found = disk.start()
+    recovered = disk.start()
 
-    assert found.snapshot is not None
-    assert (found.snapshot.index, found.broken, [e.index for e in found.entries]) == (3, (5,), [4, 5, 6])
+    assert recovered.snapshot is not None
+    assert (recovered.snapshot.index, recovered.broken, [e.index for e in recovered.entries]) == (3, (5,), [4, 5, 6])
     assert snapshot_indices(disk.content) == [3]
 
 
@@ -298,9 +298,9 @@ def test_without_any_snapshot_a_log_from_its_beginning_is_enough() -> None:
     disk.snapshot(3)
     disk.content["snap", 3] = TornValue(disk.content["snap", 3])
 
-    found = disk.start()
+    recovered = disk.start()
 
-    assert (found.snapshot, found.broken, [e.index for e in found.entries]) == (None, (3,), [1, 2, 3, 4])
+    assert (recovered.snapshot, recovered.broken, [e.index for e in recovered.entries]) == (None, (3,), [1, 2, 3, 4])
 
 
 def test_without_any_snapshot_a_log_whose_beginning_is_gone_is_refused() -> None:
@@ -314,7 +314,7 @@ def test_without_any_snapshot_a_log_whose_beginning_is_gone_is_refused() -> None
         disk.start()
 
 
-def test_a_snapshot_that_the_log_does_not_know_of_is_refused() -> None:
+def test_a_snapshot_that_the_log_does_not_record_is_refused() -> None:
     """etcd wal.go `ReadAll`: `ErrSnapshotNotFound`, and `ErrSnapshotMismatch` where the terms differ."""
     disk = Disk()
     disk.append(entries(1, 4))
@@ -341,7 +341,7 @@ def test_a_log_with_a_hole_is_refused() -> None:
 
 
 def rotated_in_the_middle() -> Disk:
-    """A log with a snapshot and entries of key 1, then entries of key 2."""
+    """Return a disk with a snapshot and entries encrypted with key 1, followed by entries with key 2."""
     disk = Disk(Keys("key 1"))
     disk.append(entries(1, 3), HardState(1, 1, 3))
     disk.snapshot(2)
@@ -358,11 +358,11 @@ def test_a_log_of_two_keys_cannot_be_read_with_one(keys: Keys) -> None:
 
 
 def test_a_log_of_two_keys_can_be_read_with_both() -> None:
-    """With the old key and the new one the snapshot and all entries are read (TestBootstrapFromDisk)."""
-    found = rotated_in_the_middle().start(Keys("key 1", pending="key 2"))
+    """The old and the new key together decrypt the snapshot and all entries (TestBootstrapFromDisk)."""
+    recovered = rotated_in_the_middle().start(Keys("key 1", pending="key 2"))
 
-    assert found.snapshot is not None
-    assert (found.snapshot.index, [e.index for e in found.entries], found.rotated) == (2, [3, 4, 5], False)
+    assert recovered.snapshot is not None
+    assert (recovered.snapshot.index, [e.index for e in recovered.entries], recovered.rotated) == (2, [3, 4, 5], False)
 
 
 @pytest.mark.parametrize("with_snapshot", [True, False])
@@ -376,8 +376,8 @@ def test_before_the_rotation_the_first_key_is_enough(with_snapshot: bool) -> Non
     assert disk.start().entries[-1] == entry(3)
 
 
-def test_a_log_that_holds_the_pending_key_alone_is_through_with_its_rotation() -> None:
-    """manager/deks.go: if the pending key decrypts all, the rotation is complete."""
+def test_a_rotation_is_complete_when_the_log_uses_only_the_pending_key() -> None:
+    """manager/deks.go."""
     disk = rotated_in_the_middle()
     disk.snapshot(5)
     disk.append([entry(6)])
@@ -386,11 +386,11 @@ def test_a_log_that_holds_the_pending_key_alone_is_through_with_its_rotation() -
     assert disk.start(Keys("key 1", pending="key 2")).rotated
 
 
-def test_whose_log_it_is_and_hard_states_are_not_encrypted() -> None:
-    """storage/walwrap.go encrypts what entries say, and nothing else."""
+def test_raft_id_and_hard_states_are_not_encrypted() -> None:
+    """storage/walwrap.go encrypts only the data of the entries."""
     disk = Disk()
     disk.append([], HardState(3, 1, 0))
 
-    found = disk.start(Keys("another"))
+    recovered = disk.start(Keys("another"))
 
-    assert (found.raft_id, found.hard_state) == (7, HardState(3, 1, 0))
+    assert (recovered.raft_id, recovered.hard_state) == (7, HardState(3, 1, 0))

@@ -21,7 +21,7 @@ def run(*timeline: dict[str, Any], raft: dict[str, Any] = CLOCK, duration: str =
 
 
 def candidacies(result: Any) -> list[tuple[int, str]]:
-    return [(one.at, one.event.node) for one in result.trace.of(BecameCandidate) if one.at]
+    return [(record.at, record.event.node) for record in result.trace.of(BecameCandidate) if record.at]
 
 
 @pytest.mark.parametrize("seed", [1, 2, 3])
@@ -29,10 +29,10 @@ def test_timers_that_run_out_together_split_the_vote(seed: int) -> None:
     result = run(CRASH, {"at": "100ms", "set_timer": ["m2", "m3", "m4", "m5"], "left": "30ms"}, seed=seed)
 
     assert sorted(candidacies(result)[:4]) == [(130 * MS, name) for name in ("m2", "m3", "m4", "m5")]
-    assert 3 not in [one.event.term for one in result.trace.of(BecameLeader)]
+    assert 3 not in [record.event.term for record in result.trace.of(BecameLeader)]
 
 
-def test_with_apart_the_timers_run_out_one_after_the_other() -> None:
+def test_the_apart_option_staggers_the_timers() -> None:
     cut_off = [{"at": "40ms", "partition": name} for name in ("m2", "m4")]
 
     result = run(*cut_off, {"at": "100ms", "set_timer": ["m2", "m4"], "left": "400ms", "apart": "25ms"})

@@ -1,4 +1,4 @@
-"""A store that one transaction keeps locked: the leader hands over (memory.go `Wedged`, raft.go `Run`)."""
+"""A leader transfers its leadership if a transaction keeps its store locked (memory.go `Wedged`, raft.go `Run`)."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from tests.swarm.manager.raft_node.world import events, group, member, propose, 
 
 
 def lock(cluster: Cluster, name: str) -> None:
-    """A transaction takes the lock and never ends."""
+    """Start a transaction that takes the lock and never ends."""
     proposer = member(cluster, name).proposer
     proposer.propose = lambda proposal, cause, on_commit: None
     assert propose(cluster, "held", via=name) == "no answer"
 
 
-def test_a_leader_whose_store_is_locked_for_ever_hands_over() -> None:
+def test_a_leader_whose_store_stays_locked_transfers_its_leadership() -> None:
     """After more than 30 seconds the leadership moves to another manager (TestRaftWedgedManager)."""
     cluster = group()
     lock(cluster, "m1")
@@ -45,8 +45,8 @@ def test_a_leader_that_was_idle_is_not_wedged_by_its_next_transaction() -> None:
     assert cluster.store("m1").services[next(iter(cluster.store("m1").services))].created_at > 299_000_000
 
 
-def test_it_tries_at_most_once_a_minute() -> None:
-    """raft.go `transferLeadershipLimit`: also where nobody can take over."""
+def test_a_wedged_leader_tries_a_transfer_at_most_once_a_minute() -> None:
+    """raft.go `transferLeadershipLimit` applies even if no peer can take over."""
     cluster = group()
     lock(cluster, "m1")
     member(cluster, "m1").group.pick_active = lambda out: NONE  # type: ignore[method-assign]

@@ -1,4 +1,4 @@
-"""A Raft group of managers on real hosts, with what its tests do to it."""
+"""Helpers that build a cluster of managers on simulated hosts, stop and start them, and inspect their Raft state."""
 
 from __future__ import annotations
 
@@ -29,21 +29,21 @@ def member(cluster: Cluster, name: str) -> RaftNode:
 
 
 def propose(cluster: Cluster, name: str, via: str | None = None, wait: float = 1.0) -> str:
-    """Propose one object, a service without tasks; what the client is told within that time, "" when all is well."""
-    told: list[str] = []
+    """Propose a service without tasks and wait `wait` seconds. Return the error message, or "" on success."""
+    responses: list[str] = []
 
     def client() -> Any:
         spec = ServiceSpec(name, TaskSpec(ContainerSpec("nginx")), Replicated(0))
         try:
             yield from cluster.send(via or cluster.leader(), CreateService(spec))
         except ApiError as error:
-            told.append(error.text)
+            responses.append(error.text)
         else:
-            told.append("")
+            responses.append("")
 
     cluster.env.process(client())
     run_for(cluster, wait)
-    return told[0] if told else "no answer"
+    return responses[0] if responses else "no answer"
 
 
 def services(cluster: Cluster, name: str) -> list[str]:

@@ -1,4 +1,4 @@
-"""A fake leader with a scheduler, and short words for the nodes, services and tasks of its tests."""
+"""A fake leader with a scheduler, and one-line builders for nodes, services and tasks."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from swarmsim.swarm.manager.scheduler import generic_resources as generic
 from swarmsim.trace.events import TaskNotPlaced, TaskPlaced
 from tests.fake_manager import FakeManager
 
-SETTLED = 200 * MILLISECOND  # long enough for a pass and the fruitless one after it
+SETTLED = 200 * MILLISECOND  # long enough for a pass and the empty pass after it
 FAR_FUTURE = 10 * SECOND
 
 PLUGINS = NodeDescription("").plugins
@@ -52,7 +52,7 @@ def node(
     addr: str = "",
     hostname: str | None = None,
 ) -> Node:
-    """`kinds`: user-defined resources as on the engine's command line, `apple=3,orange=red,orange=blue`."""
+    """Return a node. `kinds` lists generic resources as on the engine's command line: `apple=3,orange=red`."""
     resources = Resources(cpus, memory, generic.parse(kinds) if kinds else ())
     name = id if hostname is None else hostname
     description = NodeDescription(name, platform, resources, engine_labels or {}, plugins=plugins)
@@ -91,14 +91,14 @@ def service(id: str = "web", spec_version: int = 1, task: TaskSpec | None = None
 
 
 def host_port(*ports: tuple[str, int]) -> Endpoint:
-    """Ports that a task takes on its node: (protocol, number)."""
+    """Return an endpoint that publishes these (protocol, number) pairs in host mode."""
     configs = [PortConfig(protocol=p, published_port=n, publish_mode=PublishMode.HOST) for p, n in ports]
     return Endpoint(EndpointSpec(), tuple(configs))
 
 
 def task(
     id: str,
-    wanted: TaskSpec | None = None,
+    task_spec: TaskSpec | None = None,
     *,
     service: str = "web",
     on: str = "",
@@ -108,12 +108,12 @@ def task(
     slot: int = 1,
     **fields: Any,
 ) -> Task:
-    """A PENDING task without a node, unless said otherwise; `on` binds it to a node or says where it runs."""
+    """Return a task, by default PENDING and without a node. `on` is the node that it is bound to or runs on."""
     status = TaskStatus(state, "pending task scheduling" if state == TaskState.PENDING else "")
     return Task(
         id,
         service,
-        wanted or spec(),
+        task_spec or spec(),
         status,
         desired,
         slot,
@@ -124,17 +124,17 @@ def task(
     )
 
 
-def tasks(prefix: str, count: int, wanted: TaskSpec | None = None, **fields: Any) -> list[Task]:
-    shared = wanted or spec()
+def tasks(prefix: str, count: int, task_spec: TaskSpec | None = None, **fields: Any) -> list[Task]:
+    shared = task_spec or spec()
     return [task(f"{prefix}{i}", shared, slot=i + 1, **fields) for i in range(count)]
 
 
-def running(prefix: str, on: str, count: int = 1, wanted: TaskSpec | None = None, **fields: Any) -> list[Task]:
-    return tasks(prefix, count, wanted, on=on, state=TaskState.RUNNING, **fields)
+def running(prefix: str, on: str, count: int = 1, task_spec: TaskSpec | None = None, **fields: Any) -> list[Task]:
+    return tasks(prefix, count, task_spec, on=on, state=TaskState.RUNNING, **fields)
 
 
 class Swarm(FakeManager):
-    """Starts the scheduler with `start`, when the store holds what it shall find."""
+    """A fake manager whose `start` stores the initial objects and then starts the scheduler."""
 
     def start(self, *objects: Any) -> Swarm:
         self.create(*objects)
@@ -143,7 +143,7 @@ class Swarm(FakeManager):
         return self
 
     def add(self, *objects: Any, wait: int = SETTLED) -> None:
-        """One commit, and then what the scheduler makes of it."""
+        """Create the objects in one commit and give the scheduler time to react."""
         self.create(*objects)
         self.run_for(wait)
 
@@ -156,24 +156,24 @@ class Swarm(FakeManager):
         self.run_for(wait)
 
     def end(self, id: str, state: TaskState, wait: int = SETTLED) -> None:
-        """The agent reports how the task ended."""
+        """Report the task's final state, as an agent does."""
         self.change(self.task(id).evolve(status=TaskStatus(state)), wait=wait)
 
-    # -- what came out --
+    # -- results --
     def where(self, id: str) -> str:
-        """The node of an ASSIGNED task; "" while it waits."""
+        """Return the node of an ASSIGNED task, or "" if the task is waiting."""
         task = self.task(id)
         assert (task.status.state == TaskState.ASSIGNED) == bool(task.node_id), f"{task.node_id} {task.status}"
         return task.node_id
 
     def error(self, id: str) -> str:
-        """The error of a task that waits."""
+        """Return the error of a waiting task."""
         task = self.task(id)
         assert task.status.state == TaskState.PENDING, f"{id} is {task.status}"
         return task.status.err
 
     def load(self, service: str | None = None) -> dict[str, int]:
-        """Active tasks by node, zeros too, in the order of the nodes' creation."""
+        """Count the active tasks on each node, including empty nodes, in the order of the nodes' creation."""
         active = Counter(
             t.node_id
             for t in self.store.tasks.values()

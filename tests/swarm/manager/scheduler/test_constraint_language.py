@@ -57,9 +57,9 @@ def test_constraint_is_key_operator_value(text: str, parsed: tuple[str, bool, st
         ("==node1", "key '' is invalid"),
         ("no$de==node1", "key 'no$de' is invalid"),
         ("no de==n", "key 'no de' is invalid"),
-        ("a==b", "key 'a' is invalid"),  # a key has two characters at least
+        ("a==b", "key 'a' is invalid"),  # a key has at least two characters
         ("-ab==c", "key '-ab' is invalid"),
-        ("ab!=b==c", "key 'ab!=b' is invalid"),  # == is looked for first, wherever it stands
+        ("ab!=b==c", "key 'ab!=b' is invalid"),  # the parser looks for == first, at any position
         ("ab!==c", "key 'ab!' is invalid"),
         ("node== ", "value '' is invalid"),
         ("node==", "value '' is invalid"),
@@ -70,18 +70,18 @@ def test_constraint_is_key_operator_value(text: str, parsed: tuple[str, bool, st
         ("ab==a@b", "value 'a@b' is invalid"),
         ("ab==a{1}", "value 'a{1}' is invalid"),
         ("ab==é", "value 'é' is invalid"),
-        ("ab==a\vb", "value 'a\vb' is invalid"),  # a vertical tab is no blank to Go
+        ("ab==a\vb", "value 'a\vb' is invalid"),  # Go does not treat a vertical tab as whitespace
     ],
 )
-def test_text_that_is_no_constraint_is_refused_with_the_original_words(text: str, error: str) -> None:
-    """The errors have SwarmKit's words; many of the cases are from its TestParse."""
+def test_an_invalid_constraint_is_refused_with_swarmkits_message(text: str, error: str) -> None:
+    """Many of the cases are from SwarmKit's TestParse."""
     with pytest.raises(ConstraintError) as raised:
         parse_constraint(text)
 
     assert str(raised.value) == error
 
 
-def test_the_first_wrong_constraint_of_several_is_told() -> None:
+def test_the_first_invalid_constraint_is_reported() -> None:
     with pytest.raises(ConstraintError, match="key '1x' is invalid"):
         parse_constraints(("ab==c", "1x==y", "2x==y"))
 
@@ -101,7 +101,7 @@ def test_the_first_wrong_constraint_of_several_is_told() -> None:
         ("f*o", ["foo", "f*o", "bar"], True),
     ],
 )
-def test_a_value_matches_whole_and_without_case_and_never_as_a_pattern(
+def test_a_value_matches_exactly_ignoring_case_and_never_as_a_pattern(
     value: str, candidates: list[str], equal: bool
 ) -> None:
     """`!=` is the opposite of `==` (SwarmKit TestMatch)."""
@@ -133,7 +133,7 @@ def test_filter_is_off_without_constraints_and_for_text_that_does_not_parse() ->
 
 
 @pytest.mark.parametrize("hostname, passes", [("", True), ("node-2", True), ("node-1", False), ("NODe-1", False)])
-def test_hostname_compares_without_case(hostname: str, passes: bool) -> None:
+def test_hostname_is_compared_ignoring_case(hostname: str, passes: bool) -> None:
     """A node without a host name differs from any name (SwarmKit TestNodeHostname)."""
     assert holds("node.hostname != node-1", node("nodeid-1", hostname=hostname)) is passes
 
@@ -150,9 +150,9 @@ def test_hostname_compares_without_case(hostname: str, passes: bool) -> None:
         ("node.ip != 0.0.0.0", True),
         ("node.ip == nonsense", False),
         ("node.ip != nonsense", False),
-        ("node.ip == 186.17.9.41/255.255.255.0", False),  # a mask is no prefix length
+        ("node.ip == 186.17.9.41/255.255.255.0", False),  # a netmask is not accepted as a prefix length
         ("node.ip != 186.17.9.41/255.255.255.0", False),
-        ("node.ip == ::ffff:186.17.9.41", True),  # the same address in other clothes
+        ("node.ip == ::ffff:186.17.9.41", True),  # the same address in IPv4-mapped form
         ("node.ip == ::ffff:186.17.9.0/120", True),
         ("node.ip == 2001:db8::/32", False),
         ("node.ip != 2001:db8::/32", True),
@@ -180,16 +180,16 @@ def test_ipv6_addresses_and_subnets(text: str, passes: bool) -> None:
 
 
 @pytest.mark.parametrize("addr", ["", "not an address", "1.2.3.4:2377", "fe80::1%eth0"])
-def test_a_node_without_a_proper_address_equals_nothing_and_is_in_no_subnet(addr: str) -> None:
-    """So `==` is false and `!=` is true for every address and subnet."""
-    where = node("nodeid-1", addr=addr)
+def test_a_node_without_a_valid_address_matches_no_address_or_subnet(addr: str) -> None:
+    """For every address and subnet, `==` is false and `!=` is true."""
+    subject = node("nodeid-1", addr=addr)
 
-    assert [holds(f"node.ip == {value}", where) for value in ("1.2.3.4", "0.0.0.0/0", "::/0")] == [False] * 3
-    assert [holds(f"node.ip != {value}", where) for value in ("1.2.3.4", "0.0.0.0/0", "::/0")] == [True] * 3
+    assert [holds(f"node.ip == {value}", subject) for value in ("1.2.3.4", "0.0.0.0/0", "::/0")] == [False] * 3
+    assert [holds(f"node.ip != {value}", subject) for value in ("1.2.3.4", "0.0.0.0/0", "::/0")] == [True] * 3
 
 
 @pytest.mark.parametrize("value, passes", [("nodeid-1", True), ("nodeid-1-extra", False), ("nodeid-", False)])
-def test_id_compares_whole(value: str, passes: bool) -> None:
+def test_id_must_match_in_full(value: str, passes: bool) -> None:
     """The beginning of an id does not match (SwarmKit TestNodeID)."""
     assert holds(f"node.id == {value}", BARE) is passes
 
@@ -201,13 +201,13 @@ def test_role_is_the_observed_one(value: str, passes: bool) -> None:
     assert holds(f"node.role == {value}", node("m1", role=NodeRole.MANAGER)) is (value == "manager")
 
 
-def test_platform_knows_no_synonyms_here() -> None:
+def test_platform_constraints_do_not_normalize_architecture_names() -> None:
     """x86_64 and amd64 are different values in a constraint (SwarmKit TestNodePlatform)."""
-    where = node("nodeid-1", platform=Platform("linux", "x86_64"))
+    subject = node("nodeid-1", platform=Platform("linux", "x86_64"))
 
-    assert not holds("node.platform.arch == amd64", where)
-    assert holds("node.platform.arch != amd64", where)
-    assert holds("node.platform.os == LINUX", where)
+    assert not holds("node.platform.arch == amd64", subject)
+    assert holds("node.platform.arch != amd64", subject)
+    assert holds("node.platform.os == LINUX", subject)
 
 
 def test_node_labels_are_not_engine_labels() -> None:
@@ -234,11 +234,11 @@ def test_two_constraints_must_both_hold() -> None:
     assert on("node-1", operatingsystem="ubuntu 15.04")
 
 
-def test_keys_have_no_case_but_names_of_labels_have() -> None:
-    where = node("nodeid-1", labels={"Zone": "A"})
+def test_keys_ignore_case_but_label_names_do_not() -> None:
+    subject = node("nodeid-1", labels={"Zone": "A"})
 
-    assert holds("NODE.Labels.Zone == a", where)
-    assert not holds("node.labels.zone == a", where)
+    assert holds("NODE.Labels.Zone == a", subject)
+    assert not holds("node.labels.zone == a", subject)
 
 
 @pytest.mark.parametrize("key", ["node.colour", "node.labels.", "engine.labels.", "nodes.id", "node.name"])
@@ -252,16 +252,16 @@ def test_an_unknown_key_parses_and_fails_for_both_operators(key: str) -> None:
     ["node.hostname", "node.platform.os", "node.platform.arch", "node.labels.x", "engine.labels.x"],
 )
 def test_an_unknown_property_equals_nothing(key: str) -> None:
-    """A node that has not described itself yet."""
-    where = node("nodeid-1", described=False)
+    """The node has no description yet."""
+    subject = node("nodeid-1", described=False)
 
-    assert not holds(f"{key} == x", where)
-    assert holds(f"{key} != x", where)
+    assert not holds(f"{key} == x", subject)
+    assert holds(f"{key} != x", subject)
 
 
 def test_all_constraints_must_hold() -> None:
-    where = node("n1", labels={"a": "1", "b": "2"})
+    subject = node("n1", labels={"a": "1", "b": "2"})
 
-    assert node_matches(parse_constraints(("node.labels.a==1", "node.labels.b==2")), where)
-    assert not node_matches(parse_constraints(("node.labels.a==1", "node.labels.b==3")), where)
-    assert node_matches((), where)
+    assert node_matches(parse_constraints(("node.labels.a==1", "node.labels.b==2")), subject)
+    assert not node_matches(parse_constraints(("node.labels.a==1", "node.labels.b==3")), subject)
+    assert node_matches((), subject)

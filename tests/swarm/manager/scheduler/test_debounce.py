@@ -1,4 +1,4 @@
-"""When a pass runs: fifty milliseconds after the last commit, or a second after the first."""
+"""A scheduling pass runs fifty milliseconds after the last commit, or one second after the first."""
 
 from swarmsim.api.objects import Network
 from swarmsim.api.specs import NetworkSpec
@@ -26,7 +26,7 @@ def test_a_lone_commit_is_followed_by_a_pass_fifty_milliseconds_later() -> None:
     assert when_placed(swarm, "t") == SECOND + 50 * MILLISECOND
 
 
-def test_each_commit_puts_the_pass_off() -> None:
+def test_each_commit_postpones_the_pass() -> None:
     swarm = start()
 
     swarm.add(task("t"), wait=40 * MILLISECOND)
@@ -45,7 +45,7 @@ def test_under_a_stream_of_commits_a_pass_runs_when_a_second_is_over() -> None:
     assert when_placed(swarm, "t") == 2 * SECOND + 20 * MILLISECOND
 
 
-def test_after_such_a_pass_the_wait_begins_anew() -> None:
+def test_the_wait_restarts_after_a_forced_pass() -> None:
     swarm = start()
     swarm.add(task("t"), wait=20 * MILLISECOND)
     for i in range(51):
@@ -57,18 +57,18 @@ def test_after_such_a_pass_the_wait_begins_anew() -> None:
     assert when_placed(swarm, "late") == since + 50 * MILLISECOND
 
 
-def test_the_start_waits_for_nothing() -> None:
+def test_the_first_pass_runs_immediately_at_startup() -> None:
     swarm = Swarm().start(node("id1"), service(), task("t"))
 
     assert when_placed(swarm, "t") == 0
 
 
-def test_commits_during_a_pass_are_followed_after_it() -> None:
-    """The pass waits for its transactions, and the inbox with it."""
+def test_commits_during_a_pass_are_handled_after_it() -> None:
+    """The scheduler does not read its inbox while the pass waits for its transactions."""
     swarm = Swarm(commit_latency=100 * MILLISECOND).start(node("id1"), service())
     swarm.run(SECOND)
     swarm.create(*tasks("t", 300))
-    swarm.run_for(120 * MILLISECOND)  # the pass began 50 ms after, its first transaction is under way
+    swarm.run_for(120 * MILLISECOND)  # the pass started after 50 ms and is in its first transaction
     assert not swarm.placed()
 
     swarm.run_for(SECOND)
@@ -90,7 +90,7 @@ def test_an_explanation_causes_one_more_pass_that_writes_nothing() -> None:
 
 
 def test_an_assignment_causes_no_further_pass() -> None:
-    """What the scheduler assigned itself is not relevant."""
+    """The scheduler ignores the commits of its own assignments."""
     swarm = start()
     passes = count_passes(swarm)
 
@@ -110,7 +110,7 @@ def test_a_change_of_a_service_causes_no_pass() -> None:
 
 
 def count_passes(swarm: Swarm) -> list[int]:
-    """From now on, when unassigned tasks are looked at."""
+    """Return a list that collects the time of each scheduling pass from now on."""
     passes = []
     tick = swarm.scheduler._tick
 

@@ -1,4 +1,4 @@
-"""Which nodes may take a task, filter by filter, and the words for those that may not."""
+"""The filters that decide which nodes may take a task, and their messages for the nodes that they refuse."""
 
 import pytest
 
@@ -18,14 +18,14 @@ def swarm_with(*objects: object) -> Swarm:
 
 
 # -- resources --
-def test_resources_are_looked_at_after_readiness() -> None:
+def test_resources_are_checked_after_readiness() -> None:
     """A node that is not ready is counted only as such (SwarmKit TestSchedulerResourceConstraint)."""
-    wanted = spec(cpus=2_000_000_000, memory=1 << 30, kinds="orange=2,apple=2")
+    task_spec = spec(cpus=2_000_000_000, memory=1 << 30, kinds="orange=2,apple=2")
     swarm = swarm_with(
         node("under", memory=1 << 20, kinds="orange=1,apple=1"),
         node("unknown1", state=NodeState.UNKNOWN, kinds="orange=3,apple=3"),
         node("unknown2", state=NodeState.UNKNOWN, kinds="orange=3,apple=3"),
-        task("t", wanted),
+        task("t", task_spec),
     )
     assert swarm.error("t") == (
         "no suitable node (2 nodes not available for new tasks; insufficient resources on 1 node)"
@@ -39,17 +39,17 @@ def test_resources_are_looked_at_after_readiness() -> None:
 
 
 @pytest.mark.parametrize(
-    "wanted",
+    "task_spec",
     [spec(cpus=4_000_000_001), spec(memory=(8 << 30) + 1), spec(kinds="apple=4"), spec(kinds="pear=1")],
     ids=["cpus", "memory", "count", "kind"],
 )
-def test_each_resource_must_suffice(wanted: object) -> None:
-    swarm = swarm_with(node("n1", kinds="apple=3"), task("t", wanted))  # type: ignore[arg-type]
+def test_each_resource_must_suffice(task_spec: object) -> None:
+    swarm = swarm_with(node("n1", kinds="apple=3"), task("t", task_spec))  # type: ignore[arg-type]
 
     assert swarm.error("t") == "no suitable node (insufficient resources on 1 node)"
 
 
-def test_all_of_a_node_may_be_reserved() -> None:
+def test_all_resources_of_a_node_may_be_reserved() -> None:
     swarm = swarm_with(node("n1", kinds="apple=3"), task("t", spec(cpus=4 * 10**9, memory=8 << 30, kinds="apple=3")))
 
     assert swarm.where("t") == "n1"
@@ -62,7 +62,7 @@ def test_a_reservation_of_named_resources_by_name_never_fits() -> None:
     assert swarm.error("t") == "no suitable node (insufficient resources on 1 node)"
 
 
-def test_names_go_to_one_task_each() -> None:
+def test_each_named_resource_goes_to_one_task() -> None:
     swarm = swarm_with(node("n1", kinds="gpu=a,gpu=b,gpu=c"), *tasks("t", 4, spec(kinds="gpu=1")))
 
     held = [name for t in swarm.store.tasks.values() for r in t.assigned_generic for name in r.names]
@@ -70,8 +70,7 @@ def test_names_go_to_one_task_each() -> None:
     assert swarm.load() == {"n1": 3}
 
 
-def test_what_limits_say_is_not_reserved() -> None:
-    """A task without reservations fits a node without resources."""
+def test_a_task_without_reservations_fits_a_node_without_resources() -> None:
     swarm = swarm_with(node("n1", cpus=0, memory=0), task("t"))
 
     assert swarm.where("t") == "n1"
@@ -108,7 +107,7 @@ def test_all_drivers_of_a_task_must_be_on_one_node() -> None:
 
 
 @pytest.mark.parametrize("driver", ["", "local"])
-def test_the_local_volume_driver_is_everywhere(driver: str) -> None:
+def test_the_local_volume_driver_is_always_available(driver: str) -> None:
     swarm = swarm_with(node("n1", plugins=()), task("t", spec(mounts=(Mount("volume", "/v", volume_driver=driver),))))
 
     assert swarm.where("t") == "n1"
@@ -145,7 +144,7 @@ def test_no_log_driver_is_needed_for_none_or_a_nameless_one(name: str) -> None:
 
 
 def test_a_node_that_lists_no_log_drivers_takes_any() -> None:
-    """An engine too old to tell."""
+    """Old engines do not report their log drivers."""
     swarm = swarm_with(node("old", plugins=(("Network", "overlay"),)), task("t", spec(log=Driver("plugin1"))))
 
     assert swarm.where("t") == "old"
@@ -166,7 +165,7 @@ def test_a_plugin_may_be_installed_under_its_latest_tag() -> None:
 
 
 # -- constraints: the language has its own tests --
-def test_constraints_are_the_tasks_own() -> None:
+def test_a_task_waits_for_a_node_that_satisfies_its_constraints() -> None:
     swarm = swarm_with(node("n1", labels={"disk": "hdd"}), task("t", spec(constraints=("node.labels.disk==ssd",))))
     assert swarm.error("t") == "no suitable node (scheduling constraints not satisfied on 1 node)"
 
@@ -208,7 +207,7 @@ def test_the_image_must_be_made_for_the_platform(platforms: tuple[Platform, ...]
         assert swarm.where("t") in nodes
 
 
-def test_no_node_of_the_platform() -> None:
+def test_a_task_waits_if_no_node_has_its_platform() -> None:
     """No node has the platform linux/arm (SwarmKit TestSchedulerCompatiblePlatform)."""
     swarm = swarm_with(*PLATFORMS, task("t", spec(platforms=(Platform("linux", "arm"),))))
 
@@ -232,7 +231,7 @@ def test_a_node_that_has_not_described_itself_has_no_platform() -> None:
     assert swarm.error("t") == "no suitable node (unsupported platform on 1 node)"
 
 
-def test_an_unknown_platform_matches_nothing_not_even_wildcards() -> None:
+def test_a_node_without_a_platform_matches_not_even_wildcards() -> None:
     """The node has described itself, but without a platform."""
     swarm = swarm_with(node("n", platform=Platform()), task("t", spec(platforms=(Platform("", ""),))))
 
@@ -260,20 +259,20 @@ def test_a_host_port_is_taken_once_on_a_node() -> None:
     assert swarm.error("t3") == "no suitable node (host-mode port already in use on 2 nodes)"
 
 
-def test_one_task_of_a_service_with_a_host_port_per_node() -> None:
+def test_a_host_port_limits_a_service_to_one_task_per_node() -> None:
     swarm = swarm_with(node("n1"), node("n2"), *tasks("t", 3, endpoint=host_port(("tcp", 80))))
 
     assert swarm.load() == {"n1": 1, "n2": 1}
 
 
-def test_a_host_port_without_number_takes_nothing() -> None:
+def test_a_host_port_without_a_number_never_conflicts() -> None:
     swarm = swarm_with(node("n1"), *tasks("t", 3, endpoint=host_port(("tcp", 0))))
 
     assert swarm.load() == {"n1": 3}
 
 
 # -- max replicas per node --
-def test_no_more_replicas_on_a_node_than_its_placement_allows() -> None:
+def test_max_replicas_limits_the_tasks_per_node() -> None:
     """This error does not say how many nodes are full (SwarmKit TestSchedulerMaxReplicas)."""
     swarm = swarm_with(node("n1"), node("n2"), *tasks("t", 2, spec(max_replicas=1)))
     assert swarm.load() == {"n1": 1, "n2": 1}
@@ -298,9 +297,9 @@ def test_a_task_that_mounts_a_cluster_volume_waits() -> None:
     assert swarm.error("t") == "no suitable node (cannot fulfill requested CSI volume mounts on 1 node)"
 
 
-def test_a_node_is_charged_to_max_replicas_before_cluster_volumes() -> None:
-    wanted = spec(mounts=(Mount("cluster", "/v", "v"),), max_replicas=1)
-    swarm = swarm_with(node("n1"), node("n2"), node("n3"), *running("old", "n1"), task("t", wanted))
+def test_max_replicas_is_checked_before_cluster_volumes() -> None:
+    task_spec = spec(mounts=(Mount("cluster", "/v", "v"),), max_replicas=1)
+    swarm = swarm_with(node("n1"), node("n2"), node("n3"), *running("old", "n1"), task("t", task_spec))
 
     assert swarm.error("t") == (
         "no suitable node (cannot fulfill requested CSI volume mounts on 2 nodes; max replicas per node limit exceed)"
@@ -308,8 +307,8 @@ def test_a_node_is_charged_to_max_replicas_before_cluster_volumes() -> None:
     assert swarm.not_placed()[0].refusals == (("max_replicas", 1, ("n1",)), ("volumes", 2, ("n2", "n3")))
 
 
-# -- the order of the filters, and the words --
-def test_filters_are_asked_in_the_order_of_the_original() -> None:
+# -- the order of the filters, and their messages --
+def test_filters_run_in_swarmkits_order() -> None:
     """pipeline.go `defaultFilters`."""
     names = ["ready", "resources", "plugins", "constraints", "platforms", "host_port", "max_replicas", "volumes"]
 
@@ -317,8 +316,8 @@ def test_filters_are_asked_in_the_order_of_the_original() -> None:
 
 
 @pytest.mark.parametrize("failing", range(7))
-def test_the_first_filter_that_refuses_is_charged(failing: int) -> None:
-    """A node that fails a filter and all after it."""
+def test_a_node_is_counted_for_the_first_filter_that_refuses_it(failing: int) -> None:
+    """The node fails the filter at index `failing` and all later ones."""
     good = {
         "availability": Availability.ACTIVE,
         "memory": 8 << 30,
@@ -334,8 +333,8 @@ def test_the_first_filter_that_refuses_is_charged(failing: int) -> None:
         "platform": Platform("windows", "arm64"),
     }
     described = {key: good[key] if i < failing else bad[key] for i, key in enumerate(good)}
-    where: Node = node("n1", **described)  # type: ignore[arg-type]
-    wanted = spec(
+    subject: Node = node("n1", **described)  # type: ignore[arg-type]
+    task_spec = spec(
         memory=1 << 20,
         mounts=(VOLUME1, Mount("cluster", "/v", "v")),
         constraints=("node.labels.disk==ssd",),
@@ -343,14 +342,14 @@ def test_the_first_filter_that_refuses_is_charged(failing: int) -> None:
         max_replicas=1,
     )
     others = running("port", "n1", endpoint=host_port(("tcp", 80)), service="other") if failing <= 5 else []
-    swarm = swarm_with(where, *others, *running("same", "n1"))
+    swarm = swarm_with(subject, *others, *running("same", "n1"))
 
-    swarm.add(task("t", wanted, endpoint=host_port(("tcp", 80))))
+    swarm.add(task("t", task_spec, endpoint=host_port(("tcp", 80))))
 
     assert swarm.error("t") == f"no suitable node ({FILTERS[failing].explain(1)})"
 
 
-def test_explanations_in_the_singular_and_the_plural() -> None:
+def test_explanations_have_singular_and_plural_forms() -> None:
     """Literal texts of filter.go."""
     assert [(f.explain(1), f.explain(3)) for f in FILTERS] == [
         ("1 node not available for new tasks", "3 nodes not available for new tasks"),
@@ -367,7 +366,7 @@ def test_explanations_in_the_singular_and_the_plural() -> None:
     ]
 
 
-def test_the_explanation_names_the_filter_with_most_nodes_first_and_equals_in_filter_order() -> None:
+def test_the_explanation_is_sorted_by_node_count_and_then_by_filter_order() -> None:
     """pipeline.go `Explain`."""
     assert explanation([1, 1, 0, 2, 0, 0, 0, 0]) == (
         "scheduling constraints not satisfied on 2 nodes; "
@@ -392,7 +391,7 @@ def test_the_explanation_covers_every_node_once_when_none_passes() -> None:
     )
 
 
-def test_the_message_of_a_task_that_waits_stays_and_its_time_is_renewed() -> None:
+def test_a_waiting_task_keeps_its_message_and_gets_a_new_timestamp() -> None:
     swarm = Swarm().start(service())
     swarm.run_for(SECOND)
     swarm.add(task("t"))

@@ -1,4 +1,4 @@
-"""User-defined resources: parsing, claiming, giving back (SwarmKit api/genericresource)."""
+"""Parsing, claiming and reclaiming user-defined resources (SwarmKit api/genericresource)."""
 
 import pytest
 
@@ -28,7 +28,7 @@ def names(kind: str, *of_kind: str) -> GenericResource:
         ("apple=9223372036854775808", (names("apple", "9223372036854775808"),)),  # one more than 64 bits hold
     ],
 )
-def test_one_integer_is_a_count_and_texts_are_names(text: str, parsed: tuple[GenericResource, ...]) -> None:
+def test_an_integer_is_a_count_and_strings_are_names(text: str, parsed: tuple[GenericResource, ...]) -> None:
     """One text may describe several kinds (SwarmKit TestParseDiscrete, TestParseStr, TestParseDiscreteAndStr)."""
     assert generic.parse(text) == parsed
 
@@ -36,7 +36,7 @@ def test_one_integer_is_a_count_and_texts_are_names(text: str, parsed: tuple[Gen
 @pytest.mark.parametrize(
     "text", ["apple=3\napple=4", "apple=3,apple=4", "apple=-3", "apple=3,apple=red", "apple", "a=b=c"]
 )
-def test_what_is_neither_is_an_error(text: str) -> None:
+def test_invalid_resource_text_is_an_error(text: str) -> None:
     """Two counts, a negative count and a mix of both are errors (SwarmKit TestParseDiscrete)."""
     with pytest.raises(ParseError, match="could not parse GenericResource"):
         generic.parse(text)
@@ -44,7 +44,7 @@ def test_what_is_neither_is_an_error(text: str) -> None:
 
 # -- enough --
 @pytest.mark.parametrize(
-    "available, wanted, enough",
+    "available, requested, enough",
     [
         ({"apple": 3}, 3, True),
         ({"apple": 3}, 4, False),
@@ -55,8 +55,8 @@ def test_what_is_neither_is_an_error(text: str) -> None:
         ({"apple": 3}, 0, True),
     ],
 )
-def test_enough_is_a_count_or_as_many_free_names(available: FreeResources, wanted: int, enough: bool) -> None:
-    assert generic.has_enough(available, count("apple", wanted)) is enough
+def test_has_enough_checks_counts_and_names(available: FreeResources, requested: int, enough: bool) -> None:
+    assert generic.has_enough(available, count("apple", requested)) is enough
 
 
 # -- claiming --
@@ -91,8 +91,8 @@ def test_a_claim_is_all_or_nothing() -> None:
     assert available == {"apple": 3, "gpu": ("a",)}
 
 
-def test_a_claim_of_nothing_takes_nothing_of_a_count_and_every_name() -> None:
-    """A quirk of resource_management.go: it stops at as many names as wanted, and never has none."""
+def test_a_claim_of_zero_takes_nothing_from_a_count_but_takes_every_name() -> None:
+    """A quirk of resource_management.go: it stops when it has the requested number of names, which is never zero."""
     available: FreeResources = {"apple": 3, "gpu": ("a", "b")}
 
     assert generic.claim(available, [count("apple", 0)]) == ()
@@ -109,15 +109,15 @@ def test_a_claim_of_nothing_takes_nothing_of_a_count_and_every_name() -> None:
         ({"apple": 4}, count("pear", 1), {"apple": 4}),
     ],
 )
-def test_consuming_takes_exactly_that(available: FreeResources, consumed: GenericResource, left: FreeResources) -> None:
+def test_consume_takes_a_resource(available: FreeResources, consumed: GenericResource, left: FreeResources) -> None:
     """One name is taken from a set, or one piece from a count (SwarmKit TestConsumeResourcesSingle)."""
     generic.consume(available, [consumed])
 
     assert available == left
 
 
-# -- giving back --
-def test_what_is_given_back_adds_up() -> None:
+# -- reclaiming --
+def test_reclaimed_counts_add_up() -> None:
     """Two apples are given back twice (SwarmKit TestReclaimSingleDiscrete)."""
     available: FreeResources = {}
     for expected in (2, 4):
@@ -125,7 +125,7 @@ def test_what_is_given_back_adds_up() -> None:
         assert available == {"apple": expected}
 
 
-def test_names_come_back_at_the_end() -> None:
+def test_reclaimed_names_are_appended_at_the_end() -> None:
     available: FreeResources = {"gpu": ("b",)}
 
     generic.reclaim(available, [names("gpu", "a")], [names("gpu", "a", "b")])

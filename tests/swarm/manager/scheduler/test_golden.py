@@ -1,7 +1,7 @@
-"""Placements that shall not change by themselves: which node each task gets, for a few seeds.
+"""Golden files that record which node each task gets, for a few seeds.
 
-The rule leaves ties to chance, so these files hold nothing that is right in itself; they show what a change of the
-code changes. `pytest --rewrite` writes them.
+Ties are broken randomly, so these placements are not the only correct ones. The files show the effect of a change to
+the code. `pytest --rewrite` regenerates them.
 """
 
 from collections.abc import Callable
@@ -23,7 +23,7 @@ SERVICES = {
 }
 
 
-def a_cluster(size: int, rng: Random) -> list[object]:
+def random_nodes(size: int, rng: Random) -> list[object]:
     return [
         node(
             f"n{i:02}",
@@ -36,13 +36,13 @@ def a_cluster(size: int, rng: Random) -> list[object]:
 
 
 @pytest.mark.parametrize("seed, size", [(1, 5), (2, 12), (3, 30)])
-def test_placements(seed: int, size: int, golden: Callable[[str, str], None]) -> None:
+def test_placements_match_the_golden_files(seed: int, size: int, golden: Callable[[str, str], None]) -> None:
     rng = stream(seed, "golden")
-    swarm = Swarm(seed=seed).start(*a_cluster(size, rng), *(service(id, 1, s) for id, s in SERVICES.items()))
+    swarm = Swarm(seed=seed).start(*random_nodes(size, rng), *(service(id, 1, s) for id, s in SERVICES.items()))
     for round_ in range(4):
-        for id, wanted in SERVICES.items():
+        for id, task_spec in SERVICES.items():
             version = None if id == "small" else 1
-            swarm.create(*tasks(f"{id}{round_}-", rng.randrange(1, 7), wanted, service=id, spec_version=version))
+            swarm.create(*tasks(f"{id}{round_}-", rng.randrange(1, 7), task_spec, service=id, spec_version=version))
         swarm.add(*tasks(f"port{round_}-", 2, service="plain", endpoint=host_port(("tcp", 80))))
         for t in rng.sample(list(swarm.store.tasks.values()), 6):
             if t.node_id:
@@ -55,7 +55,7 @@ def test_placements(seed: int, size: int, golden: Callable[[str, str], None]) ->
 
 
 def lines(swarm: Swarm) -> list[str]:
-    told = [
+    task_lines = [
         f"{t.id}: {t.node_id or '-'} {t.status.state.name} {t.status.err}".rstrip() for t in swarm.store.tasks.values()
     ]
-    return [*told, "", *(f"{id}: {load}" for id, load in swarm.load().items())]
+    return [*task_lines, "", *(f"{id}: {load}" for id, load in swarm.load().items())]

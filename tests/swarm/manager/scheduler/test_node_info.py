@@ -1,4 +1,4 @@
-"""What the scheduler knows of a node, and the set of all nodes in their order."""
+"""The scheduler's record of each node, and the ordered set of all nodes."""
 
 from collections.abc import Callable
 from functools import partial
@@ -23,7 +23,7 @@ def free_of(info: NodeInfo) -> tuple[int, int, dict[str, Any]]:
 
 
 # -- one node --
-def test_a_task_takes_what_it_reserves_once() -> None:
+def test_adding_a_task_reserves_its_resources_once() -> None:
     """Adding the same task again changes nothing (SwarmKit nodeinfo_test.go, TestAddTask)."""
     info = NodeInfo(node("n1", cpus=100_000, memory=1_000_000, kinds="orange=blue,orange=red,apple=5"))
     held = (GenericResource("apple", 2), GenericResource("orange", names=("blue",)))
@@ -36,7 +36,7 @@ def test_a_task_takes_what_it_reserves_once() -> None:
     assert free_of(info) == (95_000, 995_000, {"orange": ("red",), "apple": 3})
 
 
-def test_a_task_gives_back_what_it_held_once() -> None:
+def test_removing_a_task_frees_its_resources_once() -> None:
     """Removing the same task again changes nothing (SwarmKit nodeinfo_test.go, TestRemoveTask)."""
     held = (GenericResource("apple", 1), GenericResource("orange", names=("green",)))
     tracked = task("t", spec(cpus=5_000, memory=5_000, kinds="apple=1,orange=1"), assigned_generic=held)
@@ -64,8 +64,8 @@ def test_active_tasks_are_counted_by_service_and_in_total() -> None:
     assert (info.active, info.active_by_service) == (1, {"one": 1})
 
 
-def test_what_is_forgotten_is_the_task_as_it_was_tracked() -> None:
-    """Whatever it has become meanwhile."""
+def test_removal_uses_the_task_as_it_was_tracked() -> None:
+    """Later changes to the task do not affect the counts that are subtracted."""
     info = NodeInfo(node("n1"), running("a", "n1"))
 
     info.remove_task(running("a", "n1", desired=TaskState.SHUTDOWN)[0])
@@ -74,7 +74,7 @@ def test_what_is_forgotten_is_the_task_as_it_was_tracked() -> None:
 
 
 def test_jobs_count_as_active() -> None:
-    """Desired COMPLETE."""
+    """A job's tasks have the desired state COMPLETE."""
     info = NodeInfo(node("n1"), running("a", "n1", desired=TaskState.COMPLETE))
 
     assert info.active == 1
@@ -90,11 +90,11 @@ def test_host_ports_are_free_again_when_their_task_is_gone() -> None:
     assert info.host_ports == set()
 
 
-def test_a_new_description_keeps_what_is_held() -> None:
+def test_a_new_description_keeps_the_reservations() -> None:
     held = (GenericResource("gpu", names=("b",)),)
-    wanted = spec(cpus=10, memory=20, kinds="gpu=1")
+    task_spec = spec(cpus=10, memory=20, kinds="gpu=1")
     info = NodeInfo(node("n1", cpus=100, memory=100, kinds="gpu=a,gpu=b"))
-    info.add_task(task("t", wanted, assigned_generic=held))
+    info.add_task(task("t", task_spec, assigned_generic=held))
 
     info.set_node(node("n1", cpus=15, memory=10, kinds="gpu=b,gpu=c,gpu=d"))
 
@@ -110,7 +110,7 @@ def ids(nodes: NodeSet) -> list[str]:
     return [info.node.id for info in nodes.order]
 
 
-def test_places_follow_the_order() -> None:
+def test_places_stay_sorted_in_node_order() -> None:
     nodes, rng = NodeSet(), Random(1)
     for i in range(30):
         nodes.create_or_update(node(f"n{i}"), rng)
@@ -121,7 +121,7 @@ def test_places_follow_the_order() -> None:
     assert sorted(ids(nodes)) == sorted(nodes.infos)
 
 
-def test_up_to_eight_nodes_keep_the_order_of_their_coming() -> None:
+def test_up_to_eight_nodes_keep_their_insertion_order() -> None:
     nodes, rng = NodeSet(), Random(1)
     for i in range(8):
         nodes.create_or_update(node(f"n{i}"), rng)
@@ -131,7 +131,7 @@ def test_up_to_eight_nodes_keep_the_order_of_their_coming() -> None:
     assert ids(nodes) == ["n0", "n1", "n2", "n4", "n5", "n6", "n7", "n3"]
 
 
-def test_places_are_numbered_anew_when_there_is_no_room_between_two(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_places_are_renumbered_when_there_is_no_gap_left(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(node_set, "PLACE_GAP", 4)
     swarm = Swarm().start(*(node(f"n{i}", labels={"az": f"{i % 3}"}) for i in range(20)), service())
     swarm.add(*tasks("t", 20))
@@ -146,8 +146,8 @@ def test_places_are_numbered_anew_when_there_is_no_room_between_two(monkeypatch:
 
 
 @given(st.lists(st.tuples(st.sampled_from("arct"), st.integers(0, 5)), max_size=40), st.integers(0, 40))
-def test_changes_are_told_once_and_latest_first(actions: list[tuple[str, int]], since: int) -> None:
-    """A slow twin: a list of all changes."""
+def test_changed_nodes_are_listed_once_and_latest_first(actions: list[tuple[str, int]], since: int) -> None:
+    """The expected result comes from a plain list of all changes."""
     nodes, rng = NodeSet(), Random(0)
     log: list[tuple[int, str]] = []
     for n, (action, i) in enumerate(actions):
@@ -167,7 +167,7 @@ def test_changes_are_told_once_and_latest_first(actions: list[tuple[str, int]], 
     assert [info.node.id for info in nodes.changed_since(since)] == expected
 
 
-def test_the_nodes_of_a_service_are_known() -> None:
+def test_the_set_tracks_which_nodes_run_a_service() -> None:
     nodes, rng = NodeSet(), Random(0)
     for id in ("n1", "n2", "n3"):
         nodes.create_or_update(node(id), rng)
@@ -184,9 +184,9 @@ def test_the_nodes_of_a_service_are_known() -> None:
     assert nodes.count_of("web") == 0
 
 
-# -- what it costs --
+# -- cost --
 def calls(action: Callable[[], object]) -> int:
-    """How many functions are called, Python's own included: exact, and the same on every machine."""
+    """Count the function calls, including built-ins. Unlike a duration, the count is the same on every machine."""
     count = 0
 
     def profile(frame: object, event: str, arg: object) -> None:
@@ -201,8 +201,8 @@ def calls(action: Callable[[], object]) -> int:
     return count
 
 
-def a_swarm(size: int, per_node: int = 2) -> Swarm:
-    """Nodes with some tasks each, of a service that has been placed once."""
+def swarm_of(size: int, per_node: int = 2) -> Swarm:
+    """Return a swarm in which every node has some tasks and the service `web` has been placed once."""
     swarm = Swarm().start(*(node(f"n{i}", labels={"az": f"{i % 4}"}) for i in range(size)), service(), service("other"))
     old = running("other", "", size * per_node, service="other")
     swarm.create(*(t.evolve(node_id=f"n{i % size}") for i, t in enumerate(old)))
@@ -226,22 +226,22 @@ EVENTS: dict[str, Callable[[Swarm], object]] = {
 
 
 @pytest.mark.parametrize("name", EVENTS)
-def test_following_an_event_costs_the_same_however_large_the_cluster(name: str) -> None:
+def test_the_cost_of_an_event_is_independent_of_the_cluster_size(name: str) -> None:
     """Constant work per event; binary searches and shifts inside a list are single calls."""
-    few, many = a_swarm(20), a_swarm(400)
+    few, many = swarm_of(20), swarm_of(400)
 
     # A random place for a new node may take more than one draw.
     assert calls(lambda: EVENTS[name](many)) <= calls(lambda: EVENTS[name](few)) + 5 * (name == "a node joins")
 
 
-def test_following_a_change_of_a_node_costs_the_same_however_many_tasks_it_has() -> None:
-    few, many = a_swarm(10, per_node=1), a_swarm(10, per_node=60)
+def test_the_cost_of_a_node_change_is_independent_of_its_task_count() -> None:
+    few, many = swarm_of(10, per_node=1), swarm_of(10, per_node=60)
 
     assert calls(lambda: EVENTS["a node changes"](many)) == calls(lambda: EVENTS["a node changes"](few))
 
 
 BY_AZ = ("node.labels.az",)
-ONES: dict[str, Callable[[Swarm], object]] = {
+ADD_ONE_TASK: dict[str, Callable[[Swarm], object]] = {
     "plain": lambda s: s.add(task("one")),
     "of a new service": lambda s: s.add(task("one", service="new")),
     "of a new version": lambda s: s.add(task("one", spec_version=2)),
@@ -251,44 +251,44 @@ ONES: dict[str, Callable[[Swarm], object]] = {
 }
 
 
-@pytest.mark.parametrize("name", ONES)
-def test_placing_one_more_task_costs_the_same_however_large_the_cluster(name: str) -> None:
-    """What the tree learnt before, it knows; only what changed since is looked at."""
-    few, many = a_swarm(20), a_swarm(400)
+@pytest.mark.parametrize("name", ADD_ONE_TASK)
+def test_the_cost_of_placing_a_task_is_independent_of_the_cluster_size(name: str) -> None:
+    """The decision tree is cached, so only the changes since its last use are processed."""
+    few, many = swarm_of(20), swarm_of(400)
     for swarm in (few, many):
         swarm.add(service("new"))
-        ONES[name](swarm)  # the first of its kind may look at all nodes
+        ADD_ONE_TASK[name](swarm)  # the first of its kind may look at all nodes
         swarm.drop(swarm.task("one"))
 
-    # A binary search in a list of nodes is one call; what differs is a rank or two more to read.
-    assert calls(lambda: ONES[name](many)) <= calls(lambda: ONES[name](few)) + 40
+    # A binary search is one call. The larger cluster only has one or two more ranks to read.
+    assert calls(lambda: ADD_ONE_TASK[name](many)) <= calls(lambda: ADD_ONE_TASK[name](few)) + 40
 
 
-def test_the_first_task_of_a_service_costs_the_same_when_others_wanted_the_same_before() -> None:
-    """What does not depend on the service is shared."""
-    few, many = a_swarm(20), a_swarm(400)
+def test_a_new_service_reuses_the_work_done_for_the_same_requirements() -> None:
+    """The part of the decision tree that does not depend on the service is shared."""
+    few, many = swarm_of(20), swarm_of(400)
     for swarm in (few, many):
         swarm.add(service("new"), task("other", service="other"))
 
-    one = task("one", service="new")
+    first = task("one", service="new")
 
-    assert calls(lambda: many.add(one)) <= calls(lambda: few.add(one)) + 40
+    assert calls(lambda: many.add(first)) <= calls(lambda: few.add(first)) + 40
 
 
-def test_a_service_that_was_quiet_for_long_costs_what_it_has_not_what_others_did() -> None:
+def test_the_cost_for_an_idle_service_is_independent_of_other_services_placements() -> None:
     costs = []
     for size in (20, 400):
-        swarm = a_swarm(size)
+        swarm = swarm_of(size)
         swarm.add(service("quiet"), task("first", service="quiet"))
         swarm.add(*tasks("more", size))
-        swarm.add(task("after", service="other"))  # what does not depend on the service has caught up
+        swarm.add(task("after", service="other"))  # this brings the shared tree up to date
         costs.append(calls(partial(swarm.add, task("second", service="quiet"))))
 
     assert costs[1] <= costs[0] + 40
 
 
-def test_what_a_task_costs_in_a_batch_does_not_grow_with_the_batch() -> None:
-    swarm = a_swarm(50)
+def test_the_cost_per_task_does_not_grow_with_the_batch() -> None:
+    swarm = swarm_of(50)
     swarm.add(task("warm", spec(memory=1)))
     few = calls(lambda: swarm.add(*tasks("few", 100, spec(memory=1))))
     many = calls(lambda: swarm.add(*tasks("many", 1_000, spec(memory=1))))

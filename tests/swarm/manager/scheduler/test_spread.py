@@ -1,4 +1,4 @@
-"""Which of the nodes that may take a task gets it: fewest tasks of the service, then fewest tasks, and preferences."""
+"""Choosing among the eligible nodes: by preferences, then fewest tasks of the service, then fewest tasks in total."""
 
 from collections import Counter
 
@@ -15,7 +15,7 @@ A_B_C = (node("a"), node("b"), node("c"))
 
 
 def after(existing: dict[str, int], batch: int, seed: int = 0, other: dict[str, int] | None = None) -> list[int]:
-    """Tasks of the service by node, after a batch on top of what exists."""
+    """Place a batch on top of the existing tasks, and return the number of the service's tasks on each node."""
     swarm = Swarm(seed=seed).start(*map(node, existing), service(), service("other"))
     for id, count in existing.items():
         swarm.create(*running(f"old-{id}-", id, count))
@@ -41,12 +41,12 @@ def after(existing: dict[str, int], batch: int, seed: int = 0, other: dict[str, 
     ],
 )
 def test_a_batch_does_not_level_unequal_loads(batch: int, result: list[int]) -> None:
-    """As in SwarmKit, the first round through the nodes leaves a node only when the next one is better."""
+    """The first round moves on from a node only when the next node is better, as in SwarmKit."""
     for seed in SEEDS:
         assert after({"a": 0, "b": 1, "c": 3}, batch, seed) == result
 
 
-def test_one_by_one_unequal_loads_are_levelled() -> None:
+def test_placing_tasks_one_by_one_levels_unequal_loads() -> None:
     """Each of the six tasks has its own pass, which begins with the best node."""
     for seed in SEEDS:
         swarm = Swarm(seed=seed).start(*A_B_C, service(), *running("b", "b"), *running("c", "c", 3))
@@ -69,7 +69,7 @@ def test_ties_are_broken_by_all_tasks_of_the_node() -> None:
         assert after({"a": 0, "b": 0, "c": 0}, 4, seed, other={"a": 0, "b": 2, "c": 4}) == [2, 1, 1]
 
 
-def test_what_a_node_has_free_is_not_considered() -> None:
+def test_free_resources_do_not_affect_the_ranking() -> None:
     swarm = Swarm().start(node("small"), node("large", cpus=10**12), service(), *running("old", "large"))
 
     swarm.add(task("t", spec(cpus=10**9)))
@@ -78,7 +78,7 @@ def test_what_a_node_has_free_is_not_considered() -> None:
 
 
 def test_tasks_without_spec_version_are_placed_one_by_one() -> None:
-    """In one pass, but each with a tree of its own: so they are levelled."""
+    """The tasks are placed in one pass, but each with its own tree, so the loads are leveled."""
     for seed in SEEDS:
         swarm = Swarm(seed=seed).start(*A_B_C, service(), *running("b", "b"), *running("c", "c", 3))
         swarm.add(*tasks("new", 6, spec_version=None))
@@ -98,31 +98,31 @@ def test_two_services_are_spread_over_the_same_nodes() -> None:
     """A task goes where its service has the fewest tasks, then where all services have the fewest (SwarmKit TestHA)."""
     for seed in SEEDS:
         swarm = Swarm(seed=seed).start(*(node(f"id{i}") for i in range(1, 6)), service("one"), service("two"))
-        one: dict[str, object] = {"service": "one", "spec_version": None}
-        two: dict[str, object] = {"service": "two", "spec_version": None}
-        swarm.add(*tasks("a", 18, **one))
+        of_first: dict[str, object] = {"service": "one", "spec_version": None}
+        of_second: dict[str, object] = {"service": "two", "spec_version": None}
+        swarm.add(*tasks("a", 18, **of_first))
         threes = [id for id, count in swarm.load("one").items() if count == 3]
         assert len(threes) == 2
 
-        swarm.add(*tasks("b", 2, **two))
+        swarm.add(*tasks("b", 2, **of_second))
         assert [id for id, count in swarm.load("two").items() if count] == threes  # they have the fewest tasks
 
         before = swarm.load("one")
-        swarm.add(*tasks("c", 3, **one))
+        swarm.add(*tasks("c", 3, **of_first))
         grown = [id for id, count in swarm.load("one").items() if count > before[id]]
         assert sorted(swarm.load("one").values()) == [4, 4, 4, 4, 5]
         assert set(threes) < set(grown)
 
         swarm.drop(*[t for t in swarm.store.tasks.values() if t.node_id == "id1"])
         others = swarm.load("two")
-        swarm.add(*tasks("d", 2, **two))
-        swarm.add(*tasks("e", 4, **one))
+        swarm.add(*tasks("d", 2, **of_second))
+        swarm.add(*tasks("e", 4, **of_first))
         assert swarm.load("one")["id1"] == 4
         assert swarm.load("two")["id1"] - others["id1"] == 1
 
 
-# -- room for some --
-def test_a_batch_fills_what_room_there_is_and_explains_the_rest() -> None:
+# -- batches that fit only partly --
+def test_a_batch_fills_the_available_room_and_explains_the_rest() -> None:
     """Three of five tasks fit; the error of the others counts all three nodes."""
     for seed in SEEDS:
         small = [node(id, memory=1 << 30) for id in "abc"]
@@ -136,10 +136,10 @@ def test_a_batch_fills_what_room_there_is_and_explains_the_rest() -> None:
         assert len(waiting) == 2
 
 
-def test_the_counts_start_again_whenever_a_node_passes() -> None:
-    """After a part of the batch was placed, the error counts the nodes that were asked since one passed, in map order.
+def test_refusal_counts_reset_whenever_a_node_passes() -> None:
+    """After a partial placement, the error counts only the nodes checked since the last one that passed, in map order.
 
-    The next pass, in which no node passes, covers all of them.
+    The next pass, in which no node passes, counts all nodes.
     """
     first = set()
     for seed in range(40):
@@ -147,24 +147,24 @@ def test_the_counts_start_again_whenever_a_node_passes() -> None:
         swarm = Swarm(seed=seed).start(*nodes, service())
         swarm.add(*tasks("t", 2, spec(memory=1 << 30)))
 
-        told = [e.explanation for e in swarm.not_placed()]
-        first.add(told[0])
-        assert told[-1] == "no suitable node (insufficient resources on 3 nodes)"
+        explanations = [e.explanation for e in swarm.not_placed()]
+        first.add(explanations[0])
+        assert explanations[-1] == "no suitable node (insufficient resources on 3 nodes)"
 
     assert first == {f"no suitable node (insufficient resources on {n})" for n in ("1 node", "2 nodes", "3 nodes")}
 
 
-def test_with_a_preference_nodes_are_asked_again_on_a_second_visit_only() -> None:
-    """So the error speaks of all three, unless one of a pair passed after the other part had been found full."""
-    told = set()
+def test_with_a_preference_nodes_are_rechecked_only_on_a_second_visit() -> None:
+    """The error counts all three nodes, unless a node of zone 2 passed after zone 1 had been found full."""
+    explanations = set()
     for seed in range(40):
         nodes = [node(id, memory=1 << 30, labels={"az": az}) for id, az in (("a", "1"), ("b", "2"), ("c", "2"))]
         swarm = Swarm(seed=seed).start(*nodes, service())
         swarm.add(*tasks("t", 5, spec(memory=1 << 30, preferences=("node.labels.az",))))
         assert swarm.load() == {"a": 1, "b": 1, "c": 1}
-        told.add(swarm.not_placed()[0].explanation)
+        explanations.add(swarm.not_placed()[0].explanation)
 
-    assert told == {f"no suitable node (insufficient resources on {n})" for n in ("2 nodes", "3 nodes")}
+    assert explanations == {f"no suitable node (insufficient resources on {n})" for n in ("2 nodes", "3 nodes")}
 
 
 def test_a_task_is_left_over_only_when_no_node_can_take_it() -> None:
@@ -211,7 +211,7 @@ def racks(seed: int, *new: Task) -> Swarm:
     return swarm
 
 
-def test_nested_preferences() -> None:
+def test_nested_preferences_spread_by_zone_and_then_by_rack() -> None:
     """Both tasks go to the same node, more often to id12 than to id21 (SwarmKit TestMultiplePreferencesScaleUp)."""
     by_both = spec(preferences=("node.labels.az", "node.labels.rack"))
     results: Counter[tuple[int, ...]] = Counter()
@@ -222,7 +222,7 @@ def test_nested_preferences() -> None:
     assert results[3, 3, 3] > results[3, 1, 5]
 
 
-def test_a_branch_above_its_share_receives_nothing_and_gives_nothing() -> None:
+def test_an_overloaded_branch_gets_no_new_tasks_and_loses_none() -> None:
     """Zone a has four tasks and zone b none, so all four new tasks go to zone b."""
     for seed in SEEDS:
         nodes = [az("a", "a"), az("b1", "b"), az("b2", "b")]
@@ -241,7 +241,7 @@ def test_nodes_without_the_label_are_a_branch_of_their_own() -> None:
         assert sorted(swarm.load().values()) == [2, 2, 3]
 
 
-def test_an_empty_label_is_like_none() -> None:
+def test_an_empty_label_is_treated_as_missing() -> None:
     for seed in SEEDS:
         swarm = Swarm(seed=seed).start(az("a", "a"), az("b", ""), az("c", None), service())
         swarm.add(*tasks("t", 4, BY_AZ))
@@ -255,7 +255,7 @@ def test_an_empty_label_is_like_none() -> None:
         ("node.labels.az", True),
         ("NODE.Labels.az", True),
         ("engine.labels.az", True),
-        ("node.labels.AZ", False),  # names of labels have case
+        ("node.labels.AZ", False),  # label names are case sensitive
         ("node.labels.", False),
         ("node.hostname", False),
         ("az", False),
@@ -278,8 +278,7 @@ def test_an_ignored_preference_does_not_hide_the_next() -> None:
     assert swarm.load() == {"a": 2, "b": 1, "c": 1}
 
 
-def test_a_branch_counts_tasks_on_nodes_that_take_no_more() -> None:
-    """Also those on nodes that fail the filters."""
+def test_a_branch_counts_the_tasks_on_nodes_that_fail_the_filters() -> None:
     for seed in SEEDS:
         nodes = [az("a1", "a", memory=0), az("a2", "a"), az("b", "b")]
         swarm = Swarm(seed=seed).start(*nodes, service(), *running("old", "a1", 3))
@@ -288,7 +287,7 @@ def test_a_branch_counts_tasks_on_nodes_that_take_no_more() -> None:
         assert swarm.load() == {"a1": 3, "a2": 0, "b": 3}
 
 
-def test_what_a_full_branch_cannot_take_goes_to_the_others() -> None:
+def test_tasks_that_do_not_fit_a_full_branch_go_to_the_others() -> None:
     for seed in SEEDS:
         nodes = [az("a", "a", memory=1), az("b", "b", memory=9), az("c", "c", memory=9)]
         swarm = Swarm(seed=seed).start(*nodes, service())
@@ -297,13 +296,13 @@ def test_what_a_full_branch_cannot_take_goes_to_the_others() -> None:
         assert swarm.load() == {"a": 1, "b": 4, "c": 4}
 
 
-def test_a_node_that_moves_takes_its_tasks_along() -> None:
-    """The tree is kept between passes: labels that change, nodes that join and leave must show."""
+def test_a_relabeled_node_moves_its_task_count_to_its_new_branch() -> None:
+    """The tree is cached between passes, so it must follow label changes and nodes that join and leave."""
     swarm = Swarm().start(az("a", "1"), az("b", "2"), service(), *running("old", "b", 4))
     swarm.add(*tasks("t", 2, BY_AZ))
     assert swarm.load() == {"a": 2, "b": 4}
 
-    swarm.change(az("b", "1"))  # the branch 2 is no more
+    swarm.change(az("b", "1"))  # this removes branch 2
     swarm.add(az("c", "2"))
     swarm.add(*tasks("u", 4, BY_AZ))
     assert swarm.load() == {"a": 2, "b": 4, "c": 4}
@@ -317,17 +316,17 @@ def test_a_node_that_moves_takes_its_tasks_along() -> None:
 
 # -- faults --
 def fail_in_turns(swarm: Swarm, rounds: int, version_of: object = lambda n: 1) -> list[str]:
-    """Where a task goes in each round; it fails there."""
-    where = []
+    """Place and fail one task in each round, and return the chosen nodes."""
+    chosen = []
     for n in range(rounds):
         swarm.add(task(f"t{n}", spec_version=version_of(n), slot=n + 1))  # type: ignore[operator]
-        where.append(swarm.where(f"t{n}"))
+        chosen.append(swarm.where(f"t{n}"))
         swarm.end(f"t{n}", TaskState.FAILED if n % 2 else TaskState.REJECTED)
-    return where
+    return chosen
 
 
 def two_nodes() -> Swarm:
-    """id1 has a task already, so that id2 would come first."""
+    """Return a swarm in which id1 already has a task, so that id2 ranks first."""
     return Swarm().start(node("id1"), node("id2"), service(), *running("old", "id1", service="other"))
 
 
@@ -338,9 +337,9 @@ def test_five_failures_in_five_minutes_rank_a_node_last() -> None:
 
 def test_a_new_spec_version_begins_without_failures() -> None:
     """Failures are counted per spec version (SwarmKit TestSchedulerFaultyNodeSpecVersion)."""
-    where = fail_in_turns(two_nodes(), 15, lambda n: 1 if n < 6 else 2)
+    chosen = fail_in_turns(two_nodes(), 15, lambda n: 1 if n < 6 else 2)
 
-    assert where == ["id2"] * 5 + ["id1"] + ["id2"] * 5 + ["id1"] * 4
+    assert chosen == ["id2"] * 5 + ["id1"] + ["id2"] * 5 + ["id1"] * 4
 
 
 def test_failures_of_bound_tasks_never_count() -> None:
@@ -381,26 +380,26 @@ def test_only_failed_and_rejected_are_failures(state: TaskState) -> None:
 
 
 def test_a_faulty_node_is_used_when_there_is_no_other() -> None:
-    """Ranked last, never excluded; between two faulty nodes fewer failures win."""
+    """A faulty node ranks last but is never excluded. Between two faulty nodes, the one with fewer failures wins."""
     swarm = Swarm().start(node("id1"), service())
     assert fail_in_turns(swarm, 7) == ["id1"] * 7
 
     swarm.add(node("id2"))
     swarm.create(*running("many", "id2", 9, service="other"))
 
-    where = fail_again(swarm, 9)
+    chosen = fail_again(swarm, 9)
 
-    # id2 has failed less until both have seven; then its many tasks count, and after the eighth on id1 it is its turn.
-    assert where == ["id2"] * 7 + ["id1", "id2"]
+    # id2 wins until both have seven failures. Its many tasks then lose the tie, until id1 has failed an eighth time.
+    assert chosen == ["id2"] * 7 + ["id1", "id2"]
 
 
 def fail_again(swarm: Swarm, rounds: int) -> list[str]:
-    where = []
+    chosen = []
     for n in range(rounds):
         swarm.add(task(f"again{n}", slot=90 + n))
-        where.append(swarm.where(f"again{n}"))
+        chosen.append(swarm.where(f"again{n}"))
         swarm.end(f"again{n}", TaskState.FAILED)
-    return where
+    return chosen
 
 
 # -- the order of Go's maps --
@@ -415,7 +414,7 @@ def test_map_order_is_a_rotation_that_favours_the_first() -> None:
     assert map_order("", rng) == []
 
 
-def test_map_order_of_many_begins_anywhere() -> None:
+def test_map_order_of_many_items_starts_anywhere() -> None:
     rng = stream(1, "map")
     items = list(range(16))
     orders = [map_order(items, rng) for _ in range(3_200)]
@@ -426,7 +425,7 @@ def test_map_order_of_many_begins_anywhere() -> None:
 
 
 def test_nodes_beyond_eight_take_a_random_place_in_the_order() -> None:
-    """So that a late node is not always asked last."""
+    """Otherwise a node that joined late would always be checked last."""
     firsts = Counter()
     for seed in range(200):
         swarm = Swarm(seed=seed).start(*(node(f"n{i}") for i in range(12)), service())
@@ -437,7 +436,7 @@ def test_nodes_beyond_eight_take_a_random_place_in_the_order() -> None:
 
 @pytest.mark.parametrize("a, b, result", [(7, 2, (3, 1)), (-7, 2, (-3, -1)), (-1, 3, (0, -1)), (6, 3, (2, 0))])
 def test_integers_divide_as_in_go(a: int, b: int, result: tuple[int, int]) -> None:
-    """Towards zero; a branch that got more than it was asked divides a negative rest."""
+    """Go rounds toward zero. This matters when a branch got more tasks than requested and the rest is negative."""
     assert _divide(a, b) == result
 
 

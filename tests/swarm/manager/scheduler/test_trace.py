@@ -1,4 +1,4 @@
-"""What the trace says of each placement: why this node, how the others ranked, which filters refused which nodes."""
+"""The trace of a placement: why the node was chosen, how the others ranked, and which filters refused which nodes."""
 
 import pytest
 
@@ -18,7 +18,7 @@ def paused(id: str) -> Node:
     return node(id, availability=Availability.PAUSE)
 
 
-def test_a_placement_tells_why_this_node() -> None:
+def test_a_placement_records_why_its_node_was_chosen() -> None:
     swarm = Swarm().start(
         *(node(f"n{i}") for i in range(4)), paused("p2"), paused("p1"), node("small", memory=0), service()
     )
@@ -40,7 +40,7 @@ def test_a_placement_tells_why_this_node() -> None:
     assert placed.node in ("n1", "n2")
 
 
-def test_a_refusal_tells_which_nodes_refused() -> None:
+def test_a_refusal_records_which_nodes_were_refused() -> None:
     swarm = Swarm().start(paused("p1"), node("small", memory=0), service(), task("t", spec(memory=1), slot=3))
     swarm.run_for(SETTLED)
 
@@ -54,17 +54,17 @@ def test_a_refusal_tells_which_nodes_refused() -> None:
     ]
 
 
-def test_refusals_cover_all_nodes_also_where_the_explanation_does_not() -> None:
-    """Two nodes pass one after the other, so the third is forgotten in the text."""
+def test_refusals_cover_all_nodes_even_if_the_explanation_does_not() -> None:
+    """The counts in the explanation reset when a node passes, so it omits one of the three nodes."""
     nodes = [node("a", memory=1), node("b", memory=1), node("c", memory=0)]
     swarm = Swarm().start(*nodes, service(), *tasks("t", 3, spec(memory=1)))
 
-    told = swarm.not_placed()[0]
-    assert told.explanation == "no suitable node (insufficient resources on 2 nodes)"
-    assert told.refusals == (("resources", 3, ("a", "b", "c")),)
+    event = swarm.not_placed()[0]
+    assert event.explanation == "no suitable node (insufficient resources on 2 nodes)"
+    assert event.refusals == (("resources", 3, ("a", "b", "c")),)
 
 
-def test_only_the_first_names_are_told() -> None:
+def test_a_refusal_names_only_the_first_eight_nodes() -> None:
     swarm = Swarm().start(*(paused(f"p{i}") for i in range(20)), service(), task("t"))
 
     ((name, count, names),) = swarm.not_placed()[0].refusals
@@ -81,12 +81,12 @@ def test_max_replicas_refuses_nodes_for_their_own_service_only() -> None:
     assert swarm.placed()[-1].refusals == ()
 
 
-def test_a_batch_tells_how_it_went_from_node_to_node() -> None:
+def test_a_batch_records_the_reason_for_each_placement() -> None:
     swarm = Swarm().start(node("a"), node("b"), node("c"), service(), *running("b", "b"), *running("c", "c", 3))
     swarm.add(*tasks("t", 7))
 
-    told = [(e.node, e.tied, e.service_tasks, e.why) for e in swarm.placed()]
-    assert told == [
+    placements = [(e.node, e.tied, e.service_tasks, e.why) for e in swarm.placed()]
+    assert placements == [
         ("a", 1, 0, REASON_SPREAD),
         ("a", 2, 1, REASON_NEXT_NOT_BETTER),
         ("b", 1, 1, REASON_SPREAD),
@@ -101,7 +101,7 @@ def test_a_batch_tells_how_it_went_from_node_to_node() -> None:
     ]
 
 
-def test_the_only_node_that_fits_is_called_so() -> None:
+def test_the_only_node_that_fits_is_recorded_as_the_reason() -> None:
     swarm = Swarm().start(node("a"), paused("p"), service(), *tasks("t", 2))
 
     assert [e.why for e in swarm.placed()] == [REASON_ONLY_NODE, REASON_ONLY_NODE]
@@ -109,8 +109,8 @@ def test_the_only_node_that_fits_is_called_so() -> None:
 
 def test_a_placement_by_preference_names_the_branch() -> None:
     nodes = [node("a", labels={"az": "1", "rack": "x"}), node("b", labels={"az": "2"})]
-    wanted = spec(preferences=("node.labels.az", "node.labels.rack"))
-    swarm = Swarm().start(*nodes, service(), *tasks("t", 2, wanted))
+    task_spec = spec(preferences=("node.labels.az", "node.labels.rack"))
+    swarm = Swarm().start(*nodes, service(), *tasks("t", 2, task_spec))
 
     assert {e.node: e.why for e in swarm.placed()} == {
         "a": f"az=1, rack=x: {REASON_ONLY_NODE}",
@@ -128,7 +128,7 @@ def test_a_bound_task_is_named_after_its_node() -> None:
     assert refused.refusals == (("resources", 1, ("w1",)),)
 
 
-def test_failures_that_count_are_told() -> None:
+def test_ranks_include_failures_once_they_count() -> None:
     swarm = Swarm().start(node("a"), service())
     for n in range(6):
         swarm.add(task(f"t{n}"))
@@ -142,7 +142,7 @@ def test_failures_that_count_are_told() -> None:
 
 
 @pytest.mark.parametrize("on", ["", "id1"])
-def test_a_placement_is_told_when_it_is_committed_not_before(on: str) -> None:
+def test_a_placement_is_recorded_only_when_it_is_committed(on: str) -> None:
     swarm = Swarm(commit_latency=30_000).start(node("id1"), service())
     swarm.run_for(SETTLED)
     swarm.create(task("t", on=on, slot=0 if on else 1))
@@ -154,8 +154,8 @@ def test_a_placement_is_told_when_it_is_committed_not_before(on: str) -> None:
     assert len(swarm.placed()) == 1
 
 
-def test_a_placement_is_caused_by_what_made_the_task_wait_or_made_room() -> None:
-    """The latest change that helped; `cause` is the trace's."""
+def test_a_delayed_placement_is_caused_by_the_change_that_made_room() -> None:
+    """A refusal is caused by the task's creation, and the placement by the latest change that helped."""
     swarm = Swarm().start(service())
     swarm.commit(lambda tx: tx.create(task("t")), cause=3)
     swarm.run_for(SETTLED)
@@ -166,7 +166,7 @@ def test_a_placement_is_caused_by_what_made_the_task_wait_or_made_room() -> None
     assert causes == [("TaskNotPlaced", 3), ("TaskPlaced", 8)]
 
 
-def test_a_task_that_was_never_refused_owes_its_place_to_what_made_it_wait() -> None:
+def test_an_immediate_placement_is_caused_by_the_creation_of_the_task() -> None:
     swarm = Swarm().start(service())
     swarm.commit(lambda tx: tx.create(node("id1")), cause=8)
     swarm.run_for(SETTLED)
@@ -194,4 +194,4 @@ def test_a_refusal_names_the_node_where_the_old_task_of_the_slot_is_in_the_way(
 
     swarm.add(task("new", spec(memory=asked), slot=1))
 
-    assert [told.holder for told in swarm.not_placed()] == [holder]
+    assert [event.holder for event in swarm.not_placed()] == [holder]

@@ -1,4 +1,4 @@
-"""The scheduler against its slow twin, on random clusters that change; and what must hold however they do."""
+"""Compares the scheduler with its twin, a slow reference implementation, on random clusters that change over time."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ from .swarm import SETTLED, Swarm, host_port, node, running, service, spec, task
 from .twin import Failure, Host, Placement, Twin, ports
 
 MAX_TASKS = 40
-LONG: Micros = 100_003_000  # three of these are more than the five minutes that failures count
+LONG_WAIT: Micros = 100_003_000  # three of these exceed the five minutes for which failures count
 
 
-class Checked(Scheduler):
-    """Asks the twin before each group is placed, and compares."""
+class CheckedScheduler(Scheduler):
+    """A scheduler that also places each group with the twin and compares the results."""
 
     failures: list[Failure]
 
@@ -39,19 +39,19 @@ class Checked(Scheduler):
         rng = Random()
         rng.setstate(out.rng.getstate())
         twin = Twin([self._host(info) for info in self.nodes.order], self.failures, out.now, rng)
-        left = [t.id for t in twin.place(group)]
+        unplaced = [t.id for t in twin.place(group)]
 
         decisions = super()._place_group(group, out)
 
         placed = [d.event for d in decisions if type(d.event) is TaskPlaced]
         ids = {info.node.hostname: id for id, info in self.nodes.infos.items()}
-        assert [_said(e, ids) for e in placed] == twin.placed
+        assert [_as_placement(e, ids) for e in placed] == twin.placed
         assert [d.new.node_id for d in decisions if d.new.node_id] == [p.node for p in twin.placed]
-        told = {e.explanation for d in decisions if type(e := d.event) is TaskNotPlaced}
-        assert told <= {f"no suitable node ({twin.explain()})" if twin.explain() else "no suitable node"}
-        assert {d.old.id for d in decisions if not d.new.node_id} <= set(left)
-        assert len(placed) + len(left) == len(group)
-        if left:  # only when nobody could take one more
+        explanations = {e.explanation for d in decisions if type(e := d.event) is TaskNotPlaced}
+        assert explanations <= {f"no suitable node ({twin.explain()})" if twin.explain() else "no suitable node"}
+        assert {d.old.id for d in decisions if not d.new.node_id} <= set(unplaced)
+        assert len(placed) + len(unplaced) == len(group)
+        if unplaced:  # a task is left over only if every node refuses it
             assert all(self._host(info).refuses(group[0]) for info in self.nodes.order)
         assert out.rng.getstate() == rng.getstate(), "one of them drew more"
         return decisions
@@ -62,7 +62,7 @@ class Checked(Scheduler):
         return super()._decide_preassigned(task, info, verdict, now)
 
 
-def _said(e: TaskPlaced, ids: dict[str, str]) -> Placement:
+def _as_placement(e: TaskPlaced, ids: dict[str, str]) -> Placement:
     assert sum(n for _, n, _ in e.refusals) >= len([name for _, _, names in e.refusals for name in names])
     return Placement(e.task, ids[e.node], e.tied, e.service_tasks, e.refused, e.ranks)
 
@@ -115,17 +115,17 @@ def specs(draw: st.DrawFn) -> TaskSpec:
     )
 
 
-class Story:
-    """A cluster and what happens to it, drawn step by step."""
+class RandomHistory:
+    """A random cluster and a sequence of changes to it, generated step by step."""
 
-    def __init__(self, data: st.DataObject, most_nodes: int = 12) -> None:
+    def __init__(self, data: st.DataObject, max_nodes: int = 12) -> None:
         self.draw = data.draw
         self.swarm = Swarm(seed=self.draw(st.integers(0, 999), "seed"))
         self.failures: list[Failure] = []
         self.specs = self.draw(st.lists(specs(), min_size=1, max_size=3), "specs")
         self.ports = [self.draw(st.sampled_from([(), (), (("tcp", 80),)]), "ports") for _ in self.specs]
         self.count = 0
-        count = self.draw(st.integers(1, most_nodes), "nodes")
+        count = self.draw(st.integers(1, max_nodes), "nodes")
         self.swarm.create(*(self.draw(nodes(f"n{i}"), "node") for i in range(count)))
         self.swarm.create(*(service(f"s{i}", 2, s) for i, s in enumerate(self.specs)))
         self.joined = count
@@ -143,7 +143,7 @@ class Story:
         return self.draw(st.sampled_from(list(self.swarm.store.nodes)), "node")
 
     def start(self) -> None:
-        scheduler = Checked("m1", self.swarm.store)
+        scheduler = CheckedScheduler("m1", self.swarm.store)
         scheduler.failures = self.failures
         self.swarm.add_machine(scheduler, "scheduler")
         self.swarm.run_for(SETTLED)
@@ -179,12 +179,12 @@ class Story:
         self.swarm.create(self.new_task(on=self.some_node()).evolve(slot=0))
 
     def live(self) -> list[Task]:
-        """Tasks on nodes that are there."""
+        """Return the assigned tasks that have not ended."""
         store = self.swarm.store
         return [t for t in store.tasks.values() if TaskState.PENDING < t.status.state <= TaskState.RUNNING]
 
     def end(self) -> None:
-        """Several at once, more often than not failing."""
+        """End several tasks together, most of them with a failure."""
         live = self.live()
         states = [TaskState.FAILED, TaskState.FAILED, TaskState.REJECTED, TaskState.COMPLETE]
         for t in live[: self.draw(st.integers(1, 6), "how many")]:
@@ -202,7 +202,7 @@ class Story:
             self.swarm.delete(t)
 
     def change(self) -> None:
-        """All but its user-defined resources: what a shrinking count leaves free depends on history, as in Go."""
+        """Change a node but keep its generic resources. As in Go, the effect of lowering a count depends on history."""
         old = self.swarm.node_object(self.some_node())
         new: Node = self.draw(nodes(old.id, kinds=""), "changed")
         if new.description and old.description:
@@ -219,15 +219,15 @@ class Story:
         self.swarm.delete(self.swarm.node_object(self.some_node()))
 
     def wait(self) -> None:
-        self.swarm.run_for(LONG)
+        self.swarm.run_for(LONG_WAIT)
 
-    # -- what holds always --
+    # -- invariants --
     def check(self) -> None:
         on: dict[str, list[Task]] = {}
         for t in self.live():
             on.setdefault(t.node_id, []).append(t)
         for here in on.values():
-            # Those that ran before the scheduler came were put there by nobody who asked.
+            # The initial tasks were placed without the filters, so only the scheduler's choices are checked.
             chosen = [t for t in here if t.status.state is TaskState.ASSIGNED]
             taken = Counter(p for t in chosen for p in ports(t))
             names = Counter((r.kind, name) for t in chosen for r in t.assigned_generic for name in r.names)
@@ -238,19 +238,18 @@ class Story:
 @given(st.data())
 @settings(max_examples=100, deadline=None)
 def test_scheduler_and_twin_agree(data: st.DataObject) -> None:
-    """Placements, ties, ranks, refusals, explanations and random draws, whatever happened before."""
-    story = Story(data)
-    story.start()
+    """The comparison covers placements, ties, ranks, refusals, explanations and random draws."""
+    history = RandomHistory(data)
+    history.start()
     for _ in range(data.draw(st.integers(0, 12), "steps")):
-        story.step()
-    story.check()
-    event("explained" if story.swarm.not_placed() else "all placed")
+        history.step()
+    history.check()
+    event("explained" if history.swarm.not_placed() else "all placed")
 
 
 @given(st.lists(st.integers(0, 6), min_size=1, max_size=12), st.integers(1, 40), st.integers(0, 99))
 @settings(max_examples=60, deadline=None)
-def test_one_by_one_tasks_fill_up_from_below(loads: list[int], count: int, seed: int) -> None:
-    """The rule determines the loads: water poured into vessels."""
+def test_tasks_placed_one_by_one_go_to_the_least_loaded_node(loads: list[int], count: int, seed: int) -> None:
     swarm = Swarm(seed=seed).start(*(node(f"n{i}") for i in range(len(loads))), service())
     for i, load in enumerate(loads):
         swarm.create(*running(f"old{i}-", f"n{i}", load))
@@ -265,7 +264,7 @@ def test_one_by_one_tasks_fill_up_from_below(loads: list[int], count: int, seed:
 
 @given(st.integers(1, 12), st.integers(0, 5), st.integers(1, 40), st.integers(0, 99))
 @settings(max_examples=60, deadline=None)
-def test_a_batch_on_equal_nodes_is_level(count: int, load: int, batch: int, seed: int) -> None:
+def test_a_batch_on_equal_nodes_is_spread_evenly(count: int, load: int, batch: int, seed: int) -> None:
     swarm = Swarm(seed=seed).start(*(node(f"n{i}") for i in range(count)), service())
     for i in range(count):
         swarm.create(*running(f"old{i}-", f"n{i}", load))
@@ -278,8 +277,8 @@ def test_a_batch_on_equal_nodes_is_level(count: int, load: int, batch: int, seed
 
 @given(st.lists(st.sampled_from("abcd"), min_size=1, max_size=12), st.integers(1, 40), st.integers(0, 99))
 @settings(max_examples=60, deadline=None)
-def test_a_batch_with_a_preference_is_level_over_its_values(values: list[str], batch: int, seed: int) -> None:
-    """Over the values first, and over the nodes of each value then."""
+def test_a_batch_with_a_preference_is_spread_evenly_over_its_values(values: list[str], batch: int, seed: int) -> None:
+    """Tasks are spread over the label's values first, and then over the nodes of each value."""
     here = [node(f"n{i}", labels={"az": az}) for i, az in enumerate(values)]
     swarm = Swarm(seed=seed).start(*here, service())
     swarm.add(*tasks("t", batch, spec(preferences=("node.labels.az",))))
@@ -292,11 +291,11 @@ def test_a_batch_with_a_preference_is_level_over_its_values(values: list[str], b
 
 
 @pytest.mark.parametrize("limit", [1, 4])
-def test_trees_that_were_forgotten_grow_again(limit: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Only the kinds of tasks placed last are remembered; that must not show."""
+def test_evicting_cached_trees_does_not_change_placements(limit: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The cache keeps only the most recently used trees."""
     results = []
-    for most in (1_000, limit):
-        monkeypatch.setattr("swarmsim.swarm.manager.scheduler.tree.TreeCache.MAX_TREES", most)
+    for max_trees in (1_000, limit):
+        monkeypatch.setattr("swarmsim.swarm.manager.scheduler.tree.TreeCache.MAX_TREES", max_trees)
         swarm = Swarm(seed=3).start(*(node(f"n{i}") for i in range(10)), *(service(f"s{i}") for i in range(6)))
         for round_ in range(5):
             new = [tasks(f"t{round_}-{i}-", 1 + i, spec(memory=i), service=f"s{i}") for i in range(6)]

@@ -54,9 +54,9 @@ def top(region: str = "", zone: str = "", shelf: str = "") -> Topology:
 
 
 def node(id: str, topology: Topology | None = None, **fields: Any) -> Node:
-    made = plain_node(id, **fields)
-    assert made.description is not None
-    return made.evolve(description=made.description.evolve(csi=(NodeCsiInfo("csi", f"csi-{id}", topology),)))
+    base = plain_node(id, **fields)
+    assert base.description is not None
+    return base.evolve(description=base.description.evolve(csi=(NodeCsiInfo("csi", f"csi-{id}", topology),)))
 
 
 def volume(
@@ -70,11 +70,11 @@ def volume(
     published: tuple[str, ...] = (),
     availability: Availability = Availability.ACTIVE,
 ) -> Volume:
-    wanted = VolumeSpec(
+    volume_spec = VolumeSpec(
         f"name-{id}", Driver("csi"), VolumeAccessMode(scope, sharing), group=group, availability=availability
     )
     info = VolumeInfo(f"csi-{id}", topologies=accessible) if created else None
-    return Volume(id, wanted, tuple(VolumePublishStatus(n, PUBLISHED) for n in published), info)
+    return Volume(id, volume_spec, tuple(VolumePublishStatus(n, PUBLISHED) for n in published), info)
 
 
 def mount(source: str, read_only: bool = False, target: str = "/v") -> Mount:
@@ -86,10 +86,10 @@ def mounting(*sources: str, read_only: bool = False, **fields: Any) -> Any:
 
 
 def using(id: str, on: str, volumes: tuple[str, ...], read_only: bool = False, **fields: Any) -> Task:
-    """A RUNNING task that was given these volumes."""
-    given = tuple(VolumeAttachment(v, f"name-{v}", f"/{i}") for i, v in enumerate(volumes))
-    wanted = mounting(*(f"name-{v}" for v in volumes), read_only=read_only)
-    return task(id, wanted, on=on, state=TaskState.RUNNING, volumes=given, **fields)
+    """Return a RUNNING task that has these volumes attached."""
+    attachments = tuple(VolumeAttachment(v, f"name-{v}", f"/{i}") for i, v in enumerate(volumes))
+    task_spec = mounting(*(f"name-{v}" for v in volumes), read_only=read_only)
+    return task(id, task_spec, on=on, state=TaskState.RUNNING, volumes=attachments, **fields)
 
 
 def published(swarm: Swarm, id: str) -> dict[str, PublishState]:
@@ -112,12 +112,12 @@ def published(swarm: Swarm, id: str) -> dict[str, PublishState]:
         (None, [top("R1")], True),
     ],
 )
-def test_a_node_lies_in_a_topology_all_of_whose_segments_it_has(
+def test_a_node_is_in_a_topology_if_it_has_all_of_its_segments(
     where: Topology | None, accessible: list[Topology], fits: bool
 ) -> None:
     """The node may have more segments than the topology, but not fewer (SwarmKit TestIsInTopology).
 
-    One that tells no topology fits everywhere.
+    A node that reports no topology fits everywhere.
     """
     assert is_in_topology(where, accessible) is fits
 
@@ -146,10 +146,10 @@ WRITER, READER = False, True
         (volume("v", availability=Availability.DRAIN), [], False, False),
     ],
 )
-def test_what_makes_a_volume_usable_on_a_node(
+def test_topology_access_mode_and_availability_decide_whether_a_volume_is_usable(
     known: Volume, uses: list[tuple[str, bool]], read_only: bool, usable: bool
 ) -> None:
-    """Its topology, access mode and availability decide (SwarmKit volumes_test.go, the table of checkVolume)."""
+    """SwarmKit volumes_test.go, the table of checkVolume."""
     volumes = VolumeSet()
     volumes.add_or_update(known)
     for i, (where, reads) in enumerate(uses):
@@ -158,7 +158,7 @@ def test_what_makes_a_volume_usable_on_a_node(
     assert volumes.is_usable("v", node(HERE, top("R1", "Z1")), read_only) is usable
 
 
-def test_the_topology_that_counts_is_that_of_the_volumes_driver() -> None:
+def test_the_topology_of_the_volumes_own_driver_is_used() -> None:
     """Each driver reports its own topology for a node; a node that lacks the driver fits everywhere."""
     volumes = VolumeSet()
     volumes.add_or_update(volume("v", accessible=(top("R1"),)))
@@ -198,19 +198,19 @@ def test_two_mounts_of_a_group_get_two_volumes_that_cannot_be_shared() -> None:
     volumes, here = VolumeSet(), node("n")
     for id in ("v1", "v2"):
         volumes.add_or_update(volume(id, SINGLE, NONE, group="g"))
-    wanted = task("t", mounting("group:g", "group:g"))
+    consumer = task("t", mounting("group:g", "group:g"))
 
-    chosen = volumes.choose(wanted, here)
+    chosen = volumes.choose(consumer, here)
 
     assert chosen == (VolumeAttachment("v1", "group:g", "/0"), VolumeAttachment("v2", "group:g", "/1"))
-    assert volumes.choose(wanted, here) == chosen, "nothing was booked"
+    assert volumes.choose(consumer, here) == chosen, "nothing was booked"
     with pytest.raises(MissingVolumeError, match="cannot find volume to satisfy mount with source group:g"):
         volumes.choose(task("t", mounting(*["group:g"] * 3)), here)
 
 
-# -- letting go --
-def test_what_a_node_uses_no_more_is_to_be_unpublished_there() -> None:
-    """The next pass sees to it, also if it places nothing (SwarmKit volumes_test.go, freeVolumes)."""
+# -- unpublishing --
+def test_a_volume_is_unpublished_from_a_node_that_no_longer_uses_it() -> None:
+    """The next pass does this even if it places no task (SwarmKit volumes_test.go, freeVolumes)."""
     nodes = [node(f"n{i}") for i in range(4)]
     own = [volume(f"own{i}", published=(f"n{i}",)) for i in range(4)]
     shared = volume("shared", MULTI, published=tuple(n.id for n in nodes))
@@ -228,7 +228,7 @@ def test_what_a_node_uses_no_more_is_to_be_unpublished_there() -> None:
     }
 
 
-def test_only_what_is_published_is_let_go_of() -> None:
+def test_only_a_published_volume_is_unpublished() -> None:
     """A volume that is still being published or unpublished is left alone (SwarmKit volumes.go, freeVolumes)."""
     states = (PENDING_PUBLISH, PENDING_NODE_UNPUBLISH, PENDING_UNPUBLISH)
     volumes = VolumeSet()
@@ -260,17 +260,17 @@ def test_a_task_is_placed_once_its_volume_is_created(bound: bool) -> None:
 
 def test_a_group_of_tasks_shares_a_volume_as_far_as_it_may_be_shared() -> None:
     """A single-node volume keeps its tasks on one node; a volume that cannot be shared has one task."""
-    alike = Swarm().start(node("n1"), node("n2"), volume("v1"), service(), *tasks("t", 3, mounting("name-v1")))
-    alone = Swarm().start(
+    shared = Swarm().start(node("n1"), node("n2"), volume("v1"), service(), *tasks("t", 3, mounting("name-v1")))
+    exclusive = Swarm().start(
         node("n1"), node("n2"), volume("v1", SINGLE, NONE), service(), *tasks("t", 2, mounting("name-v1"))
     )
-    for swarm in (alike, alone):
+    for swarm in (shared, exclusive):
         swarm.run_for(SECOND)
 
-    assert sorted(alike.load().values()) == [0, 3]
-    assert sorted(alone.load().values()) == [0, 1]
-    waiting = next(t for t in alone.store.tasks.values() if not t.node_id)
-    assert alone.error(waiting.id) == NOWHERE.format("2 nodes")
+    assert sorted(shared.load().values()) == [0, 3]
+    assert sorted(exclusive.load().values()) == [0, 1]
+    waiting = next(t for t in exclusive.store.tasks.values() if not t.node_id)
+    assert exclusive.error(waiting.id) == NOWHERE.format("2 nodes")
 
 
 def test_a_volume_that_is_free_again_lets_a_waiting_task_run() -> None:
@@ -285,7 +285,7 @@ def test_a_volume_that_is_free_again_lets_a_waiting_task_run() -> None:
     assert swarm.where("t2")
 
 
-def test_a_volume_that_may_be_used_again_lets_a_waiting_task_run() -> None:
+def test_reactivating_a_volume_lets_a_waiting_task_run() -> None:
     """An update of a volume starts a scheduling pass."""
     swarm = Swarm().start(node("n1"), volume("v1", availability=Availability.PAUSE), service())
     swarm.add(task("t", mounting("name-v1")))
@@ -296,7 +296,7 @@ def test_a_volume_that_may_be_used_again_lets_a_waiting_task_run() -> None:
     assert swarm.where("t") == "n1"
 
 
-def test_a_new_leader_finds_who_uses_which_volume() -> None:
+def test_a_new_leader_restores_the_users_of_each_volume() -> None:
     """The running tasks in the store name their volumes."""
     swarm = Swarm().start(
         node("n1"), node("n2"), volume("v1", SINGLE, ALL, published=("n2",)), service(), using("old", "n2", ("v1",))
@@ -309,11 +309,11 @@ def test_a_new_leader_finds_who_uses_which_volume() -> None:
 
 
 def test_one_volume_of_several_is_enough_for_the_filter() -> None:
-    """As in SwarmKit, a free task is then ASSIGNED without any volume, and one bound to a node waits."""
-    wanted = mounting("name-v1", "missing")
+    """An unbound task is then ASSIGNED without any volume, and a bound task waits, as in SwarmKit."""
+    task_spec = mounting("name-v1", "missing")
     swarm = Swarm().start(node("n1"), volume("v1"), service())
 
-    swarm.add(task("free", wanted), task("bound", wanted, on="n1"))
+    swarm.add(task("free", task_spec), task("bound", task_spec, on="n1"))
 
     assert swarm.where("free") == "n1"
     assert swarm.task("free").volumes == ()
@@ -322,7 +322,7 @@ def test_one_volume_of_several_is_enough_for_the_filter() -> None:
 
 
 @pytest.mark.parametrize("loss", ["drained", "removed"])
-def test_a_decision_fails_whose_volume_went_meanwhile(loss: str) -> None:
+def test_a_decision_fails_if_its_volume_became_unavailable_meanwhile(loss: str) -> None:
     """The chosen volume is drained or removed before the commit, so the task waits and reserves nothing."""
     swarm = Swarm().start(node("n1", cpus=1_000_000_000), volume("v1"), service(), service("other"))
     drained = volume("v1", availability=Availability.DRAIN)
@@ -352,8 +352,7 @@ def test_a_volume_is_published_once_on_a_node() -> None:
     assert publish_on(there.evolve(publish_status=(VolumePublishStatus("n1", PENDING_UNPUBLISH),)), "n1") is None
 
 
-def test_ends_of_tasks_on_other_nodes_leave_the_spread_alone() -> None:
-    """A cluster without cluster volumes is placed as ever, with a volume added and taken away between."""
+def test_adding_and_removing_an_unused_volume_does_not_affect_the_spread() -> None:
     swarm = Swarm().start(node("n1"), node("n2"), service(), *running("old", "n1", 2))
     swarm.add(volume("v1"))
     swarm.drop(volume("v1"))
@@ -363,7 +362,7 @@ def test_ends_of_tasks_on_other_nodes_leave_the_spread_alone() -> None:
     assert swarm.load() == {"n1": 2, "n2": 2}
 
 
-# -- against the letter of the rules, on random clusters --
+# -- brute-force check on random clusters --
 SHARINGS = [NONE, READ_ONLY, ONE_WRITER, ALL]
 ZONES = ["", "Z1", "Z2"]
 
@@ -383,16 +382,16 @@ def volume_worlds(draw: st.DrawFn) -> tuple[list[Node], list[Volume], list[Task]
     ]
     sources = st.sampled_from(["group:g", *(v.name for v in volumes)])
     kinds = draw(st.lists(st.tuples(sources, st.booleans(), st.integers(1, 3)), min_size=1, max_size=3))
-    wanted = [
+    pending = [
         task(f"t{k}-{i}", mounting(source, read_only=read_only), service=f"s{k}")
         for k, (source, read_only, count) in enumerate(kinds)
         for i in range(count)
     ]
-    return nodes, volumes, wanted
+    return nodes, volumes, pending
 
 
 def permitted(known: Volume, uses: list[tuple[str, bool]]) -> bool:
-    """Do these uses (node, read only), in whatever order they came, bear with the access mode?"""
+    """Return whether the access mode allows these (node, read only) uses together, in any order."""
     mode = known.spec.access_mode
     assert mode is not None
     writers = sum(not read_only for _, read_only in uses)
@@ -407,8 +406,8 @@ def test_no_volume_is_used_against_its_mode_and_no_task_waits_that_could_run(
     world: tuple[list[Node], list[Volume], list[Task]],
 ) -> None:
     """A brute-force check: all uses of a volume are allowed together, and no waiting task could use one."""
-    nodes, volumes, wanted = world
-    swarm = Swarm().start(*nodes, *volumes, *[service(f"s{k}") for k in range(3)], *wanted)
+    nodes, volumes, pending = world
+    swarm = Swarm().start(*nodes, *volumes, *[service(f"s{k}") for k in range(3)], *pending)
     swarm.run_for(2 * SECOND)
 
     uses: dict[str, list[tuple[str, bool]]] = {v.id: [] for v in volumes}
@@ -422,20 +421,20 @@ def test_no_volume_is_used_against_its_mode_and_no_task_waits_that_could_run(
         if waiting.node_id:
             assert len(waiting.volumes) == 1
             continue
-        asked = waiting.spec.container.mounts[0]
+        request = waiting.spec.container.mounts[0]
         assert waiting.status.err == NOWHERE.format("1 node" if len(nodes) == 1 else f"{len(nodes)} nodes")
         for known in volumes:
-            if asked.source not in (known.name, f"group:{known.spec.group}"):
+            if request.source not in (known.name, f"group:{known.spec.group}"):
                 continue
             for place in nodes:
                 assert place.description is not None
                 accessible = known.info.topologies if known.info else ()
                 fits = is_in_topology(place.description.csi[0].topology, accessible)
-                assert not (fits and permitted(known, [*uses[known.id], (place.id, asked.read_only)]))
+                assert not (fits and permitted(known, [*uses[known.id], (place.id, request.read_only)]))
 
 
-def test_replacing_the_spec_keeps_wanted_volumes_apart() -> None:
-    """Tasks that mount other volumes are other tasks to the filters, of one service or not."""
+def test_tasks_of_one_service_with_different_mounts_are_filtered_separately() -> None:
+    """The filters distinguish tasks by their mounts, whether or not they belong to the same service."""
     swarm = Swarm().start(
         node("n1", top("R1", "Z1")),
         node("n2", top("R1", "Z2")),

@@ -1,7 +1,7 @@
-"""The scheduler once more, slow and obvious: it remembers nothing and counts everything anew for each question.
+"""A slow and simple reference scheduler, which caches nothing and recounts everything for each decision.
 
-Written after scheduler.go, nodeset.go, decision_tree.go and filter.go, line by line where order matters. Random choices
-are drawn from a copy of the scheduler's stream in the same order, so that the two must agree exactly.
+It follows scheduler.go, nodeset.go, decision_tree.go and filter.go, line by line where order matters. It takes random
+numbers from a copy of the scheduler's stream in the same order, so the two must agree exactly.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from swarmsim.api.objects import Node, Task
 from swarmsim.api.specs import NO_RESOURCES, GenericResource, PublishMode, Resources
 from swarmsim.api.states import Availability, NodeState, TaskState
 
-WORDS = {
+MESSAGES = {
     "ready": ("1 node not available for new tasks", "{} nodes not available for new tasks"),
     "resources": ("insufficient resources on 1 node", "insufficient resources on {} nodes"),
     "plugins": ("missing plugin on 1 node", "missing plugin on {} nodes"),
@@ -50,12 +50,12 @@ def reserved(task: Task) -> Resources:
 
 
 def ports(task: Task) -> set[tuple[str, int]]:
-    found = task.endpoint.ports if task.endpoint else ()
-    return {(p.protocol, p.published_port) for p in found if p.publish_mode is PublishMode.HOST and p.published_port}
+    configs = task.endpoint.ports if task.endpoint else ()
+    return {(p.protocol, p.published_port) for p in configs if p.publish_mode is PublishMode.HOST and p.published_port}
 
 
 def rotate(items: list[Any], rng: Random) -> list[Any]:
-    """Go's `range` over a map."""
+    """Return the items in the order of Go's `range` over a map."""
     if len(items) < 2:
         return items
     start = rng.randrange(max(len(items), 8))
@@ -63,11 +63,11 @@ def rotate(items: list[Any], rng: Random) -> list[Any]:
 
 
 def describe(refused: Counter[str]) -> str:
-    """Most first; equals in the order of the filters, in which `WORDS` is."""
+    """Format the refusals, largest count first. Ties keep the order of the filters in `MESSAGES`."""
     parts = []
-    for name in sorted(WORDS, key=lambda name: -refused[name]):
+    for name in sorted(MESSAGES, key=lambda name: -refused[name]):
         if refused[name]:
-            parts.append(WORDS[name][refused[name] > 1].format(refused[name]))
+            parts.append(MESSAGES[name][refused[name] > 1].format(refused[name]))
     return "; ".join(parts)
 
 
@@ -83,7 +83,7 @@ class Host:
 
     # -- filters --
     def refuses(self, task: Task) -> str | None:
-        """The first filter that says no."""
+        """Return the name of the first filter that refuses the task, or None."""
         checks: dict[str, Callable[[Task], bool]] = {
             "ready": self._ready,
             "resources": self._resources,
@@ -99,19 +99,19 @@ class Host:
         return self.node.status.state is NodeState.READY and self.node.spec.availability is Availability.ACTIVE
 
     def _resources(self, task: Task) -> bool:
-        wanted, has = reserved(task), self.node.description.resources if self.node.description else NO_RESOURCES
-        if wanted == NO_RESOURCES:
+        needed, capacity = reserved(task), self.node.description.resources if self.node.description else NO_RESOURCES
+        if needed == NO_RESOURCES:
             return True
-        cpus = has.nano_cpus - sum(reserved(t).nano_cpus for t in self.tasks)
-        memory = has.memory_bytes - sum(reserved(t).memory_bytes for t in self.tasks)
-        if wanted.nano_cpus > cpus or wanted.memory_bytes > memory:
+        cpus = capacity.nano_cpus - sum(reserved(t).nano_cpus for t in self.tasks)
+        memory = capacity.memory_bytes - sum(reserved(t).memory_bytes for t in self.tasks)
+        if needed.nano_cpus > cpus or needed.memory_bytes > memory:
             return False
-        return all(self._has(has, kind) for kind in wanted.generic)
+        return all(self._has(capacity, kind) for kind in needed.generic)
 
-    def _has(self, has: Resources, wanted: GenericResource) -> bool:
-        offered = sum(len(r.names) or r.count for r in has.generic if r.kind == wanted.kind)
-        held = [r for t in self.tasks for r in t.assigned_generic if r.kind == wanted.kind]
-        return wanted.count <= offered - sum(len(r.names) or r.count for r in held)
+    def _has(self, capacity: Resources, needed: GenericResource) -> bool:
+        offered = sum(len(r.names) or r.count for r in capacity.generic if r.kind == needed.kind)
+        held = [r for t in self.tasks for r in t.assigned_generic if r.kind == needed.kind]
+        return needed.count <= offered - sum(len(r.names) or r.count for r in held)
 
     def _plugins(self, task: Task) -> bool:
         if self.node.description is None:
@@ -125,7 +125,7 @@ class Host:
         return not (log and log.name and lists_logs and ("Log", log.name) not in plugins)
 
     def _constraints(self, task: Task) -> bool:
-        """Of the form `node.labels.KEY==VALUE` or `!=`."""
+        """Check constraints of the form `node.labels.KEY==VALUE` or `node.labels.KEY!=VALUE`."""
         for text in task.spec.placement.constraints if task.spec.placement else ():
             key, value = text.replace("!=", "==").split("==")
             equal = self.node.spec.labels.get(key.removeprefix("node.labels."), "") == value
@@ -134,12 +134,13 @@ class Host:
         return True
 
     def _platforms(self, task: Task) -> bool:
-        wanted = task.spec.placement.platforms if task.spec.placement else ()
-        if not wanted:
+        platforms = task.spec.placement.platforms if task.spec.placement else ()
+        if not platforms:
             return True
-        has = self.node.description.platform if self.node.description else None
+        actual = self.node.description.platform if self.node.description else None
         return any(
-            has is not None and p.os in ("", has.os) and p.architecture in ("", has.architecture) for p in wanted
+            actual is not None and p.os in ("", actual.os) and p.architecture in ("", actual.architecture)
+            for p in platforms
         )
 
     def _host_port(self, task: Task) -> bool:
@@ -154,13 +155,13 @@ class Host:
         return self.node.spec.labels.get(descriptor.removeprefix("node.labels."), "")
 
     def take(self, task: Task) -> None:
-        """Only how much of a user-defined resource is held matters here, not which names."""
+        """Add the task. Only the amount of each generic resource matters here, not the names."""
         held = tuple(GenericResource(r.kind, r.count) for r in reserved(task).generic)
         self.tasks.append(task.evolve(node_id=self.node.id, assigned_generic=held))
 
 
 class Tree:
-    """Nodes that have the same values of some labels; below them parts by the next label."""
+    """The nodes that share the values of some labels, with one subtree for each value of the next label."""
 
     def __init__(self) -> None:
         self.tasks = 0
@@ -188,7 +189,7 @@ class Twin:
         self.placed: list[Placement] = []
 
     def place(self, group: list[Task]) -> list[Task]:
-        """Returns the tasks left over; `explain` says why."""
+        """Place the group and return the tasks that are left over. `explain` gives the reason."""
         self.task = group[0]
         self.waiting = list(group)
         self.size = len(group)
@@ -208,8 +209,8 @@ class Twin:
         return False
 
     def _rank(self, host: Host) -> tuple[int, int, int]:
-        mine = (host.node.id, self.task.service_id, self.task.spec_version)
-        recent = sum(f[:3] == mine and self.now - f.at <= 300_000_000 for f in self.failures)
+        key = (host.node.id, self.task.service_id, self.task.spec_version)
+        recent = sum(f[:3] == key and self.now - f.at <= 300_000_000 for f in self.failures)
         return (recent if recent >= 5 else 0, host.active(self.task.service_id), host.active())
 
     def _grow(self) -> Tree:
@@ -227,7 +228,7 @@ class Twin:
         return root
 
     def _offer(self, leaf: Tree, host: Host) -> None:
-        """The heap of the best: among several that are equally bad the first goes."""
+        """Offer the host to the leaf's heap of best hosts. If several are equally bad, the first one is evicted."""
         if len(leaf.kept) < self.size:
             if self._process(host):
                 leaf.kept.append(host)
@@ -261,7 +262,7 @@ class Twin:
         return scheduled
 
     def _ordered(self, leaf: Tree) -> list[Host]:
-        """Nodes are asked again on a second visit only: the first one finds the heap as it was grown."""
+        """Sort the kept hosts. They are filtered again only on a second visit, because the first uses the new heap."""
         if leaf.collapsed:
             leaf.kept = [host for host in leaf.kept if self._process(host)]
         leaf.collapsed = True
@@ -282,11 +283,11 @@ class Twin:
                 return scheduled
             if current + 1 >= len(hosts) or self._rank(hosts[current + 1]) < self._rank(host):
                 current += 1
-            begun = current
+            start = current
             while failed.get(current % len(hosts)) or not self._process(hosts[current % len(hosts)]):
                 failed[current % len(hosts)] = True
                 current += 1
-                if current - begun == len(hosts):
+                if current - start == len(hosts):
                     return scheduled
         return scheduled
 
@@ -294,6 +295,6 @@ class Twin:
         task = self.waiting.pop(0)
         ranks = Counter(self._rank(h) for h in leaf.hosts if h.refuses(self.task) is None)
         best = tuple((*rank, ranks[rank]) for rank in sorted(ranks)[:3])
-        mine = ranks[self._rank(host)]
-        self.placed.append(Placement(task.id, host.node.id, mine, host.active(task.service_id), self.at_first, best))
+        tied = ranks[self._rank(host)]
+        self.placed.append(Placement(task.id, host.node.id, tied, host.active(task.service_id), self.at_first, best))
         host.take(task)

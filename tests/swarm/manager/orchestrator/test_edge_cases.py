@@ -1,4 +1,4 @@
-"""Corners of the rules: boundaries, combinations and states that the plain cases of each rule pass over."""
+"""Edge cases of the orchestrators: boundaries, combinations and states that the tests of each rule do not cover."""
 
 from collections import deque
 from dataclasses import replace
@@ -53,10 +53,12 @@ PAUSE, ROLLBACK = FailureAction.PAUSE, FailureAction.ROLLBACK
 
 
 def web(replicas: int = 1, *tasks, more: tuple = (), **spec) -> Leader:
-    """A leader with the service `web` and these tasks of it: (slot, observed, desired, node)."""
+    """Return a leader with the service `web`. Each of `tasks` is (slot, observed state, desired state, node)."""
     of = service("web", Replicated(replicas), **spec)
-    made = [task(of, slot, state, desired, on, id=f"t{i}") for i, (slot, state, desired, on) in enumerate(tasks, 1)]
-    leader = Leader(of, *made, *more)
+    web_tasks = [
+        task(of, slot, state, desired, on, id=f"t{i}") for i, (slot, state, desired, on) in enumerate(tasks, 1)
+    ]
+    leader = Leader(of, *web_tasks, *more)
     leader.orchestrator = leader.start()
     return leader
 
@@ -66,14 +68,13 @@ def desired_of(leader: Leader, *ids: str) -> list[str]:
 
 
 # -- restart policy --
-def test_a_policy_that_does_not_say_its_condition_is_read_as_it_is_kept():
-    """Without a policy a task is always restarted; with one, its condition counts."""
+def test_the_restart_condition_defaults_to_any_only_without_a_policy():
     assert restart_condition(task(service("web"))) is ANY
     assert restart_condition(task(service("web", restart=RestartPolicy(NONE)))) is NONE
 
 
 @pytest.mark.parametrize("end", [SHUTDOWN, FAILED, REJECTED, ORPHANED])
-def test_on_failure_replaces_whatever_did_not_complete(end):
+def test_on_failure_replaces_every_task_that_did_not_complete(end):
     leader = web(1, (1, RUNNING, RUNNING, ""), restart=policy(ON_FAILURE))
 
     leader.report("t1", end)
@@ -83,7 +84,7 @@ def test_on_failure_replaces_whatever_did_not_complete(end):
 
 @pytest.mark.parametrize("condition", [NONE, ON_FAILURE, ANY])
 @pytest.mark.parametrize("how", ["drain", "down", "removed"])
-def test_a_task_that_runs_on_a_node_that_goes_is_replaced_unless_the_condition_is_none(condition, how):
+def test_a_task_on_a_lost_node_is_replaced_unless_the_condition_is_none(condition, how):
     leader = web(1, (1, RUNNING, RUNNING, "w1"), more=(node("w1"),), restart=policy(condition, SECOND))
 
     if how == "drain":
@@ -98,7 +99,7 @@ def test_a_task_that_runs_on_a_node_that_goes_is_replaced_unless_the_condition_i
 
 
 def test_restarts_at_the_edges_of_the_window_do_not_count():
-    """What happened exactly a window ago is forgotten, what happened exactly now is ignored."""
+    """A restart exactly one window ago is forgotten, and a restart at the current time is ignored."""
     times = deque([100, 200, 300])
 
     assert _restarts_within(times, ended_at=300, window=200) == 1
@@ -107,7 +108,7 @@ def test_restarts_at_the_edges_of_the_window_do_not_count():
 
 
 def test_the_window_is_counted_back_from_the_leaders_time_of_the_report():
-    """The agent's clock is far off; the time at which the leader applied the report is what counts."""
+    """The agent's clock is far off, so the test shows that the time when the leader applied the report is used."""
     leader = web(1, (1, RUNNING, RUNNING, ""), restart=policy(ANY, 0, 1, 10 * SECOND))
     leader.run_for(SECOND)
     leader.report("t1", FAILED)
@@ -122,7 +123,7 @@ def test_the_window_is_counted_back_from_the_leaders_time_of_the_report():
     assert leader.live("web") == []
 
 
-def test_the_old_task_keeps_its_own_policy_and_its_successor_has_the_services():
+def test_the_old_task_keeps_its_policy_and_the_replacement_gets_the_new_one():
     """The new task is made from the service's current spec, with the new max attempts."""
     leader = web(1, (1, RUNNING, RUNNING, ""), restart=policy(ANY))
     leader.update("web", restart=policy(ANY, 0, 1), update=UpdateConfig(failure_action=PAUSE))
@@ -133,8 +134,8 @@ def test_the_old_task_keeps_its_own_policy_and_its_successor_has_the_services():
 
 
 # -- delayed starts --
-def test_a_second_delayed_start_takes_over_who_waits_for_the_first():
-    """The task ended before its release; whoever waits to restart it finds the new delay, and waits for that."""
+def test_a_second_delayed_start_takes_over_the_waiters_of_the_first():
+    """The task ends before its release. The handler that waits to restart it then waits for the new delay."""
     leader = web(1, (1, RUNNING, RUNNING, ""), restart=policy(ANY, 500 * MS))
     leader.report("t1", FAILED)
     (waiting,) = leader.live("web")
@@ -151,7 +152,7 @@ def test_a_second_delayed_start_takes_over_who_waits_for_the_first():
     assert leader.task_desired(waiting.id) == "SHUTDOWN"
 
 
-def test_a_drained_nodes_task_that_had_ended_already_is_followed_at_once():
+def test_an_ended_task_on_a_drained_node_is_replaced_immediately():
     """A drain skips the restart delay, and a task that has ended needs no waiting."""
     drained = node("w1", availability=Availability.DRAIN)
     leader = web(1, (1, FAILED, RUNNING, "w1"), more=(drained,), restart=policy(ANY, 5 * SECOND))
@@ -159,8 +160,8 @@ def test_a_drained_nodes_task_that_had_ended_already_is_followed_at_once():
     assert leader.pairs("web") == ["FAILED/SHUTDOWN", "NEW/RUNNING"]
 
 
-def test_a_dead_nodes_task_is_followed_after_the_delay_without_waiting_for_it():
-    """Down is not drained: the delay holds, the waiting does not."""
+def test_a_task_on_a_down_node_is_replaced_after_the_delay_without_waiting_for_it_to_stop():
+    """Unlike a drain, a node going DOWN keeps the restart delay and skips the wait for the old task."""
     leader = web(1, (1, RUNNING, RUNNING, "w1"), more=(node("w1", NodeState.DOWN),), restart=policy(ANY, 700 * MS))
 
     leader.run_for(699 * MS)
@@ -171,14 +172,14 @@ def test_a_dead_nodes_task_is_followed_after_the_delay_without_waiting_for_it():
 
 
 # -- reconcile and scale-down --
-def test_of_equals_the_highest_slot_goes_first():
+def test_a_scale_down_removes_the_highest_of_equal_slots_first():
     of = service("web", Replicated(3))
     slots = [[task(of, n, RUNNING, node=f"w{n}")] for n in (3, 1, 2)]
 
     assert [slot[0].slot for slot in survivors_first(slots)] == [1, 2, 3]
 
 
-def test_a_slot_runs_if_one_of_its_tasks_does_but_several_tasks_go_first():
+def test_a_scale_down_removes_unassigned_slots_first_and_then_slots_with_several_tasks():
     of = service("web", Replicated(3))
     double = [task(of, 1, NEW, node="w1"), task(of, 1, RUNNING, node="w2", id="b")]
     alone, unassigned = [task(of, 2, READY, node="w1")], [task(of, 3, RUNNING)]
@@ -186,15 +187,15 @@ def test_a_slot_runs_if_one_of_its_tasks_does_but_several_tasks_go_first():
     assert [slot[0].slot for slot in survivors_first([alone, double, unassigned])] == [2, 1, 3]
 
 
-def test_tasks_on_a_node_count_in_the_order_running_first():
-    """Of two on one node the one that runs is the first, whatever its number; a lone one elsewhere equals it."""
+def test_a_scale_down_prefers_to_keep_the_running_task_of_each_node():
+    """The running task ranks first on its node regardless of its slot, like the only task of another node."""
     of = service("web", Replicated(3))
     slots = [[task(of, 1, READY, node="w1")], [task(of, 2, RUNNING, node="w1")], [task(of, 3, ASSIGNED, node="w2")]]
 
     assert [slot[0].slot for slot in survivors_first(slots)] == [2, 3, 1]
 
 
-def test_history_of_a_slot_that_is_scaled_away_goes_at_a_later_reconcile():
+def test_the_history_of_a_removed_slot_is_deleted_at_a_later_reconcile():
     leader = web(2, (1, RUNNING, RUNNING, ""), (2, RUNNING, RUNNING, ""), (2, FAILED, SHUTDOWN, ""))
 
     leader.update("web", replicas=1)
@@ -204,7 +205,7 @@ def test_history_of_a_slot_that_is_scaled_away_goes_at_a_later_reconcile():
     assert [t.id for t in leader.tasks("web")] == ["t1"]
 
 
-def test_scaled_to_zero_all_go():
+def test_scaling_to_zero_removes_all_tasks():
     leader = web(2, (1, RUNNING, RUNNING, "w1"), (2, NEW, RUNNING, ""), more=(node("w1"),))
 
     leader.update("web", replicas=0)
@@ -220,7 +221,7 @@ def test_new_tasks_run_at_once_even_with_a_restart_delay():
     assert leader.pairs("web") == ["NEW/RUNNING", "NEW/RUNNING", "RUNNING/RUNNING"]
 
 
-def test_a_task_of_a_scaled_away_slot_that_is_deleted_makes_no_reconcile():
+def test_deleting_the_task_of_a_removed_slot_triggers_no_reconcile():
     leader = web(2, (1, RUNNING, RUNNING, ""), (2, RUNNING, RUNNING, ""), restart=policy(NONE))
     leader.update("web", replicas=1)
     before = len(leader.fake.commits)
@@ -231,17 +232,17 @@ def test_a_task_of_a_scaled_away_slot_that_is_deleted_makes_no_reconcile():
 
 
 # -- updates --
-def update_of(replicas: int, fate, condition=NONE, **config) -> Leader:
+def update_of(replicas: int, start_outcome, condition=NONE, **config) -> Leader:
     leader = Leader(service("web", Replicated(replicas), restart=policy(condition), update=UpdateConfig(**config)))
     leader.orchestrator = leader.start()
-    leader.fake.add_machine(Agents(leader, fate=fate))
+    leader.fake.add_machine(Agents(leader, start_outcome=start_outcome))
     leader.run_for(SECOND)
     leader.update("web", image="v:2")
     return leader
 
 
 @pytest.mark.parametrize("end", [COMPLETE, SHUTDOWN, FAILED, REJECTED, ORPHANED])
-def test_each_way_to_end_within_the_monitor_period_is_a_failure(end):
+def test_any_end_state_within_the_monitor_period_is_a_failure(end):
     leader = update_of(
         2, lambda t: end if t.spec.container.image == "v:2" else RUNNING, parallelism=1, delay=SECOND, monitor=SECOND
     )
@@ -251,8 +252,8 @@ def test_each_way_to_end_within_the_monitor_period_is_a_failure(end):
     assert leader.status("web")[0] is UpdateState.PAUSED
 
 
-def test_a_share_that_is_a_third_to_seven_digits_is_a_third():
-    """The original counts in `float32`."""
+def test_the_failure_ratio_is_compared_in_single_precision():
+    """SwarmKit computes in `float32`, so 0.33333333 equals one third."""
     bad = update_of(
         3,
         lambda t: FAILED if (t.spec.container.image, t.slot) == ("v:2", 1) else RUNNING,
@@ -287,7 +288,7 @@ def test_workers_that_are_busy_when_an_update_is_paused_finish_their_slots():
     leader.run_for(20 * SECOND)
 
     assert leader.status("web")[0] is UpdateState.PAUSED
-    assert leader.images("web") == {"v:2": 2}  # conditions none: the failed ones have no successor
+    assert leader.images("web") == {"v:2": 2}  # with condition none the failed tasks are not replaced
 
 
 def test_a_rolled_back_service_refills_the_slots_whose_tasks_failed():
@@ -311,10 +312,10 @@ def test_a_rolled_back_service_refills_the_slots_whose_tasks_failed():
         (Placement(("node.labels.zone==a",), max_replicas=1), False),
         (Placement((), platforms=(Platform("windows", "amd64"),)), False),
         (Placement(("node.labels.zone==b",)), True),
-        (Placement(("node.labels.zone=b",)), False),  # does not parse, so it asks for nothing
+        (Placement(("node.labels.zone=b",)), False),  # does not parse, so it is ignored
     ],
 )
-def test_another_placement_alone_is_judged_by_its_constraints_only(placement, dirty):
+def test_a_placement_change_makes_a_task_dirty_only_if_its_node_violates_the_constraints(placement, dirty):
     old = service("web")
     new = old.evolve(spec=replace(old.spec, task=replace(old.spec.task, placement=placement)), spec_version=2)
     here = node("w1", zone="a")
@@ -323,7 +324,7 @@ def test_another_placement_alone_is_judged_by_its_constraints_only(placement, di
     assert is_task_dirty(new, task(old), None) is True  # a task without a node satisfies no placement
 
 
-def test_start_first_needs_no_room_in_the_slot_and_waits_for_no_old_task():
+def test_start_first_releases_the_new_task_without_waiting_for_the_old_one():
     leader = update_of(1, lambda t: RUNNING, order=UpdateOrder.START_FIRST, monitor=SECOND)
 
     states = [
@@ -338,16 +339,16 @@ def test_start_first_needs_no_room_in_the_slot_and_waits_for_no_old_task():
 def test_a_manual_rollback_that_finds_nothing_outdated_is_completed_at_once():
     """The status is ROLLBACK_STARTED and no task has to be replaced."""
     leader = web(1, (1, RUNNING, RUNNING, ""))
-    now = leader.store.services["web"]
+    current = leader.store.services["web"]
     started = UpdateStatus(UpdateState.ROLLBACK_STARTED, "manually requested rollback", started_at=0)
 
-    leader.fake.write(now.evolve(update_status=started, spec_version=9))
+    leader.fake.write(current.evolve(update_status=started, spec_version=9))
 
     assert leader.status("web") == (UpdateState.ROLLBACK_COMPLETED, "rollback completed")
 
 
 # -- global services --
-def test_no_task_is_made_for_a_global_service_that_is_gone_meanwhile():
+def test_no_task_is_created_for_a_global_service_that_was_deleted_meanwhile():
     """The transaction that creates the task checks again that the service exists."""
     first, second = service("first", Global()), service("second", Global())
     leader = Leader(node("w1"), first, second)
@@ -359,7 +360,7 @@ def test_no_task_is_made_for_a_global_service_that_is_gone_meanwhile():
 
 
 @pytest.mark.parametrize("state", [NodeState.UNKNOWN, NodeState.DISCONNECTED])
-def test_a_global_task_is_left_alone_when_its_node_is_not_heard_of(state):
+def test_a_global_task_stays_when_its_node_is_unknown_or_disconnected(state):
     leader = Leader(node("w1"), service("agent", Global()))
     leader.start(GlobalOrchestrator)
     leader.report(leader.tasks("agent")[0], RUNNING)
@@ -369,14 +370,13 @@ def test_a_global_task_is_left_alone_when_its_node_is_not_heard_of(state):
     assert leader.pairs("agent") == ["RUNNING/RUNNING"]
 
 
-def test_a_label_that_makes_a_node_suit_brings_a_global_task_there():
-    """The node matches the constraint of the service only after it gets the label."""
+def test_a_node_gets_a_global_task_when_a_new_label_satisfies_the_constraint():
     leader = Leader(node("w1"), service("agent", Global(), constraints=("node.labels.zone==a",)))
     leader.start(GlobalOrchestrator)
     assert leader.tasks("agent") == []
 
-    now = leader.store.nodes["w1"]
-    leader.fake.write(now.evolve(spec=replace(now.spec, labels={"zone": "a"})))
+    current = leader.store.nodes["w1"]
+    leader.fake.write(current.evolve(spec=replace(current.spec, labels={"zone": "a"})))
 
     assert leader.pairs("agent") == ["NEW/RUNNING"]
 
@@ -394,7 +394,7 @@ def test_a_global_update_leaves_paused_nodes_out():
 
 # -- jobs --
 def test_a_jobs_replacement_that_is_rejected_while_it_waits_is_replaced_after_its_delay():
-    """The release makes it COMPLETE, beyond what the supervisor's waiter restarts; the reconcile that follows does."""
+    """The release sets the desired state COMPLETE, which the supervisor does not restart. The next reconcile does."""
     job = service("job", ReplicatedJob(1, 1), restart=policy(ON_FAILURE, 500 * MS), iteration=0)
     leader = Leader(job)
     leader.start(JobsOrchestrator)
@@ -425,7 +425,7 @@ def test_a_jobs_replacement_that_is_rejected_while_it_waits_is_replaced_after_it
         (RUNNING, REMOVED, False),
     ],
 )
-def test_who_may_be_evicted(state, desired, evicted):
+def test_only_live_tasks_are_evicted(state, desired, evicted):
     of = service("web", constraints=("node.role==manager",))
     leader = Leader(node("w1"), of, task(of, 1, state, desired, "w1", id="t1"))
 
@@ -435,8 +435,8 @@ def test_who_may_be_evicted(state, desired, evicted):
     assert leader.store.tasks["t1"].desired_state is desired
 
 
-def test_a_down_node_is_enforced_too():
-    """Its availability counts, not its state."""
+def test_constraints_are_enforced_on_a_down_node_too():
+    """The enforcer checks the node's availability, not its state."""
     of = service("web", constraints=("node.labels.zone==a",))
     leader = Leader(node("w1", NodeState.DOWN), of, task(of, 1, RUNNING, RUNNING, "w1", id="t1"))
 
@@ -445,8 +445,8 @@ def test_a_down_node_is_enforced_too():
     assert leader.store.tasks["t1"].status.state is REJECTED
 
 
-def test_a_task_that_was_evicted_takes_nothing_of_what_the_node_has():
-    """Only those that stay take their part: a later, smaller one keeps its place."""
+def test_an_evicted_task_uses_none_of_the_nodes_resources():
+    """Only the tasks that stay are counted, so a later, smaller task still fits."""
     big = service("big", reservations=Resources(5_000_000_000, 0))
     small = service("small", reservations=Resources(4_000_000_000, 0))
     leader = Leader(
@@ -464,7 +464,7 @@ def test_a_task_that_was_evicted_takes_nothing_of_what_the_node_has():
 
 
 # -- the reaper --
-def test_a_limit_of_one_and_of_zero_keep_the_live_task_only():
+def test_history_limits_of_one_and_zero_keep_only_the_live_task():
     for limit in (0, 1):
         leader = Leader(cluster(task_history_limit=limit))
         leader.start(TaskReaper)
@@ -479,7 +479,7 @@ def test_a_limit_of_one_and_of_zero_keep_the_live_task_only():
         assert [t.id for t in leader.tasks("web")] == ["live"]
 
 
-def test_an_orphan_of_a_service_is_history_unless_it_is_to_be_removed():
+def test_an_orphaned_task_is_kept_as_history_unless_it_is_marked_for_removal():
     leader = Leader(cluster(task_history_limit=5))
     leader.start(TaskReaper)
     of = service("web", Replicated(1))
@@ -492,7 +492,7 @@ def test_an_orphan_of_a_service_is_history_unless_it_is_to_be_removed():
     assert [t.id for t in leader.tasks("web")] == ["a"]
 
 
-def test_an_orphan_without_a_service_goes():
+def test_an_orphaned_task_without_a_service_is_deleted():
     leader = Leader(cluster())
     leader.start(TaskReaper)
     attachment = task(service("net"), 0, RUNNING, RUNNING, id="n").evolve(service_id="")

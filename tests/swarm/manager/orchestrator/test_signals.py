@@ -1,4 +1,4 @@
-"""Handlers that wait for something within their machine, and the loop beside which others go on."""
+"""Handlers that wait for signals within their machine, concurrently with the orchestrator's main loop."""
 
 import pytest
 
@@ -19,8 +19,8 @@ def out() -> FakeOutbox:
     return FakeManager().add_machine(Idle())
 
 
-def test_a_handler_goes_on_with_the_value_when_its_signal_fires(out):
-    """And only once; who comes later goes on at once."""
+def test_a_handler_resumes_with_the_value_when_its_signal_fires(out):
+    """A signal fires only once, and a handler that waits for it later resumes immediately."""
     signal, seen = Signal(), []
 
     def handler(name):
@@ -36,7 +36,7 @@ def test_a_handler_goes_on_with_the_value_when_its_signal_fires(out):
 
 
 def test_effects_pass_through_and_their_errors_come_back(out):
-    """A handler that is carried waits for the disk and for signals alike."""
+    """A handler under `run_with_signals` can wait for effects as well as for signals."""
     seen = []
 
     def failing(tx):
@@ -56,7 +56,7 @@ def test_effects_pass_through_and_their_errors_come_back(out):
 
 
 @pytest.mark.parametrize("which", [0, 1])
-def test_one_of_two_signals_is_enough(out, which):
+def test_either_resumes_a_handler_when_one_of_two_signals_fires(out, which):
     signals, seen = (Signal(), Signal()), []
 
     def handler():
@@ -71,7 +71,7 @@ def test_one_of_two_signals_is_enough(out, which):
     assert either(*signals) is signals[0]
 
 
-def test_a_cause_holds_within_and_is_the_handlers_own_afterwards(out):
+def test_caused_by_sets_the_cause_and_restores_it_afterwards(out):
     out.cause = 3
     with caused_by(out, 9):
         assert out.cause == 9
@@ -101,12 +101,12 @@ class Operator(Machine):
     def on_message(self, src, message, out):
         return None
 
-    def create(self, thing, out):
-        yield out.update(lambda tx: tx.create(thing))
+    def create(self, obj, out):
+        yield out.update(lambda tx: tx.create(obj))
 
 
-def test_a_stopped_machine_is_told_no_more():
-    """Handlers that are parked with a signal simply go with their machine."""
+def test_a_stopped_machine_receives_no_more_commits():
+    """Handlers that wait for a signal are discarded with their machine."""
     leader = Leader(service("web"))
     leader.start()
 

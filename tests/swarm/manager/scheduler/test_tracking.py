@@ -1,4 +1,4 @@
-"""What the scheduler follows: tasks and nodes that come, change and go, and what that means for the next task."""
+"""The scheduler tracks tasks and nodes as they are created, changed and deleted, and places new tasks accordingly."""
 
 import pytest
 
@@ -12,7 +12,7 @@ THREE = (node("id1"), node("id2"), node("id3"))
 
 
 def three_nodes() -> Swarm:
-    """id1 has one task, two wait: the upstream test's beginning."""
+    """Return the initial state of SwarmKit's test: id1 has one task, and two more tasks need a node."""
     first = task("t1", on="id1", state=TaskState.ASSIGNED, spec_version=None)
     swarm = Swarm().start(*THREE, service(), first, *tasks("new", 2, spec_version=None))
     swarm.run_for(SETTLED)
@@ -20,7 +20,7 @@ def three_nodes() -> Swarm:
 
 
 # -- tasks --
-def test_waiting_tasks_go_to_the_nodes_with_the_fewest() -> None:
+def test_waiting_tasks_go_to_the_nodes_with_the_fewest_tasks() -> None:
     """The two tasks go to the two empty nodes (SwarmKit TestScheduler)."""
     swarm = three_nodes()
 
@@ -40,7 +40,7 @@ def test_an_assigned_task_has_the_message_and_no_error() -> None:
 
 
 def test_a_task_that_is_written_back_as_pending_is_assigned_again() -> None:
-    """It returns to id1, which now has the fewest tasks (SwarmKit TestScheduler)."""
+    """The task returns to id1, which now has the fewest tasks (SwarmKit TestScheduler)."""
     swarm = three_nodes()
     swarm.change(swarm.task("t1").evolve(node_id="", status=TaskStatus(TaskState.PENDING)))
 
@@ -59,9 +59,9 @@ def test_a_new_task_is_assigned_when_it_reaches_pending_not_before() -> None:
 
 @pytest.mark.parametrize("state", [TaskState.COMPLETE, TaskState.SHUTDOWN, TaskState.FAILED, TaskState.ORPHANED])
 def test_a_task_that_ended_frees_its_place(state: TaskState) -> None:
-    """A tracked task that becomes terminal wakes those that wait."""
+    """The end of a tracked task triggers a pass for the waiting tasks."""
     whole = spec(memory=8 << 30)
-    swarm = Swarm().start(node("id1"), service(), *running("old", "id1", wanted=whole), task("t", whole))
+    swarm = Swarm().start(node("id1"), service(), *running("old", "id1", task_spec=whole), task("t", whole))
     swarm.run_for(SETTLED)
     assert swarm.error("t") == "no suitable node (insufficient resources on 1 node)"
 
@@ -72,7 +72,7 @@ def test_a_task_that_ended_frees_its_place(state: TaskState) -> None:
 
 def test_a_task_that_is_deleted_frees_its_place() -> None:
     whole = spec(memory=8 << 30)
-    swarm = Swarm().start(node("id1"), service(), *running("old", "id1", wanted=whole), task("t", whole))
+    swarm = Swarm().start(node("id1"), service(), *running("old", "id1", task_spec=whole), task("t", whole))
     swarm.run_for(SETTLED)
 
     swarm.drop(swarm.task("old0"))
@@ -80,20 +80,20 @@ def test_a_task_that_is_deleted_frees_its_place() -> None:
     assert swarm.where("t") == "id1"
 
 
-def test_a_task_that_shall_stop_counts_no_more_but_holds_what_it_has() -> None:
+def test_a_stopping_task_is_not_counted_but_keeps_its_resources() -> None:
     """Spreading and max replicas ignore it, but it keeps its resources and host ports until it has ended."""
-    one = spec(max_replicas=1)
-    swarm = Swarm().start(node("id1"), service("one", task=one), service("big"), service("port"))
+    limited = spec(max_replicas=1)
+    swarm = Swarm().start(node("id1"), service("one", task=limited), service("big"), service("port"))
     held = running(
-        "old", "id1", wanted=spec(max_replicas=1, memory=8 << 30), service="one", endpoint=host_port(("tcp", 80))
+        "old", "id1", task_spec=spec(max_replicas=1, memory=8 << 30), service="one", endpoint=host_port(("tcp", 80))
     )
     swarm.add(*held)
-    swarm.add(task("same", one, service="one"), task("big", spec(memory=1), service="big"))
+    swarm.add(task("same", limited, service="one"), task("big", spec(memory=1), service="big"))
     swarm.add(task("port", service="port", endpoint=host_port(("tcp", 80))))
     assert swarm.error("same") == "no suitable node (max replicas per node limit exceed)"
     assert swarm.load("one") == {"id1": 1}
 
-    # The order to stop alone wakes nobody, the next change does.
+    # Changing the desired state triggers no pass, but the change of the node does.
     swarm.change(swarm.task("old0").evolve(desired_state=TaskState.SHUTDOWN))
     swarm.change(node("id1"))
 
@@ -106,7 +106,7 @@ def test_a_task_that_shall_stop_counts_no_more_but_holds_what_it_has() -> None:
     assert swarm.where("big") == swarm.where("port") == "id1"
 
 
-def test_at_the_start_only_tasks_that_shall_run_are_taken_up() -> None:
+def test_at_startup_only_tasks_that_are_meant_to_run_are_queued() -> None:
     """PENDING tasks that are meant to stop or to be removed are skipped (SwarmKit TestIgnoreTasks)."""
     swarm = Swarm().start(
         node("id1"),
@@ -121,7 +121,7 @@ def test_at_the_start_only_tasks_that_shall_run_are_taken_up() -> None:
     assert [swarm.task(id).status.state for id in ("stop", "remove")] == [TaskState.PENDING] * 2
 
 
-def test_a_task_that_shall_stop_is_assigned_all_the_same_when_it_arrives_later() -> None:
+def test_a_stopping_task_that_arrives_after_startup_is_still_assigned() -> None:
     """Like SwarmKit, the scheduler checks the desired state only when it starts."""
     swarm = Swarm().start(node("id1"), service())
 
@@ -157,7 +157,7 @@ def test_a_task_that_died_makes_room_for_one_that_waits() -> None:
 
 
 # -- nodes --
-def test_a_node_that_is_gone_gets_nothing() -> None:
+def test_a_deleted_node_gets_no_tasks() -> None:
     """The node joins as DOWN and is deleted before the task comes (SwarmKit TestScheduler)."""
     swarm = three_nodes()
     down = node("id4", state=NodeState.DOWN)
@@ -170,7 +170,7 @@ def test_a_node_that_is_gone_gets_nothing() -> None:
 
 
 def test_a_down_node_is_used_once_it_is_ready() -> None:
-    """It then gets the next task, because it has none yet (SwarmKit TestScheduler)."""
+    """The node then gets the next task, because it has none yet (SwarmKit TestScheduler)."""
     swarm = three_nodes()
     swarm.add(node("id4", state=NodeState.DOWN))
     swarm.add(task("before"))
@@ -193,7 +193,7 @@ def test_a_node_that_goes_down_is_not_used() -> None:
     assert swarm.where("t") != "id4"
 
 
-def test_without_nodes_a_task_waits_for_the_first() -> None:
+def test_without_nodes_a_task_waits_for_the_first_node() -> None:
     """The error gives no reason, since there is no node to count (SwarmKit TestSchedulerNoReadyNodes)."""
     swarm = Swarm().start(service(), task("t"))
     swarm.run_for(SETTLED)
@@ -224,8 +224,8 @@ def test_only_a_ready_and_active_node_is_available(before: object) -> None:
     assert swarm.where("t") == "id1"
 
 
-def test_a_node_that_grows_takes_those_that_wait() -> None:
-    """What is free is what the node describes now minus what is held."""
+def test_a_node_that_gains_resources_takes_waiting_tasks() -> None:
+    """The free resources are those in the node's current description minus the reservations."""
     half = spec(memory=4 << 30)
     swarm = Swarm().start(node("id1", memory=4 << 30), service())
     swarm.add(*tasks("t", 2, half))
@@ -238,7 +238,7 @@ def test_a_node_that_grows_takes_those_that_wait() -> None:
     assert swarm.load() == {"id1": 2}
 
 
-def test_a_node_that_leaves_wakes_nobody() -> None:
+def test_deleting_a_node_causes_no_scheduler_commit() -> None:
     swarm = Swarm().start(*THREE, service(), *tasks("t", 3))
     swarm.run_for(SETTLED)
     passes = len(swarm.commits)
@@ -271,7 +271,7 @@ def test_bound_tasks_are_confirmed_on_their_node() -> None:
 
 
 def test_a_bound_task_waits_for_its_node_and_no_other() -> None:
-    """Its error is the reason alone, without the words `no suitable node`."""
+    """The task's error is only the reason, without the prefix `no suitable node`."""
     swarm = Swarm().start(node("id1", availability=Availability.PAUSE), node("id2"), service())
     swarm.add(task("t", on="id1", slot=0))
     assert swarm.task("t").status.err == "1 node not available for new tasks"
@@ -313,8 +313,8 @@ def test_a_bound_task_does_not_count_before_it_is_confirmed() -> None:
     assert swarm.where("t") == "id1"
 
 
-def test_bound_tasks_are_tried_again_in_every_pass_whatever_woke_it() -> None:
-    """Even when nothing happened that would be relevant to unassigned tasks."""
+def test_bound_tasks_are_retried_in_every_pass() -> None:
+    """This holds even if the change is irrelevant to unassigned tasks."""
     swarm = Swarm().start(node("id1"), service())
     swarm.add(task("t", spec(memory=8 << 30), on="id1", slot=0))
     swarm.add(task("blocked", spec(memory=8 << 30), on="id1", slot=0))
@@ -342,22 +342,22 @@ def test_a_waiting_task_of_a_deleted_service_is_dropped_from_the_queue() -> None
     assert swarm.task("t").status.state == TaskState.PENDING
 
 
-def test_an_old_task_that_cannot_be_placed_and_shall_stop_is_shut_down() -> None:
+def test_an_outdated_stopping_task_that_cannot_be_placed_is_shut_down() -> None:
     """Otherwise it would block the update that replaces it (SwarmKit TestUnscheduleableTask)."""
-    one = spec(max_replicas=1)
-    swarm = Swarm().start(node("id1"), service(spec_version=0, task=one), *tasks("t", 2, one, spec_version=0))
+    limited = spec(max_replicas=1)
+    swarm = Swarm().start(node("id1"), service(spec_version=0, task=limited), *tasks("t", 2, limited, spec_version=0))
     swarm.run_for(SETTLED)
     (waiting,) = [t for t in ("t0", "t1") if swarm.task(t).status.state == TaskState.PENDING]
     assert swarm.error(waiting) == "no suitable node (max replicas per node limit exceed)"
 
-    swarm.change(service(spec_version=1, task=one))
+    swarm.change(service(spec_version=1, task=limited))
     swarm.change(swarm.task(waiting).evolve(desired_state=TaskState.SHUTDOWN))
 
     status = swarm.task(waiting).status
     assert (status.state, status.err) == (TaskState.SHUTDOWN, "")
 
 
-def test_an_old_task_that_cannot_be_placed_is_left_without_error_and_not_tried_again() -> None:
+def test_an_outdated_task_that_cannot_be_placed_gets_no_error_and_is_not_retried() -> None:
     """A new node does not help; only a change of the task itself puts it back into the queue."""
     swarm = Swarm().start(service(spec_version=2))
     swarm.add(task("t", spec_version=1))
@@ -371,7 +371,7 @@ def test_an_old_task_that_cannot_be_placed_is_left_without_error_and_not_tried_a
     assert swarm.where("t") == "id1"
 
 
-def test_an_old_task_that_can_be_placed_is() -> None:
+def test_an_outdated_task_is_placed_if_a_node_fits() -> None:
     swarm = Swarm().start(node("id1"), service(spec_version=2))
 
     swarm.add(task("t", spec_version=1))
@@ -381,7 +381,7 @@ def test_an_old_task_that_can_be_placed_is() -> None:
 
 # -- commits that are refused --
 def test_a_task_that_changed_meanwhile_is_tried_again() -> None:
-    """The decision fails, what it would have held is freed, and the task placed anew."""
+    """The decision fails, its reservations are freed, and the task is placed again."""
     swarm = Swarm().start(node("id1"), service())
     swarm.interfere = lambda tx: tx.update(swarm.task("t").evolve(service_labels={"new": "1"}))
     swarm.add(task("t", spec(memory=8 << 30)))
@@ -400,8 +400,8 @@ def test_a_bound_task_that_changed_meanwhile_is_tried_again() -> None:
     assert swarm.scheduler.nodes.infos["id1"].memory_bytes == 0
 
 
-def test_a_task_that_ended_meanwhile_is_tried_in_vain_until_it_is_deleted() -> None:
-    """A quirk of the queue: a decision that failed goes back to it, whatever the task has become."""
+def test_a_task_that_ended_meanwhile_stays_queued_until_it_is_deleted() -> None:
+    """A quirk of the queue: a task whose decision failed is queued again, regardless of its current state."""
     swarm = Swarm().start(node("id1"), service())
     swarm.interfere = lambda tx: tx.update(swarm.task("t").evolve(status=TaskStatus(TaskState.SHUTDOWN)))
     swarm.add(task("t", spec(memory=8 << 30)))
@@ -432,8 +432,8 @@ def test_the_decision_for_a_task_that_is_gone_is_dropped() -> None:
     assert not swarm.scheduler.unassigned
 
 
-def test_explaining_again_writes_only_what_is_new() -> None:
-    """Each pass explains the waiting tasks again; the store changes, and the trace tells, when the words do."""
+def test_only_changed_explanations_are_written() -> None:
+    """Each pass explains the waiting tasks again, but only a changed message reaches the store and the trace."""
     swarm = Swarm().start(node("id1", availability=Availability.PAUSE), service())
     swarm.add(*tasks("t", 3))
     commits = len(swarm.commits)
@@ -449,14 +449,14 @@ def test_explaining_again_writes_only_what_is_new() -> None:
     assert swarm.error("t0") == "no suitable node (2 nodes not available for new tasks)"
 
 
-def test_a_new_leader_finds_everything_in_the_store() -> None:
-    """Rebuilt at each start: what runs, what waits unassigned, what waits on its node."""
+def test_a_new_leader_rebuilds_its_state_from_the_store() -> None:
+    """This covers running tasks, unassigned tasks and tasks that wait on their own node."""
     whole = spec(memory=8 << 30)
     swarm = Swarm().start(
         node("id1"),
         node("id2"),
         service(),
-        *running("old", "id1", wanted=whole),
+        *running("old", "id1", task_spec=whole),
         task("free", whole),
         task("bound", spec(memory=1), on="id1", slot=0),
     )
