@@ -1,4 +1,4 @@
-"""Bugs to be found: methods in which a line says something else. Only tests plant them."""
+"""Injects bugs for tests to find, by replacing a piece of a function's source text."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ import pytest
 
 
 class Slip(NamedTuple):
-    """In that method or function, `right` is written `wrong`."""
+    """A bug in a method or function of `owner`, made by replacing the source text `right` with `wrong`."""
 
     owner: type | ModuleType
     method: str

@@ -18,7 +18,7 @@ from . import bugs
 STAGES = list(raft_run.LAB.stages)
 
 
-def written(tmp_path, *replacement):
+def save(tmp_path, *replacement):
     path = tmp_path / "raft.py"
     path.write_text(bugs.source("raft", *replacement))
     return str(path)
@@ -45,25 +45,25 @@ def test_a_correct_solution_passes(name, stage):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("entries", ["self.log[prev:]", "self.log[prev : prev + 1]"])
-def test_a_follower_that_commits_to_its_own_end_is_found_whatever_the_leader_sends(tmp_path, entries):
+def test_follower_that_commits_its_whole_log_is_caught_with_any_batch_size(tmp_path, entries):
     source = bugs.source("raft_second", "leader_commit, last)", "leader_commit, len(self.log))")
     (tmp_path / "raft.py").write_text(source.replace("self.log[prev:]", entries))
 
-    found = islice(failures(str(tmp_path / "raft.py"), "replication"), 5)
+    first_failures = islice(failures(str(tmp_path / "raft.py"), "replication"), 5)
 
-    assert [failure.rule for _, failure in found] == [raft_rules.FOLLOWER_COMMIT] * 5
+    assert [failure.rule for _, failure in first_failures] == [raft_rules.FOLLOWER_COMMIT] * 5
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", bugs.RAFT)
 def test_the_default_check_finds_a_typical_bug_with_at_most_six_actions(tmp_path, bug):
     stage, *replacement = bugs.RAFT[bug]
-    file = written(tmp_path, *replacement)
+    file = save(tmp_path, *replacement)
     seeds = islice(failures(file, stage), MAX_SHRINK_ATTEMPTS)  # the check shrinks as many, and shows the smallest
 
     results = (check_stage(StageJob("raft", file, stage, [seed], explain=True)) for seed, _ in seeds)
 
-    rule, _, heading, *_ = next(one.lines for one in results if len(one.lines[4:]) <= 6)  # line 3 starts the servers
+    rule, _, heading, *_ = next(r.lines for r in results if len(r.lines[4:]) <= 6)  # line 3 starts the servers
     assert not rule.startswith("Your code")
     assert heading == "smallest scenario:"
 
@@ -97,7 +97,7 @@ def test_the_default_check_finds_a_typical_bug_with_at_most_six_actions(tmp_path
     ],
 )
 def test_a_mistake_is_reported_under_its_rule(tmp_path, stage, right, wrong, rule):
-    assert first_failure(written(tmp_path, right, wrong), stage)[1].rule == rule
+    assert first_failure(save(tmp_path, right, wrong), stage)[1].rule == rule
 
 
 @pytest.mark.parametrize(
@@ -110,7 +110,7 @@ def test_a_mistake_is_reported_under_its_rule(tmp_path, stage, right, wrong, rul
     ids=["a no-op opens each term", "next index goes back by one for each heartbeat", "next index runs ahead"],
 )
 def test_other_correct_designs_pass(tmp_path, variant):
-    result = check_stage(StageJob("raft", written(tmp_path, *variant), "key-value", range(1, 6), explain=False))
+    result = check_stage(StageJob("raft", save(tmp_path, *variant), "key-value", range(1, 6), explain=False))
 
     assert result.lines == []
 
@@ -126,7 +126,7 @@ def test_state_in_the_class_does_not_survive_a_crash(tmp_path):
 
 
 def test_the_animation_opens_at_the_mistake_with_the_students_servers(tmp_path):
-    file = written(tmp_path, *bugs.RAFT["votes twice in a term"][1:])
+    file = save(tmp_path, *bugs.RAFT["votes twice in a term"][1:])
     seed, _ = first_failure(file, "elections")
 
     result = check_stage(StageJob("raft", file, "elections", [seed], explain=True))
@@ -140,7 +140,7 @@ def test_the_animation_opens_at_the_mistake_with_the_students_servers(tmp_path):
 
 
 def is_linearizable(calls):
-    """By trying every order. A call is (command, begin, end, result); one without an end may take effect or not."""
+    """Try every order. A call is (command, begin, end, result), and one without an end may or may not take effect."""
     for order in permutations(calls):
         values, value = [], ""
         for command, *_ in order:

@@ -9,7 +9,7 @@ from swarmsim.lab.submission import Submission
 from . import bugs
 
 
-def written(tmp_path, *replacement):
+def save(tmp_path, *replacement):
     path = tmp_path / "reconciler.py"
     path.write_text(bugs.source("reconciler", *replacement))
     return str(path)
@@ -26,7 +26,7 @@ def test_a_correct_solution_passes(name, seed, stage):
 @pytest.mark.slow
 @pytest.mark.parametrize("order", ["-task.slot", "task.slot", "task.id"])
 def test_scaling_down_without_regard_to_state_fails_many_runs(tmp_path, order):
-    file = written(tmp_path, '(task.state == "running", task.image == service.image)', order)
+    file = save(tmp_path, '(task.state == "running", task.image == service.image)', order)
 
     result = check_stage(StageJob("reconciler", file, "replicas", range(51, 71), explain=False))
 
@@ -38,13 +38,13 @@ def test_scaling_down_without_regard_to_state_fails_many_runs(tmp_path, order):
 def test_an_update_that_stays_stuck_behind_a_hung_image_fails_many_runs(tmp_path):
     stage, *replacement = bugs.RECONCILER["hung update never replaced"]
 
-    result = check_stage(StageJob("reconciler", written(tmp_path, *replacement), stage, range(1, 13), explain=False))
+    result = check_stage(StageJob("reconciler", save(tmp_path, *replacement), stage, range(1, 13), explain=False))
 
     assert result.lines[0] == reconciler_rules.CONVERGENCE
     assert result.passed <= 8
 
 
-def test_a_message_names_tasks_by_slot_with_what_sets_them_apart():
+def test_message_names_tasks_by_slot_and_shows_how_they_differ():
     tasks = [Task("a", 3, "web:1", "w1", "running", False), Task("b", 1, "web:2", "w2", "starting", False)]
     tasks.append(tasks[0]._replace(id="c", slot=2))
     view = reconciler_rules.ReconcileCall(Service(3, "web:3", 1), tasks, {"w1": "ready", "w2": "unknown"})
@@ -60,7 +60,7 @@ def test_a_message_names_tasks_by_slot_with_what_sets_them_apart():
 @pytest.mark.parametrize("bug", bugs.RECONCILER)
 def test_the_default_check_finds_a_typical_bug(tmp_path, bug):
     stage, *replacement = bugs.RECONCILER[bug]
-    submission, seeds = Submission(written(tmp_path, *replacement)), range(1, reconciler_run.LAB.stages[stage] + 1)
+    submission, seeds = (Submission(save(tmp_path, *replacement)), range(1, reconciler_run.LAB.stages[stage] + 1))
 
     runs = (reconciler_run.run(submission, stage, reconciler_run.scenario(stage, seed), seed, False) for seed in seeds)
 
@@ -68,7 +68,7 @@ def test_the_default_check_finds_a_typical_bug(tmp_path, bug):
 
 
 def test_a_reconciler_that_does_nothing_fails_without_any_fault(tmp_path):
-    file = written(tmp_path, "self.create_task(next(free))", "print('nothing to do')")
+    file = save(tmp_path, "self.create_task(next(free))", "print('nothing to do')")
 
     result = check_stage(StageJob("reconciler", file, "replicas", [1], explain=True))
 

@@ -1,4 +1,4 @@
-"""The published experiments in small: few runs, wide tolerances. In full: `swarmsim experiment NAME`."""
+"""The published experiments, with few runs and wide tolerances. `swarmsim experiment NAME` runs them in full."""
 
 from __future__ import annotations
 
@@ -49,16 +49,16 @@ def scenarios(id: str) -> list[Scenario]:
 
 
 @pytest.mark.parametrize(("servers", "failed", "latency"), [(5, 2, 0.2), (9, 4, 0.1)])
-def test_v1_votes_split_as_often_as_the_formula_says(servers: int, failed: int, latency: float) -> None:
+def test_v1_split_vote_rate_matches_the_formula(servers: int, failed: int, latency: float) -> None:
     cell = split_votes.fixed(servers, failed, latency)
 
-    found = split_votes.split_share(sampled("V1", 100, cell.name)[cell.name])
+    rate = split_votes.split_share(sampled("V1", 100, cell.name)[cell.name])
 
-    assert found == pytest.approx(split_votes.split_chance(servers, servers - failed, latency), abs=0.15)
+    assert rate == pytest.approx(split_votes.split_chance(servers, servers - failed, latency), abs=0.15)
 
 
 @pytest.mark.parametrize(
-    ("servers", "available", "latency", "said"),
+    ("servers", "available", "latency", "value"),
     [
         (5, 4, 0.01, 0.0006),
         (5, 4, 0.1, 0.052),
@@ -68,9 +68,9 @@ def test_v1_votes_split_as_often_as_the_formula_says(servers: int, failed: int, 
         (7, 6, 0.2, 0.1),
     ],
 )
-def test_v1_the_formula_gives_the_thesis_examples(servers: int, available: int, latency: float, said: float) -> None:
+def test_v1_the_formula_gives_the_thesis_examples(servers: int, available: int, latency: float, value: float) -> None:
     assert split_votes.split_chance(servers, available, latency) == pytest.approx(
-        said, abs=0.03 if said > 0.2 else 0.002
+        value, abs=0.03 if value > 0.2 else 0.002
     )
 
 
@@ -78,20 +78,20 @@ def test_v1_the_formula_gives_the_thesis_examples(servers: int, available: int, 
 
 
 @pytest.mark.parametrize("p", [wan.PUBLISHED[0], wan.PUBLISHED[4]], ids=lambda p: p.name)
-def test_v2_elections_over_a_wan_take_as_long_on_average(p: wan.PublishedCurve) -> None:
+def test_v2_mean_election_time_over_a_wan_is_as_published(p: wan.PublishedCurve) -> None:
     times = [e.took / 1000 for e in sampled("V2", 100, p.name)[p.name]]
 
     assert mean(times) == pytest.approx(p.mean, rel=0.12)
 
 
-def test_v2_a_tail_as_published_is_at_no_distance() -> None:
+def test_v2_published_tail_has_zero_distance() -> None:
     times = list(range(10_000))
 
     assert wan.tail_sigmas(times, 9989) == pytest.approx(0, abs=1e-6)
 
 
-def test_v2_twice_as_many_beyond_the_published_tail() -> None:
-    """Twenty of 10,000 where ten were expected, of both samples: ten is 2.2 times the root of ten and ten."""
+def test_v2_doubled_tail_is_measured_in_standard_deviations() -> None:
+    """20 of 10,000 instead of 10: the difference of 10 is 2.2 times sqrt(10 + 10), the deviation of both samples."""
     assert wan.tail_sigmas(list(range(10_000)), 9979) == pytest.approx(10 / 20**0.5, rel=0.01)
 
 
@@ -102,7 +102,7 @@ def test_v2_twice_as_many_beyond_the_published_tail() -> None:
     ("variant", "timeouts"), [("original", "150-155"), ("fixed", "150-155"), ("expo", "12-24"), ("combo", "150-300")]
 )
 @pytest.mark.mostly_slow(keep_every=4)
-def test_v3_refloated_curves_are_near(variant: str, timeouts: str) -> None:
+def test_v3_curves_are_close_to_those_of_raft_refloated(variant: str, timeouts: str) -> None:
     curve = refloated.name(variant, timeouts)
     experiment = EXPERIMENTS["V3"]
     assert isinstance(experiment, refloated.RaftRefloated)
@@ -112,27 +112,27 @@ def test_v3_refloated_curves_are_near(variant: str, timeouts: str) -> None:
     assert refloated.PUBLISHED[variant][timeouts].distance(times) < 0.15
 
 
-def test_v3_the_chance_to_be_far_off_is_how_often_it_happens() -> None:
-    dice = Random(3)
-    ours = sorted(dice.expovariate(0.01) for _ in range(20_000))
-    trials = [quantile(sorted(dice.choices(ours, k=100)), 0.5) / quantile(ours, 0.5) for _ in range(1000)]
+def test_v3_outlier_probability_matches_the_observed_frequency() -> None:
+    rng = Random(3)
+    ours = sorted(rng.expovariate(0.01) for _ in range(20_000))
+    trials = [quantile(sorted(rng.choices(ours, k=100)), 0.5) / quantile(ours, 0.5) for _ in range(1000)]
 
     chance = refloated.outlier_probability(ours, 0.5, 100)
 
-    far = sum(not 1 / (1 + refloated.TOLERANCE) <= t <= 1 / (1 - refloated.TOLERANCE) for t in trials)
-    assert far / 1000 == pytest.approx(chance, abs=0.06)
+    outliers = sum(not 1 / (1 + refloated.TOLERANCE) <= t <= 1 / (1 - refloated.TOLERANCE) for t in trials)
+    assert outliers / 1000 == pytest.approx(chance, abs=0.06)
     assert refloated.outlier_probability(ours, 0.5, 10**6) < 1e-6
 
 
 def test_v3_the_table_counts_the_quantiles_that_are_off() -> None:
-    """Not one of made-up samples is near: the demand says how many are."""
+    """The fake samples miss the published quantiles, and the criterion reports how many are close."""
     table = EXPERIMENTS["V3"].table(faked(EXPERIMENTS["V3"]))
 
-    (within,) = [demand for demand in table.demands if "p10, p50 and p90 within 6%" in demand.text]
+    (within,) = [criterion for criterion in table.demands if "p10, p50 and p90 within 6%" in criterion.text]
     (others,) = [note for note in table.notes if "in their data, these do" in note]
-    near, of = map(int, re.findall(r"(\d+) of (\d+)", within.text)[0])
-    assert (of, within.held) == (108, False)
-    assert len(table.notes) - table.notes.index(others) - 1 == of - near
+    near, total = map(int, re.findall(r"(\d+) of (\d+)", within.text)[0])
+    assert (total, within.held) == (108, False)
+    assert len(table.notes) - table.notes.index(others) - 1 == total - near
 
 
 # ---- V4 --------------------------------------------------------------------------------------------------
@@ -140,7 +140,7 @@ def test_v3_the_table_counts_the_quantiles_that_are_off() -> None:
 
 @pytest.mark.parametrize("timeouts", ["150-155", "150-300", "12-24"])
 @pytest.mark.slow
-def test_v4_figure_16_has_its_medians(timeouts: str) -> None:
+def test_v4_medians_match_figure_16(timeouts: str) -> None:
     experiment = EXPERIMENTS["V4"]
     assert isinstance(experiment, figure_16.Figure16)
 
@@ -150,13 +150,13 @@ def test_v4_figure_16_has_its_medians(timeouts: str) -> None:
     assert figure_16.PUBLISHED[timeouts].distance(times) < 0.2
 
 
-def test_v4_without_randomness_ties_last() -> None:
-    """150-150: "consistently more than ten seconds"; here, more than the three seconds that the test has time for."""
+def test_v4_split_votes_persist_without_random_timeouts() -> None:
+    """For 150-150 the paper reports "consistently more than ten seconds". This test has time for only three."""
     curve = next(c for c in EXPERIMENTS["V4"].curves if isinstance(c, Curve) and c.name == figure_16.TIED)
 
-    found = sweep(curve.scenario.but(duration="3s"), range(1, 5), curve.measure, workers=1)
+    times = sweep(curve.scenario.but(duration="3s"), range(1, 5), curve.measure, workers=1)
 
-    assert found == [None] * 4
+    assert times == [None] * 4
 
 
 # ---- V5 --------------------------------------------------------------------------------------------------
@@ -177,26 +177,26 @@ def test_v5_partly_connected_groups_end_as_published(topology: str, variant: str
     curve = f"{topology}, {variant}"
     expected = partial.EXPECTED[topology][list(partial.VARIANTS).index(variant)]
 
-    (fate,) = sampled("V5", 1, curve)[curve]
+    (result,) = sampled("V5", 1, curve)[curve]
 
-    assert fate.verdict == expected
+    assert result.verdict == expected
 
 
-def test_v5_the_files_cut_what_they_say() -> None:
-    """`what is left`, in each file's comment, is what its partitions leave."""
+def test_v5_partitions_match_the_comments_in_the_files() -> None:
+    """The links listed after `what is left` in each file's comment are those that its partitions leave."""
     for file in partial.TOPOLOGIES.values():
         text = (FOLDER / f"{file}.yaml").read_text()
         scenario = next(s for s in scenarios("V5") if s.name == file)
         star = re.search(r"a star around (\d)", text)
-        said = re.findall(r"(\d)-(\d)", text.split("what is left:")[1].split("\n")[0])
-        links = [(star[1], n[1]) for n in sorted(scenario.managers) if n[1] != star[1]] if star else said
+        listed = re.findall(r"(\d)-(\d)", text.split("what is left:")[1].split("\n")[0])
+        links = [(star[1], n[1]) for n in sorted(scenario.managers) if n[1] != star[1]] if star else listed
         assert partial.links_left(scenario) == [(f"s{a}", f"s{b}") for a, b in links]
 
 
 # ---- V6 --------------------------------------------------------------------------------------------------
 
 
-def test_v6_a_real_clusters_failovers_are_not_rejected() -> None:
+def test_v6_failover_times_are_consistent_with_a_real_cluster() -> None:
     experiment = EXPERIMENTS["V6"]
     assert isinstance(experiment, failover.Failover)
 
@@ -209,39 +209,39 @@ def test_v6_a_real_clusters_failovers_are_not_rejected() -> None:
 # ---- gossip ----------------------------------------------------------------------------------------------
 
 
-def test_gossip_misses_newcomers_of_nine_more_often_than_of_ten() -> None:
-    """Docker's own code missed one in 10.3% and in 2.0% of the formations."""
-    missed = {n: sum(gossip_formation.is_any_node_missed(n, False, seed) for seed in range(25)) for n in (9, 10)}
+def test_gossip_misses_a_new_node_more_often_among_nine_than_among_ten() -> None:
+    """Docker's own code missed a node in 10.3% and in 2.0% of the formations."""
+    misses = {n: sum(gossip_formation.is_any_node_missed(n, False, seed) for seed in range(25)) for n in (9, 10)}
 
-    assert missed[10] < missed[9] < 8
+    assert misses[10] < misses[9] < 8
 
 
-def test_who_joins_all_nodes_is_known_to_all_at_once() -> None:
+def test_node_that_joins_through_all_nodes_is_never_missed() -> None:
     assert not gossip_formation.is_any_node_missed(14, True, seed=1)
 
 
 @pytest.mark.parametrize("e", [gossip_latency.EXPECTED[i] for i in (1, 3, 6, 9, 10)], ids=lambda e: str(e.name))
-def test_a_change_reaches_the_last_node_as_soon_as_published(e: gossip_latency.ExpectedLatency) -> None:
+def test_propagation_time_is_as_published(e: gossip_latency.ExpectedLatency) -> None:
     times = [gossip_latency.propagation_time(e.nodes, e.change, e.in_step, seed) for seed in range(10)]
 
     assert mean(times) == pytest.approx(e.model, rel=0.25)
 
 
-def test_a_crash_is_detected_as_soon_as_published() -> None:
+def test_crash_detection_time_is_as_published() -> None:
     expected = gossip_detection.EXPECTED[0]
 
-    found = [gossip_detection.detect(expected.nodes, expected.config, seed) for seed in range(60)]
+    detections = [gossip_detection.detect(expected.nodes, expected.config, seed) for seed in range(60)]
 
-    assert mean([one.suspected for one in found]) == pytest.approx(expected.suspected, abs=0.4)
-    assert gossip_detection.median(found) == pytest.approx(expected.first, abs=0.6)
+    assert mean([times.suspected for times in detections]) == pytest.approx(expected.suspected, abs=0.4)
+    assert gossip_detection.median(detections) == pytest.approx(expected.first, abs=0.6)
 
 
-def test_news_misses_somebody_among_nine_nodes_and_nobody_among_ten() -> None:
-    """Ten nodes send it twice as often."""
-    found = {n: [gossip_completeness.spread_update(n, seed) for seed in range(100)] for n in (9, 10)}
+def test_update_can_miss_a_node_among_nine_but_not_among_ten() -> None:
+    """Ten nodes retransmit it twice as often."""
+    results = {n: [gossip_completeness.spread_update(n, seed) for seed in range(100)] for n in (9, 10)}
 
-    assert 0 < found[9].count(None) < 16
-    assert None not in found[10]
+    assert 0 < results[9].count(None) < 16
+    assert None not in results[10]
 
 
 def test_lifeguard_declares_fewer_healthy_nodes_dead_than_plain_swim() -> None:
@@ -257,8 +257,8 @@ def test_lifeguard_declares_fewer_healthy_nodes_dead_than_plain_swim() -> None:
 
 
 def faked(experiment: Experiment) -> dict[str, list[Any]]:
-    """Samples that no simulation gave: enough to print a table of."""
-    like: dict[str, Any] = {
+    """Return fake samples that are just enough to print a table."""
+    sample: dict[str, Any] = {
         "V1": ElectionResult(200_000, 1),
         "V2": ElectionResult(400_000, 1),
         "V3": ElectionResult(200_000, 1),
@@ -271,11 +271,11 @@ def faked(experiment: Experiment) -> dict[str, list[Any]]:
         "gossip-completeness": None,
         "gossip-accuracy": 100,
     }
-    return {curve.name: [like[experiment.id]] * 3 for curve in experiment.curves}
+    return {curve.name: [sample[experiment.id]] * 3 for curve in experiment.curves}
 
 
 @pytest.mark.parametrize("id", EXPERIMENTS)
-def test_every_experiment_prints_a_table_and_knows_when_it_failed(id: str) -> None:
+def test_every_experiment_prints_a_table_and_fails_with_fake_samples(id: str) -> None:
     experiment = EXPERIMENTS[id]
 
     table = experiment.table(faked(experiment))
@@ -286,7 +286,7 @@ def test_every_experiment_prints_a_table_and_knows_when_it_failed(id: str) -> No
     assert "FAIL  " in str(table)
 
 
-def test_curves_have_names_and_seeds_of_their_own() -> None:
+def test_curves_have_distinct_names_and_seeds() -> None:
     for experiment in EXPERIMENTS.values():
         names = [curve.name for curve in experiment.curves]
         assert len(set(names)) == len(names)
@@ -294,7 +294,7 @@ def test_curves_have_names_and_seeds_of_their_own() -> None:
     assert list(first.values()) != list(second.values())
 
 
-def test_the_command_prints_the_table_and_exits_by_it(
+def test_command_prints_the_table_and_passes_if_its_criteria_hold(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     held = ComparisonTable(
@@ -310,13 +310,13 @@ def test_the_command_prints_the_table_and_exits_by_it(
     assert "PASS  all is well\nnote: fitted\nsource: Ongaro" in out
 
 
-def test_an_unknown_experiment_is_the_users_mistake(capsys: pytest.CaptureFixture[str]) -> None:
+def test_unknown_experiment_is_a_user_error(capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["experiment", "V9"]) == 2
     assert "unknown experiment `V9`; choose from V1, V2, V3, V4, V5, V6, gossip-formation, " in capsys.readouterr().err
 
 
-def test_one_command_does_all_with_gossip(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
-    """It fails if one of them does."""
+def test_gossip_runs_all_its_parts(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
+    """`swarmsim experiment gossip` fails if any gossip experiment fails."""
     for id, experiment in EXPERIMENTS.items():
         table = ComparisonTable(f"About {id}", ("curve",), (), (Criterion("all is well", id != "gossip-latency"),))
         monkeypatch.setattr(type(experiment), "table", lambda self, samples, table=table: table)
@@ -329,7 +329,7 @@ def test_one_command_does_all_with_gossip(capsys: pytest.CaptureFixture[str], mo
     assert app.main(["experiment", "gossip-formation"]) == 0
 
 
-def test_the_command_line_lists_them(capsys: pytest.CaptureFixture[str]) -> None:
+def test_list_command_shows_all_experiments(capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["list", "experiments"]) == 0
     assert [line.split()[0] for line in capsys.readouterr().out.splitlines()] == list(EXPERIMENTS)
 
@@ -338,7 +338,7 @@ def test_the_command_line_lists_them(capsys: pytest.CaptureFixture[str]) -> None
 
 
 @pytest.mark.parametrize("file", sorted(FOLDER.glob("*.yaml")), ids=lambda path: path.stem)
-def test_every_file_holds_what_it_expects(file: Path) -> None:
+def test_every_experiment_file_meets_its_expectations(file: Path) -> None:
     import swarmsim
 
     result = swarmsim.run(file, seed=2)  # type: ignore[arg-type]
@@ -352,11 +352,11 @@ def test_every_file_is_used() -> None:
     assert used == {path.stem for path in FOLDER.glob("*.yaml")}
 
 
-def test_scenarios_and_pages_are_installed_where_they_are_looked_for() -> None:
-    """Who has the program from `pip install` and no clone can run them, and do the experiments, too."""
+def test_wheel_installs_scenarios_and_docs_at_the_expected_paths() -> None:
+    """Users who installed with pip and have no clone can still run the scenarios and experiments."""
     project = tomllib.loads((ROOT / "pyproject.toml").read_text())
 
     installed = project["tool"]["hatch"]["build"]["targets"]["wheel"]["force-include"]
 
     shipped = ("scenarios", "docs", "notebooks", "examples", "README.md", "CHANGELOG.md", "CONTRIBUTING.md")
-    assert {ROOT / a: ROOT / b for a, b in installed.items()} == {ROOT / one: INSTALLED / one for one in shipped}
+    assert {ROOT / a: ROOT / b for a, b in installed.items()} == {ROOT / name: INSTALLED / name for name in shipped}

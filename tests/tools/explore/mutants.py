@@ -1,8 +1,8 @@
-"""Bugs to be planted, and the search for one of them or for a rule that is off.
+"""Bugs to inject, and a search that finds an injected bug or a disabled rule.
 
     python -m tests.tools.explore.mutants [NAME …]
 
-prints a row for each, or for all. The seeds belong in first_seeds.toml (docs/fuzzing.md#what-explore-finds).
+prints a table row for each name, or for all. Record the seeds in first_seeds.toml (docs/fuzzing.md#what-explore-finds).
 """
 
 from __future__ import annotations
@@ -64,24 +64,24 @@ from .upstream_bugs import RESERVE, UPSTREAM
 NEUTRAL = swarmsim.load(Path(__file__).with_name("neutral.yaml"))
 RUNS = 2_000
 
-_HANGS_UP = "self.host.network.reset_connections(self.host.name, out.cause)"
-_SAME_LIFE = "if epoch == self._manager_epoch:\n        self._awaits_role"
-_HEARD = "id in self._last_contact and self.now - self._last_contact[id]"
-_ASKS = "self._poll_certificate(identity.node_id, "
+_RESET = "self.host.network.reset_connections(self.host.name, out.cause)"
+_SAME_EPOCH = "if epoch == self._manager_epoch:\n        self._awaits_role"
+_LAST_CONTACT = "id in self._last_contact and self.now - self._last_contact[id]"
+_POLL = "self._poll_certificate(identity.node_id, "
 
 #: Bugs that swarmsim once had, and two of SwarmKit's with volumes.
-PUT_BACK: dict[str, tuple[Slip, ...]] = {
-    "connections-outlive-their-manager": (Slip(SwarmNode, "close_connections", _HANGS_UP, "return"),),
+REINTRODUCED: dict[str, tuple[Slip, ...]] = {
+    "connections-outlive-their-manager": (Slip(SwarmNode, "close_connections", _RESET, "return"),),
     "certificate-awaited-from-a-dead-manager": (
-        Slip(Supervisor, "_request_renewal", f"{_ASKS}manager,", f"{_ASKS}identity.managers[0],"),
+        Slip(Supervisor, "_request_renewal", f"{_POLL}manager,", f"{_POLL}identity.managers[0],"),
         Slip(Supervisor, "_poll_certificate", "self._pick_after_failure(manager, out)", "manager"),
     ),
     "demoted-manager-starts-again": (
-        Slip(Supervisor, "_manager_ended", _SAME_LIFE, "if True:\n        self._awaits_role"),
+        Slip(Supervisor, "_manager_ended", _SAME_EPOCH, "if True:\n        self._awaits_role"),
     ),
     "demotion-missed-while-joining": (Slip(Supervisor, "_join_raft", "if epoch != self._manager_epoch:", "if False:"),),
     "unheard-manager-counts-as-reachable": (
-        Slip(RaftNodeState, "is_active", _HEARD, "self.now - self._last_contact.get(id, self.now)"),
+        Slip(RaftNodeState, "is_active", _LAST_CONTACT, "self.now - self._last_contact.get(id, self.now)"),
         Slip(Peers, "has_failed", "outage is not None and", "False and"),
     ),
     "closed-session-registers": (Slip(Agent, "_connect", "return  # the session", "pass  # the session"),),
@@ -143,8 +143,8 @@ PUT_BACK: dict[str, tuple[Slip, ...]] = {
     ),
 }
 
-#: Mistakes that it never had, and that whoever writes an orchestrator may make.
-MADE_UP: dict[str, tuple[Slip, ...]] = {
+#: Invented bugs that the author of an orchestrator might make.
+INVENTED: dict[str, tuple[Slip, ...]] = {
     "new-leader-forgets-reservations": (Slip(Scheduler, "_load", "by_node.get(node.id, ())", "()"),),
     "memory-never-freed": (Slip(NodeInfo, "remove_task", "+= held.memory_bytes", "+= 0"),),
     "host-port-not-booked": (Slip(NodeInfo, "add_task", "self.host_ports.update(host_ports(task))", "pass"),),
@@ -187,17 +187,17 @@ MADE_UP: dict[str, tuple[Slip, ...]] = {
         Slip(network_db, "restore_node", "_on_visibility_change(state, network, None, row.event, out)", "pass"),
     ),
 }
-MUTANTS = PUT_BACK | MADE_UP | UPSTREAM | RESERVE
+MUTANTS = REINTRODUCED | INVENTED | UPSTREAM | RESERVE
 
 
-class Found(NamedTuple):
+class ShrunkFailure(NamedTuple):
     find: GeneratedRun
     small: swarmsim.Scenario
 
 
 @contextmanager
 def planted(name: str) -> Iterator[swarmsim.Scenario]:
-    """The file to explore, while the mutant is in the code or the rule is off."""
+    """Inject the bug or disable the rule, and yield the scenario to explore."""
     base = NEUTRAL if name in MUTANTS else with_comparison(NEUTRAL.but(without=[name]))
     assert base is not None
     with pytest.MonkeyPatch.context() as patch, infrequent_gc():
@@ -206,24 +206,24 @@ def planted(name: str) -> Iterator[swarmsim.Scenario]:
         yield base
 
 
-def found(name: str, seeds: Iterable[int]) -> Found | None:
-    """The first of these seeds that shows the mutant or the lost rule, and ends well without it."""
+def find_failure(name: str, seeds: Iterable[int]) -> ShrunkFailure | None:
+    """Return the first of these seeds that fails with the bug or disabled rule, and check that it passes without."""
     with planted(name) as base:
-        finds = (one for seed in seeds if (one := explore_seed(base.data, base.file, seed)).lines)
+        finds = (run for seed in seeds if (run := explore_seed(base.data, base.file, seed)).lines)
         find = next(finds, None)
         if find is None:
             return None
-        _, words = smallest_failure(base, chain([find], (one for one in finds if one.cause == find.cause)))
-        assert _fails(words), f"the file of {find} does not show it"
-    small = swarmsim.Scenario.from_data(words, base.file)
+        _, data = smallest_failure(base, chain([find], (run for run in finds if run.cause == find.cause)))
+        assert _fails(data), f"the file of {find} does not show it"
+    small = swarmsim.Scenario.from_data(data, base.file)
     assert not explore_seed(NEUTRAL.data, NEUTRAL.file, find.seed).lines, f"{find} is found without {name}, too"
-    return Found(find, small)
+    return ShrunkFailure(find, small)
 
 
-def _fails(words: dict[str, Any]) -> bool:
-    """As `swarmsim run` would: by a verdict, a refusal or a crash."""
+def _fails(data: dict[str, Any]) -> bool:
+    """Return whether `swarmsim run` would fail, through a verdict, a refusal or a crash."""
     try:
-        result = swarmsim.run(swarmsim.Scenario.from_data(words, NEUTRAL.file))
+        result = swarmsim.run(swarmsim.Scenario.from_data(data, NEUTRAL.file))
         full_lines(result)
     except Exception:
         return True
@@ -231,15 +231,14 @@ def _fails(words: dict[str, Any]) -> bool:
 
 
 def row(name: str) -> str:
-    """Runs, entries and nodes that are left, and what was seen."""
-    one = found(name, range(1, RUNS + 1))
-    if one is None:
+    """Return a table row with the first failing seed, the entries and hosts after shrinking, and the violation."""
+    failure = find_failure(name, range(1, RUNS + 1))
+    if failure is None:
         return f"| `{name}` | not in {RUNS:,} | | | |"
-    return (
-        f"| `{name}` | {one.find.seed:,} | {len(one.small.timeline)} | {len(one.small.hosts)} | {one.find.lines[0]} |"
-    )
+    run, small = failure
+    return f"| `{name}` | {run.seed:,} | {len(small.timeline)} | {len(small.hosts)} | {run.lines[0]} |"
 
 
 if __name__ == "__main__":
-    for wanted in sys.argv[1:] or [*RULES, *MUTANTS]:
-        print(row(wanted), flush=True)
+    for bug_name in sys.argv[1:] or [*RULES, *MUTANTS]:
+        print(row(bug_name), flush=True)

@@ -1,6 +1,6 @@
-"""Skipped heartbeats change nothing: drawn scenarios end alike, and well, whether they are sent or not.
+"""Generated scenarios pass, and end in the same state, whether heartbeats are skipped or sent.
 
-`python -m tests.tools.explore.both_ways 1..5000 2` does the same for thousands.
+`python -m tests.tools.explore.both_ways 1..5000 2` checks thousands of them.
 """
 
 from __future__ import annotations
@@ -21,32 +21,32 @@ from tests.tools.explore.both_ways import end_of, judge
 
 @pytest.mark.parametrize("number", range(3, 13))
 @pytest.mark.mostly_slow(keep_every=2)
-def test_a_drawn_scenario_ends_alike_and_well_both_ways(number: int) -> None:
+def test_generated_scenario_ends_the_same_with_lazy_and_exact_probes(number: int) -> None:
     assert judge(number) == []
 
 
-def test_drawn_scenarios_know_every_verb_that_leaves_a_swarm_whole() -> None:
+def test_generators_cover_every_verb_except_the_listed_ones() -> None:
     known = {verb.verb for verb in (*verbs(), *ObjectGenerator.more_verbs)}
     left_out = {verb.verb for verb in (*FAULTS, *STEPS)} - known
     scenarios = [
         *map(generate_scenario, range(240)),
         *(generate_scenario(number, timeline=ObjectGenerator) for number in range(20)),
     ]
-    drawn = {key for words in scenarios for entry in words["timeline"] for key in entry}
+    generated = {key for data in scenarios for entry in data["timeline"] for key in entry}
 
     raft_only = {"propose", "change_members", "read", "campaign", "set_timer"}
     harmless = {"eavesdrop", "push", "ca", "drop_message"}
     not_generated = {"corrupt", "wipe", "deploy", "remove_stack", "unhealthy", "oom", "memory", "api"}
     not_generated |= {"exit", "storage"}
     assert left_out == not_generated | harmless | raft_only
-    assert known <= drawn
+    assert known <= generated
 
 
 def test_a_number_always_gives_the_same_scenario() -> None:
     assert generate_scenario(7) == generate_scenario(7) != generate_scenario(8)
 
 
-def test_a_node_that_lost_touch_without_a_word_is_found() -> None:
+def test_node_whose_agent_stops_silently_is_reported_as_absent() -> None:
     result = swarmsim.run(Scenario(cluster={"managers": 1, "workers": 1, "probes": "exact"}), seed=1)
     assert list(absent_nodes(result.cluster)) == []
     before = end_of(result)
@@ -58,13 +58,13 @@ def test_a_node_that_lost_touch_without_a_word_is_found() -> None:
     assert end_of(result) != before
 
 
-def test_a_service_that_fails_and_starts_again_for_ever_ends_alike_whenever_the_run_ends() -> None:
-    """Its task may just have been given to a node: that is not stuck."""
+def test_crash_looping_service_has_the_same_end_state_at_any_duration() -> None:
+    """A task that has just been assigned to a node does not count as stuck."""
     web = {"image": "web:1", "x-sim": {"run": "3s", "exit": 1}}
-    words = {"cluster": {"managers": 1}, "services": {"web": web}, "expect": [{"convergence": "waived"}]}
+    data = {"cluster": {"managers": 1}, "services": {"web": web}, "expect": [{"convergence": "waived"}]}
     states, ends = set(), set()
     for halves in range(60, 84):
-        result = swarmsim.run(Scenario.from_data({**words, "duration": f"{halves * 500}ms"}, "failing"), seed=1)
+        result = swarmsim.run(Scenario.from_data({**data, "duration": f"{halves * 500}ms"}, "failing"), seed=1)
         assert end_problems(RunSnapshot(result)) == []
         assert list(absent_nodes(result.cluster)) == []
         states |= {task.state for task in result.cluster.store().tasks.values()}

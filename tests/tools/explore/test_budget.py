@@ -1,4 +1,4 @@
-"""`budget:` of a scenario: within which bounds `explore` draws."""
+"""A scenario's `budget:` limits the faults and steps that `explore` generates."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def test_faults_that_overlap_count_together() -> None:
     assert budget.allows({"at": "15001ms", "partition": "m2", "for": "1000ms"}, 15_001)
 
 
-def test_what_is_done_by_force_is_for_good() -> None:
+def test_forced_steps_use_the_budget_permanently() -> None:
     budget = Budget(BudgetConfig.model_validate({"managers": 1}), MANAGERS, WORKERS)
     budget.spend({"at": "1ms", "leave": "m1", "force": True}, 1)
 
@@ -45,7 +45,7 @@ def test_what_is_done_by_force_is_for_good() -> None:
 
 
 @pytest.mark.parametrize("group", [False, True])
-def test_all_that_is_drawn_is_within_the_bounds(group: bool) -> None:
+def test_generated_entries_stay_within_the_budget(group: bool) -> None:
     base = swarm(only=["crash", "kill", "partition"], **{"for": "2s"})
     entries = [entry for seed in range(12) for entry in generate_scenario(seed, base, raft_only=group)["timeline"][:-1]]
 
@@ -57,7 +57,7 @@ def test_all_that_is_drawn_is_within_the_bounds(group: bool) -> None:
     assert max(int(str(entry.get("for", "0ms"))[:-2]) for entry in entries) <= 2000
 
 
-def test_where_nothing_can_be_drawn_that_is_told() -> None:
+def test_budget_that_allows_nothing_to_be_generated_is_an_error() -> None:
     with pytest.raises(
         SwarmsimError, match="`budget`: none of the verbs in `only` can be generated for this cluster; write only"
     ):
@@ -65,7 +65,7 @@ def test_where_nothing_can_be_drawn_that_is_told() -> None:
 
 
 @pytest.mark.parametrize(
-    ("words", "said"),
+    ("line", "message"),
     [
         ("managers: minorty", "`managers`: `minorty` is not valid; write minority, majority, 30% or a number"),
         ("worker: 1", "unknown key `worker` in `budget`; did you mean `workers`?"),
@@ -73,14 +73,14 @@ def test_where_nothing_can_be_drawn_that_is_told() -> None:
         ("only: [crsh]", "`only`: unknown verb `crsh`; did you mean `crash`?"),
     ],
 )
-def test_a_wrong_word_is_told_with_its_line(words: str, said: str, tmp_path: Path) -> None:
+def test_invalid_budget_is_reported_with_its_line(line: str, message: str, tmp_path: Path) -> None:
     file = tmp_path / "mine.yaml"
-    file.write_text(f"cluster: {{managers: 3, workers: 2}}\nbudget:\n  {words}\n")
+    file.write_text(f"cluster: {{managers: 3, workers: 2}}\nbudget:\n  {line}\n")
 
     with pytest.raises(ScenarioError) as error:
         swarmsim.load(str(file))
 
-    assert f"mine.yaml:3: {said}" in str(error.value)
+    assert f"mine.yaml:3: {message}" in str(error.value)
 
 
 @pytest.mark.parametrize("timeline", [OutageGenerator, RushGenerator])
@@ -97,7 +97,7 @@ def test_outages_and_rushes_keep_to_the_budget(timeline: type[OutageGenerator]) 
 
 
 @pytest.mark.parametrize("timeline", [RolloutGenerator, ReturningNodeGenerator])
-def test_rollouts_and_comebacks_keep_to_the_budget(timeline: type[OutageGenerator]) -> None:
+def test_rollouts_and_returning_nodes_keep_to_the_budget(timeline: type[OutageGenerator]) -> None:
     base = swarm(only=["crash", "promote"], managers=0, **{"for": "45s"})
     entries = [
         entry for seed in range(20) for entry in generate_scenario(seed, base, timeline=timeline)["timeline"][:-1]

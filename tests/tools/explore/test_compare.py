@@ -1,4 +1,4 @@
-"""`explore --compare` and `checks: compare`: where does a change make a difference?"""
+"""`explore --compare` and `checks: compare` report where a change makes a difference."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from .mutants import NEUTRAL
 LEVELLED = swarmsim.load(Path(__file__).parents[3] / "scenarios" / "ablation" / "unlevelled-batches.yaml")
 
 
-def test_another_spread_fails_only_where_the_file_asks_to_compare() -> None:
+def test_different_spread_fails_only_with_checks_compare() -> None:
     result = swarmsim.run(LEVELLED.but(checks="compare"))
 
     assert not result.passed
@@ -24,27 +24,27 @@ def test_another_spread_fails_only_where_the_file_asks_to_compare() -> None:
 
 
 @pytest.mark.parametrize("seed", [1, 2, 5, 8, 9])
-def test_a_rule_that_plays_no_part_makes_no_difference(seed: int) -> None:
+def test_irrelevant_rule_makes_no_difference(seed: int) -> None:
     assert not explore_seed({**NEUTRAL.data, "without": ["orphaning"], "checks": "compare"}, NEUTRAL.file, seed).lines
 
 
 @pytest.mark.parametrize(
-    ("rule", "wanted", "compares"),
+    ("rule", "enabled", "compares"),
     [("unlevelled-batches", None, True), ("unlevelled-batches", False, False), ("debounce", None, False)],
 )
-def test_by_default_only_quirks_are_compared(rule: str, wanted: bool | None, compares: bool) -> None:
-    base = with_comparison(NEUTRAL.but(without=[rule]), wanted)
+def test_by_default_only_quirks_are_compared(rule: str, enabled: bool | None, compares: bool) -> None:
+    base = with_comparison(NEUTRAL.but(without=[rule]), enabled)
 
     assert base is not None
     assert base.compares is compares
 
 
-def test_there_must_be_something_to_compare() -> None:
+def test_comparison_without_a_change_is_refused() -> None:
     with pytest.raises(SwarmsimError, match="nothing differs"):
         with_comparison(NEUTRAL, enabled=True)
 
 
-def test_the_file_of_a_difference_shows_it_again(tmp_path: Path) -> None:
+def test_saved_file_reproduces_the_difference(tmp_path: Path) -> None:
     own = ["--with-component", "swarmsim.components:BinPack"]
 
     assert app.main(["explore", *own, "--compare", "--seeds", "5", "--jobs", "1", "--out", str(tmp_path)]) == 1

@@ -1,4 +1,4 @@
-"""Where implementations of Raft differ, row by row of the table in `swarmsim.swarm.raft.dialects`."""
+"""Differences between Raft implementations, following the table in `swarmsim.swarm.raft.dialects`."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ ETCD, PAPER, REFLOATED = "swarmkit", "paper", "refloated"
 
 
 def server(name: str, core: type[RawNode] | None = None, **options: Any) -> RawNode:
-    """Server 1 of five, in term 1, with a log of one entry."""
+    """Return server 1 of five, in term 1, with a log of one entry."""
     config = Config(id=1, rng=Random(3), election_tick=100, heartbeat_tick=10, **options)
     snapshot = Snapshot(1, 1, ConfState((1, 2, 3, 4, 5)))
     raft = (core or dialect(name))(config, snapshot=snapshot)
@@ -35,19 +35,19 @@ def server(name: str, core: type[RawNode] | None = None, **options: Any) -> RawN
     return raft
 
 
-def work_off(raft: RawNode) -> list[Any]:
-    """All that it says until it has nothing more to say."""
-    said: list[Any] = []
+def drain_ready(raft: RawNode) -> list[Any]:
+    """Process every pending Ready, and return the messages."""
+    messages: list[Any] = []
     while raft.has_ready():
-        said += raft.ready().messages
+        messages += raft.ready().messages
         raft.advance()
-    return said
+    return messages
 
 
 def candidate(name: str, core: type[RawNode] | None = None) -> RawNode:
     raft = server(name, core)
     raft.campaign()
-    work_off(raft)
+    drain_ready(raft)
     assert raft.role is CANDIDATE
     raft.election_elapsed = 40
     return raft
@@ -57,48 +57,48 @@ def timer(raft: RawNode) -> tuple[int, int]:
     return raft.election_elapsed, raft.randomized_election_timeout
 
 
-VAIN = {"last_log_index": 0, "last_log_term": 0}  # a log so short that nobody votes for it
+EMPTY_LOG = {"last_log_index": 0, "last_log_term": 0}  # too short to get any vote
 
 
-@pytest.mark.parametrize(("name", "goes_on"), [(ETCD, False), (PAPER, True), (REFLOATED, True)])
-def test_the_timer_of_a_follower_that_sees_a_higher_term(name: str, goes_on: bool) -> None:
+@pytest.mark.parametrize(("name", "continues"), [(ETCD, False), (PAPER, True), (REFLOATED, True)])
+def test_higher_term_resets_a_followers_timer_only_in_etcd(name: str, continues: bool) -> None:
     raft = server(name)
     raft.election_elapsed, before = 40, raft.randomized_election_timeout
 
-    raft.step(RequestVote(2, 1, 5, **VAIN))
+    raft.step(RequestVote(2, 1, 5, **EMPTY_LOG))
 
     assert (raft.current_term, raft.role) == (5, FOLLOWER)
-    assert (timer(raft) == (40, before)) == goes_on
-    assert goes_on or raft.election_elapsed == 0
+    assert (timer(raft) == (40, before)) == continues
+    assert continues or raft.election_elapsed == 0
 
 
-@pytest.mark.parametrize(("name", "goes_on"), [(ETCD, False), (PAPER, True), (REFLOATED, False)])
-def test_the_timer_of_a_candidate_that_sees_a_higher_term(name: str, goes_on: bool) -> None:
+@pytest.mark.parametrize(("name", "continues"), [(ETCD, False), (PAPER, True), (REFLOATED, False)])
+def test_higher_term_resets_a_candidates_timer_except_in_the_paper(name: str, continues: bool) -> None:
     raft = candidate(name)
     before = timer(raft)
 
-    raft.step(RequestVote(2, 1, raft.current_term + 1, **VAIN))
+    raft.step(RequestVote(2, 1, raft.current_term + 1, **EMPTY_LOG))
 
     assert raft.role is FOLLOWER
-    assert (timer(raft) == before) == goes_on
+    assert (timer(raft) == before) == continues
 
 
 def leader(name: str) -> RawNode:
     raft = candidate(name)
     for voter in (2, 3):
         raft.step(RequestVoteResponse(voter, 1, raft.current_term, True))
-    work_off(raft)
+    drain_ready(raft)
     assert raft.role is LEADER
     return raft
 
 
 @pytest.mark.parametrize("name", DIALECTS)
 def test_a_leader_that_sees_a_higher_term_arms_its_timer(name: str) -> None:
-    """It has none that could go on: what it counted were the rounds of its heartbeats."""
+    """A leader has no election timer to continue: its counter measured rounds of heartbeats."""
     raft = leader(name)
     raft.election_elapsed = 40
 
-    raft.step(RequestVote(2, 1, raft.current_term + 1, **VAIN))
+    raft.step(RequestVote(2, 1, raft.current_term + 1, **EMPTY_LOG))
 
     assert raft.role is FOLLOWER
     assert raft.election_elapsed == 0
@@ -106,10 +106,10 @@ def test_a_leader_that_sees_a_higher_term_arms_its_timer(name: str) -> None:
 
 @pytest.mark.parametrize("name", DIALECTS)
 @pytest.mark.parametrize("term", [1, 5])
-def test_the_timer_of_a_follower_that_hears_the_leader(name: str, term: int) -> None:
-    """Of its own term or of a later one: the timer is armed again (Raft section 5.2)."""
+def test_heartbeat_resets_a_followers_timer(name: str, term: int) -> None:
+    """This holds for a leader of the same or a later term (Raft section 5.2)."""
     raft = server(name)
-    raft.election_elapsed, raft.randomized_election_timeout = 40, 300  # as nobody draws it
+    raft.election_elapsed, raft.randomized_election_timeout = 40, 300  # outside the random range
 
     raft.step(Heartbeat(2, 1, term, 1, 0))
 
@@ -118,28 +118,28 @@ def test_the_timer_of_a_follower_that_hears_the_leader(name: str, term: int) -> 
 
 
 @pytest.mark.parametrize("name", DIALECTS)
-def test_a_leader_that_a_request_deposes(name: str) -> None:
-    """In "Raft Refloated" only a follower grants votes; elsewhere one that has just become a follower does, too."""
+def test_deposed_leader_grants_its_vote_except_in_refloated(name: str) -> None:
+    """In "Raft Refloated" only a follower grants votes. Elsewhere, so does a server that has just stepped down."""
     raft = leader(name)
     term, last = raft.current_term + 1, raft.log.last_index
 
     raft.step(RequestVote(2, 1, term, last, term - 1))
 
-    assert work_off(raft) == [RequestVoteResponse(1, 2, term, name != REFLOATED)]
+    assert drain_ready(raft) == [RequestVoteResponse(1, 2, term, name != REFLOATED)]
 
 
 @pytest.mark.parametrize(("name", "granted"), [(ETCD, True), (PAPER, True), (REFLOATED, False)])
-def test_the_vote_of_a_candidate_that_a_request_deposes(name: str, granted: bool) -> None:
+def test_deposed_candidate_grants_its_vote_except_in_refloated(name: str, granted: bool) -> None:
     raft = candidate(name)
     term = raft.current_term + 1
 
     raft.step(RequestVote(2, 1, term, 9, 1))
 
-    assert work_off(raft) == [RequestVoteResponse(1, 2, term, granted)]
+    assert drain_ready(raft) == [RequestVoteResponse(1, 2, term, granted)]
     assert raft.voted_for == (2 if granted else 0)
 
 
-def test_who_refused_may_vote_for_another_in_that_term() -> None:
+def test_server_that_refused_a_vote_can_vote_for_another_in_that_term() -> None:
     raft = candidate(REFLOATED)
     term = raft.current_term + 1
     raft.step(RequestVote(2, 1, term, 9, 1))
@@ -150,7 +150,7 @@ def test_who_refused_may_vote_for_another_in_that_term() -> None:
 
 
 @pytest.mark.parametrize(("name", "role"), [(ETCD, FOLLOWER), (PAPER, CANDIDATE), (REFLOATED, CANDIDATE)])
-def test_a_candidate_whom_a_majority_refuses(name: str, role: Role) -> None:
+def test_candidate_refused_by_a_majority_steps_down_only_in_etcd(name: str, role: Role) -> None:
     raft = candidate(name)
 
     for voter in (2, 3, 4):
@@ -160,10 +160,10 @@ def test_a_candidate_whom_a_majority_refuses(name: str, role: Role) -> None:
 
 
 @pytest.mark.parametrize(("name", "role"), [(ETCD, FOLLOWER), (PAPER, PRE_CANDIDATE), (REFLOATED, PRE_CANDIDATE)])
-def test_a_pre_candidate_whom_a_majority_refuses(name: str, role: Role) -> None:
+def test_pre_candidate_refused_by_a_majority_steps_down_only_in_etcd(name: str, role: Role) -> None:
     raft = server(name, pre_vote=True)
     raft.campaign()
-    work_off(raft)
+    drain_ready(raft)
 
     for voter in (2, 3, 4):
         raft.step(PreVoteResponse(voter, 1, raft.current_term, False))
@@ -172,10 +172,10 @@ def test_a_pre_candidate_whom_a_majority_refuses(name: str, role: Role) -> None:
 
 
 @pytest.mark.parametrize("name", DIALECTS)
-def test_a_pre_candidate_whom_a_majority_encourages_stands_for_election(name: str) -> None:
+def test_pre_candidate_with_a_majority_becomes_a_candidate(name: str) -> None:
     raft = server(name, pre_vote=True)
     raft.campaign()
-    work_off(raft)
+    drain_ready(raft)
 
     for voter in (2, 3):
         raft.step(PreVoteResponse(voter, 1, raft.current_term + 1, True))
@@ -191,98 +191,98 @@ def test_a_majority_elects_in_every_dialect(name: str) -> None:
         raft.step(RequestVoteResponse(voter, 1, raft.current_term, True))
 
     assert raft.role is LEADER
-    told = {(type(m), m.dst) for m in work_off(raft)}
-    assert told == {(AppendEntries, other) for other in (2, 3, 4, 5)}, "and tells them at once"
+    sent = {(type(m), m.dst) for m in drain_ready(raft)}
+    assert sent == {(AppendEntries, other) for other in (2, 3, 4, 5)}, "and tells them at once"
 
 
 @pytest.mark.parametrize(("name", "answered"), [(ETCD, False), (PAPER, True), (REFLOATED, True)])
-def test_messages_of_an_earlier_term(name: str, answered: bool) -> None:
+def test_messages_of_an_earlier_term_are_answered_except_in_etcd(name: str, answered: bool) -> None:
     """RequestVote and AppendEntries rule 1, without CheckQuorum and PreVote."""
     raft = server(name)
     raft.become_follower(5, 0)
-    work_off(raft)
+    drain_ready(raft)
 
     for message in (Heartbeat(2, 1, 3, 1, 0), AppendEntries(2, 1, 3, 1, 1, (), 1), RequestVote(2, 1, 3, 9, 2)):
         raft.step(message)
 
-    said = [(type(m), m.term) for m in work_off(raft)]
+    messages = [(type(m), m.term) for m in drain_ready(raft)]
     kinds = [AppendEntriesResponse, AppendEntriesResponse, RequestVoteResponse]
-    assert said == ([(kind, 5) for kind in kinds] if answered else [])
+    assert messages == ([(kind, 5) for kind in kinds] if answered else [])
 
 
 @pytest.mark.parametrize("name", [PAPER, REFLOATED])
-def test_a_pre_vote_of_an_earlier_term_is_refused_with_the_own_term(name: str) -> None:
+def test_pre_vote_of_an_earlier_term_is_refused_with_the_current_term(name: str) -> None:
     raft = server(name, pre_vote=True)
     raft.become_follower(5, 0)
-    work_off(raft)
+    drain_ready(raft)
 
     raft.step(PreVote(2, 1, 3, 9, 2))
 
-    assert work_off(raft) == [PreVoteResponse(1, 2, 5, False)]
+    assert drain_ready(raft) == [PreVoteResponse(1, 2, 5, False)]
 
 
 @pytest.mark.parametrize(("name", "granted"), [(ETCD, True), (PAPER, False), (REFLOATED, False)])
-def test_a_pre_vote_while_a_leader_is_heard(name: str, granted: bool) -> None:
-    """Thesis 9.6: no; etcd says no only within the lease of CheckQuorum."""
+def test_pre_vote_is_granted_despite_an_active_leader_only_in_etcd(name: str, granted: bool) -> None:
+    """Thesis section 9.6 refuses it. etcd refuses it only within the lease of CheckQuorum."""
     raft = server(name, pre_vote=True)
     raft.step(Heartbeat(3, 1, 1, 1, 0))
-    work_off(raft)
+    drain_ready(raft)
 
     raft.step(PreVote(2, 1, 2, 9, 1))
 
-    assert [m for m in work_off(raft) if m.dst == 2] == ([PreVoteResponse(1, 2, 2, True)] if granted else [])
+    assert [m for m in drain_ready(raft) if m.dst == 2] == ([PreVoteResponse(1, 2, 2, True)] if granted else [])
 
 
-def test_a_pre_vote_where_no_leader_is_known() -> None:
+def test_pre_vote_is_granted_if_no_leader_is_known() -> None:
     raft = server(PAPER, pre_vote=True)
 
     raft.step(PreVote(2, 1, 2, 9, 1))
 
-    assert work_off(raft) == [PreVoteResponse(1, 2, 2, True)]
+    assert drain_ready(raft) == [PreVoteResponse(1, 2, 2, True)]
 
 
-def test_a_pre_vote_when_no_leader_was_heard_for_the_shortest_timeout() -> None:
+def test_pre_vote_is_granted_after_the_minimum_election_timeout() -> None:
     raft = server(PAPER, pre_vote=True)
     raft.step(Heartbeat(3, 1, 1, 1, 0))
-    work_off(raft)
+    drain_ready(raft)
     raft.election_elapsed = 100
 
     raft.step(PreVote(2, 1, 2, 9, 1))
 
-    assert work_off(raft) == [PreVoteResponse(1, 2, 2, True)]
+    assert drain_ready(raft) == [PreVoteResponse(1, 2, 2, True)]
 
 
-@pytest.mark.parametrize(("name", "anew"), [(ETCD, False), (PAPER, True), (REFLOATED, True)])
-def test_a_vote_that_is_granted_arms_the_timer(name: str, anew: bool) -> None:
-    """With a new draw, as in LogCabin; etcd goes by the same timeout from its beginning."""
+@pytest.mark.parametrize(("name", "is_new"), [(ETCD, False), (PAPER, True), (REFLOATED, True)])
+def test_granted_vote_resets_the_timer(name: str, is_new: bool) -> None:
+    """LogCabin chooses a new random timeout. etcd restarts the same one."""
     raft = server(name)
-    raft.election_elapsed, raft.randomized_election_timeout = 40, 300  # as nobody draws it
+    raft.election_elapsed, raft.randomized_election_timeout = 40, 300  # outside the random range
 
     raft.step(RequestVote(2, 1, 1, 9, 1))
 
     assert (raft.voted_for, raft.election_elapsed) == (2, 0)
-    assert (raft.randomized_election_timeout in range(100, 200)) == anew
-    assert anew or raft.randomized_election_timeout == 300
+    assert (raft.randomized_election_timeout in range(100, 200)) == is_new
+    assert is_new or raft.randomized_election_timeout == 300
 
 
 @pytest.mark.parametrize("name", [PAPER, REFLOATED])
-def test_a_vote_that_is_asked_for_again_is_given_without_a_new_draw(name: str) -> None:
+def test_repeated_vote_is_granted_without_a_new_timeout(name: str) -> None:
     raft = server(name)
     raft.step(RequestVote(2, 1, 1, 9, 1))
     raft.randomized_election_timeout = 300
 
     raft.step(RequestVote(2, 1, 1, 9, 1))
 
-    assert [m.vote_granted for m in work_off(raft)] == [True, True]
+    assert [m.vote_granted for m in drain_ready(raft)] == [True, True]
     assert raft.randomized_election_timeout == 300
 
 
 @pytest.mark.parametrize("name", [PAPER, REFLOATED])
-def test_a_vote_that_is_refused_leaves_the_timer(name: str) -> None:
+def test_refused_vote_does_not_reset_the_timer(name: str) -> None:
     raft = server(name)
     raft.election_elapsed, before = 40, raft.randomized_election_timeout
 
-    raft.step(RequestVote(2, 1, 1, **VAIN))
+    raft.step(RequestVote(2, 1, 1, **EMPTY_LOG))
 
     assert raft.voted_for == 0
     assert timer(raft) == (40, before)
@@ -291,37 +291,37 @@ def test_a_vote_that_is_refused_leaves_the_timer(name: str) -> None:
 # ---- candidates' own timers ------------------------------------------------------------------------------
 
 
-def test_a_candidate_draws_from_its_own_range() -> None:
+def test_candidate_chooses_its_timeout_from_its_own_range() -> None:
     core = dialect(REFLOATED, (23, 46))
     raft = candidate(REFLOATED, core)
-    drawn = set()
+    timeouts = set()
     for _ in range(60):
-        drawn.add(raft.randomized_election_timeout)
+        timeouts.add(raft.randomized_election_timeout)
         raft.become_candidate()
     raft.become_follower(raft.current_term, 0)
 
-    assert drawn <= set(range(23, 47))
-    assert len(drawn) > 10
+    assert timeouts <= set(range(23, 47))
+    assert len(timeouts) > 10
     assert 100 <= raft.randomized_election_timeout <= 199
 
 
 def test_backoff_doubles_with_each_election_that_a_majority_refused() -> None:
     raft = candidate(REFLOATED, dialect(REFLOATED, (10, 10), backoff=True))
-    drawn = [raft.randomized_election_timeout]
+    timeouts = [raft.randomized_election_timeout]
     for _ in range(3):
         for voter in (2, 3, 4, 5):
             raft.step(RequestVoteResponse(voter, 1, raft.current_term, False))
         raft.campaign()
-        work_off(raft)
-        drawn.append(raft.randomized_election_timeout)
+        drain_ready(raft)
+        timeouts.append(raft.randomized_election_timeout)
     raft.step(Heartbeat(3, 1, raft.current_term, 1, 0))
     raft.campaign()
 
-    assert drawn == [10, 20, 40, 80]
+    assert timeouts == [10, 20, 40, 80]
     assert raft.randomized_election_timeout == 10
 
 
-def test_backoff_alone_doubles_what_a_follower_draws() -> None:
+def test_backoff_without_a_candidate_range_doubles_the_follower_timeout() -> None:
     raft = candidate(REFLOATED, dialect(REFLOATED, backoff=True))
     for voter in (2, 3, 4, 5):
         raft.step(RequestVoteResponse(voter, 1, raft.current_term, False))
@@ -331,7 +331,7 @@ def test_backoff_alone_doubles_what_a_follower_draws() -> None:
     assert raft.randomized_election_timeout in range(200, 399, 2)
 
 
-def test_candidates_with_a_range_of_their_own_need_not_back_off() -> None:
+def test_candidate_range_does_not_imply_backoff() -> None:
     raft = candidate(REFLOATED, dialect(REFLOATED, (10, 10)))
     for voter in (2, 3, 4, 5):
         raft.step(RequestVoteResponse(voter, 1, raft.current_term, False))
@@ -341,12 +341,12 @@ def test_candidates_with_a_range_of_their_own_need_not_back_off() -> None:
     assert raft.randomized_election_timeout == 10
 
 
-def test_a_leader_has_no_defeats() -> None:
+def test_winning_an_election_resets_the_defeat_count() -> None:
     raft = candidate(REFLOATED, dialect(REFLOATED, (10, 10), backoff=True))
     for voter in (2, 3, 4, 5):
         raft.step(RequestVoteResponse(voter, 1, raft.current_term, False))
     raft.campaign()
-    work_off(raft)
+    drain_ready(raft)
     for voter in (2, 3):
         raft.step(RequestVoteResponse(voter, 1, raft.current_term, True))
     assert raft.role is LEADER
@@ -354,7 +354,7 @@ def test_a_leader_has_no_defeats() -> None:
     assert raft.defeats == 0  # type: ignore[attr-defined]
 
 
-def test_an_election_that_nobody_answers_is_no_defeat() -> None:
+def test_election_without_a_refusing_majority_causes_no_backoff() -> None:
     raft = candidate(REFLOATED, dialect(REFLOATED, (10, 10), backoff=True))
     raft.step(RequestVoteResponse(2, 1, raft.current_term, False))
 
@@ -363,7 +363,7 @@ def test_an_election_that_nobody_answers_is_no_defeat() -> None:
     assert raft.randomized_election_timeout == 10
 
 
-def test_only_refloated_knows_candidates_timers() -> None:
+def test_only_refloated_supports_candidate_timers() -> None:
     with pytest.raises(ValueError, match="paper knows no timers of candidates"):
         dialect(PAPER, (1, 2))
     with pytest.raises(ValueError, match="no dialect named 'zab'"):
@@ -372,7 +372,7 @@ def test_only_refloated_knows_candidates_timers() -> None:
     assert issubclass(dialect(REFLOATED, (1, 2)), RefloatedDialect)
 
 
-def test_a_range_of_its_own() -> None:
+def test_election_timeout_range_is_configurable() -> None:
     raft = server(ETCD, election_tick_most=104)
     wide = server(ETCD)
 

@@ -17,4 +17,4 @@ def test_generated_times_follow_an_election_timeout_below_one_second() -> None:
         usual, fast = times("1s..2s", seed), times("200ms..400ms", seed)
 
         assert times("5s..10s", seed) == usual
-        assert all(0 <= short - long / 20 < 1000 for short, long in zip(fast, usual, strict=True))
+        assert all(0 <= scaled - original / 20 < 1000 for scaled, original in zip(fast, usual, strict=True))

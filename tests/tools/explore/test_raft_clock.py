@@ -1,4 +1,4 @@
-"""The clocked member against its slow twin: counting ticks afterwards is taking each (`manager.raft_clock`)."""
+"""`ClockedRaftNode` counts ticks afterwards, and must behave like a `RaftNode` that processes every tick."""
 
 from __future__ import annotations
 
@@ -34,10 +34,10 @@ MEMBERS = tuple((i, Member(f"m{i}", f"m{i}")) for i in (1, 2, 3))
 
 
 class EveryTick(RaftNode):
-    """The slow and obvious twin: the driver of this test lets it take each tick."""
+    """The slow, obvious reference. The test makes it process every tick."""
 
 
-class Lone:
+class LoneMember:
     """One member, a clock that only this test moves, and a disk that takes `fsync` units."""
 
     def __init__(self, kind: type[RaftNode], seed: int, rules: str, fsync: int, **raft: Any) -> None:
@@ -53,7 +53,7 @@ class Lone:
         keys = Keys("k")
         storage, _ = RaftStorage.open(RaftStorage(keys).begin_at(snapshot, HardState(1, 0, 1)), keys)
         self.node = kind("m1", 1, MEMBERS, MemoryStore(), StoreRecorder(), spec, storage)
-        self.out.rng = Fixed(seed)
+        self.out.rng = ZeroPhaseRandom(seed)
         self.node.on_start({}, self.out)
         self._begin_writes()
         self.finish_writes()
@@ -67,25 +67,25 @@ class Lone:
         self.out.started.clear()
 
     def finish_writes(self) -> None:
-        """Those that are due, and what follows from them in the same microsecond."""
+        """Finish the writes that are due, including any that they cause in the same microsecond."""
         while self.writing and self.writing[0][0] <= self.out.now:
             _, handler = self.writing.pop(0)
             next(handler, None)
             self._begin_writes()
 
     def advance(self, every_tick: bool = False) -> None:
-        """One microsecond on."""
+        """Advance the clock by one microsecond."""
         self.out.now += 1
         self.finish_writes()
         if every_tick or self.out.timers.get("tick", -1) == self.out.now:
-            self.ring()
+            self.fire_timer()
 
     def step(self, message: Any) -> None:
         self.node.on_message(Address(f"m{message.src}", "raft"), RaftEnvelope(message), self.out)
         self._begin_writes()
         self.finish_writes()
 
-    def ring(self) -> None:
+    def fire_timer(self) -> None:
         self.out.timers.pop("tick", None)
         self.node.on_timer("tick", self.out)
         self._begin_writes()
@@ -102,8 +102,8 @@ class Lone:
         return [effect for effect in self.out.effects if effect[0] == "send"]
 
 
-class Fixed(Random):
-    """No phase: the first tick comes a whole tick after the start, as by the clock."""
+class ZeroPhaseRandom(Random):
+    """Removes the random phase, so that the first tick comes one full tick after the start."""
 
     def random(self) -> float:
         return 0.0
@@ -126,16 +126,16 @@ stories = st.lists(
 def play(
     kind: type[RaftNode], story: list[tuple[int, str, int]], seed: int, fsync: int, **raft: Any
 ) -> tuple[list[Any], list[Any]]:
-    """States after each step of the story, and all that was sent. Every microsecond is looked at, for both."""
-    lone = Lone(kind, seed, fsync=fsync, **raft)
+    """Return the state after each step of the story, and all sent messages. Time advances by single microseconds."""
+    member = LoneMember(kind, seed, fsync=fsync, **raft)
     slow = kind is EveryTick
     states = []
-    for wait, what, term in story:
+    for wait, message, term in story:
         for _ in range(wait):
-            lone.advance(slow)
-        lone.step(MESSAGES[what](max(1, lone.node.raw.current_term + term)))
-        states.append((lone.out.now, lone.state()))
-    return states, lone.sent()
+            member.advance(slow)
+        member.step(MESSAGES[message](max(1, member.node.raw.current_term + term)))
+        states.append((member.out.now, member.state()))
+    return states, member.sent()
 
 
 options = {
@@ -149,7 +149,7 @@ options = {
 
 @settings(max_examples=150, deadline=None)
 @given(**options)
-def test_counting_afterwards_is_taking_every_tick(
+def test_counting_ticks_afterwards_equals_processing_every_tick(
     story: list[tuple[int, str, int]], seed: int, rules: str, pre_vote: bool, check_quorum: bool
 ) -> None:
     """With a disk that takes no time: roles, terms, votes, counters and messages are equal after every step."""
@@ -160,39 +160,39 @@ def test_counting_afterwards_is_taking_every_tick(
 
 @settings(max_examples=50, deadline=None)
 @given(**options)
-def test_time_goes_on_while_the_disk_is_busy(
+def test_time_passes_while_the_disk_is_busy(
     story: list[tuple[int, str, int]], seed: int, rules: str, pre_vote: bool, check_quorum: bool
 ) -> None:
-    """A timeout that falls due in a write is taken when the write is done, and none is forgotten."""
+    """A timeout that expires during a write is handled when the write ends, and none is lost."""
     raft = {"rules": rules, "pre_vote": pre_vote, "check_quorum": check_quorum}
-    lone = Lone(ClockedRaftNode, seed, fsync=5, **raft)
-    for wait, what, term in story:
+    member = LoneMember(ClockedRaftNode, seed, fsync=5, **raft)
+    for wait, message, term in story:
         for _ in range(wait):
-            lone.advance()
-            raw = lone.node.raw
-            overdue = lone.node._next_active_tick() < lone.out.now  # type: ignore[attr-defined]
-            assert not overdue or lone.writing, f"{raw.role} sleeps over its timeout"
-        lone.step(MESSAGES[what](max(1, lone.node.raw.current_term + term)))
+            member.advance()
+            raw = member.node.raw
+            overdue = member.node._next_active_tick() < member.out.now  # type: ignore[attr-defined]
+            assert not overdue or member.writing, f"{raw.role} sleeps over its timeout"
+        member.step(MESSAGES[message](max(1, member.node.raw.current_term + term)))
 
 
 def test_a_leader_whose_own_vote_was_slow_counts_from_its_election() -> None:
-    """The time of the write before it belongs to the candidate: the first heartbeat comes a whole interval later."""
-    lone = Lone(ClockedRaftNode, 1, "paper", fsync=5, check_quorum=False)
+    """The write counts as the candidate's time, so the first heartbeat comes a full interval after the election."""
+    member = LoneMember(ClockedRaftNode, 1, "paper", fsync=5, check_quorum=False)
 
     def until(role: Role) -> int:
-        while lone.node.raw.role is not role:
-            lone.advance()
-        return lone.out.now
+        while member.node.raw.role is not role:
+            member.advance()
+        return member.out.now
 
     until(CANDIDATE)
-    lone.step(RequestVoteResponse(2, 1, lone.node.raw.current_term, True))
+    member.step(RequestVoteResponse(2, 1, member.node.raw.current_term, True))
     elected = until(LEADER)
-    while not any(type(effect[2].message) is Heartbeat for effect in lone.sent()):
-        lone.advance()
+    while not any(type(effect[2].message) is Heartbeat for effect in member.sent()):
+        member.advance()
 
-    assert lone.out.now == elected + lone.node.spec.heartbeat_tick
+    assert member.out.now == elected + member.node.spec.heartbeat_tick
 
 
-def test_a_tick_takes_a_second_where_nothing_else_is_said() -> None:
+def test_default_tick_is_one_second() -> None:
     assert RaftSpec().tick == 1_000_000
     assert replace(RaftSpec(), by_clock=True).election_tick_most == 0

@@ -26,17 +26,17 @@ Entry = dict[str, Any]
 
 
 def run(*timeline: Entry, managers: int = 5, spare: list[str] | None = None, duration: str = "4s", **raft: Any) -> Any:
-    """A group led by m1, without spare servers m4 and m5 unless said; 50 ms one way, and no time on the disk."""
-    words = {"check_quorum": False, "fsync": "0s", **raft}
+    """Run a cluster led by m1, with 50 ms latency and instant disks. By default m4 and m5 are spares."""
+    options = {"check_quorum": False, "fsync": "0s", **raft}
     if spare != []:
-        words["spare"] = spare or ["m4", "m5"]
-    made = swarmsim.Scenario(
-        cluster={"managers": managers, "only": "raft", "network": {"latency": "50ms"}, "raft": words},
+        options["spare"] = spare or ["m4", "m5"]
+    scenario = swarmsim.Scenario(
+        cluster={"managers": managers, "only": "raft", "network": {"latency": "50ms"}, "raft": options},
         timeline=list(timeline),
         expect=[{"convergence": "waived"}],
         duration=duration,
     )
-    return swarmsim.run(made, 1)
+    return swarmsim.run(scenario, 1)
 
 
 def answers(result: Any) -> dict[str, str]:
@@ -44,9 +44,9 @@ def answers(result: Any) -> dict[str, str]:
 
 
 def groups(result: Any, node: str) -> list[tuple[int, tuple[str, ...], tuple[str, ...]]]:
-    """(index, members, outgoing) in the order in which the node applied them."""
-    told = [r.event for r in result.trace.of(MembershipChanged) if r.event.node == node]
-    return [(e.index, e.members, e.outgoing) for e in told]
+    """Return (index, members, outgoing) for each membership change that the node applied, in order."""
+    changes = [r.event for r in result.trace.of(MembershipChanged) if r.event.node == node]
+    return [(e.index, e.members, e.outgoing) for e in changes]
 
 
 def safe(result: Any) -> bool:
@@ -57,7 +57,7 @@ def safe(result: Any) -> bool:
 
 
 def test_proposed_entries_are_committed_by_a_majority() -> None:
-    """The leader answers when its log has them; a follower has them one way later, and applies them a round trip on."""
+    """The leader responds once it has the entries. Followers get them 50 ms later, and apply them after 100 ms more."""
     result = run({"at": "1s", "propose": "m1", "entries": 3})
 
     applied = {r.event.node: r.at for r in result.trace.of(EntriesApplied) if r.at}
@@ -66,15 +66,15 @@ def test_proposed_entries_are_committed_by_a_majority() -> None:
     assert safe(result)
 
 
-def test_who_does_not_lead_refuses_to_append() -> None:
-    """raft.go `ErrLostLeadership`; a follower of SwarmKit's forwards no proposal."""
+def test_follower_refuses_to_append() -> None:
+    """raft.go `ErrLostLeadership`: SwarmKit's followers do not forward proposals."""
     result = run({"at": "1s", "propose": "m2"}, {"at": "1s", "change_members": "m3", "add": "m4"})
 
-    said = "rpc error: code = FailedPrecondition desc = raft: failed to process the request: node lost leader status"
-    assert set(answers(result).values()) == {said}
+    message = "rpc error: code = FailedPrecondition desc = raft: failed to process the request: node lost leader status"
+    assert set(answers(result).values()) == {message}
 
 
-def test_server_that_is_off_refuses_as_an_engine_does() -> None:
+def test_crashed_server_refuses_with_the_docker_daemon_error() -> None:
     result = run({"at": "1s", "crash": "m2"}, {"at": "2s", "campaign": "m2"})
 
     assert "Cannot connect to the Docker daemon" in answers(result)["campaign"]
@@ -91,20 +91,20 @@ def test_one_member_is_changed_by_a_plain_entry() -> None:
     assert safe(result)
 
 
-def test_several_members_are_changed_through_a_joint_configuration_that_is_left_by_itself() -> None:
+def test_several_members_change_through_a_joint_configuration_that_ends_automatically() -> None:
     """Raft section 6; etcd: `ConfChangeTransitionAuto`."""
     result = run({"at": "1s", "change_members": "m1", "add": ["m4", "m5"], "drop": ["m2", "m3"]})
 
     new, old = ("m1", "m4", "m5"), ("m1", "m2", "m3")
     assert groups(result, "m1") == [(3, new, old), (4, new, ())]
-    assert groups(result, "m2") == [(3, new, old), (4, new, ())]  # it hears of its own removal from a leader
+    assert groups(result, "m2") == [(3, new, old), (4, new, ())]  # the leader sends m2 its own removal
     assert groups(result, "m5")[-1] == (4, new, ())
     assert safe(result)
 
 
 @pytest.mark.parametrize("more", [{}, {"drop": "m3"}])
 def test_a_member_that_was_removed_can_come_back(more: Entry) -> None:
-    """Alone, or through a joint configuration."""
+    """The member is added alone, or through a joint configuration."""
     result = run(
         {"at": "1s", "change_members": "m1", "drop": "m2"},
         {"at": "2s", "change_members": "m1", "add": "m2", **more},
@@ -117,8 +117,8 @@ def test_a_member_that_was_removed_can_come_back(more: Entry) -> None:
     assert [r.event.node for r in result.trace.of(BecameLeader)] == ["m2"]
 
 
-def test_what_is_committed_together_with_a_change_is_counted_in_the_group_before_it() -> None:
-    """The leader writes while it hears that the second entry is on two of three, and that the change is in force."""
+def test_entry_committed_with_a_change_is_counted_in_the_old_configuration() -> None:
+    """During a write, the leader learns that two of three have the second entry, and that the change is in effect."""
     result = run(
         {"at": "500ms", "partition": "m2"},
         {"at": "1s", "change_members": "m1", "drop": "m1"},
@@ -135,8 +135,8 @@ def test_what_is_committed_together_with_a_change_is_counted_in_the_group_before
     assert safe(result)
 
 
-def test_a_snapshot_tells_a_server_that_restarts_who_the_members_are() -> None:
-    """The commit index on its disk is older, for it is not synced by itself."""
+def test_restarted_server_restores_its_members_from_the_snapshot() -> None:
+    """The commit index on its disk is older, because a new commit index alone is not synced."""
     scenario = swarmsim.Scenario(
         cluster={"managers": 2, "only": "raft", "swarm": {"snapshot_interval": 5, "log_entries_for_slow_followers": 0}},
         timeline=[
@@ -155,7 +155,7 @@ def test_a_snapshot_tells_a_server_that_restarts_who_the_members_are() -> None:
 
 
 def test_newcomer_does_not_enter_a_joint_configuration_twice() -> None:
-    """A snapshot of before it, with the configuration of now, would make it panic: `config is already joint`."""
+    """An earlier snapshot with the current configuration would make it panic: `config is already joint`."""
     result = run({"at": "1s", "change_members": "m1", "add": ["m4", "m5"]}, {"at": "2s", "propose": "m1"})
 
     installed = {r.event.node: r.event.index for r in result.trace.of(SnapshotInstalled)}
@@ -178,7 +178,7 @@ def test_server_that_was_dropped_and_added_again_is_a_member_like_any_other() ->
     assert safe(result)
 
 
-def test_members_that_were_replaced_leave_a_group_that_works() -> None:
+def test_cluster_works_after_replaced_members_crash() -> None:
     result = run(
         {"at": "1s", "change_members": "m1", "add": ["m4", "m5"], "drop": ["m2", "m3"]},
         {"at": "2s", "crash": ["m2", "m3"]},
@@ -189,7 +189,7 @@ def test_members_that_were_replaced_leave_a_group_that_works() -> None:
     assert safe(result)
 
 
-def test_leader_replaces_itself_and_the_others_elect_one() -> None:
+def test_leader_replaces_itself_and_the_others_elect_a_new_one() -> None:
     """etcd raft.go `switchToConfig`: it leads until its removal is applied."""
     result = run(
         {"at": "1s", "change_members": "m1", "add": "m4", "drop": "m1"}, {"at": "2s", "campaign": "m4"}, duration="6s"
@@ -201,7 +201,7 @@ def test_leader_replaces_itself_and_the_others_elect_one() -> None:
 
 
 def test_second_change_is_refused_while_one_is_not_applied() -> None:
-    """etcd raft.go `stepLeader`: an empty entry takes its place, and whoever asked is told nothing; here it is told."""
+    """etcd raft.go `stepLeader` silently appends an empty entry instead. swarmsim reports an error."""
     result = run({"at": "1s", "change_members": "m1", "add": "m4"}, {"at": "1s", "change_members": "m1", "add": "m5"})
 
     assert answers(result) == {
@@ -214,7 +214,7 @@ def test_second_change_is_refused_while_one_is_not_applied() -> None:
     assert groups(result, "m1") == [(3, ("m1", "m2", "m3", "m4"), ())]
 
 
-def test_spare_server_knows_nothing_until_it_is_added() -> None:
+def test_spare_server_takes_no_part_until_it_is_added() -> None:
     result = run({"at": "1s", "propose": "m1"}, {"at": "2s", "campaign": "m4"}, duration="40s")
 
     assert not {r.event.node for r in result.trace.of(EntriesAppended)} & {"m4", "m5"}
@@ -222,7 +222,7 @@ def test_spare_server_knows_nothing_until_it_is_added() -> None:
     assert result.state == "PASS"
 
 
-def test_added_server_is_a_member_still_when_it_has_restarted() -> None:
+def test_added_server_is_still_a_member_after_a_restart() -> None:
     result = run(
         {"at": "1s", "change_members": "m1", "add": "m4"},
         {"at": "2s", "crash": "m4", "how": "process", "for": "500ms"},
@@ -250,8 +250,8 @@ def test_leader_answers_a_read_when_a_majority_has_confirmed_that_it_leads() -> 
     assert "m1 reads as of index 3" in [r.event.text for r in result.trace.of(ClientSaid)]
 
 
-def test_follower_asks_its_leader() -> None:
-    """etcd raft.go `stepFollower` MsgReadIndex: a round trip to the leader around the leader's own."""
+def test_follower_forwards_a_read_to_its_leader() -> None:
+    """etcd raft.go `stepFollower` MsgReadIndex: one round trip to the leader, plus the leader's own."""
     result = run({"at": "2s", "read": "m3"})
 
     assert reads(result) == [("m3", 2, 2_200_000)]
@@ -264,7 +264,7 @@ def test_leader_that_is_cut_off_does_not_answer() -> None:
     assert "context deadline exceeded" in answers(result)["read"]
 
 
-def test_an_answer_from_before_a_restart_answers_no_later_read() -> None:
+def test_response_from_before_a_restart_does_not_answer_a_later_read() -> None:
     result = run(
         {"at": "100ms", "delay": "m3", "direction": "in", "by": "2s", "for": "4s"},
         {"at": "1s", "read": "m3"},
@@ -285,14 +285,14 @@ def test_an_answer_from_before_a_restart_answers_no_later_read() -> None:
 # ---- campaign --------------------------------------------------------------------------------------------
 
 
-def test_each_vote_is_told_of_a_server_that_hears_of_several_terms_at_once() -> None:
-    """It writes the last of them only; whoever won an earlier one leads by right until it hears of the next."""
-    asks = [{"at": f"{at}ms", "campaign": name} for at, name in ((2000, "m2"), (2100, "m2"), *((2200, "m1"),) * 3)]
+def test_every_vote_is_recorded_when_a_server_receives_several_terms_together() -> None:
+    """m3 persists only the last vote. The winner of an earlier term is a valid leader until it sees the next term."""
+    campaigns = [{"at": f"{at}ms", "campaign": name} for at, name in ((2000, "m2"), (2100, "m2"), *((2200, "m1"),) * 3)]
     result = run(
         {"at": "500ms", "crash": "m1", "how": "process", "for": "100ms"},
         {"at": "1s", "freeze": "m3", "for": "2s"},
         {"at": "1s", "partition": "m1", "peers": "m2"},
-        *asks,
+        *campaigns,
         managers=3,
         spare=[],
         rules="paper",
@@ -304,7 +304,7 @@ def test_each_vote_is_told_of_a_server_that_hears_of_several_terms_at_once() -> 
     assert safe(result)
 
 
-def test_campaign_is_an_election_at_once() -> None:
+def test_campaign_starts_an_election_immediately() -> None:
     result = run({"at": "1s", "campaign": "m3"}, duration="3s")
 
     assert [(r.event.node, r.event.term) for r in result.trace.of(BecameLeader) if r.at] == [("m3", 3)]
@@ -315,15 +315,15 @@ def refusals(result: Any) -> list[tuple[str, str, str]]:
     return [(r.event.node, r.event.candidate, r.event.why) for r in result.trace.of(VoteRefused)]
 
 
-def test_who_has_voted_says_for_whom() -> None:
-    """Figure 2, RequestVote rule 2, first half: m2 asks a moment later, in the same term."""
+def test_vote_refusal_names_the_earlier_vote() -> None:
+    """Figure 2, RequestVote rule 2, first half: m2 campaigns slightly later, in the same term."""
     result = run({"at": "1s", "crash": "m1"}, {"at": "2s", "campaign": "m3"}, {"at": "2010ms", "campaign": "m2"})
 
     assert refusals(result) == [("m2", "m3", "voted for itself"), ("m3", "m2", "voted for itself")]
 
 
-def test_who_has_the_longer_log_says_where_it_ends() -> None:
-    """Figure 2, RequestVote rule 2, second half; the page says it below the candidate's line."""
+def test_vote_refusal_names_the_end_of_the_longer_log() -> None:
+    """Figure 2, RequestVote rule 2, second half. The report prints the reason below the candidate's line."""
     result = run(
         {"at": "500ms", "partition": "m3", "for": "1s"},
         {"at": "1s", "propose": "m1"},
@@ -335,25 +335,25 @@ def test_who_has_the_longer_log_says_where_it_ends() -> None:
     assert "m2 refuses: its log ends with index 3 of term 2" in swarmsim.story(result)
 
 
-def test_sleeping_group_is_woken_by_what_it_is_asked() -> None:
-    """`probes: lazy`: the same roles as with every heartbeat sent."""
-    asked = ({"at": "7s", "campaign": "m2"}, {"at": "9s", "read": "m1"})
+def test_steps_wake_a_cluster_that_skips_heartbeats() -> None:
+    """With `probes: lazy`, the roles are the same as if every heartbeat were sent."""
+    steps = ({"at": "7s", "campaign": "m2"}, {"at": "9s", "read": "m1"})
 
-    lazy = run(*asked, duration="20s", spare=[], managers=3)
+    lazy = run(*steps, duration="20s", spare=[], managers=3)
 
     assert [(r.event.node, r.event.term) for r in lazy.trace.of(BecameLeader) if r.at] == [("m2", 3)]
     assert [read[:2] for read in reads(lazy)] == [("m1", 3)]
 
 
-# ---- the page --------------------------------------------------------------------------------------------
+# ---- the report ------------------------------------------------------------------------------------------
 
 
-def test_page_of_a_group_tells_terms_logs_and_members_and_nothing_of_a_swarm() -> None:
-    """docs/scenarios.md#cluster: the numbers in the cells are terms; a spare server has none until it is heard of."""
+def test_raft_only_report_shows_terms_logs_and_members_but_no_swarm_state() -> None:
+    """docs/scenarios.md#cluster: the numbers in the cells are terms. A spare server has none until it is contacted."""
     result = run({"at": "1s", "change_members": "m1", "add": "m4"}, {"at": "2s", "campaign": "m2"})
 
     page = [line.split() for line in swarmsim.story(result).splitlines()]
-    text = [" ".join(words) for words in page]
+    text = [" ".join(cells) for cells in page]
     assert "number: term · L leader F follower C candidate · × off" in text
     assert "0.000 L2 F2 F2 m1 is the leader; the members are m1, m2, m3" in text
     assert "1.100 │ │ │ F2 m1, m2 and m3 apply index 3: the members are m1, m2, m3, m4" in text
@@ -362,8 +362,8 @@ def test_page_of_a_group_tells_terms_logs_and_members_and_nothing_of_a_swarm() -
     assert not [line for line in text if "READY" in line or "steady" in line]
 
 
-def test_page_says_what_was_overwritten() -> None:
-    """Raft section 5.3: m1's own entry gives way to that of the leader that the others elected."""
+def test_report_shows_overwritten_entries() -> None:
+    """Raft section 5.3: the new leader's entry replaces those of m1."""
     result = run(
         {"at": "1s", "partition": "m1", "for": "2s"},
         {"at": "1100ms", "propose": "m1", "entries": 2},
@@ -371,8 +371,8 @@ def test_page_says_what_was_overwritten() -> None:
         duration="5s",
     )
 
-    said = "m1 overwrites its log from index 3: the last entry was index 4 and is now index 3 of term 3"
-    assert said in " ".join(swarmsim.story(result).replace("│", " ").split())
+    message = "m1 overwrites its log from index 3: the last entry was index 4 and is now index 3 of term 3"
+    assert message in " ".join(swarmsim.story(result).replace("│", " ").split())
 
 
 def test_leaders_that_depose_each_other_are_counted() -> None:
@@ -385,20 +385,20 @@ def test_leaders_that_depose_each_other_are_counted() -> None:
     assert "s2 stepped down 114 times: higher term, the last at 60.8 s" in text
 
 
-# ---- messages that are no stream -------------------------------------------------------------------------
+# ---- datagrams -------------------------------------------------------------------------------------------
 
 LATE = ({"at": "1s", "delay": "m1", "peers": "m2", "direction": "out", "by": "400ms", "for": "10ms"},)
 TWO = ({"at": "1s", "propose": "m1"}, {"at": "1020ms", "propose": "m1"})
 
 
 def arrivals(result: Any) -> list[tuple[int, int]]:
-    """(index, when) of what m2 appended."""
-    told = [r for r in result.trace.of(EntriesAppended) if r.event.node == "m2" and r.at]
-    return [(r.event.first, r.at) for r in told]
+    """Return (first index, time) for each append on m2."""
+    appends = [r for r in result.trace.of(EntriesAppended) if r.event.node == "m2" and r.at]
+    return [(r.event.first, r.at) for r in appends]
 
 
 def test_streams_keep_their_order_and_datagrams_do_not() -> None:
-    """The message with the second entry comes first, cannot be appended, and both are sent once more."""
+    """The datagram with the second entry arrives first and is rejected, so both entries are sent again."""
     assert arrivals(run(*LATE, *TWO)) == [(3, 1_450_000), (4, 1_450_000)]
     assert arrivals(run(*LATE, *TWO, transport="datagrams", heartbeat="5s")) == [(3, 1_170_000)]
 
@@ -453,12 +453,12 @@ MISTAKES: list[tuple[Entry, dict[str, Any], str]] = [
 ]
 
 
-@pytest.mark.parametrize(("entry", "cluster", "said"), MISTAKES, ids=[said for _, _, said in MISTAKES])
-def test_mistake_is_said_in_one_line(entry: Entry, cluster: dict[str, Any], said: str) -> None:
+@pytest.mark.parametrize(("entry", "cluster", "message"), MISTAKES, ids=[message for _, _, message in MISTAKES])
+def test_invalid_raft_step_is_reported_in_one_line(entry: Entry, cluster: dict[str, Any], message: str) -> None:
     with pytest.raises(ScenarioError) as caught:
         swarmsim.Scenario(cluster={"managers": 3, **cluster}, timeline=[entry], duration="5s")
 
-    assert [problem.text for problem in caught.value.problems] == [said]
+    assert [problem.text for problem in caught.value.problems] == [message]
 
 
 def test_same_seed_gives_the_same_run() -> None:

@@ -1,4 +1,4 @@
-"""A scenario that fails, made smaller (`swarmsim.shrink`, `swarmsim shrink`)."""
+"""Shrinking a failing scenario (`swarmsim.shrink`, `swarmsim shrink`)."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ from swarmsim.scenario.loader import load
 from swarmsim.scenario.writer import as_file
 from swarmsim.tools.explore.shrink import describe_reduction, failure_signature, shrink, smaller_scenarios
 
-#: Who waits for `web` waits for the restart delay; all else is idle.
-WORDS: dict[str, Any] = {
+#: `web` is restored too late because of the restart delay. Most of the scenario is irrelevant to that.
+SCENARIO: dict[str, Any] = {
     "cluster": {"managers": 3, "workers": 4, "network": {"latency": "200us..2ms"}},
     "services": {
         "db": {"image": "postgres:16"},
@@ -33,14 +33,14 @@ WORDS: dict[str, Any] = {
 }
 
 
-def test_what_the_failure_does_not_need_is_left_out() -> None:
-    found = shrink(swarmsim.Scenario(**WORDS), 3)
+def test_parts_that_the_failure_does_not_need_are_removed() -> None:
+    shrunk = shrink(swarmsim.Scenario(**SCENARIO), 3)
 
-    assert found is not None
-    assert found.data["timeline"] == [WORDS["timeline"][1]]
-    assert found.data["expect"] == [WORDS["expect"][0]]
-    assert list(found.data["services"]) == ["web"]
-    assert found.data["cluster"] == {"managers": 1, "workers": 1}
+    assert shrunk is not None
+    assert shrunk.data["timeline"] == [SCENARIO["timeline"][1]]
+    assert shrunk.data["expect"] == [SCENARIO["expect"][0]]
+    assert list(shrunk.data["services"]) == ["web"]
+    assert shrunk.data["cluster"] == {"managers": 1, "workers": 1}
 
 
 def test_a_violation_is_not_reduced_to_a_service_that_cannot_be_satisfied() -> None:
@@ -54,62 +54,62 @@ def test_a_violation_is_not_reduced_to_a_service_that_cannot_be_satisfied() -> N
     cluster = {"managers": 1, "nodes": {"m1": {"labels": {"disk": "ssd"}}}}
     scenario = swarmsim.Scenario(cluster=cluster, services={"web": web}, components=[RefusesConstraints])
 
-    found = shrink(scenario, 1)
+    shrunk = shrink(scenario, 1)
 
-    assert found is not None
-    assert found.result.outcome == "violation"
+    assert shrunk is not None
+    assert shrunk.result.outcome == "violation"
 
 
-def test_it_fails_in_the_same_way_and_nothing_more_can_be_left_out() -> None:
-    scenario = swarmsim.Scenario(**WORDS)
-    wanted = failure_signature(swarmsim.run(scenario, 3))
+def test_shrunk_scenario_fails_the_same_way_and_is_minimal() -> None:
+    scenario = swarmsim.Scenario(**SCENARIO)
+    signature = failure_signature(swarmsim.run(scenario, 3))
 
-    found = shrink(scenario, 3)
+    shrunk = shrink(scenario, 3)
 
-    assert found is not None
-    assert wanted == ("FAIL", "web running 4 within 12s after boom", "expectation/met-at-end")
-    assert failure_signature(found.result) == wanted
-    for words in smaller_scenarios(found.data):
+    assert shrunk is not None
+    assert signature == ("FAIL", "web running 4 within 12s after boom", "expectation/met-at-end")
+    assert failure_signature(shrunk.result) == signature
+    for data in smaller_scenarios(shrunk.data):
         with suppress(ScenarioError):  # something refers to what was left out
-            assert failure_signature(swarmsim.run(swarmsim.Scenario(**words), 3)) != wanted
+            assert failure_signature(swarmsim.run(swarmsim.Scenario(**data), 3)) != signature
 
 
-def test_a_scenario_that_passes_is_not_made_smaller() -> None:
+def test_passing_scenario_is_not_shrunk() -> None:
     assert shrink(swarmsim.Scenario(cluster={"managers": 1}), 1) is None
 
 
-def test_progress_is_told() -> None:
-    told: list[tuple[int, int]] = []
+def test_progress_is_reported() -> None:
+    reports: list[tuple[int, int]] = []
 
-    found = shrink(swarmsim.Scenario(**WORDS), 3, lambda runs, entries: told.append((runs, entries)))
+    shrunk = shrink(swarmsim.Scenario(**SCENARIO), 3, lambda runs, entries: reports.append((runs, entries)))
 
-    assert found is not None
-    assert [runs for runs, _ in told] == list(range(2, found.runs + 1))
-    assert told[-1][1] == 1
+    assert shrunk is not None
+    assert [runs for runs, _ in reports] == list(range(2, shrunk.runs + 1))
+    assert reports[-1][1] == 1
 
 
-def test_its_file_says_the_same(tmp_path: Path) -> None:
-    """Texts that YAML would read as something else stand in quotes."""
+def test_written_file_loads_as_the_same_data(tmp_path: Path) -> None:
+    """Strings that YAML would read as something else are quoted."""
     odd = {
         "services": {
             "web": {"image": "nginx:1.27", "command": ["yes", "a: b", "5", "{x}", "# no"], "labels": {"on": "off"}}
         }
     }
-    words = {**WORDS, **odd, "timeline": [], "expect": [], "seed": 7}
+    data = {**SCENARIO, **odd, "timeline": [], "expect": [], "seed": 7}
     file = tmp_path / "small.yaml"
 
-    file.write_text(as_file(words, ["Question: is it?"]))
+    file.write_text(as_file(data, ["Question: is it?"]))
     read = load(file)
 
-    assert read.data == {key: value for key, value in words.items() if value != []}
+    assert read.data == {key: value for key, value in data.items() if value != []}
     assert read.question == "is it?"
 
 
-def test_it_says_what_is_left() -> None:
-    smaller = {**WORDS, "timeline": WORDS["timeline"][:1], "services": {}, "cluster": {"managers": ["a"]}}
+def test_summary_counts_the_remaining_parts() -> None:
+    smaller = {**SCENARIO, "timeline": SCENARIO["timeline"][:1], "services": {}, "cluster": {"managers": ["a"]}}
 
     assert (
-        describe_reduction(WORDS, smaller)
+        describe_reduction(SCENARIO, smaller)
         == "1 of 4 entries, 2 of 2 expectations, 0 of 2 services, 1 of 7 nodes are left"
     )
 
@@ -120,11 +120,11 @@ def test_it_says_what_is_left() -> None:
 @pytest.fixture
 def file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.chdir(tmp_path)
-    Path("big.yaml").write_text(as_file(WORDS, ["Question: is web back soon?"]))
+    Path("big.yaml").write_text(as_file(SCENARIO, ["Question: is web back soon?"]))
     return Path("big.yaml")
 
 
-def test_the_command_writes_a_scenario_that_fails_by_itself(file: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_command_writes_a_scenario_that_fails_without_options(file: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["shrink", "big.yaml", "--seed", "3"]) == 0
     out = capsys.readouterr().out.splitlines()
 
@@ -136,7 +136,7 @@ def test_the_command_writes_a_scenario_that_fails_by_itself(file: Path, capsys: 
 
 
 @pytest.mark.parametrize(
-    ("arguments", "said"),
+    ("arguments", "message"),
     [
         (["fine.yaml"], "fine.yaml: does not fail with seed 1; use --seed to give a seed that fails"),
         (["big.yaml", "--out", "fine.yaml"], "fine.yaml: already exists and is not overwritten"),
@@ -144,8 +144,10 @@ def test_the_command_writes_a_scenario_that_fails_by_itself(file: Path, capsys: 
         (["nowhere.yaml"], "nowhere.yaml: no such file"),
     ],
 )
-def test_mistakes_are_told(file: Path, capsys: pytest.CaptureFixture[str], arguments: list[str], said: str) -> None:
+def test_bad_argument_is_reported(
+    file: Path, capsys: pytest.CaptureFixture[str], arguments: list[str], message: str
+) -> None:
     Path("fine.yaml").write_text("cluster: {managers: 1}\n")
 
     assert app.main(["shrink", *arguments]) == 2
-    assert said in capsys.readouterr().err
+    assert message in capsys.readouterr().err

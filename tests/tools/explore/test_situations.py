@@ -31,13 +31,13 @@ class Misspelt(Invariant):
 
 
 def explored(folder: Path, capsys: pytest.CaptureFixture[str], *options: str) -> list[str]:
-    """The output without its last line, which has the time."""
+    """Run `explore`, and return its output without the last line, which has the time."""
     (folder / "group.yaml").write_text(GROUP)
     app.main(["explore", str(folder / "group.yaml"), "-j", "1", "--out", str(folder), *options])
     return capsys.readouterr().out.splitlines()[:-1]
 
 
-def test_an_invariant_of_the_user_names_its_situations(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_custom_invariant_declares_its_situations(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     saved = tmp_path / "summary.json"
 
     lines = explored(
@@ -51,7 +51,7 @@ def test_an_invariant_of_the_user_names_its_situations(tmp_path: Path, capsys: p
     assert lines[:2] == [f"situations: {reached} of {len(counts)} reached; not reached:", "  Leaders: a worker leads"]
 
 
-def test_a_situation_that_was_not_named_is_an_error() -> None:
+def test_undeclared_situation_is_an_error() -> None:
     base = NEUTRAL.using([Misspelt])
 
     assert "'there is a laeder' is not one of Misspelt.situations" in explore_seed(base.data, base.file, 2).lines[0]
@@ -71,7 +71,7 @@ def test_a_resumed_search_has_the_same_summary(tmp_path: Path, capsys: pytest.Ca
     assert explored(tmp_path, capsys, "--seeds", "1..3", *log) == explored(tmp_path, capsys, "--seeds", "1..3")
 
 
-def test_the_summary_is_brief() -> None:
+def test_summary_lists_a_limited_number_of_situations() -> None:
     situations = SituationCounts()
     situations.add([("reached", 3), *((f"missed {i}", 0) for i in range(MAX_LISTED + 2))])
 
@@ -86,16 +86,16 @@ def test_raft_situations_are_listed_unless_only_other_components_are_tested() ->
         def draw_election_timeout(self) -> int:
             return 10
 
-    of_raft = "two candidates campaign in the same term"
+    raft_situation = "two candidates campaign in the same term"
     situations = SituationCounts()
-    situations.add([(of_raft, 0), ("a task waits", 0)])
+    situations.add([(raft_situation, 0), ("a task waits", 0)])
 
     def listed(*components: type) -> list[str]:
         return situations.lines((), unrelated_to(NEUTRAL.using(components)))
 
     assert listed(BinPack) == ["situations: 0 of 1 reached; not reached:", "  a task waits"]
     for components in ((), (Leaders,), (BinPack, Voter)):
-        assert f"  {of_raft}" in listed(*components)
+        assert f"  {raft_situation}" in listed(*components)
 
 
 #: It needs a demotion to be accepted during another manager's outage, which takes more runs.

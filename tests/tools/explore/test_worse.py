@@ -49,7 +49,7 @@ def test_a_service_that_keeps_serving_is_only_degraded_for_longer() -> None:
 
 @pytest.mark.slow
 def test_a_component_that_is_only_unlucky_with_one_seed_is_not_worse() -> None:
-    """With some seeds the crash hits the replica that the component has placed, and misses SwarmKit's."""
+    """With some seeds the crash kills the replica that the component placed, but not the one that SwarmKit placed."""
     crash = scenario(EQUAL, [CLIENT, {"at": "10s", "crash": "w1", "for": "5s"}])
     results = (swarmsim.run(crash, seed) for seed in range(1, 30))
 
@@ -107,10 +107,10 @@ def test_explore_finds_and_minimizes_a_scenario_in_which_a_component_is_worse() 
     base = scenario(CAUTIOUS, []).but(budget={"only": ["kill"]})
     finds: list[GeneratedRun] = [explore_seed(base.data, base.file, seed) for seed in range(1, 9)]
 
-    find, words = smallest_failure(base, [find for find in finds if find.judgement.name == WORSE][:1])
+    find, data = smallest_failure(base, [find for find in finds if find.judgement.name == WORSE][:1])
 
-    assert len(words["timeline"]) <= 2
-    assert judge_scenario(words, base.file).cause == find.cause
+    assert len(data["timeline"]) <= 2
+    assert judge_scenario(data, base.file).cause == find.cause
 
 
 @pytest.mark.parametrize("in_stack", [False, True])

@@ -22,7 +22,7 @@ from swarmsim.swarm.manager.scheduler.node_info import NodeInfo
 from tests.slips import Slip
 
 UPSTREAM: dict[str, tuple[Slip, ...]] = {
-    # 9a9ab364b: a scale-down does not ask which tasks run, so it may stop one that does and keep one that does not.
+    # 9a9ab364b: a scale-down ignores which tasks run, so it may stop one that does and keep one that does not.
     "scale-down-ignores-task-state": (Slip(slot, "survivors_first", "not _is_running(slot), ", "0, "),),
     # dc1167216: when a global service changes, nodes that are down get a task too.
     "global-task-on-a-down-node": (
@@ -57,7 +57,7 @@ UPSTREAM: dict[str, tuple[Slip, ...]] = {
     "enforcer-uses-old-constraints": (
         Slip(ConstraintEnforcer, "_meets_constraints", "if service is not None", "if False"),
     ),
-    # 69fcc19cb: the enforcer sets the desired state, so the orchestrator takes the task for replaced already.
+    # 69fcc19cb: the enforcer sets the desired state, so the orchestrator assumes that the task was already replaced.
     "evicted-task-is-not-replaced": (
         Slip(
             Enforcer,
@@ -86,7 +86,7 @@ UPSTREAM: dict[str, tuple[Slip, ...]] = {
         Slip(node_info, "is_active", "return task", "return task_state.RUNNING <= task"),
         Slip(NodeInfo, "add_task", "task.desired_state <= task_state.COMPLETE", "is_active(task)"),
     ),
-    # 3dd8dacfb: a new leader's scheduler takes tasks that have ended for running, with all that they reserved.
+    # 3dd8dacfb: a new leader's scheduler counts ended tasks as running, with all their reservations.
     "new-leader-counts-dead-tasks": (
         Slip(Scheduler, "_load", "task.status.state <= task_state.RUNNING", "task.status.state"),
     ),
@@ -95,7 +95,7 @@ UPSTREAM: dict[str, tuple[Slip, ...]] = {
         Slip(Scheduler, "_task_ended", "return True", "return False"),
         Slip(Scheduler, "_forget", "return self.nodes.remove_task(task)", "self.nodes.remove_task(task)"),
     ),
-    # e91352325: what could not be allocated waits for the five-minute retry, even if an address is freed.
+    # e91352325: a failed allocation waits for the five-minute retry, even if an address is freed.
     "freed-address-goes-unnoticed": (Slip(Allocator, "_retry_is_due", "self._freed_by is not None or ", ""),),
     # 1f6ed9752: a new leader does not record the published ports that services have, and gives them out again.
     "new-leader-forgets-ports": (
@@ -121,7 +121,7 @@ UPSTREAM: dict[str, tuple[Slip, ...]] = {
     "complete-tasks-are-not-reaped": (
         Slip(task_reaper, "_is_garbage", "state >= task_state.COMPLETE", "state >= task_state.SHUTDOWN"),
     ),
-    # 2d575efaf: history beyond the limit is deleted as soon as it is told to stop, while it still runs.
+    # 2d575efaf: history beyond the limit is deleted as soon as it is asked to stop, while it still runs.
     "running-task-is-reaped": (
         Slip(
             task_reaper, "_is_finished", "return state >", "return task.desired_state > task_state.RUNNING or state >"
@@ -131,7 +131,7 @@ UPSTREAM: dict[str, tuple[Slip, ...]] = {
 
 #: A second set, chosen with the first. It was searched for only after the search had been improved for the first.
 RESERVE: dict[str, tuple[Slip, ...]] = {
-    # ed41db681: a scale-down does not ask how many tasks each node has.
+    # ed41db681: a scale-down ignores how many tasks each node has.
     "scale-down-ignores-balance": (Slip(slot, "survivors_first", "entry[:2]", "0"),),
     # 4e661c892: the enforcer counts the reservations of completed job tasks, and evicts tasks that do have room.
     "enforcer-counts-completed-tasks": (

@@ -16,7 +16,7 @@ from swarmsim.tools.play.viewer import Viewer
 
 @contextmanager
 def served(session: Viewer, extension: Extension = LOCAL) -> Iterator[str]:
-    """The address of the session's page."""
+    """Serve the session, and yield the URL of its page."""
     with socket.socket() as listening:
         listening.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         listening.bind((HOST, 0))

@@ -1,4 +1,4 @@
-"""Free play: which rules are in force, resuming a run, and what the picture is told about a swarm."""
+"""Free play: enabling rules, resuming a run, and the data that the animation gets about a swarm."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def rows(session: Session, kind: str) -> list[list[Any]]:
 
 
 @pytest.mark.parametrize("ticked", [[], ["pre-vote"], ["check-quorum"], ["lease"], ["pre-vote", "check-quorum"]])
-def test_a_rule_is_in_force_exactly_if_it_is_ticked(ticked: list[str]) -> None:
+def test_rule_is_enabled_exactly_if_it_is_ticked(ticked: list[str]) -> None:
     session = Session(Scenario(**RAFT))
     setup = session.handle({"op": "open"})["setup"]
     always = [name for name, _ in setup["rules"] if name not in setup["unset"]]
@@ -32,9 +32,9 @@ def test_a_rule_is_in_force_exactly_if_it_is_ticked(ticked: list[str]) -> None:
 
     trace = session.simulation.trace
     assert {*setup["unset"], *setup["without"]} == {"pre-vote", "check-quorum", "lease"} - {*ticked}
-    assert any(one.event.node == "m1" for one in trace.of(SteppedDown)) == ("check-quorum" in ticked)
+    assert any(recorded.event.node == "m1" for recorded in trace.of(SteppedDown)) == ("check-quorum" in ticked)
     if "check-quorum" in ticked:
-        assert any(one.event.node == "m2" for one in trace.of(BecameCandidate)) == ("pre-vote" not in ticked)
+        assert any(recorded.event.node == "m2" for recorded in trace.of(BecameCandidate)) == ("pre-vote" not in ticked)
 
 
 def test_a_resumed_run_has_the_digest_of_the_original() -> None:
@@ -55,7 +55,7 @@ def test_a_cluster_that_is_not_elected_holds_its_first_election_in_the_run() -> 
 
     result = session.result
 
-    assert 150_000 < min(one.at for one in result.trace.of(BecameLeader)) < S
+    assert 150_000 < min(recorded.at for recorded in result.trace.of(BecameLeader)) < S
     assert result.passed
     with pytest.raises(ScenarioError, match="requires a Raft-only cluster"):
         Scenario(cluster={"managers": 3, "raft": {"elected": False}})
@@ -81,7 +81,7 @@ def test_the_countdown_of_a_silent_node_ends_when_it_is_marked_down() -> None:
     assert deadlines[-2:] == [expired.at, None]
 
 
-def test_news_of_a_task_is_meant_for_the_nodes_on_its_network() -> None:
+def test_task_gossip_is_addressed_to_the_nodes_on_its_network() -> None:
     web = {"image": "web", "networks": ["back"], "deploy": {"replicas": 2}}
     session = Session(Scenario(cluster={"managers": 1, "workers": 3}, services={"web": web}, networks={"back": {}}))
     session.simulation.advance_to(10 * S)

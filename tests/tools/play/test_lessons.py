@@ -66,7 +66,7 @@ x-lesson:
 """
 
 
-def written(folder: Path, old: str = "", new: str = "") -> str:
+def write_lesson(folder: Path, old: str = "", new: str = "") -> str:
     assert old in LESSON
     path = folder / "mine.yaml"
     path.write_text(LESSON.replace(old, new), encoding="utf-8")
@@ -126,7 +126,7 @@ def test_scaling_step_by_step_right_after_forcing_a_new_cluster_passes() -> None
     assert room.handle({"op": "check"})["passed"]
 
 
-def test_a_failed_check_names_what_was_seen_and_the_limitation_behind_it(tmp_path: Path) -> None:
+def test_failed_check_names_the_observed_state_and_the_limitation(tmp_path: Path) -> None:
     path = tmp_path / "stuck.yaml"
     path.write_text(STUCK, encoding="utf-8")
     room = in_challenge(str(path))
@@ -141,7 +141,7 @@ def test_a_failed_check_names_what_was_seen_and_the_limitation_behind_it(tmp_pat
 
 
 def test_a_lesson_needs_no_challenge(tmp_path: Path) -> None:
-    file = written(tmp_path, LESSON[LESSON.index("  challenge:") :])
+    file = write_lesson(tmp_path, LESSON[LESSON.index("  challenge:") :])
 
     assert verify("mine", file) == []
     assert load_lesson(file).for_page()["challenge"] is None
@@ -151,7 +151,7 @@ def test_a_lesson_needs_no_challenge(tmp_path: Path) -> None:
 def test_an_introduction_does_not_shift_the_numbers_of_the_steps(tmp_path: Path) -> None:
     intro = "  steps:\n    - {title: First, intro: true, text: Hello., until: 50ms, result: Done.}\n"
 
-    steps = load_lesson(written(tmp_path, "  steps:\n", intro)).steps
+    steps = load_lesson(write_lesson(tmp_path, "  steps:\n", intro)).steps
 
     assert [(step.number, step.keys.title) for step in steps] == [(0, "First"), (1, "A step")]
 
@@ -174,15 +174,15 @@ def test_an_introduction_does_not_shift_the_numbers_of_the_steps(tmp_path: Path)
     ],
 )
 def test_a_condition_is_decided_from_the_run(true: dict[str, Any], false: dict[str, Any], tmp_path: Path) -> None:
-    holds = verify("mine", written(tmp_path, "{leader: m1}", as_flow(true)))
-    (fails,) = verify("mine", written(tmp_path, "{leader: m1}", as_flow(false)))
+    holds = verify("mine", write_lesson(tmp_path, "{leader: m1}", as_flow(true)))
+    (fails,) = verify("mine", write_lesson(tmp_path, "{leader: m1}", as_flow(false)))
 
     assert holds == []
     assert (fails.line, fails.text.partition(":")[0]) == (10, "a fact of step 1 does not hold")
 
 
 @pytest.mark.parametrize(
-    ("old", "new", "told"),
+    ("old", "new", "message"),
     [
         ("propose: m1, value: y=2", "propose: m1, value: y=3", "the solution does not pass: y=2 is committed on 0"),
         ("propose: m2", "propose: m1", "mistake 1 passes the challenge"),
@@ -196,17 +196,17 @@ def test_a_condition_is_decided_from_the_run(true: dict[str, Any], false: dict[s
     ],
 )
 def test_check_finds_a_lesson_that_does_not_work(
-    old: str, new: str, told: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+    old: str, new: str, message: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert app.main(["learn", written(tmp_path, old, new), "--check"]) == 1
-    assert told in capsys.readouterr().out
+    assert app.main(["learn", write_lesson(tmp_path, old, new), "--check"]) == 1
+    assert message in capsys.readouterr().out
 
 
 # ---- broken files ----
 
 
 @pytest.mark.parametrize(
-    ("old", "new", "line", "told"),
+    ("old", "new", "line", "message"),
     [
         ("x-lesson:", "x-other:", 0, "this scenario has no `x-lesson`"),
         ("  summary:", "  sumary:", 7, "did you mean `summary`?"),
@@ -234,11 +234,11 @@ def test_check_finds_a_lesson_that_does_not_work(
         ("[{at: 200ms, propose: m1, value: y", "[{at: 50ms, propose: m1, value: y", 27, "must not be before 100ms"),
     ],
 )
-def test_a_broken_lesson_is_reported_with_its_line(old: str, new: str, line: int, told: str, tmp_path: Path) -> None:
+def test_a_broken_lesson_is_reported_with_its_line(old: str, new: str, line: int, message: str, tmp_path: Path) -> None:
     with pytest.raises(ScenarioError) as raised:
-        load_lesson(written(tmp_path, old, new))
+        load_lesson(write_lesson(tmp_path, old, new))
 
-    assert [problem.line for problem in raised.value.problems if told in problem.text] in ([line], [line or 1])
+    assert [problem.line for problem in raised.value.problems if message in problem.text] in ([line], [line or 1])
 
 
 def test_an_unknown_lesson_is_refused_with_the_names(capsys: pytest.CaptureFixture[str]) -> None:
@@ -246,17 +246,17 @@ def test_an_unknown_lesson_is_refused_with_the_names(capsys: pytest.CaptureFixtu
     assert "01-elections, 02-log-replication" in capsys.readouterr().err
 
 
-@pytest.mark.parametrize("asked", ["1", "01", "elections", "01-elections"])
-def test_a_lesson_is_found_by_number_or_name(asked: str, capsys: pytest.CaptureFixture[str]) -> None:
-    assert app.main(["learn", asked, "--check"]) == 0
+@pytest.mark.parametrize("name", ["1", "01", "elections", "01-elections"])
+def test_a_lesson_is_found_by_number_or_name(name: str, capsys: pytest.CaptureFixture[str]) -> None:
+    assert app.main(["learn", name, "--check"]) == 0
     assert capsys.readouterr().out == "PASS  01-elections\n"
 
 
 # ---- what a classroom permits ----
 
 
-def test_nothing_can_be_done_during_the_story(tmp_path: Path) -> None:
-    room = Classroom({"mine": written(tmp_path)})
+def test_actions_are_refused_during_the_story(tmp_path: Path) -> None:
+    room = Classroom({"mine": write_lesson(tmp_path)})
     room.handle({"op": "advance", "to": 500_000})
 
     requests = [{"op": "act", "action": {"propose": "m1"}}, {"op": "end", "entry": "partition"}, {"op": "check"}]
@@ -275,14 +275,14 @@ def test_nothing_can_be_done_during_the_story(tmp_path: Path) -> None:
     ],
 )
 def test_a_challenge_refuses_what_it_does_not_allow(request_: dict[str, Any], tmp_path: Path) -> None:
-    room = in_challenge(written(tmp_path))
+    room = in_challenge(write_lesson(tmp_path))
 
     assert not room.handle(request_)["ok"]
     assert not room.user_actions
 
 
 def test_starting_over_forgets_a_solution(tmp_path: Path) -> None:
-    room = in_challenge(written(tmp_path))
+    room = in_challenge(write_lesson(tmp_path))
     room.handle({"op": "solve"})
     assert room.handle({"op": "check"})["passed"]
 
@@ -308,7 +308,7 @@ def test_starting_over_forgets_a_solution(tmp_path: Path) -> None:
     ],
 )
 def test_a_link_cannot_load_code_or_read_files(line: str, tmp_path: Path) -> None:
-    room = Classroom({"mine": written(tmp_path)})
+    room = Classroom({"mine": write_lesson(tmp_path)})
 
     answer = room.handle({"op": "playground", "text": f"cluster: {{managers: 1}}\n{line}\n"})
 
@@ -319,11 +319,11 @@ def test_a_link_cannot_load_code_or_read_files(line: str, tmp_path: Path) -> Non
 
 @pytest.mark.parametrize("text", ["", "[", "- 1", "cluster: {managers: 1, workers: 500}", "#" * 100_001])
 def test_a_broken_link_gets_a_message(text: str, tmp_path: Path) -> None:
-    assert Classroom({"mine": written(tmp_path)}).handle({"op": "playground", "text": text})["error"]
+    assert Classroom({"mine": write_lesson(tmp_path)}).handle({"op": "playground", "text": text})["error"]
 
 
 def test_a_shared_run_has_the_digest_of_the_original(tmp_path: Path) -> None:
-    sender, receiver = (Classroom({"mine": written(tmp_path)}) for _ in range(2))
+    sender, receiver = (Classroom({"mine": write_lesson(tmp_path)}) for _ in range(2))
     sender.handle({"op": "playground", "example": "swarm"})
     sender.handle({"op": "advance", "to": 3_000_000})
     sender.handle({"op": "act", "action": {"update": "web", "deploy": {"replicas": 2}}})

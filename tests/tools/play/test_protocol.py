@@ -28,9 +28,9 @@ class Tab:
         self.session = session
         self.state: dict[str, Any] = {}
         self.rows: list[list[Any]] = []
-        self.ask("open")
+        self.send("open")
 
-    def ask(self, op: str, **more: Any) -> dict[str, Any]:
+    def send(self, op: str, **more: Any) -> dict[str, Any]:
         request = {"op": op, "since": self.state.get("position"), "revision": self.state.get("revision", 0), **more}
         answer: dict[str, Any] = json.loads(self.session.handle_json(json.dumps(request)))
         self.rows = ([] if "setup" in answer else self.rows) + answer["recording"]["rows"]
@@ -38,7 +38,7 @@ class Tab:
         return answer
 
     def do(self, op: str, **more: Any) -> dict[str, Any]:
-        answer = self.ask(op, **more)
+        answer = self.send(op, **more)
         assert answer["ok"], answer["error"]
         return answer
 
@@ -51,7 +51,7 @@ class Tab:
         return [action["text"] for action in self.state["actions"]]
 
     def saved_run(self, folder: Path) -> swarmsim.Result:
-        """A run of the saved file, which must have the digest that the page showed."""
+        """Run the saved file, and assert that it has the digest that the page showed."""
         saved = self.do("save")
         assert shlex.split(saved["command"])[:3] == ["swarmsim", "run", saved["name"]]
         (folder / saved["name"]).write_text(saved["file"], encoding="utf-8")
@@ -70,7 +70,7 @@ def raft() -> Tab:
     return Tab(Session(swarmsim.Scenario(**RAFT)))
 
 
-def test_time_passes_only_as_far_as_asked_and_only_news_is_sent(swarm: Tab) -> None:
+def test_advance_stops_at_the_requested_time_and_sends_only_changes(swarm: Tab) -> None:
     swarm.advance(10 * S)
 
     quiet = swarm.do("advance", to=11 * S)
@@ -88,7 +88,7 @@ def test_the_answer_to_an_action_does_not_grow_with_the_run(swarm: Tab) -> None:
     assert max(sizes) < 20
 
 
-def test_everything_done_by_hand_is_repeated_by_the_saved_file(raft: Tab, tmp_path: Path) -> None:
+def test_saved_file_repeats_all_user_actions(raft: Tab, tmp_path: Path) -> None:
     raft.advance(60 * MS)
     raft.do("act", action={"propose": "m1", "value": "x: 1"})
     raft.do("act", action={"drop_message": "m1", "peers": "m2"})
@@ -115,7 +115,7 @@ def test_a_dropped_message_never_arrives(raft: Tab) -> None:
     logs = {row[2] for row in raft.rows if row[0] == "log" and row[4][-1][1] == "x=1"}
     assert logs == {"m1", "m3", "m4", "m5"}
     assert [row[2:4] for row in raft.rows if row[0] == "discarded"] == [["m1", "m2"]]
-    assert "no such raft message" in raft.ask("act", action={"drop_message": "m2", "peers": "m3"})["error"]
+    assert "no such raft message" in raft.send("act", action={"drop_message": "m2", "peers": "m3"})["error"]
 
 
 def test_acting_in_the_past_keeps_the_dropped_actions_as_a_branch(swarm: Tab) -> None:
@@ -159,13 +159,13 @@ def test_a_fault_of_the_scenario_can_be_ended_now_or_in_the_past(at: int, tmp_pa
 
 
 @pytest.mark.parametrize("request_", [{"op": "undo", "index": 0}, {"op": "save"}, {"op": "reset"}])
-def test_a_stale_tab_is_told_so_and_changes_nothing(swarm: Tab, request_: dict[str, Any]) -> None:
+def test_stale_tab_is_notified_and_changes_nothing(swarm: Tab, request_: dict[str, Any]) -> None:
     swarm.do("act", action={"crash": "w1"})
     swarm.do("act", action={"crash": "w2"})
     other = Tab(swarm.session)
     swarm.do("undo", index=0)
 
-    answer = other.ask(**request_)
+    answer = other.send(**request_)
 
     assert (answer["ok"], answer["stale"], "file" in answer) == (False, True, False)
     assert other.actions == swarm.actions == ["crash: w2"]
@@ -199,7 +199,7 @@ def test_forms_take_lists_and_create_and_update_services(swarm: Tab, tmp_path: P
 
 
 @pytest.mark.parametrize(
-    ("request_", "said"),
+    ("request_", "message"),
     [
         ({"op": "act", "verb": "scale", "texts": {"scale": "web"}}, "`replicas` is missing"),
         (
@@ -217,12 +217,12 @@ def test_forms_take_lists_and_create_and_update_services(swarm: Tab, tmp_path: P
         ({"op": "fly"}, "unknown operation"),
     ],
 )
-def test_a_mistake_is_explained_and_changes_nothing(swarm: Tab, request_: dict[str, Any], said: str) -> None:
+def test_a_mistake_is_explained_and_changes_nothing(swarm: Tab, request_: dict[str, Any], message: str) -> None:
     revision = swarm.state["revision"]
 
-    answer = swarm.ask(**request_)
+    answer = swarm.send(**request_)
 
-    assert said in answer["error"]
+    assert message in answer["error"]
     assert ".yaml" not in answer["error"]
     assert (answer["ok"], answer["revision"], "setup" in answer) == (False, revision, False)
 
@@ -242,7 +242,7 @@ def test_a_disabled_rule_applies_to_the_whole_run_and_its_violation_is_reported(
 
 def test_a_raft_cluster_offers_only_its_own_actions_at_a_watchable_speed(raft: Tab) -> None:
     setup = raft.state["setup"]
-    verbs = {one["verb"] for one in setup["verbs"]}
+    verbs = {form["verb"] for form in setup["verbs"]}
 
     assert {"propose", "campaign", "crash"} <= verbs
     assert verbs.isdisjoint({"kill", "registry", "ca", "scale"})
@@ -262,10 +262,10 @@ def test_a_viewer_follows_a_clock_that_it_does_not_drive() -> None:
     simulation.advance(5 * S)
 
     assert tab.do("open")["now"] == 5 * S
-    assert not tab.ask("advance", to=9 * S)["ok"]
+    assert not tab.send("advance", to=9 * S)["ok"]
     assert tab.do("act", action={"crash": "w1"})["now"] == 5 * S
     assert not simulation.cluster.hosts["w1"].up
-    assert "only watch" in Tab(Viewer(watching, read_only=True)).ask("act", action={"crash": "w1"})["error"]
+    assert "only watch" in Tab(Viewer(watching, read_only=True)).send("act", action={"crash": "w1"})["error"]
 
 
 def test_a_session_needs_no_server_packages() -> None:

@@ -1,4 +1,4 @@
-"""The server of `swarmsim play`: it acts for its own page only."""
+"""The server of `swarmsim play` accepts requests only from its own page."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ from .serving import served
 
 
 class Browser:
-    """Sends what a page sends."""
+    """A client that sends the same requests as the page."""
 
     def __init__(self, session: Session, port: int | None) -> None:
         self.session, self.port = session, port
 
-    def ask(self, path: str, headers: dict[str, str] | None = None, **fields: object) -> tuple[int, str]:
+    def send(self, path: str, headers: dict[str, str] | None = None, **fields: object) -> tuple[int, str]:
         body = urlencode(fields).encode() if fields else None
         request = urllib.request.Request(f"http://{HOST}:{self.port}/{path}", body, headers or {})
         try:
@@ -40,16 +40,16 @@ def browser() -> Iterator[Browser]:
         yield Browser(session, urlsplit(address).port)
 
 
-def test_an_act_changes_the_run_and_the_page_says_so(browser: Browser) -> None:
-    status, page = browser.ask("secret/act", at=10_000_000, verb="crash", target="[w1, w2]", more="for: 20s")
+def test_action_changes_the_run_and_appears_on_the_page(browser: Browser) -> None:
+    status, page = browser.send("secret/act", at=10_000_000, verb="crash", target="[w1, w2]", more="for: 20s")
 
     assert status == 200
     assert "{at: 10s, crash: [w1, w2], for: 20s}" in page
-    assert "crash: [w1, w2]" in browser.ask("secret/scenario.yaml")[1]
+    assert "crash: [w1, w2]" in browser.send("secret/scenario.yaml")[1]
 
 
 @pytest.mark.parametrize(
-    ("fields", "said"),
+    ("fields", "message"),
     [
         ({"verb": "crash", "target": "w9"}, "unknown node `w9`"),
         ({"verb": "crash", "target": "w1", "more": "for 30s"}, "unknown key"),
@@ -57,42 +57,42 @@ def test_an_act_changes_the_run_and_the_page_says_so(browser: Browser) -> None:
         ({"verb": "crash", "target": "<script>alert(1)</script>"}, "unknown node `&lt;script&gt;"),
     ],
 )
-def test_a_slip_is_answered_on_the_page(browser: Browser, fields: dict[str, str], said: str) -> None:
-    _, page = browser.ask("secret/act", at=10_000_000, **fields)
+def test_invalid_action_is_explained_on_the_page(browser: Browser, fields: dict[str, str], message: str) -> None:
+    _, page = browser.send("secret/act", at=10_000_000, **fields)
 
-    assert said in page
+    assert message in page
     assert "<script>alert" not in page
     assert not browser.session.user_actions
 
 
 @pytest.mark.parametrize("headers", [{"Origin": "http://elsewhere.example"}, {"Host": "elsewhere.example"}])
 def test_another_sites_page_is_refused(browser: Browser, headers: dict[str, str]) -> None:
-    assert browser.ask("secret/act", headers, at=1, verb="crash", target="w1")[0] == 403
-    assert browser.ask("secret/", headers)[0] == 403
+    assert browser.send("secret/act", headers, at=1, verb="crash", target="w1")[0] == 403
+    assert browser.send("secret/", headers)[0] == 403
     assert not browser.session.user_actions
 
 
-def test_without_the_secret_there_is_nothing(browser: Browser) -> None:
-    assert browser.ask("")[0] == browser.ask("other/")[0] == 404
+def test_paths_without_the_secret_are_not_found(browser: Browser) -> None:
+    assert browser.send("")[0] == browser.send("other/")[0] == 404
 
 
 def test_several_targets_may_be_written_without_brackets(browser: Browser) -> None:
-    _, page = browser.ask("secret/act", at=10_000_000, verb="crash", target="w2, w3")
+    _, page = browser.send("secret/act", at=10_000_000, verb="crash", target="w2, w3")
 
     assert "{at: 10s, crash: [w2, w3]}" in page
 
 
-def test_a_port_that_is_taken_is_the_users_to_change(browser: Browser, capsys: pytest.CaptureFixture[str]) -> None:
+def test_port_in_use_is_a_user_error(browser: Browser, capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["play", "--no-browser", "--port", str(browser.port)]) == 2
     assert f"cannot listen on port {browser.port}" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize("headers", [{"Origin": "http://elsewhere.example"}, {"Host": "elsewhere.example"}])
 def test_another_sites_page_cannot_send_requests(browser: Browser, headers: dict[str, str]) -> None:
-    assert browser.ask("secret/api", headers, op="open")[0] == 403
+    assert browser.send("secret/api", headers, op="open")[0] == 403
 
 
-def test_a_request_that_is_no_json_is_answered_in_json(browser: Browser) -> None:
-    status, answer = browser.ask("secret/api", op="open")
+def test_request_that_is_not_json_gets_a_json_error(browser: Browser) -> None:
+    status, answer = browser.send("secret/api", op="open")
 
     assert (status, json.loads(answer)["ok"]) == (200, False)

@@ -1,4 +1,4 @@
-"""What is played by hand is a scenario, and a run of it is the same run."""
+"""An interactive session can be saved as a scenario that repeats the same run."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def session() -> Session:
 
 
 def test_the_saved_file_repeats_what_was_played(session: Session, tmp_path: Path) -> None:
-    """Crash a leader, look, go back ten seconds, cut it off instead, end that, save."""
+    """Crash the leader, go back ten seconds, partition it instead, end the partition, and save."""
     session.act(12_345_678, {"crash": "leader"})
     session.act(2 * S, {"partition": "leader"})
     session.end(0, 40 * S)
@@ -34,16 +34,16 @@ def test_the_saved_file_repeats_what_was_played(session: Session, tmp_path: Path
     assert again.history.nodes.leader.at(30 * S) != "m1"
 
 
-def test_who_acts_in_the_past_drops_what_was_done_later(session: Session) -> None:
+def test_acting_in_the_past_drops_later_actions(session: Session) -> None:
     session.act(10 * S, {"drain": "w1"})
     session.act(30 * S, {"scale": "web", "replicas": 9})
 
     session.act(20 * S, {"crash": "w2"})
 
-    assert [list(one.data) for one in session.user_actions] == [["drain"], ["crash"]]
+    assert [list(action.data) for action in session.user_actions] == [["drain"], ["crash"]]
 
 
-def test_what_cannot_be_done_changes_nothing(session: Session) -> None:
+def test_invalid_action_changes_nothing(session: Session) -> None:
     session.act(10 * S, {"drain": "w1"})
     before = session.result.digest
 
@@ -54,7 +54,7 @@ def test_what_cannot_be_done_changes_nothing(session: Session) -> None:
     assert len(session.user_actions) == 1
 
 
-def test_a_fault_that_is_undone_never_was(session: Session) -> None:
+def test_undoing_a_fault_restores_the_original_run(session: Session) -> None:
     before = session.result.digest
     session.act(10 * S, {"crash": "w1"})
     assert session.result.digest != before
@@ -66,7 +66,7 @@ def test_a_fault_that_is_undone_never_was(session: Session) -> None:
         session.undo(0)
 
 
-def test_there_is_time_left_after_each_act(session: Session) -> None:
+def test_session_is_extended_after_an_action_at_its_end(session: Session) -> None:
     session.act(session.until, {"crash": "w1"})
     session.extend()
 

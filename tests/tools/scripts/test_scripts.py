@@ -1,4 +1,4 @@
-"""A user's command on simulated time, and the verdict on it."""
+"""Running a user's command in simulated time, and judging its result."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from swarmsim.tools.scripts.command import run_command
 from swarmsim.tools.scripts.command_verdict import CommandRun
 from swarmsim.tools.scripts.testing import ServedSwarm
 from swarmsim.tools.serve import processes
-from tests.tools.serve.clients import ask, needs_cli, service
+from tests.tools.serve.clients import needs_cli, send, service
 
 pytestmark = pytest.mark.skipif(not processes.AVAILABLE, reason="needs /proc")
 SCRIPTS = Path(__file__).with_name("scripts")
@@ -131,7 +131,7 @@ def test_the_cli_waits_in_simulated_time_and_timestamps_follow_it() -> None:
 
 @pytest.mark.slow
 @needs_cli
-def test_a_loop_that_polls_without_sleeping_gets_on() -> None:
+def test_polling_loop_without_sleep_makes_progress() -> None:
     script = """if True:
         import docker
         service = docker.from_env().services.get("web")
@@ -149,7 +149,7 @@ def test_a_loop_that_polls_without_sleeping_gets_on() -> None:
 @needs_cli
 def test_the_cli_shows_simulated_ages_without_a_command() -> None:
     with ServedSwarm(managers=1, workers=0, paused=True) as swarm:
-        ask(swarm, "POST /services/create", service(replicas=1))
+        send(swarm, "POST /services/create", service(replicas=1))
         swarm.step("65m")
         script = "docker service ps web; docker service logs --since 1m web; docker ps"
         output = subprocess.check_output(script, shell=True, env=swarm.environ(), text=True)
@@ -197,7 +197,7 @@ CRASH = {"at": "0s", "crash": "m1", "for": "10s"}
         ("docker service create --name each --mode global shop:2 && docker service scale web=3", keys(), ""),
     ],
 )
-def test_the_exit_code_must_be_the_truth(script: str, scenario: dict[str, Any], cause: str) -> None:
+def test_exit_code_must_match_the_outcome_of_the_deployment(script: str, scenario: dict[str, Any], cause: str) -> None:
     done = sh(script, scenario)
 
     assert (cause_of(done), done.passed) == (cause, not cause), done
@@ -244,9 +244,9 @@ def test_login_does_not_go_to_the_real_registry_while_the_manager_is_down(monkey
 
 def test_a_first_deployment_that_keeps_crashing_fails() -> None:
     with ServedSwarm(managers=1, workers=0, paused=True, images=CRASHING) as swarm:
-        ask(swarm, "POST /services/create", service(image="shop:2"))
+        send(swarm, "POST /services/create", service(image="shop:2"))
 
-        assert [one.kind for one in swarm.settle().violations] == ["release-crashes"]
+        assert [violation.kind for violation in swarm.settle().violations] == ["release-crashes"]
 
 
 def test_a_command_that_sends_no_request_does_not_pass(cli: Any) -> None:
@@ -270,8 +270,8 @@ def test_opening_a_scenario_never_runs_its_command(cli: Any) -> None:
     Path("failed.yaml").write_text("cluster: {managers: 1}\ncommand: {run: [touch, ran]}\n")
 
     for line, code in (("run -q failed.yaml", 1), ("test -j 1 failed.yaml", 1), ("shrink failed.yaml", 2)):
-        found, output = cli(line)
-        assert (found, "-- touch ran" in " ".join(output.split())) == (code, True), output
+        exit_code, output = cli(line)
+        assert (exit_code, "-- touch ran" in " ".join(output.split())) == (code, True), output
     assert not Path("ran").exists()
 
 
@@ -290,9 +290,9 @@ def test_a_private_image_needs_registry_auth(cli: Any, options: str, code: int) 
 def test_expectations_can_name_services_that_the_command_creates(cli: Any, script: str, code: int) -> None:
     Path("e.yaml").write_text("cluster: {managers: 1}\nexpect: [{service: web, running: 3, within: 60s, after: 0s}]")
 
-    found, output = cli(f"serve e.yaml -- {script}")
+    exit_code, output = cli(f"serve e.yaml -- {script}")
 
-    assert found == code, output
+    assert exit_code == code, output
 
 
 @pytest.mark.slow
@@ -362,16 +362,16 @@ def test_generated_faults_are_valid_and_stay_within_the_budget() -> None:
 
 @pytest.mark.slow
 @needs_cli
-def test_a_test_with_a_speed_is_repeatable_and_can_judge_a_script() -> None:
+def test_served_swarm_with_a_speed_is_repeatable_and_can_judge_a_script() -> None:
     def digest() -> str:
         with ServedSwarm(managers=1, workers=1, speed=20) as swarm:
             script = f"docker service create -d --name web --replicas 2 shop:1; sleep 9; {UPDATE}"
             subprocess.run(script, shell=True, env=swarm.environ(), check=True)
             swarm.inject("crash", "w1", for_="30s")
             swarm.step("5s")
-            found = swarm.result().digest
+            value = swarm.result().digest
             assert not swarm.run(["sh", "-c", UPDATE.replace(":2", ":3")])
             assert swarm.run(["docker", "service", "update", "--image", "shop:4", "web"])
-            return found
+            return value
 
     assert digest() == digest()

@@ -17,8 +17,8 @@ import pytest
 from swarmsim.tools.scripts.testing import ServedSwarm
 
 ROOT = Path(__file__).parents[3]
-#: Seconds after which a test gives up waiting for a server. No test that passes waits for it.
-PATIENCE = 120
+#: Seconds after which a test gives up waiting for a server. A passing test never waits this long.
+TIMEOUT = 120
 needs_cli = pytest.mark.skipif(
     not shutil.which("docker") and os.environ.get("CI") != "true", reason="the docker CLI is not installed"
 )
@@ -34,19 +34,19 @@ def connect(url: str) -> socket.socket:
     kind, _, where = url.partition("://")
     if kind == "tcp":
         host, _, port = where.partition(":")
-        return socket.create_connection((host, int(port)), PATIENCE)
-    made = socket.socket(socket.AF_UNIX)
-    made.settimeout(PATIENCE)
+        return socket.create_connection((host, int(port)), TIMEOUT)
+    sock = socket.socket(socket.AF_UNIX)
+    sock.settimeout(TIMEOUT)
     try:
-        made.connect(where)
+        sock.connect(where)
     except OSError:
-        made.close()
+        sock.close()
         raise
-    return made
+    return sock
 
 
 def client(swarm: ServedSwarm, on: str | None = None) -> http.client.HTTPConnection:
-    """One connection to a host, for any number of requests."""
+    """Open one connection to a host, for any number of requests."""
     url = swarm.docker_host(on)
     connection = http.client.HTTPConnection(url.removeprefix("tcp://") if "tcp:" in url else "docker")
     connection.auto_open = 0  # it would open the name `docker` if the server hung up
@@ -54,8 +54,8 @@ def client(swarm: ServedSwarm, on: str | None = None) -> http.client.HTTPConnect
     return connection
 
 
-def ask(swarm: ServedSwarm, line: str, body: Any = None, on: str | None = None, **headers: str) -> Answer:
-    """`line` is `METHOD PATH`. `body` is sent as JSON, unless it is bytes."""
+def send(swarm: ServedSwarm, line: str, body: Any = None, on: str | None = None, **headers: str) -> Answer:
+    """Send a request. `line` is `METHOD PATH`, and `body` is sent as JSON unless it is bytes."""
     with closing(client(swarm, on)) as connection:
         sent = {} if body is None else {"Content-Type": "application/json"}
         sent |= {name.replace("_", "-"): value for name, value in headers.items()}
@@ -73,7 +73,7 @@ def service(name: str = "web", replicas: int = 2, image: str = "nginx:1.27", **m
 
 
 def with_swarmsim(folder: Path) -> dict[str, str]:
-    """An environment in which the command `swarmsim` runs this checkout."""
+    """Return an environment in which the command `swarmsim` runs this checkout."""
     (folder / "bin").mkdir()
     command = folder / "bin" / "swarmsim"
     command.write_text(f'#!/bin/sh\nPYTHONPATH="{ROOT}" exec "{sys.executable}" -m swarmsim "$@"\n')

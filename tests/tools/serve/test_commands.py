@@ -18,7 +18,7 @@ import pytest
 from swarmsim.cli.app import main
 from swarmsim.cli.commands.inject import _parse_fault
 from swarmsim.scenario.faults import FAULTS
-from tests.tools.serve.clients import PATIENCE, ROOT, needs_cli, with_swarmsim
+from tests.tools.serve.clients import ROOT, TIMEOUT, needs_cli, with_swarmsim
 
 
 class Shell:
@@ -108,7 +108,7 @@ def test_a_file_in_the_place_of_a_socket_is_kept(capsys: pytest.CaptureFixture[s
 
     assert main(["serve", "--socket-dir", str(folder)]) == 2
     assert "is not replaced" in capsys.readouterr().err
-    assert [(one.name, one.read_text()) for one in folder.iterdir()] == [("w1.sock", "mine")]
+    assert [(file.name, file.read_text()) for file in folder.iterdir()] == [("w1.sock", "mine")]
 
 
 @pytest.mark.slow
@@ -131,7 +131,7 @@ def test_ctrl_c_removes_the_sockets_and_saves(sh: Shell) -> None:
 
         server.send_signal(signal.SIGINT)
 
-        assert server.wait(PATIENCE) == 130
+        assert server.wait(TIMEOUT) == 130
     assert not folder.exists()
     digest = re.findall(r"Digest (\w+)", (sh.folder / "saved.yaml").read_text())[0]
     assert f"digest {digest}" in sh("swarmsim run -q saved.yaml")[1]
@@ -173,9 +173,9 @@ def test_more_hosts_than_open_files_are_refused_or_get_a_higher_limit(sh: Shell)
     ],
 )
 def test_serve_fails_if_the_command_or_a_check_does(sh: Shell, options: str, script: str, code: int, text: str) -> None:
-    found, output = sh(f"swarmsim serve --paused {options} -- sh -c '{script}'")
+    exit_code, output = sh(f"swarmsim serve --paused {options} -- sh -c '{script}'")
 
-    assert (found, text in output) == (code, True), output
+    assert (exit_code, text in output) == (code, True), output
     assert (sh.folder / "out" / "served.yaml").exists() == bool(code)
 
 
@@ -190,7 +190,7 @@ def test_stack_rm_ends_when_it_has_counted_the_tasks(sh: Shell) -> None:
         "swarmsim inject step 1m",
         "swarmsim inject kill web.1",
         "swarmsim inject step 1m",
-        f"timeout {PATIENCE} docker stack rm -d=false shop",
+        f"timeout {TIMEOUT} docker stack rm -d=false shop",
     ]
 
     code, output = sh(f"swarmsim serve --paused -- sh -c '{' && '.join(script)}'")
@@ -225,14 +225,14 @@ def test_inspect_finds_secrets_and_stats_says_that_it_is_not_simulated(sh: Shell
 
 
 def pattern(shown: str) -> str:
-    """IDs differ from run to run, and `...` stands for any text."""
-    words = [r"\w+" if re.fullmatch(r"(?=.*\d)([0-9a-z]{12}|[0-9a-z]{25})", w) else re.escape(w) for w in shown.split()]
-    return re.sub(r" ?\\\.\\\.\\\. ?", ".*", " ".join(words))
+    """Return a regex for the shown output, in which IDs may differ and `...` matches any text."""
+    parts = [r"\w+" if re.fullmatch(r"(?=.*\d)([0-9a-z]{12}|[0-9a-z]{25})", w) else re.escape(w) for w in shown.split()]
+    return re.sub(r" ?\\\.\\\.\\\. ?", ".*", " ".join(parts))
 
 
 @pytest.mark.slow
 @needs_cli
-def test_the_tutorial_works_as_it_stands(sh: Shell) -> None:
+def test_tutorial_works_as_written(sh: Shell) -> None:
     """Each command prints what the page shows below it, and fails only if the page shows an error.
 
     The clock is stopped, so that the result does not depend on how long each command takes.

@@ -27,11 +27,11 @@ def host() -> Iterator[ServedSwarm]:
 
 @pytest.fixture
 def client(host: ServedSwarm) -> Iterator[Any]:
-    with closing(docker.DockerClient(host.docker_host())) as made:
-        yield made
+    with closing(docker.DockerClient(host.docker_host())) as docker_client:
+        yield docker_client
 
 
-def test_the_life_of_a_swarm(tmp_path: Path) -> None:
+def test_full_swarm_lifecycle_works_and_replays(tmp_path: Path) -> None:
     with ServedSwarm(hosts=["m1", "m2", "m3", "w1"], paused=True) as swarm, ExitStack() as stack:
         m1, m2, m3, w1 = (
             stack.enter_context(closing(docker.DockerClient(swarm.docker_host(name))))
@@ -79,7 +79,7 @@ def test_the_life_of_a_swarm(tmp_path: Path) -> None:
     assert swarmsim.run(tmp_path / "saved.yaml").digest == digest
 
 
-def test_a_new_swarm_and_its_objects_can_be_updated_at_once(client: Any) -> None:
+def test_new_swarm_and_its_objects_can_be_updated_immediately(client: Any) -> None:
     api = client.api
     for pool in (None, ["2.0.0.0/16"]):
         spec = api.create_swarm_spec(snapshot_interval=5000, labels={"a": "b"})
@@ -136,10 +136,10 @@ def test_a_service_reads_back_as_it_was_sent(client: Any) -> None:
     update = types.UpdateConfig(parallelism=10, delay=5, monitor=300_000_000, max_failure_ratio=0.4)
     client.api.create_service(template, name="web", update_config=update)
 
-    def contains(found: Any, sent: Any) -> bool:
+    def contains(actual: Any, sent: Any) -> bool:
         if isinstance(sent, dict):
-            return all(contains(found.get(key), value) for key, value in sent.items() if value not in (None, []))
-        return bool(found == sent)
+            return all(contains(actual.get(key), value) for key, value in sent.items() if value not in (None, []))
+        return bool(actual == sent)
 
     for _ in range(2):
         web = client.services.get("web")
@@ -149,10 +149,10 @@ def test_a_service_reads_back_as_it_was_sent(client: Any) -> None:
 
 def test_local_networks_need_no_swarm(client: Any) -> None:
     pool = types.IPAMPool("172.28.0.0/16", "172.28.5.0/24", "172.28.5.254", {"a": "172.28.1.5"})
-    made = client.networks.create("with space", ipam=types.IPAMConfig(pool_configs=[pool]), labels={"a": "b"})
+    net = client.networks.create("with space", ipam=types.IPAMConfig(pool_configs=[pool]), labels={"a": "b"})
 
-    assert (made.attrs["Driver"], made.attrs["Scope"], made.attrs["IPAM"]["Config"]) == ("bridge", "local", [pool])
-    assert client.networks.list(ids=[made.id[:8]]) == client.networks.list(filters={"label": "a=b"}) == [made]
+    assert (net.attrs["Driver"], net.attrs["Scope"], net.attrs["IPAM"]["Config"]) == ("bridge", "local", [pool])
+    assert client.networks.list(ids=[net.id[:8]]) == client.networks.list(filters={"label": "a=b"}) == [net]
     for name, driver, status in (("with space", None, 409), ("other", "host", 403), ("other", "overlay", 403)):
         with pytest.raises(APIError, match=str(status)):
             client.networks.create(name, driver=driver)

@@ -16,7 +16,7 @@ from docker.errors import APIError, ImageNotFound
 
 import swarmsim
 from swarmsim.tools.scripts.testing import ServedSwarm
-from tests.tools.serve.clients import PATIENCE, ask, needs_cli, service
+from tests.tools.serve.clients import TIMEOUT, needs_cli, send, service
 from tests.tools.serve.clients import client as http_client
 
 IMAGES = {
@@ -34,20 +34,20 @@ def swarm() -> Iterator[ServedSwarm]:
 
 @pytest.fixture
 def client(swarm: ServedSwarm) -> Iterator[Any]:
-    with closing(docker.DockerClient(swarm.docker_host(), timeout=PATIENCE)) as made:
-        yield made
+    with closing(docker.DockerClient(swarm.docker_host(), timeout=TIMEOUT)) as docker_client:
+        yield docker_client
 
 
 def deploy(swarm: ServedSwarm, client: Any, image: str = "shop:1", **more: Any) -> Any:
-    """The container of a new service."""
+    """Create a service, and return its container."""
     client.services.create(image, name="web", **more)
     swarm.step("10s")
     return client.containers.list()[0]
 
 
 def events(swarm: ServedSwarm, **filters: list[str]) -> list[Any]:
-    until = datetime.fromisoformat(ask(swarm, "GET /info").data["SystemTime"]).timestamp() + 0.01
-    data = ask(swarm, f"GET /events?since=1&until={until}&filters={quote(json.dumps(filters))}").data
+    until = datetime.fromisoformat(send(swarm, "GET /info").data["SystemTime"]).timestamp() + 0.01
+    data = send(swarm, f"GET /events?since=1&until={until}&filters={quote(json.dumps(filters))}").data
     return [data] if isinstance(data, dict) else [json.loads(line) for line in data.splitlines()]
 
 
@@ -79,7 +79,7 @@ def test_images_are_pulled_tagged_pushed_and_removed(swarm: ServedSwarm, client:
     assert_replays(swarm)
 
 
-def test_image_filters_and_prune_spare_what_is_tagged_or_in_use(swarm: ServedSwarm, client: Any) -> None:
+def test_images_are_filtered_and_prune_keeps_tagged_or_used_ones(swarm: ServedSwarm, client: Any) -> None:
     digest = client.images.get_registry_data("shop:1").id
     used = deploy(swarm, client, f"shop:1@{digest}").image
     tagged = client.images.pull("other:1")
@@ -102,8 +102,8 @@ def test_a_volume_exists_from_its_first_use_and_stays_while_a_container_has_it(s
     container = deploy(swarm, client, mounts=["data{{.Task.Slot}}:/data"])
     client.volumes.create("spare", labels={"a": "b"})
 
-    assert [one.name for one in client.volumes.list()] == ["data1", "spare"]
-    assert [one.name for one in client.volumes.list(filters={"dangling": True})] == ["spare"]
+    assert [volume.name for volume in client.volumes.list()] == ["data1", "spare"]
+    assert [volume.name for volume in client.volumes.list(filters={"dangling": True})] == ["spare"]
     assert client.containers.list(filters={"volume": "data1"}) == [container]
     with pytest.raises(APIError, match="volume is in use"):
         client.volumes.get("data1").remove(force=True)
@@ -135,7 +135,7 @@ def test_a_task_fails_when_a_client_ends_its_container(
 
 
 def test_a_task_whose_container_is_pruned_while_it_starts_is_replaced(swarm: ServedSwarm, client: Any) -> None:
-    ask(swarm, "POST /services/create", service(replicas=1, Labels={"x-sim.start": "20s"}))
+    send(swarm, "POST /services/create", service(replicas=1, Labels={"x-sim.start": "20s"}))
     swarm.step("10s")
 
     assert len(client.containers.prune()["ContainersDeleted"]) == 1
@@ -162,14 +162,14 @@ def test_a_container_shows_its_settings_and_why_it_ended(swarm: ServedSwarm, cli
     swarm.inject("oom", "web.1")
     container.reload()
     assert [container.attrs["State"][key] for key in ("OOMKilled", "ExitCode", "Pid")] == [True, 137, 0]
-    assert [one["Action"] for one in events(swarm, container=["web.1"])] == ["create", "start", "oom", "die"]
+    assert [event["Action"] for event in events(swarm, container=["web.1"])] == ["create", "start", "oom", "die"]
 
 
-def test_run_exec_and_stats_answer_as_the_user_has_set_and_refuse_otherwise(swarm: ServedSwarm, client: Any) -> None:
-    container, began = deploy(swarm, client), swarm.now
+def test_run_exec_and_stats_return_configured_results_or_refuse(swarm: ServedSwarm, client: Any) -> None:
+    container, started = deploy(swarm, client), swarm.now
 
     assert client.containers.run("shop:2", "migrate up", remove=True) == b"done\n"
-    assert swarm.now - began >= 40
+    assert swarm.now - started >= 40
     assert container.exec_run("migrate up", demux=True) == (0, (b"done\n", b"[simulated] migrate up\n"))
     assert container.exec_run("check").exit_code == 3
     for refused in (lambda: container.exec_run("other"), lambda: client.containers.run("other:1", "check")):
@@ -194,10 +194,10 @@ def test_docker_stats_is_refused_or_does_not_wait_for_events(swarm: ServedSwarm,
         connection.request("GET", "/events?filters=" + quote('{"type":{"container":true}}'), headers=cli)
         stream = connection.getresponse()
 
-        assert ask(swarm, "GET /containers/json", **cli).status == 501
+        assert send(swarm, "GET /containers/json", **cli).status == 501
         container = deploy(swarm, client)
-        assert ask(swarm, "GET /containers/json", **cli).status == 200
-        assert ask(swarm, f"GET /containers/{container.id}/stats?stream=0", **cli).data["simulated"]
+        assert send(swarm, "GET /containers/json", **cli).status == 200
+        assert send(swarm, f"GET /containers/{container.id}/stats?stream=0", **cli).data["simulated"]
         assert [json.loads(line)["Action"] for line in stream.read().splitlines()] == ["create", "start"]
 
 
@@ -216,7 +216,7 @@ def test_an_ordinary_script_runs_to_its_end(swarm: ServedSwarm) -> None:
     """
 
     done = subprocess.run(
-        ["sh", "-ec", script], env=swarm.environ(), capture_output=True, check=False, text=True, timeout=PATIENCE
+        ["sh", "-ec", script], env=swarm.environ(), capture_output=True, check=False, text=True, timeout=TIMEOUT
     )
 
     assert done.returncode == 0, done.stderr

@@ -12,8 +12,8 @@ from swarmsim.tools.serve.pacer import MAX_SLEEP_SECONDS, Pacer
 SECOND = 10**9
 
 
-class Wall:
-    """`cost`: how long each look at it takes, which stands for the time that simulating takes."""
+class FakeWallClock:
+    """A fake wall clock. Each reading advances it by `cost`, which represents the time spent simulating."""
 
     def __init__(self) -> None:
         self.now, self.cost = 1000 * SECOND, 0
@@ -23,8 +23,8 @@ class Wall:
         return self.now
 
 
-def paced(speed: float, warnings: list[str]) -> tuple[Pacer, Wall]:
-    wall = Wall()
+def paced(speed: float, warnings: list[str]) -> tuple[Pacer, FakeWallClock]:
+    wall = FakeWallClock()
     return Pacer(Simulation(empty_swarm(3, 0, None, probes="exact")), speed, warnings.append, wall), wall
 
 
@@ -44,7 +44,7 @@ def test_timestamps_are_the_wall_times_at_which_things_happened() -> None:
     assert warnings == []
 
 
-def test_it_warns_once_when_it_cannot_keep_up() -> None:
+def test_pacer_warns_once_when_it_cannot_keep_up() -> None:
     warnings: list[str] = []
     pacer, wall = paced(1000, warnings)
     wall.cost = SECOND // 100
@@ -63,7 +63,7 @@ def test_an_impossible_speed_is_refused(speed: float) -> None:
 
 
 def test_an_idle_swarm_needs_almost_no_wake_ups() -> None:
-    wall = Wall()
+    wall = FakeWallClock()
     pacer = Pacer(Simulation(empty_swarm(3, 5, None)), 1, print, wall)
     wall.now += 60 * SECOND
     pacer.sync()

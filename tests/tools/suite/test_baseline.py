@@ -1,4 +1,4 @@
-"""`swarmsim test --baseline`: a service that is short for longer than before is a failure."""
+"""`swarmsim test --baseline` fails if a service is under-replicated for longer than before."""
 
 from __future__ import annotations
 
@@ -28,8 +28,8 @@ def file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def times() -> dict[str, dict[str, float]]:
-    found: dict[str, dict[str, float]] = json.loads(Path("kept/times.json").read_text())["seconds short"]
-    return found
+    seconds: dict[str, dict[str, float]] = json.loads(Path("kept/times.json").read_text())["seconds short"]
+    return seconds
 
 
 def compared(*more: str) -> int:
@@ -39,14 +39,12 @@ def compared(*more: str) -> int:
 def test_the_first_run_writes_the_times_of_each_service(file: Path) -> None:
     assert compared() == 0
 
-    found = times()["../killed.yaml"]
-    assert 10 <= found["web"] < 12
-    assert found["db"] == 0
+    seconds = times()["../killed.yaml"]
+    assert 10 <= seconds["web"] < 12
+    assert seconds["db"] == 0
 
 
-def test_a_service_that_is_short_for_longer_than_tolerated_fails(
-    file: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_service_under_replicated_beyond_the_tolerance_fails(file: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert compared() == 0
     before = times()["../killed.yaml"]["web"]
     file.write_text(KILLED.replace("DELAY", "11500ms"))
@@ -65,7 +63,7 @@ def test_a_service_that_is_short_for_longer_than_tolerated_fails(
     assert compared("--tolerance", "60%") == 0
 
 
-def test_an_update_replaces_what_ran_and_keeps_other_files_that_are_still_there(file: Path) -> None:
+def test_update_replaces_the_files_that_ran_and_keeps_others_that_still_exist(file: Path) -> None:
     for name in ("other.yaml", "gone.yaml"):
         Path(name).write_text(KILLED.replace("DELAY", "1s"))
     assert compared() == 0
@@ -90,7 +88,7 @@ def test_a_file_without_times_passes_and_is_named(file: Path, capsys: pytest.Cap
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "message"),
     [
         ('{"seconds short": {}, "seeds": "1..9"}', "was recorded with different seeds; write --seeds 1..9, or"),
         ('{"seconds short": {}, "seeds": null}', "was recorded with different seeds; omit --seeds, or"),
@@ -100,15 +98,13 @@ def test_a_file_without_times_passes_and_is_named(file: Path, capsys: pytest.Cap
         ('{"seconds short": {"a.yaml": {"web": "3s"}}}', "`a.yaml`: `web`: `3s` is not a valid number of seconds"),
     ],
 )
-def test_a_file_that_cannot_be_compared_is_told(
-    text: str, said: str, file: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_invalid_baseline_is_reported(text: str, message: str, file: Path, capsys: pytest.CaptureFixture[str]) -> None:
     Path("kept").mkdir()
     Path("kept/times.json").write_text(text)
 
     assert compared() == 2
 
-    assert said in capsys.readouterr().err
+    assert message in capsys.readouterr().err
 
 
 def test_a_new_baseline_holds_downtime_and_an_older_one_is_compared_as_it_was_measured(file: Path) -> None:
@@ -135,7 +131,7 @@ def test_a_new_baseline_holds_downtime_and_an_older_one_is_compared_as_it_was_me
         (b'{"seconds short": {"a.ya', True),
     ],
 )
-def test_only_a_damaged_baseline_is_advised_to_be_deleted(
+def test_deletion_is_suggested_only_for_a_damaged_baseline(
     data: bytes, may_be_deleted: bool, file: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     Path("kept").mkdir()
@@ -154,7 +150,7 @@ timeline: [{at: 8s, crash: w2, for: 80s}]
 
 
 @pytest.mark.parametrize("is_older", [False, True])
-def test_slower_containers_fail_although_the_crash_now_hits_the_first_start(is_older: bool, file: Path) -> None:
+def test_slower_containers_fail_even_if_the_crash_interrupts_their_first_start(is_older: bool, file: Path) -> None:
     file.write_text(EARLY_CRASH.replace("START", "1s"))
     assert compared() == 0
     if is_older:

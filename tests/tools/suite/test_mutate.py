@@ -20,7 +20,7 @@ RESTORED = {"service": "web", "running": 2, "within": "30s", "after": "crash"}
 
 
 def keys(crashed: str, *expect: dict[str, Any]) -> dict[str, Any]:
-    """w3 runs no task."""
+    """Return a scenario in which w3 runs no task."""
     return {
         "cluster": {"managers": 1, "workers": 3, "nodes": {n: {"availability": "drain"} for n in ("m1", "w3")}},
         "services": {"web": {"image": "web:1", "deploy": {"replicas": 2}}},
@@ -96,5 +96,5 @@ def test_every_shipped_expectation_can_fail(path: Path) -> None:
 
     _, untested = mutate(result)
 
-    assert [one.text for one in untested] == []
+    assert [expectation.text for expectation in untested] == []
     assert [verdict.name for verdict in result.verdicts if verdict.undisturbed] == []

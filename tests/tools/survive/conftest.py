@@ -17,27 +17,27 @@ STATELESS = {"x-sim": {"role": "stateless"}}
 
 
 @dataclass
-class Surveyed:
+class SurveyOutput:
     code: int
     lines: list[str]
     data: dict[str, Any]
 
     @property
     def text(self) -> str:
-        """Without the line breaks."""
+        """The output, without line breaks."""
         return " ".join(" ".join(self.lines).split())
 
     @property
-    def hits(self) -> dict[tuple[str, str], dict[str, Any]]:
-        return hits_of(self.data)
+    def findings(self) -> dict[tuple[str, str], dict[str, Any]]:
+        return findings_of(self.data)
 
     def impact(self, failure: str, service: str) -> dict[str, Any]:
         return next(row for row in self.data["failures"] if row["name"] == failure)["services"].get(service, {})
 
 
-def hits_of(data: dict[str, Any]) -> dict[tuple[str, str], dict[str, Any]]:
-    """By cause and service."""
-    return {(one["cause"], hit["service"]): hit for one in data["findings"] for hit in one["services"]}
+def findings_of(data: dict[str, Any]) -> dict[tuple[str, str], dict[str, Any]]:
+    """Return the affected services of all findings, by cause and service name."""
+    return {(group["cause"], item["service"]): item for group in data["findings"] for item in group["services"]}
 
 
 def write_stack(services: dict[str, Any], **top: Any) -> str:
@@ -51,7 +51,7 @@ def on(*constraints: str, **deploy: Any) -> dict[str, Any]:
     return {"deploy": {"placement": {"constraints": list(constraints)}, **deploy}}
 
 
-Survive = Callable[..., Surveyed]
+Survive = Callable[..., SurveyOutput]
 
 
 @pytest.fixture
@@ -59,19 +59,19 @@ def survive(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.Capt
     """`survive(services or a file, "options", **top-level keys)`, with one seed unless the options name others."""
     monkeypatch.chdir(tmp_path)
 
-    def call(stack: dict[str, Any] | str | Path, options: str = "", **top: Any) -> Surveyed:
+    def call(stack: dict[str, Any] | str | Path, options: str = "", **top: Any) -> SurveyOutput:
         file = write_stack(stack, **top) if isinstance(stack, dict) else str(stack)
         code = app.main(["survive", file, "--seeds", "1", "--jobs", "1", "--json", "out.json", *options.split()])
         out, err = capsys.readouterr()
         assert code in (0, 1), out + err
-        return Surveyed(code, out.splitlines(), json.loads(Path("out.json").read_text()))
+        return SurveyOutput(code, out.splitlines(), json.loads(Path("out.json").read_text()))
 
     return call
 
 
 @pytest.fixture
 def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> Callable[..., str]:
-    """The report of `swarmsim run`, without the line breaks."""
+    """Provide a function that returns the report of `swarmsim run`, without line breaks."""
     monkeypatch.chdir(tmp_path)
 
     def call(stack: dict[str, Any] | str, options: str = "", **top: Any) -> str:

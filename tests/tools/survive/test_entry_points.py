@@ -30,9 +30,9 @@ def paths(services: dict[str, Any], **top: Any) -> RequestPaths:
     return RequestPaths(RunSpec(write_stack(services, **top)).load())
 
 
-def needs(found: RequestPaths, service: str) -> list[str]:
+def needs(graph: RequestPaths, service: str) -> list[str]:
     return [
-        "|".join(map(found.scenario.stack.short_name, one.services)) for one in found.dependencies[f"site_{service}"]
+        "|".join(map(graph.scenario.stack.short_name, need.services)) for need in graph.dependencies[f"site_{service}"]
     ]
 
 
@@ -64,9 +64,9 @@ def env(**values: str) -> dict[str, Any]:
     ],
 )
 def test_a_service_needs_the_services_whose_addresses_it_is_given(app: dict[str, Any], is_needed: bool) -> None:
-    found = paths({"app": app, "postgres": DB}, networks={"other": {}})
+    graph = paths({"app": app, "postgres": DB}, networks={"other": {}})
 
-    assert needs(found, "app") == ["postgres"] * is_needed
+    assert needs(graph, "app") == ["postgres"] * is_needed
 
 
 def test_a_proxy_needs_the_upstreams_in_its_config() -> None:
@@ -80,10 +80,10 @@ def test_a_client_of_a_cluster_needs_its_quorum_and_members_do_not_need_each_oth
     servers = env(ZOO_SERVERS="zoo1:2888 zoo2:2888 zoo3:2888")
     services = {f"zoo{i}": {"image": "zookeeper:3", **servers} for i in (1, 2, 3)}
 
-    found = paths(services | {"app": env(ZK="zoo1:2181,zoo2:2181")})
+    graph = paths(services | {"app": env(ZK="zoo1:2181,zoo2:2181")})
 
-    assert needs(found, "zoo1") == []
-    assert found.behind("site_app") == (PathStep(("site_zoo1", "site_zoo2", "site_zoo3"), 2),)
+    assert needs(graph, "zoo1") == []
+    assert graph.behind("site_app") == (PathStep(("site_zoo1", "site_zoo2", "site_zoo3"), 2),)
 
 
 @pytest.mark.parametrize(
@@ -116,8 +116,8 @@ def test_an_assumed_dependency_is_shown_and_fails_nothing(survive: Survive) -> N
     assert "app ×1 down forever*" in assumed.text
     assert "app needs db (DB_HOST); confirm with x-sim: {needs: db}" in assumed.text
     assert "*" not in declared.text
-    for one in (assumed, declared):
-        assert one.data["entry_points"][0]["down"] == {"gone:w1": None}
+    for result in (assumed, declared):
+        assert result.data["entry_points"][0]["down"] == {"gone:w1": None}
 
 
 @pytest.mark.slow
@@ -125,10 +125,10 @@ def test_an_entry_point_is_down_with_its_proxy(survive: Survive) -> None:
     proxy = {"image": "traefik:v3", "ports": ["80:80"], **on("node.hostname == w1")}
     app = on("node.role == manager", labels={"traefik.http.routers.a.rule": "Host(`a.example`)"})
 
-    found = survive({"proxy": proxy, "app": app}, f"{SMALL} --failure gone:w1 --failure gone:w2")
+    out = survive({"proxy": proxy, "app": app}, f"{SMALL} --failure gone:w1 --failure gone:w2")
 
-    assert found.data["entry_points"][0]["down"] == {"gone:w1": None, "gone:w2": 0}
-    assert "a.example down forever" in found.text and "proxy, app" in found.text
+    assert out.data["entry_points"][0]["down"] == {"gone:w1": None, "gone:w2": 0}
+    assert "a.example down forever" in out.text and "proxy, app" in out.text
 
 
 PERIODS = (
@@ -148,15 +148,15 @@ def test_a_path_is_down_while_any_step_lacks_the_services_that_it_needs(periods:
     seconds = "".join(
         " " if serves("a", at) and sum(serves(n, at) for n in "bcd") >= needed else "x" for at in range(31)
     )
-    impacts = {name: Impact(down_periods=tuple(found)) for name, found in periods.items()}
+    impacts = {name: Impact(down_periods=tuple(down)) for name, down in periods.items()}
 
-    found = path_impact([PathStep(("a",)), PathStep(tuple("bcd"), needed)], impacts)
+    impact = path_impact([PathStep(("a",)), PathStep(tuple("bcd"), needed)], impacts)
 
-    assert found.down == max(map(len, seconds.split()), default=0)
+    assert impact.down == max(map(len, seconds.split()), default=0)
 
 
 @pytest.mark.parametrize(
-    ("keys", "is_said"),
+    ("keys", "is_listed"),
     [
         ({"volumes": ["./public:/www:ro"]}, True),
         ({"volumes": ["/etc/site/site.conf:/site.conf:ro"], "deploy": {"mode": "global"}}, True),
@@ -165,28 +165,28 @@ def test_a_path_is_down_while_any_step_lacks_the_services_that_it_needs(periods:
         ({"volumes": ["/mnt/nas/www:/www:ro"], "x-sim": {"shared": "/mnt/nas"}}, False),
     ],
 )
-def test_a_host_path_is_said_to_be_assumed_on_every_node(keys: dict[str, Any], is_said: bool) -> None:
+def test_report_lists_host_paths_that_are_assumed_on_every_node(keys: dict[str, Any], is_listed: bool) -> None:
     lines = assumptions(paths({"a": keys, "b": keys}), 3)
 
-    assert [line.startswith("assumed to exist on every node") for line in lines] == [True] * is_said
+    assert [line.startswith("assumed to exist on every node") for line in lines] == [True] * is_listed
 
 
-def test_a_database_that_nobody_names_is_pointed_out() -> None:
+def test_unreferenced_database_is_pointed_out() -> None:
     assert "no service names db" in assumptions(paths({"app": {}, "db": DB}), 3)[0]
     assert assumptions(paths({"app": {"x-sim": {"needs": []}}, "db": DB}), 3) == []
 
 
 @pytest.mark.slow
-def test_peers_with_health_checks_are_warned_and_fail_once_that_is_declared(survive: Survive) -> None:
+def test_peers_with_health_checks_warn_and_fail_only_if_declared(survive: Survive) -> None:
     pair = {"a": env(PEER_HOST="b"), "b": env(PEER_HOST="a")}
     checked = {name: keys | CHECK for name, keys in pair.items()}
     declared = {a: CHECK | {"x-sim": {"needs": {b: "unhealthy"}}} for a, b in ("ab", "ba")}
 
-    found = survive(declared, SMALL)
+    out = survive(declared, SMALL)
 
     assert not any("without peers" in line for line in assumptions(paths(pair), 3))
     assert any("a and b passes without peers" in line for line in assumptions(paths(checked), 3))
-    assert found.code == 1 and set(found.hits) == {("peers", "a"), ("peers", "b")}
+    assert out.code == 1 and set(out.findings) == {("peers", "a"), ("peers", "b")}
 
 
 @pytest.mark.slow
@@ -195,9 +195,9 @@ def test_peers_without_health_checks_are_surveyed(survive: Survive) -> None:
         a: {"x-sim": {"needs": {b: "fail"}}, **on(f"node.hostname == w{i}")} for i, (a, b) in enumerate(("ab", "ba"), 1)
     }
 
-    found = survive(services, f"{SMALL} --failure off")
+    out = survive(services, f"{SMALL} --failure off")
 
-    assert {("dependency", "a"), ("dependency", "b")} <= set(found.hits)
+    assert {("dependency", "a"), ("dependency", "b")} <= set(out.findings)
 
 
 @pytest.mark.parametrize(
@@ -207,10 +207,10 @@ def test_peers_without_health_checks_are_surveyed(survive: Survive) -> None:
 def test_a_host_port_that_moves_is_a_warning(mode: str, deploy: dict[str, str], moves: bool, survive: Survive) -> None:
     edge = {"ports": [{"target": 443, "published": 443, "mode": mode}], **on("node.role == worker", **deploy)}
 
-    found = survive({"edge": edge}, f"{SMALL} --failure off")
+    out = survive({"edge": edge}, f"{SMALL} --failure off")
 
-    assert (("port-moves", "edge") in found.hits) == ("port 443 moves from w" in found.text) == moves
-    assert found.code == 0
+    assert (("port-moves", "edge") in out.findings) == ("port 443 moves from w" in out.text) == moves
+    assert out.code == 0
 
 
 @pytest.mark.parametrize(("keys", "is_written"), [(CHECK, True), ({}, False)])
@@ -219,26 +219,26 @@ def test_a_clean_exit_is_tried_under_on_failure(keys: dict[str, Any], is_written
     """A program that may be meant to finish must not be restarted forever."""
     deploy = {"replicas": 2, "restart_policy": {"condition": "on-failure"}}
 
-    found = survive({"mailer": keys | {"deploy": deploy}, "other": {}}, f"{SMALL} --failure clean-exit")
+    out = survive({"mailer": keys | {"deploy": deploy}, "other": {}}, f"{SMALL} --failure clean-exit")
 
-    assert list(found.hits) == [("clean-exit", "mailer")]
-    fix = found.hits["clean-exit", "mailer"]["fixes"][0]
+    assert list(out.findings) == [("clean-exit", "mailer")]
+    fix = out.findings["clean-exit", "mailer"]["fixes"][0]
     assert (fix["changes"][0]["change"], fix["written"], fix["removes"]) == ("condition: any", is_written, True)
 
 
 @pytest.mark.slow
-def test_shared_storage_that_is_away_takes_all_replicas_down(survive: Survive) -> None:
+def test_unavailable_shared_storage_takes_all_replicas_down(survive: Survive) -> None:
     files = {"volumes": ["nfs:/data:ro"], "deploy": {"replicas": 2}}
     gives_up = CHECK | {"volumes": ["nfs:/data"], "deploy": {"restart_policy": {"max_attempts": 3}}}
 
     site = env(FILES_URL="http://files") | {"ports": ["80:80"]}
 
-    found = survive({"files": files, "fragile": gives_up, "site": site}, f"{SMALL} --failure storage")
+    out = survive({"files": files, "fragile": gives_up, "site": site}, f"{SMALL} --failure storage")
 
-    assert "entry point storage through port 80 down 1" in found.text
-    assert set(found.hits) == {("shared-storage", "files"), ("restart-policy", "fragile")}
-    assert found.impact("storage", "fragile")["down"] is None
-    assert found.code == 1
+    assert "entry point storage through port 80 down 1" in out.text
+    assert set(out.findings) == {("shared-storage", "files"), ("restart-policy", "fragile")}
+    assert out.impact("storage", "fragile")["down"] is None
+    assert out.code == 1
 
 
 @pytest.mark.slow
@@ -248,5 +248,5 @@ def test_a_host_path_on_one_node_must_be_copied_before_the_service_may_move(surv
     pinned = survive({"site": site | on("node.hostname == w1")}, f"{SMALL} --failure gone:w1")
     everywhere = survive({"site": site | {"deploy": {"mode": "global"}}}, SMALL)
 
-    assert "the other node has ./public" in pinned.text and pinned.hits["one-node", "site"]["fixes"][0]["removes"]
+    assert "the other node has ./public" in pinned.text and pinned.findings["one-node", "site"]["fixes"][0]["removes"]
     assert everywhere.code == 1 and "copy ./public to m1 and w2" in everywhere.text

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from ruamel.yaml import YAML
 
-from tests.tools.survive.conftest import STATELESS, Survive, hits_of, on, write_stack
+from tests.tools.survive.conftest import STATELESS, Survive, findings_of, on, write_stack
 
 ROOT = Path(__file__).parents[3]
 STACKS = [
@@ -44,9 +44,9 @@ STACKS = [
 def test_a_fix_is_written_and_removes_its_finding(
     service: dict[str, Any], failure: str, cause: str, change: str, survive: Survive
 ) -> None:
-    found = survive({"app": service}, f"--managers 1 --workers 2 --node m1:availability=drain --failure {failure}")
+    out = survive({"app": service}, f"--managers 1 --workers 2 --node m1:availability=drain --failure {failure}")
 
-    fix = found.hits[cause, "app"]["fixes"][0]
+    fix = out.findings[cause, "app"]["fixes"][0]
     assert (fix["changes"][0]["change"], fix["written"], fix["removes"]) == (change, True, True)
 
 
@@ -54,15 +54,15 @@ def test_a_fix_names_the_file_and_line_that_sets_the_key(survive: Survive) -> No
     Path("base.yml").write_text("services:\n  app:\n    image: nginx\n    deploy:\n      replicas: 3\n")
     Path("prod.yml").write_text("services:\n  app:\n    deploy:\n\n      mode: replicated\n      replicas: 1\n")
 
-    found = survive("base.yml", "-c prod.yml --workers 0 --failure reboots")
+    out = survive("base.yml", "-c prod.yml --workers 0 --failure reboots")
 
-    assert "fix prod.yml:6 replicas: 2: down " in found.text
+    assert "fix prod.yml:6 replicas: 2: down " in out.text
 
 
 def test_a_fix_that_the_file_version_does_not_allow_is_tested_and_not_written(survive: Survive) -> None:
-    found = survive({"app": {"image": "nginx"}}, "--failure update --fix fix.yml", version="3.3")
+    out = survive({"app": {"image": "nginx"}}, "--failure update --fix fix.yml", version="3.3")
 
-    fix = found.hits["stop-first", "app"]["fixes"][0]
+    fix = out.findings["stop-first", "app"]["fixes"][0]
     assert 'needs version: "3.4"' in fix["changes"][0]["change"]
     assert (fix["written"], fix["after"]) == (False, "unaffected")
     assert "order" not in Path("fix.yml").read_text()
@@ -72,26 +72,26 @@ def test_a_fix_that_does_harm_is_withdrawn(survive: Survive) -> None:
     """Two containers do not fit on the node, so with start-first the update would never end."""
     app = STATELESS | on("node.hostname == w1", resources={"reservations": {"memory": "3G"}})
 
-    found = survive({"app": app}, "--node w1:memory=4GiB --failure update --fix fix.yml")
+    out = survive({"app": app}, "--node w1:memory=4GiB --failure update --fix fix.yml")
 
     assert "start-first" not in Path("fix.yml").read_text()
-    assert [hit["status"] for hit in hits_of(found.data["fixed"]).values()] == ["remains"]
+    assert [finding["status"] for finding in findings_of(out.data["fixed"]).values()] == ["remains"]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("volume", ["store:/data", "/srv/app:/data", "nfs:/data"])
 def test_a_service_that_writes_data_gets_no_second_container(volume: str, survive: Survive) -> None:
-    found = survive({"db": {"volumes": [volume]}}, "--fix fix.yml --all")
+    out = survive({"db": {"volumes": [volume]}}, "--fix fix.yml --all")
 
-    for text in (found.text, Path("fix.yml").read_text()):
+    for text in (out.text, Path("fix.yml").read_text()):
         assert "replicas:" not in text
         assert "start-first" not in text
 
 
 def test_the_override_keeps_a_name_that_yaml_would_read_as_a_boolean(survive: Survive) -> None:
-    found = survive({"on": STATELESS}, "--failure update --fix fix.yml")
+    out = survive({"on": STATELESS}, "--failure update --fix fix.yml")
 
-    assert found.data["fixed"]["findings"] == []
+    assert out.data["fixed"]["findings"] == []
     assert "'on':" in Path("fix.yml").read_text()
 
 
@@ -100,16 +100,18 @@ def test_the_override_keeps_a_name_that_yaml_would_read_as_a_boolean(survive: Su
 def test_the_override_does_what_it_claims_and_docker_accepts_it(stack: Path, survive: Survive) -> None:
     original = stack.read_bytes()
 
-    found = survive(stack, "--stand-in --fix fix.yml")
+    out = survive(stack, "--stand-in --fix fix.yml")
     again = survive(stack, "--stand-in -c fix.yml")
 
-    after = hits_of(found.data["fixed"])
-    claimed = {key for key, hit in found.hits.items() if any(f["written"] and f["removes"] for f in hit["fixes"])}
+    after = findings_of(out.data["fixed"])
+    claimed = {
+        key for key, finding in out.findings.items() if any(f["written"] and f["removes"] for f in finding["fixes"])
+    }
     assert claimed
-    assert not claimed & set(again.hits)
-    assert set(again.hits) <= set(after) <= {*again.hits, *hits_of({"findings": again.data["accepted"]})}
-    assert again.code <= found.code
-    assert "new" not in {hit["status"] for hit in after.values()}
+    assert not claimed & set(again.findings)
+    assert set(again.findings) <= set(after) <= {*again.findings, *findings_of({"findings": again.data["accepted"]})}
+    assert again.code <= out.code
+    assert "new" not in {finding["status"] for finding in after.values()}
     assert stack.read_bytes() == original
     if shutil.which("docker") is None:
         pytest.skip("the docker client is not installed")
@@ -125,55 +127,55 @@ def test_the_override_does_what_it_claims_and_docker_accepts_it(stack: Path, sur
 
 
 def test_a_disabled_health_check_gets_advice_because_an_override_cannot_enable_it(survive: Survive) -> None:
-    found = survive({"app": {"healthcheck": {"disable": True}}}, "--failure unhealthy")
+    out = survive({"app": {"healthcheck": {"disable": True}}}, "--failure unhealthy")
 
-    assert "advice site.yml:5 enable the healthcheck" in found.text
+    assert "advice site.yml:5 enable the healthcheck" in out.text
 
 
 @pytest.mark.slow
 def test_a_stack_that_does_not_come_up_is_fixed_and_then_surveyed(survive: Survive) -> None:
     app = {"x-sim": {"needs": "db", "role": "stateless"}, "deploy": {"restart_policy": {"max_attempts": 2}}}
 
-    found = survive({"db": {"x-sim": {"listen": "30s"}}, "app": app}, "--failure update --fix fix.yml")
+    out = survive({"db": {"x-sim": {"listen": "30s"}}, "app": app}, "--failure update --fix fix.yml")
 
-    assert found.hits["restart-policy", "app"]["fixes"][0]["after"] == "it starts"
-    assert "ran 1 failure case with it" in found.text
+    assert out.findings["restart-policy", "app"]["fixes"][0]["after"] == "it starts"
+    assert "ran 1 failure case with it" in out.text
 
 
 def test_one_reason_for_not_starting_does_not_hide_the_next(survive: Survive) -> None:
     app = {"deploy": {"replicas": 9}, "healthcheck": {"test": "check", "interval": "2s"}, "x-sim": {"listen": "20s"}}
 
-    found = survive({"app": app}, networks={"default": {"ipam": {"config": [{"subnet": "10.9.0.0/28"}]}}})
+    out = survive({"app": app}, networks={"default": {"ipam": {"config": [{"subnet": "10.9.0.0/28"}]}}})
 
-    assert "/22], start_period: 30s: afterwards it starts" in found.text
+    assert "/22], start_period: 30s: afterwards it starts" in out.text
 
 
 @pytest.mark.slow
-def test_a_fix_is_kept_although_it_brings_another_finding_to_light(survive: Survive) -> None:
-    """Once its updates get through, a late crash can reach the proxy."""
+def test_fix_is_kept_even_if_it_reveals_another_finding(survive: Survive) -> None:
+    """Once the proxy's updates complete, a late crash can affect it."""
     deploy = {"mode": "global", "update_config": {"order": "start-first"}}
     proxy = {"ports": [{"target": 80, "published": 80, "mode": "host"}], "deploy": deploy}
 
-    found = survive({"proxy": proxy}, "--workers 0 --fix fix.yml")
+    out = survive({"proxy": proxy}, "--workers 0 --fix fix.yml")
 
-    (fix,) = found.hits["update-stuck", "proxy"]["fixes"]
+    (fix,) = out.findings["update-stuck", "proxy"]["fixes"]
     assert (fix["changes"][0]["change"], fix["removes"]) == ("update_config.order: stop-first", True)
 
 
 def test_a_dependency_gets_the_fix_of_the_service_that_is_needed(survive: Survive) -> None:
     web = {"x-sim": {"needs": "auth"}, "deploy": {"replicas": 2}}
 
-    found = survive({"auth": STATELESS, "web": web}, "--managers 1 --workers 1 --failure update")
+    out = survive({"auth": STATELESS, "web": web}, "--managers 1 --workers 1 --failure update")
 
-    fix = found.hits["dependency", "web"]["fixes"][0]
+    fix = out.findings["dependency", "web"]["fixes"][0]
     assert (fix["changes"][0]["change"], fix["removes"]) == ("update_config.order: start-first for auth", True)
 
 
 @pytest.mark.slow
 def test_a_dependency_on_a_pinned_service_gets_its_manual_fix(survive: Survive) -> None:
-    found = survive({"db": on("node.hostname == w1"), "web": {"x-sim": {"needs": "db"}}}, "--failure gone:w1")
+    out = survive({"db": on("node.hostname == w1"), "web": {"x-sim": {"needs": "db"}}}, "--failure gone:w1")
 
-    fix = found.hits["dependency", "web"]["fixes"][-1]
+    fix = out.findings["dependency", "web"]["fixes"][-1]
     assert fix["changes"][0]["change"].endswith("node.hostname == w1 for db")
     assert fix["before"] == "down forever"
     assert fix["after"].endswith(" s")
@@ -187,16 +189,16 @@ def test_a_fix_for_another_stack_is_tested_but_not_written(
 ) -> None:
     Path(write_stack({"db": db})).rename("data.yml")
 
-    found = survive({"web": {"deploy": {"replicas": 2}}}, f"--with-stack data.yml --managers 1 --failure {failure}")
+    out = survive({"web": {"deploy": {"replicas": 2}}}, f"--with-stack data.yml --managers 1 --failure {failure}")
 
-    fix = found.hits[cause, "data_db"]["fixes"][0]
+    fix = out.findings[cause, "data_db"]["fixes"][0]
     assert (fix["written"], fix["removes"], fix["changes"][0]["file"]) == (False, True, "data.yml")
 
 
 def test_the_loss_of_the_only_manager_does_not_hide_the_effect_of_a_fix(survive: Survive) -> None:
     options = "--managers 1 --workers 2 --node w2:availability=drain --failure gone:w1"
 
-    fix = survive({"web": on("node.role == worker", replicas=4)}, options).hits["one-node", "web"]["fixes"][0]
+    fix = survive({"web": on("node.role == worker", replicas=4)}, options).findings["one-node", "web"]["fixes"][0]
 
     assert fix["changes"][0]["change"] == "make w2 available, or add a worker like w1"
     assert fix["after"].endswith(" s")
@@ -204,16 +206,16 @@ def test_the_loss_of_the_only_manager_does_not_hide_the_effect_of_a_fix(survive:
 
 @pytest.mark.slow
 def test_a_service_that_needs_a_manager_keeps_its_constraint_and_gets_three_managers(survive: Survive) -> None:
-    found = survive({"proxy": on("node.role == manager")}, "--managers 1 --failure drain:m1")
+    out = survive({"proxy": on("node.role == manager")}, "--managers 1 --failure drain:m1")
 
-    assert "run 3 managers instead of 1" in found.hits["one-node", "proxy"]["fixes"][0]["changes"][0]["change"]
+    assert "run 3 managers instead of 1" in out.findings["one-node", "proxy"]["fixes"][0]["changes"][0]["change"]
 
 
 @pytest.mark.slow
 def test_a_failure_ratio_that_prevents_the_rollback_gets_a_tested_fix(survive: Survive) -> None:
     app = {"deploy": {"replicas": 2, "update_config": {"failure_action": "rollback", "max_failure_ratio": 1}}}
 
-    fix = survive({"app": app}, "--failure broken-image").hits["no-rollback", "app"]["fixes"][0]
+    fix = survive({"app": app}, "--failure broken-image").findings["no-rollback", "app"]["fixes"][0]
 
     assert (fix["changes"][0]["change"], fix["removes"]) == ("remove max_failure_ratio", True)
 
@@ -222,10 +224,10 @@ def test_a_failure_ratio_that_prevents_the_rollback_gets_a_tested_fix(survive: S
 def test_a_late_crash_during_a_slow_update_is_blamed_on_monitor(survive: Survive) -> None:
     app = {"deploy": {"replicas": 3, "update_config": {"failure_action": "rollback", "delay": "10m"}}}
 
-    found = survive({"app": app, "other": {"deploy": {"replicas": 4}}}, "--failure late-crash")
+    out = survive({"app": app, "other": {"deploy": {"replicas": 4}}}, "--failure late-crash")
 
-    assert [cause for cause, service in found.hits if service == "app"] == ["short-monitor"]
-    assert found.hits["short-monitor", "app"]["fixes"][0]["removes"]
+    assert [cause for cause, service in out.findings if service == "app"] == ["short-monitor"]
+    assert out.findings["short-monitor", "app"]["fixes"][0]["removes"]
 
 
 @pytest.mark.parametrize(
@@ -235,10 +237,10 @@ def test_a_late_crash_during_a_slow_update_is_blamed_on_monitor(survive: Survive
         ({"replicas": 3, "placement": {"max_replicas_per_node": 1}}, "add a worker like w1", "it starts"),
     ],
 )
-def test_a_service_that_fits_on_no_node_is_told_what_to_change(
+def test_service_that_fits_on_no_node_gets_advice(
     deploy: dict[str, Any], change: str, after: str | None, survive: Survive
 ) -> None:
-    fix = survive({"app": {"deploy": deploy}}, "--managers 1 --workers 1").hits["no-start", "app"]["fixes"][0]
+    fix = survive({"app": {"deploy": deploy}}, "--managers 1 --workers 1").findings["no-start", "app"]["fixes"][0]
 
     assert fix["changes"][0]["change"].startswith(change)
     assert fix["after"] == after
@@ -248,17 +250,17 @@ def test_a_service_that_fits_on_no_node_is_told_what_to_change(
 def test_a_long_wait_for_the_first_probe_is_fixed_whatever_the_failure(survive: Survive) -> None:
     app = {"healthcheck": {"test": "check", "interval": "90s"}, "deploy": {"replicas": 3}}
 
-    fix = survive({"app": app}, "--within 60s --failure reboots").hits["slow-recovery", "app"]["fixes"][0]
+    fix = survive({"app": app}, "--within 60s --failure reboots").findings["slow-recovery", "app"]["fixes"][0]
 
     assert (fix["changes"][0]["change"], fix["removes"]) == ("start_period: 30s", True)
 
 
 @pytest.mark.slow
-def test_a_rollback_that_pauses_is_told_to_continue(survive: Survive) -> None:
+def test_paused_rollback_is_fixed_with_failure_action_continue(survive: Survive) -> None:
     """The old version exits within `monitor`, which the rollback counts as a failure."""
     task = {"x-sim": {"run": "3s"}, "deploy": {"update_config": {"failure_action": "rollback"}}}
 
-    fix = survive({"task": task}, "--failure broken-image").hits["rollback-fails", "task"]["fixes"][0]
+    fix = survive({"task": task}, "--failure broken-image").findings["rollback-fails", "task"]["fixes"][0]
 
     assert fix["changes"][0]["change"] == "rollback_config.failure_action: continue"
     assert (fix["before"], fix["written"], fix["removes"]) == ("update paused", True, True)
@@ -270,38 +272,41 @@ def test_a_single_writer_is_restarted_sooner_unless_its_attempts_are_limited(
 ) -> None:
     cache = {"volumes": ["store:/data"], "x-sim": {"accept": "empty-volume"}, "deploy": {"restart_policy": policy}}
 
-    fix = survive({"cache": cache}, "--managers 1 --workers 1 --failure oom").hits["one-writer", "cache"]["fixes"][0]
+    out = survive({"cache": cache}, "--managers 1 --workers 1 --failure oom")
 
+    fix = out.findings["one-writer", "cache"]["fixes"][0]
     assert (fix["changes"][0]["change"] == "restart_policy.delay: 1s") == fix["written"] == is_shortened
     if is_shortened:
         before, after = (float(fix[key].split()[-2]) for key in ("before", "after"))
         assert before - after == pytest.approx(4, abs=0.5)
 
 
-def test_global_services_with_the_same_host_port_are_told_to_use_another(survive: Survive) -> None:
+def test_global_services_with_the_same_host_port_get_advice_to_change_it(survive: Survive) -> None:
     proxy = {"ports": [{"target": 80, "published": 80, "mode": "host"}], "deploy": {"mode": "global"}}
 
-    found = survive({"first": proxy, "second": proxy}, "--managers 1 --workers 0")
+    out = survive({"first": proxy, "second": proxy}, "--managers 1 --workers 0")
 
-    (hit,) = found.hits.values()
-    assert hit["fixes"][0]["changes"][0]["change"] == "publish a host port that no other service uses on these nodes"
+    (finding,) = out.findings.values()
+    assert (
+        finding["fixes"][0]["changes"][0]["change"] == "publish a host port that no other service uses on these nodes"
+    )
 
 
 @pytest.mark.parametrize("policy", [{}, {"max_attempts": 2}, {"condition": "none"}])
 def test_a_rejected_task_is_not_blamed_on_the_restart_policy(policy: dict[str, Any], survive: Survive) -> None:
-    found = survive({"app": {"deploy": {"restart_policy": policy}}}, "--managers 1 --workers 0 --private-image app")
+    out = survive({"app": {"deploy": {"restart_policy": policy}}}, "--managers 1 --workers 0 --private-image app")
 
-    assert list(found.hits) == [("no-start", "app")]
-    assert "No such image: app:1" in found.text
-    assert "a private image needs --with-registry-auth" in found.text
+    assert list(out.findings) == [("no-start", "app")]
+    assert "No such image: app:1" in out.text
+    assert "a private image needs --with-registry-auth" in out.text
 
 
 def test_start_first_is_followed_by_a_health_check_if_the_service_is_still_down(survive: Survive) -> None:
-    found = survive(
+    out = survive(
         {"app": {"x-sim": {"listen": "20s", "role": "stateless"}}}, "--managers 1 --workers 1 --failure update"
     )
 
-    written, manual = found.hits["stop-first", "app"]["fixes"]
+    written, manual = out.findings["stop-first", "app"]["fixes"]
     assert written["after"].startswith("down")
     assert (manual["changes"][0]["change"], manual["after"]) == ("add a healthcheck", "unaffected")
 
@@ -314,19 +319,17 @@ def test_a_long_restart_delay_is_reported_although_other_replicas_serve(
 ) -> None:
     app = {"x-sim": behaviour, "deploy": {"replicas": 2, "restart_policy": {"delay": "2m"}}}
 
-    found = survive({"app": app}, "--managers 1 --workers 1 --failure gone:w1")
+    out = survive({"app": app}, "--managers 1 --workers 1 --failure gone:w1")
 
-    hit = found.hits["restart-delay", "app"]
-    assert (found.code, hit["effect"].split()[0]) == (0, "degraded")
-    assert hit["fixes"][0]["changes"][0]["change"].startswith(change)
+    finding = out.findings["restart-delay", "app"]
+    assert (out.code, finding["effect"].split()[0]) == (0, "degraded")
+    assert finding["fixes"][0]["changes"][0]["change"].startswith(change)
 
 
-def test_a_service_on_the_host_network_does_not_start_beside_its_old_container(survive: Survive) -> None:
+def test_service_on_the_host_network_does_not_get_start_first(survive: Survive) -> None:
     networks = {"outside": {"external": True, "name": "host"}}
 
-    found = survive(
-        {"dns": {**STATELESS, "networks": ["outside"]}}, "--failure update --fix fix.yml", networks=networks
-    )
+    out = survive({"dns": {**STATELESS, "networks": ["outside"]}}, "--failure update --fix fix.yml", networks=networks)
 
-    assert ("stop-first", "dns") in found.hits
+    assert ("stop-first", "dns") in out.findings
     assert "start-first" not in Path("fix.yml").read_text()

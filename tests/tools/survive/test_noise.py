@@ -1,4 +1,4 @@
-"""A warning or a piece of advice is given only where it fits what the service is."""
+"""Warnings and advice are given only if they fit the kind of service."""
 
 from __future__ import annotations
 
@@ -21,37 +21,37 @@ def pinned(image: str, node: str = "w1", source: str = "store", **keys: Any) -> 
 def test_the_short_outage_of_a_scheduler_is_a_finding_only_if_it_fails(
     options: str, code: int, survive: Survive
 ) -> None:
-    found = survive({"beat": {}}, f"{SMALL} --failure update --failure drain {options}")
+    out = survive({"beat": {}}, f"{SMALL} --failure update --failure drain {options}")
 
-    assert (found.code, {cause for cause, _ in found.hits}) == (code, {"one-replica", "stop-first"} if code else set())
-    assert found.impact("update", "beat")["down"] > 1
+    assert (out.code, {cause for cause, _ in out.findings}) == (code, {"one-replica", "stop-first"} if code else set())
+    assert out.impact("update", "beat")["down"] > 1
 
 
 @pytest.mark.slow
 def test_a_short_monitor_warns_only_with_a_rollback_and_is_fixed_with_it(survive: Survive) -> None:
     stack = {"plain": {}, "careful": {"deploy": {"update_config": {"failure_action": "rollback"}}}}
 
-    found = survive(stack, "--managers 1 --workers 0 --fix fix.yml")
+    out = survive(stack, "--managers 1 --workers 0 --fix fix.yml")
 
-    assert [name for cause, name in found.hits if cause == "short-monitor"] == ["careful"]
+    assert [name for cause, name in out.findings if cause == "short-monitor"] == ["careful"]
     assert Path("fix.yml").read_text().count("  monitor: 90s\n") == 2
-    assert "also written: monitor: 90s for plain (otherwise: no rollback after monitor ends)" in found.text
+    assert "also written: monitor: 90s for plain (otherwise: no rollback after monitor ends)" in out.text
 
 
-def test_a_database_that_locks_its_files_has_no_stale_writer_on_its_node(survive: Survive) -> None:
+def test_database_that_locks_its_files_has_no_stale_writer_on_its_node(survive: Survive) -> None:
     stack = {"a": pinned("mongo"), "b": pinned("postgres", source="/srv/b")}
 
-    found = survive(stack, f"{SMALL} --failure isolate:w1")
+    out = survive(stack, f"{SMALL} --failure isolate:w1")
 
-    assert [name for cause, name in found.hits if cause == "stale-writer"] == ["b"]
+    assert [name for cause, name in out.findings if cause == "stale-writer"] == ["b"]
 
 
 def test_an_application_with_its_own_database_warns_without_a_volume(survive: Survive) -> None:
     charts = {"image": "grafana/grafana", "volumes": ["store:/var/lib/grafana/plugins"]}
 
-    found = survive({"charts": charts}, f"{SMALL} --failure update")
+    out = survive({"charts": charts}, f"{SMALL} --failure update")
 
-    assert (found.code, found.hits["empty-volume", "charts"]["effect"]) == (0, "has no volume for its data")
+    assert (out.code, out.findings["empty-volume", "charts"]["effect"]) == (0, "has no volume for its data")
 
 
 def test_the_advice_for_a_pinned_service_depends_on_where_else_its_data_is(survive: Survive) -> None:
@@ -62,36 +62,36 @@ def test_the_advice_for_a_pinned_service_depends_on_where_else_its_data_is(survi
         "wiki": pinned("wiki", source="/mnt/ceph/wiki"),
     }
 
-    found = survive(stack, f"{SMALL} --failure gone:w1")
+    out = survive(stack, f"{SMALL} --failure gone:w1")
 
-    advice = {name: str(hit["fixes"]) for (cause, name), hit in found.hits.items() if cause == "pinned"}
-    assert found.code == 1
+    advice = {name: str(finding["fixes"]) for (cause, name), finding in out.findings.items() if cause == "pinned"}
+    assert out.code == 1
     assert "fail over" in advice["primary"]
     assert "use shared storage, remove the constraint" in advice["billing"]
     assert "shared: [/mnt/ceph/wiki]" in advice["wiki"]
-    assert "standby needs" not in found.text
+    assert "standby needs" not in out.text
 
 
 def test_the_finding_of_a_cluster_is_reported_once(survive: Survive) -> None:
     stack = {f"n{i}": {"x-sim": {"role": "member"}, "image": "ledger"} for i in (1, 2, 3)}
 
-    found = survive(stack, f"{SMALL} --failure update --sarif out.sarif --fix fix.yml")
+    out = survive(stack, f"{SMALL} --failure update --sarif out.sarif --fix fix.yml")
 
-    assert [one["ruleId"] for one in json.loads(Path("out.sarif").read_text())["runs"][0]["results"]] == [
+    assert [entry["ruleId"] for entry in json.loads(Path("out.sarif").read_text())["runs"][0]["results"]] == [
         "cluster-down"
     ]
-    assert "also n" not in found.text
+    assert "also n" not in out.text
 
 
 def test_pinning_on_shared_storage_asks_nothing_about_a_local_disk(survive: Survive) -> None:
-    found = survive({"index": {"volumes": ["nfs:/data"]}}, f"{SMALL} --failure isolate")
+    out = survive({"index": {"volumes": ["nfs:/data"]}}, f"{SMALL} --failure isolate")
 
-    fix = found.hits["stale-writer", "index"]["fixes"][0]
+    fix = out.findings["stale-writer", "index"]["fixes"][0]
     assert "constraints" in fix["changes"][0]["change"]
     assert (fix["written"], fix["confirm"]) == (False, "")
 
 
-def test_a_finding_in_one_line_says_how_many_of_its_fixes_are_manual(survive: Survive) -> None:
+def test_one_line_finding_counts_its_manual_fixes(survive: Survive) -> None:
     stack = {"a": {"restart": "on-failure", "ports": ["80:80"]}, "b": {"restart": "on-failure"}}
 
     assert "fix condition: any, 1 manual" in survive(stack, f"{SMALL} --failure clean-exit").text
@@ -102,16 +102,16 @@ def test_a_fix_is_not_blamed_for_another_kind_of_failure(survive: Survive) -> No
     volumes = {"part": {"driver": "san", "name": "part{{.Task.Slot}}"}}
     ledger = {"x-sim": {"role": "member"}, "volumes": ["part:/data"], **on("node.role == worker", replicas=3)}
 
-    found = survive({"ledger": ledger}, "--failure reboots --failure storage --fix fix.yml", volumes=volumes)
+    out = survive({"ledger": ledger}, "--failure reboots --failure storage --fix fix.yml", volumes=volumes)
 
-    fix = found.hits["cluster-down", "ledger"]["fixes"][0]
+    fix = out.findings["cluster-down", "ledger"]["fixes"][0]
     assert (fix["after"], fix["removes"]) == ("the quorum holds, except in storage", False)
 
 
 @pytest.mark.slow
 def test_a_change_that_only_another_change_needs_is_explained(survive: Survive) -> None:
-    found = survive({"task": {"x-sim": {"run": "3s"}}}, "--failure broken-image --fix fix.yml")
+    out = survive({"task": {"x-sim": {"run": "3s"}}}, "--failure broken-image --fix fix.yml")
 
     reason = "rollback_config.failure_action: continue for task (otherwise: the rollback does not restore"
-    assert reason in found.text
+    assert reason in out.text
     assert reason in Path("fix.yml").read_text()

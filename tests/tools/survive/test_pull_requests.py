@@ -26,10 +26,10 @@ def test_with_a_baseline_only_new_findings_fail(
     assert survive({"app": TIED}, OPTIONS).code == 1
     recorded = Path("known.json").read_text()
 
-    found = survive({"app": TIED, **later}, f"{OPTIONS} --junit out.xml")
+    out = survive({"app": TIED, **later}, f"{OPTIONS} --junit out.xml")
 
-    assert found.code == code
-    assert {hit["baseline"] for hit in found.hits.values()} <= states
+    assert out.code == code
+    assert {finding["baseline"] for finding in out.findings.values()} <= states
     assert ("<failure" in Path("out.xml").read_text()) == bool(code)
     assert Path("known.json").read_text() == recorded
 
@@ -42,7 +42,7 @@ def test_a_finding_that_got_worse_fails_until_the_baseline_is_updated(survive: S
     worse = survive({"app": {}}, options)
     survive("site.yml", f"{options} --update-baseline")
 
-    assert (worse.code, worse.hits["no-rollback", "app"]["baseline"]) == (1, "worse")
+    assert (worse.code, worse.findings["no-rollback", "app"]["baseline"]) == (1, "worse")
     assert survive("site.yml", options).code == 0
 
 
@@ -53,7 +53,7 @@ def test_a_baseline_does_not_excuse_a_stack_that_does_not_come_up(survive: Survi
 
 
 @pytest.mark.parametrize("text", ["services: {}", "[1]", '{"seconds short": {}}', '{"failures": [], "findings": [3]}'])
-def test_another_file_is_not_taken_for_a_baseline(
+def test_other_file_is_not_mistaken_for_a_baseline(
     text: str, survive: Survive, capsys: pytest.CaptureFixture[str]
 ) -> None:
     Path("mine").write_text(text)
@@ -82,10 +82,10 @@ def test_sixteen_services_fit_on_a_screen_and_a_generic_finding_takes_one_line(s
     kinds = [{}, {"deploy": {"replicas": 2}}, {"image": "postgres", "volumes": ["/data"]}, {"command": "cron"}]
     stack = {f"service-{i}": kinds[i % 4] for i in range(16)}
 
-    found = survive(stack, "--managers 1 --workers 2 --failure gone:w1 --failure broken-image --failure unhealthy")
+    out = survive(stack, "--managers 1 --workers 2 --failure gone:w1 --failure broken-image --failure unhealthy")
 
-    table = next(i for i, line in enumerate(found.lines) if line.startswith("--failure"))
-    assert len(found.lines) - (found.lines.index("", table) - table + 1) <= 50
+    table = next(i for i, line in enumerate(out.lines) if line.startswith("--failure"))
+    assert len(out.lines) - (out.lines.index("", table) - table + 1) <= 50
     for title in ("no rollback:", "no health check in the file:"):
-        (at,) = (i for i, line in enumerate(found.lines) if title in line and line.startswith(("FAIL", "warn")))
-        assert not found.lines[at + 1].startswith(" ")
+        (at,) = (i for i, line in enumerate(out.lines) if title in line and line.startswith(("FAIL", "warn")))
+        assert not out.lines[at + 1].startswith(" ")

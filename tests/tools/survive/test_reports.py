@@ -1,4 +1,4 @@
-"""The summary agrees with `run`, fits on a screen, and keeps the user's text as text."""
+"""The summary agrees with `run`, fits on a screen, and escapes the user's text."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ SERVICES = st.fixed_dictionaries(
                     optional={"order": st.just("start-first"), "failure_action": st.just("rollback")},
                 ),
                 "placement": st.sampled_from(
-                    [{"constraints": [f"node.{one}"]} for one in ("role == worker", "hostname == w1")]
+                    [{"constraints": [f"node.{condition}"]} for condition in ("role == worker", "hostname == w1")]
                 ),
             },
         )
@@ -56,7 +56,7 @@ def surveyed(stack: dict[str, Any], seed: int) -> Survey:
 @pytest.mark.slow
 @settings(derandomize=True, max_examples=6, deadline=None)
 @given(SERVICES, SERVICES, st.integers(1, 99))
-def test_each_figure_of_the_summary_is_what_run_prints(a: dict[str, Any], b: dict[str, Any], seed: int) -> None:
+def test_summary_figures_match_the_output_of_run(a: dict[str, Any], b: dict[str, Any], seed: int) -> None:
     with tempfile.TemporaryDirectory() as folder, chdir(folder):
         report = Report(surveyed({"a": a, "b": b}, seed), [seed])
         cells = [
@@ -83,30 +83,30 @@ def test_each_figure_of_the_summary_is_what_run_prints(a: dict[str, Any], b: dic
 def test_an_unrelated_service_hides_no_finding(own: dict[str, Any], other: dict[str, Any], first: bool) -> None:
     with tempfile.TemporaryDirectory() as folder, chdir(folder):
         alone = surveyed({"own": own}, 1)
-        beside = surveyed({"other": other, "own": own} if first else {"own": own, "other": other}, 1)
+        together = surveyed({"other": other, "own": own} if first else {"own": own, "other": other}, 1)
 
-    assert set(alone.symptoms) <= set(beside.symptoms)
+    assert set(alone.symptoms) <= set(together.symptoms)
 
 
 @pytest.mark.slow
 def test_the_report_of_ten_services_fits_in_forty_lines(survive: Survive) -> None:
-    found = survive(Path(__file__).with_name("ten.yml"))
+    out = survive(Path(__file__).with_name("ten.yml"))
 
-    assert len(found.lines) <= 40
-    assert sum(line.startswith(("FAIL ", "warn ")) for line in found.lines) == len(found.data["findings"]) >= 10
+    assert len(out.lines) <= 40
+    assert sum(line.startswith(("FAIL ", "warn ")) for line in out.lines) == len(out.data["findings"]) >= 10
 
 
 @pytest.mark.slow
 def test_the_well_built_stack_has_no_findings(survive: Survive) -> None:
-    found = survive(ROOT / "scenarios/well-built.yml", "--seeds 1..3 --fail-on all")
+    out = survive(ROOT / "scenarios/well-built.yml", "--seeds 1..3 --fail-on all")
 
-    assert (found.code, found.data["findings"]) == (0, [])
+    assert (out.code, out.data["findings"]) == (0, [])
 
 
-def test_the_matrix_leads_to_the_worst_run_and_text_stays_text(survive: Survive) -> None:
+def test_matrix_links_to_the_worst_run_and_escapes_text(survive: Survive) -> None:
     stack = {"db": on("node.labels.rack == a*b|c"), "web": {"deploy": {"replicas": 2}}}
 
-    found = survive(stack, "--label w1:rack=a*b|c --env X=<b>& --failure gone:w1 --html my#.html --markdown out.md")
+    out = survive(stack, "--label w1:rack=a*b|c --env X=<b>& --failure gone:w1 --html my#.html --markdown out.md")
 
     page, markdown = Path("my#.html").read_text(), Path("out.md").read_text()
     link = re.search(r'<td class="never"><a class="run" href="([^"]+)">down forever', page)
@@ -115,14 +115,14 @@ def test_the_matrix_leads_to_the_worst_run_and_text_stays_text(survive: Survive)
     assert "X=&lt;b&gt;&amp;" in page
     assert "X=<b>" not in page
     assert "| db ×1 | down forever |" in markdown
-    assert f"`{found.hits['one-node', 'db']['again']}`" in markdown
-    assert shlex.split(found.hits["one-node", "db"]["again"])[-4:] == ["--failure", "gone:w1", "--seed", "1"]
+    assert f"`{out.findings['one-node', 'db']['again']}`" in markdown
+    assert shlex.split(out.findings["one-node", "db"]["again"])[-4:] == ["--failure", "gone:w1", "--seed", "1"]
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="runs branch only on Linux")
 @pytest.mark.parametrize("name", ["off:m1", "reboots", "update", "deploy", "late-crash", "unhealthy"])
 @pytest.mark.mostly_slow(keep_every=4)
-def test_a_run_that_branches_from_the_deployment_equals_one_from_the_start(
+def test_run_forked_from_the_deployment_equals_a_full_run(
     name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -138,24 +138,24 @@ def test_a_run_that_branches_from_the_deployment_equals_one_from_the_start(
 def test_jobs_and_services_without_replicas_are_not_reported_as_ok(survive: Survive) -> None:
     stack = {"backup": {"deploy": {"mode": "replicated-job"}}, "cron": {"deploy": {"replicas": 0}}}
 
-    found = survive(stack, "--managers 1 --workers 0 --failure deploy")
+    out = survive(stack, "--managers 1 --workers 0 --failure deploy")
 
-    assert "(1 job not judged)" in found.lines[-1]
-    assert "backup job not judged cron ×0 no replicas jobs must complete when the stack is deployed" in found.text
+    assert "(1 job not judged)" in out.lines[-1]
+    assert "backup job not judged cron ×0 no replicas jobs must complete when the stack is deployed" in out.text
 
 
 def test_a_job_that_never_completes_fails_and_the_last_line_says_why(survive: Survive) -> None:
-    found = survive({"backup": {"deploy": {"mode": "replicated-job"}, "x-sim": {"run": "2s", "exit": 1}}})
+    out = survive({"backup": {"deploy": {"mode": "replicated-job"}, "x-sim": {"run": "2s", "exit": 1}}})
 
-    assert found.code == 1
-    assert "(the stack does not come up)" in found.lines[-1]
+    assert out.code == 1
+    assert "(the stack does not come up)" in out.lines[-1]
 
 
-def test_the_run_that_is_offered_is_one_that_fails(survive: Survive) -> None:
-    found = survive({"app": {}}, "--managers 1 --workers 0 --failure update --failure missing-image")
+def test_suggested_command_repeats_a_failing_run(survive: Survive) -> None:
+    out = survive({"app": {}}, "--managers 1 --workers 0 --failure update --failure missing-image")
 
-    assert [line[:4] for line in found.lines if line.startswith(("FAIL ", "warn "))] == ["FAIL", "warn"]
-    assert "--failure missing-image" in found.lines[-2]
+    assert [line[:4] for line in out.lines if line.startswith(("FAIL ", "warn "))] == ["FAIL", "warn"]
+    assert "--failure missing-image" in out.lines[-2]
 
 
 def test_a_service_that_serves_while_its_data_is_at_risk_is_not_ok(survive: Survive) -> None:

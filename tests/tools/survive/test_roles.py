@@ -35,7 +35,7 @@ def override() -> dict[str, Any]:
 
 
 def three(image: str, **env: str) -> dict[str, Any]:
-    """`#` stands for the number of the service."""
+    """Return three services. In `env`, `#` is replaced by the number of the service."""
     return {
         f"n{i}": {"image": image, "environment": {key: value.replace("#", str(i)) for key, value in env.items()}}
         for i in (1, 2, 3)
@@ -156,10 +156,10 @@ def test_a_wrong_role_option_is_refused(role: str, error: str, capsys: pytest.Ca
 def test_a_second_container_is_written_only_for_a_stateless_service(
     services: dict[str, Any], options: str, is_written: bool, survive: Survive
 ) -> None:
-    found = survive(services, f"{SMALL} --failure gone:w1 --failure update --fix fix.yml {options}")
+    out = survive(services, f"{SMALL} --failure gone:w1 --failure update --fix fix.yml {options}")
 
     assert ("replicas" in str(override()), "start-first" in str(override())) == (is_written, is_written)
-    assert ("first confirm that" in found.text) != is_written
+    assert ("first confirm that" in out.text) != is_written
 
 
 CANDIDATES = st.fixed_dictionaries(
@@ -185,14 +185,14 @@ CANDIDATES = st.fixed_dictionaries(
 
 
 def most_at_once(spec: RunSpec, failure: str) -> int:
-    """Containers of one slot."""
+    """Return the highest number of containers that ran concurrently in one slot."""
     running: dict[str, int] = {}
-    most = 0
+    peak = 0
     for recorded in run(spec.adding(failure=failure).load(), 1).trace.of(ContainerStarted, ContainerExited):
         e = recorded.event
         running[e.name] = running.get(e.name, 0) + (1 if type(e) is ContainerStarted else -1)
-        most = max(most, running[e.name])
-    return most
+        peak = max(peak, running[e.name])
+    return peak
 
 
 @pytest.mark.slow
@@ -221,30 +221,30 @@ def test_no_override_lets_a_service_that_is_not_stateless_run_twice(service: dic
 
 
 def test_a_singleton_that_starts_first_is_a_finding(survive: Survive) -> None:
-    found = survive({"app": {"deploy": START_FIRST}}, f"{SMALL} --failure update --role app=singleton")
+    out = survive({"app": {"deploy": START_FIRST}}, f"{SMALL} --failure update --role app=singleton")
 
-    assert (found.code, found.hits["two-instances", "app"]["fixes"][0]["removes"]) == (1, True)
+    assert (out.code, out.findings["two-instances", "app"]["fixes"][0]["removes"]) == (1, True)
 
 
 @pytest.mark.parametrize(("image", "code"), [("mongo:7", 1), ("redis:7", 0)])
 def test_a_database_without_a_volume_fails_and_a_cache_does_not(image: str, code: int, survive: Survive) -> None:
-    found = survive({"db": {"image": image, "volumes": ["./a.js:/init/a.js"][:code]}}, f"{SMALL} --failure update")
+    out = survive({"db": {"image": image, "volumes": ["./a.js:/init/a.js"][:code]}}, f"{SMALL} --failure update")
 
-    assert (found.code, found.data["counts"]["data"]) == (code, code)
-    assert ("mount a volume" in found.text) == bool(code)
-    assert "start-first" not in found.text
+    assert (out.code, out.data["counts"]["data"]) == (code, code)
+    assert ("mount a volume" in out.text) == bool(code)
+    assert "start-first" not in out.text
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("source", "code"), [("/mnt/gluster/wiki", 0), ("/srv/wiki", 1), ("outside", 1)])
-def test_storage_that_may_be_shared_is_not_pinned_unasked(source: str, code: int, survive: Survive) -> None:
+def test_possibly_shared_storage_is_not_pinned_automatically(source: str, code: int, survive: Survive) -> None:
     wiki, volumes = {"volumes": [f"{source}:/data"]}, {"outside": {"external": True}}
 
-    found = survive({"wiki": wiki}, f"{SMALL} --failure gone:w1 --failure gone:w2 --fix fix.yml", volumes=volumes)
+    out = survive({"wiki": wiki}, f"{SMALL} --failure gone:w1 --failure gone:w2 --fix fix.yml", volumes=volumes)
 
-    assert (found.code, override()) == (code, {})
-    assert f"x-sim: {{shared: [{source}]}}" in found.text
-    assert "local disk" in found.text
+    assert (out.code, override()) == (code, {})
+    assert f"x-sim: {{shared: [{source}]}}" in out.text
+    assert "local disk" in out.text
 
 
 @pytest.mark.slow
@@ -261,9 +261,9 @@ def test_the_label_goes_to_the_node_of_the_service_that_owns_the_volume(survive:
 def test_data_that_stays_with_its_task_by_luck_still_fails(survive: Survive) -> None:
     stack = {"other": on("node.hostname == w1", replicas=3), "db": DATABASE}
 
-    found = survive(stack, f"{SMALL} --failure update")
+    out = survive(stack, f"{SMALL} --failure update")
 
-    assert (found.code, found.hits["empty-volume", "db"]["effect"]) == (1, "can leave its data behind")
+    assert (out.code, out.findings["empty-volume", "db"]["effect"]) == (1, "can leave its data behind")
 
 
 @pytest.mark.slow
@@ -279,12 +279,12 @@ def test_a_job_that_prepares_a_volume_does_not_own_it(survive: Survive) -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize(("options", "name"), [("", "STACK"), ("--stack shop", "shop")])
 def test_the_stack_name_is_not_guessed_and_a_rollback_names_its_risk(options: str, name: str, survive: Survive) -> None:
-    found = survive(
+    out = survive(
         {"db": DATABASE | on("node.hostname == w1")}, f"{SMALL} --failure broken-image --fix fix.yml {options}"
     )
 
     assert f"-c fix.yml {name}\n" in Path("fix.yml").read_text()
-    assert all("does not undo changes to the data" in text for text in (found.text, Path("fix.yml").read_text()))
+    assert all("does not undo changes to the data" in text for text in (out.text, Path("fix.yml").read_text()))
 
 
 @pytest.mark.slow
@@ -306,41 +306,45 @@ def test_lost_data_fails_and_the_override_that_keeps_it_passes(version: str, sur
 def test_a_service_that_keeps_serving_with_fewer_replicas_only_warns(options: str, code: int, survive: Survive) -> None:
     web = {"deploy": {"replicas": 2, "placement": {"max_replicas_per_node": 1}}}
 
-    found = survive({"web": web}, f"{SMALL} --failure gone:w1 {options}")
+    out = survive({"web": web}, f"{SMALL} --failure gone:w1 {options}")
 
-    assert (found.code, found.hits["no-room", "web"]["effect"]) == (code, "degraded forever")
+    assert (out.code, out.findings["no-room", "web"]["effect"]) == (code, "degraded forever")
 
 
 def test_a_cluster_survives_the_loss_of_one_member_but_not_a_deploy(survive: Survive) -> None:
-    found = survive(ensemble("w1", "w2", "w3"), "--managers 1 --failure gone:w1 --failure update")
+    out = survive(ensemble("w1", "w2", "w3"), "--managers 1 --failure gone:w1 --failure update")
 
-    assert found.code == 0
-    assert {(cause, *hit["failures"]) for (cause, _), hit in found.hits.items()} == {("cluster-down", "update")}
-    assert "n1, n2 and n3 without quorum for" in found.text
+    assert out.code == 0
+    assert {(cause, *finding["failures"]) for (cause, _), finding in out.findings.items()} == {
+        ("cluster-down", "update")
+    }
+    assert "n1, n2 and n3 without quorum for" in out.text
 
 
 def test_a_cluster_with_its_majority_on_one_node_fails(survive: Survive) -> None:
-    found = survive(ensemble("w1", "w1", "w2"), "--managers 1 --failure gone:w1")
+    out = survive(ensemble("w1", "w1", "w2"), "--managers 1 --failure gone:w1")
 
-    assert (found.code, found.hits["cluster-down", "n3"]["effect"]) == (1, "without quorum forever")
+    assert (out.code, out.findings["cluster-down", "n3"]["effect"]) == (1, "without quorum forever")
 
 
 @pytest.mark.parametrize(("parallelism", "is_lost"), [(1, False), (2, True)])
 def test_the_replicas_of_one_service_can_be_a_cluster(parallelism: int, is_lost: bool, survive: Survive) -> None:
     kv = {"x-sim": {"role": "member"}, "deploy": {"replicas": 3, "update_config": {"parallelism": parallelism}}}
 
-    assert (("cluster-down", "kv") in survive({"kv": kv}, f"{SMALL} --failure update").hits) == is_lost
+    assert (("cluster-down", "kv") in survive({"kv": kv}, f"{SMALL} --failure update").findings) == is_lost
 
 
 def test_an_update_is_also_measured_with_a_slow_stop_and_a_slow_start(survive: Survive) -> None:
-    found = survive({"app": {}, "known": {"x-sim": {"stop": "1s", "listen": "1s"}}}, f"{SMALL} --failure update")
+    out = survive({"app": {}, "known": {"x-sim": {"stop": "1s", "listen": "1s"}}}, f"{SMALL} --failure update")
 
-    ((name, times),) = found.data["update_alternatives"].items()
+    ((name, times),) = out.data["update_alternatives"].items()
     assert name == "app"
     assert times["ignoring_sigterm"] - times["assumed"] == pytest.approx(9.5, abs=1)
     assert times["starting_slowly"] - times["assumed"] == pytest.approx(20, abs=1)
-    assert f"down {times['ignoring_sigterm']:.1f} s if it ignores SIGTERM" in found.text
-    assert "assumes an instant start and needs a healthcheck" in found.hits["stop-first", "app"]["fixes"][0]["assumes"]
+    assert f"down {times['ignoring_sigterm']:.1f} s if it ignores SIGTERM" in out.text
+    assert (
+        "assumes an instant start and needs a healthcheck" in out.findings["stop-first", "app"]["fixes"][0]["assumes"]
+    )
 
 
 @pytest.mark.parametrize(
@@ -349,9 +353,9 @@ def test_an_update_is_also_measured_with_a_slow_stop_and_a_slow_start(survive: S
 def test_run_fails_for_a_failure_case_if_survive_does(
     service: dict[str, Any], failure: str, survive: Survive, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    found = survive({"app": service}, f"{SMALL} --failure {failure}")
+    out = survive({"app": service}, f"{SMALL} --failure {failure}")
 
-    code = app.main([*found.lines[-2].partition("swarmsim ")[2].split(), "--out", ""])
+    code = app.main([*out.lines[-2].partition("swarmsim ")[2].split(), "--out", ""])
 
-    assert code == found.code == (service is not STATELESS)
+    assert code == out.code == (service is not STATELESS)
     assert (f"survives {failure}" in capsys.readouterr().out) == bool(code)

@@ -1,4 +1,4 @@
-"""What counts as a service's data, and that no fix separates a service from it."""
+"""Tests which mounts count as a service's data, and that no fix separates a service from its data."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from ruamel.yaml import YAML
 
 from swarmsim.api.mounts import local_data, shared_data
 from swarmsim.api.specs import ContainerSpec, Mount
-from tests.tools.survive.conftest import Survive, hits_of, on
+from tests.tools.survive.conftest import Survive, findings_of, on
 
 SMALL = "--managers 1 --workers 2 --node m1:availability=drain"
 
@@ -29,7 +29,7 @@ def written(service: str) -> dict[str, Any]:
         *((path, True) for path in ("/usr/local/mysql", "/usr/share/elasticsearch/data")),
     ],
 )
-def test_the_folders_of_the_host_itself_are_not_data(path: str, is_data: bool) -> None:
+def test_system_folders_of_the_host_are_not_data(path: str, is_data: bool) -> None:
     assert Mount("bind", "/data", path).local_data == path * is_data
 
 
@@ -45,53 +45,55 @@ def test_a_volume_is_local_shared_or_in_memory(driver: str, kind: str, local: in
 
 
 def test_an_anonymous_volume_is_lost_by_every_update_and_gets_no_second_container(survive: Survive) -> None:
-    found = survive({"db": {"volumes": ["/data"]}}, f"{SMALL} --failure update --fail-on data --all")
+    out = survive({"db": {"volumes": ["/data"]}}, f"{SMALL} --failure update --fail-on data --all")
 
-    hit = found.hits["empty-volume", "db"]
-    assert (found.code, hit["effect"], hit["fixes"][0]["removes"]) == (1, "loses its data", True)
-    assert "start-first" not in found.text
+    finding = out.findings["empty-volume", "db"]
+    assert (out.code, finding["effect"], finding["fixes"][0]["removes"]) == (1, "loses its data", True)
+    assert "start-first" not in out.text
 
 
 def test_a_database_image_gets_no_second_replica_in_the_override(survive: Survive) -> None:
-    found = survive({"db": {"image": "bitnami/postgresql:16"}}, f"{SMALL} --failure drain --fix fix.yml")
+    out = survive({"db": {"image": "bitnami/postgresql:16"}}, f"{SMALL} --failure drain --fix fix.yml")
 
-    assert not [fix for hit in found.hits.values() for fix in hit["fixes"] if "replicas" in str(fix["changes"])]
+    assert not [
+        fix for finding in out.findings.values() for fix in finding["fixes"] if "replicas" in str(fix["changes"])
+    ]
     assert not written("db")
 
 
-def test_a_service_that_reads_pinned_data_is_pinned_beside_it(survive: Survive) -> None:
+def test_service_that_reads_pinned_data_is_pinned_to_the_same_node(survive: Survive) -> None:
     stack = {"app": {"volumes": ["store:/data"], **on("node.hostname == w1")}, "web": {"volumes": ["store:/www:ro"]}}
 
-    found = survive(stack, f"{SMALL} --failure drain --fix fix.yml")
+    out = survive(stack, f"{SMALL} --failure drain --fix fix.yml")
 
-    assert found.hits["empty-volume", "web"]["effect"] == "does not see the data of app"
+    assert out.findings["empty-volume", "web"]["effect"] == "does not see the data of app"
     assert written("web") == {"placement": {"constraints": ["node.hostname == w1"]}}
-    assert ("empty-volume", "web") not in hits_of(found.data["fixed"])
+    assert ("empty-volume", "web") not in findings_of(out.data["fixed"])
 
 
 @pytest.mark.slow
 def test_services_that_share_a_volume_are_pinned_with_one_label(survive: Survive) -> None:
     stack = {"app": {"volumes": ["store:/data", "/srv/www:/www"]}, "cron": {"volumes": ["store:/data"]}}
 
-    found = survive(stack, "--failure gone --fix fix.yml")
+    out = survive(stack, "--failure gone --fix fix.yml")
 
     assert written("app")["placement"] == written("cron")["placement"]
-    assert "empty-volume" not in {cause for cause, _ in hits_of(found.data["fixed"])}
+    assert "empty-volume" not in {cause for cause, _ in findings_of(out.data["fixed"])}
 
 
 def test_services_on_different_nodes_are_meant_to_have_their_own_copies(survive: Survive) -> None:
     stack = {name: {"volumes": ["/srv/db:/db"], **on(f"node.role == {name}")} for name in ("manager", "worker")}
 
-    found = survive(stack, "--managers 1 --workers 2 --failure deploy")
+    out = survive(stack, "--managers 1 --workers 2 --failure deploy")
 
-    assert not found.hits
+    assert not out.findings
 
 
 @pytest.mark.slow
 def test_pinning_is_measured_but_not_written_for_a_stale_writer_on_shared_storage(survive: Survive) -> None:
-    found = survive({"db": {"volumes": ["nfs:/data"]}}, f"{SMALL} --failure isolate")
+    out = survive({"db": {"volumes": ["nfs:/data"]}}, f"{SMALL} --failure isolate")
 
-    fix = found.hits["stale-writer", "db"]["fixes"][0]
+    fix = out.findings["stale-writer", "db"]["fixes"][0]
     before, after = (float(fix[key].split()[-2]) for key in ("before", "after"))
     assert (fix["written"], before > 30, after < 5) == (False, True, True)
 
@@ -99,7 +101,7 @@ def test_pinning_is_measured_but_not_written_for_a_stale_writer_on_shared_storag
 def test_the_outage_of_a_single_writer_is_shortened_by_earlier_probes(survive: Survive) -> None:
     db = {"volumes": ["nfs:/data"], "healthcheck": {"test": "check", "interval": "1m"}}
 
-    fix = survive({"db": db}, f"{SMALL} --failure update").hits["one-writer", "db"]["fixes"][0]
+    fix = survive({"db": db}, f"{SMALL} --failure update").findings["one-writer", "db"]["fixes"][0]
 
     before, after = (float(fix[key].split()[-2]) for key in ("before", "after"))
     assert (fix["changes"][0]["change"], fix["written"]) == ("start_period: 30s", True)
@@ -107,24 +109,24 @@ def test_the_outage_of_a_single_writer_is_shortened_by_earlier_probes(survive: S
 
 
 @pytest.mark.slow
-def test_replicas_with_local_data_are_told_that_a_rollback_can_overlap(survive: Survive) -> None:
+def test_replicas_with_local_data_get_a_warning_that_a_rollback_can_overlap(survive: Survive) -> None:
     queue = {"volumes": ["store:/data"], "deploy": {"replicas": 3, "placement": {"max_replicas_per_node": 1}}}
 
-    found = survive({"queue": queue}, "--managers 1 --workers 2 --failure missing-image --fix fix.yml")
+    out = survive({"queue": queue}, "--managers 1 --workers 2 --failure missing-image --fix fix.yml")
 
     assert not written("queue")
-    assert "while its old container is still stopping" in found.hits["no-rollback", "queue"]["fixes"][0]["confirm"]
+    assert "while its old container is still stopping" in out.findings["no-rollback", "queue"]["fixes"][0]["confirm"]
 
 
 @pytest.mark.parametrize(("more", "is_pinned"), [([], False), (["store:/acme"], True)])
 def test_a_configuration_file_is_no_reason_to_pin_a_service(more: list[str], is_pinned: bool, survive: Survive) -> None:
     proxy = {"volumes": ["./proxy.conf:/etc/proxy.conf", *more]}
 
-    found = survive({"proxy": proxy}, f"{SMALL} --failure drain --fix fix.yml")
+    out = survive({"proxy": proxy}, f"{SMALL} --failure drain --fix fix.yml")
 
-    assert ("empty-volume", "proxy") in found.hits
+    assert ("empty-volume", "proxy") in out.findings
     assert ("placement" in written("proxy")) == is_pinned
-    assert ("move ./proxy.conf to configs" in found.text) != is_pinned
+    assert ("move ./proxy.conf to configs" in out.text) != is_pinned
 
 
 def test_a_volume_name_of_one_letter_is_explained(survive: Survive) -> None:
@@ -132,6 +134,6 @@ def test_a_volume_name_of_one_letter_is_explained(survive: Survive) -> None:
 
 
 def test_the_outage_of_an_update_is_not_blamed_on_pinning(survive: Survive) -> None:
-    found = survive({"db": {"volumes": ["store:/data"], **on("node.hostname == w1")}}, f"{SMALL} --failure update")
+    out = survive({"db": {"volumes": ["store:/data"], **on("node.hostname == w1")}}, f"{SMALL} --failure update")
 
-    assert list(found.hits) == [("one-writer", "db")]
+    assert list(out.findings) == [("one-writer", "db")]

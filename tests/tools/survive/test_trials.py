@@ -1,4 +1,4 @@
-"""`swarmsim survive`: what is tried, how it is judged, and that each result can be repeated."""
+"""`swarmsim survive`: which failures are tried, how they are judged, and how each result can be repeated."""
 
 from __future__ import annotations
 
@@ -57,35 +57,35 @@ def test_each_kind_of_failure_is_tried_on_a_cluster_with_zones(file: str) -> Non
     assert {"off:m1", "gone:w3", "zone:zone=a", "zone:zone=b"} <= {*names}
 
 
-def test_a_label_that_names_no_place_makes_no_zone(file: str) -> None:
+def test_label_that_is_not_a_location_creates_no_zone(file: str) -> None:
     nodes = {"w1": {"labels": {"disk": "ssd", "blaze": "1"}}, "w2": {"labels": {"disk": "hdd", "blaze": "2"}}}
 
-    assert not [one for one in default_cases(load_stack_file(file, nodes=nodes)) if one.name.startswith("zone")]
+    assert not [case for case in default_cases(load_stack_file(file, nodes=nodes)) if case.name.startswith("zone")]
 
 
-def test_a_single_manager_is_no_majority(file: str) -> None:
+def test_single_manager_has_no_leader_or_majority_cases(file: str) -> None:
     names = [failure.name for failure in default_cases(load_stack_file(file, 1, 1))]
 
     assert not {"leader", "majority", "cut"} & {*names}
 
 
-def test_of_many_nodes_one_of_each_sort_is_lost_and_the_others_on_demand(file: str) -> None:
-    made = load_stack_file(file, 3, 60, nodes={"w60": {"labels": {"disk": "ssd"}}})
+def test_large_cluster_samples_each_kind_of_node_and_offers_the_rest_by_name(file: str) -> None:
+    scenario = load_stack_file(file, 3, 60, nodes={"w60": {"labels": {"disk": "ssd"}}})
 
-    gone = [one.name for one in default_cases(made) if one.name.startswith("gone")]
+    gone = [case.name for case in default_cases(scenario) if case.name.startswith("gone")]
 
     assert len(gone) == MAX_SAMPLED_NODES
     assert {"gone:m1", "gone:w1", "gone:w60"} <= {*gone}
-    assert cases_by_name(made, ["gone:w59"])[0].name == "gone:w59"
+    assert cases_by_name(scenario, ["gone:w59"])[0].name == "gone:w59"
 
 
-def test_a_failure_that_there_is_not_is_told_with_those_that_there_are(file: str) -> None:
+def test_unknown_failure_is_refused_with_a_suggestion(file: str) -> None:
     with pytest.raises(SwarmsimError, match="no failure `gone:w9` of this stack; did you mean `gone:w"):
         cases_by_name(load_stack_file(file), ["gone:w9"])
 
 
-def test_the_cluster_that_is_made_has_a_node_to_spare(file: str) -> None:
-    """A failure that only an unsuited cluster has says nothing of the stack."""
+def test_assumed_cluster_has_a_spare_node(file: str) -> None:
+    """A failure caused only by an unsuitable cluster reveals nothing about the stack."""
     assert tried(load_stack_file(file), "gone:w1").state == "PASS"
 
 
@@ -99,36 +99,36 @@ def test_a_service_that_fits_no_other_node_never_comes_back(file: str) -> None:
 
 @pytest.mark.parametrize("name", ["missing-image", "broken-image"])
 def test_a_bad_image_stays_unless_the_update_rolls_back(name: str, file: str) -> None:
-    """docker service update pauses where nothing else is said; `web` has failure_action: rollback."""
+    """`docker service update` pauses by default, but `web` has `failure_action: rollback`."""
     trial = tried(load_stack_file(file), name)
 
     assert (trial.service, trial.recovered) == ("db", False)
     assert "failure_action: rollback" in trial.why
 
 
-def test_what_nothing_happened_to_survives(file: str) -> None:
+def test_stack_survives_a_plain_deploy(file: str) -> None:
     trial = tried(load_stack_file(file), "deploy")
 
     assert (trial.state, trial.longest_outage) == ("PASS", None)
 
 
-def test_a_service_that_is_back_for_a_moment_was_not_back() -> None:
+def test_outages_separated_by_a_brief_recovery_are_merged() -> None:
     s = 1_000_000
-    found = [
+    outages = [
         ServiceOutage(10 * s, 12 * s, 5, 1, 2),
         ServiceOutage(12 * s + 200, 15 * s, 7, 0, 2),
         ServiceOutage(30 * s, 31 * s, 9, 1, 2),
     ]
 
-    assert merge_close_outages(found, 60 * s) == [
+    assert merge_close_outages(outages, 60 * s) == [
         ServiceOutage(10 * s, 15 * s, 7, 0, 2),
         ServiceOutage(30 * s, 31 * s, 9, 1, 2),
     ]
-    assert not merge_close_outages(found, 31 * s + 10)[-1].is_over
+    assert not merge_close_outages(outages, 31 * s + 10)[-1].is_over
 
 
 @pytest.mark.slow
-def test_each_row_says_what_was_hit_and_the_worst_how_to_see_it(file: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_report_names_outages_and_repeats_the_worst_run(file: str, capsys: pytest.CaptureFixture[str]) -> None:
     options = [
         "--label",
         "w1:disk=ssd",
@@ -167,7 +167,7 @@ def test_the_threshold_decides_the_exit_code(
     assert capsys.readouterr().out.splitlines()[-1].startswith("FAIL" if code else "PASS")
 
 
-def test_a_stack_that_does_not_come_up_is_told_and_not_broken_further(
+def test_stack_that_does_not_come_up_is_reported_without_trying_failures(
     file: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     code = app.main(["survive", file, "--label", "w1:disk=hdd", "--seeds", "1"])
@@ -179,7 +179,7 @@ def test_a_stack_that_does_not_come_up_is_told_and_not_broken_further(
 
 
 @pytest.mark.parametrize(
-    ("arguments", "said"),
+    ("arguments", "message"),
     [
         (["--within", "30"], "--within: `30` has no unit; write 30s"),
         (["--seeds", "5..1"], "--seeds: `5..1` is in descending order"),
@@ -188,15 +188,15 @@ def test_a_stack_that_does_not_come_up_is_told_and_not_broken_further(
         (["--failure", "flood"], "there is no failure `flood` of this stack"),
     ],
 )
-def test_a_wrong_option_is_told(arguments: list[str], said: str, file: str, capsys: pytest.CaptureFixture[str]) -> None:
-    assert app.main(["survive", file, *arguments]) == 2
-    assert said in capsys.readouterr().err
-
-
-def test_each_row_says_which_data_stays_behind_and_how_many_requests_are_lost(
-    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+def test_invalid_option_is_reported(
+    arguments: list[str], message: str, file: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Only the node on which the only task runs has its volume."""
+    assert app.main(["survive", file, *arguments]) == 2
+    assert message in capsys.readouterr().err
+
+
+def test_rows_report_data_left_behind_and_lost_requests(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    """The volume exists only on the node that runs the single task."""
     db = {"image": "db:1", "ports": ["5432:5432"], "volumes": ["data:/data"]}
     stack = {"services": {"db": db}, "volumes": {"data": {}}}
     file = tmp_path / "shop.yml"
@@ -216,25 +216,25 @@ def test_each_row_says_which_data_stays_behind_and_how_many_requests_are_lost(
 
 
 @pytest.mark.slow
-def test_a_process_that_dies_changes_nothing(file: str) -> None:
+def test_killed_worker_process_does_not_change_the_results(file: str) -> None:
     load = partial(load_stack_file, file)
     failures = cases_by_name(load(), ["off"])
 
     def rows(killed_after: int) -> list[list[tuple[str, int, float | None]]]:
-        """The first process that is left is killed when so many runs are done."""
+        """Return the rows, killing one worker process after `killed_after` runs."""
 
         def progress(done: int, total: int) -> None:
             if done == killed_after:
                 multiprocessing.active_children()[0].kill()
 
-        found = try_all(load, failures, [1, 2], RunSpec, None, progress, 2)
-        return [[(trial.digest, trial.seed, trial.longest_outage) for trial in row.trials] for row in found]
+        results = try_all(load, failures, [1, 2], RunSpec, None, progress, 2)
+        return [[(trial.digest, trial.seed, trial.longest_outage) for trial in row.trials] for row in results]
 
     assert rows(killed_after=2) == rows(killed_after=0)
 
 
-def test_an_update_that_never_ends_is_no_update_that_was_survived(tmp_path: Path) -> None:
-    """Start-first keeps the old task until the new one runs, and both want one port of the node."""
+def test_update_that_never_ends_fails(tmp_path: Path) -> None:
+    """Start-first keeps the old task until the new one runs, but both need the same host port."""
     path = tmp_path / "shop.yml"
     path.write_text(
         "services: {web: {image: 'a:1', ports: [{target: 80, published: 80, mode: host}],"
@@ -248,10 +248,10 @@ def test_an_update_that_never_ends_is_no_update_that_was_survived(tmp_path: Path
     assert "waits indefinitely" in trial.stuck
 
 
-def test_a_stack_that_cannot_be_deployed_survives_nothing(
+def test_stack_that_cannot_be_deployed_fails(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Nothing is wanted then, so nothing is ever short."""
+    """Without any desired replicas, no service would ever count as under-replicated."""
     monkeypatch.chdir(tmp_path)
     (tmp_path / "meet.yml").write_text(
         "services: {web: {image: 'a:1', networks: [meet.me]}}\nnetworks: {meet.me: {}}\n"
@@ -263,8 +263,8 @@ def test_a_stack_that_cannot_be_deployed_survives_nothing(
     assert "the stack cannot be deployed, so no failure was tried: failed to create network meet_meet.me" in text
 
 
-def test_a_service_that_runs_twice_a_day_is_late_or_resting_and_not_lost(tmp_path: Path) -> None:
-    """Swarm has no timetable; people give a long restart delay instead. Only `x-sim` says that a container ends."""
+def test_service_with_a_long_restart_delay_is_not_counted_as_lost(tmp_path: Path) -> None:
+    """Swarm has no cron, so people use a long restart delay. Only `x-sim` declares that a container exits."""
     renew = "services: {renew: {image: 'a:1', deploy: {restart_policy: {delay: 12h}}%s}}"
     path = tmp_path / "shop.yml"
 

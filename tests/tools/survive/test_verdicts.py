@@ -20,35 +20,35 @@ START_FIRST = {"order": "start-first"}
 WORKERS = {"ports": ["80:80"], "healthcheck": CHECK, **on("node.role == worker", replicas=3, update_config=START_FIRST)}
 
 
-def test_the_limit_holds_for_every_service_and_not_only_for_one_that_is_down(survive: Survive) -> None:
+def test_time_limit_also_applies_to_degraded_services(survive: Survive) -> None:
     slow = {"healthcheck": {**CHECK, "start_period": "2m"}, "deploy": {"replicas": 2}, "x-sim": {"listen": "70s"}}
 
-    found = survive({"slow": slow, "quick": {}}, "--failure update --within 20s")
+    out = survive({"slow": slow, "quick": {}}, "--failure update --within 20s")
 
-    assert (found.code, list(found.hits)) == (1, [("slow-recovery", "slow")])
-    assert found.impact("update", "slow")["degraded"] == pytest.approx(73, abs=1)
-    assert found.data["failures"][0]["service"] == "slow"
+    assert (out.code, list(out.findings)) == (1, [("slow-recovery", "slow")])
+    assert out.impact("update", "slow")["degraded"] == pytest.approx(73, abs=1)
+    assert out.data["failures"][0]["service"] == "slow"
 
 
 def test_a_global_service_stays_down_after_its_last_node_is_marked_down(survive: Survive) -> None:
-    found = survive({"lb": on("node.hostname == door", mode="global")}, "--failure gone:door --failure off:door")
+    out = survive({"lb": on("node.hostname == door", mode="global")}, "--failure gone:door --failure off:door")
 
-    assert found.code == 1
-    assert found.impact("gone:door", "lb")["effect"] == "down forever"
-    assert found.impact("off:door", "lb")["down"] >= 30
+    assert out.code == 1
+    assert out.impact("gone:door", "lb")["effect"] == "down forever"
+    assert out.impact("off:door", "lb")["down"] >= 30
 
 
 def test_a_service_that_exits_and_is_restarted_must_come_back(survive: Survive) -> None:
     recycled = {**on("node.hostname == w2"), "x-sim": {"run": "30m"}}
 
-    found = survive({"feed": recycled}, "--failure gone:w2 --failure missing-image")
+    out = survive({"feed": recycled}, "--failure gone:w2 --failure missing-image")
 
-    assert [row["state"] for row in found.data["failures"]] == ["FAIL", "FAIL"]
-    assert {hit["effect"] for hit in found.hits.values()} == {"down forever"}
+    assert [row["state"] for row in out.data["failures"]] == ["FAIL", "FAIL"]
+    assert {finding["effect"] for finding in out.findings.values()} == {"down forever"}
 
 
 def nodes_file(**states: str) -> str:
-    """The output of `docker node inspect` for nodes whose names begin with m or w."""
+    """Write the output of `docker node inspect` for nodes whose names begin with m or w."""
     nodes = [
         {
             "ID": name,
@@ -63,69 +63,69 @@ def nodes_file(**states: str) -> str:
 
 
 def test_a_worker_that_is_listed_as_down_takes_no_tasks(survive: Survive) -> None:
-    found = survive({"web": WORKERS}, f"--nodes {nodes_file(ma='ready', wa='ready', wb='down')} --failure gone:wa")
+    out = survive({"web": WORKERS}, f"--nodes {nodes_file(ma='ready', wa='ready', wb='down')} --failure gone:wa")
 
-    assert (found.code, found.impact("gone:wa", "web")["effect"]) == (1, "down forever")
-    assert "listed as down, and simulated as drained: wb" in found.text
+    assert (out.code, out.impact("gone:wa", "web")["effect"]) == (1, "down forever")
+    assert "listed as down, and simulated as drained: wb" in out.text
 
 
 def test_a_manager_that_is_listed_as_down_does_not_help_the_quorum(survive: Survive) -> None:
     nodes = nodes_file(ma="ready", mb="ready", mc="down", wa="ready")
 
-    found = survive({"web": WORKERS}, f"--nodes {nodes} --failure gone:mb")
+    out = survive({"web": WORKERS}, f"--nodes {nodes} --failure gone:mb")
 
-    assert ("quorum-lost", "") in found.hits
-    assert "managers listed as down are left out: mc" in found.text
+    assert ("quorum-lost", "") in out.findings
+    assert "managers listed as down are left out: mc" in out.text
 
 
 @pytest.mark.parametrize(("options", "code"), [("", 1), ("--fail-on data", 1), ("--fail-on quorum,release", 0)])
 @pytest.mark.slow
 def test_an_empty_volume_is_counted_in_the_last_line_and_can_fail_ci(options: str, code: int, survive: Survive) -> None:
-    found = survive({"db": DATA}, f"--failure update {options}")
+    out = survive({"db": DATA}, f"--failure update {options}")
 
-    assert found.code == code
-    assert " 1 data, " in found.lines[-1]
-    assert "constraints: [node.labels.data.site_store == true]" in found.text
-    assert "single point of failure" in found.text
+    assert out.code == code
+    assert " 1 data, " in out.lines[-1]
+    assert "constraints: [node.labels.data.site_store == true]" in out.text
+    assert "single point of failure" in out.text
 
 
 @pytest.mark.parametrize("accept", ["data", ["empty-volume"]])
 def test_an_accepted_finding_is_listed_and_fails_nothing(accept: Any, survive: Survive) -> None:
-    found = survive({"cache": {**DATA, "x-sim": {"accept": accept}}}, "--failure update --fail-on data")
+    out = survive({"cache": {**DATA, "x-sim": {"accept": accept}}}, "--failure update --fail-on data")
 
-    assert (found.code, found.data["counts"]["data"]) == (0, 0)
-    assert "accepted in x-sim: empty-volume (cache)" in found.text
+    assert (out.code, out.data["counts"]["data"]) == (0, 0)
+    assert "accepted in x-sim: empty-volume (cache)" in out.text
 
 
 def test_accepting_a_finding_does_not_accept_it_for_another_service(survive: Survive) -> None:
     services = {"cache": {**DATA, "x-sim": {"accept": "data"}}, "db": {"volumes": ["/srv/db:/data"]}}
 
-    found = survive(services, "--failure gone --fail-on data")
+    out = survive(services, "--failure gone --fail-on data")
 
-    assert (found.code, [service for cause, service in found.hits if cause == "empty-volume"]) == (1, ["db"])
+    assert (out.code, [service for cause, service in out.findings if cause == "empty-volume"]) == (1, ["db"])
 
 
 def test_an_unknown_finding_cannot_be_accepted(run: Run) -> None:
     assert "did you mean `empty-volume`?" in run({"db": {"x-sim": {"accept": "empty-volumes"}}})
 
 
-@pytest.mark.parametrize("beside", [{}, {"admin": on("node.labels.db == yes")}])
+@pytest.mark.parametrize("others", [{}, {"admin": on("node.labels.db == yes")}])
 @pytest.mark.slow
-def test_a_label_that_pins_data_is_assumed_on_one_node(beside: dict[str, Any], survive: Survive) -> None:
-    found = survive({**beside, "db": {**DATA, **on("node.labels.db == yes")}}, "--failure gone:w1 --failure off:w1")
+def test_a_label_that_pins_data_is_assumed_on_one_node(others: dict[str, Any], survive: Survive) -> None:
+    out = survive({**others, "db": {**DATA, **on("node.labels.db == yes")}}, "--failure gone:w1 --failure off:w1")
 
-    assert found.data["assumed"] == ["--label w1:db=yes"]
-    assert found.hits["pinned", "db"]["effect"] == "down forever"
-    assert not found.data["counts"]["data"]
+    assert out.data["assumed"] == ["--label w1:db=yes"]
+    assert out.findings["pinned", "db"]["effect"] == "down forever"
+    assert not out.data["counts"]["data"]
 
 
 @pytest.mark.parametrize("managers", [1, 2])
 @pytest.mark.slow
 def test_a_lost_quorum_is_a_finding_although_the_containers_serve(managers: int, survive: Survive) -> None:
-    found = survive({"web": WORKERS}, f"--managers {managers} --failure gone:m{managers} --fail-on quorum")
+    out = survive({"web": WORKERS}, f"--managers {managers} --failure gone:m{managers} --fail-on quorum")
 
-    (fix,) = found.hits["quorum-lost", ""]["fixes"]
-    assert found.code == 1
+    (fix,) = out.findings["quorum-lost", ""]["fixes"]
+    assert out.code == 1
     assert (fix["changes"][0]["change"], fix["removes"]) == (f"run 3 managers instead of {managers}", True)
 
 
@@ -133,11 +133,12 @@ def test_a_lost_quorum_is_a_finding_although_the_containers_serve(managers: int,
 def test_a_majority_of_managers_in_one_zone_is_a_finding(survive: Survive) -> None:
     zones = "--label m1..m2:zone=a --label m3:zone=b --label w1:zone=a --label w2:zone=b --label w3:zone=c"
 
-    found = survive({"web": {"deploy": {"replicas": 2}}}, f"{zones} --failure zone")
+    out = survive({"web": {"deploy": {"replicas": 2}}}, f"{zones} --failure zone")
 
-    assert found.hits["quorum-in-zone", ""]["fixes"][0]["removes"]
+    assert out.findings["quorum-in-zone", ""]["fixes"][0]["removes"]
     assert (
-        found.hits["not-spread", "web"]["fixes"][0]["changes"][0]["change"] == "preferences: [spread: node.labels.zone]"
+        out.findings["not-spread", "web"]["fixes"][0]["changes"][0]["change"]
+        == "preferences: [spread: node.labels.zone]"
     )
 
 
@@ -146,75 +147,75 @@ def test_a_majority_of_managers_in_one_zone_is_a_finding(survive: Survive) -> No
 def test_two_containers_of_one_slot_on_a_volume_are_a_finding(volume: str, survive: Survive) -> None:
     db = {"volumes": [volume], **on("node.hostname == w3", update_config=START_FIRST)}
 
-    found = survive({"db": db}, "--failure update")
+    out = survive({"db": db}, "--failure update")
 
-    assert found.hits["two-writers", "db"]["fixes"][0]["removes"]
+    assert out.findings["two-writers", "db"]["fixes"][0]["removes"]
 
 
 def test_a_partitioned_node_keeps_writing_to_shared_storage(survive: Survive) -> None:
-    found = survive({"db": {"volumes": ["nfs:/data"], **on("node.role == worker")}}, "--workers 2 --failure isolate")
+    out = survive({"db": {"volumes": ["nfs:/data"], **on("node.role == worker")}}, "--workers 2 --failure isolate")
 
-    assert ("stale-writer", "db") in found.hits
+    assert ("stale-writer", "db") in out.findings
 
 
 @pytest.mark.parametrize("check", [{}, {"healthcheck": {**CHECK, "start_period": "1m"}}])
 @pytest.mark.slow
 def test_leaving_out_the_health_check_does_not_improve_the_result(check: dict[str, Any], survive: Survive) -> None:
-    found = survive({"db": {"x-sim": {"listen": "25s"}, **check}}, "--failure update --within 10s")
+    out = survive({"db": {"x-sim": {"listen": "25s"}, **check}}, "--failure update --within 10s")
 
-    assert found.code == 1
-    assert found.impact("update", "db")["down"] == pytest.approx(28, abs=1)
+    assert out.code == 1
+    assert out.impact("update", "db")["down"] == pytest.approx(28, abs=1)
 
 
 def test_a_paused_update_is_reported_while_the_old_tasks_serve(survive: Survive) -> None:
-    found = survive({"web": WORKERS}, "--failure missing-image")
+    out = survive({"web": WORKERS}, "--failure missing-image")
 
-    assert (found.code, list(found.hits)) == (0, [("no-rollback", "web")])
-    assert "old tasks keep serving, update paused until somebody acts" in found.text
+    assert (out.code, list(out.findings)) == (0, [("no-rollback", "web")])
+    assert "old tasks keep serving, update paused until somebody acts" in out.text
 
 
 @pytest.mark.slow
-def test_a_bad_release_is_told_apart_from_a_lost_node(survive: Survive) -> None:
+def test_bad_release_is_distinguished_from_a_lost_node(survive: Survive) -> None:
     options = "--failure broken-image --failure gone:m2 --fail-on outage,data,quorum"
 
-    found = survive({"app": {"deploy": {"replicas": 2}}}, options)
+    out = survive({"app": {"deploy": {"replicas": 2}}}, options)
 
-    assert (found.code, found.data["counts"]) == (0, {"outage": 0, "data": 0, "quorum": 0, "release": 1})
+    assert (out.code, out.data["counts"]) == (0, {"outage": 0, "data": 0, "quorum": 0, "release": 1})
 
 
 @pytest.mark.slow
 def test_every_service_that_does_not_come_back_is_named(survive: Survive) -> None:
     once = on("node.hostname == w2", restart_policy={"condition": "none"})
 
-    found = survive({"feed": once, "db": on("node.hostname == w2")}, "--failure gone:w2")
+    out = survive({"feed": once, "db": on("node.hostname == w2")}, "--failure gone:w2")
 
-    assert set(found.hits) == {("restart-policy", "feed"), ("one-node", "db")}
-    assert "never restarted: feed; declare a one-off task with x-sim: {run: 10s}" in found.text
+    assert set(out.findings) == {("restart-policy", "feed"), ("one-node", "db")}
+    assert "never restarted: feed; declare a one-off task with x-sim: {run: 10s}" in out.text
 
 
-def test_a_one_off_task_that_has_finished_is_not_missed(survive: Survive) -> None:
+def test_finished_one_off_task_is_not_a_finding(survive: Survive) -> None:
     once = {**on("node.hostname == w2", restart_policy={"condition": "none"}), "x-sim": {"run": "1s"}}
 
     assert survive({"setup": once}, "--failure gone:w2").data["findings"] == []
 
 
 def test_a_health_check_that_kills_a_slow_start_is_explained(survive: Survive, run: Run) -> None:
-    found = survive({"app": {"healthcheck": {**CHECK, "retries": 2}, "x-sim": {"listen": "40s"}}})
+    out = survive({"app": {"healthcheck": {**CHECK, "retries": 2}, "x-sim": {"listen": "40s"}}})
 
-    assert (found.code, found.data["comes_up"]) == (1, False)
-    assert "start_period: 60s: afterwards it starts" in found.text
+    assert (out.code, out.data["comes_up"]) == (1, False)
+    assert "start_period: 60s: afterwards it starts" in out.text
     assert "raise healthcheck.start_period" in run("site.yml")
 
 
-def test_requests_to_a_failed_node_are_counted_apart(survive: Survive) -> None:
-    found = survive({"web": WORKERS}, "--request web@10/s --failure gone:m3")
+def test_requests_to_a_failed_node_are_counted_separately(survive: Survive) -> None:
+    out = survive({"web": WORKERS}, "--request web@10/s --failure gone:m3")
 
-    requests = found.data["failures"][0]["requests"]
+    requests = out.data["failures"][0]["requests"]
     assert requests["lost"] == 0
     assert requests["to_failed_nodes"] > 40
 
 
-def test_requests_that_are_cut_by_the_grace_period_say_so(run: Run) -> None:
+def test_report_explains_requests_cut_off_by_the_grace_period(run: Run) -> None:
     app = {"image": "a:1", "ports": ["80:80"], "stop_grace_period": "4s", "x-sim": {"stop": "30s"}}
     timeline = [
         {"at": "5s", "request": "app", "rate": "1/s", "takes": "20s"},
@@ -236,11 +237,11 @@ def test_an_old_task_that_waits_for_its_replacement_is_not_an_extra_container(ru
     assert "more container" not in report
 
 
-def test_late_is_not_never(survive: Survive) -> None:
-    found = survive({"dump": {"deploy": {"restart_policy": {"delay": "25m"}}}}, "--failure off")
+def test_late_restart_is_not_reported_as_a_permanent_outage(survive: Survive) -> None:
+    out = survive({"dump": {"deploy": {"restart_policy": {"delay": "25m"}}}}, "--failure off")
 
-    assert found.code == 0
-    assert 1500 < float(found.hits["restart-delay", "dump"]["effect"].split()[1]) < 1600
+    assert out.code == 0
+    assert 1500 < float(out.findings["restart-delay", "dump"]["effect"].split()[1]) < 1600
 
 
 def test_the_hint_names_the_variable_for_which_the_file_is_refused(run: Run) -> None:
@@ -253,18 +254,18 @@ def test_the_hint_names_the_variable_for_which_the_file_is_refused(run: Run) -> 
 def test_a_subnet_that_has_no_address_for_a_node_is_explained_and_replaced(survive: Survive, run: Run) -> None:
     networks = {"default": {"attachable": True, "ipam": {"config": [{"subnet": "10.9.0.0/28"}]}}}
 
-    found = survive({"web": {"deploy": {"replicas": 9}}}, networks=networks)
+    out = survive({"web": {"deploy": {"replicas": 9}}}, networks=networks)
 
-    assert found.hits["no-address", "web"]["fixes"][0]["after"] == "it starts"
+    assert out.findings["no-address", "web"]["fixes"][0]["after"] == "it starts"
     assert "none is left for the node's load balancer; give the network a larger subnet" in run("site.yml", "--quiet")
 
 
 def test_a_service_goes_down_with_one_that_it_needs(survive: Survive) -> None:
     app = {**on("node.role == manager", replicas=2), "x-sim": {"needs": {"db": "fail"}}}
 
-    found = survive({"db": on("node.hostname == w1"), "app": app}, "--failure off:w1")
+    out = survive({"db": on("node.hostname == w1"), "app": app}, "--failure off:w1")
 
-    assert set(found.hits) == {("one-node", "db"), ("dependency", "app")}
+    assert set(out.findings) == {("one-node", "db"), ("dependency", "app")}
 
 
 @pytest.mark.parametrize(("monitor", "findings"), [("5s", ["short-monitor"]), ("2m", [])])
@@ -272,23 +273,23 @@ def test_a_service_goes_down_with_one_that_it_needs(survive: Survive) -> None:
 def test_a_late_crash_is_rolled_back_only_within_monitor(monitor: str, findings: list[str], survive: Survive) -> None:
     update = {"failure_action": "rollback", "monitor": monitor, "delay": "15s"}
 
-    found = survive({"app": {"deploy": {"replicas": 3, "update_config": update}}}, "--failure late-crash")
+    out = survive({"app": {"deploy": {"replicas": 3, "update_config": update}}}, "--failure late-crash")
 
-    assert [cause for cause, _ in found.hits] == findings
+    assert [cause for cause, _ in out.findings] == findings
 
 
 @pytest.mark.slow
 def test_the_newer_failures_only_warn_by_default(survive: Survive) -> None:
     app = {"deploy": {"replicas": 3, "update_config": {"failure_action": "rollback"}}}
 
-    found = survive({"app": app}, "--within 100s")
+    out = survive({"app": app}, "--within 100s")
 
-    assert found.code == 0
-    assert {("short-monitor", "app"), ("no-healthcheck", "app")} <= set(found.hits)
+    assert out.code == 0
+    assert {("short-monitor", "app"), ("no-healthcheck", "app")} <= set(out.findings)
     assert survive({"app": app}, "--fail-on release").code == 1
 
 
-def test_of_many_nodes_each_single_replica_loses_its_own(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_large_cluster_tries_the_node_of_every_single_replica(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     scenario = load_stack_file(write_stack({f"s{i}": {} for i in range(MAX_SAMPLED_NODES + 5)}), 3, 60)
     placement = {name: [f"w{60 - i}"] for i, name in enumerate(scenario.services)}
@@ -309,6 +310,6 @@ def test_the_restart_delay_of_an_unaffected_service_does_not_prolong_a_run(run: 
 def test_a_service_that_fails_its_requests_names_the_service_that_it_needs(survive: Survive) -> None:
     stack = {"db": on("node.hostname == w1"), "web": {"x-sim": {"needs": {"db": "fail"}}, **on("node.role == manager")}}
 
-    found = survive(stack, "--managers 1 --workers 1 --failure gone:w1")
+    out = survive(stack, "--managers 1 --workers 1 --failure gone:w1")
 
-    assert "do not serve, because they need site_db" in found.text
+    assert "do not serve, because they need site_db" in out.text

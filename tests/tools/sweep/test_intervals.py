@@ -13,37 +13,37 @@ from swarmsim.tools.sweep.intervals import Estimate, differences, quantile_of, r
 SEEDS, TRIALS = 200, 1000
 
 
-def times(dice: Random) -> list[float]:
-    """Exponential, and the longest 2% never end."""
-    return [inf if (u := dice.random()) > 0.98 else -log(1 - u) for _ in range(SEEDS)]
+def times(rng: Random) -> list[float]:
+    """Return exponentially distributed times, of which the longest 2% are infinite."""
+    return [inf if (u := rng.random()) > 0.98 else -log(1 - u) for _ in range(SEEDS)]
 
 
-def shifted(dice: Random) -> Estimate:
-    base = [100 * dice.random() for _ in range(SEEDS)]
-    return quantile_of(differences([one + dice.uniform(0, 2) for one in base], base), 0.5)
+def shifted(rng: Random) -> Estimate:
+    base = [100 * rng.random() for _ in range(SEEDS)]
+    return quantile_of(differences([value + rng.uniform(0, 2) for value in base], base), 0.5)
 
 
-def paired_rates(dice: Random) -> Estimate:
-    luck = [dice.random() for _ in range(SEEDS)]
-    return rate_difference([0.05 < one < 0.9 for one in luck], [one < 0.75 for one in luck])
+def paired_rates(rng: Random) -> Estimate:
+    samples = [rng.random() for _ in range(SEEDS)]
+    return rate_difference([0.05 < value < 0.9 for value in samples], [value < 0.75 for value in samples])
 
 
 @pytest.mark.parametrize(
     ("estimate", "truth"),
     [
-        pytest.param(lambda dice: quantile_of(times(dice), 0.5), log(2), id="median"),
-        pytest.param(lambda dice: quantile_of(times(dice), 0.95), log(20), id="95th percentile"),
+        pytest.param(lambda rng: quantile_of(times(rng), 0.5), log(2), id="median"),
+        pytest.param(lambda rng: quantile_of(times(rng), 0.95), log(20), id="95th percentile"),
         pytest.param(shifted, 1, id="paired difference"),
-        pytest.param(lambda dice: rate_of([dice.random() < 0.8 for _ in range(SEEDS)]), 0.8, id="rate"),
+        pytest.param(lambda rng: rate_of([rng.random() < 0.8 for _ in range(SEEDS)]), 0.8, id="rate"),
         pytest.param(paired_rates, 0.1, id="paired rates"),
     ],
 )
 def test_an_interval_covers_the_true_value_about_95_times_in_100(
     estimate: Callable[[Random], Estimate], truth: float
 ) -> None:
-    dice = Random(1)
+    rng = Random(1)
 
-    covered = sum(low <= truth <= high for _, low, high in (estimate(dice) for _ in range(TRIALS)))
+    covered = sum(low <= truth <= high for _, low, high in (estimate(rng) for _ in range(TRIALS)))
 
     assert 0.935 <= covered / TRIALS <= 0.98
 

@@ -1,4 +1,4 @@
-"""Sweeps: one scenario under many seeds, the same whoever does the work (`swarmsim.sweep`)."""
+"""`swarmsim.sweep` runs one scenario with many seeds, with the same results in any process."""
 
 from __future__ import annotations
 
@@ -15,47 +15,47 @@ from swarmsim.trace.recorder import Recorded
 
 ROOT = Path(__file__).parents[3]
 ELECTION = swarmsim.load(ROOT / "scenarios" / "experiments" / "raft-figure-16.yaml")
-TOOK = partial(Span, HostCrashed, BecameLeader)
+DOWNTIME = partial(Span, HostCrashed, BecameLeader)
 
 
 def test_each_seed_gets_the_measure_of_its_own_run() -> None:
-    found = sweep(ELECTION, [7, 3], TOOK, workers=1)
+    measures = sweep(ELECTION, [7, 3], DOWNTIME, workers=1)
 
-    for seed, took in zip([7, 3], found, strict=True):
+    for seed, took in zip([7, 3], measures, strict=True):
         trace = swarmsim.run(ELECTION, seed).trace
         crash = next(r.at for r in trace.of(HostCrashed))
         led = next(r.at for r in trace.of(BecameLeader) if r.at > crash)
         assert took == led - crash
 
 
-def test_it_does_not_matter_how_many_processes_there_are() -> None:
+def test_results_do_not_depend_on_the_number_of_processes() -> None:
     seeds = range(1, 2 * CHUNK_SIZE + 4)
 
-    alone, together = sweep(ELECTION, seeds, TOOK, workers=1), sweep(ELECTION, seeds, TOOK, workers=2)
+    alone, together = sweep(ELECTION, seeds, DOWNTIME, workers=1), sweep(ELECTION, seeds, DOWNTIME, workers=2)
 
     assert alone == together
     assert len(set(alone)) > CHUNK_SIZE
 
 
-def test_a_pool_serves_one_sweep_after_the_other() -> None:
+def test_pool_can_be_reused_for_several_sweeps() -> None:
     other = ELECTION.but(cluster={"raft": {"election": "150ms..151ms"}})
     with workers_pool(1) as pool:
-        first, second, third = (sweep(s, range(1, 6), TOOK, pool=pool) for s in (ELECTION, other, ELECTION))
+        first, second, third = (sweep(s, range(1, 6), DOWNTIME, pool=pool) for s in (ELECTION, other, ELECTION))
 
     assert first == third
     assert first != second
 
 
-def test_progress_is_told_as_it_goes() -> None:
-    told: list[tuple[int, int]] = []
+def test_progress_is_reported_after_each_chunk() -> None:
+    reports: list[tuple[int, int]] = []
 
-    sweep(ELECTION, range(1, CHUNK_SIZE + 3), TOOK, workers=1, progress=lambda done, of: told.append((done, of)))
+    sweep(ELECTION, range(1, CHUNK_SIZE + 3), DOWNTIME, workers=1, progress=lambda done, of: reports.append((done, of)))
 
-    assert told == [(CHUNK_SIZE, CHUNK_SIZE + 2), (CHUNK_SIZE + 2, CHUNK_SIZE + 2)]
+    assert reports == [(CHUNK_SIZE, CHUNK_SIZE + 2), (CHUNK_SIZE + 2, CHUNK_SIZE + 2)]
 
 
-def test_a_worker_builds_the_same_scenario_from_its_words() -> None:
-    """A stack file beside the scenario is found, too."""
+def test_worker_rebuilds_the_same_scenario_from_its_data() -> None:
+    """It also finds a stack file next to the scenario."""
     scenario = swarmsim.load(ROOT / "scenarios" / "voting-app.yaml")
 
     rebuilt = _cached_scenario(scenario.data, scenario.file)
@@ -64,26 +64,26 @@ def test_a_worker_builds_the_same_scenario_from_its_words() -> None:
     assert swarmsim.run(rebuilt, 2).digest == swarmsim.run(scenario, 2).digest
 
 
-def test_a_run_ends_when_the_measure_has_heard_enough() -> None:
-    result = swarmsim.run(ELECTION, 1, until=TOOK().on_event)
+def test_run_ends_when_the_measure_is_complete() -> None:
+    result = swarmsim.run(ELECTION, 1, until=DOWNTIME().on_event)
 
     assert result.why_ended == "enough was seen"
     assert type(result.trace[len(result.trace) - 1].event) is BecameLeader
     assert result.ended_at < 1_000_000
 
 
-def test_a_run_in_which_nothing_is_enough_goes_on_to_its_end() -> None:
-    heard: list[int] = []
+def test_run_continues_to_its_end_if_until_never_holds() -> None:
+    received: list[int] = []
 
-    result = swarmsim.run(ELECTION, 1, until=lambda recorded: bool(heard.append(recorded.seq)))
+    result = swarmsim.run(ELECTION, 1, until=lambda recorded: bool(received.append(recorded.seq)))
 
     assert (result.ended_at, result.why_ended) == (10_000_000, "duration")
-    assert heard == list(range(1, len(heard) + 1)), "what happened before 0 s is told as well"
+    assert received == list(range(1, len(received) + 1)), "what happened before 0 s is told as well"
     assert result.digest == swarmsim.run(ELECTION, 1).digest
 
 
 @pytest.mark.parametrize("fits", [None, lambda event: event.leader == "m2"])
-def test_a_span_is_from_the_latest_start_to_the_first_end_that_fits(fits: object) -> None:
+def test_span_runs_from_the_latest_start_to_the_first_matching_end(fits: object) -> None:
     span = Span(HostCrashed, BecameFollower, fits)  # type: ignore[arg-type]
     events = [
         (1, BecameFollower("m3", 2, "m1")),  # before any start

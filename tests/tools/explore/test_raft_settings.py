@@ -1,4 +1,4 @@
-"""`cluster:` in scenarios: `raft:`, `only: raft`, and links that differ (docs/scenarios.md#cluster)."""
+"""The `cluster:` keys `raft:`, `only: raft` and `network.links` (docs/scenarios.md#cluster)."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ def scenario(**cluster: Any) -> swarmsim.Scenario:
     return swarmsim.Scenario(cluster={"managers": 3, **cluster}, duration="5s")
 
 
-def wrong(cluster: str, below: str = "") -> list[str]:
-    """What is said of a file with these lines below `cluster:`."""
+def load_errors(cluster: str, below: str = "") -> list[str]:
+    """Return the errors for a file with these lines below `cluster:`."""
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder) / "s.yaml"
         path.write_text(f"cluster:\n  managers: 3\n  {cluster}\n{below}")
@@ -38,18 +38,18 @@ def wrong(cluster: str, below: str = "") -> list[str]:
 # ---- defaults --------------------------------------------------------------------------------------------
 
 
-def test_without_the_words_the_group_is_swarmkits() -> None:
+def test_raft_settings_default_to_those_of_swarmkit() -> None:
     described = describe(scenario())
 
     assert described.swarm == ClusterSpec()
     assert (described.fsync, described.ways, described.only) == ((1_000, 3_000), (), "")
 
 
-def test_the_defaults_written_out_change_nothing() -> None:
+def test_explicit_defaults_change_nothing() -> None:
     plain = swarmsim.load(Path(__file__).parents[3] / "scenarios" / "leader-crash.yaml")
-    said = {"rules": "swarmkit", "tick": "1s", "election": "10s..19s", "heartbeat": "1s", "fsync": "1ms..3ms"}
+    defaults = {"rules": "swarmkit", "tick": "1s", "election": "10s..19s", "heartbeat": "1s", "fsync": "1ms..3ms"}
 
-    written = plain.but(cluster={"raft": {**said, "pre_vote": False, "check_quorum": True, "behind": {}}})
+    written = plain.but(cluster={"raft": {**defaults, "pre_vote": False, "check_quorum": True, "behind": {}}})
 
     assert swarmsim.run(written, 3).digest == swarmsim.run(plain, 3).digest
 
@@ -57,7 +57,7 @@ def test_the_defaults_written_out_change_nothing() -> None:
 # ---- raft ------------------------------------------------------------------------------------------------
 
 
-def test_times_become_ticks() -> None:
+def test_durations_are_converted_to_ticks() -> None:
     by_ticks = describe(scenario(raft={"tick": "100ms", "election": "1s..1.5s", "heartbeat": "200ms"})).swarm
     by_clock = describe(scenario(raft=FAST)).swarm
 
@@ -72,7 +72,7 @@ def test_times_become_ticks() -> None:
 
 @pytest.mark.parametrize("tick", ["1ms", "clock"])
 def test_a_follower_times_out_within_the_range(tick: str) -> None:
-    """With `probes: exact` every heartbeat goes its way; the last one is up to 75 ms old when the leader crashes."""
+    """With `probes: exact` every heartbeat is sent. The last one is up to 75 ms old when the leader crashes."""
     cut = swarmsim.Scenario(
         cluster={"managers": 3, **EXACT, "raft": {**FAST, "tick": tick}, "network": {"latency": "1ms"}},
         timeline=[{"at": "500ms..575ms", "crash": "m1"}],
@@ -85,14 +85,14 @@ def test_a_follower_times_out_within_the_range(tick: str) -> None:
         assert 150_000 - 76_000 <= candidate - crash <= 302_000
 
 
-def test_healthy_heartbeats_may_be_skipped_by_the_clock_as_well() -> None:
-    """`probes: lazy`: the same distribution of the time to the first candidate, from far fewer events."""
-    words = {"managers": 3, "only": "raft", "raft": FAST, "network": {"latency": "1ms"}}
+def test_heartbeats_can_also_be_skipped_with_tick_clock() -> None:
+    """`probes: lazy` gives the same distribution of the time to the first candidate, with far fewer events."""
+    cluster = {"managers": 3, "only": "raft", "raft": FAST, "network": {"latency": "1ms"}}
     timeline = [{"at": "10s..10.075s", "crash": "m1"}]
     times: dict[str, list[int]] = {}
     events: dict[str, int] = {}
     for probes in ("lazy", "exact"):
-        run = swarmsim.Scenario(cluster={**words, "probes": probes}, timeline=timeline, duration="11s")
+        run = swarmsim.Scenario(cluster={**cluster, "probes": probes}, timeline=timeline, duration="11s")
         results = [swarmsim.run(run, seed) for seed in range(1, 41)]
         times[probes] = [
             next(r.at for r in result.trace.of(BecameCandidate)) - next(r.at for r in result.trace.of(HostCrashed))
@@ -106,7 +106,7 @@ def test_healthy_heartbeats_may_be_skipped_by_the_clock_as_well() -> None:
     assert sum(times["lazy"]) / 40 == pytest.approx(sum(times["exact"]) / 40, rel=0.1)
 
 
-def test_fsync_is_what_a_vote_waits_for() -> None:
+def test_vote_waits_for_fsync() -> None:
     crash = [{"at": "500ms", "crash": "m1"}]
     slow = swarmsim.Scenario(
         cluster={"managers": 3, **EXACT, "raft": {**FAST, "fsync": "40ms"}, "network": {"latency": "1ms"}},
@@ -123,7 +123,7 @@ def test_fsync_is_what_a_vote_waits_for() -> None:
     assert other.at - candidate.at == 40_000 + 1_000 + 40_000
 
 
-def test_logs_that_are_behind_are_so_at_the_start_and_lose_elections() -> None:
+def test_servers_that_are_behind_start_with_shorter_logs_and_lose_elections() -> None:
     group = swarmsim.Scenario(
         cluster={"managers": 5, **EXACT, "raft": {**FAST, "behind": {"m3": 1, "m4..m5": 2}}},
         timeline=[{"at": "0s", "crash": "managers", "for": "1ms"}],
@@ -150,12 +150,12 @@ def test_a_leader_brings_the_logs_that_are_behind_up_to_date() -> None:
     assert len(set(lasts)) == 1
 
 
-def test_raft_alone_runs_nothing_else() -> None:
+def test_raft_only_cluster_runs_nothing_else() -> None:
     cluster = Cluster(describe(scenario(**EXACT, raft=FAST)), 1)
 
     cluster.run(1_000_000)
 
-    assert [sorted(host.drivers) for host in cluster.hosts.values()] == [["node", "raft"]] * 3  # what keeps it running
+    assert [sorted(host.drivers) for host in cluster.hosts.values()] == [["node", "raft"]] * 3  # node supervises raft
     assert cluster.leader() == "m1"
     assert not list(cluster.store().objects())
 
@@ -207,23 +207,23 @@ MISTAKES = {
 }
 
 
-@pytest.mark.parametrize("words", MISTAKES)
-def test_a_mistake_is_said_in_one_line(words: str) -> None:
-    assert wrong(words) == [MISTAKES[words]]
+@pytest.mark.parametrize("setting", MISTAKES)
+def test_invalid_cluster_setting_is_reported_in_one_line(setting: str) -> None:
+    assert load_errors(setting) == [MISTAKES[setting]]
 
 
-def test_a_worker_has_no_log_to_be_behind() -> None:
-    assert wrong("workers: 1\n  raft: {behind: {w1: 1}}") == [
+def test_behind_is_refused_for_a_worker() -> None:
+    assert load_errors("workers: 1\n  raft: {behind: {w1: 1}}") == [
         "4: `behind`: `w1` is a worker and has no log; write m3: 1"
     ]
 
 
-def test_raft_alone_has_nothing_to_act_on_or_to_look_at() -> None:
+def test_raft_only_cluster_refuses_swarm_steps_and_expectations() -> None:
     below = "timeline:\n  - {at: 1s, drain: m2}\nexpect:\n  - {node: m2, state: ready}\n"
 
-    said = wrong("only: raft\n  workers: 2\nservices: {web: {image: nginx}}", below)
+    errors = load_errors("only: raft\n  workers: 2\nservices: {web: {image: nginx}}", below)
 
-    assert said == [
+    assert errors == [
         "4: `only: raft` allows only managers; remove `workers`",
         "5: `only: raft` runs no services; remove `services`",
         (
@@ -234,7 +234,7 @@ def test_raft_alone_has_nothing_to_act_on_or_to_look_at() -> None:
     ]
 
 
-def test_editors_know_the_words() -> None:
+def test_schema_has_the_raft_and_link_keys() -> None:
     schema = json_schema()
 
     cluster = schema["properties"]["cluster"]["properties"]
@@ -251,7 +251,7 @@ def latency(cluster: Cluster, src: str, dst: str) -> Any:
     return link.normal or (link.latency_min, link.latency_min + link.latency_span - 1)
 
 
-def test_links_differ_where_they_are_said_to_and_later_ones_win() -> None:
+def test_link_overrides_apply_to_their_nodes_and_later_ones_win() -> None:
     cluster = Cluster(
         describe(
             scenario(
@@ -277,20 +277,20 @@ def test_links_differ_where_they_are_said_to_and_later_ones_win() -> None:
     assert cluster.network.link("m1", "m2").loss == 0
 
 
-def test_all_others_are_the_peers_where_none_are_said() -> None:
-    words = {"latency": "1ms", "links": [{"nodes": "m1", "direction": "in", "latency": "9ms"}]}
-    cluster = Cluster(describe(scenario(network=words)), 1)
+def test_link_peers_default_to_all_other_nodes() -> None:
+    network = {"latency": "1ms", "links": [{"nodes": "m1", "direction": "in", "latency": "9ms"}]}
+    cluster = Cluster(describe(scenario(network=network)), 1)
 
     assert latency(cluster, "m3", "m1") == (9_000, 9_000)
     assert latency(cluster, "m1", "m3") == (1_000, 1_000)
 
 
-def test_a_link_that_loses_packets_leaves_nothing_certain() -> None:
-    """Healthy heartbeats are skipped only where all of them must arrive."""
-    sure = Cluster(describe(scenario()), 1)
+def test_lossy_link_disables_heartbeat_skipping() -> None:
+    """Heartbeats are skipped only if all of them are certain to arrive."""
+    reliable = Cluster(describe(scenario()), 1)
     lossy = Cluster(describe(scenario(network={"links": [{"nodes": "m1", "loss": "1%"}]})), 1)
 
-    assert sure.network.is_quiet("m1", "m2")
+    assert reliable.network.is_quiet("m1", "m2")
     assert not lossy.network.is_quiet("m2", "m3")
 
 
@@ -298,8 +298,8 @@ def test_a_normal_latency_is_never_negative_and_has_its_mean() -> None:
     cluster = Cluster(describe(scenario(network={"latency": "normal 5ms 3ms"})), 1)
     link = cluster.network.link("m1", "m2")
 
-    drawn = [link.draw_latency() for _ in range(4_000)]
+    samples = [link.draw_latency() for _ in range(4_000)]
 
-    assert min(drawn) >= 0
-    # What is negative is drawn again: the mean of N(5, 3) cut at 0 is 5.31.
-    assert sum(drawn) / len(drawn) == pytest.approx(5_310, rel=0.03)
+    assert min(samples) >= 0
+    # Negative values are sampled again. The mean of N(5, 3) truncated at 0 is 5.31.
+    assert sum(samples) / len(samples) == pytest.approx(5_310, rel=0.03)

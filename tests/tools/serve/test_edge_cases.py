@@ -1,4 +1,4 @@
-"""Answers that follow the real engine in its corners: old API versions, refused settings, filters and logs."""
+"""Edge cases in which responses follow the real engine: old API versions, refused settings, filters and logs."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import pytest
 from swarmsim.errors import SwarmsimError
 from swarmsim.tools.scripts.testing import ServedSwarm
 from swarmsim.tools.serve import memory_limit
-from tests.tools.serve.clients import ask, service
+from tests.tools.serve.clients import send, service
 from tests.tools.serve.test_routes import filters, update
 
 
@@ -24,54 +24,54 @@ def template(name: str, container: dict[str, Any], **more: Any) -> dict[str, Any
     return {"Name": name, "TaskTemplate": {"ContainerSpec": {"Image": "app:1", **container}, **more}}
 
 
-def test_a_request_loses_the_fields_that_its_version_lacks(swarm: ServedSwarm) -> None:
+def test_fields_newer_than_the_api_version_are_dropped(swarm: ServedSwarm) -> None:
     container = {"sysctls": {"a": "1"}, "CapabilityAdd": ["CAP_KILL"], "OomScoreAdj": 5}
     kept = {}
     for minor in (39, 40, 41, 46):
-        ask(swarm, f"POST /v1.{minor}/services/create", template(f"s{minor}", container, Placement={"MaxReplicas": 1}))
-        stored = ask(swarm, f"GET /services/s{minor}").data["Spec"]["TaskTemplate"]
+        send(swarm, f"POST /v1.{minor}/services/create", template(f"s{minor}", container, Placement={"MaxReplicas": 1}))
+        stored = send(swarm, f"GET /services/s{minor}").data["Spec"]["TaskTemplate"]
         kept[minor] = {*stored["ContainerSpec"], *stored["Placement"]} - {"Image", "Isolation"}
 
     assert kept[39] == set()
     assert kept[40] == {"Sysctls", "MaxReplicas"}
     assert (kept[41] - kept[40], kept[46] - kept[41]) == ({"CapabilityAdd"}, {"OomScoreAdj"})
-    refused = ask(swarm, "POST /v1.36/configs/create", {"Name": "c", "Data": "YQ==", "Templating": {"Name": "golang"}})
+    refused = send(swarm, "POST /v1.36/configs/create", {"Name": "c", "Data": "YQ==", "Templating": {"Name": "golang"}})
     assert refused.data["message"] == "config templating is not supported on the specified API version: 1.36"
-    assert ask(swarm, "GET /v1.10/nodes").data.startswith(b"client version 1.10 is too old")
+    assert send(swarm, "GET /v1.10/nodes").data.startswith(b"client version 1.10 is too old")
 
 
 def test_the_daemon_pins_the_image_for_clients_before_1_30(swarm: ServedSwarm) -> None:
-    digest = ask(swarm, "GET /distribution/app/json").data["Descriptor"]["digest"]
+    digest = send(swarm, "GET /distribution/app/json").data["Descriptor"]["digest"]
     for name, version in (("old", 29), ("new", 30)):
-        ask(swarm, f"POST /v1.{version}/services/create", service(name, image="app"))
-    missing = ask(swarm, "POST /v1.29/services/create", service("other", image="gone:1"))
+        send(swarm, f"POST /v1.{version}/services/create", service(name, image="app"))
+    missing = send(swarm, "POST /v1.29/services/create", service("other", image="gone:1"))
 
-    specs = [ask(swarm, f"GET /services/{name}").data["Spec"] for name in ("old", "new")]
-    assert [one["TaskTemplate"]["ContainerSpec"]["Image"] for one in specs] == [f"app:latest@{digest}", "app"]
+    specs = [send(swarm, f"GET /services/{name}").data["Spec"] for name in ("old", "new")]
+    assert [spec["TaskTemplate"]["ContainerSpec"]["Image"] for spec in specs] == [f"app:latest@{digest}", "app"]
     assert "could not be accessed on a registry" in missing.data["Warnings"][0]
 
 
 def test_plugin_services_and_image_mounts_are_refused(swarm: ServedSwarm) -> None:
     body = {"Name": "p", "TaskTemplate": {"Runtime": "plugin", "PluginSpec": {"Remote": "p:1"}}}
 
-    assert "only supported in experimental" in ask(swarm, "POST /services/create", body).data["message"]
+    assert "only supported in experimental" in send(swarm, "POST /services/create", body).data["message"]
     mounts = template("web", {"Mounts": [{"Type": "image", "Source": "a:1", "Target": "/a"}]})
-    assert ask(swarm, "POST /services/create", mounts).data["message"] == 'invalid MountType: "image"'
+    assert send(swarm, "POST /services/create", mounts).data["message"] == 'invalid MountType: "image"'
 
 
 def test_options_succeeds_for_every_path(swarm: ServedSwarm) -> None:
-    assert [ask(swarm, f"OPTIONS {path}").status for path in ("/_ping", "/v1.41/anything")] == [200, 200]
+    assert [send(swarm, f"OPTIONS {path}").status for path in ("/_ping", "/v1.41/anything")] == [200, 200]
 
 
 def test_a_relative_bind_source_is_rejected_also_after_an_update(swarm: ServedSwarm) -> None:
     body = template("web", {"Mounts": [{"Type": "bind", "Source": "./data", "Target": "/data"}]})
-    ask(swarm, "POST /services/create", body)
+    send(swarm, "POST /services/create", body)
     body["TaskTemplate"]["ContainerSpec"]["Image"] = "app:2"
     update(swarm, "/services/web", body)
     swarm.step("20s")
 
-    statuses = [task["Status"] for task in ask(swarm, "GET /tasks").data if task["Status"]["State"] == "rejected"]
-    assert {one["Err"] for one in statuses} == {"invalid bind mount source, must be an absolute path: ./data"}
+    statuses = [task["Status"] for task in send(swarm, "GET /tasks").data if task["Status"]["State"] == "rejected"]
+    assert {status["Err"] for status in statuses} == {"invalid bind mount source, must be an absolute path: ./data"}
     assert statuses[0]["ContainerStatus"]["ContainerID"] == ""
     assert swarm.running("web") == []
 
@@ -87,45 +87,45 @@ def test_a_network_with_wrong_addresses_is_refused(swarm: ServedSwarm) -> None:
     for text, pool in cases.items():
         for driver in ("overlay", "bridge"):
             body = {"Name": "n", "Driver": driver, "IPAM": {"Config": [{"Subnet": "10.5.0.0/24", **pool}]}}
-            answer = ask(swarm, "POST /networks/create", body)
+            answer = send(swarm, "POST /networks/create", body)
 
             assert (answer.status, text in answer.data["message"]) == (400, True), answer.data
 
 
-def test_a_container_leads_to_its_task_and_its_network(swarm: ServedSwarm) -> None:
-    ask(swarm, "POST /networks/create", {"Name": "back", "Driver": "overlay"})
-    ask(swarm, "POST /services/create", service(Networks=[{"Target": "back"}]))
+def test_container_is_linked_to_its_task_and_its_network(swarm: ServedSwarm) -> None:
+    send(swarm, "POST /networks/create", {"Name": "back", "Driver": "overlay"})
+    send(swarm, "POST /services/create", service(Networks=[{"Target": "back"}]))
     swarm.step("10s")
-    (container,) = ask(swarm, "GET /containers/json").data
+    (container,) = send(swarm, "GET /containers/json").data
 
-    task, network = ask(swarm, f"GET /tasks{container['Names'][0]}").data, ask(swarm, "GET /networks/back").data
+    task, network = send(swarm, f"GET /tasks{container['Names'][0]}").data, send(swarm, "GET /networks/back").data
 
     assert task["Status"]["ContainerStatus"]["ContainerID"] == container["Id"]
     assert network["Containers"][container["Id"]]["IPv4Address"] == task["NetworksAttachments"][0]["Addresses"][0]
     assert (len(network["Peers"]), "lb-back" in network["Containers"]) == (2, True)
-    assert ask(swarm, f"GET /tasks/other.1.{task['ID']}").status == 404
-    assert len(ask(swarm, f"GET /tasks{filters(desired_state=[''])}").data) == 2
-    assert len(ask(swarm, f"GET /nodes{filters(role=[''], membership=[''])}").data) == 2
+    assert send(swarm, f"GET /tasks/other.1.{task['ID']}").status == 404
+    assert len(send(swarm, f"GET /tasks{filters(desired_state=[''])}").data) == 2
+    assert len(send(swarm, f"GET /nodes{filters(role=[''], membership=[''])}").data) == 2
 
 
 def test_a_log_ends_with_an_error_if_a_node_is_not_available(swarm: ServedSwarm) -> None:
-    ask(swarm, "POST /services/create", service())
+    send(swarm, "POST /services/create", service())
     swarm.step("10s")
-    assert b"incomplete" not in ask(swarm, "GET /services/web/logs?stdout=1").data
+    assert b"incomplete" not in send(swarm, "GET /services/web/logs?stdout=1").data
 
     swarm.inject("crash", "w1")
     swarm.step("40s")
 
-    lines, _, error = ask(swarm, "GET /services/web/logs?stdout=1").data.rpartition(b"\x03\0\0\0")
+    lines, _, error = send(swarm, "GET /services/web/logs?stdout=1").data.rpartition(b"\x03\0\0\0")
     assert b"container started" in lines
-    assert f"node {ask(swarm, 'GET /nodes/w1').data['ID']} is not available".encode() in error
+    assert f"node {send(swarm, 'GET /nodes/w1').data['ID']} is not available".encode() in error
 
 
 def test_a_server_warns_and_then_stops_before_its_events_fill_the_memory(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(memory_limit, "MAX_EVENTS", 1000)
     monkeypatch.setattr(memory_limit, "EVENTS_PER_TASK", 0)
     with pytest.warns(UserWarning) as warned, ServedSwarm(managers=1, workers=0, paused=True) as swarm:
-        ask(swarm, "POST /services/create", service(Labels={"x-sim": "{run: 2s, exit: 1}"}))
+        send(swarm, "POST /services/create", service(Labels={"x-sim": "{run: 2s, exit: 1}"}))
         swarm.step("30s")
         with pytest.raises(SwarmsimError, match="memory limit of 1,000 recorded events"):
             swarm.step("100h")
