@@ -1,4 +1,4 @@
-"""The command line: what it prints, its exit codes, and that nothing a user writes gives a traceback."""
+"""The command line: its output and exit codes. No user input may cause a traceback."""
 
 from __future__ import annotations
 
@@ -57,9 +57,7 @@ def lines_of(capsys: pytest.CaptureFixture[str]) -> list[str]:
 # ---- run -----------------------------------------------------------------------------------------------------
 
 
-def test_a_run_that_passes_is_exit_0_and_ends_with_the_command_that_does_it_again(
-    folder: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_a_passing_run_exits_0_and_prints_its_command(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     code = app.main(["run", "small.yaml", "--seed", "3", "--out", ""])
 
     out = lines_of(capsys)
@@ -68,7 +66,7 @@ def test_a_run_that_passes_is_exit_0_and_ends_with_the_command_that_does_it_agai
     assert out[0] == "Does it come up?"
 
 
-def test_a_run_that_fails_is_exit_1_and_says_what_was_seen(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_failing_run_exits_1_and_prints_the_failed_check(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     code = app.main(["run", "wrong.yaml", "--out", "", "--quiet"])
 
     out = lines_of(capsys)
@@ -76,14 +74,14 @@ def test_a_run_that_fails_is_exit_1_and_says_what_was_seen(folder: Path, capsys:
     assert any(line.startswith("FAIL     web running 3") for line in out)
 
 
-def test_a_mistake_is_exit_2_with_file_and_line(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_an_input_error_exits_2_with_file_and_line(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     code = app.main(["run", "broken.yaml"])
 
     assert code == 2
     assert capsys.readouterr().err.startswith("broken.yaml:5: unknown key `expct`")
 
 
-def test_a_bug_is_exit_3_and_names_the_command_without_a_traceback(
+def test_a_bug_exits_3_and_prints_the_command_without_a_traceback(
     folder: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     from swarmsim.runner import run as runner
@@ -99,10 +97,10 @@ def test_a_bug_is_exit_3_and_names_the_command_without_a_traceback(
     assert "Traceback" not in err
 
 
-def test_a_bug_inside_the_simulation_is_told_with_its_own_line(
+def test_a_bug_inside_the_simulation_is_reported_with_its_original_line(
     folder: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """SimPy raises a copy of what escaped from a process, at the line that runs the simulation."""
+    """SimPy re-raises a copy of a process's exception at the line that runs the simulation."""
     monkeypatch.setattr(Crash, "begin", lambda *args: 1 / 0)
     (folder / "crash.yaml").write_text((folder / "small.yaml").read_text() + "timeline: [{at: 1s, crash: w1}]\n")
 
@@ -111,7 +109,7 @@ def test_a_bug_inside_the_simulation_is_told_with_its_own_line(
     assert "ZeroDivisionError: division by zero at swarmsim/scenario/faults/base.py:" in capsys.readouterr().err
 
 
-def test_ctrl_c_is_exit_130(folder: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_ctrl_c_exits_130(folder: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
     from swarmsim.runner import run as runner
 
     def interrupted(*args: object, **kwargs: object) -> None:
@@ -123,7 +121,7 @@ def test_ctrl_c_is_exit_130(folder: Path, capsys: pytest.CaptureFixture[str], mo
 
 
 @pytest.mark.parametrize(
-    ("arguments", "said"),
+    ("arguments", "message"),
     [
         (["run"], "Missing argument 'FILE'"),
         (["run", "nowhere.yaml"], "nowhere.yaml: no such file"),
@@ -177,19 +175,19 @@ def test_ctrl_c_is_exit_130(folder: Path, capsys: pytest.CaptureFixture[str], mo
     ],
     ids=lambda value: " ".join(value) if isinstance(value, list) else "",
 )
-def test_a_wrong_option_is_exit_2_and_one_clear_line(
-    folder: Path, capsys: pytest.CaptureFixture[str], arguments: list[str], said: str
+def test_an_invalid_option_exits_2_with_one_clear_line(
+    folder: Path, capsys: pytest.CaptureFixture[str], arguments: list[str], message: str
 ) -> None:
     code = app.main(arguments)
 
     err = capsys.readouterr().err
     assert code == 2
-    assert said in err
+    assert message in err
     assert "Traceback" not in err
     assert len(err.strip().splitlines()) == 1
 
 
-def test_what_cannot_be_written_is_said_before_the_run(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_unwritable_output_is_reported_before_the_run(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     from swarmsim.runner import run as runner
 
     monkeypatch.setattr(runner, "run", lambda *args, **kwargs: 1 / 0)
@@ -207,8 +205,7 @@ def test_the_trace_is_written_as_json_lines(folder: Path) -> None:
     assert all(e["cause"] < e["seq"] for e in events)
 
 
-def test_why_a_task_is_where_it_is_stands_before_the_page(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """For each task that is asked for, what the scheduler decided (`scenario.why`)."""
+def test_why_prints_the_placement_of_a_task_before_the_report(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     app.main(["run", "small.yaml", "--out", "", "--quiet", "--why", "web.1"])
 
     out = capsys.readouterr().out.splitlines()
@@ -218,7 +215,7 @@ def test_why_a_task_is_where_it_is_stands_before_the_page(folder: Path, capsys: 
     assert out[-1] == "again: swarmsim run small.yaml --seed 1"
 
 
-def test_the_recording_is_written_in_the_format_of_real_ones(folder: Path) -> None:
+def test_the_recording_has_the_same_format_as_real_recordings(folder: Path) -> None:
     app.main(["run", "small.yaml", "--out", "", "--quiet", "--record", "rec.jsonl"])
 
     rows = [json.loads(line) for line in (folder / "rec.jsonl").read_text().splitlines()]
@@ -227,7 +224,7 @@ def test_the_recording_is_written_in_the_format_of_real_ones(folder: Path) -> No
     assert {row["ev"] for row in rows} == {"start", "mark", "service", "task"}
 
 
-def test_a_rule_can_be_put_in_force_again_to_compare(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_with_enables_a_rule_that_the_file_disables(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     file = str(ROOT / "scenarios" / "ablation" / "persist-vote.yaml")
 
     codes = [app.main(["run", file, "--out", ""]), app.main(["run", file, "--out", "", "--with", "persist-vote"])]
@@ -241,7 +238,7 @@ def test_a_rule_can_be_put_in_force_again_to_compare(folder: Path, capsys: pytes
     assert re.search("FAIL +violates raft safety +it was not violated", on)
 
 
-def test_a_rule_can_be_left_off_in_any_run(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_without_disables_a_rule_in_any_run(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["run", "small.yaml", "--out", "", "--without", "debounce", "--without", "lease"]) == 0
 
     out = lines_of(capsys)
@@ -249,7 +246,7 @@ def test_a_rule_can_be_left_off_in_any_run(folder: Path, capsys: pytest.CaptureF
     assert out[-1] == "again: swarmsim run small.yaml --without debounce --without lease --seed 1"
 
 
-def test_a_figure_goes_where_out_says(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_figure_is_written_to_the_out_folder(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     code = app.main(["run", "small.yaml", "--out", "figures"])
 
     assert code == 0
@@ -257,7 +254,7 @@ def test_a_figure_goes_where_out_says(folder: Path, capsys: pytest.CaptureFixtur
     assert "figure figures/small-1.svg" in lines_of(capsys)[-2]
 
 
-def test_the_verdicts_are_there_before_the_figure_is_drawn(
+def test_the_verdicts_are_printed_before_the_figure_is_drawn(
     folder: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     seen = []
@@ -271,8 +268,7 @@ def test_the_verdicts_are_there_before_the_figure_is_drawn(
 # ---- run, with a stack file ------------------------------------------------------------------------------------
 
 
-def test_will_my_stack_survive_this(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """A stack file is deployed on three managers and three workers, and its crash is told."""
+def test_a_stack_file_runs_on_a_default_cluster(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     code = app.main(["run", "stack.yml", "--crash", "w1@10s+30s", "--out", ""])
 
     out = "\n".join(lines_of(capsys))
@@ -282,7 +278,7 @@ def test_will_my_stack_survive_this(folder: Path, capsys: pytest.CaptureFixture[
     assert out.endswith("again: swarmsim run stack.yml --crash w1@10s+30s --seed 1")
 
 
-def test_the_swarm_for_a_stack_file_can_be_another(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_options_set_the_cluster_size_for_a_stack_file(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     code = app.main(["run", "stack.yml", "--managers", "1", "--workers", "2", "--out", ""])
 
     out = "\n".join(lines_of(capsys))
@@ -291,8 +287,7 @@ def test_the_swarm_for_a_stack_file_can_be_another(folder: Path, capsys: pytest.
     assert "again: swarmsim run stack.yml --managers 1 --workers 2 --seed 1" in out
 
 
-def test_what_a_stack_file_needs_can_be_given(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """Labels for its constraints, variables, and missing side files taken as empty."""
+def test_options_supply_labels_variables_and_stand_ins(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (folder / "needy.yml").write_text(
         """\
 services:
@@ -312,7 +307,7 @@ services:
     assert out[-1] == "again: swarmsim run needy.yml --label w1..w2:zone=a --env TAG=1.27 --stand-in --seed 1"
 
 
-def test_a_stack_is_deployed_again(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_deploy_option_redeploys_a_stack(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """The second file has another image and lacks one service, which `--prune` removes."""
     (folder / "two.yml").write_text("services: {web: {image: 'nginx:1'}, old: {image: redis}}")
     (folder / "two.v2.yml").write_text("services: {web: {image: 'nginx:2'}}")
@@ -328,7 +323,7 @@ def test_a_stack_is_deployed_again(folder: Path, capsys: pytest.CaptureFixture[s
     assert out.endswith("again: swarmsim run two.yml --stack shop --deploy two.v2.yml@20s --prune --seed 1")
 
 
-def test_files_lie_over_a_stack_file(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_an_override_file_is_merged_over_a_stack_file(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (folder / "over").mkdir()
     (folder / "over" / "more.yml").write_text("services: {web: {deploy: {replicas: 7}}}")
 
@@ -341,7 +336,7 @@ def test_files_lie_over_a_stack_file(folder: Path, capsys: pytest.CaptureFixture
 
 
 @pytest.mark.parametrize(
-    ("options", "said"),
+    ("options", "message"),
     [
         (["--deploy", "20s"], "--deploy: `20s` is not FILE@AT; for example, write shop.v2.yml@30s"),
         (["--deploy", "nope.yml@20s"], "`deploy`: nope.yml: no such file"),
@@ -351,14 +346,14 @@ def test_files_lie_over_a_stack_file(folder: Path, capsys: pytest.CaptureFixture
         (["--stack", "no name"], "`no name` is not a valid stack"),
     ],
 )
-def test_what_cannot_be_deployed_again(
-    options: list[str], said: str, folder: Path, capsys: pytest.CaptureFixture[str]
+def test_invalid_deploy_options_are_rejected(
+    options: list[str], message: str, folder: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert app.main(["run", "stack.yml", "--out", "", *options]) == 2
-    assert said in capsys.readouterr().err
+    assert message in capsys.readouterr().err
 
 
-def test_variables_are_given_to_validate_too(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_validate_accepts_variables_and_stand_ins(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (folder / "needy.yml").write_text("services: {a: {image: 'x:${TAG:?a tag}', env_file: missing.env}}")
 
     assert app.main(["validate", "needy.yml"]) == 2
@@ -375,15 +370,15 @@ def test_variables_are_given_to_validate_too(folder: Path, capsys: pytest.Captur
         ("one of workers@steady+5s", {"at": "steady + 5s", "crash": "one of workers"}),
     ],
 )
-def test_the_words_of_crash(text: str, entry: dict[str, object]) -> None:
+def test_the_crash_option_is_parsed_into_a_timeline_entry(text: str, entry: dict[str, object]) -> None:
     assert crash_entry(text) == entry
 
 
 # ---- test ------------------------------------------------------------------------------------------------------
 
 
-def test_many_scenarios_are_run_and_summed_up(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """All that can be run is run, and the exit code is the first of 3, 4, 2, 1 that occurred."""
+def test_the_test_command_runs_all_files_and_prints_a_summary(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    """Every valid file is run, and the exit code is the first of 3, 4, 2, 1 that occurred."""
     code = app.main(["test", ".", "--seeds", "1..2", "--junit", "out/junit.xml"])
 
     out = lines_of(capsys)
@@ -400,14 +395,16 @@ def test_many_scenarios_are_run_and_summed_up(folder: Path, capsys: pytest.Captu
     assert "again: swarmsim run wrong.yaml --seed 2</failure>" in junit
 
 
-#: No node has two values of a label.
-TWICE = "{placement: {constraints: ['node.labels.zone == ${ZONE:?}', node.labels.zone == b]}}"
+#: No node can have two values for one label.
+CONTRADICTORY_PLACEMENT = "{placement: {constraints: ['node.labels.zone == ${ZONE:?}', node.labels.zone == b]}}"
 
 
 def test_a_stack_file_that_does_not_come_up_fails_and_names_its_command(
     folder: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    (folder / "down.yml").write_text("services: {web: {image: nginx, deploy: PLACED}}".replace("PLACED", TWICE))
+    (folder / "down.yml").write_text(
+        "services: {web: {image: nginx, deploy: PLACED}}".replace("PLACED", CONTRADICTORY_PLACEMENT)
+    )
 
     assert app.main(["test", "down.yml", "--env", "ZONE=a"]) == 1
 
@@ -418,8 +415,8 @@ def test_a_stack_file_that_does_not_come_up_fails_and_names_its_command(
     assert app.main([*shlex.split(again[1]), "--out", ""]) == 1
 
 
-def test_a_stack_file_that_a_scenario_deploys_is_tested_there(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """By itself it lacks a variable, which the scenario sets."""
+def test_a_stack_file_deployed_by_a_scenario_is_skipped(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    """On its own, the stack file lacks a variable that the scenario sets."""
     (folder / "both").mkdir()
     for name in ("first", "later"):
         (folder / "both" / f"{name}.yml").write_text("services: {web: {image: 'nginx:${TAG:?}'}}")
@@ -436,10 +433,10 @@ def test_a_stack_file_that_a_scenario_deploys_is_tested_there(folder: Path, caps
     assert out[-1].startswith("1 passed · 1 run in ")
 
 
-def test_what_cannot_be_deployed_by_itself_is_an_error_only_where_it_is_meant(
+def test_an_incomplete_stack_file_is_skipped_only_if_found_next_to_scenarios(
     folder: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Beside scenarios it may be a part of something; named, or where there is nothing else, it was to be tested."""
+    """Next to scenarios, the file may be an override. If it is named or is the only file, the user meant to test it."""
     (folder / "mixed").mkdir()
     (folder / "mixed" / "over.yml").write_text("services: {web: {deploy: {replicas: 2}}}")
 
@@ -456,11 +453,11 @@ def test_twice_repeats_each_first_seed_in_another_process(folder: Path) -> None:
 
 
 def another_digest(spec: object, seed: int | None) -> str:
-    """As if another process had seen another run."""
+    """Simulate a second process whose run differs."""
     return "another digest"
 
 
-def test_a_run_that_cannot_be_repeated_is_exit_4(
+def test_a_nondeterministic_run_exits_4(
     folder: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     from swarmsim.tools.suite import twice
@@ -472,7 +469,7 @@ def test_a_run_that_cannot_be_repeated_is_exit_4(
 
 
 @pytest.mark.parametrize(
-    ("does", "code", "said"),
+    ("statement", "code", "message"),
     [
         ("sys.exit('no memory left')", 3, "failed: exit code 1: SystemExit: no memory left"),
         ("os.kill(os.getpid(), 9)", 3, "failed: exit code -9: it printed nothing"),
@@ -480,18 +477,23 @@ def test_a_run_that_cannot_be_repeated_is_exit_4(
     ],
     ids=["does not start", "is killed", "finds no file"],
 )
-def test_a_second_process_that_gives_no_digest_is_not_a_run_that_differed(
-    folder: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, does: str, code: int, said: str
+def test_a_failed_second_process_is_not_reported_as_a_differing_run(
+    folder: Path,
+    capsys: pytest.CaptureFixture[str],
+    monkeypatch: pytest.MonkeyPatch,
+    statement: str,
+    code: int,
+    message: str,
 ) -> None:
-    """It is told what became of the process; whether the run can be repeated is not known."""
+    """The process's failure is reported, and it remains unknown whether the run is repeatable."""
     # Python runs a file of this name whenever it starts.
-    (folder / "sitecustomize.py").write_text(f"import os, sys\nif os.getenv('PYTHONHASHSEED') == '4711': {does}\n")
+    (folder / "sitecustomize.py").write_text(f"import os, sys\nif os.getenv('PYTHONHASHSEED') == '4711': {statement}\n")
     monkeypatch.setenv("PYTHONPATH", str(folder), prepend=os.pathsep)
 
     assert app.main(["test", "small.yaml", "--twice", "--jobs", "1"]) == code
 
     out = capsys.readouterr().out
-    assert said in out
+    assert message in out
     assert "differed" not in out
 
 
@@ -501,20 +503,20 @@ def test_a_second_process_that_gives_no_digest_is_not_a_run_that_differed(
 def test_validate_finds_mistakes_without_a_run(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     code = app.main(["validate", "."])
 
-    said = capsys.readouterr()
+    captured = capsys.readouterr()
     assert code == 2
-    assert "small.yaml: OK" in said.out
-    assert "stack.yml: OK" in said.out
-    assert said.err.startswith("broken.yaml:5: ")
+    assert "small.yaml: OK" in captured.out
+    assert "stack.yml: OK" in captured.out
+    assert captured.err.startswith("broken.yaml:5: ")
 
 
-def test_what_new_writes_runs_and_passes(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_scenario_written_by_new_passes(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["new", "mine.yaml"]) == 0
 
     assert app.main(["run", "mine.yaml", "--out", "", "--quiet"]) == 0
 
 
-def test_the_schema_is_json_and_knows_every_verb(capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_schema_is_json_and_contains_the_verbs(capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["schema"]) == 0
 
     schema = json.loads(capsys.readouterr().out)
@@ -524,7 +526,7 @@ def test_the_schema_is_json_and_knows_every_verb(capsys: pytest.CaptureFixture[s
 
 
 @pytest.mark.parametrize(
-    ("what", "first"),
+    ("category", "first"),
     [
         ("faults", "crash"),
         ("steps", "create"),
@@ -536,12 +538,12 @@ def test_the_schema_is_json_and_knows_every_verb(capsys: pytest.CaptureFixture[s
         ("scenarios", "container-killed"),
     ],
 )
-def test_list_shows_what_there_is(
-    what: str, first: str, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+def test_list_prints_each_item_with_a_description(
+    category: str, first: str, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(ROOT)
 
-    assert app.main(["list", what]) == 0
+    assert app.main(["list", category]) == 0
 
     out = lines_of(capsys)
     assert out
@@ -549,12 +551,12 @@ def test_list_shows_what_there_is(
     assert all(len(line.split(None, 1)) == 2 for line in out), "each with a line of its docstring"
 
 
-def test_the_version_is_said(capsys: pytest.CaptureFixture[str]) -> None:
+def test_version_prints_the_swarmsim_and_python_versions(capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["--version"]) == 0
     assert capsys.readouterr().out.startswith(f"swarmsim {swarmsim.__version__}, Python 3.")
 
 
-def test_help_and_no_arguments(capsys: pytest.CaptureFixture[str]) -> None:
+def test_help_exits_0_and_no_arguments_exits_2(capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["--help"]) == 0
     assert app.main([]) == 2
     assert "run" in capsys.readouterr().out
@@ -570,14 +572,14 @@ def run(arguments: list[str], folder: Path, **env: str) -> subprocess.CompletedP
 
 
 def test_an_ascii_terminal_gets_the_same_report(folder: Path) -> None:
-    done = run(["run", "small.yaml", "--out", ""], folder, PYTHONIOENCODING="ascii", LC_ALL="C", PYTHONUTF8="0")
+    process = run(["run", "small.yaml", "--out", ""], folder, PYTHONIOENCODING="ascii", LC_ALL="C", PYTHONUTF8="0")
 
-    assert done.returncode == 0, done.stderr
-    assert b"again: swarmsim run small.yaml --seed 1" in done.stdout
+    assert process.returncode == 0, process.stderr
+    assert b"again: swarmsim run small.yaml --seed 1" in process.stdout
 
 
-def test_a_reader_that_has_had_enough_is_no_error(folder: Path) -> None:
-    done = subprocess.run(
+def test_a_closed_pipe_prints_no_error(folder: Path) -> None:
+    process = subprocess.run(
         f"{sys.executable} -m swarmsim run small.yaml --out '' | head -1",
         shell=True,
         cwd=folder,
@@ -585,27 +587,27 @@ def test_a_reader_that_has_had_enough_is_no_error(folder: Path) -> None:
         check=False,
     )
 
-    assert done.stderr == b""
+    assert process.stderr == b""
 
 
-def test_an_output_that_nobody_reads_to_its_end_is_no_success(folder: Path) -> None:
-    """As other programs have it, 128 and SIGPIPE: what was not told may have failed."""
+def test_a_closed_pipe_exits_141(folder: Path) -> None:
+    """Like other programs, exit with 128 + SIGPIPE, because the unread output may have reported a failure."""
     command = f"{sys.executable} -m swarmsim test small.yaml | true; echo ${{PIPESTATUS[0]}}"
 
-    done = subprocess.run(["bash", "-c", command], cwd=folder, capture_output=True, check=False)
+    process = subprocess.run(["bash", "-c", command], cwd=folder, capture_output=True, check=False)
 
-    assert (done.stdout, done.stderr) == (b"141\n", b"")
+    assert (process.stdout, process.stderr) == (b"141\n", b"")
 
 
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="the system has no /dev/full")
 @pytest.mark.slow
-def test_an_output_that_is_full_is_no_bug_of_ours(folder: Path) -> None:
+def test_a_full_output_device_is_not_reported_as_a_bug(folder: Path) -> None:
     with open("/dev/full", "wb") as full:
         command = [sys.executable, "-m", "swarmsim", "run", "small.yaml"]
-        done = subprocess.run(command, cwd=folder, stdout=full, stderr=subprocess.PIPE, check=False)
+        process = subprocess.run(command, cwd=folder, stdout=full, stderr=subprocess.PIPE, check=False)
 
-    assert done.returncode == 2
-    assert done.stderr == b"the output cannot be written: No space left on device\n"
+    assert process.returncode == 2
+    assert process.stderr == b"the output cannot be written: No space left on device\n"
     assert (folder / "out" / "small-1.svg").exists(), "the figure does not hang on it"
 
 
@@ -617,18 +619,18 @@ services: {job: {image: "job:1", x-sim: {run: 1s}}}
 
 
 @pytest.fixture
-def ctrl_c_is_heard() -> Iterator[None]:
-    """A shell makes what it starts in the background ignore Ctrl-C, and so would all processes that we start."""
+def default_sigint_handler() -> Iterator[None]:
+    """Restore the default SIGINT handler: a shell's background jobs ignore Ctrl-C, and our children inherit that."""
     before = signal.signal(signal.SIGINT, signal.default_int_handler)
     yield
     signal.signal(signal.SIGINT, before)
 
 
 @pytest.fixture
-def begun(folder: Path, ctrl_c_is_heard: None) -> Iterator[subprocess.Popen[bytes]]:
-    """A sweep that would take minutes, in its own group of processes, some of whose runs are under way."""
+def running_sweep(folder: Path, default_sigint_handler: None) -> Iterator[subprocess.Popen[bytes]]:
+    """Start a sweep that would take minutes, in its own process group, and wait until runs are in progress."""
     (folder / "long.yaml").write_text(LONG)
-    swarmsim.load("long.yaml")  # if it were refused, the sweep would end by itself
+    swarmsim.load("long.yaml")  # an invalid file would end the sweep early
     command = [sys.executable, "-m", "swarmsim", "test", "small.yaml", "long.yaml", "--seeds", "1..4", "--jobs", "2"]
     process = subprocess.Popen(
         command, cwd=folder, start_new_session=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE
@@ -645,37 +647,41 @@ def begun(folder: Path, ctrl_c_is_heard: None) -> Iterator[subprocess.Popen[byte
 
 @pytest.mark.parametrize("send", [os.killpg, os.kill], ids=["from the terminal", "to one process"])
 @pytest.mark.slow
-def test_ctrl_c_ends_a_sweep_at_once(begun: subprocess.Popen[bytes], send: Callable[[int, int], None]) -> None:
-    send(begun.pid, signal.SIGINT)
-    _, err = begun.communicate(timeout=20)
+def test_ctrl_c_ends_a_sweep_immediately(
+    running_sweep: subprocess.Popen[bytes], send: Callable[[int, int], None]
+) -> None:
+    send(running_sweep.pid, signal.SIGINT)
+    _, err = running_sweep.communicate(timeout=20)
 
-    assert (begun.returncode, err) == (130, b"interrupted\n")
-
-
-@pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGKILL], ids=["terminated", "killed"])
-def test_a_sweep_that_is_killed_leaves_no_processes_behind(begun: subprocess.Popen[bytes], how: signal.Signals) -> None:
-    """They hold its output open: a reader would wait for them."""
-    os.kill(begun.pid, how)
-    begun.communicate(timeout=20)
-
-    assert begun.returncode == -how
+    assert (running_sweep.returncode, err) == (130, b"interrupted\n")
 
 
-def test_two_processes_print_the_same_but_for_the_wall_clock(folder: Path) -> None:
+@pytest.mark.parametrize("signal_number", [signal.SIGTERM, signal.SIGKILL], ids=["terminated", "killed"])
+def test_a_sweep_that_is_killed_leaves_no_processes_behind(
+    running_sweep: subprocess.Popen[bytes], signal_number: signal.Signals
+) -> None:
+    """Leftover processes would keep the output open, and a reader would wait for them."""
+    os.kill(running_sweep.pid, signal_number)
+    running_sweep.communicate(timeout=20)
+
+    assert running_sweep.returncode == -signal_number
+
+
+def test_two_processes_print_the_same_output_except_for_wall_time(folder: Path) -> None:
     outs = [run(["run", "small.yaml", "--out", ""], folder, PYTHONHASHSEED=seed).stdout for seed in ("1", "2")]
 
     first, second = (re.sub(rb"in [0-9.]+ s", b"in T", out) for out in outs)
     assert first == second
 
 
-def test_why_takes_the_short_names_of_a_stack(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_why_accepts_service_names_without_the_stack_prefix(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     service = (folder / "stack.yml").read_text().split("services:")[1].split(":")[0].strip(" \n{")
 
     assert app.main(["run", "stack.yml", "--why", f"{service}.1", "--quiet"]) == 0
     assert f"stack_{service}.1 → " in capsys.readouterr().out
 
 
-def test_why_of_a_task_that_there_is_not_is_an_error(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_why_rejects_an_unknown_task(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["run", "stack.yml", "--why", "nothing.7", "--quiet"]) == 2
     assert "--why: `nothing.7` is not in this run; " in capsys.readouterr().err
 
@@ -687,19 +693,19 @@ def test_run_explains_the_leader_and_refuses_an_empty_name(folder: Path, capsys:
 
 
 @pytest.mark.parametrize("option", ["--seeds=²", "--managers=+-3"])
-def test_a_number_that_python_cannot_read_is_the_users_mistake(option: str) -> None:
+def test_an_unparsable_number_is_a_usage_error(option: str) -> None:
     assert app.main(["test", "shop", "-j1", option]) == 2
 
 
 def test_run_explains_a_node_too(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """A worker that missed two rotations of gossip's keys, in the end."""
-    words = ["cluster: {managers: 1, workers: 1}", "timeline: [{at: 1h, partition: w1, port: 2377}]", "duration: 25h"]
-    (folder / "cut.yaml").write_text("\n".join(words), encoding="utf-8")
+    """At the end of the run, the worker has missed two rotations of the gossip keys."""
+    lines = ["cluster: {managers: 1, workers: 1}", "timeline: [{at: 1h, partition: w1, port: 2377}]", "duration: 25h"]
+    (folder / "cut.yaml").write_text("\n".join(lines), encoding="utf-8")
 
     assert app.main(["run", "cut.yaml", "--why", "w1", "--quiet"]) == 0
 
-    said = capsys.readouterr().out
-    assert said.startswith(
+    out = capsys.readouterr().out
+    assert out.startswith(
         "w1 at 90000.0 s: w1 and the other nodes cannot decrypt each other's gossip: its keys are 86400.0 s old"
     )
-    assert "3600.000  because a fault starts: partition w1 from m1" in said
+    assert "3600.000  because a fault starts: partition w1 from m1" in out

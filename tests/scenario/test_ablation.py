@@ -1,4 +1,4 @@
-"""What each rule is for: its scenario in `scenarios/ablation` shows it without the rule, and does not with it."""
+"""Each rule's scenario in `scenarios/ablation` shows a problem that occurs without the rule, but not with it."""
 
 from __future__ import annotations
 
@@ -23,13 +23,13 @@ by_file = pytest.mark.parametrize("file", FILES, ids=[file.stem for file in FILE
 
 
 def failed(scenario: Scenario, seed: int) -> list[str]:
-    """The verdicts that are FAIL."""
+    """Run the scenario and return the names of the failed verdicts."""
     return [verdict.name for verdict in swarmsim.run(scenario, seed).verdicts if str(verdict.state) == "FAIL"]
 
 
 @by_file
 @pytest.mark.mostly_slow(keep_every=4)
-def test_without_the_rule_it_shows(file: Path) -> None:
+def test_the_problem_occurs_without_the_rule(file: Path) -> None:
     scenario = load(file)
 
     results = {seed: swarmsim.run(scenario, seed).state for seed in SEEDS}
@@ -39,8 +39,8 @@ def test_without_the_rule_it_shows(file: Path) -> None:
 
 @by_file
 @pytest.mark.mostly_slow(keep_every=4)
-def test_with_the_rule_it_does_not(file: Path) -> None:
-    """Only that one rule is put in force; a scenario may leave others off, to have the stage to itself."""
+def test_the_problem_does_not_occur_with_the_rule(file: Path) -> None:
+    """Only this rule is enabled. A scenario may disable others, so that they do not mask the problem."""
     scenario = load(file)
     scenario.without = tuple(rule for rule in scenario.without if rule != file.stem)
 
@@ -50,19 +50,19 @@ def test_with_the_rule_it_does_not(file: Path) -> None:
 
 
 @by_file
-def test_scenario_is_named_after_the_rule_that_it_leaves_off(file: Path) -> None:
+def test_scenario_is_named_after_the_rule_that_it_disables(file: Path) -> None:
     assert file.stem in load(file).without
 
 
-def test_every_rule_has_a_scenario_or_a_reason_why_not() -> None:
+def test_every_rule_has_a_scenario() -> None:
     shown = {file.stem for file in FILES}
 
     assert shown == set(RULES)
 
 
 @pytest.mark.parametrize("name", [name for name in RULES if name not in RAFT_RULES])
-def test_override_replaces_something_that_its_class_has(name: str) -> None:
-    """A rule whose method was renamed would be switched off in vain."""
+def test_override_replaces_existing_attributes_of_its_class(name: str) -> None:
+    """If the overridden method were renamed, disabling the rule would have no effect."""
     override = RULES[name].override
     own = [key for key in vars(override) if not key.startswith("__")]
 
@@ -70,28 +70,30 @@ def test_override_replaces_something_that_its_class_has(name: str) -> None:
     assert all(hasattr(override.__mro__[1], key) for key in own)
 
 
-def test_parts_are_classes_that_their_owner_names() -> None:
+def test_parts_are_class_attributes_of_their_owner() -> None:
     for owner, attributes in PARTS.items():
         for attribute in attributes:
             assert isinstance(getattr(owner, attribute), type)
 
 
-def test_class_that_no_rule_concerns_is_itself() -> None:
+def test_class_without_disabled_rules_is_returned_unchanged() -> None:
     assert without(Dispatcher, ["restart-delay", "one-vote"]) is Dispatcher
     assert without(RawNode, []) is RawNode
 
 
-def test_rules_of_one_class_and_of_its_parts_go_together() -> None:
-    made = without(ReplicatedOrchestrator, ["restart-delay", "stop-before-start", "one-task-per-slot", "dirty-slots"])
+def test_overrides_of_a_class_and_of_its_parts_are_combined() -> None:
+    orchestrator = without(
+        ReplicatedOrchestrator, ["restart-delay", "stop-before-start", "one-task-per-slot", "dirty-slots"]
+    )
 
-    assert issubclass(made, RULES["one-task-per-slot"].override)
-    assert issubclass(made.restart_supervisor, RULES["restart-delay"].override)
-    assert issubclass(made.restart_supervisor, RULES["stop-before-start"].override)
-    assert made.updater is not ReplicatedOrchestrator.updater
+    assert issubclass(orchestrator, RULES["one-task-per-slot"].override)
+    assert issubclass(orchestrator.restart_supervisor, RULES["restart-delay"].override)
+    assert issubclass(orchestrator.restart_supervisor, RULES["stop-before-start"].override)
+    assert orchestrator.updater is not ReplicatedOrchestrator.updater
 
 
-# -- the word --
-def test_scenario_in_python_takes_it_as_the_file_does() -> None:
+# -- the `without` key --
+def test_python_scenario_accepts_without() -> None:
     scenario = swarmsim.Scenario(cluster={"managers": 1}, without=["orphaning"])
 
     assert scenario.without == ("orphaning",)
@@ -108,7 +110,7 @@ def test_scenario_in_python_takes_it_as_the_file_does() -> None:
         (["debounce", "debounce"], "`without`: `debounce` is listed twice"),
     ],
 )
-def test_mistakes_are_told(rules: object, text: str) -> None:
+def test_invalid_without_values_are_reported(rules: object, text: str) -> None:
     with pytest.raises(ScenarioError) as error:
         swarmsim.Scenario(cluster={"managers": 1}, without=rules)
 
@@ -121,7 +123,7 @@ def test_same_seed_gives_the_same_run_with_rules_off() -> None:
     assert swarmsim.run(scenario, 5).digest == swarmsim.run(scenario, 5).digest
 
 
-# -- incidents: what upstream mended is mended by the rule that is a quirk --
+# -- incidents: disabling the rule that models an upstream bug has the effect of the upstream fix --
 INCIDENTS = FOLDER.parent / "incidents"
 
 
@@ -148,7 +150,7 @@ def test_incident_of_stale_tasks_never_ends_without_orphaning() -> None:
 
 @pytest.mark.parametrize("file", sorted(INCIDENTS.glob("*.yaml")), ids=lambda file: file.stem)
 @pytest.mark.mostly_slow(keep_every=4)
-def test_incident_is_told_as_it_was(file: Path) -> None:
+def test_incident_scenario_passes(file: Path) -> None:
     results = {seed: swarmsim.run(load(file), seed).state for seed in SEEDS}
 
     assert results == dict.fromkeys(SEEDS, "PASS")

@@ -1,6 +1,6 @@
-"""Broken files: each mistake is one clear line `FILE:LINE: what is wrong; what to write`, exit code 2, no traceback.
+"""Each mistake in a file gives one line, `FILE:LINE: problem; advice`, with exit code 2 and no traceback.
 
-docs/running.md#errors. A case is named after the rule that the file breaks.
+See docs/running.md#errors. Each case is named after the rule that the file breaks.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ services:
   web: {image: nginx, deploy: {replicas: 6}}
 """
 
-# rule -> (what follows HEAD, from line 4 on; the line that is named; a part of the text)
+# rule -> (text after HEAD, starting on line 4; expected line number; part of the message)
 AFTER_HEAD: dict[str, tuple[str, int, str]] = {
     # the examples of docs/running.md#errors, word for word
     "only a manager has a log on its disk": (
@@ -43,7 +43,7 @@ AFTER_HEAD: dict[str, tuple[str, int, str]] = {
         5,
         "invalid YAML at `>=6`; at least six is written 6..",
     ),
-    # slips
+    # typos
     "three are a list, too": ("timeline:\n  - {at: 10s, crash: m1, m2, m3}\n", 5, "[m1, m2, m3]"),
     "a verb without its space": ("timeline:\n  - {at: 10s, crash:w1}\n", 5, "a space is missing after the colon"),
     "at most six is written ..6": (
@@ -260,7 +260,7 @@ AFTER_HEAD: dict[str, tuple[str, int, str]] = {
         5,
         "`parallel` handles nodes in batches, but `scale` does not target nodes",
     ),
-    # durations and moments
+    # durations and times
     "a duration without unit": ("duration: 60\n", 4, "`duration`"),
     "not even zero goes without unit": ("timeline:\n  - {at: 0, crash: w1}\n", 5, "`at`: `0` is not a valid time"),
     "a negative time": ("timeline:\n  - {at: -5s, crash: w1}\n", 5, "`at`: "),
@@ -409,8 +409,8 @@ AFTER_HEAD: dict[str, tuple[str, int, str]] = {
     "half a replica": ("expect:\n  - {service: web, running: 1.5}\n", 5, "`1.5` is not a valid count"),
 }
 
-# rule -> (the whole file, the line that is named (0: none), a part of the text)
-WHOLE: dict[str, tuple[str, int, str]] = {
+# rule -> (the whole file; expected line number, or 0 for none; part of the message)
+WHOLE_FILES: dict[str, tuple[str, int, str]] = {
     "no cluster": ("timeline: []\n", 1, "`cluster` is missing; write cluster: {managers: 3, workers: 3}"),
     "a misspelt cluster": ("clutser: {managers: 3}\n", 1, "did you mean `cluster`?"),
     "a cluster that is not a mapping": ("cluster: 3\n", 1, "`cluster` must be a mapping, not `3`"),
@@ -486,8 +486,8 @@ WHOLE: dict[str, tuple[str, int, str]] = {
 }
 
 
-def complaints(path: Path, capsys: pytest.CaptureFixture[str]) -> list[str]:
-    """What `swarmsim validate` says of a file that is wrong."""
+def error_lines(path: Path, capsys: pytest.CaptureFixture[str]) -> list[str]:
+    """Return the error lines that `swarmsim validate` prints for an invalid file."""
     code = main(["validate", str(path)])
 
     out, err = capsys.readouterr()
@@ -498,11 +498,11 @@ def complaints(path: Path, capsys: pytest.CaptureFixture[str]) -> list[str]:
 
 
 def check(path: Path, line: int, part: str, capsys: pytest.CaptureFixture[str]) -> None:
-    said = complaints(path, capsys)
+    lines = error_lines(path, capsys)
 
-    assert said, "nothing was said"
-    assert len(said) <= 10
-    first = said[0]
+    assert lines, "nothing was said"
+    assert len(lines) <= 10
+    first = lines[0]
     assert first.startswith(str(path)) or line < 0, first
     if line > 0:
         assert first.startswith(f"{path}:{line}: "), first
@@ -511,7 +511,7 @@ def check(path: Path, line: int, part: str, capsys: pytest.CaptureFixture[str]) 
 
 @pytest.mark.parametrize("rule", AFTER_HEAD)
 @pytest.mark.mostly_slow(keep_every=4)
-def test_a_mistake_is_told_with_its_line(rule: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_mistake_is_reported_with_its_line(rule: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     text, line, part = AFTER_HEAD[rule]
     path = tmp_path / "broken.yaml"
     path.write_text(HEAD + text)
@@ -519,58 +519,58 @@ def test_a_mistake_is_told_with_its_line(rule: str, tmp_path: Path, capsys: pyte
     check(path, line, part, capsys)
 
 
-@pytest.mark.parametrize("rule", WHOLE)
-def test_a_file_that_is_wrong_as_a_whole(rule: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    text, line, part = WHOLE[rule]
+@pytest.mark.parametrize("rule", WHOLE_FILES)
+def test_a_structural_mistake_is_reported(rule: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    text, line, part = WHOLE_FILES[rule]
     path = tmp_path / "broken.yaml"
     path.write_text(text)
 
     check(path, line, part, capsys)
 
 
-def test_all_mistakes_are_told_at_once_in_order_of_lines(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_all_mistakes_are_reported_together_in_line_order(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "broken.yaml"
     path.write_text(
         HEAD + "timeline:\n  - {at: 5, crash: w1}\n  - {at: 5s, crash: w9}\nexpect:\n  - {service: wbe, running: 6}\n"
     )
 
-    said = complaints(path, capsys)
+    lines = error_lines(path, capsys)
 
-    assert [int(re.match(rf"{path}:(\d+): ", line)[1]) for line in said] == [5, 6, 8]  # type: ignore[index]
+    assert [int(re.match(rf"{path}:(\d+): ", line)[1]) for line in lines] == [5, 6, 8]  # type: ignore[index]
 
 
-def test_at_most_ten_are_told(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_at_most_ten_mistakes_are_reported(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "broken.yaml"
     path.write_text(HEAD + "timeline:\n" + "  - {at: 5, crash: w1}\n" * 30)
 
-    assert len(complaints(path, capsys)) == 10
+    assert len(error_lines(path, capsys)) == 10
 
 
-def test_one_slip_is_told_once(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_one_typo_is_reported_once(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "broken.yaml"
     path.write_text(HEAD + "timeline:\n  - {at:10s, crash: w1}\n")
 
-    assert len(complaints(path, capsys)) == 1
+    assert len(error_lines(path, capsys)) == 1
 
 
-# ---- files that are no text at all -----------------------------------------------------------------------
+# ---- unreadable and oversized files ----------------------------------------------------------------------
 
 
 @pytest.mark.parametrize("command", ["run", "validate", "test"])
-def test_a_file_that_is_not_there(command: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_missing_file_is_reported(command: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert main([command, "/nowhere/at-all.yaml"]) == 2
 
     assert "/nowhere/at-all.yaml" in capsys.readouterr().err
 
 
-def test_a_folder_is_no_scenario(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_run_rejects_a_folder(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["run", str(tmp_path)]) == 2
 
     assert str(tmp_path) in capsys.readouterr().err
 
 
 @pytest.mark.skipif(os.geteuid() == 0, reason="root may read everything")
-def test_a_file_that_may_not_be_read(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_an_unreadable_file_is_reported(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "secret.yaml"
     path.write_text(HEAD)
     path.chmod(stat.S_IWUSR)
@@ -578,15 +578,15 @@ def test_a_file_that_may_not_be_read(tmp_path: Path, capsys: pytest.CaptureFixtu
     check(path, 0, "", capsys)
 
 
-def test_rubbish(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_binary_file_is_rejected(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "rubbish.yaml"
     path.write_bytes(bytes(range(256)) * 100)
 
     check(path, 0, "", capsys)
 
 
-def test_a_hundred_megabytes(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """At most 1 MiB, refused without being read."""
+def test_a_huge_file_is_rejected(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    """A file above 1 MiB is refused without being read."""
     path = tmp_path / "huge.yaml"
     with path.open("wb") as out:
         out.truncate(100 << 20)
@@ -594,7 +594,7 @@ def test_a_hundred_megabytes(tmp_path: Path, capsys: pytest.CaptureFixture[str])
     check(path, 0, "", capsys)
 
 
-def test_an_alias_bomb(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_an_alias_bomb_is_rejected(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """The expansion of anchors is limited."""
     path = tmp_path / "bomb.yaml"
     lines = ["x-a0: &a0 [lol, lol, lol, lol, lol, lol, lol, lol, lol, lol]"]
@@ -604,14 +604,14 @@ def test_an_alias_bomb(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> No
     check(path, -1, "", capsys)
 
 
-def test_a_deep_nest(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_deep_nesting_is_rejected(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "deep.yaml"
     path.write_text("x-deep: " + "[" * 20_000 + "]" * 20_000 + "\n" + HEAD)
 
     check(path, -1, "", capsys)
 
 
-def test_a_device_that_never_ends(capsys: pytest.CaptureFixture[str]) -> None:
+def test_an_endless_device_is_rejected(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["validate", "/dev/zero"]) == 2
 
     assert "/dev/zero" in capsys.readouterr().err

@@ -1,4 +1,4 @@
-"""An expectation with a key that people try, or with keys that do not go together, says what to write instead."""
+"""If an expectation has a commonly guessed key or incompatible keys, the error says what to write instead."""
 
 from __future__ import annotations
 

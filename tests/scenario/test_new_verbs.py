@@ -1,4 +1,4 @@
-"""A verb says all about itself: one that exists only here works in files, runs, reports, figures and selectors."""
+"""A verb's class is all that it needs: one defined only here works in files, runs, reports, figures and selectors."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ class Unplug(Fault):
     def detail(self) -> str:
         return "the red cable"
 
-    def begin(self, cluster: Any, hit: Injection) -> None:
-        for name in hit.nodes:
+    def begin(self, cluster: Any, injection: Injection) -> None:
+        for name in injection.nodes:
             cluster.engines[name].images.clear()
 
 
@@ -38,8 +38,8 @@ class Inspect(Step):
 
     inspect: RawSelector
 
-    def send(self, cluster: Any, order: StepContext) -> ApiCalls:
-        yield from call(cluster, order, ListObjects("node"))
+    def send(self, cluster: Any, context: StepContext) -> ApiCalls:
+        yield from call(cluster, context, ListObjects("node"))
 
 
 SCENARIO = """
@@ -76,14 +76,14 @@ def test_a_new_verb_is_run_and_may_be_a_target(result: Any) -> None:
     )
 
 
-def test_a_new_verb_is_told_in_the_report(result: Any) -> None:
+def test_a_new_verb_appears_in_the_report(result: Any) -> None:
     (unplugged,) = result.history.entries.affected_nodes["cable"]
     page = swarmsim.story(result)
 
     assert f"! unplug {unplugged}: the red cable" in page
     assert f"> inspect {unplugged}" in page
     assert "! unplug m2, m3: the red cable" in page
-    assert "until the end" not in page  # it is over at once
+    assert "until the end" not in page  # the fault is instantaneous
 
 
 def test_a_new_verb_is_drawn(result: Any, tmp_path: Path) -> None:

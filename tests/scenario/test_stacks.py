@@ -1,7 +1,7 @@
-"""Twelve stack files in the forms that public ones have: deployed on 3 managers and 5 workers, and a worker dies.
+"""Twelve realistic stack files are deployed on 3 managers and 5 workers, and then a worker crashes.
 
-The files are those of tests/scenario/compose/stacks. Each gets the labels, host names and variables that it needs; what
-then converges does so again after the crash, and what cannot says why in the scheduler's words.
+The files are in tests/scenario/compose/stacks. Each gets the labels, hostnames and variables that it needs. Services
+that converge must converge again after the crash, and the others must have the scheduler's explanation.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ STACKS = Path(__file__).parent / "compose" / "stacks"
 
 @dataclass
 class Needs:
-    """What a stack asks of its cluster; `pending`: service -> why it cannot be placed on this one."""
+    """A stack's requirements for its cluster. `pending` maps each service that cannot be placed to the reason."""
 
     labels: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
     workers: Any = 5
@@ -65,7 +65,7 @@ def deployed(name: str) -> swarmsim.Result:
     return swarmsim.run(scenario, seed=1)
 
 
-def test_there_are_a_dozen_from_four_services_to_thirty_four() -> None:
+def test_the_twelve_stacks_have_4_to_34_services() -> None:
     assert sorted(NEEDS) == sorted(p.stem for p in STACKS.glob("*.yml") if not p.stem.endswith(".override"))
     sizes = [len(swarmsim.Scenario(cluster={"managers": 1}, **_stack(name)).services) for name in NEEDS]
     assert (min(sizes), max(sizes)) == (4, 34)
@@ -79,7 +79,7 @@ def _stack(name: str) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("name", NEEDS)
-def test_a_stack_survives_the_loss_of_a_worker_or_says_what_it_lacks(name: str) -> None:
+def test_a_stack_survives_the_loss_of_a_worker_or_reports_its_unplaced_tasks(name: str) -> None:
     pending = NEEDS[name].pending
 
     result = deployed(name)
@@ -98,8 +98,8 @@ def test_a_stack_survives_the_loss_of_a_worker_or_says_what_it_lacks(name: str) 
             assert verdict.passed, f"{verdict}\n{verdict.details}"
 
 
-def test_the_crash_hits_something() -> None:
-    """The test can fail: containers did run on the worker that dies."""
-    hit = [name for name in NEEDS if any(r.event.why == "crash" for r in deployed(name).trace.of(ContainerExited))]
+def test_the_crash_kills_containers_of_most_stacks() -> None:
+    """Otherwise the test above could not fail."""
+    affected = [name for name in NEEDS if any(r.event.why == "crash" for r in deployed(name).trace.of(ContainerExited))]
 
-    assert len(hit) >= 8
+    assert len(affected) >= 8

@@ -45,8 +45,8 @@ def test_every_override_is_kept_by_but_and_by_a_saved_file(override: str) -> Non
 
     Path("saved.yaml").write_text(as_file(scenario.data, ["two\nlines"]))
 
-    def seen(one: Scenario) -> object:
-        return swarmsim.run(one).digest, one.without
+    def seen(variant: Scenario) -> object:
+        return swarmsim.run(variant).digest, variant.without
 
     assert seen(scenario) != seen(plain)
     assert seen(scenario) == seen(scenario.but()) == seen(scenario.then([])) == seen(load("saved.yaml"))

@@ -17,52 +17,52 @@ from .conftest import Command
 
 GROUP: Any = typer.main.get_command(app.app)
 OPTIONS_OF = {
-    name: {flag: one for one in command.params if one.param_type_name == "option" for flag in one.opts}
+    name: {flag: param for param in command.params if param.param_type_name == "option" for flag in param.opts}
     for name, command in GROUP.commands.items()
 }
 #: Aliases that an earlier release defined, or that take a single value where the option takes a range.
 ALIASES = {("shrink", "--save"), *((name, "--seed") for name in ("test", "sweep", "survive", "explore"))}
-#: These commands make up the failures themselves.
-NO_MEANING = {"explore": {"--crash", "--request", "--failure"}, "survive": {"--crash", "--missing"}}
-RUNS_A_FILE = ("run", "test", "validate", "survive", "explore", "shrink", "sweep", "diff", "why", "play", "serve")
+#: Options that do not apply, because these commands generate the failures themselves.
+INAPPLICABLE_OPTIONS = {"explore": {"--crash", "--request", "--failure"}, "survive": {"--crash", "--missing"}}
+FILE_COMMANDS = ("run", "test", "validate", "survive", "explore", "shrink", "sweep", "diff", "why", "play", "serve")
 
 
 def test_a_flag_takes_the_same_kind_of_value_in_every_command() -> None:
     kinds: dict[str, set[object]] = {}
     for name, options in OPTIONS_OF.items():
-        for flag, one in options.items():
+        for flag, option in options.items():
             if (name, flag) not in ALIASES:
-                kinds.setdefault(flag, set()).add(one.is_flag or one.metavar)
+                kinds.setdefault(flag, set()).add(option.is_flag or option.metavar)
 
-    assert {flag: found for flag, found in kinds.items() if len(found) > 1} == {}
+    assert {flag: value_kinds for flag, value_kinds in kinds.items() if len(value_kinds) > 1} == {}
     assert [kinds[flag] for flag in ("--out", "--output")] == [{"DIR"}, {"FILE"}]
 
 
-@pytest.mark.parametrize("name", RUNS_A_FILE)
-def test_a_command_that_runs_a_file_takes_every_override_that_has_a_meaning(name: str) -> None:
+@pytest.mark.parametrize("name", FILE_COMMANDS)
+def test_a_command_that_runs_a_file_takes_every_applicable_override(name: str) -> None:
     missing = {flag for field in OPTIONS for flag in flags(field)} - OPTIONS_OF[name].keys()
 
-    assert missing == NO_MEANING.get(name, set())
+    assert missing == INAPPLICABLE_OPTIONS.get(name, set())
 
 
 @pytest.mark.parametrize("name", OPTIONS_OF)
-def test_every_output_option_takes_the_standard_output_and_force(name: str) -> None:
+def test_every_output_option_supports_standard_output_and_force(name: str) -> None:
     inputs = {flag for field in OPTIONS for flag in flags(field)}
-    outputs = [one for flag, one in OPTIONS_OF[name].items() if one.metavar == "FILE" and flag not in inputs]
+    outputs = [option for flag, option in OPTIONS_OF[name].items() if option.metavar == "FILE" and flag not in inputs]
 
-    assert all(one.callback.__wrapped__ is divert_text for one in outputs)
+    assert all(option.callback.__wrapped__ is divert_text for option in outputs)
     assert ("--force" in OPTIONS_OF[name]) == bool(outputs or name in ("new", "inject"))
 
 
 @pytest.mark.parametrize("name", OPTIONS_OF)
-def test_an_option_is_not_taken_for_the_value_of_another(command: Command, name: str) -> None:
-    for flag in (flag for flag, one in OPTIONS_OF[name].items() if not one.is_flag):
+def test_an_option_is_not_parsed_as_the_value_of_another_option(command: Command, name: str) -> None:
+    for flag in (flag for flag, option in OPTIONS_OF[name].items() if not option.is_flag):
         code, _, err = command(f"{name} {flag} --force")
 
         assert (code, f"{flag} needs a value" in err) == (2, True)
 
 
-@pytest.mark.parametrize("name", RUNS_A_FILE)
+@pytest.mark.parametrize("name", FILE_COMMANDS)
 def test_the_stack_options_have_their_own_heading(command: Command, name: str) -> None:
     section = command(f"{name} --help").out.partition("\nOptions for stack files:\n")[2]
 
@@ -78,7 +78,7 @@ def test_help_lists_each_command_once_under_its_audience(command: Command) -> No
     assert [name for name in listed if name != "lab"] == list(OPTIONS_OF)[:-1]  # typer registers a group last
 
 
-def test_test_applies_an_override_as_run_does(command: Command) -> None:
+def test_the_test_command_applies_an_override_as_run_does(command: Command) -> None:
     options = "late.yaml --without one-vote --crash m1@2s+1s"
 
     (run,) = json.loads(command(f"test {options} --seed 3 -j1 --json -").out)["runs"]
@@ -101,7 +101,7 @@ def test_survive_runs_with_a_component(command: Command) -> None:
     line = "survive index.yml --failure gone --managers 1 --workers 1 --seeds 1 -j1 --json -"
 
     def lowest(options: str) -> int:
-        return int(min(one["lowest"] for one in json.loads(command(f"{line} {options}").out)["failures"]))
+        return int(min(failure["lowest"] for failure in json.loads(command(f"{line} {options}").out)["failures"]))
 
     Path("first_node_index.py").write_text("INDEX = -1\n")
     assert (lowest(""), lowest("--with-component first_node:First")) == (3, 0)
@@ -138,8 +138,8 @@ def test_out_names_a_folder_and_output_a_file(command: Command, line: str, file:
 
 
 def test_why_and_run_why_give_the_causes_and_the_placement(command: Command) -> None:
-    asked = command("why app.yml api.1").out
+    explanation = command("why app.yml api.1").out
 
-    assert "because the scheduler assigns" in asked
-    assert "\nplacement:\n" in asked
-    assert command("run app.yml -q --why api.1").out.startswith(asked)
+    assert "because the scheduler assigns" in explanation
+    assert "\nplacement:\n" in explanation
+    assert command("run app.yml -q --why api.1").out.startswith(explanation)

@@ -41,7 +41,7 @@ def test_the_first_difference_is_shown_with_its_causes_and_the_outcomes(capsys: 
     assert "container starts" not in out
 
 
-def test_traces_compare_as_their_runs_do(capsys: pytest.CaptureFixture[str]) -> None:
+def test_diff_of_two_traces_equals_diff_of_their_runs(capsys: pytest.CaptureFixture[str]) -> None:
     app.main(shlex.split("run crash.yaml -q --trace a.jsonl"))
     app.main(shlex.split(f"run crash.yaml -q --trace b.jsonl {HEARTBEAT}=1s"))
 

@@ -21,15 +21,15 @@ def test_all_scenarios_and_notebooks_are_copied_with_their_side_files() -> None:
     assert app.main(["examples", "my demo"]) == 0
 
     copied = {path.relative_to("my demo") for path in Path("my demo").rglob("*") if path.is_file()}
-    wanted = [*(shipped.FOLDER / "scenarios").rglob("*.*"), *(shipped.FOLDER / "notebooks").glob("*.ipynb")]
+    expected = [*(shipped.FOLDER / "scenarios").rglob("*.*"), *(shipped.FOLDER / "notebooks").glob("*.ipynb")]
     scripts = [
         Path("examples", name) for name in ("autoscaler.py", "deploy-script/deploy.sh", "deploy-script/test_deploy.py")
     ]
-    assert copied == {*(path.relative_to(shipped.FOLDER) for path in wanted), *scripts}
+    assert copied == {*(path.relative_to(shipped.FOLDER) for path in expected), *scripts}
     assert all((Path("my demo") / path).read_bytes() == (shipped.FOLDER / path).read_bytes() for path in copied)
 
 
-def test_an_edited_copy_is_kept_and_a_deleted_one_comes_back(capsys: pytest.CaptureFixture[str]) -> None:
+def test_an_edited_copy_is_kept_and_a_deleted_copy_is_restored(capsys: pytest.CaptureFixture[str]) -> None:
     app.main(["examples", "."])
     Path("scenarios/drain.yaml").write_text("mine", encoding="utf-8")
     Path("scenarios/scale.yaml").unlink()
@@ -64,14 +64,14 @@ def test_the_autoscaler_follows_the_load_and_its_export_repeats_the_run(capsys: 
     assert out.endswith("PASS with 2 containers\nsame digest: True\n")
 
 
-def test_every_listed_name_means_the_scenario_that_is_listed() -> None:
+def test_every_listed_name_resolves_to_its_scenario() -> None:
     paths = sorted((shipped.FOLDER / "scenarios").rglob("*.yaml"))
 
     assert [shipped.resolve_file(path.stem) for path in paths] == list(map(str, paths))
     assert swarmsim.load("voting-app").expect
 
 
-def test_a_shared_name_means_the_stack_file_where_only_that_makes_sense(capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_shared_name_resolves_to_the_stack_file_if_the_command_needs_one(capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["validate", "voting-app"]) == 0
     assert app.main(["run", "voting-app", "--stand-in", "--quiet", "--out", ""]) == 0
     app.main(["survive", "voting-app", "--stand-in", "--failure", "deploy", "--seeds", "1", "--jobs", "1"])

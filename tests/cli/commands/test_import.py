@@ -23,7 +23,7 @@ from .real_swarm import id_of, network, node, service, swarm, task
 
 
 def imported(command: Command, options: str = "", **changes: Any) -> tuple[Scenario, str]:
-    """The scenario, and the list of what was changed or left out."""
+    """Import the sample swarm. Return the scenario and the notes on what was changed or left out."""
     Path("dump").mkdir()
     for kind, objects in {**swarm(), **changes}.items():
         Path(f"dump/{kind}.json").write_text(json.dumps(objects, indent=4))
@@ -33,8 +33,8 @@ def imported(command: Command, options: str = "", **changes: Any) -> tuple[Scena
 
 
 def placement(result: Any, name: str) -> list[str]:
-    tasks = [one for one in result.cluster.store().tasks.values() if one.service_name == name]
-    return [one.node_id for one in sorted(tasks, key=lambda one: one.slot) if one.desired_state is TaskState.RUNNING]
+    tasks = [t for t in result.cluster.store().tasks.values() if t.service_name == name]
+    return [t.node_id for t in sorted(tasks, key=lambda t: t.slot) if t.desired_state is TaskState.RUNNING]
 
 
 @pytest.mark.parametrize("seed", [1, 2])
@@ -63,7 +63,7 @@ def test_networks_in_the_deprecated_place_are_imported(command: Command) -> None
     assert "service web: left out" not in notes
 
 
-def test_a_node_that_does_not_fit_gets_no_first_task() -> None:
+def test_starts_on_ignores_a_node_that_cannot_take_the_task() -> None:
     web = {"image": "web", "x-sim": {"starts_on": ["w1"]}}
     cluster = {"managers": 1, "workers": 1, "nodes": {"w1": {"availability": "drain"}}}
 
@@ -78,19 +78,19 @@ def test_nodes_keep_their_roles_labels_and_state(command: Command) -> None:
     stored = swarmsim.run(scenario).cluster.store().nodes
 
     assert (scenario.managers, scenario.workers) == (["gamma", "beta", "alpha"], ["spare", "w1", "gone"])
-    assert {name for name, one in stored.items() if one.status.state is NodeState.DOWN} == {"alpha", "gone"}
+    assert {name for name, item in stored.items() if item.status.state is NodeState.DOWN} == {"alpha", "gone"}
     assert (stored["w1"].spec.labels, stored["spare"].spec.availability.name) == ({"disk": "ssd"}, "DRAIN")
     assert "joined again are left out: w1" in notes
 
 
 def test_constraints_select_the_same_nodes_under_their_simulated_names(command: Command) -> None:
-    wanted = {"id": f"node.id=={id_of('beta')}", "ip": "node.ip==10.9.0.2", "name": "node.hostname==leader"}
-    services = [service(name, template={"Placement": {"Constraints": [text]}}) for name, text in wanted.items()]
+    constraints = {"id": f"node.id=={id_of('beta')}", "ip": "node.ip==10.9.0.2", "name": "node.hostname==leader"}
+    services = [service(name, template={"Placement": {"Constraints": [text]}}) for name, text in constraints.items()]
 
     scenario, _ = imported(command, nodes=[*swarm()["nodes"], node("leader")], services=services, tasks=[])
     result = swarmsim.run(scenario)
 
-    assert [placement(result, name) for name in wanted] == [["beta"], ["w1"], ["node-leader"]]
+    assert [placement(result, name) for name in constraints] == [["beta"], ["w1"], ["node-leader"]]
 
 
 def test_an_image_stays_off_nodes_of_another_platform(command: Command) -> None:
@@ -99,7 +99,7 @@ def test_an_image_stays_off_nodes_of_another_platform(command: Command) -> None:
 
     scenario, _ = imported(command, nodes=[node("gamma", "manager"), node("pi")], services=services)
 
-    assert [one.node for one in swarmsim.run(scenario).cluster.containers("agent")] == ["gamma"]
+    assert [item.node for item in swarmsim.run(scenario).cluster.containers("agent")] == ["gamma"]
 
 
 def test_no_credential_reaches_the_scenario(command: Command) -> None:
@@ -215,7 +215,7 @@ def test_text_that_does_not_affect_orchestration_is_left_out_by_default(command:
     assert scenario.hosts[0].labels == {"Disk": "ssd", "zone": "a", "tier": "db"}
 
 
-def test_the_ingress_network_of_an_old_swarm_is_known_by_its_label(command: Command) -> None:
+def test_the_ingress_network_of_an_old_swarm_is_recognised_by_its_label(command: Command) -> None:
     old = network("ingress", "10.255.0.0/16", Ingress=False, Labels={"com.docker.swarm.internal": "true"})
 
     scenario, _ = imported(command, services=[service("web", 1)], tasks=[], networks=[old])
@@ -293,7 +293,7 @@ def test_values_that_only_the_engine_accepts_do_not_stop_the_import(command: Com
     assert scenario.services["web"].task.container.options["extra_hosts"] == ("10.1.1.1 a", "10.1.1.1 b")
 
 
-def test_text_stays_text(command: Command) -> None:
+def test_special_characters_in_text_survive_the_import(command: Command) -> None:
     texts = ["${HOME}", "$$", "a: b # c", "yes", "1.0", "line\nbreak", "\x1b[2J", "é\u2028", ""]
     labels = {f"k{index}$": text for index, text in enumerate(texts)}
 
@@ -304,7 +304,7 @@ def test_text_stays_text(command: Command) -> None:
 
 @pytest.mark.parametrize("name", DEPLOYS)
 @pytest.mark.mostly_slow(keep_every=4)
-def test_the_services_of_a_stack_come_back_as_the_real_client_sent_them(command: Command, name: str) -> None:
+def test_imported_services_match_the_specs_that_the_real_client_sent(command: Command, name: str) -> None:
     sent = json.loads((RECORDED / f"{name}.json").read_text())["services"]
 
     scenario, notes = imported(
@@ -315,21 +315,21 @@ def test_the_services_of_a_stack_come_back_as_the_real_client_sent_them(command:
         for kind in ("Secret", "Config"):
             for reference in body["TaskTemplate"]["ContainerSpec"].get(f"{kind}s") or ():
                 del reference[f"{kind}ID"]
-        real, made = (
+        real, simulated = (
             docker_json.service_spec_to_json(spec, insert_defaults=True)
             for spec in (docker_json.service_spec_from_json(body), scenario.services[body["Name"]])
         )
         for key in ("Mode", "UpdateConfig", "RollbackConfig", "EndpointSpec"):
-            assert made[key] == real[key]
+            assert simulated[key] == real[key]
         for key in ("Resources", "RestartPolicy", "Placement", "Networks"):
-            assert made["TaskTemplate"].get(key) == real["TaskTemplate"].get(key)
+            assert simulated["TaskTemplate"].get(key) == real["TaskTemplate"].get(key)
         if f"service {body['Name']}: " not in notes:
             container = docker_json.service_spec_from_json(real).task.container
-            ours = docker_json.service_spec_from_json(made).task.container
-            assert replace(ours, env=()) == replace(container, env=())
+            simulated_container = docker_json.service_spec_from_json(simulated).task.container
+            assert replace(simulated_container, env=()) == replace(container, env=())
 
 
-ALL = [one for objects in swarm().values() for one in objects]
+ALL = [item for objects in swarm().values() for item in objects]
 LINES = "\n".join(map(json.dumps, ALL))
 
 
@@ -344,7 +344,7 @@ LINES = "\n".join(map(json.dumps, ALL))
     ],
     ids=["json lines", "powershell", "terminal", "curl -i", "twice"],
 )
-def test_files_are_read_as_people_save_them(command: Command, data: bytes) -> None:
+def test_dumps_are_read_in_common_encodings_and_formats(command: Command, data: bytes) -> None:
     imported(command)
     Path("saved.txt").write_bytes(data)
 
@@ -401,7 +401,7 @@ esac
 
 @pytest.fixture
 def fake_docker(command: Command, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The only program on the PATH, so that no real client can be started."""
+    """Make a fake `docker` the only program on the PATH, so that no real client can be started."""
     if sys.platform == "win32":
         pytest.skip("needs a shell")
     Path("bin").mkdir()
@@ -458,7 +458,7 @@ def test_failures_are_not_added_to_a_scenario_with_events_of_its_own(command: Co
     assert (ran.code, "has its own `timeline`" in ran.err) == (2, True)
 
 
-def test_labels_set_the_behaviour_in_a_scenario_too() -> None:
+def test_x_sim_labels_set_container_behaviour_in_a_scenario_too() -> None:
     web = {"image": "web", "labels": {"x-sim.start": "7s"}, "x-sim": {"start": "1s", "exit": 3}}
 
     behaviour = Scenario(cluster={"managers": 1}, services={"web": web}).services["web"].task.container.behaviour

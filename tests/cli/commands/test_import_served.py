@@ -1,4 +1,4 @@
-"""The real docker CLI against a served swarm: what it deploys equals what we read, and importing gives it back."""
+"""The real docker CLI against a served swarm: it deploys the specs that we read, and `import` recovers them."""
 
 from __future__ import annotations
 
@@ -36,25 +36,25 @@ ALL_STACKS = {
 }
 
 
-def docker(swarm: ServedSwarm, config: Path, *words: str, env: Mapping[str, str] | None = None) -> str:
-    own = {"PATH": os.environ["PATH"], "DOCKER_HOST": swarm.docker_host(), "DOCKER_CONFIG": str(config)}
-    done = subprocess.run(
-        ["docker", *words],
-        env={**(env or {}), **own},
+def docker(swarm: ServedSwarm, config: Path, *arguments: str, env: Mapping[str, str] | None = None) -> str:
+    base_env = {"PATH": os.environ["PATH"], "DOCKER_HOST": swarm.docker_host(), "DOCKER_CONFIG": str(config)}
+    process = subprocess.run(
+        ["docker", *arguments],
+        env={**(env or {}), **base_env},
         input="x",
         capture_output=True,
         text=True,
         timeout=120,
         check=False,
     )
-    assert done.returncode == 0, done.stderr
-    return done.stdout
+    assert process.returncode == 0, process.stderr
+    return process.stdout
 
 
 def deploy(swarm: ServedSwarm, config: Path, name: str) -> Stack:
-    """Deploy it with the CLI, and return what our Compose reader makes of the same files."""
+    """Deploy the stack with the CLI, and return the result of our Compose reader for the same files."""
     files, env = ALL_STACKS[name]
-    if name == "scenarios-voting-app":  # it is shipped without its password file
+    if name == "scenarios-voting-app":  # shipped without its password file
         files = [Path(shutil.copy(files[0], config))]
         (config / "db_password.txt").write_text("x")
     stack = load_stack(list(map(str, files)), name=name, env=env)
@@ -69,11 +69,11 @@ def deploy(swarm: ServedSwarm, config: Path, name: str) -> Stack:
 
 
 def as_sent(spec: ServiceSpec, folder: Path) -> ServiceSpec:
-    """The reader keeps bind mounts relative and `isolation: default` as written, so that runs do not change."""
+    """Normalise relative binds and `isolation: default`, which the reader keeps so that runs do not change."""
     container = spec.task.container
     mounts = tuple(
-        replace(one, source=os.path.normpath(folder / one.source)) if one.source.startswith(".") else one
-        for one in container.mounts
+        replace(item, source=os.path.normpath(folder / item.source)) if item.source.startswith(".") else item
+        for item in container.mounts
     )
     container = replace(container, mounts=mounts, isolation=container.isolation.replace("default", ""))
     return replace(spec, task=replace(spec.task, container=container))
@@ -86,43 +86,45 @@ def test_the_real_cli_deploys_the_specs_that_the_compose_reader_makes(name: str,
         store = swarm.result().cluster.store()
 
     folder = ALL_STACKS[name][0][0].parent
-    assert {one.name: one.spec for one in store.services.values()} == {
+    assert {item.name: item.spec for item in store.services.values()} == {
         spec.name: as_sent(spec, folder) for spec in stack.services
     }
-    networks = {one.name: one.spec for one in store.networks.values()}
+    networks = {item.name: item.spec for item in store.networks.values()}
     for spec in stack.networks:
         assert networks[spec.name] == replace(spec, ipam_driver=spec.ipam_driver.replace("default", ""))
     for kind in ("secrets", "configs"):
-        stored = {one.name: replace(one.spec, data=b"") for one in getattr(store, kind).values()}
+        stored = {item.name: replace(item.spec, data=b"") for item in getattr(store, kind).values()}
         assert stored == {spec.name: replace(spec, data=b"") for spec in getattr(stack, kind)}
 
 
 def running(result: Any) -> set[tuple[str, int, str]]:
     tasks = [
-        one for one in result.cluster.store().tasks.values() if one.state.name == one.desired_state.name == "RUNNING"
+        item
+        for item in result.cluster.store().tasks.values()
+        if item.state.name == item.desired_state.name == "RUNNING"
     ]
-    return {(one.service_name, one.slot, one.node_id) for one in tasks if one.node_id != "w1"}
+    return {(item.service_name, item.slot, item.node_id) for item in tasks if item.node_id != "w1"}
 
 
 def specs(swarm: ServedSwarm, config: Path) -> dict[str, Any]:
-    """As `docker service inspect` shows them, without IDs and the values of variables."""
-    found = {}
+    """Return the specs as `docker service inspect` shows them, without IDs and the values of variables."""
+    by_name = {}
     for service in json.loads(
         docker(swarm, config, "service", "inspect", *docker(swarm, config, "service", "ls", "-q").split())
     ):
         template = service["Spec"]["TaskTemplate"]
         container = template["ContainerSpec"]
-        container["Env"] = [one.partition("=")[0] for one in container.get("Env", ())]
+        container["Env"] = [item.partition("=")[0] for item in container.get("Env", ())]
         container["Image"] = container["Image"].partition("@")[0]
         for reference in (*template.get("Networks", ()), *container.get("Secrets", ()), *container.get("Configs", ())):
             for key in ("Target", "SecretID", "ConfigID"):
                 reference.pop(key, None)
-        found[service["Spec"]["Name"]] = service["Spec"]
-    return found
+        by_name[service["Spec"]["Name"]] = service["Spec"]
+    return by_name
 
 
 @pytest.mark.parametrize("name", ["polls", "scenarios-voting-app"])
-def test_importing_a_served_swarm_gives_back_its_services_and_placement(
+def test_importing_a_served_swarm_recovers_its_services_and_placement(
     name: str, command: Command, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with ServedSwarm(managers=3, workers=3, paused=True, seed=7) as swarm:

@@ -1,4 +1,4 @@
-"""Files work as people save them, or the error names the cause and says what to do."""
+"""Input files are accepted in common forms, or the error names the cause and says what to do."""
 
 from __future__ import annotations
 
@@ -65,13 +65,13 @@ def test_an_env_file_is_not_blamed_for_a_variable_that_an_option_sets(command: C
 
 
 @pytest.mark.parametrize("data", ["TAG=7\r\n".encode("utf-16"), b"\xef\xbb\xbfexport TAG='7'\r\n"])
-def test_an_env_file_is_read_as_shells_save_it(command: Command, data: bytes) -> None:
+def test_an_env_file_may_have_utf_16_a_bom_or_export(command: Command, data: bytes) -> None:
     Path("vars").write_bytes(data)
 
     assert swarmsim.load("needs-tag.yml", env_file="vars").data["env"] == {"TAG": "7"}
 
 
-def test_a_file_that_cannot_be_utf_16_is_refused_for_that_reason(command: Command) -> None:
+def test_a_utf_16_file_is_refused_with_its_encoding_where_utf_8_is_required(command: Command) -> None:
     Path("api.env").write_text("MODE=fast\n", encoding="utf-16")
     Path("log").write_text('{"draws": 1, "explored": null}\n', encoding="utf-16")
 
@@ -88,7 +88,7 @@ def test_a_baseline_is_read_in_utf_16(command: Command) -> None:
     assert (code, "b.json" in out) == (0, False)
 
 
-def test_nodes_takes_a_dump_that_is_larger_than_a_scenario_may_be(command: Command) -> None:
+def test_the_nodes_option_accepts_a_dump_above_the_size_limit_for_scenarios(command: Command) -> None:
     def node(name: str, role: str) -> dict[str, object]:
         description = {"Hostname": name, "TLSInfo": {"TrustRoot": "x" * 600_000}}
         return {"ID": name, "Spec": {"Role": role}, "Description": description, "Status": {"State": "ready"}}
@@ -108,7 +108,7 @@ def test_nodes_takes_a_dump_that_is_larger_than_a_scenario_may_be(command: Comma
         ("services:\n  a: {image: a, deploy: {resources: {limits: {memory: 1K}}}}\n", "invalid memory value"),
     ],
 )
-def test_validate_reports_what_the_deployment_would_refuse(command: Command, text: str, message: str) -> None:
+def test_validate_reports_specs_that_docker_would_refuse(command: Command, text: str, message: str) -> None:
     Path("s.yml").write_text(text)
 
     code, _, err = command("validate s.yml")
@@ -153,7 +153,9 @@ def test_a_wrong_variable_is_blamed_instead_of_an_unrelated_setting(command: Com
 
 
 def test_a_kind_of_failure_is_applied_with_a_warning_that_names_one_case(command: Command) -> None:
-    kind, case = (" ".join(command(f"run app.yml --out '' --failure {one}").out.split()) for one in ("gone", "gone:w1"))
+    kind, case = (
+        " ".join(command(f"run app.yml --out '' --failure {failure}").out.split()) for failure in ("gone", "gone:w1")
+    )
 
     assert "warning: --failure gone applies" in kind
     assert "write gone:NODE, such as gone:w" in kind

@@ -1,4 +1,4 @@
-"""No command destroys a file of the user's."""
+"""No command destroys a user's file."""
 
 from __future__ import annotations
 
@@ -174,7 +174,7 @@ def test_the_standard_output_gets_only_the_report_and_the_text_goes_to_standard_
     assert replaced_by("report") == [kind]
 
 
-def test_what_a_component_prints_stays_out_of_the_standard_output(command: Command) -> None:
+def test_output_of_a_component_stays_out_of_the_standard_output(command: Command) -> None:
     Path("loud.py").write_text(FILES["first_node.py"] + "\n\nimport os\nos.write(1, b'hello')\nprint('again')\n")
 
     _, out, err = command("test app.yml -j1 --with-component loud:First --json /dev/stdout")
@@ -429,12 +429,15 @@ def test_explore_does_not_replace_a_scenario_that_was_edited(command: Command) -
     Path("nowhere.py").write_text(FILES["first_node.py"].replace("first_node_index.INDEX", "99"))
     line = "explore app.yml --nodes hosts --with-component nowhere:First --seeds 1 -j1"
     assert command(line).code == 1
-    found = Path("out/explore-1.yaml")
-    original = found.read_text()
-    found.write_text(original + "# my notes\n")
+    scenario_file = Path("out/explore-1.yaml")
+    original = scenario_file.read_text()
+    scenario_file.write_text(original + "# my notes\n")
 
     assert "swarmsim run out/explore-1-2.yaml" in command(line).out.replace(os.sep, "/")
-    assert (found.read_text(), Path("out/explore-1-2.yaml").read_text()) == (original + "# my notes\n", original)
+    assert (scenario_file.read_text(), Path("out/explore-1-2.yaml").read_text()) == (
+        original + "# my notes\n",
+        original,
+    )
 
 
 def test_a_baseline_that_is_only_read_is_an_input(command: Command) -> None:
@@ -443,7 +446,7 @@ def test_a_baseline_that_is_only_read_is_an_input(command: Command) -> None:
     assert "is an input" in command("test tiny.yaml --baseline times.json --junit times.json").err
 
 
-def test_an_input_is_seen_by_every_enclosing_block() -> None:
+def test_an_input_is_tracked_by_every_enclosing_block() -> None:
     with tracking_inputs() as outer:
         note_input("a")
         with tracking_inputs() as inner:

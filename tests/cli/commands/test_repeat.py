@@ -1,4 +1,4 @@
-"""Whichever front end made a run, and whatever changed it, the printed command gives the same digest."""
+"""The printed command reproduces a run's digest, for every front end and every kind of override."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ FILES = {
     ),
 }
 
-#: Keywords of `swarmsim.load`. Those that are not in `OF_A_SCENARIO` change `site.yml`.
+#: Keywords of `swarmsim.load`. Those in `SCENARIO_OVERRIDES` are applied to `swarm.yaml`, the others to `site.yml`.
 OVERRIDES: dict[str, dict[str, Any]] = {
     "crash": {"crash": "w1@5s+5s"},
     "request": {"request": "web@2/s"},
@@ -70,7 +70,7 @@ OVERRIDES: dict[str, dict[str, Any]] = {
     "with_": {"with_": "orphaning"},
     "with_component": {"with_component": "first_node:First"},
 }
-OF_A_SCENARIO = ("crash", "request", "set", "failure", "missing", "without", "with_", "with_component")
+SCENARIO_OVERRIDES = ("crash", "request", "set", "failure", "missing", "without", "with_", "with_component")
 
 
 def switched_twice(scenario: Scenario) -> Scenario:
@@ -80,14 +80,14 @@ def switched_twice(scenario: Scenario) -> Scenario:
 
 
 CHANGES: dict[str, Callable[[Scenario], Scenario]] = {
-    "more workers": lambda one: one.but(cluster={"workers": 9}),
-    "named workers": lambda one: one.but(cluster={"workers": ["a", "b"]}),
-    "nested keys": lambda one: one.but(cluster={"network": {"latency": "20ms"}}, seed=4, env={"TAG": "2.10"}),
-    "keys with dots": lambda one: one.but(cluster={"nodes": {"w1..w2": {"labels": {"a.b": "c d"}}}}),
-    "a removed key": lambda one: one.but(without=None, duration="9s"),
-    "then": lambda one: one.then([{"at": "5s", "crash": "w1", "for": "3s"}]),
-    "using": lambda one: one.using(["first_node:First"]),
-    "using, then but": lambda one: one.using(["first_node:First"]).but(cluster={"managers": 2}),
+    "more workers": lambda scenario: scenario.but(cluster={"workers": 9}),
+    "named workers": lambda scenario: scenario.but(cluster={"workers": ["a", "b"]}),
+    "nested keys": lambda scenario: scenario.but(cluster={"network": {"latency": "20ms"}}, seed=4, env={"TAG": "2.10"}),
+    "keys with dots": lambda scenario: scenario.but(cluster={"nodes": {"w1..w2": {"labels": {"a.b": "c d"}}}}),
+    "a removed key": lambda scenario: scenario.but(without=None, duration="9s"),
+    "then": lambda scenario: scenario.then([{"at": "5s", "crash": "w1", "for": "3s"}]),
+    "using": lambda scenario: scenario.using(["first_node:First"]),
+    "using, then but": lambda scenario: scenario.using(["first_node:First"]).but(cluster={"managers": 2}),
     "switch": switched_twice,
 }
 
@@ -109,13 +109,13 @@ def printed(text: str) -> list[str]:
     return re.findall(r"swarmsim run .* --seed \d+", text)
 
 
-def test_every_option_is_tried_here() -> None:
+def test_the_overrides_table_covers_every_option() -> None:
     assert list(OVERRIDES) == list(OPTIONS)
 
 
 @pytest.mark.parametrize("name", OVERRIDES)
 def test_python_and_the_command_line_agree_on_each_option(command: Command, name: str) -> None:
-    spec = RunSpec("swarm.yaml" if name in OF_A_SCENARIO else "site.yml").adding(**OVERRIDES[name])
+    spec = RunSpec("swarm.yaml" if name in SCENARIO_OVERRIDES else "site.yml").adding(**OVERRIDES[name])
 
     result = swarmsim.run(swarmsim.load(spec.file, **OVERRIDES[name]), 3)
 
@@ -133,7 +133,7 @@ def test_a_change_made_in_python_is_in_the_command(command: Command, file: str, 
     assert digest_of(command, result.again) == result.digest
 
 
-def test_a_simple_change_is_a_simple_option() -> None:
+def test_a_simple_change_is_printed_as_one_set_option() -> None:
     result = swarmsim.run(swarmsim.load("swarm.yaml").but(cluster={"workers": 3}))
 
     assert result.again == "swarmsim run swarm.yaml --set cluster.workers=3 --seed 1"
@@ -141,11 +141,11 @@ def test_a_simple_change_is_a_simple_option() -> None:
 
 def test_a_change_that_no_command_expresses_gives_a_python_call() -> None:
     changed = swarmsim.load("swarm.yaml", crash="w1@5s").but(timeline=None)
-    of_a_lost_file = swarmsim.load("swarm.yaml").but(duration="5s")
+    from_deleted_file = swarmsim.load("swarm.yaml").but(duration="5s")
 
     assert swarmsim.run(changed, 2).again == "swarmsim.run(scenario, seed=2)"
     Path("swarm.yaml").unlink()
-    assert swarmsim.run(of_a_lost_file).again == "swarmsim.run(scenario, seed=1)"
+    assert swarmsim.run(from_deleted_file).again == "swarmsim.run(scenario, seed=1)"
 
 
 def test_a_changed_scenario_keeps_its_question_lines_and_assumed_nodes() -> None:
@@ -165,7 +165,7 @@ def test_a_changed_scenario_keeps_its_question_lines_and_assumed_nodes() -> None
         ("site.yml", {"workers": ["a", "b"]}, {"workers": "a,b"}),
     ],
 )
-def test_a_cluster_takes_a_stack_file_as_run_does(
+def test_the_cluster_class_loads_a_stack_file_as_run_does(
     command: Command, file: str, settings: dict[str, Any], options: dict[str, Any]
 ) -> None:
     swarm = swarmsim.Cluster(scenario=file, **settings)
@@ -189,7 +189,7 @@ def test_a_sweep_prints_the_command_of_each_variant(command: Command, opened: Ca
     assert str(int(digest[:10], 16)) in "".join(grid.csv_lines())
 
 
-def test_test_prints_the_command_of_a_failed_run(command: Command) -> None:
+def test_the_test_command_prints_the_command_of_a_failed_run(command: Command) -> None:
     ran = command(
         "test wrong.yaml --seeds 2 -j1 --set cluster.workers=2 --with-component first_node:First --json t.json"
     )
@@ -256,9 +256,9 @@ def test_a_file_name_with_a_leading_dash_is_not_printed_as_an_option(command: Co
 @pytest.mark.skipif(shutil.which("bash") is None, reason="needs bash")
 @pytest.mark.parametrize("text", ["a\nb\x1b1.yaml", "it's\t\\n $HOME", "\x85\u2028é", "\udcff", "a b", ""])
 def test_a_shell_reads_a_printed_argument_as_the_original(text: str) -> None:
-    word = shell_quote(text)
+    quoted = shell_quote(text)
 
-    echoed = subprocess.run(["bash", "-c", f"printf %s {word}"], capture_output=True, check=True).stdout
+    echoed = subprocess.run(["bash", "-c", f"printf %s {quoted}"], capture_output=True, check=True).stdout
 
-    assert word.isprintable()
+    assert quoted.isprintable()
     assert echoed.decode("utf-8", "surrogateescape") == text

@@ -19,15 +19,15 @@ def test_every_seed_is_run(command: Command, line: str, seeds: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("line", "said"),
+    ("line", "expected"),
     [("explore app.yml", "2 generated scenarios"), ("survive app.yml --nodes hosts --failure gone:w1", "2 seeds")],
 )
 @pytest.mark.slow
-def test_explore_and_survive_run_every_seed(command: Command, line: str, said: str) -> None:
-    assert said in command(f"{line} -j1 --seed 1 --seed 7").out
+def test_explore_and_survive_run_every_seed(command: Command, line: str, expected: str) -> None:
+    assert expected in command(f"{line} -j1 --seed 1 --seed 7").out
 
 
-def test_a_baseline_tells_two_seeds_from_the_range_between_them(command: Command) -> None:
+def test_a_baseline_distinguishes_two_seeds_from_the_range_between_them(command: Command) -> None:
     line = "test tiny.yaml -j1 --baseline b.json"
     command(f"{line} --seed 1 --seed 3")
 
@@ -51,5 +51,5 @@ def test_the_last_value_is_used_with_a_warning(command: Command, line: str, flag
     assert not Path("a").exists()
 
 
-def test_equal_values_and_options_that_take_many_cause_no_warning(command: Command) -> None:
+def test_equal_values_and_repeatable_options_cause_no_warning(command: Command) -> None:
     assert command("run tiny.yaml -q --seed 2 --seed 2 --set duration=2s --set seed=3")[::2] == (0, "")

@@ -22,44 +22,44 @@ from swarmsim.tools.play.session import Session
 from .conftest import TESTDATA, Command
 
 SESSIONS = TESTDATA / "earlier-sessions"
-Words = dict[str, Any]
+Data = dict[str, Any]
 
 OLD_ID, OTHER_OLD_ID = "a" * 25, "b" * 25
 STALE = "rpc error: code = Unknown desc = update out of sequence"
 NO_DAEMON = "Cannot connect to the Docker daemon"
 PASSED_EARLIER = Stamp(SESSION, "0.1.9", "PASS", "0" * 12)
-UNNAMED = None
+NO_STAMP = None
 
 
-def spec(name: str = "web", replicas: int = 2, **template: Any) -> Words:
+def spec(name: str = "web", replicas: int = 2, **template: Any) -> Data:
     task = {"ContainerSpec": {"Image": "nginx"}, **template}
     return {"Name": name, "TaskTemplate": task, "Mode": {"Replicated": {"Replicas": replicas}}}
 
 
-def request(at: str, api: str, body: Any = None, **more: Any) -> Words:
+def request(at: str, api: str, body: Any = None, **more: Any) -> Data:
     return {"at": at, "api": api, "via": "m1", **({"body": body} if body else {}), **more, "live": True}
 
 
-def create(at: str = "1s", name: str = "web", **template: Any) -> Words:
+def create(at: str = "1s", name: str = "web", **template: Any) -> Data:
     return request(at, "POST /services/create", spec(name, **template))
 
 
-def scale(at: str, version: int = 999, id: str = "web", **more: Any) -> Words:
+def scale(at: str, version: int = 999, id: str = "web", **more: Any) -> Data:
     return request(at, f"POST /services/{id}/update?version={version}", spec(replicas=3), **more)
 
 
-def crash(host: str = "m1", lasts: str | None = "10s", at: str = "10s") -> Words:
+def crash(host: str = "m1", lasts: str | None = "10s", at: str = "10s") -> Data:
     return {"at": at, "crash": host, **({"for": lasts} if lasts else {}), "live": True}
 
 
-def saved(*timeline: Words, stamp: Stamp | None = UNNAMED, **keys: Any) -> str:
-    words = {"cluster": {"managers": 1, "workers": 1}, "timeline": list(timeline), "duration": "100s", **keys}
-    text = as_file(words, [], stamp)
+def saved(*timeline: Data, stamp: Stamp | None = NO_STAMP, **keys: Any) -> str:
+    data = {"cluster": {"managers": 1, "workers": 1}, "timeline": list(timeline), "duration": "100s", **keys}
+    text = as_file(data, [], stamp)
     Path("session.yaml").write_text(text if stamp else text.partition("\n")[2], encoding="utf-8")
     return "session.yaml"
 
 
-def replayed(*timeline: Words, **keys: Any) -> swarmsim.Result:
+def replayed(*timeline: Data, **keys: Any) -> swarmsim.Result:
     return swarmsim.run(saved(*timeline, **keys))
 
 
@@ -68,7 +68,7 @@ def failed(result: swarmsim.Result) -> list[str]:
 
 
 def replicas(result: swarmsim.Result) -> dict[str, int]:
-    return {one.name: one.spec.mode.replicas for one in result.cluster.store().services.values()}  # type: ignore[union-attr]
+    return {service.name: service.spec.mode.replicas for service in result.cluster.store().services.values()}  # type: ignore[union-attr]
 
 
 @pytest.fixture(autouse=True)
@@ -94,7 +94,7 @@ def test_a_recorded_request_uses_the_current_version() -> None:
 
 
 def test_a_handwritten_request_keeps_its_version() -> None:
-    written = [{key: value for key, value in one.items() if key != "live"} for one in (create(), scale("10s"))]
+    written = [{key: value for key, value in entry.items() if key != "live"} for entry in (create(), scale("10s"))]
 
     assert failed(replayed(*written)) == ["timeline"]
 
@@ -103,10 +103,10 @@ def test_a_live_simulation_refuses_a_stale_version() -> None:
     simulation = Simulation(swarmsim.Scenario(cluster={"managers": 1}, services={"web": {"image": "nginx"}}))
     simulation.advance(10_000_000)
 
-    fate = simulation.act({"api": "POST /services/web/update?version=999", "via": "m1", "body": spec()})
-    simulation.wait(fate.ended)
+    entry_state = simulation.act({"api": "POST /services/web/update?version=999", "via": "m1", "body": spec()})
+    simulation.wait(entry_state.ended)
 
-    assert STALE in fate.error
+    assert STALE in entry_state.error
 
 
 def test_a_refused_request_stays_refused_if_its_version_matches_now() -> None:
@@ -164,7 +164,7 @@ def test_a_refusal_may_name_other_ids_now() -> None:
     assert failed(replayed(network, create("2s"), remove)) == ["timeline"]
 
 
-def test_the_names_of_a_request_are_those_of_its_ids() -> None:
+def test_names_in_maps_the_known_ids_of_a_request_to_names() -> None:
     cluster = replayed(create()).cluster
     (id,) = cluster.store().services
 
@@ -226,7 +226,7 @@ def test_a_request_whose_refusal_depended_on_timing_has_no_effect() -> None:
     assert replicas(result) == {"web": 2}
 
 
-def test_any_other_refusal_must_happen_again() -> None:
+def test_a_refusal_that_does_not_depend_on_timing_must_recur() -> None:
     again = create("10s") | {"refused": "already exists"}
 
     assert replayed(create(), again).passed
@@ -241,18 +241,18 @@ def test_a_request_that_is_not_sent_needs_a_refusal() -> None:
 # ---- the end ----
 
 
-def test_a_session_goes_on_until_its_checks_are_decided() -> None:
+def test_a_session_continues_until_its_checks_are_decided() -> None:
     assert replayed(create(), duration="1001ms").passed
     assert failed(replayed(create(Placement={"Constraints": ["node.hostname==w9"]}), duration="2s")) == ["convergence"]
 
 
-def test_a_session_does_not_go_on_beyond_the_end_of_a_fault() -> None:
+def test_a_session_does_not_continue_beyond_the_end_of_a_fault() -> None:
     pinned = create(Placement={"Constraints": ["node.hostname==w1"]})
 
     assert replayed(pinned, crash("w1", "40s"), duration="20s").state == "UNKNOWN"
 
 
-def test_an_end_that_an_option_gives_is_kept(command: Command) -> None:
+def test_a_duration_set_by_an_option_is_not_extended(command: Command) -> None:
     assert "UNKNOWN" in command(f"run {saved(create())} -q --set duration=2s").out
 
 
@@ -294,7 +294,7 @@ def test_a_handwritten_file_has_no_stamp() -> None:
     [
         (PASSED_EARLIER, "this session was saved by swarmsim 0.1.9"),
         (Stamp(release="0.1.9"), "this scenario was saved by swarmsim 0.1.9"),
-        (UNNAMED, "this session was saved by an earlier release"),
+        (NO_STAMP, "this session was saved by an earlier release"),
     ],
 )
 def test_only_a_failing_replay_names_the_other_release(

@@ -31,7 +31,7 @@ def text(result: swarmsim.Result) -> str:
 
 
 def header(page: str) -> str:
-    """The top of the page, and its section with the result."""
+    """Return the page's header and its Result section."""
     text = Path(page).read_text(encoding="utf-8")
     top = text.partition("<header")[2].partition("</header>")[0]
     return top + text.partition("<h2>Result</h2>")[2].partition("</section>")[0]
@@ -108,12 +108,12 @@ def test_an_older_trace_opens_with_a_warning_and_the_digest_that_its_run_printed
 ) -> None:
     shutil.copy(TESTDATA / f"{commit}.jsonl", "t.jsonl")
 
-    replayed, asked = command("replay t.jsonl"), command("why t.jsonl w1")
+    replayed, explained = command("replay t.jsonl"), command("why t.jsonl w1")
 
-    assert (replayed.code, asked.code) == (0, 0)
+    assert (replayed.code, explained.code) == (0, 0)
     assert "older version of swarmsim" in replayed.err
-    assert asked.err == replayed.err
-    assert re.search(r" 5\.000 .*crash w1", asked.out)
+    assert explained.err == replayed.err
+    assert re.search(r" 5\.000 .*crash w1", explained.out)
     assert "older version of swarmsim" in header("t.html")
     assert f"digest {digest}" in header("t.html")
     assert "PASS" not in header("t.html")
@@ -216,7 +216,7 @@ def test_why_answers_for_the_end_of_the_run_if_the_time_is_later(command: Comman
 
 
 @pytest.mark.parametrize("name", ["run", "play", "validate", "survive", "explore", "shrink", "run app.yml --nodes"])
-def test_a_trace_in_the_place_of_a_yaml_file_is_called_a_trace(command: Command, text: str, name: str) -> None:
+def test_a_trace_passed_as_a_yaml_file_is_identified_as_a_trace(command: Command, text: str, name: str) -> None:
     Path("t.jsonl").write_text(text)
 
     code, _, err = command(f"{name} t.jsonl")
@@ -226,27 +226,27 @@ def test_a_trace_in_the_place_of_a_yaml_file_is_called_a_trace(command: Command,
 
 
 @pytest.mark.parametrize(("option", "kind"), [("--record", "a recording"), ("--html", "an HTML")])
-def test_other_outputs_in_the_place_of_an_input_are_named(command: Command, option: str, kind: str) -> None:
+def test_other_outputs_passed_as_an_input_are_identified(command: Command, option: str, kind: str) -> None:
     command(f"run late.yaml -q {option} saved")
 
     for line in ("run saved", "replay saved", "why saved w1"):
         assert f"this is {kind}" in command(line).err
 
 
-def test_a_compressed_trace_in_the_place_of_a_yaml_file_is_called_a_trace(command: Command, text: str) -> None:
+def test_a_compressed_trace_passed_as_a_yaml_file_is_identified_as_a_trace(command: Command, text: str) -> None:
     Path("t.jsonl.gz").write_bytes(gzip.compress(text.encode()))
 
     assert "t.jsonl.gz: this is a trace" in command("run t.jsonl.gz").err
 
 
-def test_a_log_is_not_taken_for_a_trace_of_another_version(command: Command) -> None:
+def test_a_log_is_not_mistaken_for_a_trace_of_another_version(command: Command) -> None:
     command("explore --seeds 1 --jobs 1 --log saved")
 
     assert "this is a log written by --log, not a trace" in command("replay saved").err
 
 
 @pytest.mark.parametrize("length", [16, 30, 100])
-def test_a_trace_that_ends_inside_its_first_event_is_called_truncated(command: Command, text: str, length: int) -> None:
+def test_a_trace_cut_inside_its_first_event_is_reported_as_truncated(command: Command, text: str, length: int) -> None:
     Path("t.jsonl").write_text(text[:length])
 
     for line in ("replay t.jsonl", "why t.jsonl w1"):

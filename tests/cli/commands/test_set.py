@@ -82,7 +82,7 @@ def test_a_setting_gives_the_run_of_the_edited_file(
     assert before != with_setting == digest(capsys, run)
 
 
-def test_the_size_of_a_stacks_cluster_is_set_before_its_nodes_get_their_labels(
+def test_cluster_size_is_set_before_labels_are_assigned_to_its_nodes(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     with_option = digest(capsys, "shop.yml -c more.yml --workers 1")
@@ -109,7 +109,7 @@ def test_the_command_that_repeats_a_failure_has_the_setting(command: str, capsys
 
 
 @pytest.mark.parametrize(
-    ("file", "setting", "said"),
+    ("file", "setting", "message"),
     [
         ("crash.yaml", "cluster.managrs=3", "did you mean `managers`"),
         ("crash.yaml", "cluster.managrs=null", "did you mean `managers`"),
@@ -127,9 +127,9 @@ def test_the_command_that_repeats_a_failure_has_the_setting(command: str, capsys
         ("wrong.yaml", "services.web.image=web", "`stack.set` must be a mapping"),
     ],
 )
-def test_a_wrong_setting_is_explained(file: str, setting: str, said: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_bad_setting_is_explained(file: str, setting: str, message: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["run", file, "--set", setting]) == 2
-    assert said in capsys.readouterr().err
+    assert message in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(

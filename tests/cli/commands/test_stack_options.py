@@ -20,7 +20,7 @@ from .conftest import Command
 def test_a_command_has_all_stack_options(name: str) -> None:
     group: Any = typer.main.get_command(app.app)
 
-    assert set(FILE_OPTIONS) <= {one.name for one in group.commands[name].params}
+    assert set(FILE_OPTIONS) <= {param.name for param in group.commands[name].params}
 
 
 @pytest.mark.parametrize("line", ["run -q", "validate", "test -j1", "explore --seeds 1 -j1"])
@@ -29,13 +29,13 @@ def test_the_options_reach_the_stack_file(command: Command, line: str) -> None:
     assert command(f"{line} needs-tag.yml --env-file vars --managers 1 --workers 1").code == 0
 
 
-def test_why_explains_the_run_that_run_makes_with_the_same_options(command: Command) -> None:
+def test_why_explains_the_same_run_as_run_with_the_same_options(command: Command) -> None:
     options = "--env TAG=1 --workers left,right --crash left@10s"
 
-    asked = command(f"why needs-tag.yml left {options}")
+    explained = command(f"why needs-tag.yml left {options}")
 
-    assert re.search(r" 10\.000 .*crash left", asked.out)
-    assert command(f"run needs-tag.yml {options} -q --why left").out.startswith(asked.out)
+    assert re.search(r" 10\.000 .*crash left", explained.out)
+    assert command(f"run needs-tag.yml {options} -q --why left").out.startswith(explained.out)
 
 
 def test_play_starts_from_the_run_that_the_options_describe(command: Command, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -50,7 +50,7 @@ def test_play_starts_from_the_run_that_the_options_describe(command: Command, mo
     assert [entry.verb for entry in played.timeline] == ["crash"]
 
 
-def test_shrink_saves_a_stack_and_its_options_as_a_scenario_that_fails_by_itself(command: Command) -> None:
+def test_shrink_saves_a_stack_and_its_options_as_a_standalone_failing_scenario(command: Command) -> None:
     options = "--env TAG=1 --managers 1 --workers 1 --missing api:1"
 
     shrunk = command(f"shrink needs-tag.yml {options} --out kept/small.yaml")
@@ -82,7 +82,7 @@ def test_python_runs_stack_files_and_shipped_names_as_the_command_does(command: 
     assert swarmsim.load(Path(file)).data == result.scenario.data
 
 
-def test_python_reports_a_mistake_in_the_terms_of_the_kind_of_file(command: Command) -> None:
+def test_python_reports_errors_according_to_the_kind_of_file(command: Command) -> None:
     Path("typo.yaml").write_text("clustr: {managers: 1}\n")
 
     with pytest.raises(ScenarioError, match="did you mean `cluster`"):

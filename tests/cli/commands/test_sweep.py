@@ -1,4 +1,4 @@
-"""`swarmsim sweep`: every value is that of a single run, however the work was divided, and no run is dropped."""
+"""`swarmsim sweep`: every value equals that of a single run, for any number of jobs, and no run is dropped."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def rows(file: str) -> list[dict[str, str]]:
     return list(csv.DictReader(Path(file).read_text().splitlines()))
 
 
-def test_each_value_is_that_of_the_single_run_with_the_same_setting_and_seed() -> None:
+def test_each_value_matches_a_single_run_with_the_same_setting_and_seed() -> None:
     assert main(f"{SWEEP} --seeds 1..2 -j 2 --csv runs.csv") == 0
 
     assert len(rows("runs.csv")) == 4
@@ -70,7 +70,7 @@ def test_each_value_is_that_of_the_single_run_with_the_same_setting_and_seed() -
         assert row["false-downs"] == "0"
 
 
-def test_a_resumed_sweep_gives_the_same_output_as_one_with_other_jobs(capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_resumed_sweep_with_fewer_jobs_gives_the_same_output(capsys: pytest.CaptureFixture[str]) -> None:
     main(f"{SWEEP} --seeds 1..3 -j 2 --log log --json whole.json")
     Path("log").write_text("\n".join(Path("log").read_text().splitlines()[:4])[:-9])  # two runs and a part of the third
     capsys.readouterr()
@@ -86,10 +86,10 @@ def test_a_resumed_sweep_gives_the_same_output_as_one_with_other_jobs(capsys: py
 def test_runs_that_never_recover_are_counted_and_shown(capsys: pytest.CaptureFixture[str]) -> None:
     assert main("sweep crash.yaml --set timeline.crash.for=15s,null --seeds 1..2 --json out.json --measure down") == 0
 
-    back, gone = json.loads(Path("out.json").read_text(), parse_constant=pytest.fail)["variants"]
-    assert (back["measures"]["down"]["never"], back["pass"]["not_recovered"]) == (0, 0)
-    assert (gone["measures"]["down"]["never"], gone["pass"]["not_recovered"]) == (2, 2)
-    assert gone["measures"]["down"]["median"]["value"] == "inf"
+    recovered, unrecovered = json.loads(Path("out.json").read_text(), parse_constant=pytest.fail)["variants"]
+    assert (recovered["measures"]["down"]["never"], recovered["pass"]["not_recovered"]) == (0, 0)
+    assert (unrecovered["measures"]["down"]["never"], unrecovered["pass"]["not_recovered"]) == (2, 2)
+    assert unrecovered["measures"]["down"]["median"]["value"] == "inf"
     assert re.search(r"null +never ", capsys.readouterr().out)
     assert "2 not" in Path("out/crash-sweep.svg").read_text()
 
@@ -104,7 +104,7 @@ def test_the_command_of_a_row_repeats_its_worst_run(capsys: pytest.CaptureFixtur
 
 
 @pytest.mark.slow
-def test_a_function_of_the_user_is_a_measure_and_a_change_to_it_voids_the_log() -> None:
+def test_a_user_function_can_be_a_measure_and_changing_it_invalidates_the_log() -> None:
     Path("mine.py").write_text("def twice(result):\n    return 2 * result.seed\ndef nothing(result):\n    pass\n")
     command = "sweep crash.yaml --figure '' --seeds 3..4 --csv c --measure"
 
@@ -129,7 +129,7 @@ def test_python_gets_a_dataframe_and_can_limit_the_measures_to_one_service() -> 
     assert frame["degraded"][0] - frame["degraded"][1] == pytest.approx(5, abs=0.5)
 
 
-def test_no_loss_is_not_claimed_where_no_request_was_sent(capsys: pytest.CaptureFixture[str]) -> None:
+def test_lost_requests_are_not_reported_if_no_request_was_sent(capsys: pytest.CaptureFixture[str]) -> None:
     main("sweep crash.yaml --figure '' --seeds 1 --set timeline.request=null")
 
     out = capsys.readouterr().out
@@ -137,7 +137,7 @@ def test_no_loss_is_not_claimed_where_no_request_was_sent(capsys: pytest.Capture
     assert "requests lost" not in out
 
 
-def test_a_partitioned_node_is_a_false_down_and_a_crashed_one_is_not() -> None:
+def test_a_partitioned_node_counts_as_a_false_down_but_a_crashed_node_does_not() -> None:
     timelines = [[{"at": "5s", verb: "w1", "for": "30s"}] for verb in ("crash", "partition")]
 
     grid = run_grid("crash.yaml", {"timeline": timelines}, [1], measures=["false-downs"], jobs=1)
@@ -146,7 +146,7 @@ def test_a_partitioned_node_is_a_false_down_and_a_crashed_one_is_not() -> None:
 
 
 @pytest.mark.parametrize(
-    ("options", "said"),
+    ("options", "message"),
     [
         ("--set cluster.managers=3,5,0", "(with --set cluster.managers=0)"),
         ("--set cluster.workers=1..100 --set cluster.managers=1..99", "990,000 runs, about "),
@@ -160,12 +160,12 @@ def test_a_partitioned_node_is_a_false_down_and_a_crashed_one_is_not() -> None:
     ],
 )
 def test_a_mistake_is_reported_before_the_first_run(
-    options: str, said: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+    options: str, message: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.delattr("swarmsim.tools.sweep.grid.Plan.run")
 
     assert main(f"sweep crash.yaml {options}") == 2
-    assert said in capsys.readouterr().err
+    assert message in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(
@@ -183,7 +183,7 @@ def test_a_mistake_is_reported_before_the_first_run(
     ],
 )
 def test_an_axis_is_a_list_of_values_and_ranges(text: str, values: list[str]) -> None:
-    assert [one.text for one in Axis.parse(f"key={text}").settings()] == values
+    assert [setting.text for setting in Axis.parse(f"key={text}").settings()] == values
 
 
 @pytest.mark.parametrize("text", ["5..1", "1..5:0", "1s..5s:1", "1,,2"])
@@ -192,8 +192,8 @@ def test_an_empty_or_mixed_range_is_refused(text: str) -> None:
         Axis.parse(f"key={text}")
 
 
-def made_up(*settings: tuple[Setting, ...]) -> SweepGrid:
-    variants = [Variant(one, str) for one in settings]
+def fake_grid(*settings: tuple[Setting, ...]) -> SweepGrid:
+    variants = [Variant(variant_settings, str) for variant_settings in settings]
     for n, variant in enumerate(variants):
         for seed in range(8):
             variant.add(
@@ -205,7 +205,7 @@ def made_up(*settings: tuple[Setting, ...]) -> SweepGrid:
 
 
 def test_csv_cells_are_never_formulas() -> None:
-    grid = made_up(*[(Setting("name", text),) for text in ("=cmd()", "@a", "-1+x", "a;+b", "-1")])
+    grid = fake_grid(*[(Setting("name", text),) for text in ("=cmd()", "@a", "-1+x", "a;+b", "-1")])
 
     cells = [row[0] for row in csv.reader(grid.csv_lines())][1::8]
 
@@ -218,7 +218,7 @@ def test_csv_cells_are_never_formulas() -> None:
 )
 @pytest.mark.slow
 def test_the_form_of_the_figure_fits_the_axes(first: str, second: str, form: str) -> None:
-    grid = made_up(*[(Setting("a", a), Setting("b", b)) for a in first.split(",") for b in second.split(",")])
+    grid = fake_grid(*[(Setting("a", a), Setting("b", b)) for a in first.split(",") for b in second.split(",")])
 
     figure = grid.plot()
 
@@ -239,7 +239,7 @@ def test_the_figure_shows_the_pass_rate_if_nothing_else_differs() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("study", ["heartbeat", "rolling-update", "placement"])
-def test_the_figure_of_a_study_is_what_its_command_draws(study: str, request: pytest.FixtureRequest) -> None:
+def test_the_figure_of_a_study_matches_the_output_of_its_command(study: str, request: pytest.FixtureRequest) -> None:
     Path("scenarios").symlink_to(ROOT / "scenarios")
     page, figure = (ROOT / "docs/sweeps.md").read_text(encoding="utf-8"), f"{study}-sweep.svg"
     (command,) = re.findall(rf"^swarmsim (sweep scenarios/studies/{study}.*)", page, re.MULTILINE)

@@ -1,4 +1,4 @@
-"""Stack files that were right, and are not quite any more: Hypothesis strategies."""
+"""Hypothesis strategies that make small random changes to a valid stack file."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any
 from hypothesis import strategies as st
 
 #: A file with nearly every key.
-WHOLE: dict[str, Any] = {
+FULL_STACK: dict[str, Any] = {
     "version": "3.13",
     "services": {
         "web": {
@@ -117,19 +117,19 @@ JUNK = st.recursive(_SCALARS, lambda c: st.lists(c, max_size=3) | st.dictionarie
 
 
 def paths(data: Any, path: tuple[Any, ...] = ()) -> list[tuple[Any, ...]]:
-    """Every place in it but its root."""
-    found = [path] if path else []
+    """Return the path of every value in `data`, except the root."""
+    own_path = [path] if path else []
     steps = data.items() if isinstance(data, dict) else enumerate(data) if isinstance(data, list) else ()
-    return found + [below for step, child in steps for below in paths(child, (*path, step))]
+    return own_path + [below for step, child in steps for below in paths(child, (*path, step))]
 
 
-PATHS = paths(WHOLE)
+PATHS = paths(FULL_STACK)
 
 
 @st.composite
 def mutants(draw: st.DrawFn) -> dict[str, Any]:
-    """One to four places replaced, removed, or grown."""
-    data = copy.deepcopy(WHOLE)
+    """Generate a stack file in which one to four values are replaced, removed, added or copied."""
+    data = copy.deepcopy(FULL_STACK)
     for path in draw(st.lists(st.sampled_from(PATHS), min_size=1, max_size=4)):
         owner = data
         try:
@@ -143,10 +143,10 @@ def mutants(draw: st.DrawFn) -> dict[str, Any]:
             elif change == "grow" and isinstance(owner, dict):
                 owner[draw(_KEYS)] = draw(JUNK)
             elif change == "move":
-                source: Any = WHOLE
+                source: Any = FULL_STACK
                 for step in draw(st.sampled_from(PATHS)):
                     source = source[step]
                 owner[path[-1]] = copy.deepcopy(source)
         except (KeyError, IndexError, TypeError):
-            continue  # an earlier change took it away
+            continue  # an earlier change removed this path
     return data

@@ -1,9 +1,9 @@
-"""The real `docker stack deploy`, and a manager that only takes notes: how `recorded/` was made.
+"""Runs the real `docker stack deploy` against a fake manager, to produce the files in `recorded/`.
 
-    python -m tests.scenario.compose.real_client            # record all stacks and fragments of this folder anew
+    python -m tests.scenario.compose.real_client            # record all stacks and fragments of this folder again
 
-The client is Docker's own (28.2.2 when this was recorded); the manager is a socket of this process that answers what a
-deploy asks and keeps the bodies of what it creates. No Docker engine is needed.
+The client is Docker's own (28.2.2 when this was recorded). The fake manager is a socket in this process that answers
+the client's queries and stores the bodies of its create requests. No Docker engine is needed.
 """
 
 from __future__ import annotations
@@ -27,14 +27,14 @@ HERE = Path(__file__).parent
 STACKS = HERE / "stacks"
 RECORDED = HERE / "recorded"
 
-#: Short files, each with one thing in it that is right, wrong or odd, and what the client says of it.
+#: Short files that each contain one valid, invalid or unusual construct, with the client's error message.
 FRAGMENTS = RECORDED / "fragments.json"
-#: What they may need: variables, side files, and what is there before.
+#: The variables, side files and existing objects that the fragments may need.
 FRAGMENT_ENV = {"X": "x", "N": "3", "HOME": "/root", "EMPTY": "", "T": "true"}
 FRAGMENT_FILES = {"f": "x", "e.env": "A=1\nB='q'\nX\nNOPE\n#c\n C=2 \n", "none.env": "A=1\n"}
-FRAGMENT_THERE = ["ext", "c", "n"]
+FRAGMENT_EXISTING = ["ext", "c", "n"]
 
-#: Each stack: its files, the variables that it needs, and what is there before it.
+#: For each stack: its files, its variables, and the external objects that must already exist.
 DEPLOYS: dict[str, tuple[list[str], dict[str, str], list[str]]] = {
     "polls": (["polls.yml"], {}, []),
     "monitoring": (["monitoring.yml"], {}, ["traefik-public", "charts_password"]),
@@ -58,10 +58,10 @@ DEPLOYS: dict[str, tuple[list[str], dict[str, str], list[str]]] = {
 
 @dataclass
 class Deploy:
-    """What came of one deploy."""
+    """The result of one deploy."""
 
     code: int
-    said: str
+    stderr: str
     created: dict[str, list[dict[str, Any]]] = field(default_factory=dict)  # networks, secrets, configs, services
 
 
@@ -70,7 +70,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
     server: _Server
 
     def log_message(self, format: str, *args: Any) -> None:
-        """Say nothing."""
+        """Suppress the request log."""
 
     def do_HEAD(self) -> None:
         self._answer(200, None)
@@ -78,16 +78,18 @@ class _Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         url = urllib.parse.urlparse(self.path)
         path = re.sub(r"^/v[\d.]+", "", url.path)
-        there = self.server.there
+        existing = self.server.existing
         if path == "/info":
             self._answer(200, {"Swarm": {"ControlAvailable": True, "LocalNodeState": "active"}})
         elif path.startswith("/networks/"):
             name = urllib.parse.unquote(path.removeprefix("/networks/"))
-            found = {"Name": name, "Id": name, "Scope": "swarm"}
-            self._answer(200, found) if name in there else self._answer(404, {"message": f"network {name} not found"})
+            network = {"Name": name, "Id": name, "Scope": "swarm"}
+            self._answer(200, network) if name in existing else self._answer(
+                404, {"message": f"network {name} not found"}
+            )
         elif path in ("/secrets", "/configs"):
             filters = json.loads(urllib.parse.parse_qs(url.query).get("filters", ["{}"])[0])
-            names = [name for name in filters.get("name", {}) if name in there]
+            names = [name for name in filters.get("name", {}) if name in existing]
             self._answer(200, [{"ID": name, "Spec": {"Name": name}} for name in names])
         elif path in ("/networks", "/services"):
             self._answer(200, [])
@@ -98,7 +100,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or b"null")
         kind = re.sub(r"^/v[\d.]+", "", self.path).split("/")[1]
         self.server.created[kind].append(body)
-        self.server.there.append(body["Name"])
+        self.server.existing.append(body["Name"])
         self._answer(201, {"ID": "1", "Id": "1"})
 
     def _answer(self, code: int, data: Any) -> None:
@@ -114,7 +116,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
 
 class _Server(socketserver.ThreadingMixIn, socketserver.UnixStreamServer):
     daemon_threads = True
-    there: list[str]
+    existing: list[str]
     created: dict[str, list[dict[str, Any]]]
 
     def get_request(self) -> tuple[Any, Any]:
@@ -123,7 +125,7 @@ class _Server(socketserver.ThreadingMixIn, socketserver.UnixStreamServer):
 
 
 class Manager:
-    """A context in which `deploy` works."""
+    """A fake manager that listens on a temporary socket while the context is open."""
 
     def __enter__(self) -> Manager:
         self.folder = tempfile.mkdtemp()
@@ -136,34 +138,34 @@ class Manager:
         self.server.server_close()
         shutil.rmtree(self.folder)
 
-    def deploy(self, files: Sequence[Path], name: str, env: Mapping[str, str], there: Sequence[str] = ()) -> Deploy:
-        """`docker stack deploy -c … NAME`, with nothing in the environment but `env`."""
-        self.server.there = list(there)
+    def deploy(self, files: Sequence[Path], name: str, env: Mapping[str, str], existing: Sequence[str] = ()) -> Deploy:
+        """Run `docker stack deploy -c … NAME` with only `env` in the environment."""
+        self.server.existing = list(existing)
         self.server.created = {kind: [] for kind in ("networks", "secrets", "configs", "services")}
-        words = ["docker", "stack", "deploy", "--detach", "--resolve-image", "never"]
-        words += [word for file in files for word in ("-c", str(file))]
-        # No HOME, as in the simulator, unless it is given.
-        own = {"DOCKER_HOST": f"unix://{self.folder}/docker.sock", "DOCKER_CONFIG": self.folder}
-        done = subprocess.run(
-            [*words, name],
-            env={"PATH": os.environ["PATH"], **own, **env},
+        command = ["docker", "stack", "deploy", "--detach", "--resolve-image", "never"]
+        command += [word for file in files for word in ("-c", str(file))]
+        # As in the simulator, HOME is unset unless `env` has it.
+        docker_env = {"DOCKER_HOST": f"unix://{self.folder}/docker.sock", "DOCKER_CONFIG": self.folder}
+        result = subprocess.run(
+            [*command, name],
+            env={"PATH": os.environ["PATH"], **docker_env, **env},
             capture_output=True,
             text=True,
             timeout=60,
             check=False,
         )
-        created = {kind: sorted(made, key=lambda body: body["Name"]) for kind, made in self.server.created.items()}
-        return Deploy(done.returncode, done.stderr, created)
+        created = {kind: sorted(bodies, key=lambda body: body["Name"]) for kind, bodies in self.server.created.items()}
+        return Deploy(result.returncode, result.stderr, created)
 
 
 def fragments() -> list[dict[str, str]]:
-    """`text` of the file; `said`: why it was refused, "" where it was not."""
-    found: list[dict[str, str]] = json.loads(FRAGMENTS.read_text())
-    return found
+    """Return the recorded fragments: `text` is the file, and `said` is the client's error, or "" if accepted."""
+    recorded: list[dict[str, str]] = json.loads(FRAGMENTS.read_text())
+    return recorded
 
 
 def side_files(folder: Path) -> Path:
-    """A folder in which fragments find what they name."""
+    """Write the files that the fragments refer to into `folder`, and return it."""
     folder.mkdir(parents=True, exist_ok=True)
     for name, text in FRAGMENT_FILES.items():
         (folder / name).write_text(text)
@@ -171,38 +173,40 @@ def side_files(folder: Path) -> Path:
 
 
 def version() -> str:
-    """The version of the client on this machine; "" where there is none."""
+    """Return the version of the installed docker client, or "" if there is none."""
     if shutil.which("docker") is None:
         return ""
-    said = subprocess.run(["docker", "--version"], capture_output=True, text=True, timeout=60, check=False).stdout
-    found = re.search(r"version (\d+\.\d+)", said)
-    return found[1] if found else ""
+    output = subprocess.run(["docker", "--version"], capture_output=True, text=True, timeout=60, check=False).stdout
+    match = re.search(r"version (\d+\.\d+)", output)
+    return match[1] if match else ""
 
 
 def record() -> None:
-    """Write `recorded/`; folders are taken out of paths and texts."""
+    """Write `recorded/`, replacing local folders in paths and messages with /stacks."""
     with Manager() as manager:
-        for name, (files, env, there) in DEPLOYS.items():
-            done = manager.deploy([STACKS / file for file in files], name, env, there)
-            assert done.code == 0, f"{name}: {done.said}"
-            said = [re.sub(r'^time="[^"]*" level=warning msg="(.*)"$', r"\1", line) for line in done.said.splitlines()]
-            data = {"said": [line for line in said if line], **done.created}
+        for name, (files, env, existing) in DEPLOYS.items():
+            result = manager.deploy([STACKS / file for file in files], name, env, existing)
+            assert result.code == 0, f"{name}: {result.stderr}"
+            messages = [
+                re.sub(r'^time="[^"]*" level=warning msg="(.*)"$', r"\1", line) for line in result.stderr.splitlines()
+            ]
+            data = {"said": [line for line in messages if line], **result.created}
             text = json.dumps(data, indent=1, sort_keys=True).replace(str(STACKS), "/stacks")
             (RECORDED / f"{name}.json").write_text(text + "\n")
         _record_fragments(manager)
 
 
 def _record_fragments(manager: Manager) -> None:
-    found = []
+    recorded = []
     with tempfile.TemporaryDirectory() as name:
         folder = side_files(Path(name) / "stacks")
         file = folder / "f.yml"
         for fragment in fragments():
             file.write_text(fragment["text"])
-            done = manager.deploy([file], "st", FRAGMENT_ENV, FRAGMENT_THERE)
-            said = done.said.strip().replace(str(folder), "/stacks") if done.code else ""
-            found.append({"text": fragment["text"], "said": said})
-    FRAGMENTS.write_text(json.dumps(found, indent=1) + "\n")
+            result = manager.deploy([file], "st", FRAGMENT_ENV, FRAGMENT_EXISTING)
+            error = result.stderr.strip().replace(str(folder), "/stacks") if result.code else ""
+            recorded.append({"text": fragment["text"], "said": error})
+    FRAGMENTS.write_text(json.dumps(recorded, indent=1) + "\n")
 
 
 if __name__ == "__main__":

@@ -1,9 +1,9 @@
-"""The real `docker stack deploy`, again, and `docker stack rm`: how `recorded/again.json` was made.
+"""Runs the real `docker stack deploy` repeatedly and then `docker stack rm`, to produce `recorded/again.json`.
 
     python -m tests.scenario.compose.real_stack
 
-A manager that keeps what it was given, where that of `real_client.py` only takes notes: it lists a stack's things by
-their label, refuses a config whose content changes, in the daemon's words, and forgets what is removed.
+Unlike the fake manager in `real_client.py`, this one has state: it lists a stack's objects by their label, refuses a
+changed config with the daemon's error message, and deletes removed objects.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from typing import Any
 
 from tests.scenario.compose.real_client import RECORDED
 
-AGAIN = RECORDED / "again.json"
+REDEPLOY_RECORDING = RECORDED / "again.json"
 
 FIRST = """\
 services:
@@ -38,7 +38,7 @@ configs: {c: {file: f, name: "c-1"}}
 SECOND = FIRST.replace("replicas: 3", "replicas: 5").replace(
     '  old: {image: "redis:7"}\n', "  new: {image: memcached}\n"
 )
-#: What is asked of the client, one after the other: its words, and the file that is deployed.
+#: The client commands, in order: the arguments, and the text of the file to deploy.
 COMMANDS: list[tuple[list[str], str]] = [
     (["deploy"], FIRST),
     (["deploy"], FIRST),
@@ -59,7 +59,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
     server: _Server
 
     def log_message(self, format: str, *args: Any) -> None:
-        """Say nothing."""
+        """Suppress the request log."""
 
     def do_HEAD(self) -> None:
         self._answer(200, None)
@@ -67,36 +67,36 @@ class _Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         path, query = self._path()
         kind, _, name = path.strip("/").partition("/")
-        kept = self.server.kept.get(kind)
+        objects = self.server.objects.get(kind)
         if path == "/info":
             self._answer(200, {"Swarm": {"ControlAvailable": True, "LocalNodeState": "active"}})
-        elif kept is None:
+        elif objects is None:
             self._answer(200 if path == "/_ping" else 404, {"message": "not found"})
         elif name:
-            found = next((thing for thing in kept if urllib.parse.unquote(name) in (thing["ID"], _name(thing))), None)
-            self._answer(200 if found else 404, found or {"message": f"{kind[:-1]} {name} not found"})
+            match = next((obj for obj in objects if urllib.parse.unquote(name) in (obj["ID"], _name(obj))), None)
+            self._answer(200 if match else 404, match or {"message": f"{kind[:-1]} {name} not found"})
         else:
             names = json.loads(query.get("filters", ["{}"])[0]).get("name")
-            self._answer(200, [thing for thing in kept if not names or _name(thing) in names])
+            self._answer(200, [obj for obj in objects if not names or _name(obj) in names])
 
     def do_POST(self) -> None:
         path, _ = self._path()
         body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or b"null")
         kind, _, rest = path.strip("/").partition("/")
         if rest == "create":
-            self._answer(201, self.server.keep(kind, body))
+            self._answer(201, self.server.create(kind, body))
             return
-        known = next(thing for thing in self.server.kept[kind] if thing["ID"] == rest.removesuffix("/update"))
-        if kind != "services" and known["Spec"].get("Data") != body.get("Data"):
+        stored = next(obj for obj in self.server.objects[kind] if obj["ID"] == rest.removesuffix("/update"))
+        if kind != "services" and stored["Spec"].get("Data") != body.get("Data"):
             self._answer(400, {"message": REFUSAL})
             return
-        known["Spec"] = body
+        stored["Spec"] = body
         self._answer(200, {})
 
     def do_DELETE(self) -> None:
         path, _ = self._path()
         kind, _, id = path.strip("/").partition("/")
-        self.server.kept[kind] = [thing for thing in self.server.kept[kind] if thing["ID"] != id]
+        self.server.objects[kind] = [obj for obj in self.server.objects[kind] if obj["ID"] != id]
         self._answer(200, {})
 
     def _path(self) -> tuple[str, dict[str, list[str]]]:
@@ -113,8 +113,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         self.wfile.write(body)
 
 
-def _name(thing: Any) -> str:
-    return str(thing.get("Name") or thing["Spec"]["Name"])
+def _name(obj: Any) -> str:
+    return str(obj.get("Name") or obj["Spec"]["Name"])
 
 
 class _Server(socketserver.ThreadingMixIn, socketserver.UnixStreamServer):
@@ -122,16 +122,16 @@ class _Server(socketserver.ThreadingMixIn, socketserver.UnixStreamServer):
 
     def __init__(self, path: str) -> None:
         super().__init__(path, _Handler)
-        self.kept: dict[str, list[dict[str, Any]]] = {k: [] for k in ("networks", "secrets", "configs", "services")}
-        self.made = 0
+        self.objects: dict[str, list[dict[str, Any]]] = {k: [] for k in ("networks", "secrets", "configs", "services")}
+        self.created_count = 0
 
-    def keep(self, kind: str, body: dict[str, Any]) -> dict[str, str]:
-        self.made += 1
-        id = f"id-{self.made}"
-        thing: dict[str, Any] = {"ID": id, "Version": {"Index": self.made}, "Spec": body}
+    def create(self, kind: str, body: dict[str, Any]) -> dict[str, str]:
+        self.created_count += 1
+        id = f"id-{self.created_count}"
+        obj: dict[str, Any] = {"ID": id, "Version": {"Index": self.created_count}, "Spec": body}
         if kind == "networks":
-            thing = {"ID": id, "Id": id, "Name": body["Name"], "Labels": body["Labels"], "Scope": "swarm"}
-        self.kept[kind].append(thing)
+            obj = {"ID": id, "Id": id, "Name": body["Name"], "Labels": body["Labels"], "Scope": "swarm"}
+        self.objects[kind].append(obj)
         return {"ID": id, "Id": id}
 
     def get_request(self) -> tuple[Any, Any]:
@@ -139,38 +139,38 @@ class _Server(socketserver.ThreadingMixIn, socketserver.UnixStreamServer):
         return request, ("client", 0)
 
 
-def _run(words: Sequence[str], socket: str, folder: Path) -> dict[str, Any]:
-    own = {"DOCKER_HOST": f"unix://{socket}", "DOCKER_CONFIG": str(folder)}
-    done = subprocess.run(
-        ["docker", "stack", *words],
-        env={"PATH": os.environ["PATH"], **own},
+def _run(arguments: Sequence[str], socket: str, folder: Path) -> dict[str, Any]:
+    docker_env = {"DOCKER_HOST": f"unix://{socket}", "DOCKER_CONFIG": str(folder)}
+    process = subprocess.run(
+        ["docker", "stack", *arguments],
+        env={"PATH": os.environ["PATH"], **docker_env},
         capture_output=True,
         text=True,
         timeout=60,
         check=False,
     )
-    return {"code": done.returncode, "out": done.stdout.splitlines(), "err": done.stderr.splitlines()}
+    return {"code": process.returncode, "out": process.stdout.splitlines(), "err": process.stderr.splitlines()}
 
 
 def record() -> list[dict[str, Any]]:
-    """What the client printed for each command."""
+    """Return the client's output for each command."""
     folder = Path(tempfile.mkdtemp())
     try:
         for name, text in FILES.items():
             (folder / name).write_text(text)
         server = _Server(str(folder / "docker.sock"))
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        found = []
-        for words, text in COMMANDS:
+        outputs = []
+        for arguments, text in COMMANDS:
             (folder / "st.yml").write_text(text)
             files = ["--detach", "-c", str(folder / "st.yml")] if text else []
-            found.append(_run([*words, *files, "st"], str(folder / "docker.sock"), folder))
+            outputs.append(_run([*arguments, *files, "st"], str(folder / "docker.sock"), folder))
         server.shutdown()
         server.server_close()
-        return found
+        return outputs
     finally:
         shutil.rmtree(folder)
 
 
 if __name__ == "__main__":
-    AGAIN.write_text(json.dumps(record(), indent=1) + "\n")
+    REDEPLOY_RECORDING.write_text(json.dumps(record(), indent=1) + "\n")

@@ -1,6 +1,6 @@
-"""What a manager makes of the requests that the real client sends: moby daemon/cluster/convert, as far as stacks go.
+"""Converts the real client's requests to specs as a manager does (moby daemon/cluster/convert), for stacks only.
 
-Written apart from `swarmsim.scenario.compose`, from the other end: the test is that both arrive at equal specs.
+It is written independently of `swarmsim.scenario.compose`, so that tests can check that both produce equal specs.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ Json = Mapping[str, Any]
 
 
 def service(body: Json, folder: Path) -> ServiceSpec:
-    """`folder` is where relative binds start; the simulator leaves them relative."""
+    """Convert a service. Bind sources under `folder` become relative, because the simulator leaves them relative."""
     template = body["TaskTemplate"]
     policy, log = template.get("RestartPolicy"), template.get("LogDriver")
     placement, resources = template.get("Placement") or {}, template.get("Resources") or {}
@@ -108,7 +108,7 @@ def options(c: Json) -> dict[str, Any]:
     dns = c.get("DNSConfig") or {}
     limits = {u["Name"]: {"hard": u["Hard"], "soft": u["Soft"]} for u in c.get("Ulimits") or ()}
     credentials = (c.get("Privileges") or {}).get("CredentialSpec") or {}
-    found = {
+    values = {
         "tty": c.get("TTY"),
         "stdin_open": c.get("OpenStdin"),
         "read_only": c.get("ReadOnly"),
@@ -121,7 +121,7 @@ def options(c: Json) -> dict[str, Any]:
         "cap_drop": tuple(c.get("CapabilityDrop") or ()),
         "credential_spec": {key.lower(): text for key, text in credentials.items() if text},
     }
-    return {key: value for key, value in found.items() if value}
+    return {key: value for key, value in values.items() if value}
 
 
 def health(h: Json | None) -> HealthConfig | None:
@@ -133,13 +133,13 @@ def health(h: Json | None) -> HealthConfig | None:
         "start_period": h.get("StartPeriod"),
         "start_interval": h.get("StartInterval"),
     }
-    given = {key: micros(nanos) for key, nanos in times.items() if nanos}
-    return HealthConfig(tuple(h.get("Test") or ()), **given, retries=h.get("Retries", 0))
+    durations = {key: micros(nanos) for key, nanos in times.items() if nanos}
+    return HealthConfig(tuple(h.get("Test") or ()), **durations, retries=h.get("Retries", 0))
 
 
 def mount(m: Json, folder: Path) -> Mount:
     volume, driver = m.get("VolumeOptions") or {}, (m.get("VolumeOptions") or {}).get("DriverConfig") or {}
-    found = {
+    values = {
         "nocopy": volume.get("NoCopy"),
         "subpath": volume.get("Subpath"),
         "labels": volume.get("Labels"),
@@ -158,15 +158,15 @@ def mount(m: Json, folder: Path) -> Mount:
         m.get("ReadOnly", False),
         m.get("Consistency", ""),
         driver.get("Name", ""),
-        {key: value for key, value in found.items() if value},
+        {key: value for key, value in values.items() if value},
     )
 
 
-def references(found: Any, noun: str) -> tuple[FileReference, ...]:
-    """A config that is a credential spec is no file."""
+def references(items: Any, noun: str) -> tuple[FileReference, ...]:
+    """Convert file references. A config that is used as a credential spec has no file and is skipped."""
     return tuple(
         FileReference(r[f"{noun}Name"], r["File"]["Name"], r["File"]["UID"], r["File"]["GID"], r["File"]["Mode"])
-        for r in found
+        for r in items
         if "File" in r
     )
 
@@ -240,8 +240,10 @@ def network(body: Json) -> NetworkSpec:
 
 def secret(body: Json) -> SecretSpec:
     driver = body.get("Driver")
-    made = Driver(driver["Name"], driver.get("Options") or {}) if driver else None
-    return SecretSpec(body["Name"], body["Labels"], base64.b64decode(body.get("Data", "")), made, templating(body))
+    secret_driver = Driver(driver["Name"], driver.get("Options") or {}) if driver else None
+    return SecretSpec(
+        body["Name"], body["Labels"], base64.b64decode(body.get("Data", "")), secret_driver, templating(body)
+    )
 
 
 def config(body: Json) -> ConfigSpec:

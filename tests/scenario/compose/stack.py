@@ -1,4 +1,4 @@
-"""Stacks of one service `a`, for tests: a fragment of YAML in, its spec, warnings or problems out."""
+"""Test helpers that turn a YAML fragment into a stack with one service `a`, and return its spec or problems."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from swarmsim.scenario.compose import Stack, load_stack
 
 
 def text_of(fragment: str, top: str = "", version: str = "") -> str:
-    """`fragment` is what stands under `services: {a: {image: busybox, ...}}`."""
+    """Return a stack file in which `fragment` is part of the service `a`, and `top` is at the top level."""
     head = f'version: "{version}"\n' if version else ""
     image = "" if fragment.startswith("image:") else "    image: busybox\n"
     return f"{head}services:\n  a:\n{image}{textwrap.indent(fragment, '    ')}\n{top}\n"
@@ -21,7 +21,7 @@ def text_of(fragment: str, top: str = "", version: str = "") -> str:
 def load(
     folder: Path, text: str, *more: str, env: Mapping[str, str] | None = None, stand_in: bool = False, name: str = "st"
 ) -> Stack:
-    """A stack of files with these texts."""
+    """Write each text to a file, and load the files as one stack."""
     files = [folder / f"{i}.yml" for i in range(1 + len(more))]
     for file, content in zip(files, (text, *more), strict=True):
         file.write_text(content)
@@ -31,12 +31,12 @@ def load(
 def one(
     folder: Path, fragment: str, top: str = "", version: str = "", env: Mapping[str, str] | None = None
 ) -> ServiceSpec:
-    """The spec of service `a`."""
+    """Return the spec of service `a`."""
     return load(folder, text_of(fragment, top, version), env=env).services[0]
 
 
 def problems(folder: Path, text: str, *more: str, env: Mapping[str, str] | None = None) -> list[Problem]:
-    """What is wrong with it; empty where nothing is."""
+    """Return the problems found in these files, if any."""
     try:
         load(folder, text, *more, env=env)
     except ScenarioError as error:
@@ -44,6 +44,8 @@ def problems(folder: Path, text: str, *more: str, env: Mapping[str, str] | None 
     return []
 
 
-def words(folder: Path, fragment: str, top: str = "", version: str = "", env: Mapping[str, str] | None = None) -> str:
-    """The words of all that is wrong with a service."""
+def error_text(
+    folder: Path, fragment: str, top: str = "", version: str = "", env: Mapping[str, str] | None = None
+) -> str:
+    """Return the messages of all problems of service `a`, one per line."""
     return "\n".join(p.text for p in problems(folder, text_of(fragment, top, version), env=env))

@@ -1,4 +1,4 @@
-"""Stack files, fragment by fragment: what `docker stack deploy` refuses, says and sends."""
+"""Stack file fragments: which ones `docker stack deploy` refuses, its warnings, and the specs that it sends."""
 
 from __future__ import annotations
 
@@ -31,13 +31,13 @@ from swarmsim.api.specs import (
 )
 from swarmsim.errors import ApiError
 from swarmsim.swarm.manager.validation import check_service_spec
-from tests.scenario.compose.stack import load, one, problems, text_of, words
+from tests.scenario.compose.stack import error_text, load, one, problems, text_of
 
 NAMESPACE = {"com.docker.stack.namespace": "st"}
 
 # ---- refused ---------------------------------------------------------------------------------------------
 
-#: (what is under the service, more of the file, version, a part of the words)
+#: (service fragment, top-level text, version, part of the error message)
 REFUSED: list[tuple[str, str, str, str]] = [
     ("hostname: h", "version: 3.8", "", "version must be a string"),
     ("hostname: h", "", "2.4", "unsupported Compose file version: 2.4"),
@@ -124,27 +124,25 @@ REFUSED: list[tuple[str, str, str, str]] = [
 
 
 @pytest.mark.parametrize(("fragment", "top", "version", "part"), REFUSED, ids=[row[0] for row in REFUSED])
-def test_refused(fragment: str, top: str, version: str, part: str, tmp_path: Path) -> None:
-    """Each mistake is refused in the words of Docker's client or of a manager."""
-    assert part in words(tmp_path, fragment, top, version)
+def test_an_invalid_fragment_is_refused(fragment: str, top: str, version: str, part: str, tmp_path: Path) -> None:
+    """The message is that of Docker's client or of a manager."""
+    assert part in error_text(tmp_path, fragment, top, version)
 
 
-def test_all_forbidden_keys_are_told(tmp_path: Path) -> None:
-    """Each forbidden key is reported with its line."""
-    found = problems(tmp_path, text_of("mem_limit: 1g\nextends: {service: b}"))
+def test_every_forbidden_key_is_reported_with_its_line(tmp_path: Path) -> None:
+    reported = problems(tmp_path, text_of("mem_limit: 1g\nextends: {service: b}"))
 
-    assert [(p.line, p.text.split(":")[1].strip()) for p in found] == [(4, "mem_limit"), (5, "extends")]
+    assert [(p.line, p.text.split(":")[1].strip()) for p in reported] == [(4, "mem_limit"), (5, "extends")]
 
 
-def test_a_forbidden_key_is_not_told_twice(tmp_path: Path) -> None:
+def test_a_forbidden_key_is_reported_only_once(tmp_path: Path) -> None:
     assert len(problems(tmp_path, text_of("mem_limit: 1g"))) == 1
 
 
 # ---- accepted --------------------------------------------------------------------------------------------
 
 
-def test_the_least_service(tmp_path: Path) -> None:
-    """A service with nothing but an image gets the stack's default network, its labels and one replica."""
+def test_a_minimal_service_gets_the_default_network_stack_labels_and_one_replica(tmp_path: Path) -> None:
     stack = load(tmp_path, "services: {a: {image: busybox}}\n")
 
     assert stack.networks == (NetworkSpec("st_default", NAMESPACE),)
@@ -182,7 +180,7 @@ def limits(spec: ServiceSpec) -> Any:
 
 Get = Callable[[ServiceSpec], Any]
 
-#: (what is under the service, more of the file, where in the spec, what is there)
+#: (service fragment, top-level text, getter for a part of the spec, expected value)
 SENT: list[tuple[str, str, Get, Any]] = [
     ("restart: always", "", lambda s: s.task.restart, RestartPolicy(RestartCondition.ANY)),
     (
@@ -243,9 +241,9 @@ SENT: list[tuple[str, str, Get, Any]] = [
             f"deploy: {{resources: {{limits: {{memory: {text}}}}}}}",
             "",
             lambda s: limits(s).memory_bytes,
-            wanted,
+            expected,
         )
-        for text, wanted in (
+        for text, expected in (
             ("1g", 1 << 30),
             ("1.5g", 3 << 29),
             ("1GiB", 1 << 30),
@@ -305,16 +303,15 @@ SENT: list[tuple[str, str, Get, Any]] = [
 ]
 
 
-@pytest.mark.parametrize(("fragment", "top", "get", "wanted"), SENT, ids=[row[0] for row in SENT])
-def test_sent(fragment: str, top: str, get: Get, wanted: Any, tmp_path: Path) -> None:
-    """Each fragment sets one part of the spec that the client sends."""
-    assert get(one(tmp_path, fragment, top)) == wanted
+@pytest.mark.parametrize(("fragment", "top", "get", "expected"), SENT, ids=[row[0] for row in SENT])
+def test_a_fragment_sets_its_part_of_the_spec(fragment: str, top: str, get: Get, expected: Any, tmp_path: Path) -> None:
+    assert get(one(tmp_path, fragment, top)) == expected
 
 
-# ---- said ------------------------------------------------------------------------------------------------
+# ---- warnings --------------------------------------------------------------------------------------------
 
-#: (what is under the service, the warnings)
-SAID: list[tuple[str, list[str]]] = [
+#: (service fragment, expected warnings)
+WARNINGS: list[tuple[str, list[str]]] = [
     ("restart: always", ["Ignoring unsupported options: restart"]),
     (
         "container_name: x\nexpose: [80]\nbuild: .\nlinks: [b]\nprivileged: true",
@@ -333,27 +330,26 @@ SAID: list[tuple[str, list[str]]] = [
 ]
 
 
-@pytest.mark.parametrize(("fragment", "wanted"), SAID, ids=[row[0][:20] for row in SAID])
-def test_said(fragment: str, wanted: list[str], tmp_path: Path) -> None:
-    """Each fragment is accepted, with these warnings."""
-    assert load(tmp_path, text_of(fragment)).warnings == wanted
+@pytest.mark.parametrize(("fragment", "expected"), WARNINGS, ids=[row[0][:20] for row in WARNINGS])
+def test_a_fragment_is_accepted_with_the_expected_warnings(fragment: str, expected: list[str], tmp_path: Path) -> None:
+    assert load(tmp_path, text_of(fragment)).warnings == expected
 
 
 # ---- networks, files, several files ----------------------------------------------------------------------
 
 
-def test_a_network_of_one_host_is_not_in_the_right_scope(tmp_path: Path) -> None:
+def test_an_external_network_with_local_scope_is_refused(tmp_path: Path) -> None:
     """Every engine has a network `docker_gwbridge`, which belongs to that engine alone."""
-    said = words(tmp_path, "networks: [n]", "networks: {n: {external: true, name: docker_gwbridge}}")
+    message = error_text(tmp_path, "networks: [n]", "networks: {n: {external: true, name: docker_gwbridge}}")
 
-    assert said.startswith(
+    assert message.startswith(
         'network "docker_gwbridge" is declared as external, but it is not in the right scope: '
         '"local" instead of "swarm"'
     )
 
 
-def test_an_external_network_is_taken_to_be_there(tmp_path: Path) -> None:
-    """Docker asks the manager; here it is created beforehand, because the simulated cluster is new."""
+def test_an_external_network_is_assumed_to_exist(tmp_path: Path) -> None:
+    """Docker asks the manager. Here the network is created beforehand, because the simulated cluster is new."""
     stack = load(tmp_path, text_of("networks: [n]", "networks: {n: {external: true}, unused: {external: true}}"))
 
     assert stack.networks == (NetworkSpec("n", attachable=True),)
@@ -369,11 +365,11 @@ def test_a_predefined_network_is_not_created_and_has_no_alias(name: str, tmp_pat
     assert stack.services[0].task.networks == (NetworkAttachmentConfig(name),)
 
 
-def test_a_network_of_one_daemon_cannot_be_used(tmp_path: Path) -> None:
+def test_a_bridge_network_cannot_be_used_by_a_service(tmp_path: Path) -> None:
     """The client creates the network, but the daemon refuses the service."""
-    found = words(tmp_path, "networks: [n]", "networks: {n: {driver: bridge}}")
+    message = error_text(tmp_path, "networks: [n]", "networks: {n: {driver: bridge}}")
 
-    assert "The network st_n cannot be used with services. Only networks scoped to the swarm can be used" in found
+    assert "The network st_n cannot be used with services. Only networks scoped to the swarm can be used" in message
 
 
 def test_only_networks_that_are_used_are_created(tmp_path: Path) -> None:
@@ -382,8 +378,7 @@ def test_only_networks_that_are_used_are_created(tmp_path: Path) -> None:
     assert [n.name for n in stack.networks] == ["st_n"]
 
 
-def test_a_config_with_a_name_of_its_own(tmp_path: Path) -> None:
-    """A `name` is used as it is, without the name of the stack in front."""
+def test_an_explicit_config_name_gets_no_stack_prefix(tmp_path: Path) -> None:
     (tmp_path / "f").write_text("content\n")
     text = text_of("configs: [{source: x, target: /etc/x, mode: 0440}]", 'configs: {x: {file: ./f, name: "x-${V:-1}"}}')
 
@@ -393,7 +388,7 @@ def test_a_config_with_a_name_of_its_own(tmp_path: Path) -> None:
     assert [(c.name, c.data, c.labels) for c in stack.configs] == [("x-1", b"content\n", NAMESPACE)]
 
 
-def test_two_files(tmp_path: Path) -> None:
+def test_a_second_file_overrides_and_extends_the_first(tmp_path: Path) -> None:
     """The second file replaces the port and the replicas, adds a variable and keeps the image."""
     base = 'services: {a: {image: busybox, ports: ["80:80"], environment: [A=1], deploy: {replicas: 2}}}\n'
     over = 'services: {a: {ports: ["80:81"], environment: [B=2], deploy: {replicas: 4}}}\n'
@@ -407,11 +402,11 @@ def test_two_files(tmp_path: Path) -> None:
     assert spec.task.container.image == "busybox:latest"
 
 
-def test_two_files_have_one_version(tmp_path: Path) -> None:
-    found = problems(tmp_path, 'version: "3.7"\nservices: {}\n', 'version: "3.8"\nservices: {}\n')
+def test_two_files_must_have_the_same_version(tmp_path: Path) -> None:
+    reported = problems(tmp_path, 'version: "3.7"\nservices: {}\n', 'version: "3.8"\nservices: {}\n')
 
-    assert [p.text.split(";")[0] for p in found] == ["version mismatched between two composefiles : 3.7 and 3.8"]
-    assert found[0].file.endswith("1.yml")
+    assert [p.text.split(";")[0] for p in reported] == ["version mismatched between two composefiles : 3.7 and 3.8"]
+    assert reported[0].file.endswith("1.yml")
 
 
 def test_secrets_are_created_even_if_unused_and_in_file_order(tmp_path: Path) -> None:
@@ -430,7 +425,7 @@ def test_services_are_created_in_file_order(tmp_path: Path) -> None:
     assert [s.name for s in stack.services] == ["st_z", "st_a", "st_m", "st_b"]
 
 
-def test_no_services_at_all(tmp_path: Path) -> None:
+def test_a_file_without_services_is_accepted(tmp_path: Path) -> None:
     assert load(tmp_path, 'version: "3"\n').services == ()
 
 
@@ -442,7 +437,7 @@ def test_a_stack_needs_a_name(name: str, tmp_path: Path) -> None:
 
 # ---- what the manager refuses ----------------------------------------------------------------------------
 
-MANAGER = [
+REFUSED_BY_MANAGER = [
     (
         'deploy: {endpoint_mode: dnsrr}\nports: ["80:80"]',
         "EndpointSpec: port published with ingress mode can't be used with dnsrr mode",
@@ -451,15 +446,15 @@ MANAGER = [
 ]
 
 
-@pytest.mark.parametrize(("fragment", "said"), MANAGER, ids=[row[0] for row in MANAGER])
-def test_what_the_client_passes_on_the_manager_refuses(fragment: str, said: str, tmp_path: Path) -> None:
-    """The client looks at neither: the stack loads, and the control API judges its spec."""
+@pytest.mark.parametrize(("fragment", "message"), REFUSED_BY_MANAGER, ids=[row[0] for row in REFUSED_BY_MANAGER])
+def test_the_manager_refuses_invalid_specs_that_the_client_accepts(fragment: str, message: str, tmp_path: Path) -> None:
+    """The client checks neither mistake: the stack loads, and the control API validates the spec."""
     spec = one(tmp_path, fragment)
 
-    with pytest.raises(ApiError, match=said):
+    with pytest.raises(ApiError, match=message):
         check_service_spec(spec)
 
 
-def test_a_port_of_the_host_goes_with_dnsrr(tmp_path: Path) -> None:
+def test_a_host_mode_port_is_allowed_with_dnsrr(tmp_path: Path) -> None:
     """Only ports in ingress mode are refused together with `dnsrr`."""
     check_service_spec(one(tmp_path, "deploy: {endpoint_mode: dnsrr}\nports: [{target: 80, mode: host}]"))

@@ -1,4 +1,4 @@
-"""Cluster (CSI) volumes in a stack file: what is sent of them (docker/cli cli/compose/convert/volume.go)."""
+"""How cluster (CSI) volumes in a stack file are sent (docker/cli cli/compose/convert/volume.go)."""
 
 from __future__ import annotations
 
@@ -25,22 +25,22 @@ MOUNT = "volumes: [{{type: cluster, source: {}, target: /d}}]"
         ("group:fast", "", "group:fast"),
     ],
 )
-def test_a_cluster_volume_is_sent_by_name_or_group_and_never_made(
+def test_a_cluster_volume_is_sent_by_name_or_group_and_never_created(
     tmp_path: Path, source: str, top: str, sent: str
 ) -> None:
-    """A group needs no volume at the top; a driver is of no account, for the volume has its own."""
+    """A group needs no top-level volume. The driver is ignored, because the existing volume has its own."""
     spec = one(tmp_path, MOUNT.format(f'"{source}"'), top, "3.8")
 
     assert spec.task.container.mounts == (Mount("cluster", "/d", sent),)
 
 
-def test_a_cluster_volume_is_declared(tmp_path: Path) -> None:
+def test_an_undeclared_cluster_volume_is_rejected(tmp_path: Path) -> None:
     (problem,) = problems(tmp_path, text_of(MOUNT.format("data"), version="3.8"))
 
     assert 'undefined volume "data"' in problem.text
 
 
-def test_a_stack_waits_for_the_volume_that_it_does_not_make(tmp_path: Path) -> None:
+def test_a_task_waits_for_a_cluster_volume_that_does_not_exist(tmp_path: Path) -> None:
     """The task stays PENDING with SwarmKit's own error text."""
     swarm = Cluster(describe(1, 2))
     ask(swarm, CreateNetwork(NetworkSpec("st_default")))

@@ -1,4 +1,4 @@
-"""Side files: variables, secrets, configs; where they are missing, and where they are taken as empty."""
+"""Files that a stack refers to (env files, secrets, configs), and stand-ins for missing ones."""
 
 from __future__ import annotations
 
@@ -10,17 +10,17 @@ from swarmsim.api.specs import Driver
 from swarmsim.errors import ScenarioError
 from swarmsim.scenario.compose.convert import STAND_IN
 from swarmsim.scenario.compose.env_file import parse
-from tests.scenario.compose.stack import load, one, problems, text_of, words
+from tests.scenario.compose.stack import error_text, load, one, problems, text_of
 
 
-def test_a_file_of_variables() -> None:
+def test_an_env_file_is_parsed_as_docker_parses_it() -> None:
     data = b'\xef\xbb\xbfA=1\r\n# comment\n\n  D=x y \nQ="q"\nE=\nB\nC\nX=a=b\n'
 
     assert parse(data, {"B": "given"}) == {"A": "1", "D": "x y ", "Q": '"q"', "E": "", "B": "given", "X": "a=b"}
 
 
 @pytest.mark.parametrize(
-    ("data", "said"),
+    ("data", "message"),
     [
         (b"a b=1", "variable 'a b' contains whitespaces"),
         (b"A =1", "variable 'A ' contains whitespaces"),
@@ -28,12 +28,12 @@ def test_a_file_of_variables() -> None:
         (b"A=1\nB=\xff", "invalid utf8 bytes at line 2"),
     ],
 )
-def test_a_file_of_no_variables(data: bytes, said: str) -> None:
-    with pytest.raises(ValueError, match=said):
+def test_an_invalid_env_file_is_rejected(data: bytes, message: str) -> None:
+    with pytest.raises(ValueError, match=message):
         parse(data, {})
 
 
-def test_the_environment_overrides_the_files_and_later_files_earlier_ones(tmp_path: Path) -> None:
+def test_environment_overrides_env_files_and_later_files_override_earlier_ones(tmp_path: Path) -> None:
     (tmp_path / "a.env").write_text("A=1\nB=1\nC=1\n")
     (tmp_path / "b.env").write_text("B=2\nC=2\n")
 
@@ -42,14 +42,14 @@ def test_the_environment_overrides_the_files_and_later_files_earlier_ones(tmp_pa
     assert spec.task.container.env == ("A=1", "B=2", "C=3", "D")
 
 
-def test_a_name_without_a_value_or_with_an_empty_one_takes_what_is_given(tmp_path: Path) -> None:
-    """A surprise of Docker's: `C=` is overridden, too."""
+def test_a_variable_with_no_value_or_an_empty_value_is_taken_from_the_environment(tmp_path: Path) -> None:
+    """Surprisingly, Docker also overrides `C=`."""
     spec = one(tmp_path, 'environment: [B, "C=", D=5, E]', env={"B": "b", "C": "c", "D": "d"})
 
     assert spec.task.container.env == ("B=b", "C=c", "D=5", "E")
 
 
-# ---- what is missing -------------------------------------------------------------------------------------
+# ---- missing files ---------------------------------------------------------------------------------------
 
 MISSING = [
     ("env_file: x.env", "", 4),
@@ -60,16 +60,16 @@ MISSING = [
 
 @pytest.mark.parametrize(("fragment", "top", "line"), MISSING)
 def test_a_missing_side_file_is_named(fragment: str, top: str, line: int, tmp_path: Path) -> None:
-    (found,) = problems(tmp_path, text_of(fragment, top))
+    (problem,) = problems(tmp_path, text_of(fragment, top))
 
-    assert found.line == line
-    assert f"open {tmp_path}/x." in found.text
-    assert "no such file or directory" in found.text
-    assert "stand_in" in found.text
+    assert problem.line == line
+    assert f"open {tmp_path}/x." in problem.text
+    assert "no such file or directory" in problem.text
+    assert "stand_in" in problem.text
 
 
 def test_with_stand_in_missing_side_files_are_empty(tmp_path: Path) -> None:
-    """A secret is one line end: the manager takes no empty one."""
+    """The stand-in for a secret is one newline, because the manager refuses an empty secret."""
     text = text_of("env_file: x.env\nsecrets: [s]", "secrets: {s: {file: x}}\nconfigs: {c: {file: x}}")
 
     stack = load(tmp_path, text, stand_in=True)
@@ -78,7 +78,7 @@ def test_with_stand_in_missing_side_files_are_empty(tmp_path: Path) -> None:
     assert [s.data for s in (*stack.secrets, *stack.configs)] == [STAND_IN, STAND_IN]
 
 
-def test_stand_in_does_not_excuse_a_file_that_is_there_and_wrong(tmp_path: Path) -> None:
+def test_stand_in_does_not_hide_an_invalid_existing_file(tmp_path: Path) -> None:
     (tmp_path / "bad.env").write_text("a b\n")
 
     with pytest.raises(ScenarioError, match="invalid env file"):
@@ -86,7 +86,7 @@ def test_stand_in_does_not_excuse_a_file_that_is_there_and_wrong(tmp_path: Path)
 
 
 @pytest.mark.parametrize("name", [".", "", "/dev/zero", '"a\\0b"', "x" * 300])
-def test_what_is_no_file(name: str, tmp_path: Path) -> None:
+def test_a_path_that_is_not_a_regular_file_is_rejected(name: str, tmp_path: Path) -> None:
     name = name or '""'
 
     assert problems(tmp_path, text_of(f"env_file: {name}"))
@@ -97,7 +97,7 @@ def test_what_is_no_file(name: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("fragment", "top", "said"),
+    ("fragment", "top", "message"),
     [
         ("secrets: [x]", "", 'service a: undefined secret "x"'),
         ("configs: [x]", "", 'service a: undefined config "x"'),
@@ -117,20 +117,20 @@ def test_what_is_no_file(name: str, tmp_path: Path) -> None:
         ),
     ],
 )
-def test_references_that_do_not_hold(fragment: str, top: str, said: str, tmp_path: Path) -> None:
+def test_invalid_references_are_rejected(fragment: str, top: str, message: str, tmp_path: Path) -> None:
     (tmp_path / "f").write_text("x")
 
-    assert said in words(tmp_path, fragment, f"secrets: {{s: {{file: f}}, t: {{file: f}}}}\n{top}")
+    assert message in error_text(tmp_path, fragment, f"secrets: {{s: {{file: f}}, t: {{file: f}}}}\n{top}")
 
 
-def test_a_secret_of_a_driver_has_no_file(tmp_path: Path) -> None:
+def test_a_secret_with_a_driver_has_no_file(tmp_path: Path) -> None:
     (secret,) = load(tmp_path, text_of("secrets: [s]", "secrets: {s: {driver: vault, driver_opts: {a: 1}}}")).secrets
 
     assert (secret.data, secret.driver) == (b"", Driver("vault", {"a": "1"}))
-    assert "only use secret.driver" in words(tmp_path, "hostname: h", "secrets: {s: {driver: vault, file: f}}")
+    assert "only use secret.driver" in error_text(tmp_path, "hostname: h", "secrets: {s: {driver: vault, file: f}}")
 
 
-def test_an_external_secret_is_made_beforehand_if_some_service_uses_it(tmp_path: Path) -> None:
+def test_an_external_secret_is_created_beforehand_if_a_service_uses_it(tmp_path: Path) -> None:
     text = text_of("secrets: [s]", "secrets: {s: {external: true, name: own}, unused: {external: true}}")
 
     stack = load(tmp_path, text)
@@ -149,19 +149,19 @@ def test_modes_are_octal(tmp_path: Path) -> None:
     assert [r.mode for r in spec.task.container.secrets] == [0o440, 0o400, 440]
 
 
-def test_the_driver_of_a_template_is_sent(tmp_path: Path) -> None:
-    """cli/compose/convert `fileObjectConfig`: as `Templating`, of secrets and configs."""
+def test_the_template_driver_is_sent(tmp_path: Path) -> None:
+    """The driver is sent as `Templating`, for secrets and configs (cli/compose/convert `fileObjectConfig`)."""
     (tmp_path / "f").write_text("x")
-    words_ = "{c: {file: f, template_driver: golang}, d: {file: f}}"
+    objects = "{c: {file: f, template_driver: golang}, d: {file: f}}"
 
-    stack = load(tmp_path, text_of("command: x", f"configs: {words_}\nsecrets: {words_}"))
+    stack = load(tmp_path, text_of("command: x", f"configs: {objects}\nsecrets: {objects}"))
 
     assert [s.templating for s in (*stack.configs, *stack.secrets)] == [Driver("golang"), None] * 2
     assert stack.warnings == []
 
 
 @pytest.mark.parametrize(
-    "words_", ["healthcheck: {test: x}", "healthcheck: {disable: true}", "healthcheck: {test: [NONE]}"]
+    "fragment", ["healthcheck: {test: x}", "healthcheck: {disable: true}", "healthcheck: {test: [NONE]}"]
 )
-def test_a_health_check_is_no_reason_to_warn(words_: str, tmp_path: Path) -> None:
-    assert load(tmp_path, text_of(words_)).warnings == []
+def test_a_health_check_causes_no_warning(fragment: str, tmp_path: Path) -> None:
+    assert load(tmp_path, text_of(fragment)).warnings == []

@@ -1,8 +1,8 @@
-"""Some seven hundred short files: what the real client refuses we refuse, in its words; what it takes we take.
+"""About 700 short files: we accept those that the real client accepts, and refuse the others with its message.
 
-They have every key of a service, of `deploy` and of the top in its short, long, odd and broken forms; versions;
-variables; YAML. `recorded/fragments.json` holds what Docker's client 28.2.2 said; that the specs are equal is tested
-where there is such a client (test_real_client.py).
+They cover every service, `deploy` and top-level key in short, long, unusual and invalid forms, as well as versions,
+variables and YAML syntax. `recorded/fragments.json` holds the responses of Docker's client 28.2.2. If that client is
+installed, test_real_client.py also checks that the specs are equal.
 """
 
 from __future__ import annotations
@@ -17,8 +17,8 @@ from swarmsim.scenario.compose import load_stack
 from tests.scenario.compose.real_client import FRAGMENT_ENV, fragments, side_files
 
 FRAGMENTS = fragments()
-#: What the client lets pass and the daemon refuses: a mistake in a file all the same.
-DAEMON = ("unrecognized update", "RestartCondition", "resolution mode", "of a port", "The network")
+#: Errors that only the daemon reports, not the client. We report them as mistakes in the file.
+DAEMON_ERRORS = ("unrecognized update", "RestartCondition", "resolution mode", "of a port", "The network")
 
 
 @pytest.fixture(scope="module")
@@ -27,17 +27,17 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 def refusals(text: str, folder: Path) -> list[str]:
-    """What is wrong with the file, as far as it is the client's to say."""
+    """Return the problems of the file that the client would also report."""
     file = folder / "f.yml"
     file.write_text(text)
     try:
         load_stack([str(file)], name="st", env=FRAGMENT_ENV)
     except ScenarioError as error:
-        return [p.text for p in error.problems if not any(words in p.text for words in DAEMON)]
+        return [p.text for p in error.problems if not any(daemon_error in p.text for daemon_error in DAEMON_ERRORS)]
     return []
 
 
-def test_there_are_many_of_both_kinds() -> None:
+def test_the_recording_has_many_accepted_and_many_refused_fragments() -> None:
     refused = sum(bool(fragment["said"]) for fragment in FRAGMENTS)
 
     assert len(FRAGMENTS) > 700
@@ -46,7 +46,7 @@ def test_there_are_many_of_both_kinds() -> None:
 
 @pytest.mark.parametrize("index", range(len(FRAGMENTS)))
 @pytest.mark.mostly_slow(keep_every=4)
-def test_a_fragment_is_judged_as_by_the_real_client(index: int, folder: Path) -> None:
+def test_a_fragment_is_accepted_or_refused_as_by_the_real_client(index: int, folder: Path) -> None:
     fragment = FRAGMENTS[index]
 
     texts = refusals(fragment["text"], folder)
@@ -54,5 +54,7 @@ def test_a_fragment_is_judged_as_by_the_real_client(index: int, folder: Path) ->
     if not fragment["said"]:
         assert texts == []
     else:
-        said = re.sub(r"\s+", " ", fragment["said"])
-        assert any(re.sub(r"\s+", " ", text).split(";")[0].split(": ")[-1].strip() in said for text in texts), texts
+        client_error = re.sub(r"\s+", " ", fragment["said"])
+        assert any(re.sub(r"\s+", " ", text).split(";")[0].split(": ")[-1].strip() in client_error for text in texts), (
+            texts
+        )

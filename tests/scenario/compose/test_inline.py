@@ -1,4 +1,4 @@
-"""What a scenario writes in place or lays over a stack, and what an update makes of a service (SCENARIOS.md 5, 6)."""
+"""Services that a scenario defines inline or merges over a stack, and their updates (SCENARIOS.md 5, 6)."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from swarmsim.scenario.compose import Stack, load_inline, load_stack, parse_yaml
 
 
 def line_in(lines: Mapping[Any, int]) -> Callable[[tuple[Any, ...]], int]:
-    """As a scenario looks lines up: that of the path, or of what it is part of."""
+    """Return a line lookup like a scenario's: the line of a path, or of its nearest ancestor."""
 
     def line(path: tuple[Any, ...]) -> int:
         while path and path not in lines:
@@ -36,17 +36,17 @@ def inline(text: str, folder: Path = Path(), env: Mapping[str, str] | None = Non
     return load_inline(sections, file="s.yaml", base=folder, env=env or {}, lines=line_in(lines))
 
 
-def wrong(text: str) -> list[Problem]:
+def problems_of(text: str) -> list[Problem]:
     with pytest.raises(ScenarioError) as error:
         inline(text)
     return error.value.problems
 
 
-# ---- in place --------------------------------------------------------------------------------------------
+# ---- inline services -------------------------------------------------------------------------------------
 
 
-def test_services_are_called_as_they_are_written(tmp_path: Path) -> None:
-    """As `docker service create` would: no prefix, no labels of a stack, no network but those that are named."""
+def test_inline_services_get_no_stack_prefix(tmp_path: Path) -> None:
+    """As with `docker service create`, there are no stack labels and no default network either."""
     (tmp_path / "f").write_text("x")
     stack = inline(
         "services:\n  b: {image: nginx}\n  a: {image: nginx, networks: [n], secrets: [s], volumes: ['data:/d']}\n"
@@ -64,13 +64,15 @@ def test_services_are_called_as_they_are_written(tmp_path: Path) -> None:
 
 
 def test_problems_have_the_lines_of_the_scenario() -> None:
-    found = wrong("services:\n  a:\n    image: a b\n    networks:\n    - n\n  b: {image: i, deploy: {mode: x}}\n")
+    problems = problems_of(
+        "services:\n  a:\n    image: a b\n    networks:\n    - n\n  b: {image: i, deploy: {mode: x}}\n"
+    )
 
-    assert [(p.file, p.line) for p in found] == [("s.yaml", 3), ("s.yaml", 4), ("s.yaml", 6)]
+    assert [(p.file, p.line) for p in problems] == [("s.yaml", 3), ("s.yaml", 4), ("s.yaml", 6)]
 
 
-def test_words_of_python_will_do() -> None:
-    """Tuples, paths and numbers of other kinds, as a notebook may have them."""
+def test_python_tuples_and_paths_are_accepted() -> None:
+    """A notebook may pass such values."""
     sections = {"services": {"a": {"image": "i", "command": ("x", "y"), "working_dir": PurePosixPath("/w")}}}
 
     (spec,) = load_inline(sections, file="<notebook>", base=Path(), env={}).services
@@ -79,12 +81,12 @@ def test_words_of_python_will_do() -> None:
 
 
 @pytest.mark.parametrize("value", [object(), {1, 2}, b"bytes", lambda: 1])
-def test_words_that_mean_nothing(value: Any) -> None:
+def test_unsupported_python_values_are_rejected(value: Any) -> None:
     with pytest.raises(ScenarioError, match="is not supported"):
         load_inline({"services": {"a": {"image": value}}}, file="<notebook>", base=Path(), env={})
 
 
-def test_words_that_contain_themselves() -> None:
+def test_self_referential_data_is_rejected() -> None:
     endless: dict[str, Any] = {}
     endless["services"] = endless
 
@@ -95,7 +97,7 @@ def test_words_that_contain_themselves() -> None:
 # ---- x-sim -----------------------------------------------------------------------------------------------
 
 
-def test_x_sim_says_how_containers_behave() -> None:
+def test_x_sim_sets_container_behaviour() -> None:
     (spec,) = inline(
         "services:\n  a:\n    image: i\n"
         "    x-sim: {pull: 1s..3s, start: 200ms, stop: 1m, run: 5s..6s, exit: 3, on_stop: complete, fail: start}\n"
@@ -112,7 +114,7 @@ def test_x_sim_says_how_containers_behave() -> None:
     )
 
 
-def test_without_x_sim_the_defaults_hold() -> None:
+def test_an_empty_x_sim_gives_the_defaults() -> None:
     (spec,) = inline("services: {a: {image: i, x-sim: }}\n").services
 
     assert spec.task.container.behaviour == ContainerBehaviour(
@@ -121,7 +123,7 @@ def test_without_x_sim_the_defaults_hold() -> None:
 
 
 @pytest.mark.parametrize(
-    ("words", "said"),
+    ("x_sim", "message"),
     [
         ("{pul: 1s}", "unknown key `pul` in `x-sim`; did you mean `pull`?"),
         ("{'start:1s': }", "unknown key `start:1s` in `x-sim`; a space is missing after the colon"),
@@ -146,21 +148,21 @@ def test_without_x_sim_the_defaults_hold() -> None:
         ("[1]", "`x-sim` must be a mapping, not a list; write x-sim: {start: 200ms}"),
     ],
 )
-def test_a_mistake_in_x_sim(words: str, said: str) -> None:
-    (found,) = wrong(f"services:\n  a:\n    image: i\n    x-sim: {words}\n")
+def test_an_invalid_x_sim_is_reported_with_its_line(x_sim: str, message: str) -> None:
+    (problem,) = problems_of(f"services:\n  a:\n    image: i\n    x-sim: {x_sim}\n")
 
-    assert found.line == 4
-    assert found.text.startswith(said)
+    assert problem.line == 4
+    assert problem.text.startswith(message)
 
 
 def test_other_extensions_are_ignored() -> None:
     assert inline("services: {a: {image: i, x-other: {anything: [1]}}}\n").warnings == []
 
 
-# ---- laid over a stack -----------------------------------------------------------------------------------
+# ---- merged over a stack ---------------------------------------------------------------------------------
 
 
-def over(folder: Path, stack: str, overlay: str, env: Mapping[str, str] | None = None) -> Stack:
+def load_with_overlay(folder: Path, stack: str, overlay: str, env: Mapping[str, str] | None = None) -> Stack:
     (folder / "shop.yml").write_text(stack)
     sections, lines = parse_yaml(overlay, file="s.yaml")
     return load_stack(
@@ -173,9 +175,9 @@ def over(folder: Path, stack: str, overlay: str, env: Mapping[str, str] | None =
     )
 
 
-def test_a_scenario_is_laid_over_its_stack_as_a_second_file(tmp_path: Path) -> None:
-    """A stack file stays untouched and still gets an x-sim, whatever its version."""
-    stack = over(
+def test_a_scenario_is_merged_over_its_stack_like_a_second_file(tmp_path: Path) -> None:
+    """This adds `x-sim` to a stack file of any version without editing the file."""
+    stack = load_with_overlay(
         tmp_path,
         'version: "3.3"\nservices: {web: {image: nginx, deploy: {replicas: 2}}}\n',
         "services:\n  web: {x-sim: {start: 1s}, deploy: {placement: {max_replicas_per_node: 1}}}\n  more: {image: i}\n",
@@ -189,17 +191,17 @@ def test_a_scenario_is_laid_over_its_stack_as_a_second_file(tmp_path: Path) -> N
     assert web.task.placement.max_replicas == 1
 
 
-def test_a_misspelt_service_of_the_overlay(tmp_path: Path) -> None:
+def test_a_misspelt_service_in_the_overlay_gets_a_suggestion(tmp_path: Path) -> None:
     with pytest.raises(ScenarioError) as error:
-        over(tmp_path, "services: {web: {image: nginx}}\n", "services:\n  wbe: {x-sim: {start: 1s}}\n")
+        load_with_overlay(tmp_path, "services: {web: {image: nginx}}\n", "services:\n  wbe: {x-sim: {start: 1s}}\n")
 
-    (found,) = error.value.problems
-    assert (Path(found.file).name, found.line) == ("s.yaml", 2)
-    assert found.text.startswith("invalid image reference for service wbe: no image specified; ")
-    assert "did you mean web?" in found.text
+    (problem,) = error.value.problems
+    assert (Path(problem.file).name, problem.line) == ("s.yaml", 2)
+    assert problem.text.startswith("invalid image reference for service wbe: no image specified; ")
+    assert "did you mean web?" in problem.text
 
 
-def test_side_files_of_the_overlay_lie_beside_the_scenario(tmp_path: Path) -> None:
+def test_side_files_of_the_overlay_are_relative_to_the_scenario(tmp_path: Path) -> None:
     (tmp_path / "sub").mkdir()
     (tmp_path / "sub" / "shop.yml").write_text("services: {web: {image: nginx}}\n")
     (tmp_path / "a.env").write_text("A=1\n")
@@ -221,7 +223,7 @@ def test_side_files_of_the_overlay_lie_beside_the_scenario(tmp_path: Path) -> No
 WEB = "services: {web: {image: 'nginx:1', command: run, deploy: {replicas: 3, labels: {a: 1}}}}\n"
 
 
-def test_an_update_is_merged_over_what_the_file_says() -> None:
+def test_an_update_is_merged_over_the_service_definition() -> None:
     stack = inline(WEB)
 
     spec = stack.update("web", {"image": "nginx:2", "deploy": {"restart_policy": {"condition": "none"}}})
@@ -233,7 +235,7 @@ def test_an_update_is_merged_over_what_the_file_says() -> None:
     assert stack.services[0].task.container.image == "nginx:1"
 
 
-def test_an_update_of_a_stacks_service(tmp_path: Path) -> None:
+def test_an_update_of_a_stack_service_uses_the_stacks_name_and_variables(tmp_path: Path) -> None:
     (tmp_path / "shop.yml").write_text(WEB)
     stack = load_stack([str(tmp_path / "shop.yml")], name="shop", env={"TAG": "3"})
 
@@ -245,7 +247,7 @@ def test_an_update_of_a_stacks_service(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("patch", "said"),
+    ("patch", "message"),
     [
         ({"imgae": "x"}, "services.web Additional property imgae is not allowed; did you mean image?"),
         ({"deploy": {"replicas": "2"}}, "services.web.deploy.replicas must be a integer"),
@@ -255,18 +257,18 @@ def test_an_update_of_a_stacks_service(tmp_path: Path) -> None:
         ({"command": "'"}, "EOF found when expecting closing quote"),
     ],
 )
-def test_a_mistake_in_an_update(patch: dict[str, Any], said: str) -> None:
+def test_an_invalid_update_is_rejected_and_leaves_no_trace(patch: dict[str, Any], message: str) -> None:
     stack = inline(WEB)
 
-    for _ in range(2):  # nothing of the first is left
+    for _ in range(2):  # the first attempt must leave no state behind
         with pytest.raises(ScenarioError) as error:
             stack.update("web", patch)
-        (found,) = error.value.problems
-        assert said in found.text
+        (problem,) = error.value.problems
+        assert message in problem.text
     assert stack.update("web", {"image": "nginx:2"}).task.container.image == "nginx:2"
 
 
-def test_an_update_warns_of_its_variables() -> None:
+def test_an_update_warns_once_about_an_unset_variable() -> None:
     stack = inline(WEB)
 
     stack.update("web", {"user": "x$NOBODY"})
@@ -276,6 +278,6 @@ def test_an_update_warns_of_its_variables() -> None:
     assert "variable NOBODY is not set" in stack.warnings[0]
 
 
-def test_an_update_of_nobody() -> None:
+def test_an_update_of_an_unknown_service_is_rejected() -> None:
     with pytest.raises(ScenarioError, match="unknown service `wbe`"):
         inline(WEB).update("wbe", {"image": "i"})

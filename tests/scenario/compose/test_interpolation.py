@@ -1,4 +1,4 @@
-"""Variables: every form, as the real client 28.2.2 was seen to read it."""
+"""Every form of variable interpolation, as observed with the real client 28.2.2."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from hypothesis import strategies as st
 from swarmsim.api.specs import Replicated
 from swarmsim.scenario.compose import interpolation
 from swarmsim.scenario.compose.interpolation import interpolate, substitute
-from tests.scenario.compose.stack import load, one, problems, text_of, words
+from tests.scenario.compose.stack import error_text, load, one, problems, text_of
 
 ENV = {"S": "sv", "E": "", "s": "small", "R": "4", "T": "true"}
 
-#: Text -> what it becomes; S is `sv`, E is empty, X and Y are not set.
-BECOMES = {
+#: Text -> result. S is `sv`, E is empty, and X and Y are not set.
+SUBSTITUTIONS = {
     "$S": "sv",
     "${S}": "sv",
     "$s": "small",
@@ -43,19 +43,19 @@ BECOMES = {
     "${X:-a}b}": "ab}",
     "${X:-$$}": "$$",
     "${X:-$S}": "$S",
-    # Of the four operators the first in the order :- - :? ? wins, wherever it stands.
+    # The operators take priority in the order :- - :? ?, regardless of their position in the text.
     "${X-a:-b}": "b",
     "${X:-a-b}": "a-b",
     "${X?a:-b}": "b",
     "${X:?-}": "",
-    # Without braces, too.
+    # Operators also work without braces.
     "$X-b": "b",
     "$S-b": "sv",
     "$X:-y": "y",
     "$S-$S": "sv",
     "$S-a}b$S": "sv}bsv",
     "${S}-b": "sv-b",
-    # What is wrong is forgiven when a later one succeeds.
+    # An error is ignored if a later substitution succeeds.
     "${X:?boom}-${S}": "-sv",
     "${S}${X?x}${S}": "svsv",
     "${X${S}": "{Xsv",
@@ -88,13 +88,13 @@ def replaced(text: str) -> str:
     return substitute(text, ENV, lambda name: None)
 
 
-@pytest.mark.parametrize("text", BECOMES)
-def test_a_text_with_variables(text: str) -> None:
-    assert replaced(text) == BECOMES[text]
+@pytest.mark.parametrize("text", SUBSTITUTIONS)
+def test_variables_are_substituted(text: str) -> None:
+    assert replaced(text) == SUBSTITUTIONS[text]
 
 
 @pytest.mark.parametrize("text", REFUSED)
-def test_a_text_that_is_refused(text: str) -> None:
+def test_an_invalid_substitution_is_rejected(text: str) -> None:
     with pytest.raises(ValueError) as error:
         replaced(text)
 
@@ -102,15 +102,14 @@ def test_a_text_that_is_refused(text: str) -> None:
 
 
 @given(st.text(alphabet="${}:-?SX ab", max_size=30))
-def test_no_text_is_too_strange(text: str) -> None:
-    """It becomes something, or it is refused with words."""
+def test_any_text_is_substituted_or_rejected_with_a_message(text: str) -> None:
     try:
         replaced(text)
     except ValueError as error:
         assert str(error)
 
 
-def test_a_long_text_takes_no_longer_than_it_must(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_substitution_does_not_take_quadratic_time(monkeypatch: pytest.MonkeyPatch) -> None:
     """Looking for a closing brace from every $ takes quadratic time, so it must stop at the last brace of the text."""
     pattern = Mock(wraps=interpolation._VARIABLE)
     monkeypatch.setattr(interpolation, "_VARIABLE", pattern)
@@ -121,7 +120,7 @@ def test_a_long_text_takes_no_longer_than_it_must(monkeypatch: pytest.MonkeyPatc
     assert sum(len(call.args[1]) for call in pattern.sub.call_args_list) == len("${S}")
 
 
-def test_all_texts_are_looked_through_but_no_keys() -> None:
+def test_values_are_interpolated_but_keys_are_not() -> None:
     data: dict[str, Any] = {"x-a": ["$S"], "services": {"$S": {"labels": {"$S": "$S"}}}, "version": "$S"}
 
     result = interpolate(data, ENV, lambda path, text: None, lambda path, name: None)
@@ -129,8 +128,8 @@ def test_all_texts_are_looked_through_but_no_keys() -> None:
     assert result == {"x-a": ["sv"], "services": {"$S": {"labels": {"$S": "sv"}}}, "version": "$S"}
 
 
-def test_list_items_show_as_brackets(tmp_path: Path) -> None:
-    assert "for services.a.command.[]: " in words(tmp_path, 'command: [a, "${X:?m}"]')
+def test_errors_show_list_items_as_brackets(tmp_path: Path) -> None:
+    assert "for services.a.command.[]: " in error_text(tmp_path, 'command: [a, "${X:?m}"]')
 
 
 # ---- casts -----------------------------------------------------------------------------------------------
@@ -148,27 +147,27 @@ def test_list_items_show_as_brackets(tmp_path: Path) -> None:
         ("deploy: {replicas: '99999999999999999999$X'}", "value out of range"),
         ("tty: '$R'", "invalid boolean: 4"),
         ("deploy: {update_config: {max_failure_ratio: '$S'}}", 'strconv.ParseFloat: parsing "sv": invalid syntax'),
-        # Not cast, hence refused even when set.
+        # These keys are not cast, so they are refused even if the variable is set.
         ("init: '$T'", "services.a.init must be a boolean"),
         ("deploy: {resources: {limits: {pids: '$R'}}}", "pids must be a integer"),
         ("volumes: [{type: tmpfs, target: /x, tmpfs: {size: '$R'}}]", "size must be a integer"),
     ],
 )
-def test_a_cast_that_fails(fragment: str, part: str, tmp_path: Path) -> None:
-    assert part in words(tmp_path, fragment, env=ENV)
+def test_a_failed_cast_is_reported(fragment: str, part: str, tmp_path: Path) -> None:
+    assert part in error_text(tmp_path, fragment, env=ENV)
 
 
 def test_a_cast_is_done_only_where_a_variable_was_replaced(tmp_path: Path) -> None:
     assert one(tmp_path, "deploy: {replicas: '${R}'}", env=ENV).mode == Replicated(4)
-    assert "must be a integer" in words(tmp_path, "deploy: {replicas: '4'}", env=ENV)
+    assert "must be a integer" in error_text(tmp_path, "deploy: {replicas: '4'}", env=ENV)
 
 
 @pytest.mark.parametrize("text", ["y", "Yes", "TRUE", "on"])
-def test_booleans_of_variables_are_generous(text: str, tmp_path: Path) -> None:
+def test_boolean_variables_accept_several_spellings(text: str, tmp_path: Path) -> None:
     assert one(tmp_path, "read_only: '$B'", env={"B": text}).task.container.options == {"read_only": True}
 
 
-def test_networks_and_files_cast_external(tmp_path: Path) -> None:
+def test_external_is_cast_to_a_boolean(tmp_path: Path) -> None:
     stack = load(tmp_path, text_of("networks: [n]", "networks: {n: {external: '$T', name: '$S'}}"), env=ENV)
 
     assert [n.name for n in stack.networks] == ["sv"]
@@ -177,8 +176,8 @@ def test_networks_and_files_cast_external(tmp_path: Path) -> None:
 # ---- variables without a value ---------------------------------------------------------------------------
 
 
-def test_a_variable_without_a_value_is_empty_and_warned_of_once(tmp_path: Path) -> None:
-    """`docker stack deploy` says nothing; docs/scenarios.md#services-and-stacks does."""
+def test_an_unset_variable_is_empty_and_causes_one_warning(tmp_path: Path) -> None:
+    """`docker stack deploy` does not warn, but swarmsim does (docs/scenarios.md#services-and-stacks)."""
     stack = load(tmp_path, text_of("hostname: h$X\nuser: $X$E\nworking_dir: ${Y:-/}"), env=ENV)
 
     assert stack.services[0].task.container.hostname == "h"
@@ -186,7 +185,7 @@ def test_a_variable_without_a_value_is_empty_and_warned_of_once(tmp_path: Path) 
     assert "0.yml:4" in stack.warnings[0]
 
 
-def test_the_shell_is_not_asked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_shell_environment_is_ignored(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A run depends on file and seed alone."""
     monkeypatch.setenv("S", "from the shell")
 
@@ -196,7 +195,7 @@ def test_the_shell_is_not_asked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch)
     assert stack.services[0].task.container.env == ("S",)
 
 
-def test_half_a_character_is_refused(tmp_path: Path) -> None:
-    found = problems(tmp_path, text_of('hostname: "\\ud800"'))
+def test_a_lone_surrogate_is_refused(tmp_path: Path) -> None:
+    reported = problems(tmp_path, text_of('hostname: "\\ud800"'))
 
-    assert len(found) == 1
+    assert len(reported) == 1

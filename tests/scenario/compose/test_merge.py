@@ -1,4 +1,4 @@
-"""Several files as one, key by key, as the real client 28.2.2 was seen to merge them."""
+"""Merging of several stack files, key by key, as observed with the real client 28.2.2."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def container(spec: ServiceSpec) -> Any:
     return spec.task.container
 
 
-#: (base, laid over it, what to look at, what is there)
+#: (base fragment, override fragment, getter for a part of the spec, expected value)
 CASES: list[tuple[str, str, Any, Any]] = [
     (
         "hostname: a",
@@ -126,7 +126,7 @@ CASES: list[tuple[str, str, Any, Any]] = [
     ("x-sim: {start: 1s, run: 5s}", "x-sim: {start: 2s}", lambda s: container(s).behaviour.run, (5_000_000, 5_000_000)),
 ]
 
-#: What one would not expect, and the real client does.
+#: Surprising behaviour of the real client.
 QUIRKS: list[tuple[str, str, Any, Any]] = [
     (
         'ports: ["443:443/tcp", "443:443/udp"]',
@@ -152,9 +152,9 @@ QUIRKS: list[tuple[str, str, Any, Any]] = [
 ]
 
 
-@pytest.mark.parametrize(("base", "over", "get", "wanted"), CASES + QUIRKS)
-def test_merged(base: str, over: str, get: Any, wanted: Any, tmp_path: Path) -> None:
-    assert get(merged(tmp_path, base, over)) == wanted
+@pytest.mark.parametrize(("base", "over", "get", "expected"), CASES + QUIRKS)
+def test_keys_are_merged_as_docker_does(base: str, over: str, get: Any, expected: Any, tmp_path: Path) -> None:
+    assert get(merged(tmp_path, base, over)) == expected
 
 
 def test_networks_are_replaced_whole(tmp_path: Path) -> None:
@@ -166,7 +166,7 @@ def test_networks_are_replaced_whole(tmp_path: Path) -> None:
     assert "a" not in network.labels
 
 
-def test_an_external_network_may_become_one_of_the_stack(tmp_path: Path) -> None:
+def test_an_override_can_make_an_external_network_part_of_the_stack(tmp_path: Path) -> None:
     base = text_of("networks: [n]", "networks: {n: {external: true}}")
 
     stack = load(tmp_path, base, "networks: {n: }\n")
@@ -175,12 +175,12 @@ def test_an_external_network_may_become_one_of_the_stack(tmp_path: Path) -> None
     assert stack.warnings == []
 
 
-def test_a_problem_is_told_in_the_file_that_it_stands_in(tmp_path: Path) -> None:
+def test_a_problem_is_reported_in_the_file_that_contains_it(tmp_path: Path) -> None:
     from tests.scenario.compose.stack import problems
 
     first = "services:\n  a:\n    image: i\n    networks: [x]\n"
     second = "services:\n  a:\n    volumes: ['nothing:/v']\n    deploy: {mode: bogus}\n"
 
-    found = problems(tmp_path, first, second)
+    reported = problems(tmp_path, first, second)
 
-    assert [(Path(p.file).name, p.line) for p in found] == [("0.yml", 4), ("1.yml", 3), ("1.yml", 4)]
+    assert [(Path(p.file).name, p.line) for p in reported] == [("0.yml", 4), ("1.yml", 3), ("1.yml", 4)]

@@ -1,4 +1,4 @@
-"""YAML as Docker reads it, with lines."""
+"""The YAML reader parses as Docker does, and records line numbers."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def parse(text: str, version: str = "1.1") -> Any:
     return parse_yaml(text, file="f.yml", version=version)[0]
 
 
-def wrong(text: str, version: str = "1.1") -> str:
+def error_of(text: str, version: str = "1.1") -> str:
     with pytest.raises(ScenarioError) as error:
         parse(text, version)
     (problem,) = error.value.problems
@@ -44,14 +44,14 @@ def wrong(text: str, version: str = "1.1") -> str:
         ("<<", "<<"),
     ],
 )
-def test_what_a_scalar_means(text: str, value: Any) -> None:
-    found = parse(f"a: {text}\n")["a"]
+def test_scalars_are_parsed_as_docker_parses_them(text: str, value: Any) -> None:
+    parsed = parse(f"a: {text}\n")["a"]
 
-    assert found == value
-    assert type(found) is type(value)
+    assert parsed == value
+    assert type(parsed) is type(value)
 
 
-def test_a_date_stays_a_text_in_a_scenario() -> None:
+def test_a_date_stays_a_string_in_a_scenario() -> None:
     assert parse("a: 2020-01-01\n", "1.2") == {"a": "2020-01-01"}
 
 
@@ -82,7 +82,7 @@ def test_every_path_has_its_line() -> None:
     assert lines == {(): 2, ("a",): 2, ("a", "b"): 3, ("a", "b", 0): 4, ("a", "b", 1): 5, ("a", "b", 1, "c"): 5}
 
 
-def test_data_can_be_changed_and_is_as_written_when_the_same_text_is_read_again() -> None:
+def test_changing_parsed_data_does_not_affect_the_next_parse() -> None:
     text = "a: &a {b: [1, 2]}\nc: *a\n"
     data, lines = parse_yaml(text, file="f.yml")
     data["a"]["b"].append(3)
@@ -94,7 +94,7 @@ def test_data_can_be_changed_and_is_as_written_when_the_same_text_is_read_again(
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "message"),
     [
         ("a: 1\nb: 2\na: 3\n", 'f.yml:3: yaml: unmarshal errors: line 3: mapping key "a" already defined at line 1'),
         ("x: &x {a: 1}\ny: {<<: *x, <<: *x}\n", "f.yml:2: yaml: unmarshal errors: line 2: mapping key"),
@@ -120,35 +120,35 @@ def test_data_can_be_changed_and_is_as_written_when_the_same_text_is_read_again(
         ('a: "b\n', "found unexpected end of stream"),
     ],
 )
-def test_what_is_no_yaml_has_a_line_and_words(text: str, said: str) -> None:
-    assert said in wrong(text)
+def test_invalid_yaml_is_reported_with_a_line_and_a_message(text: str, message: str) -> None:
+    assert message in error_of(text)
 
 
 def test_only_the_first_document_of_a_stack_file_is_read() -> None:
     assert parse("a: 1\n---\nb: 2\n") == {"a": 1}
-    assert "a second YAML document starts here" in wrong("a: 1\n---\nb: 2\n", "1.2")
+    assert "a second YAML document starts here" in error_of("a: 1\n---\nb: 2\n", "1.2")
 
 
-def test_aliases_are_expanded_under_a_limit() -> None:
+def test_alias_expansion_is_limited() -> None:
     bomb = "a0: &a0 [x, x, x, x, x, x, x, x, x, x]\n"
     bomb += "".join(f"a{i}: &a{i} [{', '.join([f'*a{i - 1}'] * 10)}]\n" for i in range(1, 9))
 
-    assert "excessive aliasing" in wrong(bomb)
+    assert "excessive aliasing" in error_of(bomb)
 
 
 def test_depth_is_limited() -> None:
-    assert "levels deep" in wrong("a: " + "[" * 200 + "]" * 200 + "\n")
+    assert "levels deep" in error_of("a: " + "[" * 200 + "]" * 200 + "\n")
 
 
 @pytest.mark.parametrize("data", [b"\xff\xfea", b"a: \x00\n", bytes(range(256))])
-def test_bytes_that_are_no_text(data: bytes, tmp_path: Path) -> None:
+def test_binary_data_is_rejected(data: bytes, tmp_path: Path) -> None:
     (tmp_path / "f.yml").write_bytes(data)
 
     with pytest.raises(ScenarioError):
         read_yaml(tmp_path / "f.yml")
 
 
-def test_a_file_that_is_too_large(tmp_path: Path) -> None:
+def test_a_file_above_the_size_limit_is_rejected(tmp_path: Path) -> None:
     (tmp_path / "f.yml").write_bytes(b"#" * (MAX_BYTES + 1))
 
     with pytest.raises(ScenarioError, match="larger than the limit of 1 MiB"):
@@ -164,12 +164,12 @@ def test_a_file_that_is_too_large(tmp_path: Path) -> None:
         ("a: |\n  b\tc\n  \td\n", {"a": "b\tc\n\td\n"}),
     ],
 )
-def test_a_tab_is_a_space_where_no_key_may_begin(text: str, data: object) -> None:
-    """libyaml scanner.c `yaml_parser_scan_to_next_token`; public stack files have tabs before their comments."""
+def test_a_tab_counts_as_a_space_where_no_key_can_start(text: str, data: object) -> None:
+    """Public stack files have tabs before comments (libyaml scanner.c `yaml_parser_scan_to_next_token`)."""
     assert parse(text) == data
 
 
 def test_tags_of_compose_are_ignored_in_a_stack_file() -> None:
-    """`!reset` and `!override` mean something to docker compose alone."""
+    """Only docker compose supports `!reset` and `!override`."""
     assert parse("a: !reset [1]\nb: !override {c: 1}\nd: !reset null\n") == {"a": [1], "b": {"c": 1}, "d": "null"}
-    assert "is not supported" in wrong("a: !reset [1]\n", "1.2")
+    assert "is not supported" in error_of("a: !reset [1]\n", "1.2")

@@ -1,4 +1,4 @@
-"""Keys, types and versions: what is refused before anything is understood."""
+"""Schema validation of keys, types and versions, which runs before any value is interpreted."""
 
 from __future__ import annotations
 
@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 
 from swarmsim.scenario.compose import schema
-from tests.scenario.compose.stack import load, problems, text_of, words
+from tests.scenario.compose.stack import error_text, load, problems, text_of
 
-#: Key (in a service, or at the top), and the version that brought it.
-GATES = [
+#: (service fragment, top-level text, the minor version that introduced the key)
+KEYS_BY_VERSION = [
     ("secrets: []", "", 1),
     ("ports: [{target: 80}]", "", 2),
     ("volumes: [{type: volume, target: /a}]", "", 2),
@@ -40,32 +40,32 @@ GATES = [
 ]
 
 
-@pytest.mark.parametrize(("fragment", "top", "minor"), GATES)
-def test_a_version_refuses_keys_of_later_ones(fragment: str, top: str, minor: int, tmp_path: Path) -> None:
-    before = words(tmp_path, fragment, top, f"3.{minor - 1}")
-    since = words(tmp_path, fragment, top, f"3.{minor}")
+@pytest.mark.parametrize(("fragment", "top", "minor"), KEYS_BY_VERSION)
+def test_a_version_refuses_keys_of_later_versions(fragment: str, top: str, minor: int, tmp_path: Path) -> None:
+    before = error_text(tmp_path, fragment, top, f"3.{minor - 1}")
+    since = error_text(tmp_path, fragment, top, f"3.{minor}")
 
     assert "is not allowed" in before or "must be a" in before
     assert since == ""
 
 
-@pytest.mark.parametrize("said", ["3", "", "3.0", "3.7", "3.13"])
-def test_versions_that_there_are(said: str, tmp_path: Path) -> None:
-    assert load(tmp_path, f'version: "{said}"\nservices: {{a: {{image: i}}}}\n').services
+@pytest.mark.parametrize("version", ["3", "", "3.0", "3.7", "3.13"])
+def test_supported_versions_are_accepted(version: str, tmp_path: Path) -> None:
+    assert load(tmp_path, f'version: "{version}"\nservices: {{a: {{image: i}}}}\n').services
 
 
-@pytest.mark.parametrize("said", ['"2.4"', '"3.14"', '"4"', '"3.08"', "2.1", "", "x", "true", "[3]"])
-def test_versions_that_there_are_not(said: str, tmp_path: Path) -> None:
-    """Nothing else of the file is judged, for there is no schema to judge by."""
-    found = problems(tmp_path, f"version: {said}\nservices: {{a: {{image: i, nonsense: 1}}}}\n")
+@pytest.mark.parametrize("version", ['"2.4"', '"3.14"', '"4"', '"3.08"', "2.1", "", "x", "true", "[3]"])
+def test_unsupported_versions_are_rejected(version: str, tmp_path: Path) -> None:
+    """The rest of the file is not validated, because there is no schema for that version."""
+    reported = problems(tmp_path, f"version: {version}\nservices: {{a: {{image: i, nonsense: 1}}}}\n")
 
-    assert [p.text.split(":")[0] for p in found] == ["unsupported Compose file version"]
+    assert [p.text.split(":")[0] for p in reported] == ["unsupported Compose file version"]
 
 
-# ---- words -----------------------------------------------------------------------------------------------
+# ---- messages --------------------------------------------------------------------------------------------
 
-#: (fragment, more of the file, what Docker says, what to write)
-SAID = [
+#: (service fragment, top-level text, Docker's message, our advice)
+ERRORS = [
     ("foo: 1", "", "services.a Additional property foo is not allowed", "so remove it"),
     ("imgae: i", "", "services.a Additional property imgae is not allowed", "did you mean image?"),
     ("scale: 3", "", "services.a Additional property scale is not allowed", "write deploy: {replicas: 3}"),
@@ -101,19 +101,19 @@ SAID = [
 ]
 
 
-@pytest.mark.parametrize(("fragment", "top", "docker", "instead"), SAID)
-def test_dockers_words_and_what_to_write(fragment: str, top: str, docker: str, instead: str, tmp_path: Path) -> None:
-    found = problems(tmp_path, text_of(fragment, top))
+@pytest.mark.parametrize(("fragment", "top", "docker", "advice_part"), ERRORS)
+def test_an_error_has_cause_and_advice(fragment: str, top: str, docker: str, advice_part: str, tmp_path: Path) -> None:
+    reported = problems(tmp_path, text_of(fragment, top))
 
-    assert len(found) == 1
-    said, _, write = found[0].text.partition("; ")
-    assert docker in said
-    assert instead in write
-    assert write
+    assert len(reported) == 1
+    cause, _, advice = reported[0].text.partition("; ")
+    assert docker in cause
+    assert advice_part in advice
+    assert advice
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "expected"),
     [
         ("", "top-level object must be a mapping"),
         ("# nothing\n", "top-level object must be a mapping"),
@@ -123,22 +123,22 @@ def test_dockers_words_and_what_to_write(fragment: str, top: str, docker: str, i
         ("services: {a b: {image: i}}\n", "services Additional property a b is not allowed"),
     ],
 )
-def test_the_shape_of_a_file(text: str, said: str, tmp_path: Path) -> None:
-    assert said in "\n".join(p.text for p in problems(tmp_path, text))
+def test_a_file_with_the_wrong_structure_is_rejected(text: str, expected: str, tmp_path: Path) -> None:
+    assert expected in "\n".join(p.text for p in problems(tmp_path, text))
 
 
-def test_null_bodies_of_networks_and_volumes_are_fine(tmp_path: Path) -> None:
+def test_null_bodies_of_networks_and_volumes_are_accepted(tmp_path: Path) -> None:
     assert load(tmp_path, text_of("networks: [n]\nvolumes: ['data:/d']", "networks: {n: }\nvolumes: {data: }")).networks
 
 
-def test_all_problems_are_told_at_once_in_order_of_lines(tmp_path: Path) -> None:
+def test_all_schema_problems_are_reported_together_in_line_order(tmp_path: Path) -> None:
     text = "services:\n  a:\n    image: 5\n    foo: 1\n  b: []\nnetworks:\n  n: {bar: 1}\nbaz: 1\n"
 
     assert [p.line for p in problems(tmp_path, text)] == [3, 4, 5, 7, 8]
 
 
-def test_the_second_step_tells_all_that_it_finds_too(tmp_path: Path) -> None:
-    """Values and specs: decoding, merging, converting."""
+def test_all_problems_after_schema_validation_are_reported_together(tmp_path: Path) -> None:
+    """These problems come from decoding, merging and converting."""
     text = (
         'services:\n  a:\n    image: a b\n    command: "\'"\n    volumes:\n    - nothing:/v\n    networks: [m]\n'
         "    env_file: [missing.env]\n    deploy:\n      mode: bogus\n      replicas: -1\n"
@@ -147,15 +147,15 @@ def test_the_second_step_tells_all_that_it_finds_too(tmp_path: Path) -> None:
     assert [p.line for p in problems(tmp_path, text)] == [3, 4, 6, 7, 8, 10, 11]
 
 
-def test_every_key_that_is_announced_as_ignored_is_known() -> None:
+def test_every_unsupported_or_deprecated_key_is_in_the_schema() -> None:
     assert {*schema.UNSUPPORTED, *schema.DEPRECATED} <= schema.SERVICE.keys.keys()
 
 
-def test_no_forbidden_key_is_known() -> None:
+def test_no_forbidden_key_is_in_the_schema() -> None:
     assert not {*schema.FORBIDDEN} & schema.SERVICE.keys.keys()
 
 
-def test_a_long_list_is_compared_in_good_time(tmp_path: Path) -> None:
+def test_a_long_list_is_checked_for_duplicates_quickly(tmp_path: Path) -> None:
     hosts = ", ".join(f"h{i}" for i in range(5_000))
 
     assert load(tmp_path, text_of(f"cap_add: [{hosts}]")).services

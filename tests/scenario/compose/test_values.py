@@ -1,4 +1,4 @@
-"""Values with a form of their own: durations, sizes, CPUs, command lines, ports, volumes, images."""
+"""Values with their own syntax: durations, sizes, CPUs, command lines, ports, volumes and images."""
 
 from __future__ import annotations
 
@@ -33,12 +33,12 @@ S = 1_000_000
         ("1s1s", 2 * S),
     ],
 )
-def test_durations_are_gos(text: str, micros: int) -> None:
+def test_durations_are_parsed_as_in_go(text: str, micros: int) -> None:
     assert units.duration(text) == micros
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "message"),
     [
         *((text, "invalid duration") for text in ("", "s", "-", "9999999999h", ".", "1h.")),
         *((text, "missing unit in duration") for text in ("10", "1m5")),
@@ -49,15 +49,15 @@ def test_durations_are_gos(text: str, micros: int) -> None:
         ("1e3s", 'unknown unit "e" in duration'),
     ],
 )
-def test_what_is_no_duration_of_go(text: str, said: str) -> None:
+def test_an_invalid_duration_is_rejected_with_gos_message(text: str, message: str) -> None:
     with pytest.raises(ValueError) as caught:
         units.duration(text)
 
-    assert str(caught.value) == f'time: {said} "{text}"'
+    assert str(caught.value) == f'time: {message} "{text}"'
 
 
 @given(st.integers(0, 10**12), st.sampled_from(["us", "ms", "s", "m"]))
-def test_whole_numbers_of_a_unit(number: int, unit: str) -> None:
+def test_an_integer_duration_is_converted_exactly(number: int, unit: str) -> None:
     factor = {"us": 1, "ms": 1000, "s": S, "m": 60 * S}[unit]
     assume(number * factor < 2**63 // 1000)
 
@@ -92,7 +92,7 @@ def test_sizes_are_powers_of_1024(text: str, size: int) -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "message"),
     [
         ("", "invalid size: ''"),
         ("M", "invalid size: 'M'"),
@@ -106,11 +106,11 @@ def test_sizes_are_powers_of_1024(text: str, size: int) -> None:
         ("1e400", 'strconv.ParseFloat: parsing "1e400": value out of range'),
     ],
 )
-def test_what_is_no_size(text: str, said: str) -> None:
+def test_an_invalid_size_is_rejected(text: str, message: str) -> None:
     with pytest.raises(ValueError) as error:
         units.size(text)
 
-    assert str(error.value) == said
+    assert str(error.value) == message
 
 
 @pytest.mark.parametrize(
@@ -133,13 +133,13 @@ def test_cpus_are_rational_numbers(text: str, nano: int) -> None:
 
 
 @pytest.mark.parametrize("text", ["50%", " 1", "1/0", "1.5/2", "inf", "a", "1e9999"])
-def test_what_is_no_number_of_cpus(text: str) -> None:
+def test_an_invalid_cpu_count_is_rejected(text: str) -> None:
     with pytest.raises(ValueError, match="as a rational number"):
         units.nano_cpus(text)
 
 
 @pytest.mark.parametrize("text", ["1/3", "0.0000000001"])
-def test_cpus_finer_than_a_billionth(text: str) -> None:
+def test_cpus_finer_than_a_billionth_are_rejected(text: str) -> None:
     with pytest.raises(ValueError, match="value is too precise"):
         units.nano_cpus(text)
 
@@ -167,7 +167,7 @@ def test_numbers_become_text_as_go_prints_them(value: Any, text: str) -> None:
 
 
 @given(st.floats(allow_nan=False, allow_infinity=False))
-def test_a_number_can_be_read_back(value: float) -> None:
+def test_a_formatted_number_parses_to_the_same_value(value: float) -> None:
     assert float(units.format_scalar(value)) == value
 
 
@@ -175,7 +175,7 @@ def test_a_number_can_be_read_back(value: float) -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "words"),
+    ("text", "arguments"),
     [
         ("", []),
         ('echo "a b" c', ["echo", "a b", "c"]),
@@ -188,12 +188,12 @@ def test_a_number_can_be_read_back(value: float) -> None:
         ("a|b > c; d && e", ["a|b", ">", "c;", "d", "&&", "e"]),
     ],
 )
-def test_a_command_line(text: str, words: list[str]) -> None:
-    assert units.split_command(text) == words
+def test_a_command_line_is_split_into_arguments(text: str, arguments: list[str]) -> None:
+    assert units.split_command(text) == arguments
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "message"),
     [
         ('echo "a', "EOF found when expecting closing quote"),
         ("echo 'a", "EOF found when expecting closing quote"),
@@ -201,14 +201,14 @@ def test_a_command_line(text: str, words: list[str]) -> None:
         ('a "\\', "EOF found after escape character"),
     ],
 )
-def test_a_command_line_that_does_not_end(text: str, said: str) -> None:
-    with pytest.raises(ValueError, match=said):
+def test_an_unterminated_quote_or_escape_is_rejected(text: str, message: str) -> None:
+    with pytest.raises(ValueError, match=message):
         units.split_command(text)
 
 
 @given(st.lists(st.text(alphabet="ab \"'\\#$\t")))
-def test_what_python_quotes_is_read_back(words: list[str]) -> None:
-    assert units.split_command(shlex.join(words)) == words
+def test_split_command_reverses_shlex_join(arguments: list[str]) -> None:
+    assert units.split_command(shlex.join(arguments)) == arguments
 
 
 # ---- ports -----------------------------------------------------------------------------------------------
@@ -225,7 +225,7 @@ def test_what_python_quotes_is_read_back(words: list[str]) -> None:
         ("8000-8002:9000-9002", [(8000, 9000, "tcp"), (8001, 9001, "tcp"), (8002, 9002, "tcp")]),
         ("8000-8001:80", [(8000, 80, "tcp"), (8001, 80, "tcp")]),
         ("3000-3001", [(0, 3000, "tcp"), (0, 3001, "tcp")]),
-        # Docker sorts them as texts.
+        # Docker sorts the ports as strings.
         ("9999-10000", [(0, 10000, "tcp"), (0, 9999, "tcp")]),
         ("127.0.0.1:8080:80", [(8080, 80, "tcp")]),
         ("1.2.3.4::80", [(0, 80, "tcp")]),
@@ -233,7 +233,7 @@ def test_what_python_quotes_is_read_back(words: list[str]) -> None:
         ("00080:080", [(80, 80, "tcp")]),
     ],
 )
-def test_a_port_in_its_short_form(text: str, ports: list[tuple[int, int, str]]) -> None:
+def test_short_port_syntax_is_expanded(text: str, ports: list[tuple[int, int, str]]) -> None:
     assert [(p["published"], p["target"], p["protocol"]) for p in short_forms.parse_ports(text)] == ports
 
 
@@ -253,13 +253,13 @@ def test_a_port_in_its_short_form(text: str, ports: list[tuple[int, int, str]]) 
         "localhost:80:80",
     ],
 )
-def test_what_is_no_port(text: str) -> None:
+def test_an_invalid_port_is_rejected(text: str) -> None:
     with pytest.raises(ValueError):
         short_forms.parse_ports(text)
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "ignored"),
     [
         ("8080:80", []),
         ("0.0.0.0:80:80", []),
@@ -269,10 +269,10 @@ def test_what_is_no_port(text: str) -> None:
         ("1.2.3.4:80-81:80-81", ["1.2.3.4:80:80/tcp", "1.2.3.4:81:81/tcp"]),
     ],
 )
-def test_an_address_of_a_port_is_ignored_with_a_word(text: str, said: list[str]) -> None:
-    wanted = [f"ignoring IP-address ({port}) service will listen on '0.0.0.0'" for port in said]
+def test_the_ip_address_of_a_port_is_ignored_with_a_warning(text: str, ignored: list[str]) -> None:
+    expected = [f"ignoring IP-address ({port}) service will listen on '0.0.0.0'" for port in ignored]
 
-    assert short_forms.ignored_ip_warnings(text) == wanted
+    assert short_forms.ignored_ip_warnings(text) == expected
 
 
 # ---- volumes ---------------------------------------------------------------------------------------------
@@ -291,19 +291,19 @@ def test_an_address_of_a_port_is_ignored_with_a_word(text: str, said: list[str])
         ("/a:/b:z,rshared", {"type": "bind", "source": "/a", "target": "/b", "bind": {"propagation": "rshared"}}),
         (".:/b", {"type": "bind", "source": ".", "target": "/b"}),
         ("~/a:/b", {"type": "bind", "source": "~/a", "target": "/b"}),
-        # A name of one letter is taken for a Windows drive.
+        # A one-letter name is read as a Windows drive.
         ("d:/x", {"type": "volume", "target": "d:/x"}),
         ("c:/a:/b", {"type": "bind", "source": "c:/a", "target": "/b"}),
         ("1:/x", {"type": "volume", "source": "1", "target": "/x"}),
         ("a:b:c:d", {"type": "bind", "source": "a:b", "target": "c:d"}),
     ],
 )
-def test_a_volume_in_its_short_form(text: str, volume: dict[str, Any]) -> None:
+def test_short_volume_syntax_is_expanded(text: str, volume: dict[str, Any]) -> None:
     assert short_forms.parse_volume(text) == volume
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "message"),
     [
         ("", "invalid empty volume spec"),
         (":/a", "empty section between colons"),
@@ -312,8 +312,8 @@ def test_a_volume_in_its_short_form(text: str, volume: dict[str, Any]) -> None:
         ("data:/d:ro:rw", "too many colons"),
     ],
 )
-def test_what_is_no_volume(text: str, said: str) -> None:
-    with pytest.raises(ValueError, match=said):
+def test_an_invalid_volume_is_rejected(text: str, message: str) -> None:
+    with pytest.raises(ValueError, match=message):
         short_forms.parse_volume(text)
 
 
@@ -342,12 +342,12 @@ DIGEST = "sha256:" + "0" * 64
         ("0" * 64, "0" * 64),
     ],
 )
-def test_an_image_as_it_is_sent(text: str, sent: str) -> None:
+def test_an_image_reference_is_normalised(text: str, sent: str) -> None:
     assert images.normalize_reference(text) == sent
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "message"),
     [
         ("", "no image specified"),
         ("a:", "invalid reference format"),
@@ -364,6 +364,6 @@ def test_an_image_as_it_is_sent(text: str, sent: str) -> None:
         ("a@md5:" + "0" * 32, "unsupported digest algorithm"),
     ],
 )
-def test_what_is_no_image(text: str, said: str) -> None:
-    with pytest.raises(ValueError, match=f"^{said}$"):
+def test_an_invalid_image_reference_is_rejected(text: str, message: str) -> None:
+    with pytest.raises(ValueError, match=f"^{message}$"):
         images.normalize_reference(text)

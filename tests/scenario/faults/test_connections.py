@@ -73,7 +73,9 @@ def test_a_handshake_takes_two_round_trips_before_the_request_is_sent() -> None:
     restart = {"at": "5s", "crash": "w2", "how": "process", "for": "1s"}
     delay = {"at": "1s", "delay": "w2", "direction": "in", "by": "1s"}
 
-    plain, delayed = (next(iter(run(*one).trace.of(NodeRegistered))).at for one in ([restart], [delay, restart]))
+    plain, delayed = (
+        next(iter(run(*timeline).trace.of(NodeRegistered))).at for timeline in ([restart], [delay, restart])
+    )
 
     assert delayed - plain == pytest.approx(2 * SECOND, abs=SECOND // 5)
 
@@ -92,14 +94,14 @@ def test_a_worker_is_ready_again_when_a_one_way_partition_ends() -> None:
     ids=str,
 )
 def test_workers_need_no_open_port_2377(firewall: dict[str, Any], managers: int) -> None:
-    """Answers and assignments come from that port, also when a follower passes them on."""
+    """Replies and assignments come from that port, even when a follower forwards them."""
     result = run({"at": "1s", "port": 2377, **firewall}, CREATE, managers=managers)
 
     assert not list(result.trace.of(SessionFailed))
     assert {"w1", "w2"} <= hosts_with_containers(result)
 
 
-def test_a_worker_behind_its_firewall_notices_at_once_that_its_manager_was_killed() -> None:
+def test_a_worker_behind_a_firewall_notices_immediately_that_its_manager_was_killed() -> None:
     firewall = {"at": "1s", "partition": "workers", "direction": "in", "port": 2377}
 
     result = run(firewall, {"at": "10s", "crash": "m1", "how": "process"}, duration="11s")
@@ -115,7 +117,7 @@ def test_a_worker_behind_its_firewall_notices_at_once_that_its_manager_was_kille
         ({}, "worker", False, False),
     ],
 )
-def test_who_can_join_with_incoming_packets_blocked(
+def test_joining_with_incoming_packets_blocked_depends_on_role_and_port(
     fault: dict[str, Any], role: str, certified: bool, joins: bool
 ) -> None:
     leave, blocked = {"at": "1s", "leave": "w2"}, {"at": "5s", "partition": "w2", "direction": "in", **fault}
@@ -128,14 +130,14 @@ def test_who_can_join_with_incoming_packets_blocked(
 
 
 @pytest.mark.parametrize("seed", [1, 2, 3])
-def test_followers_do_not_hear_a_leader_that_receives_no_packet(seed: int) -> None:
-    """Its heartbeats are not acknowledged, so they stop long before it steps down."""
+def test_followers_campaign_if_the_leader_receives_no_packets(seed: int) -> None:
+    """The leader's heartbeats are not acknowledged, so they stop long before it steps down."""
     result = run({"at": "1s", "partition": "m1", "direction": "in"}, managers=3, duration="21s", seed=seed)
 
     assert {r.event.node for r in result.trace.of(BecameCandidate)} & {"m2", "m3"}
 
 
-def test_a_follower_that_cannot_connect_to_the_leader_still_hears_it_but_forwards_no_request() -> None:
+def test_a_follower_that_cannot_connect_to_the_leader_gets_heartbeats_but_forwards_no_request() -> None:
     firewall = {"at": "1s", "partition": "m3", "direction": "out", "port": 2377}
 
     result = run(firewall, {**CREATE, "via": "m3"}, managers=3)

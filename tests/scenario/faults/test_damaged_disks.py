@@ -1,4 +1,4 @@
-"""`corrupt`, `wipe`, and a crash that tears a record (docs/scenarios.md#faults): what the next start makes of it."""
+"""How a node starts after `corrupt`, `wipe`, or a crash that tears a record (docs/scenarios.md#faults)."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from tests.swarm.manager.raft_node.world import events, group, member, propose, 
 LOST = "Was the raft log corrupted, truncated, or lost?"
 
 
-def story(*timeline: dict[str, Any], managers: int = 3, duration: str = "90s", **more: Any) -> swarmsim.Scenario:
+def scenario(*timeline: dict[str, Any], managers: int = 3, duration: str = "90s", **more: Any) -> swarmsim.Scenario:
     return swarmsim.Scenario(
         cluster={"managers": managers, "workers": 1},
         services={"web": {"image": "nginx:1.27", "deploy": {"replicas": 3}}},
@@ -40,7 +40,7 @@ def story(*timeline: dict[str, Any], managers: int = 3, duration: str = "90s", *
     )
 
 
-def happened(result: Any, kind: type) -> list[Any]:
+def events_of(result: Any, kind: type) -> list[Any]:
     return [recorded.event for recorded in result.trace.of(kind)]
 
 
@@ -57,32 +57,34 @@ REASONS = {
 }
 
 
-@pytest.mark.parametrize("what", REASONS)
-def test_a_manager_whose_disk_is_damaged_is_started_once_and_says_why(what: str) -> None:
-    """A node that ends before it was ready stays as it is, `Swarm: error`, until its engine is started again.
+@pytest.mark.parametrize("part", REASONS)
+def test_a_manager_with_a_damaged_disk_fails_once_and_reports_the_reason(part: str) -> None:
+    """A node that exits before it is ready stays in `Swarm: error` until its engine is restarted.
 
     SwarmKit raft.go `JoinAndStart`, storage `ReadRepairWAL`; moby daemon/cluster/noderunner.go `handleNodeExit`.
     """
-    result = swarmsim.run(story({**CORRUPTED, "what": what}, RESTART), seed=1)
+    result = swarmsim.run(scenario({**CORRUPTED, "what": part}, RESTART), seed=1)
 
-    why = f"manager stopped: can't initialize raft node: {REASONS[what]}"
-    assert happened(result, ManagerStopped) == [ManagerStopped("m2", why, with_node=True)]
+    why = f"manager stopped: can't initialize raft node: {REASONS[part]}"
+    assert events_of(result, ManagerStopped) == [ManagerStopped("m2", why, with_node=True)]
     assert str(result.cluster.nodes["m2"].error) == why
     assert not result.cluster.hosts["m2"].drivers
-    assert result.passed, result.verdicts  # two of three go on
+    assert result.passed, result.verdicts  # the other two managers continue
 
 
-@pytest.mark.parametrize("what", REASONS)
-def test_a_manager_that_runs_does_not_notice(what: str) -> None:
-    result = swarmsim.run(story({**CORRUPTED, "what": what}, {"at": "corrupt + 5s", "scale": "web", "replicas": 5}), 1)
+@pytest.mark.parametrize("part", REASONS)
+def test_a_running_manager_does_not_notice_corruption(part: str) -> None:
+    result = swarmsim.run(
+        scenario({**CORRUPTED, "what": part}, {"at": "corrupt + 5s", "scale": "web", "replicas": 5}), 1
+    )
 
     assert result.passed, result.verdicts
-    assert not happened(result, ManagerStopped)
+    assert not events_of(result, ManagerStopped)
 
 
-def test_the_agent_of_such_a_node_does_not_run_either() -> None:
+def test_the_agent_of_a_manager_with_a_damaged_disk_does_not_run_either() -> None:
     """A manager that cannot start takes its whole node down; its tasks are replaced elsewhere (node.go `run`)."""
-    result = swarmsim.run(story(CORRUPTED, {**RESTART, "for": "2s"}), seed=1)
+    result = swarmsim.run(scenario(CORRUPTED, {**RESTART, "for": "2s"}), seed=1)
 
     store = result.cluster.store("m1")
     down = next(r.at for r in result.trace.of(NodeChanged) if r.event.node == "m2" and r.event.state is NodeState.DOWN)
@@ -93,7 +95,7 @@ def test_the_agent_of_such_a_node_does_not_run_either() -> None:
 
 
 def test_with_a_second_manager_lost_there_is_no_quorum() -> None:
-    """The refused manager counts as a member, and does not vote."""
+    """The manager that cannot start still counts as a member, but does not vote."""
     first = {**RESTART, "name": "first"}
     second = {"at": "first.end + 10s", "crash": "m1", "name": "second"}
     expect = [
@@ -101,13 +103,13 @@ def test_with_a_second_manager_lost_there_is_no_quorum() -> None:
         {"convergence": "waived"},
     ]
 
-    result = swarmsim.run(story(CORRUPTED, first, second, expect=expect), seed=1)
+    result = swarmsim.run(scenario(CORRUPTED, first, second, expect=expect), seed=1)
 
     assert result.passed, result.verdicts
 
 
-def test_a_snapshot_with_the_whole_log_behind_it_can_be_done_without() -> None:
-    """etcd snapshotter.go `Load`: put aside; a log that reaches back to its beginning says the same."""
+def test_a_broken_snapshot_is_skipped_if_the_log_is_complete() -> None:
+    """The snapshot is set aside (etcd snapshotter.go `Load`), and the complete log gives the same state."""
     cluster = Cluster.joined(swarmsim.world.cluster.describe(3, 0))
     raft = member(cluster, "m2")
     propose(cluster, "one")
@@ -132,11 +134,11 @@ def test_a_snapshot_with_the_whole_log_behind_it_can_be_done_without() -> None:
         ({"crash": "m2", "torn": True}, "m2 is not writing its log"),
     ],
 )
-def test_what_cannot_befall_a_disk_does_not_fire(fault: dict[str, Any], reason: str) -> None:
+def test_an_inapplicable_disk_fault_is_reported_as_not_fired(fault: dict[str, Any], reason: str) -> None:
     """Nothing that a scenario asks for is skipped silently."""
-    result = swarmsim.run(story({"at": "steady + 5.5s", **fault}), seed=1)
+    result = swarmsim.run(scenario({"at": "steady + 5.5s", **fault}), seed=1)
 
-    assert reason in happened(result, EntryNotFired)[0].reason
+    assert reason in events_of(result, EntryNotFired)[0].reason
     assert not result.passed
 
 
@@ -147,47 +149,47 @@ WRITE = {"at": "disk + 1s", "scale": "web", "replicas": 5, "via": "m1"}
 
 
 @pytest.mark.parametrize("seed", [1, 2, 3])
-def test_a_record_torn_by_a_loss_of_power_is_cut_off_at_the_start(seed: int) -> None:
+def test_a_record_torn_by_a_power_loss_is_truncated_at_startup(seed: int) -> None:
     crash = {"at": "disk + 2s", "crash": "m2", "for": "5s", "torn": True}
 
-    result = swarmsim.run(story(STALL, WRITE, crash), seed=seed)
+    result = swarmsim.run(scenario(STALL, WRITE, crash), seed=seed)
 
-    assert happened(result, WriteTorn) == [WriteTorn("m2", ("raft",))]
-    assert [e.node for e in happened(result, LogRepaired)] == ["m2"]
+    assert events_of(result, WriteTorn) == [WriteTorn("m2", ("raft",))]
+    assert [e.node for e in events_of(result, LogRepaired)] == ["m2"]
     assert result.passed, result.verdicts
     assert result.cluster.store("m2").index == result.cluster.store("m1").index
 
 
-def test_without_a_word_one_loss_of_power_in_two_tears_a_record() -> None:
+def test_by_default_half_of_all_power_losses_tear_a_record() -> None:
     crash = {"at": "disk + 2s", "crash": "m2", "for": "5s"}
 
-    results = [swarmsim.run(story(STALL, WRITE, crash), seed=seed) for seed in range(1, 13)]
+    results = [swarmsim.run(scenario(STALL, WRITE, crash), seed=seed) for seed in range(1, 13)]
 
-    torn = sum(bool(happened(r, WriteTorn)) for r in results)
+    torn = sum(bool(events_of(r, WriteTorn)) for r in results)
     assert 3 <= torn <= 9
     assert all(r.passed for r in results)
 
 
 @pytest.mark.parametrize("how", [{"torn": False}, {"how": "process"}])
-def test_no_record_is_torn_where_it_must_not_be(how: dict[str, Any]) -> None:
+def test_no_record_is_torn_with_torn_false_or_by_a_process_crash(how: dict[str, Any]) -> None:
     crash = {"at": "disk + 2s", "crash": "m2", "for": "5s", **how}
 
-    results = [swarmsim.run(story(STALL, WRITE, crash), seed=seed) for seed in range(1, 6)]
+    results = [swarmsim.run(scenario(STALL, WRITE, crash), seed=seed) for seed in range(1, 6)]
 
-    assert not [r for r in results if happened(r, WriteTorn)]
+    assert not [r for r in results if events_of(r, WriteTorn)]
 
 
 # ---- wipe ------------------------------------------------------------------------------------------------------
 
 
 def test_a_member_that_lost_its_log_is_the_same_member_and_panics_under_its_old_leader() -> None:
-    """raft.go `Join`: same node id, same raft id. The leader's heartbeat names what that member had acknowledged."""
+    """The same node ID gets the same Raft ID (raft.go `Join`). The heartbeat refers to entries that are now lost."""
     wipe = {"at": "steady + 5s", "wipe": "m3"}
     crash = {"at": "wipe + 1s", "crash": "m3", "for": "10s"}
 
-    result = swarmsim.run(story(wipe, crash, duration="120s"), seed=1)
+    result = swarmsim.run(scenario(wipe, crash, duration="120s"), seed=1)
 
-    panics = happened(result, ProcessPanicked)
+    panics = events_of(result, ProcessPanicked)
     assert all(LOST in p.why and p.node == "m3" for p in panics)
     assert [p.again for p in panics] == [True, True, False]
     assert not result.cluster.hosts["m3"].up
@@ -201,7 +203,7 @@ def test_the_engine_that_panicked_is_started_again_after_two_seconds_three_times
     wipe = {"at": "steady + 5s", "wipe": "m3"}
     crash = {"at": "wipe + 1s", "crash": "m3", "for": "10s"}
 
-    result = swarmsim.run(story(wipe, crash, duration="120s"), seed=1)
+    result = swarmsim.run(scenario(wipe, crash, duration="120s"), seed=1)
 
     died = [r.at for r in result.trace.of(HostCrashed) if r.event.how == "process"]
     started = [r.at for r in result.trace.of(EngineStarting)]
@@ -209,25 +211,25 @@ def test_the_engine_that_panicked_is_started_again_after_two_seconds_three_times
     assert (len(died), len(started)) == (3, 3)
 
 
-def test_under_a_leader_elected_since_the_same_member_catches_up() -> None:
-    """A new leader has no record of what that member once had, and sends it all."""
+def test_a_wiped_member_catches_up_under_a_newly_elected_leader() -> None:
+    """A new leader has no record of the member's earlier progress, and sends the whole log."""
     timeline = [
         {"at": "steady + 5s", "crash": "m3", "for": "70s", "name": "away"},
         {"at": "away + 1s", "wipe": "m3"},
         {"at": "away + 2s", "crash": "m1", "for": "5s", "how": "process", "name": "restart"},
     ]
 
-    result = swarmsim.run(story(*timeline, duration="150s"), seed=1)
+    result = swarmsim.run(scenario(*timeline, duration="150s"), seed=1)
 
-    restarts = [e for e in happened(result, RaftRestarted) if e.node == "m3"]
+    restarts = [e for e in events_of(result, RaftRestarted) if e.node == "m3"]
     assert (restarts[-1].term, restarts[-1].last_index) == (0, 0)
-    assert not happened(result, ProcessPanicked)
+    assert not events_of(result, ProcessPanicked)
     assert result.cluster.store("m3").index == result.cluster.store(result.cluster.leader()).index
     assert result.passed, result.verdicts
 
 
 @pytest.mark.parametrize("seed", range(1, 4))
-def test_a_node_that_lost_all_starts_and_nothing_crashes(seed: int) -> None:
+def test_a_fully_wiped_node_starts_without_crashing(seed: int) -> None:
     """A manager that lost its whole state starts outside the swarm, and the others go on (TestRaftWipedState)."""
     cluster = group(seed=seed)
     propose(cluster, "one")
@@ -244,7 +246,7 @@ def test_a_node_that_lost_all_starts_and_nothing_crashes(seed: int) -> None:
     assert propose(cluster, "two") == ""
 
 
-def test_a_member_that_knows_nobody_begins_a_swarm_of_its_own_and_is_not_disturbed() -> None:
+def test_a_wiped_member_without_peers_starts_its_own_swarm() -> None:
     """The member has no log and no address to join, and drops messages for its old Raft id (TestRaftWipedState)."""
     cluster = group()
     propose(cluster, "one")
@@ -265,8 +267,8 @@ def test_a_member_that_knows_nobody_begins_a_swarm_of_its_own_and_is_not_disturb
     assert services(cluster, "m2") == ["one", "two"]
 
 
-def test_a_host_that_lost_all_joins_as_a_new_node_and_member() -> None:
-    """The old member stays, out of reach, until it is demoted and removed."""
+def test_a_fully_wiped_host_joins_as_a_new_node_and_member() -> None:
+    """The old member stays unreachable until it is demoted and removed."""
     timeline = [
         {"at": "steady + 5s", "wipe": "m3", "what": "swarm"},
         {"at": "wipe + 1s", "crash": "m3", "for": "10s"},
@@ -275,11 +277,11 @@ def test_a_host_that_lost_all_joins_as_a_new_node_and_member() -> None:
         {"at": "demote.end + 10s", "remove_node": "m3"},
     ]
 
-    result = swarmsim.run(story(*timeline, duration="120s"), seed=1)
+    result = swarmsim.run(scenario(*timeline, duration="120s"), seed=1)
 
     cluster = result.cluster
     assert result.passed, result.verdicts
-    assert happened(result, DiskWiped) == [DiskWiped("m3", ("raft", "node", "agent"))]
+    assert events_of(result, DiskWiped) == [DiskWiped("m3", ("raft", "node", "agent"))]
     assert cluster.nodes["m3"].identity is not None
     assert cluster.nodes["m3"].identity.node_id == "m3~2"
     assert sorted(member(cluster, "m1").group.node_ids()) == ["m1", "m2", "m3~2"]
@@ -295,25 +297,25 @@ def test_a_host_that_is_in_a_swarm_cannot_join_one() -> None:
         "name": "early",
     }
 
-    result = swarmsim.run(story(refused, {"at": "early + 5s", "wipe": "m3", "what": "swarm"}), seed=1)
+    result = swarmsim.run(scenario(refused, {"at": "early + 5s", "wipe": "m3", "what": "swarm"}), seed=1)
 
     assert result.passed, result.verdicts
 
 
-def test_a_log_deleted_under_a_running_manager_is_missed_at_its_next_start_only() -> None:
-    """It goes on writing into files that have no name any more."""
+def test_a_running_manager_does_not_notice_that_its_log_was_deleted() -> None:
+    """The manager keeps writing to the unlinked files until its next start."""
     wipe = {"at": "steady + 5s", "wipe": "m3"}
     more = {"at": "wipe + 1s", "scale": "web", "replicas": 6}
 
-    result = swarmsim.run(story(wipe, more), seed=1)
+    result = swarmsim.run(scenario(wipe, more), seed=1)
 
     assert result.passed, result.verdicts
     assert not result.cluster.hosts["m3"].disk.peek("raft")
-    assert not happened(result, ProcessPanicked)
+    assert not events_of(result, ProcessPanicked)
 
 
-def test_leaders_are_still_elected_one_a_term() -> None:
-    """A wiped member may vote twice in a term, for it forgot; the checks go on judging."""
+def test_each_term_has_one_leader_even_after_a_wipe() -> None:
+    """A wiped member forgets its vote and may vote twice in a term. The checks stay active."""
     timeline = [
         {"at": "steady + 5s", "crash": "m3", "for": "20s", "name": "away"},
         {"at": "away + 1s", "wipe": "m3"},
@@ -322,32 +324,32 @@ def test_leaders_are_still_elected_one_a_term() -> None:
     ]
 
     for seed in range(1, 6):
-        result = swarmsim.run(story(*timeline, duration="180s"), seed=seed)
-        terms = [e.term for e in happened(result, BecameLeader)]
+        result = swarmsim.run(scenario(*timeline, duration="180s"), seed=seed)
+        terms = [e.term for e in events_of(result, BecameLeader)]
         assert len(terms) == len(set(terms))
 
 
-def test_a_raft_server_by_itself_refuses_a_damaged_log_too() -> None:
-    """`only: raft`: there is no engine that would start it again."""
-    scenario = swarmsim.Scenario(
+def test_a_raft_only_server_also_refuses_a_damaged_log() -> None:
+    """With `only: raft`, there is no engine to restart the server."""
+    raft_only = swarmsim.Scenario(
         cluster={"managers": 3, "only": "raft"},
         timeline=[{"at": "5s", "corrupt": "m2"}, {"at": "6s", "crash": "m2", "for": "5s"}],
         expect=[{"leader": "m1"}],
         duration="60s",
     )
 
-    result = swarmsim.run(scenario, seed=1)
+    result = swarmsim.run(raft_only, seed=1)
 
-    assert [e.why for e in happened(result, ManagerStopped)] == [
+    assert [e.why for e in events_of(result, ManagerStopped)] == [
         f"manager stopped: can't initialize raft node: {REASONS['log']}"
     ]
     assert "raft" not in result.cluster.hosts["m2"].drivers
     assert result.passed, result.verdicts
 
 
-def test_the_stored_state_goes_on_where_damage_was_not_hit() -> None:
-    """A panic or a refusal of one member changes nothing for the others: all stores that are left are equal."""
-    result = swarmsim.run(story(CORRUPTED, RESTART, {"at": "crash.end + 5s", "scale": "web", "replicas": 6}), seed=4)
+def test_undamaged_managers_keep_equal_stores() -> None:
+    """A member that panics or fails to start does not affect the others."""
+    result = swarmsim.run(scenario(CORRUPTED, RESTART, {"at": "crash.end + 5s", "scale": "web", "replicas": 6}), seed=4)
 
     stores = [result.cluster.store(name) for name in ("m1", "m3")]
     assert stores[0].index == stores[1].index

@@ -30,49 +30,49 @@ def returned_at(env: SimClock, event: simpy.Event) -> list[int]:
     return times
 
 
-def test_a_slow_disk_takes_that_much_longer() -> None:
-    env, it = disk()
-    trouble = it.add_fault("slow", (50 * MS, 50 * MS), Random(1))
-    first = returned_at(env, it.write("raft", {1: "a"}))
+def test_a_slow_disk_adds_its_delay_to_each_write() -> None:
+    env, host_disk = disk()
+    fault = host_disk.add_fault("slow", (50 * MS, 50 * MS), Random(1))
+    first = returned_at(env, host_disk.write("raft", {1: "a"}))
     env.run()
-    it.remove_fault(trouble)
+    host_disk.remove_fault(fault)
 
-    second = returned_at(env, it.write("raft", {2: "b"}))
+    second = returned_at(env, host_disk.write("raft", {2: "b"}))
     env.run()
 
     assert (first, second) == ([51 * MS], [52 * MS])
-    assert it.read("raft") == {1: "a", 2: "b"}
+    assert host_disk.read("raft") == {1: "a", 2: "b"}
 
 
-def test_a_stalled_disk_returns_nothing_until_it_is_well() -> None:
-    env, it = disk()
-    trouble = it.add_fault("stalled", None, Random(1))
-    times = returned_at(env, it.write("raft", {1: "a"}))
+def test_a_stalled_disk_completes_no_write_until_the_fault_ends() -> None:
+    env, host_disk = disk()
+    fault = host_disk.add_fault("stalled", None, Random(1))
+    times = returned_at(env, host_disk.write("raft", {1: "a"}))
     env.run(until=500 * MS)
-    while_stalled = (list(times), it.read("raft"))
+    while_stalled = (list(times), host_disk.read("raft"))
 
-    it.remove_fault(trouble)
+    host_disk.remove_fault(fault)
     env.run()
 
     assert while_stalled == ([], {})
     assert times == [501 * MS]
-    assert it.read("raft") == {1: "a"}
+    assert host_disk.read("raft") == {1: "a"}
 
 
-def test_what_a_stalled_disk_held_back_is_lost_with_the_power() -> None:
-    env, it = disk()
-    trouble = it.add_fault("stalled", None, Random(1))
-    times = returned_at(env, it.write("raft", {1: "a"}))
+def test_stalled_writes_are_lost_in_a_power_loss() -> None:
+    env, host_disk = disk()
+    fault = host_disk.add_fault("stalled", None, Random(1))
+    times = returned_at(env, host_disk.write("raft", {1: "a"}))
 
-    it.crash(power=True)
-    it.remove_fault(trouble)
+    host_disk.crash(power=True)
+    host_disk.remove_fault(fault)
     env.run()
 
     assert times == []
-    assert it.read("raft") == {}
+    assert host_disk.read("raft") == {}
 
 
-def test_a_write_to_a_full_disk_fails_where_the_handler_waits() -> None:
+def test_a_write_to_a_full_disk_raises_in_the_waiting_handler() -> None:
     class Writer(Machine):
         seen = ""
 
@@ -87,12 +87,12 @@ def test_a_write_to_a_full_disk_fails_where_the_handler_waits() -> None:
     host = Host(env, trace, Network(env, trace, 1), "m1", 1, (MS, MS))
     writer = Writer()
     driver = host.spawn("writer", writer, {}, 0)
-    trouble = host.disk.add_fault("full", None, Random(1))
+    fault = host.disk.add_fault("full", None, Random(1))
     driver.deliver(writer.on_message, (driver.address, "write"), 0)
     env.run()
     when_full = writer.seen
 
-    host.disk.remove_fault(trouble)
+    host.disk.remove_fault(fault)
     driver.deliver(writer.on_message, (driver.address, "write"), 0)
     env.run()
 
@@ -111,35 +111,35 @@ def scenario(**fault: object) -> swarmsim.Scenario:
     )
 
 
-def test_a_leader_that_cannot_write_its_log_ends_and_another_takes_over() -> None:
-    """SwarmKit manager/state/raft/raft.go `Run`: an error of the storage ends the loop, and the manager with it."""
+def test_a_leader_that_cannot_write_its_log_stops_and_another_takes_over() -> None:
+    """A storage error ends the Raft loop and stops the manager (SwarmKit manager/state/raft/raft.go `Run`)."""
     result = swarmsim.run(scenario(**{"is": "full", "for": "40s"}), seed=1)
 
     stopped = [r.event for r in result.trace.of(ManagerStopped)]
-    led = [r.event.node for r in result.trace.of(BecameLeader) if r.at]
+    leaders = [r.event.node for r in result.trace.of(BecameLeader) if r.at]
     assert stopped[0].node == "m1"
     assert stopped[0].why == "manager stopped: failed to save entries to storage: no space left on device"
-    assert led
-    assert "m1" not in led
+    assert leaders
+    assert "m1" not in leaders
     assert result.cluster.nodes["m1"].runs_raft
 
 
-def test_a_full_disk_forever_does_not_hang_the_run() -> None:
+def test_a_permanently_full_disk_does_not_hang_the_run() -> None:
     result = swarmsim.run(scenario(**{"is": "full"}), seed=2)
 
     assert 3 <= len(list(result.trace.of(ManagerStopped))) <= 30  # the pauses double, up to 30 s
 
 
 @pytest.mark.parametrize("seed", [1, 2, 3])
-def test_a_slow_disk_delays_commits_and_deposes_nobody(seed: int) -> None:
+def test_a_slow_disk_causes_no_leader_change(seed: int) -> None:
     result = swarmsim.run(scenario(**{"is": "slow", "by": "500ms..1s", "for": "30s"}), seed=seed)
 
     assert result.passed, result.verdicts
     assert not [r for r in result.trace.of(BecameLeader) if r.at]
 
 
-def test_a_manager_that_ends_while_it_runs_is_started_again_sixteen_seconds_later() -> None:
-    """It may have been demoted and not know it yet, so its node waits for a worker's certificate (node.go)."""
+def test_a_manager_that_fails_while_running_is_restarted_after_16_seconds() -> None:
+    """The manager may have been demoted without knowing it, so its node waits for a worker certificate (node.go)."""
     result = swarmsim.run(
         swarmsim.Scenario(
             cluster={"managers": 3, "workers": 1},
@@ -159,12 +159,12 @@ def test_a_manager_that_ends_while_it_runs_is_started_again_sixteen_seconds_late
     assert result.passed, result.verdicts
 
 
-def test_what_a_disk_took_before_it_was_full_is_there_after_a_restart() -> None:
-    """A manager may have applied it by then: it is saved first."""
-    env, tried = disk()
-    tried.write("raft", {"a": 1})
+def test_a_write_that_started_before_the_disk_filled_up_is_saved() -> None:
+    """A manager may already have applied the entry, so the write must complete."""
+    env, host_disk = disk()
+    host_disk.write("raft", {"a": 1})
     env.run(until=MS // 2)
-    tried.add_fault("full", None, Random(1))
+    host_disk.add_fault("full", None, Random(1))
     env.run(until=2 * MS)
 
-    assert tried.peek("raft") == {"a": 1}
+    assert host_disk.peek("raft") == {"a": 1}

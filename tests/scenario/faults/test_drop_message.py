@@ -12,11 +12,11 @@ from swarmsim.world.sim.clock import SimClock
 
 
 def heartbeats_in_flight() -> tuple[Cluster, list[str]]:
-    """Also returns their receivers, in the order of arrival."""
+    """Return a cluster with four heartbeats in flight, and their receivers in order of arrival."""
     cluster = Cluster(describe(5, 0, probes="exact"))
-    while len(found := receivers(cluster)) < 4:
+    while len(destinations := receivers(cluster)) < 4:
         cluster.env.step()
-    return cluster, found
+    return cluster, destinations
 
 
 def receivers(cluster: Cluster) -> list[str]:
@@ -26,9 +26,9 @@ def receivers(cluster: Cluster) -> list[str]:
 
 def test_position_counts_the_messages_to_all_peers_in_the_order_of_arrival() -> None:
     cluster, before = heartbeats_in_flight()
-    hit = Injection("drop", 1, nodes=("m1",), peers=("m2", "m3", "m4", "m5"))
+    injection = Injection("drop", 1, nodes=("m1",), peers=("m2", "m3", "m4", "m5"))
 
-    DropMessage(drop_message="m1", position=3).begin(cluster, hit)
+    DropMessage(drop_message="m1", position=3).begin(cluster, injection)
 
     assert receivers(cluster) == before[:2] + before[3:]
 

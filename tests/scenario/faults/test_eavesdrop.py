@@ -1,4 +1,4 @@
-"""`eavesdrop` and the check *nothing in clear*: exactly what crossed a link that somebody listened to, while he did."""
+"""`eavesdrop` and the check *nothing in clear*, which reports the traffic that crossed a link while it was tapped."""
 
 from __future__ import annotations
 
@@ -31,15 +31,15 @@ def run(*timeline: dict[str, Any], encrypted: bool = False) -> Any:
     return swarmsim.run(scenario, seed=1)
 
 
-def read(result: Any) -> list[str]:
-    """What the check says could be read; of nothing, why."""
+def readable_traffic(result: Any) -> list[str]:
+    """Return the check's violations, or its explanation if nothing could be read."""
     (verdict,) = [verdict for verdict in result.verdicts if verdict.name == "nothing in clear"]
     assert verdict.passed is not bool(verdict.broken)
-    return [one.text for one in verdict.broken] or [verdict.seen]
+    return [violation.text for violation in verdict.broken] or [verdict.seen]
 
 
 @pytest.mark.parametrize(
-    ("link", "found"),
+    ("link", "expected"),
     [
         ({"eavesdrop": "w1"}, [DB_READ, WEB_READ]),
         ({"eavesdrop": "w2"}, [DB_READ]),
@@ -49,51 +49,51 @@ def read(result: Any) -> list[str]:
         ({"eavesdrop": "w3"}, ["no request crossed the link"]),
     ],
 )
-def test_it_reads_what_crosses_its_links_while_it_lasts(link: dict[str, str], found: list[str]) -> None:
+def test_eavesdrop_reads_the_traffic_on_its_links_while_it_is_active(link: dict[str, str], expected: list[str]) -> None:
     """Requests begin at 10 s, a tenth of a second apart, and take 50 ms."""
-    assert read(run(TO_DB, TO_WEB, {"at": "15.06s", **link, "for": "5s"})) == found
+    assert readable_traffic(run(TO_DB, TO_WEB, {"at": "15.06s", **link, "for": "5s"})) == expected
 
 
-def test_of_several_links_it_says_how_much_crossed_each() -> None:
-    """Four nodes are asked by turns; what w1 is asked stays there."""
-    ear = {"at": "15.06s", "eavesdrop": "w1..w3", "for": "5s"}
+def test_the_check_counts_the_requests_on_each_link() -> None:
+    """Requests go to four nodes in turn. Those sent to w1 do not leave it."""
+    eavesdrop = {"at": "15.06s", "eavesdrop": "w1..w3", "for": "5s"}
 
-    found = read(run({**TO_WEB, "to": "nodes", "rate": "8/s"}, ear))
+    messages = readable_traffic(run({**TO_WEB, "to": "nodes", "rate": "8/s"}, eavesdrop))
 
-    assert found == [
+    assert messages == [
         "30 requests to web can be read (10 between m1 and w1, 10 between w1 and w2, 10 between w1 and w3)"
     ]
 
 
-def test_encrypted_networks_tell_nothing_and_published_ports_do() -> None:
-    ear = {"at": "15.06s", "eavesdrop": "w1", "for": "5s"}
+def test_encrypted_networks_cannot_be_read_but_published_ports_can() -> None:
+    eavesdrop = {"at": "15.06s", "eavesdrop": "w1", "for": "5s"}
 
-    assert read(run(TO_DB, ear, encrypted=True)) == ["50 requests crossed the link, all encrypted"]
-    assert read(run(TO_DB, TO_WEB, ear, encrypted=True)) == [WEB_READ]
+    assert readable_traffic(run(TO_DB, eavesdrop, encrypted=True)) == ["50 requests crossed the link, all encrypted"]
+    assert readable_traffic(run(TO_DB, TO_WEB, eavesdrop, encrypted=True)) == [WEB_READ]
 
 
-def test_what_does_not_leave_a_node_or_never_arrives_is_not_read() -> None:
+def test_local_and_undelivered_requests_are_not_read() -> None:
     at_home = {**TO_WEB, "to": "w1"}
     cut = {"at": "9s", "partition": "w2", "port": 4789}
 
-    assert read(run(at_home, {"at": "5s", "eavesdrop": "w1"})) == ["no request crossed the link"]
-    assert read(run(TO_DB, cut, {"at": "5s", "eavesdrop": "w1"})) == ["no request crossed the link"]
+    assert readable_traffic(run(at_home, {"at": "5s", "eavesdrop": "w1"})) == ["no request crossed the link"]
+    assert readable_traffic(run(TO_DB, cut, {"at": "5s", "eavesdrop": "w1"})) == ["no request crossed the link"]
 
 
-def test_who_listens_changes_nothing() -> None:
-    """Nor is anything judged where nobody does."""
-    alone, heard = run(TO_DB), run(TO_DB, {"at": "5s", "eavesdrop": "w1..w3", "for": "10s"})
+def test_eavesdropping_does_not_change_the_run() -> None:
+    """Without an `eavesdrop` entry, the check does not run."""
+    untapped, tapped = run(TO_DB), run(TO_DB, {"at": "5s", "eavesdrop": "w1..w3", "for": "10s"})
 
-    kept = [
+    changes = [
         [r.event for r in result.trace if type(r.event).__name__ in ("TaskChanged", "NodeChanged")]
-        for result in (alone, heard)
+        for result in (untapped, tapped)
     ]
-    assert kept[0] == kept[1]
-    assert "nothing in clear" not in [verdict.name for verdict in alone.verdicts]
-    assert not any(any(node.link_fault_count.values) for node in heard.history.nodes.by_name.values())
+    assert changes[0] == changes[1]
+    assert "nothing in clear" not in [verdict.name for verdict in untapped.verdicts]
+    assert not any(any(node.link_fault_count.values) for node in tapped.history.nodes.by_name.values())
 
 
-def test_its_cause_is_who_listens() -> None:
+def test_the_cause_of_the_violation_is_the_eavesdrop_fault() -> None:
     result = run(TO_DB, {"at": "15s", "eavesdrop": "w1"})
 
     (broken,) = next(verdict.broken for verdict in result.verdicts if verdict.name == "nothing in clear")

@@ -1,4 +1,4 @@
-"""Each fault: what the world does while it is active, and after (docs/scenarios.md#faults)."""
+"""The effect of each fault while it is active and after it ends (docs/scenarios.md#faults)."""
 
 from __future__ import annotations
 
@@ -36,16 +36,16 @@ def test_every_file_of_the_folder_is_registered() -> None:
 
 def test_a_crashed_host_is_off_until_the_fault_ends() -> None:
     cluster = FakeCluster()
-    hit = Injection("crash", 1, nodes=("w1",))
+    injection = Injection("crash", 1, nodes=("w1",))
 
-    with Crash(crash="w1", **{"for": "30s"}).active(cluster, hit):
+    with Crash(crash="w1", **{"for": "30s"}).active(cluster, injection):
         assert not cluster.hosts["w1"].up
 
     assert cluster.hosts["w1"].up
-    assert [what for _, what in cluster.happened()] == ["FaultStarted", "HostCrashed", "FaultEnded", "HostStarted"]
+    assert [name for _, name in cluster.happened()] == ["FaultStarted", "HostCrashed", "FaultEnded", "HostStarted"]
 
 
-def test_a_node_is_off_while_any_crash_holds_it() -> None:
+def test_a_node_stays_off_until_all_overlapping_crashes_end() -> None:
     cluster = FakeCluster()
     holds: dict[str, int] = {}
     first = Crash(crash="w1", **{"for": "30s"}).active(cluster, Injection("a", 1, nodes=("w1",), hold_counts=holds))
@@ -61,7 +61,7 @@ def test_a_node_is_off_while_any_crash_holds_it() -> None:
     assert cluster.hosts["w1"].up
 
 
-def test_causes_lead_from_the_host_to_the_fault() -> None:
+def test_the_cause_of_a_host_crash_is_the_fault() -> None:
     cluster = FakeCluster()
 
     with Crash(crash="w1").active(cluster, Injection("crash", 1, nodes=("w1",))):
@@ -74,13 +74,13 @@ def test_causes_lead_from_the_host_to_the_fault() -> None:
 def test_a_run_that_ends_inside_a_fault_undoes_nothing() -> None:
     cluster = FakeCluster()
 
-    def life() -> Any:
+    def process() -> Any:
         with Crash(crash="w1").active(cluster, Injection("crash", 1, nodes=("w1",))):
             yield
 
-    going = life()
-    next(going)
-    going.close()
+    generator = process()
+    next(generator)
+    generator.close()
 
     assert not cluster.hosts["w1"].up
 
@@ -88,16 +88,16 @@ def test_a_run_that_ends_inside_a_fault_undoes_nothing() -> None:
 def test_a_killed_container_exits_with_137() -> None:
     cluster = FakeCluster()
     container = cluster.place("web.1", "w2")
-    hit = Injection("kill", 1, tasks=(("w2", container.task, "web.1"),))
+    injection = Injection("kill", 1, tasks=(("w2", container.task, "web.1"),))
 
-    with Kill(kill="web.1").active(cluster, hit):
+    with Kill(kill="web.1").active(cluster, injection):
         pass
 
     assert container.exit_code == 137
-    assert [what for _, what in cluster.happened()] == ["FaultStarted", "ContainerExited"]
+    assert [name for _, name in cluster.happened()] == ["FaultStarted", "ContainerExited"]
 
 
-def test_a_partition_swallows_packets_between_the_sides_only() -> None:
+def test_a_partition_drops_only_packets_between_its_sides() -> None:
     cluster = FakeCluster()
     fault = Partition(partition=["w1", "w2"])
 
@@ -111,25 +111,25 @@ def test_a_partition_swallows_packets_between_the_sides_only() -> None:
 
 
 @pytest.mark.parametrize(
-    ("direction", "heard", "hears"), [("both", False, False), ("in", True, False), ("out", False, True)]
+    ("direction", "can_send", "can_receive"), [("both", False, False), ("in", True, False), ("out", False, True)]
 )
-def test_with_in_the_nodes_hear_no_peer(direction: str, heard: bool, hears: bool) -> None:
+def test_a_partition_blocks_only_its_direction(direction: str, can_send: bool, can_receive: bool) -> None:
     cluster = FakeCluster()
     fault = Partition(partition="w1", direction=direction)
 
     with fault.active(cluster, Injection("partition", 1, ("w1",), others(cluster, "w1"))):
-        assert (verdicts(cluster, "w1", "m1") == [None]) is heard
-        assert (verdicts(cluster, "m1", "w1") == [None]) is hears
+        assert (verdicts(cluster, "w1", "m1") == [None]) is can_send
+        assert (verdicts(cluster, "m1", "w1") == [None]) is can_receive
 
 
-def test_a_delay_is_drawn_for_each_packet_from_a_stream_for_each_way() -> None:
+def test_delays_are_random_per_packet_with_one_stream_per_direction() -> None:
     cluster = FakeCluster()
-    hit = Injection("delay", 1, ("w1",), others(cluster, "w1"))
+    injection = Injection("delay", 1, ("w1",), others(cluster, "w1"))
 
-    with Delay(delay="w1", by="10ms..20ms").active(cluster, hit):
+    with Delay(delay="w1", by="10ms..20ms").active(cluster, injection):
         first = [verdicts(cluster, "m1", "w1")[0][1] for _ in range(20)]
         verdicts(cluster, "m2", "w1")
-    with Delay(delay="w1", by="10ms..20ms").active(cluster, hit):
+    with Delay(delay="w1", by="10ms..20ms").active(cluster, injection):
         second = [verdicts(cluster, "m1", "w1")[0][1] for _ in range(20)]
 
     assert first == second
@@ -137,7 +137,7 @@ def test_a_delay_is_drawn_for_each_packet_from_a_stream_for_each_way() -> None:
     assert all(10_000 <= micros <= 20_000 for micros in first)
 
 
-def test_a_loss_leaves_the_dice_to_the_link() -> None:
+def test_a_loss_fault_passes_its_probability_to_the_link() -> None:
     cluster = FakeCluster()
 
     with Loss(loss="w1", share="30%").active(cluster, Injection("loss", 1, ("w1",), others(cluster, "w1"))):
@@ -145,12 +145,12 @@ def test_a_loss_leaves_the_dice_to_the_link() -> None:
 
 
 @pytest.mark.parametrize("share", ["30", 30, "130%", "-1%", None, "a%"])
-def test_a_share_is_percent_from_0_to_100(share: object) -> None:
+def test_share_must_be_a_percentage_from_0_to_100(share: object) -> None:
     with pytest.raises(ValidationError):
         Loss(loss="w1", share=share)
 
 
 @pytest.mark.parametrize("verb", BY_VERB)
-def test_nothing_unknown_passes_in_silence(verb: str) -> None:
+def test_every_fault_rejects_unknown_keys(verb: str) -> None:
     with pytest.raises(ValidationError):
         BY_VERB[verb].model_validate({verb: "w1", "by": "1s", "share": "1%", "nonsense": 1})

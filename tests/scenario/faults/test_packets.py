@@ -1,4 +1,4 @@
-"""`duplicate` and `reorder`: what befalls a share of the packets (docs/scenarios.md#faults)."""
+"""`duplicate` and `reorder`: faults that affect a fraction of the packets (docs/scenarios.md#faults)."""
 
 from __future__ import annotations
 
@@ -22,26 +22,26 @@ from tests.runner.fake_cluster import FakeCluster
 PACKETS = 200
 
 
-class Ear:
-    """A host that notes what arrives."""
+class RecordingHost:
+    """A fake host that records the packets that arrive."""
 
     up = True
     refuses_connections = False
 
     def __init__(self) -> None:
-        self.heard: list[int] = []
+        self.received: list[int] = []
 
     def receive(self, packet: Packet) -> None:
-        self.heard.append(packet.body)
+        self.received.append(packet.body)
 
 
-def heard(fault: Fault, transport: Transport) -> list[int]:
-    """What arrives of numbers that are sent one a millisecond, while the fault lasts."""
+def received(fault: Fault, transport: Transport) -> list[int]:
+    """Send one numbered packet per millisecond during the fault, and return the numbers in order of arrival."""
     env: Any = SimClock(0)
-    network, ear = Network(env, Trace(), 1, latency=(100, 100)), Ear()
-    network.hosts = {"w1": ear, "m1": Ear()}  # type: ignore[dict-item]
-    hit = Injection("fault", 1, ("w1",), ("m1",))
-    network.rules.append(fault.make_rule(FakeCluster(), hit))  # type: ignore[attr-defined]
+    network, receiver = Network(env, Trace(), 1, latency=(100, 100)), RecordingHost()
+    network.hosts = {"w1": receiver, "m1": RecordingHost()}  # type: ignore[dict-item]
+    injection = Injection("fault", 1, ("w1",), ("m1",))
+    network.rules.append(fault.make_rule(FakeCluster(), injection))  # type: ignore[attr-defined]
 
     def send() -> Iterator[simpy.Event]:
         for n in range(PACKETS):
@@ -50,35 +50,35 @@ def heard(fault: Fault, transport: Transport) -> list[int]:
 
     env.process(send())
     env.run(until=10_000_000)
-    return ear.heard
+    return receiver.received
 
 
-def test_a_share_of_the_datagrams_arrives_twice() -> None:
-    found = heard(Duplicate(duplicate="w1", share="30%"), DATAGRAM)
+def test_duplicate_delivers_a_fraction_of_the_datagrams_twice() -> None:
+    numbers = received(Duplicate(duplicate="w1", share="30%"), DATAGRAM)
 
-    twice = [n for n in range(PACKETS) if found.count(n) == 2]
-    assert sorted(set(found)) == list(range(PACKETS))
+    twice = [n for n in range(PACKETS) if numbers.count(n) == 2]
+    assert sorted(set(numbers)) == list(range(PACKETS))
     assert 0.2 * PACKETS < len(twice) < 0.4 * PACKETS
-    assert len(found) == PACKETS + len(twice)
+    assert len(numbers) == PACKETS + len(twice)
 
 
-def test_datagrams_are_overtaken() -> None:
-    found = heard(Reorder(reorder="w1", share="30%", by="5ms..10ms"), DATAGRAM)
+def test_reorder_changes_the_order_of_datagrams() -> None:
+    numbers = received(Reorder(reorder="w1", share="30%", by="5ms..10ms"), DATAGRAM)
 
-    assert sorted(found) == list(range(PACKETS))
-    assert found != sorted(found)
+    assert sorted(numbers) == list(range(PACKETS))
+    assert numbers != sorted(numbers)
 
 
 @pytest.mark.parametrize(
     "fault", [Duplicate(duplicate="w1", share="50%"), Reorder(reorder="w1", share="50%", by="20ms")]
 )
-def test_a_stream_hides_both(fault: Fault) -> None:
-    assert heard(fault, STREAM) == list(range(PACKETS))
+def test_a_stream_hides_duplication_and_reordering(fault: Fault) -> None:
+    assert received(fault, STREAM) == list(range(PACKETS))
 
 
-def test_a_swarm_bears_both() -> None:
-    words = {"share": "50%", "for": "60s"}
-    timeline = [{"at": "5s", "duplicate": "m1", **words}, {"at": "5s", "reorder": "m1", "by": "200ms", **words}]
+def test_a_swarm_tolerates_duplication_and_reordering() -> None:
+    settings = {"share": "50%", "for": "60s"}
+    timeline = [{"at": "5s", "duplicate": "m1", **settings}, {"at": "5s", "reorder": "m1", "by": "200ms", **settings}]
 
     result = swarmsim.run(
         swarmsim.Scenario(cluster={"managers": 3, "workers": 2}, timeline=timeline, expect=[{"leader_changes": 0}])
@@ -89,8 +89,8 @@ def test_a_swarm_bears_both() -> None:
 
 @pytest.mark.parametrize("probes", ["lazy", "exact"])
 @pytest.mark.parametrize("fault", [{"delay": "m1", "direction": "in"}, {"slow": "m1"}], ids=["delay", "slow"])
-def test_what_was_held_up_is_late_when_the_fault_is_over(fault: dict[str, str], probes: str) -> None:
-    """Nothing of the same stream overtakes it, so the leader hears nobody for as long."""
+def test_a_delayed_message_blocks_its_stream_after_the_fault_ends(fault: dict[str, str], probes: str) -> None:
+    """Later messages of the stream cannot overtake it, so the leader receives nothing until it arrives."""
     entry = {"at": "10s", **fault, "by": "90s", "for": "2s"}
     scenario = swarmsim.Scenario(cluster={"managers": 3, "probes": probes}, timeline=[entry], duration="60s")
 
@@ -99,8 +99,8 @@ def test_what_was_held_up_is_late_when_the_fault_is_over(fault: dict[str, str], 
     assert [r.event.node for r in result.trace.of(SteppedDown)] == ["m1"]
 
 
-def test_what_keeps_nodes_asleep_is_no_packet() -> None:
-    """In that millisecond no heartbeat is sent. The word that wakes a follower must not hold up the next ones."""
+def test_reorder_does_not_delay_the_internal_wake_up_signal() -> None:
+    """No heartbeat is sent in that millisecond. The signal that wakes a follower must not delay later messages."""
     late = {"at": "25.484s", "reorder": "m2", "peers": "m1", "share": "100%", "by": "30s", "for": "1ms"}
     scenario = swarmsim.Scenario(cluster={"managers": 2}, timeline=[late], duration="60s")
 

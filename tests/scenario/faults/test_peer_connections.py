@@ -11,24 +11,24 @@ from swarmsim.analysis.report.tables import manager_status
 from swarmsim.trace.events import BecameFollower, BecameLeader, ConnectionDelayed, NodeChanged, SessionFailed
 
 SECOND = 1_000_000
-AT = 5
+FAULT_START = 5
 
 
 def run(*timeline: dict[str, Any], duration: int | None, seed: int = 1, **cluster: Any) -> Any:
-    words = {"duration": f"{duration}s"} if duration else {}
+    keys = {"duration": f"{duration}s"} if duration else {}
     settings = {"managers": 3, "workers": 0, **cluster}
-    return swarmsim.run(swarmsim.Scenario(cluster=settings, timeline=list(timeline), **words), seed=seed)
+    return swarmsim.run(swarmsim.Scenario(cluster=settings, timeline=list(timeline), **keys), seed=seed)
 
 
-def fault(seconds: float, **words: Any) -> dict[str, Any]:
-    return {"at": f"{AT}s", "for": f"{seconds}s", **words}
+def fault(seconds: float, **keys: Any) -> dict[str, Any]:
+    return {"at": f"{FAULT_START}s", "for": f"{seconds}s", **keys}
 
 
-def retried(seconds: int, seed: int = 1, **words: Any) -> float:
-    """When the leader's connection to m2 is tried next after the fault, counted from the start of the fault."""
-    result = run(fault(seconds, **words), duration=AT + seconds + 8, seed=seed)
+def next_retry(seconds: int, seed: int = 1, **keys: Any) -> float:
+    """Return the time of the leader's next connection attempt to m2 after the fault, in seconds from its start."""
+    result = run(fault(seconds, **keys), duration=FAULT_START + seconds + 8, seed=seed)
     delays = [r.at + r.event.wait for r in result.trace.of(ConnectionDelayed) if r.event[:2] == ("m1", "m2")]
-    return delays[-1] / SECOND - AT if delays else seconds
+    return delays[-1] / SECOND - FAULT_START if delays else seconds
 
 
 @pytest.mark.parametrize("verb", ["crash", "partition"])
@@ -36,50 +36,50 @@ def retried(seconds: int, seed: int = 1, **words: Any) -> float:
 def test_the_retransmission_timeout_doubles_while_the_peer_is_silent(
     verb: str, seconds: int, earliest: int, latest: int
 ) -> None:
-    assert earliest <= retried(seconds, **{verb: "m2"}) <= latest
+    assert earliest <= next_retry(seconds, **{verb: "m2"}) <= latest
 
 
 def test_the_timeout_stops_doubling_when_arp_fails() -> None:
-    """That happens before or after the retransmission at 53 s; without it the next ones would be at 105 and 210 s."""
-    after_a_minute = [retried(60, seed, crash="m2") for seed in range(1, 7)]
+    """ARP fails before or after the retransmission at 53 s. Otherwise the next ones would be at 105 and 210 s."""
+    after_a_minute = [next_retry(60, seed, crash="m2") for seed in range(1, 7)]
 
     assert {78 <= at <= 85 for at in after_a_minute} == {True, False}
     assert all(78 <= at <= 85 or 104 <= at <= 111 for at in after_a_minute)
-    assert 130 <= retried(120, crash="m2") <= 166
+    assert 130 <= next_retry(120, crash="m2") <= 166
 
 
-@pytest.mark.parametrize("words", [{"stop_engine": "m2"}, {"crash": "m2", "how": "process"}], ids=["stopped", "killed"])
-def test_a_follower_whose_kernel_stayed_up_is_dialled_before_its_election_timeout(words: dict[str, Any]) -> None:
+@pytest.mark.parametrize("keys", [{"stop_engine": "m2"}, {"crash": "m2", "how": "process"}], ids=["stopped", "killed"])
+def test_a_follower_whose_kernel_stayed_up_is_dialled_before_its_election_timeout(keys: dict[str, Any]) -> None:
     for seed in range(1, 4):
-        result = run(fault(30, **words), duration=70, seed=seed)
-        followed = [r for r in result.trace.of(BecameFollower) if r.event.node == "m2" and r.at > AT * SECOND]
+        result = run(fault(30, **keys), duration=70, seed=seed)
+        followed = [r for r in result.trace.of(BecameFollower) if r.event.node == "m2" and r.at > FAULT_START * SECOND]
 
         assert [r.event.leader for r in followed] == ["m1"]
         assert not list(result.trace.of(BecameLeader))
 
 
 def test_a_follower_that_returns_from_a_power_loss_deposes_the_leader() -> None:
-    """The run goes on until the connection works, although the swarm has converged before."""
+    """The run continues until the connection works, although the swarm converged earlier."""
     elected = [list(run(fault(28, crash="m2"), duration=None, seed=seed).trace.of(BecameLeader)) for seed in (1, 2, 3)]
 
-    assert all(found and found[0].at > (AT + 52) * SECOND for found in elected)
+    assert all(elections and elections[0].at > (FAULT_START + 52) * SECOND for elections in elected)
 
 
 def test_a_run_without_duration_waits_for_the_connection() -> None:
     result = run(fault(31, crash="m2"), duration=None, swarm={"dispatcher_heartbeat": "1s"})
 
-    assert result.ended_at > (AT + 52) * SECOND
+    assert result.ended_at > (FAULT_START + 52) * SECOND
 
 
-@pytest.mark.parametrize("words", [{"direction": "in"}, {"direction": "in", "port": 2377}], ids=["all", "port"])
-def test_a_peer_that_hears_nothing_resets_the_connection_if_its_own_packets_pass(words: dict[str, Any]) -> None:
+@pytest.mark.parametrize("keys", [{"direction": "in"}, {"direction": "in", "port": 2377}], ids=["all", "port"])
+def test_a_peer_that_receives_nothing_resets_the_connection_if_its_own_packets_pass(keys: dict[str, Any]) -> None:
     """The leader then dials: a SYN at least every 8 s, and a pause of at most 9.6 s between dials."""
-    assert retried(35, partition="m2", **words) < 45
+    assert next_retry(35, partition="m2", **keys) < 45
 
 
 @pytest.mark.parametrize(("after", "reachable"), [(12, False), (15, True)])
 def test_a_manager_is_unreachable_until_the_leaders_connection_works(after: int, reachable: bool) -> None:
-    result = run(fault(8, partition="m2"), duration=AT + after, swarm={"election_tick": 20})
+    result = run(fault(8, partition="m2"), duration=FAULT_START + after, swarm={"election_tick": 20})
 
     assert dict(result.cluster.nodes["m1"].raft.group.statuses())["m2"] is reachable
     assert (manager_status(result.history, "m2") == "Reachable") is reachable
@@ -97,14 +97,14 @@ def test_a_manager_that_joins_again_gets_a_new_connection() -> None:
 
 
 @pytest.mark.parametrize("cluster", [{"only": "raft"}, {"raft": {"rules": "paper"}}], ids=["raft only", "paper"])
-def test_without_swarmkits_transport_a_returning_follower_is_heard_at_once(cluster: dict[str, Any]) -> None:
+def test_without_swarmkits_transport_a_returning_follower_reconnects_immediately(cluster: dict[str, Any]) -> None:
     result = run(fault(30, crash="m2"), duration=60, **cluster)
 
     assert not list(result.trace.of(ConnectionDelayed, BecameLeader))
 
 
 def test_a_manager_without_a_log_is_ready_and_reachable() -> None:
-    """Its first session goes to another manager, and its transport accepts what its Raft member cannot answer."""
+    """The first session goes to another manager, and the transport accepts messages that Raft cannot answer."""
     timeline = {"at": "1s", "promote": "w1"}, {"at": "1930ms", "crash": "w1", "for": "10s"}
     result = run(*timeline, duration=50, managers=2, workers=1)
 
@@ -124,9 +124,9 @@ def test_a_manager_without_a_log_is_a_limitation_although_it_is_ready() -> None:
 
 
 def test_a_worker_gets_a_session_within_a_second_of_the_end_of_a_partition() -> None:
-    """Its dial is under way, and sends a SYN every second."""
+    """The worker is still dialling, and sends a SYN every second."""
     result = run(fault(11, partition="w1"), duration=30, managers=1, workers=1)
     (failed,) = result.trace.of(SessionFailed)
     *_, resumed = result.trace.of(NodeChanged)
 
-    assert failed.at < (AT + 11) * SECOND < resumed.at < (AT + 12.2) * SECOND
+    assert failed.at < (FAULT_START + 11) * SECOND < resumed.at < (FAULT_START + 12.2) * SECOND

@@ -1,6 +1,6 @@
-"""`deploy` and `remove_stack`: what Docker's client does with a stack that is there already.
+"""`deploy` and `remove_stack`: how Docker's client handles a stack that already exists.
 
-On the real machine, and line by line as the real client 28.2.2 printed it for the same files (compose/real_stack.py).
+The tests run a full cluster, and compare the output line by line with the real client 28.2.2 (compose/real_stack.py).
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from swarmsim.api.objects import Config, Network, Secret, Service
 from swarmsim.api.states import TaskState
 from swarmsim.errors import ScenarioError
 from swarmsim.trace.events import ClientSaid, ContainerStarted, StepAnswered
-from tests.scenario.compose.real_stack import AGAIN, COMMANDS, FILES, FIRST, SECOND
+from tests.scenario.compose.real_stack import COMMANDS, FILES, FIRST, REDEPLOY_RECORDING, SECOND
 
 CLUSTER = {"managers": 1, "workers": 1}
 #: The real client that was recorded could reach no registry.
@@ -25,16 +25,16 @@ NO_REGISTRY = {"images": dict.fromkeys(("nginx:1.27", "postgres", "redis:7", "re
 QUICK = {"pull": "100ms", "start": "100ms", "stop": "100ms"}
 
 
-def run(folder: Path, files: dict[str, str], *timeline: dict[str, Any], **words: Any) -> swarmsim.Result:
-    """Entries ten seconds apart, in a folder with these files."""
+def run(folder: Path, files: dict[str, str], *timeline: dict[str, Any], **keys: Any) -> swarmsim.Result:
+    """Write the files to `folder`, and run the entries ten seconds apart."""
     for name, text in {**FILES, **files}.items():
         (folder / name).write_text(text)
     entries = [{"at": f"{10 * (i + 1)}s", **entry} for i, entry in enumerate(timeline)]
-    scenario = {"cluster": CLUSTER, "timeline": entries, "duration": f"{10 * len(entries) + 20}s", **words}
+    scenario = {"cluster": CLUSTER, "timeline": entries, "duration": f"{10 * len(entries) + 20}s", **keys}
     return swarmsim.run(swarmsim.Scenario.from_data(scenario, str(folder / "s.yaml")))
 
 
-def said(result: swarmsim.Result, entry: str) -> list[str]:
+def client_output(result: swarmsim.Result, entry: str) -> list[str]:
     return [r.event.text for r in result.trace.of(ClientSaid) if r.event.entry == entry]
 
 
@@ -42,7 +42,7 @@ def refusal(result: swarmsim.Result, entry: str) -> str:
     return next(r.event.error for r in result.trace.of(StepAnswered) if r.event.entry == entry)
 
 
-def there(result: swarmsim.Result, kind: type) -> list[str]:
+def stored(result: swarmsim.Result, kind: type) -> list[str]:
     return sorted(obj.name for obj in result.cluster.store().tables[kind].values())
 
 
@@ -50,75 +50,75 @@ def started(result: swarmsim.Result, service: str) -> int:
     return sum(r.event.service == service for r in result.trace.of(ContainerStarted))
 
 
-# ---- beside the real client ------------------------------------------------------------------------------
+# ---- compared with the real client -----------------------------------------------------------------------
 
 
 def as_printed(line: str) -> str:
     return re.sub(r"\(id: [^)]*\)", "(id: ID)", line)
 
 
-#: The commands that need nothing external: that is taken to be there before (see below).
-INDEX = [i for i, (_, text) in enumerate(COMMANDS) if "nowhere" not in text]
+#: The commands that need no external object. External objects are assumed to exist (see below).
+COMMAND_INDICES = [i for i, (_, text) in enumerate(COMMANDS) if "nowhere" not in text]
 
 
 @pytest.fixture(scope="module")
 def all_commands(tmp_path_factory: pytest.TempPathFactory) -> swarmsim.Result:
     files, timeline = {}, []
-    for i in INDEX:
-        words, text = COMMANDS[i]
+    for i in COMMAND_INDICES:
+        arguments, text = COMMANDS[i]
         entry: dict[str, Any] = {"name": f"c{i}"}
         if text:
             files[f"{i}.yml"] = text
-            entry |= {"deploy": f"{i}.yml", "stack": "st", "prune": "--prune" in words}
-            entry |= {"resolve_image": "changed"} if "changed" in words else {}
+            entry |= {"deploy": f"{i}.yml", "stack": "st", "prune": "--prune" in arguments}
+            entry |= {"resolve_image": "changed"} if "changed" in arguments else {}
         else:
             entry |= {"remove_stack": "st"}
-        if json.loads(AGAIN.read_text())[i]["code"]:
+        if json.loads(REDEPLOY_RECORDING.read_text())[i]["code"]:
             entry["refused"] = "failed to"
         timeline.append(entry)
     return run(tmp_path_factory.mktemp("again"), files, *timeline, cluster={**CLUSTER, **NO_REGISTRY})
 
 
-@pytest.mark.parametrize("i", INDEX)
-def test_the_client_prints_what_the_real_one_prints(i: int, all_commands: swarmsim.Result) -> None:
+@pytest.mark.parametrize("i", COMMAND_INDICES)
+def test_the_output_matches_the_real_client(i: int, all_commands: swarmsim.Result) -> None:
     """The stack is deployed, changed in several ways, pruned and removed.
 
     The real client's services come in random order, and so do its networks when they are removed.
     """
-    wanted = json.loads(AGAIN.read_text())[i]
+    expected = json.loads(REDEPLOY_RECORDING.read_text())[i]
 
-    lines = [line for text in said(all_commands, f"c{i}") for line in text.split("\n")]
+    lines = [line for text in client_output(all_commands, f"c{i}") for line in text.split("\n")]
 
-    printed = wanted["out"] + ([] if wanted["code"] else wanted["err"])
+    printed = expected["out"] + ([] if expected["code"] else expected["err"])
     assert sorted(map(as_printed, lines)) == sorted(map(as_printed, printed))
-    assert refusal(all_commands, f"c{i}") == ("\n".join(wanted["err"]) if wanted["code"] else "")
+    assert refusal(all_commands, f"c{i}") == ("\n".join(expected["err"]) if expected["code"] else "")
 
 
-def test_kinds_are_made_and_removed_in_the_real_order(all_commands: swarmsim.Result) -> None:
+def test_objects_are_created_and_removed_in_the_real_clients_order(all_commands: swarmsim.Result) -> None:
     """Networks, secrets, configs and services are created; services, secrets, configs and networks are removed."""
-    recorded = json.loads(AGAIN.read_text())
+    recorded = json.loads(REDEPLOY_RECORDING.read_text())
 
     for i in (0, 7):
-        kinds = [line.split()[1] for line in said(all_commands, f"c{i}")]
+        kinds = [line.split()[1] for line in client_output(all_commands, f"c{i}")]
         assert list(dict.fromkeys(kinds)) == list(dict.fromkeys(line.split()[1] for line in recorded[i]["out"]))
-    removed = [line.split()[2] for line in said(all_commands, "c7") if " service " in line]
+    removed = [line.split()[2] for line in client_output(all_commands, "c7") if " service " in line]
     assert removed == sorted(removed)
 
 
 def test_a_stack_that_is_removed_leaves_nothing(all_commands: swarmsim.Result) -> None:
-    assert there(all_commands, Service) == there(all_commands, Secret) == there(all_commands, Config) == []
-    assert there(all_commands, Network) == ["bridge", "host", "ingress"]
+    assert stored(all_commands, Service) == stored(all_commands, Secret) == stored(all_commands, Config) == []
+    assert stored(all_commands, Network) == ["bridge", "host", "ingress"]
     assert all_commands.passed, all_commands.verdicts
 
 
-# ---- what the swarm makes of it --------------------------------------------------------------------------
+# ---- effects on the swarm --------------------------------------------------------------------------------
 
 
 def test_deploying_the_same_file_again_touches_no_task(tmp_path: Path) -> None:
     """Every service is updated, but no container has to be replaced."""
     result = run(tmp_path, {"st.yml": FIRST}, {"deploy": "st.yml"}, stack="st.yml")
 
-    assert [line.split(" (")[0] for line in said(result, "deploy") if line.startswith("Upd")] == [
+    assert [line.split(" (")[0] for line in client_output(result, "deploy") if line.startswith("Upd")] == [
         "Updating service st_web",
         "Updating service st_db",
         "Updating service st_old",
@@ -127,7 +127,7 @@ def test_deploying_the_same_file_again_touches_no_task(tmp_path: Path) -> None:
     assert result.passed
 
 
-def test_what_changed_is_updated_and_what_is_gone_stays_until_it_is_pruned(tmp_path: Path) -> None:
+def test_changed_services_are_updated_and_dropped_services_stay_until_pruned(tmp_path: Path) -> None:
     """A service that the new file lacks is removed only by a deploy with `prune`."""
     result = run(
         tmp_path,
@@ -143,13 +143,13 @@ def test_what_changed_is_updated_and_what_is_gone_stays_until_it_is_pruned(tmp_p
         ],
     )
 
-    assert started(result, "st_web") == 3 + 5  # five of the new image
+    assert started(result, "st_web") == 3 + 5  # five with the new image
     assert started(result, "st_db") == 1
-    assert there(result, Service) == ["st_db", "st_new", "st_web"]
+    assert stored(result, Service) == ["st_db", "st_new", "st_web"]
     assert result.passed, result.verdicts
 
 
-def test_a_deploy_undoes_what_was_done_by_hand(tmp_path: Path) -> None:
+def test_a_deploy_undoes_manual_changes(tmp_path: Path) -> None:
     """A forced update is the exception: its count is kept, so that no container is started again."""
     result = run(
         tmp_path,
@@ -168,11 +168,11 @@ def test_a_deploy_undoes_what_was_done_by_hand(tmp_path: Path) -> None:
     ]
     assert images == ["redis:7"]
     assert len(result.cluster.containers("st_web")) == 3
-    assert started(result, "st_db") == 2  # once by the force, and not once more
+    assert started(result, "st_db") == 2  # restarted by the forced update, but not by the deploy
 
 
 @pytest.mark.parametrize(("resolve", "image"), [("always", "redis:7"), ("changed", "redis:8"), ("never", "redis:8")])
-def test_an_image_whose_text_is_unchanged_stays_what_runs(resolve: str, image: str, tmp_path: Path) -> None:
+def test_an_unchanged_image_is_reset_only_if_resolved(resolve: str, image: str, tmp_path: Path) -> None:
     """The client compares a label of the service, which `docker service update --image` does not change."""
     result = run(
         tmp_path,
@@ -186,11 +186,11 @@ def test_an_image_whose_text_is_unchanged_stays_what_runs(resolve: str, image: s
     service = next(s for s in result.cluster.store().services.values() if s.name == "st_old")
     assert service.spec.task.container.image == image
     assert service.spec.labels["com.docker.stack.image"] == "redis:7"
-    asked = any(line.startswith("image ") for line in said(result, "deploy"))
+    asked = any(line.startswith("image ") for line in client_output(result, "deploy"))
     assert asked == (resolve == "always")
 
 
-def test_a_config_whose_file_changed_is_refused_and_what_was_made_before_stays(tmp_path: Path) -> None:
+def test_a_changed_config_is_refused_and_objects_created_earlier_remain(tmp_path: Path) -> None:
     """Nothing is rolled back after an error."""
     changed = SECOND.replace("c: {file: f", "c: {file: other").replace("{front: {}}", "{front: {}, back: {}}")
     changed = changed.replace("  new: {image: memcached}", "  new: {image: memcached, networks: [back]}")
@@ -203,26 +203,26 @@ def test_a_config_whose_file_changed_is_refused_and_what_was_made_before_stays(t
     )
 
     assert refusal(result, "deploy").startswith("failed to update config c-1: Error response from daemon: rpc error: ")
-    assert said(result, "deploy") == ["Creating network st_back"]
-    assert "st_back" in there(result, Network)
-    assert "st_new" not in there(result, Service)
+    assert client_output(result, "deploy") == ["Creating network st_back"]
+    assert "st_back" in stored(result, Network)
+    assert "st_new" not in stored(result, Service)
     assert result.passed
 
 
-def test_a_config_with_another_name_is_a_new_one(tmp_path: Path) -> None:
-    """The way out that stack files take: `name: c-${VERSION:-1}`. Its users are updated, and the old one stays."""
+def test_a_renamed_config_is_created_as_a_new_config(tmp_path: Path) -> None:
+    """Stack files commonly use `name: c-${VERSION:-1}`. Services are updated, and the old config remains."""
     text = FIRST.replace('name: "c-1"', 'name: "c-${VERSION:-1}"')
 
     result = run(tmp_path, {"st.yml": text}, {"deploy": "st.yml", "env": {"VERSION": 2}}, stack="st.yml")
 
-    assert "Creating config c-2" in said(result, "deploy")
-    assert there(result, Config) == ["c-1", "c-2"]
+    assert "Creating config c-2" in client_output(result, "deploy")
+    assert stored(result, Config) == ["c-1", "c-2"]
     assert started(result, "st_web") == 6
     assert started(result, "st_db") == 1
     assert result.passed
 
 
-def test_networks_that_the_stack_has_are_never_changed(tmp_path: Path) -> None:
+def test_existing_networks_are_never_changed(tmp_path: Path) -> None:
     """A deploy only creates the networks that are missing."""
     result = run(
         tmp_path,
@@ -233,10 +233,10 @@ def test_networks_that_the_stack_has_are_never_changed(tmp_path: Path) -> None:
 
     front = next(n for n in result.cluster.store().networks.values() if n.name == "st_front")
     assert not front.spec.attachable
-    assert not any("network" in line for line in said(result, "deploy"))
+    assert not any("network" in line for line in client_output(result, "deploy"))
 
 
-TWICE = """\
+PORT_CONFLICT = """\
 services:
   a: {image: x, ports: ["80:80"]}
   b: {image: x, ports: ["80:80"]}
@@ -244,32 +244,32 @@ services:
 """
 
 
-@pytest.mark.parametrize("at_first", [True, False])
-def test_the_first_refusal_ends_a_deploy_and_nothing_after_it_is_made(at_first: bool, tmp_path: Path) -> None:
-    """So it is for the stack that a scenario begins with, too: its services see those that were made before."""
-    words: dict[str, Any] = {"stack": "st.yml"} if at_first else {"timeline": [{"at": "1s", "deploy": "st.yml"}]}
+@pytest.mark.parametrize("is_initial_stack", [True, False])
+def test_a_deploy_stops_at_the_first_refusal(is_initial_stack: bool, tmp_path: Path) -> None:
+    """This also holds for a scenario's initial stack: each service is checked against those created before it."""
+    keys: dict[str, Any] = {"stack": "st.yml"} if is_initial_stack else {"timeline": [{"at": "1s", "deploy": "st.yml"}]}
 
-    result = run(tmp_path, {"st.yml": TWICE}, **words)
+    result = run(tmp_path, {"st.yml": PORT_CONFLICT}, **keys)
 
-    assert refusal(result, "" if at_first else "deploy").startswith(
+    assert refusal(result, "" if is_initial_stack else "deploy").startswith(
         "failed to create service st_b: Error response from daemon: rpc error: code = InvalidArgument desc = "
         "port '80' is already in use by service 'st_a'"
     )
-    assert there(result, Service) == ["st_a"]
+    assert stored(result, Service) == ["st_a"]
     assert result.state == "FAIL"
 
 
-def test_services_written_in_place_are_commands_of_their_own(tmp_path: Path) -> None:
-    """A refusal of one does not keep the next from being made."""
+def test_inline_services_are_created_by_separate_commands(tmp_path: Path) -> None:
+    """A refused service does not prevent the next one from being created."""
     services = {"a": {"image": "x", "ports": ["80:80"]}, "b": {"image": "x", "ports": ["80:80"]}, "c": {"image": "x"}}
 
     result = run(tmp_path, {}, services=services)
 
-    assert there(result, Service) == ["a", "c"]
+    assert stored(result, Service) == ["a", "c"]
 
 
 def test_a_service_is_not_sent_without_its_secret(tmp_path: Path) -> None:
-    """The client looks for it; here the secret was refused before, for it is empty."""
+    """The client looks up the secret, which was refused earlier because it is empty."""
     (tmp_path / "empty").write_text("")
     services = {"a": {"image": "x", "secrets": ["s"]}, "b": {"image": "x"}}
 
@@ -278,14 +278,14 @@ def test_a_service_is_not_sent_without_its_secret(tmp_path: Path) -> None:
     refusals = [r.event.error for r in result.trace.of(StepAnswered) if r.event.error]
     assert "secret data must be larger than 0" in refusals[0]
     assert refusals[1:] == ["secret not found: s", "secret not found: s"]
-    assert there(result, Service) == ["b"]
+    assert stored(result, Service) == ["b"]
 
 
-def test_a_stack_at_the_beginning_prints_what_the_client_prints(tmp_path: Path) -> None:
+def test_the_initial_stack_prints_the_clients_output(tmp_path: Path) -> None:
     """A service that waits for its `create` entry is left out."""
     result = run(tmp_path, {"st.yml": FIRST}, {"create": "old"}, stack="st.yml")
 
-    assert said(result, "") == [
+    assert client_output(result, "") == [
         "Creating network st_front",
         "Creating network st_default",
         "Creating secret st_s",
@@ -293,7 +293,7 @@ def test_a_stack_at_the_beginning_prints_what_the_client_prints(tmp_path: Path) 
         "Creating service st_web",
         "Creating service st_db",
     ]
-    assert there(result, Service) == ["st_db", "st_old", "st_web"]
+    assert stored(result, Service) == ["st_db", "st_old", "st_web"]
     assert result.passed, result.verdicts
 
 
@@ -301,7 +301,7 @@ SHARED = "services: {a: {image: x, networks: [n]}}\nnetworks: {n: {name: shared}
 USER = "services: {b: {image: y, networks: [n], secrets: [s]}}\nnetworks: {n: {external: true, name: shared}}\n"
 
 
-def test_an_external_network_that_is_gone_is_missed(tmp_path: Path) -> None:
+def test_a_deploy_fails_if_its_external_network_was_removed(tmp_path: Path) -> None:
     """The network belonged to another stack of the scenario and was removed with it."""
     user = USER.replace(", secrets: [s]", "")
     result = run(
@@ -324,7 +324,7 @@ def test_an_external_network_that_is_gone_is_missed(tmp_path: Path) -> None:
 def test_a_stack_is_refused_while_the_engine_still_holds_its_old_network(
     at: str, refused: bool, tmp_path: Path
 ) -> None:
-    """The client takes it to be there, and the swarm does not know it (github:moby/moby#29293)."""
+    """The client sees the network, but the swarm no longer has it (github:moby/moby#29293)."""
     stack = "services: {a: {image: x, deploy: {mode: global}, x-sim: {stop: 5s}}}\n"
     result = run(
         tmp_path,
@@ -339,12 +339,12 @@ def test_a_stack_is_refused_while_the_engine_still_holds_its_old_network(
         stack="own.yml",
     )
 
-    assert ("Creating network own_default" in said(result, "deploy")) is not refused
+    assert ("Creating network own_default" in client_output(result, "deploy")) is not refused
     assert result.passed, result.verdicts
 
 
-def test_an_external_secret_that_is_gone_is_missed(tmp_path: Path) -> None:
-    """`service b: secret not found: pw`, after the networks were made."""
+def test_a_deploy_fails_if_its_external_secret_was_removed(tmp_path: Path) -> None:
+    """The error comes after the networks were created."""
     own = "services: {a: {image: x}}\nsecrets: {pw: {file: f, name: pw}}\n"
     user = "services: {b: {image: y, secrets: [pw]}}\nsecrets: {pw: {external: true}}\n"
     result = run(
@@ -355,19 +355,19 @@ def test_an_external_secret_that_is_gone_is_missed(tmp_path: Path) -> None:
         stack="own.yml",
     )
 
-    assert said(result, "deploy") == ["Creating network user_default"]
+    assert client_output(result, "deploy") == ["Creating network user_default"]
     assert result.passed, result.verdicts
 
 
-def test_what_is_external_and_made_by_nobody_is_there_from_the_beginning(tmp_path: Path) -> None:
+def test_external_objects_that_no_stack_creates_exist_from_the_start(tmp_path: Path) -> None:
     text = USER + "secrets: {s: {external: true, name: pw}}\n"
     result = run(tmp_path, {"user.yml": text}, {"deploy": "user.yml"}, expect=[{"service": "b", "running": 1}])
 
-    assert said(result, "deploy") == ["Creating service user_b"]
+    assert client_output(result, "deploy") == ["Creating service user_b"]
     assert result.passed, result.verdicts
 
 
-def test_a_network_that_another_made_is_in_the_way(tmp_path: Path) -> None:
+def test_a_deploy_fails_if_another_stack_has_a_network_of_the_same_name(tmp_path: Path) -> None:
     """The daemon looks for the name first (libnetwork `NetworkNameError`)."""
     result = run(
         tmp_path,
@@ -382,7 +382,7 @@ def test_a_network_that_another_made_is_in_the_way(tmp_path: Path) -> None:
 
 
 def test_a_secret_in_use_and_its_network_stay_when_their_stack_is_removed(tmp_path: Path) -> None:
-    """docker stack rm goes on after each failure, and says at the end that it did not remove all."""
+    """`docker stack rm` continues after each failure, and reports at the end that some resources remain."""
     own = SHARED + "secrets: {pw: {file: f, name: pw}}\n"
     user = USER + "secrets: {s: {external: true, name: pw}}\n"
     result = run(
@@ -393,7 +393,7 @@ def test_a_secret_in_use_and_its_network_stay_when_their_stack_is_removed(tmp_pa
         stack="own.yml",
     )
 
-    lines = said(result, "remove_stack")
+    lines = client_output(result, "remove_stack")
     assert [line for line in lines if line.startswith("Removing")] == [
         "Removing service own_a",
         "Removing secret pw",
@@ -407,8 +407,8 @@ def test_a_secret_in_use_and_its_network_stay_when_their_stack_is_removed(tmp_pa
     assert result.passed, result.verdicts
 
 
-def test_only_a_manager_deploys(tmp_path: Path) -> None:
-    """The client asks the engine what it is, and says so itself (`checkDaemonIsSwarmManager`)."""
+def test_a_deploy_through_a_worker_is_refused(tmp_path: Path) -> None:
+    """The client queries the engine's role and prints its own error (`checkDaemonIsSwarmManager`)."""
     result = run(
         tmp_path,
         {"st.yml": FIRST},
@@ -419,11 +419,11 @@ def test_only_a_manager_deploys(tmp_path: Path) -> None:
         cluster={"managers": 3},
     )
 
-    assert said(result, "deploy") == []
+    assert client_output(result, "deploy") == []
     assert result.passed, result.verdicts
 
 
-def test_without_a_leader_nothing_is_listed(tmp_path: Path) -> None:
+def test_a_deploy_fails_before_any_output_if_there_is_no_leader(tmp_path: Path) -> None:
     result = run(
         tmp_path,
         {"st.yml": FIRST},
@@ -439,15 +439,15 @@ def test_without_a_leader_nothing_is_listed(tmp_path: Path) -> None:
         expect=[{"convergence": "waived"}],
     )
 
-    assert said(result, "deploy") == []
+    assert client_output(result, "deploy") == []
     assert result.passed, result.verdicts
 
 
-# ---- the words of the scenario -----------------------------------------------------------------------------
+# ---- scenario keys ---------------------------------------------------------------------------------------
 
 
-def test_the_scenarios_own_compose_keys_lie_over_each_deploy_of_its_stack(tmp_path: Path) -> None:
-    """An `x-sim` stays; what is said of a service that the new file has no more is left out."""
+def test_the_scenarios_compose_keys_are_merged_over_each_deploy_of_its_stack(tmp_path: Path) -> None:
+    """`x-sim` is kept. Keys for a service that the new file lacks are dropped."""
     result = run(
         tmp_path,
         {"st.yml": FIRST, "st2.yml": SECOND},
@@ -458,7 +458,7 @@ def test_the_scenarios_own_compose_keys_lie_over_each_deploy_of_its_stack(tmp_pa
 
     specs = {s.name: s.spec for s in result.cluster.store().services.values()}
     assert specs["st_web"].task.container.behaviour.start == (100_000, 100_000)
-    assert "Updating service st_extra" in {line.split(" (")[0] for line in said(result, "deploy")}
+    assert "Updating service st_extra" in {line.split(" (")[0] for line in client_output(result, "deploy")}
 
 
 def test_an_update_after_a_deploy_is_merged_over_the_new_file(tmp_path: Path) -> None:
@@ -476,14 +476,14 @@ def test_an_update_after_a_deploy_is_merged_over_the_new_file(tmp_path: Path) ->
     assert result.passed, result.verdicts
 
 
-def test_a_stack_is_called_as_its_file_where_nobody_says_more(tmp_path: Path) -> None:
+def test_a_stack_is_named_after_its_file_by_default(tmp_path: Path) -> None:
     result = run(tmp_path, {"shop.v2.yml": FIRST}, {"deploy": "shop.v2.yml"}, expect=[{"service": "web", "running": 3}])
 
-    assert there(result, Service) == ["shop-v2_db", "shop-v2_old", "shop-v2_web"]
+    assert stored(result, Service) == ["shop-v2_db", "shop-v2_old", "shop-v2_web"]
     assert result.passed
 
 
-def test_several_files_lie_over_one_another(tmp_path: Path) -> None:
+def test_several_files_are_merged_in_order(tmp_path: Path) -> None:
     over = "services: {web: {deploy: {replicas: 1}}}\n"
 
     result = run(tmp_path, {"a.yml": FIRST, "b.yml": over}, {"deploy": ["a.yml", "b.yml"]})
@@ -491,19 +491,19 @@ def test_several_files_lie_over_one_another(tmp_path: Path) -> None:
     assert len(result.cluster.containers("a_web")) == 1
 
 
-def test_a_run_with_deploys_is_the_same_twice(tmp_path: Path) -> None:
+def test_a_run_with_deploys_is_deterministic(tmp_path: Path) -> None:
     entries = ({"deploy": "st2.yml", "stack": "st", "prune": True}, {"remove_stack": "st"})
     digests = {run(tmp_path, {"st.yml": FIRST, "st2.yml": SECOND}, *entries, stack="st.yml").digest for _ in range(2)}
 
     assert len(digests) == 1
 
 
-# ---- mistakes are told before the run ------------------------------------------------------------------------
+# ---- mistakes are reported before the run ----------------------------------------------------------------
 
 
-def mistakes(folder: Path, files: dict[str, str], *timeline: dict[str, Any], **words: Any) -> list[str]:
+def mistakes(folder: Path, files: dict[str, str], *timeline: dict[str, Any], **keys: Any) -> list[str]:
     with pytest.raises(ScenarioError) as caught:
-        run(folder, files, *timeline, **words)
+        run(folder, files, *timeline, **keys)
     return [problem.text for problem in caught.value.problems]
 
 
@@ -517,7 +517,7 @@ def test_a_mistake_in_a_later_stack_file_has_its_own_file_and_line(tmp_path: Pat
     assert "services.a Additional property imge is not allowed" in str(caught.value)
 
 
-def test_what_a_deploy_brings_is_not_created_by_hand(tmp_path: Path) -> None:
+def test_create_is_rejected_for_a_service_that_a_deploy_creates(tmp_path: Path) -> None:
     (text,) = mistakes(
         tmp_path, {"st.yml": FIRST, "st2.yml": SECOND}, {"deploy": "st2.yml"}, {"create": "new"}, stack="st.yml"
     )
@@ -544,7 +544,7 @@ def test_an_update_that_comes_before_the_file_that_it_fits_is_refused(tmp_path: 
     assert run(tmp_path, files, early, {"deploy": "st2.yml", "stack": "st"}, stack="st.yml").passed
 
 
-def test_stacks_are_known_by_name(tmp_path: Path) -> None:
+def test_unknown_and_invalid_stack_names_are_rejected(tmp_path: Path) -> None:
     (text,) = mistakes(tmp_path, {"st.yml": FIRST}, {"remove_stack": "shop"}, stack="st.yml")
 
     assert text == "`remove_stack`: unknown stack `shop`; the stacks are st"

@@ -1,4 +1,4 @@
-"""`leave`: `docker swarm leave`, and what the cluster sees of it, on the real machine."""
+"""`leave`: `docker swarm leave` and its effects on a full cluster."""
 
 from __future__ import annotations
 
@@ -14,22 +14,22 @@ from swarmsim.trace.events import BecameLeader, ContainerExited, ContainerStarte
 
 QUICK = {"pull": "100ms", "start": "100ms", "stop": "1s"}
 WEB = {"web": {"image": "nginx", "deploy": {"replicas": 4}, "x-sim": QUICK}}
-A_MANAGER = (
+MANAGER_WARNING = (
     "Error response from daemon: You are attempting to leave the swarm on a node that is participating as a manager. "
 )
-ONLY_WAY = (
+CONSENSUS_WARNING = (
     "The only way to restore a swarm that has lost consensus is to reinitialize it with `--force-new-cluster`. "
     "Use `--force` to suppress this message."
 )
 
 
-def run(*timeline: dict[str, Any], managers: int = 1, workers: int = 2, **words: Any) -> swarmsim.Result:
+def run(*timeline: dict[str, Any], managers: int = 1, workers: int = 2, **keys: Any) -> swarmsim.Result:
     scenario = {
         "cluster": {"managers": managers, "workers": workers},
         "services": WEB,
         "timeline": list(timeline),
         "duration": "100s",
-        **words,
+        **keys,
     }
     return swarmsim.run(swarmsim.Scenario(**scenario))
 
@@ -39,21 +39,21 @@ def refusal(result: swarmsim.Result, entry: str = "leave") -> str:
 
 
 def at(result: swarmsim.Result, kind: type, **fields: Any) -> list[int]:
-    """When events of that kind happened."""
+    """Return the times of the events of this kind that have these field values."""
     return [
         r.at for r in result.trace.of(kind) if all(getattr(r.event, name) == value for name, value in fields.items())
     ]
 
 
 def node(result: swarmsim.Result, id: str) -> Node:
-    found: Node = result.cluster.store().nodes[id]
-    return found
+    stored: Node = result.cluster.store().nodes[id]
+    return stored
 
 
 # ---- a worker --------------------------------------------------------------------------------------------
 
 
-def test_a_worker_leaves_and_no_manager_is_told() -> None:
+def test_a_worker_leaves_without_notifying_a_manager() -> None:
     """A worker that leaves kills its containers, but stays READY until its heartbeats are missed."""
     result = run({"at": "10s", "leave": "w1"})
 
@@ -62,12 +62,12 @@ def test_a_worker_leaves_and_no_manager_is_told() -> None:
     down = at(result, NodeChanged, node="w1", state=NodeState.DOWN)
     assert 8_500_000 <= down[0] - 10_000_000 <= 16_500_000
     states = [t.status.state for t in result.cluster.store().tasks.values() if t.node_id == "w1"]
-    assert states == [TaskState.RUNNING] * len(states) != []  # nobody has ever heard that they ended
+    assert states == [TaskState.RUNNING] * len(states) != []  # no manager learned that they ended
     assert len(result.cluster.containers("web")) == 4
     assert result.passed, result.verdicts
 
 
-def test_the_node_that_left_is_on_the_list_until_it_is_removed() -> None:
+def test_a_node_that_left_stays_listed_until_it_is_removed() -> None:
     result = run(
         {"at": "10s", "leave": "w1"},
         {"at": "12s", "name": "early", "remove_node": "w1", "refused": "is not down and can't be removed"},
@@ -78,7 +78,7 @@ def test_the_node_that_left_is_on_the_list_until_it_is_removed() -> None:
     assert result.passed, result.verdicts
 
 
-def test_one_that_joins_again_is_another_node() -> None:
+def test_a_host_that_joins_again_is_a_new_node() -> None:
     """A node that joins again gets a new id; the old node object stays and is DOWN."""
     result = run({"at": "10s", "leave": "w1"}, {"at": "12s", "join": "w1"})
 
@@ -90,7 +90,7 @@ def test_one_that_joins_again_is_another_node() -> None:
     assert result.passed, result.verdicts
 
 
-def test_a_former_node_that_is_removed_is_on_no_list() -> None:
+def test_a_removed_former_node_is_not_listed() -> None:
     result = run({"at": "10s", "leave": "w1"}, {"at": "12s", "join": "w1"}, {"at": "40s", "remove_node": "w1"})
 
     assert "w1~2" in result.cluster.store().nodes or "w1" in result.cluster.store().nodes
@@ -101,9 +101,9 @@ def test_a_former_node_that_is_removed_is_on_no_list() -> None:
 
 @pytest.mark.parametrize(("name", "force"), [("w1", False), ("m1", True)])
 def test_leaving_waits_for_no_container(name: str, force: bool) -> None:
-    """The engine removes all containers by force as soon as agent and manager have ended, whatever their grace period.
+    """The engine force-removes all containers once agent and manager have stopped, regardless of grace periods.
 
-    moby daemon/cluster/swarm.go `Leave`, `ContainerRm`. Nor does it wait for the load balancers.
+    It does not wait for the load balancers either (moby daemon/cluster/swarm.go `Leave`, `ContainerRm`).
     """
     web = {"web": {**WEB["web"], "stop_grace_period": "5m", "ports": ["80:80"], "x-sim": {**QUICK, "stop": "2m"}}}
 
@@ -121,8 +121,8 @@ def test_a_host_that_left_starts_again_without_a_swarm() -> None:
     assert not at(result, NodeChanged, node="w1", state=NodeState.READY, action="UPDATE")
 
 
-def test_one_that_goes_off_while_it_leaves_comes_back_as_what_it_was() -> None:
-    """Its state directory is cleared last."""
+def test_a_node_that_crashes_while_leaving_returns_with_its_old_identity() -> None:
+    """The node's state directory is cleared last."""
     result = run(
         {"at": "10s", "leave": "w1", "refused": "the engine went away"},
         {"at": "10010ms", "crash": "w1", "for": "20s"},
@@ -134,7 +134,7 @@ def test_one_that_goes_off_while_it_leaves_comes_back_as_what_it_was() -> None:
 
 
 @pytest.mark.parametrize("force", [False, True])
-def test_who_is_in_no_swarm_cannot_leave_one(force: bool) -> None:
+def test_a_host_outside_a_swarm_cannot_leave(force: bool) -> None:
     result = run(
         {"at": "10s", "leave": "w1"},
         {"at": "20s", "name": "again", "leave": "w1", "force": force, "refused": "This node is not part of a swarm"},
@@ -144,13 +144,13 @@ def test_who_is_in_no_swarm_cannot_leave_one(force: bool) -> None:
     assert result.passed, result.verdicts
 
 
-def test_an_engine_that_is_off_answers_nobody() -> None:
+def test_leave_fails_if_the_engine_is_off() -> None:
     result = run({"at": "10s", "crash": "w1"}, {"at": "11s", "leave": "w1", "refused": "Cannot connect to the Docker"})
 
     assert result.passed, result.verdicts
 
 
-def test_several_leave_one_after_the_other_each_by_its_own_engine() -> None:
+def test_several_nodes_leave_in_sequence_through_their_own_engines() -> None:
     result = run({"at": "10s", "leave": "workers"})
 
     sent = next(r.event for r in result.trace.of(StepSent) if r.event.entry == "leave")
@@ -164,34 +164,34 @@ def test_several_leave_one_after_the_other_each_by_its_own_engine() -> None:
 
 
 def test_a_manager_does_not_leave_without_force() -> None:
-    """daemon/cluster/swarm.go `Leave`: where enough others are left it only warns of the consensus."""
+    """If enough other managers remain, the error only warns about consensus (daemon/cluster/swarm.go `Leave`)."""
     result = run({"at": "10s", "leave": "m2", "refused": "participating as a manager"}, managers=3)
 
-    assert refusal(result) == A_MANAGER + ONLY_WAY
+    assert refusal(result) == MANAGER_WARNING + CONSENSUS_WARNING
     assert result.passed, result.verdicts
 
 
-def test_the_last_manager_would_take_the_swarm_with_it() -> None:
+def test_the_last_manager_is_warned_that_leaving_erases_the_swarm() -> None:
     result = run({"at": "10s", "leave": "m1", "refused": "Removing the last manager"})
 
     assert refusal(result) == (
-        A_MANAGER
+        MANAGER_WARNING
         + "Removing the last manager erases all current state of the swarm. Use `--force` to ignore this message. "
     )
 
 
-def test_one_of_two_managers_would_take_the_quorum_with_it() -> None:
-    """Reachable less two is not more than unreachable."""
+def test_one_of_two_managers_is_warned_that_leaving_loses_the_quorum() -> None:
+    """The warning applies if reachable - 2 <= unreachable."""
     result = run({"at": "10s", "leave": "m2", "refused": "Without a Raft quorum"}, managers=2)
 
     assert refusal(result) == (
-        A_MANAGER
+        MANAGER_WARNING
         + "Removing this node leaves 1 managers out of 2. Without a Raft quorum your swarm will be inaccessible. "
-        + ONLY_WAY
+        + CONSENSUS_WARNING
     )
 
 
-def test_managers_that_the_leader_cannot_reach_count_against_it() -> None:
+def test_the_quorum_warning_counts_unreachable_managers() -> None:
     result = run(
         {"at": "10s", "crash": "m3", "for": "20s"},
         {"at": "20s", "leave": "m2", "refused": "Removing this node leaves 1 managers out of 3."},
@@ -201,7 +201,7 @@ def test_managers_that_the_leader_cannot_reach_count_against_it() -> None:
     assert result.passed, result.verdicts
 
 
-def test_without_a_leader_nothing_is_known_of_the_others() -> None:
+def test_without_a_leader_the_warning_has_no_manager_counts() -> None:
     result = run(
         {"at": "10s", "crash": ["m1", "m3"]},
         {"at": "45s", "leave": "m2", "refused": "participating"},
@@ -209,13 +209,13 @@ def test_without_a_leader_nothing_is_known_of_the_others() -> None:
         expect=[{"convergence": "waived"}],
     )
 
-    assert refusal(result) == A_MANAGER + ONLY_WAY
+    assert refusal(result) == MANAGER_WARNING + CONSENSUS_WARNING
 
 
 # ---- a manager with force ----------------------------------------------------------------------------------
 
 
-def test_a_manager_that_left_by_force_stays_a_member_and_counts() -> None:
+def test_a_manager_that_left_by_force_still_counts_towards_the_quorum() -> None:
     """The Raft group still has three members, so it loses its quorum when another one fails."""
     result = run(
         {"at": "10s", "leave": "m2", "force": True},
@@ -232,7 +232,7 @@ def test_a_manager_that_left_by_force_stays_a_member_and_counts() -> None:
     assert result.passed, result.verdicts
 
 
-def test_the_right_order_is_to_demote_first() -> None:
+def test_a_demoted_manager_leaves_without_force() -> None:
     """Demotion removes a manager from the Raft group; then the node can leave without `--force`."""
     result = run(
         {"at": "10s", "demote": "m2"},
@@ -247,8 +247,8 @@ def test_the_right_order_is_to_demote_first() -> None:
     assert result.passed, result.verdicts
 
 
-def test_a_leader_that_leaves_is_replaced_when_it_is_missed() -> None:
-    """It hands over to nobody: the others wait for their election timeouts, 10 s to 20 s."""
+def test_a_leader_that_leaves_is_replaced_after_an_election_timeout() -> None:
+    """Leadership is not transferred, so the others wait for their election timeouts of 10 s to 20 s."""
     result = run({"at": "10s", "leave": "leader", "force": True}, managers=3)
 
     elected = at(result, BecameLeader)
@@ -273,8 +273,8 @@ def test_a_manager_that_left_joins_again_as_another_member() -> None:
     assert result.passed, result.verdicts
 
 
-def test_the_last_manager_takes_the_swarm_with_it() -> None:
-    """Workers run on, and ask nobody who answers."""
+def test_workers_keep_their_containers_when_the_last_manager_leaves_by_force() -> None:
+    """The workers keep trying to reach a manager, but none answers."""
     result = run({"at": "10s", "leave": "m1", "force": True}, expect=[{"convergence": "waived"}])
 
     assert result.cluster.managers == []
@@ -282,7 +282,7 @@ def test_the_last_manager_takes_the_swarm_with_it() -> None:
     assert not [t for t in at(result, ContainerStarted) if t > 10_000_000]
 
 
-def test_a_run_in_which_nodes_leave_is_the_same_twice() -> None:
+def test_a_run_in_which_nodes_leave_is_deterministic() -> None:
     entries = ({"at": "10s", "leave": "w1"}, {"at": "11s", "name": "second", "leave": "m3", "force": True})
 
     assert len({run(*entries, managers=3).digest for _ in range(2)}) == 1

@@ -19,7 +19,7 @@ MOUNTS = {"volumes": [{"type": "cluster", "source": "data", "target": "/data"}]}
 
 
 def run(*steps: dict[str, Any], needs: dict[str, Any] = MOUNTS, plugins: Any = "csi:ebs") -> swarmsim.Result:
-    """Three replicas on three nodes, and a step every ten seconds."""
+    """Run three replicas on three nodes, with a step every ten seconds."""
     zones = {"m1": {"labels": {"zone": "a"}}, "w1": {"labels": {"zone": "b"}}}
     scenario = swarmsim.Scenario(
         cluster={"managers": 1, "workers": 2, "defaults": {"plugins": plugins}, "nodes": zones},
@@ -41,7 +41,7 @@ def hosts(result: swarmsim.Result) -> list[str]:
 
 
 @pytest.mark.parametrize(
-    ("words", "tasks", "nodes"),
+    ("step_keys", "tasks", "nodes"),
     [
         (CREATE, 1, 1),
         ({**CREATE, "sharing": "all"}, 3, 1),
@@ -51,8 +51,8 @@ def hosts(result: swarmsim.Result) -> list[str]:
         ({**SHARED, "availability": "pause"}, 0, 0),
     ],
 )
-def test_the_settings_of_a_volume_limit_who_writes_to_it(words: dict[str, Any], tasks: int, nodes: int) -> None:
-    used = hosts(run(words))
+def test_the_settings_of_a_volume_limit_its_tasks(step_keys: dict[str, Any], tasks: int, nodes: int) -> None:
+    used = hosts(run(step_keys))
     assert (len(used), len(set(used))) == (tasks, nodes)
 
 
@@ -75,12 +75,12 @@ def test_a_host_that_joins_has_the_plugin_of_the_defaults() -> None:
 @pytest.mark.parametrize(
     ("plugins", "text"), [("csi:nfs", "no manager has the plugin `ebs`"), (["csi:a", "csi:ebs"], "one CSI plugin")]
 )
-def test_wrong_plugins_are_told_before_the_run(plugins: Any, text: str) -> None:
+def test_invalid_plugins_are_reported_before_the_run(plugins: Any, text: str) -> None:
     with pytest.raises(ScenarioError, match=text):
         run(CREATE, plugins=plugins)
 
 
-def test_an_unused_network_can_be_removed_and_comes_back_with_its_settings() -> None:
+def test_an_unused_network_can_be_removed_and_recreated_with_its_settings() -> None:
     early = {"remove_network": "net", "refused": "is in use by service"}
     steps = early, {"remove": "db"}, {"remove_network": "net"}, {"create_network": "net"}
 
@@ -89,7 +89,7 @@ def test_an_unused_network_can_be_removed_and_comes_back_with_its_settings() -> 
     assert (network.vni, dict(network.spec.driver_opts)) == (4098, {"encrypted": "true"})
 
 
-def test_a_secret_of_a_driver_comes_and_goes_with_its_tasks() -> None:
+def test_a_node_holds_a_driver_secret_only_while_its_tasks_need_it() -> None:
     result = run({"scale": "db", "replicas": 6}, {"remove": "db"}, needs={"secrets": ["key"]})
 
     assert [r.event.secrets for r in result.trace.of(SecretsHeld) if r.event.node == "w1"] == [("key",), ()]

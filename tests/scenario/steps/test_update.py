@@ -23,8 +23,8 @@ def updated(**update: Any) -> swarmsim.Result:
     return swarmsim.run(scenario)
 
 
-def test_what_stands_under_deploy_can_be_updated() -> None:
-    """`deploy` is the name of a step, too; a step takes no mapping."""
+def test_keys_under_deploy_can_be_updated() -> None:
+    """`deploy` is also the name of a step, but that step never takes a mapping."""
     result = updated(
         deploy={"placement": {"constraints": ["node.role == worker"]}, "update_config": {"parallelism": 2}}
     )
@@ -35,13 +35,13 @@ def test_what_stands_under_deploy_can_be_updated() -> None:
     assert service.spec.mode == Replicated(2)
 
 
-def test_a_stack_file_beside_an_update_is_a_second_step() -> None:
+def test_deploy_with_a_file_name_in_an_update_is_rejected_as_a_second_step() -> None:
     with pytest.raises(ScenarioError, match="`update` and `deploy` in one entry"):
         updated(deploy="shop.yml")
 
 
 def after(*timeline: dict[str, Any], **web: Any) -> tuple[ServiceSpec, list[str]]:
-    """The spec of `web` at the end, and what the client printed when each of these entries failed."""
+    """Run the entries. Return the final spec of `web`, and the client's error for each entry."""
     scenario = swarmsim.Scenario(
         cluster={"managers": 1},
         services={"web": {"image": "a:1", **web}, "other": {"image": "b", "ports": ["80:80"]}},
@@ -53,29 +53,29 @@ def after(*timeline: dict[str, Any], **web: Any) -> tuple[ServiceSpec, list[str]
     return spec, [r.event.error for r in result.trace.of(StepAnswered) if r.event.entry]
 
 
-MORE = {"update": "web", "environment": {"MORE": "1"}}
+ADD_VARIABLE = {"update": "web", "environment": {"MORE": "1"}}
 
 
-def test_updates_add_up() -> None:
-    spec, _ = after({"update": "web", "image": "a:2", "command": "x"}, MORE)
+def test_successive_updates_accumulate() -> None:
+    spec, _ = after({"update": "web", "image": "a:2", "command": "x"}, ADD_VARIABLE)
 
     container = spec.task.container
     assert (container.image, container.args, container.env) == ("a:2", ("x",), ("MORE=1",))
 
 
-def test_what_was_rolled_back_does_not_come_back_with_the_next_update() -> None:
-    """The client changes the spec in force."""
+def test_a_rolled_back_change_does_not_return_with_the_next_update() -> None:
+    """The client changes the current spec."""
     first = {"update": "web", "image": "a:2", "command": "x", "deploy": {"labels": {"l": "1"}}}
 
-    spec, errors = after(first, {"rollback": "web"}, MORE)
+    spec, errors = after(first, {"rollback": "web"}, ADD_VARIABLE)
 
     container = spec.task.container
     assert (container.image, container.args, container.env, spec.labels) == ("a:1", (), ("MORE=1",), {})
     assert errors == ["", "", ""]
 
 
-def test_what_was_refused_is_not_asked_again_with_the_next_update() -> None:
-    spec, errors = after({"update": "web", "ports": ["80:80"]}, MORE)
+def test_a_refused_change_is_not_resent_with_the_next_update() -> None:
+    spec, errors = after({"update": "web", "ports": ["80:80"]}, ADD_VARIABLE)
 
     assert "port '80' is already in use" in errors[0]
     assert errors[1] == ""
@@ -85,8 +85,8 @@ def test_what_was_refused_is_not_asked_again_with_the_next_update() -> None:
 JOB = {"deploy": {"mode": "replicated-job", "replicas": 3}, "x-sim": {"run": "1s"}}
 
 
-def test_an_update_changes_no_numbers_of_a_job() -> None:
-    """Docker's client refuses it; `scale` sets how many shall complete (docker/cli cli/command/service/update.go)."""
+def test_an_update_cannot_change_the_replicas_of_a_job() -> None:
+    """Docker's client refuses this. `scale` sets the total completions (docker/cli cli/command/service/update.go)."""
     spec, errors = after({"update": "web", "deploy": {"replicas": 1}}, **JOB)
 
     assert errors == ["replicas can only be used with replicated mode"]
@@ -95,12 +95,12 @@ def test_an_update_changes_no_numbers_of_a_job() -> None:
 
 def oom_score(result: swarmsim.Result) -> int | None:
     (service,) = result.cluster.store().services.values()
-    found: int | None = service.spec.task.container.options.get("oom_score_adj")
-    return found
+    score: int | None = service.spec.task.container.options.get("oom_score_adj")
+    return score
 
 
-def test_another_oom_score_replaces_the_tasks_of_a_service() -> None:
-    """It is a part of what `docker service create` and `update` send."""
+def test_changing_the_oom_score_replaces_the_tasks_of_a_service() -> None:
+    """`docker service create` and `docker service update` send the score."""
     result = updated(oom_score_adj=200)
 
     assert oom_score(result) == 200
@@ -124,7 +124,7 @@ def test_a_stack_is_deployed_without_its_oom_score(tmp_path: Path) -> None:
 
 
 def test_an_update_may_name_a_network_that_no_service_used_before() -> None:
-    """What the file declares in place exists from the beginning."""
+    """Networks that the scenario declares inline exist from the start."""
     scenario = swarmsim.Scenario(
         cluster={"managers": 1},
         services={"web": {"image": "a:1"}},
@@ -139,7 +139,7 @@ def test_an_update_may_name_a_network_that_no_service_used_before() -> None:
     assert result.passed, result.verdicts
 
 
-PACE = {"parallelism": 2, "delay": "60s", "monitor": "20s", "max_failure_ratio": 0.5}
+PACING = {"parallelism": 2, "delay": "60s", "monitor": "20s", "max_failure_ratio": 0.5}
 
 
 def nested(path: str, value: Any) -> dict[str, Any]:
@@ -150,7 +150,7 @@ def nested(path: str, value: Any) -> dict[str, Any]:
 @pytest.mark.parametrize(
     ("path", "old", "empty"),
     [
-        *((f"deploy.update_config.{key}", old, "0s" if isinstance(old, str) else 0) for key, old in PACE.items()),
+        *((f"deploy.update_config.{key}", old, "0s" if isinstance(old, str) else 0) for key, old in PACING.items()),
         ("deploy.rollback_config.delay", "60s", "0s"),
         ("deploy.restart_policy.delay", "60s", "0s"),
         ("deploy.restart_policy.window", "60s", "0s"),
@@ -184,13 +184,13 @@ def test_a_zero_false_or_empty_value_replaces_the_present_one(path: str, old: An
 
 
 def test_a_zero_value_leaves_the_other_settings_alone() -> None:
-    spec, _ = after({"update": "web", **nested("deploy.update_config.delay", "0s")}, deploy={"update_config": PACE})
+    spec, _ = after({"update": "web", **nested("deploy.update_config.delay", "0s")}, deploy={"update_config": PACING})
 
-    assert spec.update == after(deploy={"update_config": {**PACE, "delay": "0s"}})[0].update
+    assert spec.update == after(deploy={"update_config": {**PACING, "delay": "0s"}})[0].update
 
 
 def test_an_empty_deploy_or_x_sim_clears_nothing() -> None:
-    web = {"deploy": {"update_config": PACE}, "x-sim": {"start": "1s"}}
+    web = {"deploy": {"update_config": PACING}, "x-sim": {"start": "1s"}}
 
     assert after({"update": "web", "deploy": {}, "x-sim": {}}, **web)[0] == after(**web)[0]
 
@@ -201,7 +201,7 @@ def test_a_list_that_was_emptied_does_not_come_back_with_a_later_update() -> Non
     assert spec.endpoint == after(ports=["82:80"])[0].endpoint
 
 
-def test_a_zero_delay_hurries_an_update_that_is_under_way() -> None:
+def test_a_zero_delay_speeds_up_an_update_in_progress() -> None:
     """The changed spec cancels the updater, and the new one starts at once (SwarmKit orchestrator/update)."""
     scenario = swarmsim.Scenario(
         cluster={"managers": 1},

@@ -27,14 +27,14 @@ def test_settings_reach_the_stored_cluster_object_and_the_managers() -> None:
     cluster = result.cluster.store("m1").cluster
     assert result.passed, result.verdicts
     assert (cluster.spec.snapshot_interval, cluster.spec.task_history_limit) == (3, 1)
-    assert cluster.spec.log_entries_for_slow_followers == 500  # what is not named stays
+    assert cluster.spec.log_entries_for_slow_followers == 500  # other settings are unchanged
     for name in ("m1", "m2", "m3"):
         assert snapshot_indices(result.cluster.hosts[name].disk.peek("raft"))[-1] > 1
     sent = [r.event for r in result.trace.of(StepSent) if r.event.verb == "update_swarm"]
     assert sent[0].detail == "task_history_limit 1, snapshot_interval 3"
 
 
-def test_settings_of_the_beginning_are_in_the_file() -> None:
+def test_initial_settings_come_from_the_scenario() -> None:
     swarm = {"snapshot_interval": 4, "keep_old_snapshots": 2, "log_entries_for_slow_followers": 0}
     scenario = swarmsim.Scenario(
         cluster={"managers": 1, "workers": 2, "swarm": swarm},
@@ -50,7 +50,7 @@ def test_settings_of_the_beginning_are_in_the_file() -> None:
     assert kept[-1] - kept[-2] >= 4
 
 
-def test_agents_beat_as_often_as_the_swarm_is_told() -> None:
+def test_agents_use_the_updated_heartbeat_period() -> None:
     """Docker swarm update --dispatcher-heartbeat: a node is DOWN after three periods of the new length."""
     scenario = swarmsim.Scenario(
         cluster={"managers": 1, "workers": 1},
@@ -68,8 +68,8 @@ def test_agents_beat_as_often_as_the_swarm_is_told() -> None:
     assert [v.state for v in result.verdicts if "w1" in v.name] == ["PASS"]
 
 
-def test_certificates_live_as_long_as_the_swarm_is_told() -> None:
-    """Each node renews its certificate within the first hour, and gets one for three."""
+def test_renewed_certificates_use_the_updated_expiry() -> None:
+    """Each node renews its certificate within the first hour, and the new one is valid for three hours."""
     scenario = swarmsim.Scenario(
         cluster={"managers": 1, "workers": 1, "swarm": {"cert_expiry": "1h"}},
         timeline=[
@@ -86,8 +86,8 @@ def test_certificates_live_as_long_as_the_swarm_is_told() -> None:
     assert result.passed, result.verdicts
 
 
-def test_networks_get_their_subnets_from_the_pools_that_the_swarm_began_with() -> None:
-    """`docker swarm init --default-addr-pool`: pieces of the mask's length, one after the other, ingress first."""
+def test_networks_get_their_subnets_from_the_default_address_pools() -> None:
+    """`docker swarm init --default-addr-pool`: subnets of the mask's length are allocated in order, ingress first."""
     swarm = {"default_addr_pool": ["10.20.0.0/25", "10.30.0.0/16"], "default_addr_pool_mask_length": 26}
     scenario = swarmsim.Scenario(
         cluster={"managers": 1, "workers": 1, "swarm": swarm},
@@ -106,7 +106,7 @@ def test_networks_get_their_subnets_from_the_pools_that_the_swarm_began_with() -
 
 
 @pytest.mark.parametrize(
-    ("swarm", "said"),
+    ("swarm", "message"),
     [
         ({"default_addr_pool_mask_length": 30}, "subnet size is out of range: 30; write 29 or less"),
         ({"default_addr_pool": "10.0.0.0/25"}, 'invalid CIDR: "10.0.0.0/25". Subnet size is too small for pool: 24'),
@@ -115,11 +115,11 @@ def test_networks_get_their_subnets_from_the_pools_that_the_swarm_began_with() -
         ({"cert_expiry": "59m"}, "minimum certificate expiry time is: 1h0m0s"),
     ],
 )
-def test_settings_that_docker_swarm_init_refuses_are_refused(swarm: dict[str, Any], said: str) -> None:
+def test_settings_that_docker_swarm_init_refuses_are_refused(swarm: dict[str, Any], message: str) -> None:
     with pytest.raises(ScenarioError) as refused:
         swarmsim.run(swarmsim.Scenario(cluster={"managers": 1, "swarm": swarm}))
 
-    assert said in str(refused.value)
+    assert message in str(refused.value)
 
 
 @pytest.mark.parametrize("limit", [-1, -7])
@@ -138,8 +138,8 @@ def test_a_negative_history_limit_keeps_all_old_tasks(limit: int) -> None:
 
 
 @pytest.mark.parametrize("setting", ["keep_old_snapshots", "snapshot_interval", "election_tick"])
-def test_each_count_is_a_number(setting: str) -> None:
+def test_count_settings_must_be_non_negative_integers(setting: str) -> None:
     assert UpdateSwarm.model_validate({"update_swarm": "default", setting: 7}).changes() == {setting: 7}
-    for wrong in (-1, "5s", True, 1.5):
+    for invalid in (-1, "5s", True, 1.5):
         with pytest.raises(ValidationError, match="not an integer"):
-            UpdateSwarm.model_validate({"update_swarm": "default", setting: wrong})
+            UpdateSwarm.model_validate({"update_swarm": "default", setting: invalid})

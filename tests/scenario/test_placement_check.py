@@ -1,4 +1,4 @@
-"""A stack file whose constraints a plain cluster cannot meet is told so, with the option that helps."""
+"""If no node meets a service's constraints, a warning says so and suggests an option that helps."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ HOSTS = [
 ]
 
 
-def warned(*constraints: str) -> list[str]:
+def warnings_for(*constraints: str) -> list[str]:
     spec = ServiceSpec("db", TaskSpec(ContainerSpec("postgres:15"), placement=Placement(constraints)))
     return unmet_constraint_warnings([spec], HOSTS)
 
@@ -34,33 +34,33 @@ def warned(*constraints: str) -> list[str]:
         ("engine.labels.disk == ssd", "node.platform.arch == aarch64"),
     ],
 )
-def test_what_some_node_meets_is_not_told(constraints: tuple[str, ...]) -> None:
-    assert warned(*constraints) == []
+def test_constraints_that_some_node_meets_cause_no_warning(constraints: tuple[str, ...]) -> None:
+    assert warnings_for(*constraints) == []
 
 
-def test_a_label_that_no_node_has_comes_with_the_option_that_gives_it() -> None:
-    assert warned("node.labels.disk == ssd") == [
+def test_a_missing_label_is_reported_with_the_option_that_adds_it() -> None:
+    assert warnings_for("node.labels.disk == ssd") == [
         "db fits no node of this cluster: node.labels.disk == ssd; write --label w1:disk=ssd"
     ]
 
 
-def test_a_label_goes_to_a_node_that_meets_the_other_constraints() -> None:
-    told = warned("node.role == manager", "node.labels.disk == ssd", "node.labels.zone == b")
+def test_a_label_is_suggested_for_a_node_that_meets_the_other_constraints() -> None:
+    warnings = warnings_for("node.role == manager", "node.labels.disk == ssd", "node.labels.zone == b")
 
-    assert told[0].endswith("; write --label m1:disk=ssd --label m1:zone=b")
+    assert warnings[0].endswith("; write --label m1:disk=ssd --label m1:zone=b")
 
 
 @pytest.mark.parametrize("constraint", ["node.hostname == db01", "node.labels.zone != ", "node.platform.os == windows"])
 def test_nothing_is_advised_where_a_label_cannot_help(constraint: str) -> None:
-    assert all("write" not in text for text in warned(constraint))
+    assert all("write" not in text for text in warnings_for(constraint))
 
 
-def test_a_text_that_is_no_constraint_is_left_to_the_api() -> None:
-    assert warned("node.role = manager") == []
+def test_a_malformed_constraint_is_left_to_the_api() -> None:
+    assert warnings_for("node.role = manager") == []
 
 
 @pytest.mark.parametrize(
-    ("constraint", "instead"),
+    ("constraint", "advice"),
     [
         ("server.type == front", "`server.type` is not a node attribute; write node.labels.server.type"),
         ("node.label.disk == ssd", "`node.label.disk` is not a node attribute; write node.labels.disk"),
@@ -68,8 +68,8 @@ def test_a_text_that_is_no_constraint_is_left_to_the_api() -> None:
         ("node.platform.arch == amd64", "no engine reports its architecture as amd64; write x86_64"),
     ],
 )
-def test_what_no_node_of_any_swarm_meets_comes_with_what_to_write(constraint: str, instead: str) -> None:
-    assert warned(constraint)[0].endswith(f"; {instead}")
+def test_a_constraint_that_can_never_match_is_reported_with_a_correction(constraint: str, advice: str) -> None:
+    assert warnings_for(constraint)[0].endswith(f"; {advice}")
 
 
 def scenario(**more: Any) -> Scenario:
@@ -81,12 +81,12 @@ def scenario(**more: Any) -> Scenario:
     )
 
 
-def test_a_scenario_is_warned_of_a_global_service_that_fits_no_node() -> None:
-    """Nothing is wanted of it then, so nothing says it later."""
+def test_a_global_service_that_fits_no_node_causes_a_warning() -> None:
+    """The service then has no desired tasks, so no later check would report it."""
     assert scenario().warnings == [
         "agent fits no node of this cluster: node.labels.disk == ssd; give one of them the label disk: ssd"
     ]
 
 
-def test_nodes_that_get_their_labels_later_are_no_reason_to_warn() -> None:
+def test_a_label_that_is_added_later_prevents_the_warning() -> None:
     assert scenario(timeline=[{"at": "5s", "label": "w1", "labels": {"disk": "ssd"}}]).warnings == []

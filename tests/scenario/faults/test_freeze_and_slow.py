@@ -1,4 +1,4 @@
-"""`freeze` and `slow`: software stands still, or works slowly, while the world goes on (docs/scenarios.md#faults)."""
+"""`freeze` and `slow`: a process pauses or slows down while everything else continues (docs/scenarios.md#faults)."""
 
 from __future__ import annotations
 
@@ -21,32 +21,32 @@ from swarmsim.trace.events import (
 WEB = {"web": {"image": "nginx:1.27", "deploy": {"replicas": 4}}}
 
 
-def run(*timeline: dict[str, Any], managers: int = 1, workers: int = 2, **words: Any) -> swarmsim.Result:
+def run(*timeline: dict[str, Any], managers: int = 1, workers: int = 2, **keys: Any) -> swarmsim.Result:
     cluster = {"managers": managers, "workers": workers}
-    return swarmsim.run(swarmsim.Scenario(cluster=cluster, services=WEB, timeline=list(timeline), **words))
+    return swarmsim.run(swarmsim.Scenario(cluster=cluster, services=WEB, timeline=list(timeline), **keys))
 
 
 def answered_after(result: swarmsim.Result, verb: str) -> int:
-    """How long a step waited for its answer."""
-    asked, answered = (
+    """Return how long a step waited for its answer."""
+    sent, answered = (
         next(recorded.at for recorded in result.trace.of(kind) if recorded.event.verb == verb)
         for kind in (StepSent, StepAnswered)
     )
-    return answered - asked
+    return answered - sent
 
 
-def test_a_frozen_worker_is_taken_for_dead_while_its_containers_run_on() -> None:
+def test_a_frozen_worker_is_marked_down_while_its_containers_keep_running() -> None:
     result = run({"at": "10s", "freeze": "w1", "for": "30s"})
 
     exits = [recorded.at for recorded in result.trace.of(ContainerExited) if recorded.event.node == "w1"]
     (down,) = result.trace.of(HeartbeatExpired)
     assert result.passed
     assert down.event.node == "w1"
-    assert exits  # their successors run elsewhere by then
+    assert exits  # their replacements run elsewhere by then
     assert min(exits) > 40_000_000
 
 
-def test_a_short_freeze_is_noticed_by_nobody() -> None:
+def test_a_short_freeze_goes_unnoticed() -> None:
     result = run({"at": "10s", "freeze": "w1", "for": "5s"})
 
     states = [recorded.event.state for recorded in result.trace.of(NodeChanged) if recorded.at > 10_000_000]
@@ -55,7 +55,7 @@ def test_a_short_freeze_is_noticed_by_nobody() -> None:
     assert not list(result.trace.of(HeartbeatExpired))
 
 
-def test_a_frozen_leader_is_replaced_and_steps_down_when_it_goes_on() -> None:
+def test_a_frozen_leader_is_replaced_and_steps_down_when_it_resumes() -> None:
     result = run({"at": "10s", "freeze": "leader", "for": "40s"}, managers=3)
 
     elected = [recorded.event.node for recorded in result.trace.of(BecameLeader) if recorded.at > 10_000_000]
@@ -65,8 +65,7 @@ def test_a_frozen_leader_is_replaced_and_steps_down_when_it_goes_on() -> None:
     assert result.cluster.leader() == elected[0]
 
 
-def test_freezes_overlap() -> None:
-    """The process goes on when the last of them is over."""
+def test_a_process_resumes_when_the_last_overlapping_freeze_ends() -> None:
     first, second = {"at": "10s", "freeze": "w1", "for": "15s"}, {"at": "12s", "freeze": "w1", "for": "28s"}
 
     result = run(first, second)
@@ -76,7 +75,7 @@ def test_freezes_overlap() -> None:
     assert max(back) > 40_000_000
 
 
-def test_a_frozen_process_can_be_killed_and_starts_afresh() -> None:
+def test_a_frozen_process_can_be_killed_and_restarts_unfrozen() -> None:
     freeze = {"at": "10s", "freeze": "w1", "for": "60s"}
 
     result = run(freeze, {"at": "12s", "crash": "w1", "how": "process", "for": "3s"})
@@ -86,7 +85,7 @@ def test_a_frozen_process_can_be_killed_and_starts_afresh() -> None:
     assert not list(result.trace.of(HeartbeatExpired))
 
 
-def test_what_is_off_cannot_be_frozen() -> None:
+def test_a_crashed_node_cannot_be_frozen() -> None:
     result = run({"at": "10s", "crash": "w1", "for": "10s"}, {"at": "12s", "freeze": "w1"})
 
     assert result.state == "UNKNOWN"
@@ -104,7 +103,7 @@ def test_a_slow_manager_answers_later(by: str, low: int, high: int) -> None:
     assert low < took < high
 
 
-def test_a_node_is_as_fast_as_before_when_it_is_over() -> None:
+def test_a_node_returns_to_normal_speed_when_slow_ends() -> None:
     result = run({"at": "10s", "slow": "nodes", "by": "200ms", "for": "5s"}, {"at": "20s", "drain": "w1"})
 
     took = answered_after(result, "drain")

@@ -1,4 +1,4 @@
-"""A file without a scenario's words is a stack file, and what is neither is named for what it is."""
+"""A file without scenario keys is a stack file. For any other kind of file, the error says what the file is."""
 
 from __future__ import annotations
 
@@ -29,14 +29,14 @@ from swarmsim.scenario.loader import Scenario, is_stack, load, load_stack_file
         ("", False),
     ],
 )
-def test_what_a_file_is(text: str, stack: bool, tmp_path: Path) -> None:
+def test_stack_files_are_distinguished_from_scenarios(text: str, stack: bool, tmp_path: Path) -> None:
     (tmp_path / "f.yml").write_text(text)
 
     assert is_stack(str(tmp_path / "f.yml")) is stack
 
 
 @pytest.mark.parametrize(
-    ("text", "line", "said"),
+    ("text", "line", "message"),
     [
         ("apiVersion: v1\nkind: Pod\nspec: {}\n", 2, "this is a Kubernetes manifest, Pod; write its containers as"),
         ("apiVersion: chaos-mesh.org/v1alpha1\nkind: PodChaos\n", 2, "this is a Chaos Mesh experiment, PodChaos; "),
@@ -49,7 +49,7 @@ def test_what_a_file_is(text: str, stack: bool, tmp_path: Path) -> None:
         ),
     ],
 )
-def test_what_is_no_scenario_is_named_for_what_it_is(text: str, line: int, said: str, tmp_path: Path) -> None:
+def test_the_error_identifies_a_foreign_file(text: str, line: int, message: str, tmp_path: Path) -> None:
     (tmp_path / "f.yaml").write_text(text)
 
     with pytest.raises(ScenarioError) as caught:
@@ -57,14 +57,14 @@ def test_what_is_no_scenario_is_named_for_what_it_is(text: str, line: int, said:
 
     problem = caught.value.problems[0]
     assert problem.line == line
-    assert said in problem.text
+    assert message in problem.text
 
 
 WEB = "services:\n  web:\n    image: nginx\n"
 
 
 @pytest.mark.parametrize(
-    ("text", "line", "said"),
+    ("text", "line", "message"),
     [
         ("```yaml\n" + WEB + "```\n", 1, "remove the lines with ```, which are Markdown"),
         (WEB.replace("nginx", "{{ image }}:1"), 3, "this is a template; fill it in first"),
@@ -86,37 +86,37 @@ WEB = "services:\n  web:\n    image: nginx\n"
         (WEB + "    deploy: {replicas: '${N}'}\n", 4, "invalid syntax; N is not set, write --env N=…"),
     ],
 )
-def test_what_only_looks_like_a_stack_file_is_told_by_its_cause(
-    text: str, line: int, said: str, tmp_path: Path
+def test_a_malformed_stack_file_is_reported_with_the_likely_cause(
+    text: str, line: int, message: str, tmp_path: Path
 ) -> None:
-    """Texts of web pages, word processors, templates and older versions."""
+    """These mistakes come from web pages, word processors, templates and older Compose versions."""
     (tmp_path / "f.yml").write_text(text)
 
     with pytest.raises(ScenarioError) as caught:
         load_stack_file(str(tmp_path / "f.yml"))
 
-    assert [problem.text for problem in caught.value.problems if problem.line == line and said in problem.text]
+    assert [problem.text for problem in caught.value.problems if problem.line == line and message in problem.text]
 
 
 @pytest.mark.parametrize(
-    ("constraints", "said"),
+    ("constraints", "message"),
     [
         ("[node.labels.zone == a, node.labels.zone == b]", "a node cannot have two values for node.labels.zone"),
         ("[node.labels.zone == a, node.labels.zone != a]", "these two constraints on node.labels.zone"),
     ],
 )
-def test_constraints_that_no_node_can_meet_are_told_without_labels_to_add(
-    constraints: str, said: str, tmp_path: Path
+def test_contradictory_constraints_are_reported_without_suggesting_labels(
+    constraints: str, message: str, tmp_path: Path
 ) -> None:
     (tmp_path / "f.yml").write_text(WEB + f"    deploy: {{placement: {{constraints: {constraints}}}}}\n")
 
     (warning,) = load_stack_file(str(tmp_path / "f.yml")).warnings
 
-    assert said in warning
+    assert message in warning
     assert "--label" not in warning
 
 
-def test_names_that_became_verbs_later_may_still_be_given() -> None:
+def test_names_that_later_became_verbs_remain_valid() -> None:
     timeline = [{"at": "10s", "crash": "registry", "name": "push"}, {"at": "push + 5s", "kill": "web.1"}]
     cluster = {"managers": ["m1"], "workers": ["registry"]}
     services = {"web": {"image": "nginx"}}
@@ -126,15 +126,15 @@ def test_names_that_became_verbs_later_may_still_be_given() -> None:
         Scenario(cluster=cluster, services=services, timeline=[*timeline, {"at": "1s", "push": "nginx"}])
 
 
-def test_containers_that_end_too_often_are_refused() -> None:
-    """Each that ends is replaced by a new task."""
+def test_containers_that_exit_too_often_are_refused() -> None:
+    """Each container that exits is replaced by a new task."""
     service = {"image": "a", "x-sim": {"run": "1ms"}, "deploy": {"restart_policy": {"delay": "0s"}}}
 
     with pytest.raises(ScenarioError, match="web: 51 736 527 tasks are too many to simulate"):
         Scenario(cluster={"managers": 1}, services={"web": service}, duration="300d")
 
 
-def test_a_manager_that_is_away_for_months_is_told_to_take_minutes() -> None:
+def test_a_manager_outage_of_months_causes_a_run_time_warning() -> None:
     timeline = [{"at": "1m", "crash": "m2", "for": "95d"}]
 
     (warning,) = Scenario(cluster={"managers": 3}, timeline=timeline, duration="96d").warnings
@@ -144,7 +144,7 @@ def test_a_manager_that_is_away_for_months_is_told_to_take_minutes() -> None:
 
 
 @pytest.mark.parametrize("start", ["\ufeff", "---\n", "\ufeff---\n"])
-def test_the_comments_at_the_top_are_read_after_a_mark(start: str, tmp_path: Path) -> None:
+def test_header_comments_are_read_after_a_bom_or_document_marker(start: str, tmp_path: Path) -> None:
     text = f"{start}# Question: does one suffice?\ncluster: {{managers: 1}}\n"
     (tmp_path / "f.yaml").write_text(text, encoding="utf-8")
 

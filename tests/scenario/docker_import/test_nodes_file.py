@@ -1,4 +1,4 @@
-"""`--nodes`: the cluster is the one that Docker describes, or that the words of `cluster:` describe."""
+"""`--nodes` reads the cluster from the output of `docker node inspect`, or from the keys of a `cluster:` section."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ STACK = "services: {db: {image: 'db:1', deploy: {placement: {constraints: [node.
 
 
 def node(name: str, role: str = "worker", state: str = "ready", **labels: str) -> dict[str, Any]:
-    """As `docker node inspect` prints it."""
+    """Return a node as `docker node inspect` prints it."""
     return {
         "ID": f"id-of-{name}",
         "Spec": {"Labels": labels, "Role": role, "Availability": "active"},
@@ -38,44 +38,46 @@ def node(name: str, role: str = "worker", state: str = "ready", **labels: str) -
     }
 
 
-def on(folder: Path, nodes: str) -> Scenario:
+def load_with_nodes(folder: Path, nodes: str) -> Scenario:
     (folder / "nodes").write_text(nodes)
     (folder / "shop.yml").write_text(STACK)
     return load_stack_file(str(folder / "shop.yml"), cluster=read_nodes(str(folder / "nodes")))
 
 
-def test_the_nodes_are_those_that_docker_describes(tmp_path: Path) -> None:
-    found = [node("a", "manager"), node("boss", "manager"), node("nas", disk="ssd")]
+def test_nodes_are_read_from_docker_node_inspect(tmp_path: Path) -> None:
+    nodes = [node("a", "manager"), node("boss", "manager"), node("nas", disk="ssd")]
 
-    made = on(tmp_path, json.dumps(found))
+    scenario = load_with_nodes(tmp_path, json.dumps(nodes))
 
-    nas = made.hosts[2]
-    assert (made.managers, made.workers) == (["boss", "a"], ["nas"]), "the leader comes first"
+    nas = scenario.hosts[2]
+    assert (scenario.managers, scenario.workers) == (["boss", "a"], ["nas"]), "the leader comes first"
     assert (nas.labels, nas.cpus, nas.memory) == ({"disk": "ssd"}, 2.0, 4123456789)
     assert (nas.platform.architecture, nas.plugins) == ("aarch64", (("Log", "loki:latest"),))
     assert (nas.generic_resources[0].kind, nas.generic_resources[0].count) == ("gpu", 2)
-    assert not made.assumed
+    assert not scenario.assumed
 
 
 def test_the_old_entry_of_a_node_that_joined_again_is_left_out(tmp_path: Path) -> None:
-    found = [node("m", "manager"), node("w", state="down", disk="old"), node("w", disk="ssd"), node("x", state="down")]
+    nodes = [node("m", "manager"), node("w", state="down", disk="old"), node("w", disk="ssd"), node("x", state="down")]
 
-    made = on(tmp_path, json.dumps(found))
+    scenario = load_with_nodes(tmp_path, json.dumps(nodes))
 
-    assert made.workers == ["w", "x"]
-    assert made.hosts[1].labels == {"disk": "ssd"}
+    assert scenario.workers == ["w", "x"]
+    assert scenario.hosts[1].labels == {"disk": "ssd"}
 
 
 @pytest.mark.parametrize("prefix", ["", "cluster: "])
-def test_the_words_of_a_scenario_describe_nodes_too(prefix: str, tmp_path: Path) -> None:
-    made = on(tmp_path, prefix + "{managers: 1, workers: [nas], nodes: {nas: {labels: {disk: hdd, Description: old}}}}")
+def test_nodes_are_read_from_a_cluster_section(prefix: str, tmp_path: Path) -> None:
+    scenario = load_with_nodes(
+        tmp_path, prefix + "{managers: 1, workers: [nas], nodes: {nas: {labels: {disk: hdd, Description: old}}}}"
+    )
 
-    assert made.workers == ["nas"]
-    assert "fits no node" in made.warnings[0], "nothing is assumed of real nodes"
+    assert scenario.workers == ["nas"]
+    assert "fits no node" in scenario.warnings[0], "nothing is assumed of real nodes"
 
 
 @pytest.mark.parametrize(
-    ("text", "told"),
+    ("text", "message"),
     [
         ("managers: 1\nwokers: 2\n", "nodes:2: unknown key `wokers` in `cluster`; did you mean `workers`"),
         (
@@ -84,9 +86,9 @@ def test_the_words_of_a_scenario_describe_nodes_too(prefix: str, tmp_path: Path)
         ),
     ],
 )
-def test_a_mistake_is_told_with_its_line(text: str, told: str, tmp_path: Path) -> None:
-    with pytest.raises(ScenarioError, match=told):
-        on(tmp_path, text)
+def test_a_mistake_is_reported_with_its_line(text: str, message: str, tmp_path: Path) -> None:
+    with pytest.raises(ScenarioError, match=message):
+        load_with_nodes(tmp_path, text)
 
 
 @pytest.mark.parametrize(
@@ -108,16 +110,16 @@ def test_a_mistake_is_told_with_its_line(text: str, told: str, tmp_path: Path) -
 def test_a_field_of_the_wrong_type_is_named_with_its_line(
     tmp_path: Path, field: str, value: Any, indent: int | str
 ) -> None:
-    wrong = owner = node("boss", "manager")
+    invalid = owner = node("boss", "manager")
     *parents, key = field.split(".")
     for parent in parents:
         owner = owner[parent]
     owner[key] = value
     first = json.dumps([node("w")], indent=indent)
-    text = f"{first}\n{json.dumps([wrong], indent=indent)}"
+    text = f"{first}\n{json.dumps([invalid], indent=indent)}"
 
     with pytest.raises(ScenarioError) as refused:
-        on(tmp_path, text)
+        load_with_nodes(tmp_path, text)
 
     [problem] = refused.value.problems
     assert problem.text.startswith(f"`{field}` of a node is ")
@@ -127,9 +129,11 @@ def test_a_field_of_the_wrong_type_is_named_with_its_line(
 
 @pytest.mark.parametrize("form", ["{}\n{}\n", "[{}]\n[{}]\n", "[{},\r\n\t{}]"])
 def test_nodes_may_be_saved_one_by_one(tmp_path: Path, form: str) -> None:
-    made = on(tmp_path, form.format(json.dumps(node("m", "manager")), json.dumps(node("w", disk="ssd"))))
+    scenario = load_with_nodes(
+        tmp_path, form.format(json.dumps(node("m", "manager")), json.dumps(node("w", disk="ssd")))
+    )
 
-    assert (made.managers, made.workers, made.hosts[1].labels) == (["m"], ["w"], {"disk": "ssd"})
+    assert (scenario.managers, scenario.workers, scenario.hosts[1].labels) == (["m"], ["w"], {"disk": "ssd"})
 
 
 @pytest.mark.parametrize(
@@ -140,20 +144,20 @@ def test_nodes_may_be_saved_one_by_one(tmp_path: Path, form: str) -> None:
         f"ID:\t\t\t{'a' * 25}\nHostname:\t\ta\n",
     ],
 )
-def test_other_output_of_docker_gets_the_command_that_saves_the_nodes(tmp_path: Path, text: str) -> None:
+def test_other_docker_output_is_rejected_with_the_right_command_to_run(tmp_path: Path, text: str) -> None:
     with pytest.raises(ScenarioError, match=r"this is .*; run: docker node inspect"):
-        on(tmp_path, text)
+        load_with_nodes(tmp_path, text)
 
 
 def test_whole_numbers_may_be_written_with_a_decimal_point(tmp_path: Path) -> None:
     text = json.dumps([node("m", "manager")]).replace('"Value": 2', '"Value": 2.0').replace("2000000000", "2e9")
 
-    [host] = on(tmp_path, text).hosts
+    [host] = load_with_nodes(tmp_path, text).hosts
 
     assert (host.cpus, host.generic_resources[0].count) == (2.0, 2)
 
 
 def test_a_hostname_may_have_underscores_as_linux_and_docker_allow(tmp_path: Path) -> None:
-    made = on(tmp_path, json.dumps([node("Swarm_1", "manager"), node("db_host.lan", disk="ssd")]))
+    scenario = load_with_nodes(tmp_path, json.dumps([node("Swarm_1", "manager"), node("db_host.lan", disk="ssd")]))
 
-    assert made.nodes == ["Swarm_1", "db_host.lan"]
+    assert scenario.nodes == ["Swarm_1", "db_host.lan"]

@@ -1,4 +1,4 @@
-"""A stack file by itself runs on a cluster that is made from what its services ask of their nodes."""
+"""A stack file without a scenario runs on a cluster that is built from the requirements of its services."""
 
 from __future__ import annotations
 
@@ -74,26 +74,26 @@ STACKS: dict[str, tuple[list[str], str]] = {
 }
 
 
-@pytest.mark.parametrize("asked", STACKS)
-def test_every_service_finds_a_node(asked: str, tmp_path: Path) -> None:
-    bodies, top = STACKS[asked]
+@pytest.mark.parametrize("requirement", STACKS)
+def test_every_service_finds_a_node(requirement: str, tmp_path: Path) -> None:
+    bodies, top = STACKS[requirement]
 
     assert all_run(load_stack_file(stack(tmp_path, *bodies, top=top)))
 
 
-@pytest.mark.parametrize("asked", STACKS)
-def test_what_was_assumed_can_be_copied_as_options(asked: str, tmp_path: Path) -> None:
-    """Given back, they make the same cluster, and nothing is left to assume."""
-    bodies, top = STACKS[asked]
+@pytest.mark.parametrize("requirement", STACKS)
+def test_assumptions_can_be_copied_as_options(requirement: str, tmp_path: Path) -> None:
+    """The options produce the same cluster, and leave nothing to assume."""
+    bodies, top = STACKS[requirement]
     file = stack(tmp_path, *bodies, top=top)
     assumed = load_stack_file(file)
-    given: dict[str, Any] = {}
-    words = shlex.split(" ".join(assumed.assumed))
-    for flag, value in zip(words[::2], words[1::2], strict=True):
-        one = flag.removeprefix("--")
-        given[one] = value if one in ("managers", "workers") else (*given.get(one, ()), value)
+    options: dict[str, Any] = {}
+    arguments = shlex.split(" ".join(assumed.assumed))
+    for flag, value in zip(arguments[::2], arguments[1::2], strict=True):
+        option = flag.removeprefix("--")
+        options[option] = value if option in ("managers", "workers") else (*options.get(option, ()), value)
 
-    again = RunSpec(file).adding(**given).load()
+    again = RunSpec(file).adding(**options).load()
 
     assert assumed.assumed
     assert again.hosts == assumed.hosts
@@ -101,46 +101,46 @@ def test_what_was_assumed_can_be_copied_as_options(asked: str, tmp_path: Path) -
 
 
 def test_a_label_goes_to_as_many_nodes_as_the_replicas_need_and_a_spare_one(tmp_path: Path) -> None:
-    one, three = service("node.labels.a == 1"), service("node.labels.b == 1", replicas=9)
+    single, many = service("node.labels.a == 1"), service("node.labels.b == 1", replicas=9)
 
-    found = labels(load_stack_file(stack(tmp_path, one, three)))
+    node_labels = labels(load_stack_file(stack(tmp_path, single, many)))
 
-    assert [sum(label in has for has in found.values()) for label in "ab"] == [2, 3]
+    assert [sum(label in has for has in node_labels.values()) for label in "ab"] == [2, 3]
 
 
-def test_a_label_over_which_tasks_are_spread_makes_zones_of_managers_and_workers(tmp_path: Path) -> None:
+def test_a_spread_label_divides_managers_and_workers_into_zones(tmp_path: Path) -> None:
     body = "{image: 'nginx:1', deploy: {replicas: 6, placement: {preferences: [{spread: node.labels.rack}]}}}"
 
-    found = labels(load_stack_file(stack(tmp_path, body)))
+    node_labels = labels(load_stack_file(stack(tmp_path, body)))
 
-    assert [found[name]["rack"] for name in ("m1", "w1", "m2", "w2")] == ["a", "a", "b", "b"]
+    assert [node_labels[name]["rack"] for name in ("m1", "w1", "m2", "w2")] == ["a", "a", "b", "b"]
 
 
-def test_a_label_that_the_user_gives_is_hers_alone(tmp_path: Path) -> None:
+def test_a_label_that_the_user_sets_is_not_assumed_on_other_nodes(tmp_path: Path) -> None:
     file = stack(tmp_path, service("node.labels.disk == ssd"))
 
-    made = load_stack_file(file, nodes={"w1": {"labels": {"disk": "hdd"}}})
+    scenario = load_stack_file(file, nodes={"w1": {"labels": {"disk": "hdd"}}})
 
-    assert labels(made) == {"w1": {"disk": "hdd"}}
-    assert "fits no node of this cluster: node.labels.disk == ssd" in made.warnings[0]
+    assert labels(scenario) == {"w1": {"disk": "hdd"}}
+    assert "fits no node of this cluster: node.labels.disk == ssd" in scenario.warnings[0]
 
 
 def test_a_plain_stack_gets_a_plain_cluster(tmp_path: Path) -> None:
-    made = load_stack_file(stack(tmp_path, service()))
+    scenario = load_stack_file(stack(tmp_path, service()))
 
-    assert (made.managers, made.workers, made.assumed) == (["m1", "m2", "m3"], ["w1", "w2", "w3"], ())
+    assert (scenario.managers, scenario.workers, scenario.assumed) == (["m1", "m2", "m3"], ["w1", "w2", "w3"], ())
 
 
 def test_a_stack_from_the_standard_input_can_be_deployed_again(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(reader, "_PIPED", [b"services: {web: {image: nginx}}"])
 
-    made = load_stack_file("-", timeline=[{"at": "10s", "deploy": ["-"]}])
+    scenario = load_stack_file("-", timeline=[{"at": "10s", "deploy": ["-"]}])
 
-    assert [spec.name for spec in made.deploys["deploy"].services] == ["stack_web"]
+    assert [spec.name for spec in scenario.deploys["deploy"].services] == ["stack_web"]
 
 
-def test_machines_are_called_as_engines_call_them(tmp_path: Path) -> None:
-    """No engine says amd64: on a real swarm the service would stay pending, too."""
-    made = load_stack_file(stack(tmp_path, service("node.platform.arch == amd64")))
+def test_an_architecture_that_no_engine_reports_is_not_assumed(tmp_path: Path) -> None:
+    """No engine reports amd64, so the service would stay pending on a real swarm too."""
+    scenario = load_stack_file(stack(tmp_path, service("node.platform.arch == amd64")))
 
-    assert "fits no node" in made.warnings[0]
+    assert "fits no node" in scenario.warnings[0]
