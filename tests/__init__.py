@@ -1,1 +1,1 @@
-"""The tests of swarmsim; a folder here mirrors a package there."""
+"""The tests of swarmsim. The folders mirror its packages."""

@@ -1,6 +1,6 @@
-"""What all tests share: golden files, and drawn examples that are the same in every run.
+"""Shared test setup: golden files, and Hypothesis examples that are the same in every run.
 
-`pytest --rewrite` writes what is printed now into the golden files; then read the diff like a stranger's patch.
+`pytest --rewrite` writes the current output into the golden files. Review the diff carefully afterwards.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ settings.load_profile("repeatable")
 NO_CONSTANTS = providers._local_constants
 providers._get_local_constants = lambda: NO_CONSTANTS
 
-# Else each of the many processes that tests start compiles all of swarmsim anew: a quarter of its time.
+# Without cached bytecode, each subprocess of a test spends a quarter of its time compiling swarmsim.
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 
 
@@ -43,7 +43,7 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 @pytest.fixture
 def golden(request: pytest.FixtureRequest) -> Callable[[str, str], None]:
-    """`golden("name.txt", text)`: compares with the file in the folder `golden` beside the test."""
+    """Provide `golden("name.txt", text)`, which compares the text with that file in the test's `golden` folder."""
     folder = Path(str(request.path)).parent / "golden"
 
     def compare(name: str, text: str) -> None:

@@ -1,4 +1,4 @@
-"""What runs cost, counted in SimPy events: exact, and the same on every machine."""
+"""Limits the cost of runs. It is counted in SimPy events, which are exact and the same on every machine."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ ROOT = Path(__file__).parent.parent
 HOUR = 3_600_000_000
 
 
-def test_an_idle_hour_costs_at_most_60_000_events() -> None:
+def test_idle_hour_costs_at_most_200_events() -> None:
     """An idle swarm of 3 managers and 5 workers skips healthy ticks, heartbeats and probes."""
     cluster = Cluster(describe(3, 5), 1)
 
     cluster.run(HOUR)
 
-    assert cluster.env.count_scheduled() <= 200  # of 60,000 allowed: 75 when this was written
+    assert cluster.env.count_scheduled() <= 200  # 75 when this was written; the target is 60,000
 
 
-def test_an_idle_swarm_costs_the_same_however_long_it_is_idle() -> None:
+def test_cost_of_an_idle_swarm_does_not_grow_with_time() -> None:
     short, long = Cluster(describe(3, 5), 1), Cluster(describe(3, 5), 1)
 
     short.run(60_000_000)
@@ -50,8 +50,8 @@ def test_a_year_of_renewed_certificates_and_keys_costs_at_most_60_000_events() -
     assert cluster.env.count_scheduled() <= 60_000  # 24,742 when this was written
 
 
-def test_when_every_heartbeat_and_probe_is_sent_an_idle_minute_costs_more() -> None:
-    """The count counts: `probes: exact` skips nothing."""
+def test_exact_probes_make_an_idle_minute_cost_more() -> None:
+    """`probes: exact` skips nothing, which shows that the event count measures real work."""
     lazy, exact = Cluster(describe(3, 5), 1), Cluster(describe(3, 5, probes="exact"), 1)
 
     lazy.run(60_000_000)
@@ -68,8 +68,8 @@ def test_the_worker_crash_costs_at_most_3_000_events(seed: int) -> None:
     assert result.sim_events <= 3_000
 
 
-def service_up(workers: int, tasks: int) -> int:
-    """Events from create to all running, on drained managers."""
+def startup_events(workers: int, tasks: int) -> int:
+    """Return the number of events from creating a service until all its tasks run. The managers are drained."""
     cluster = {"managers": 3, "workers": workers, "nodes": {"m1..m3": {"availability": "drain"}}}
     services = {
         "web": {
@@ -86,13 +86,13 @@ def service_up(workers: int, tasks: int) -> int:
 
 def test_a_task_costs_as_many_events_in_a_large_swarm_as_in_a_small_one() -> None:
     """A service without ports or networks causes no scan of all tasks or nodes."""
-    few, many = service_up(5, 100), service_up(50, 1_000)
+    few, many = startup_events(5, 100), startup_events(50, 1_000)
 
     assert many / 1_000 <= 1.5 * few / 100
 
 
-def crash_among(workers: int, monkeypatch: pytest.MonkeyPatch) -> tuple[int, int]:
-    """SimPy events, and packets of gossip between hosts, of a run in which one worker is off for 20 s."""
+def crash_cost(workers: int, monkeypatch: pytest.MonkeyPatch) -> tuple[int, int]:
+    """Return the SimPy events and the gossip packets between hosts for a run in which one worker is off for 20 s."""
     packets = 0
     carry = Network.carry
 
@@ -112,16 +112,16 @@ def crash_among(workers: int, monkeypatch: pytest.MonkeyPatch) -> tuple[int, int
 
 
 @pytest.mark.slow
-def test_a_crash_costs_a_node_no_more_among_a_thousand_than_among_a_hundred(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Each node hears of it; that is all that a larger swarm adds."""
-    few, many = crash_among(100, monkeypatch), crash_among(1_000, monkeypatch)
+def test_cost_of_a_crash_per_node_does_not_grow_with_the_swarm(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The only extra cost in a larger swarm is that each node learns of the crash."""
+    few, many = crash_cost(100, monkeypatch), crash_cost(1_000, monkeypatch)
 
     assert many[0] / 1_003 <= 1.2 * few[0] / 103
     assert many[1] / 1_003 <= 1.2 * few[1] / 103
 
 
-def kept(workers: int) -> int:
-    """Bytes that a swarm holds after a minute."""
+def memory_used(workers: int) -> int:
+    """Return the number of bytes that a swarm occupies after a minute."""
     gc.collect()
     tracemalloc.start()
     cluster = Cluster(describe(3, workers), 1)
@@ -133,17 +133,17 @@ def kept(workers: int) -> int:
 
 
 @pytest.mark.slow
-def test_a_node_keeps_as_much_in_a_large_swarm_as_in_a_small_one() -> None:
-    """What all believe alike is kept once: nobody has a table of all others."""
-    kept(5)  # what is made once in a process
-    small, middle, large = kept(25), kept(125), kept(625)
+def test_memory_per_node_does_not_grow_with_the_swarm() -> None:
+    """State on which all nodes agree is stored once, so no node has its own table of all the others."""
+    memory_used(5)  # warm up the process-wide caches
+    small, middle, large = memory_used(25), memory_used(125), memory_used(625)
 
     assert (large - middle) / 500 <= 1.1 * (middle - small) / 100
     assert (large - middle) / 500 < 40_000
 
 
 def test_a_full_network_is_explained_once_for_each_node(monkeypatch: pytest.MonkeyPatch) -> None:
-    """And not for each task of each node. Holders of addresses are named only if they are few."""
+    """The explanation is not repeated for each task. Owners of addresses are named only if there are few."""
     from swarmsim.swarm.manager.allocator import allocator, explanation
 
     calls = []

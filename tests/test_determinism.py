@@ -1,4 +1,4 @@
-"""Same scenario and seed, same bytes: in any process, under any PYTHONHASHSEED, however much is recorded besides."""
+"""A scenario and a seed always give the same trace, regardless of the process, PYTHONHASHSEED and verbosity."""
 
 from __future__ import annotations
 
@@ -24,12 +24,12 @@ for path in sys.argv[1:]:
 
 
 def digest_of_all(path: str) -> str:
-    """Of what gossip brings, too, which the digest of a run leaves out."""
+    """Return a hash of the whole trace, including the gossip events that a run's digest omits."""
     return hashlib.sha256("\n".join(swarmsim.run(path, seed=7).trace.lines()).encode()).hexdigest()
 
 
-def digests_elsewhere(hashseed: str, paths: list[str]) -> list[str]:
-    """The digests of runs in a process of its own."""
+def digests_in_subprocess(hashseed: str, paths: list[str]) -> list[str]:
+    """Return the digests of runs in a separate process."""
     env = {**os.environ, "PYTHONHASHSEED": hashseed}
     command = [sys.executable, "-c", _DIGESTS, *paths]
     run = subprocess.run(command, cwd=ROOT, env=env, capture_output=True, text=True, check=True)
@@ -37,12 +37,12 @@ def digests_elsewhere(hashseed: str, paths: list[str]) -> list[str]:
 
 
 def test_three_hash_seeds_in_three_processes_give_the_same_digests() -> None:
-    """This process has one that Python has drawn."""
+    """The third hash seed is this process's own, which Python chose at random."""
     paths = [str(path) for path in SCENARIOS]
 
     here = [digest_of_all(path) for path in paths]
 
-    assert here == digests_elsewhere("0", paths) == digests_elsewhere("4242", paths)
+    assert here == digests_in_subprocess("0", paths) == digests_in_subprocess("4242", paths)
 
 
 def test_another_seed_gives_another_digest() -> None:
@@ -51,8 +51,8 @@ def test_another_seed_gives_another_digest() -> None:
     assert swarmsim.run(path, seed=1).digest != swarmsim.run(path, seed=2).digest
 
 
-def test_more_verbose_tracing_leaves_the_digest_as_it_is() -> None:
-    """Datagrams that get lost are counted, and noted in a verbose run only."""
+def test_verbose_tracing_does_not_change_the_digest() -> None:
+    """Lost datagrams are always counted, but are recorded only in a verbose run."""
     lossy = swarmsim.Scenario(
         cluster={"managers": 3, "workers": 3, "network": {"loss": "5%"}},
         services={"web": {"image": "nginx:1.27", "deploy": {"replicas": 3}}},
@@ -68,7 +68,6 @@ def test_more_verbose_tracing_leaves_the_digest_as_it_is() -> None:
 def test_a_run_does_not_depend_on_the_working_folder_or_the_environment(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The file and the seed decide everything."""
     path = str(ROOT / "scenarios" / "voting-app.yaml")
     here = swarmsim.run(path, seed=1).digest
 

@@ -1,4 +1,4 @@
-"""What is not needed is not imported: the façade and the command line's help are quick to start."""
+"""Heavy modules are imported only when needed, so that `import swarmsim` and `--help` start quickly."""
 
 from __future__ import annotations
 
@@ -21,9 +21,9 @@ HEAVY = (
 
 
 def loaded_after(code: str, heavy: tuple[str, ...] = HEAVY) -> list[str]:
-    """Which of the heavy modules a fresh interpreter has after running `code`."""
-    look = f"{code}\nimport sys\nprint(*(m for m in {heavy!r} if m in sys.modules), file=sys.stderr)"
-    run = subprocess.run([sys.executable, "-c", look], capture_output=True, text=True, check=True)
+    """Return the heavy modules that a new interpreter has loaded after running `code`."""
+    script = f"{code}\nimport sys\nprint(*(m for m in {heavy!r} if m in sys.modules), file=sys.stderr)"
+    run = subprocess.run([sys.executable, "-c", script], capture_output=True, text=True, check=True)
     return run.stderr.split()
 
 
@@ -40,23 +40,19 @@ def test_neither_figures_nor_the_simulation_are_imported_before_they_are_needed(
     assert loaded_after(code) == []
 
 
-def test_a_file_is_checked_without_the_simulation() -> None:
-    """`validate` reads the language of scenarios; nothing that runs them is needed for it."""
+def test_validate_does_not_import_the_simulation() -> None:
+    """`validate` needs only the scenario language, and the managers' rules for specs."""
     file = Path(__file__).parents[1] / "scenarios" / "worker-crash.yaml"
     code = f"from swarmsim.cli.app import main; assert main(['validate', {str(file)!r}]) == 0"
-    manager = (
-        "swarmsim.swarm.manager.component",
-        "swarmsim.swarm.manager.controlapi",
-        "swarmsim.swarm.store",
-    )  # but its rules for specs
+    manager = ("swarmsim.swarm.manager.component", "swarmsim.swarm.manager.controlapi", "swarmsim.swarm.store")
     running = (*manager, "swarmsim.swarm.agent", "swarmsim.world.node", "swarmsim.swarm.raft", "swarmsim.swarm.gossip")
 
     loaded = loaded_after(code, (*HEAVY, *running, "swarmsim.runner", "swarmsim.swarm.ablation", "multiprocessing"))
 
-    assert set(loaded) <= {"swarmsim.scenario.schema", "swarmsim.world.sim"}  # of `sim` the words for links
+    assert set(loaded) <= {"swarmsim.scenario.schema", "swarmsim.world.sim"}  # `sim` defines the settings of links
 
 
-def test_a_run_imports_no_figures() -> None:
+def test_run_does_not_import_plotting_libraries() -> None:
     code = """
 import swarmsim
 assert swarmsim.run(swarmsim.Scenario(cluster={"managers": 1}, duration="1s")).passed

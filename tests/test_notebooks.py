@@ -1,4 +1,4 @@
-"""Notebooks: sources run, and what is committed beside them is what they give today (`make notebooks` writes it)."""
+"""The notebooks' sources run, and the committed `.ipynb` files are up to date (`make notebooks` rebuilds them)."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def committed(source: Path) -> NotebookNode:
 
 @cache
 def executed(source: Path) -> NotebookNode:
-    """The source, run as Jupyter would run a copy that is alone in a folder. Raises if a cell does."""
+    """Run the source as Jupyter would, in an empty folder. Raise an exception if a cell fails."""
     notebook = jupytext.read(source)
     with tempfile.TemporaryDirectory() as folder:
         resources = {"metadata": {"path": folder}}
@@ -40,7 +40,7 @@ def cells(notebook: NotebookNode) -> list[tuple[str, str]]:
 
 
 def printed(notebook: NotebookNode) -> list[list[str]]:
-    """What each code cell printed and gave, in words: pictures may differ in a pixel from one computer to the next."""
+    """Return the text output of each code cell. Images are skipped, because their pixels differ between computers."""
     return [
         [output.text if output.output_type == "stream" else output.data["text/plain"] for output in cell.outputs]
         for cell in notebook.cells
@@ -48,7 +48,7 @@ def printed(notebook: NotebookNode) -> list[list[str]]:
     ]
 
 
-def test_there_is_a_notebook_that_tells_the_first_story() -> None:
+def test_first_story_notebook_exists() -> None:
     assert "first-story" in [source.stem for source in SOURCES]
 
 
@@ -58,8 +58,8 @@ def test_a_notebook_has_the_cells_of_its_source(source: Path) -> None:
 
 
 @each_notebook
-def test_a_notebook_opens_by_itself_outputs_included(source: Path) -> None:
-    """Nothing needs to be run or fetched to read it: pictures are inside, and no cell failed."""
+def test_notebook_is_self_contained_and_includes_its_outputs(source: Path) -> None:
+    """A reader does not have to run or download anything: the images are embedded, and no cell failed."""
     notebook = committed(source)
 
     nbformat.validate(notebook)
@@ -74,10 +74,10 @@ def test_a_notebook_opens_by_itself_outputs_included(source: Path) -> None:
 
 @pytest.mark.parametrize(
     "source",
-    [pytest.param(one, id=one.stem, marks=[] if one.stem == SAMPLE else [pytest.mark.slow]) for one in SOURCES],
+    [pytest.param(path, id=path.stem, marks=[] if path.stem == SAMPLE else [pytest.mark.slow]) for path in SOURCES],
 )
 @pytest.mark.slow
-def test_a_source_runs_and_prints_what_is_committed(source: Path) -> None:
+def test_source_runs_and_prints_the_committed_output(source: Path) -> None:
     fresh = executed(source)
 
     assert printed(fresh) == printed(committed(source)), f"{source.stem}.ipynb {STALE}"

@@ -1,4 +1,4 @@
-"""swarmsim on a Python without the names that only Linux or POSIX has, and whose workers are spawned, not forked."""
+"""swarmsim works on a Python that lacks the Linux-only and POSIX-only names, and spawns workers instead of forking."""
 
 from __future__ import annotations
 
@@ -51,10 +51,10 @@ def test_the_package_uses_no_posix_only_name_without_a_fallback() -> None:
     package = Path(swarmsim.__file__).parent
     skipped = (package / "tools/serve", package / "tools/scripts", package / "cli/commands/serve.py")
     files = [file for file in package.rglob("*.py") if not any(file.is_relative_to(path) for path in skipped)]
-    found = {(file.name, match[0]) for file in files for match in pattern.finditer(file.read_text(encoding="utf-8"))}
+    uses = {(file.name, match[0]) for file in files for match in pattern.finditer(file.read_text(encoding="utf-8"))}
 
     # Each is used only after a check that it exists.
-    assert found == {("processes.py", "os.sched_getaffinity"), ("deployment.py", "os.fork")}
+    assert uses == {("processes.py", "os.sched_getaffinity"), ("deployment.py", "os.fork")}
 
 
 def test_survive_does_not_branch_without_fork(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -100,6 +100,6 @@ def test_windows_paths_are_saved_with_slashes_even_across_drives(monkeypatch: py
     with monkeypatch.context() as patch:
         patch.setattr(os, "path", ntpath)
         patch.setattr(os, "sep", "\\")
-        found = [relative_path(r"C:\app\stacks\shop.yml", folder) for folder in (r"C:\app\out", r"D:\out")]
+        paths = [relative_path(r"C:\app\stacks\shop.yml", folder) for folder in (r"C:\app\out", r"D:\out")]
 
-    assert found == ["../stacks/shop.yml", "C:/app/stacks/shop.yml"]
+    assert paths == ["../stacks/shop.yml", "C:/app/stacks/shop.yml"]

@@ -1,4 +1,4 @@
-"""The package's own plugin: scenario files are tests of pytest, where a project asks for it."""
+"""swarmsim's pytest plugin collects scenario files as tests if a project enables it."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def run(folder: Path, *arguments: str) -> str:
 
 
 @pytest.mark.slow
-def test_each_seed_of_a_scenario_is_a_test_and_a_failure_names_its_command(project: Path) -> None:
+def test_each_seed_is_a_test_and_a_failure_prints_the_command_to_repeat_it(project: Path) -> None:
     out = run(project, "--swarmsim-seeds", "1..2")
 
     assert "good.yaml::seed 2 PASSED" in out
@@ -40,19 +40,19 @@ def test_each_seed_of_a_scenario_is_a_test_and_a_failure_names_its_command(proje
     assert "settings.yaml" not in out
 
 
-def test_a_project_that_does_not_ask_has_no_tests_of_scenarios(project: Path) -> None:
+def test_scenarios_are_not_collected_by_default(project: Path) -> None:
     assert "no tests ran" in run(project)
 
 
 @pytest.mark.slow
-def test_a_stack_file_that_is_named_is_a_test(project: Path) -> None:
+def test_stack_file_on_the_command_line_is_collected(project: Path) -> None:
     (project / "shop.yml").write_text("services: {web: {image: nginx}}\n", encoding="utf-8")
 
     assert "1 passed" in run(project, "shop.yml")
     assert "shop.yml" not in run(project, "--swarmsim-seeds", "1")
 
 
-def test_a_scenario_that_is_named_runs_under_its_own_seed(project: Path) -> None:
+def test_scenario_on_the_command_line_runs_with_its_own_seed(project: Path) -> None:
     assert "1 passed" in run(project, "good.yaml")
 
 
@@ -89,7 +89,7 @@ def test_a_scenario_is_recognised_however_it_is_written(tmp_path: Path, name: st
 
 
 @pytest.mark.parametrize("name", UNRELATED)
-def test_the_yaml_of_another_program_is_no_scenario(tmp_path: Path, name: str) -> None:
+def test_yaml_of_another_program_is_not_a_scenario(tmp_path: Path, name: str) -> None:
     (tmp_path / name).write_text(UNRELATED[name], encoding="utf-8")
 
     assert kind_of(str(tmp_path / name)) == "other"
@@ -106,7 +106,7 @@ def test_a_linked_folder_is_searched_once(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_pytest_runs_every_scenario_and_counts_what_it_leaves_out(tmp_path: Path) -> None:
+def test_pytest_runs_every_scenario_and_counts_the_skipped_files(tmp_path: Path) -> None:
     for name, data in SCENARIOS.items():
         (tmp_path / name).write_bytes(data)
     for name, text in {**UNRELATED, "shop.yml": "services: {web: {image: nginx}}\n"}.items():

@@ -1,4 +1,4 @@
-"""Whoever reads a file can follow its references: no case numbers or sections of documents that are not here."""
+"""Every reference in the repository can be followed: no file cites case numbers or documents that are not here."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ ROOT = Path(__file__).parent.parent
 FOLDERS = ("docs", "notebooks", "scenarios", "swarmsim", "tests")
 SUFFIXES = {".md", ".py", ".toml", ".yaml", ".yml"}
 #: Other people's stack files, and this file, which quotes what it forbids.
-LEFT_OUT = (ROOT / "tests" / "scenario" / "compose" / "stacks", Path(__file__))
+EXCLUDED = (ROOT / "tests" / "scenario" / "compose" / "stacks", Path(__file__))
 
 FORBIDDEN = re.compile(
     r"""
@@ -31,17 +31,17 @@ PAPER = re.compile(r"\b(Raft|SWIM|thesis|dissertation|paper|Ongaro)\b", re.IGNOR
 
 
 def files() -> Iterator[Path]:
-    """All files with words for a reader; found without git, because a copy may come without it."""
-    found = [*ROOT.iterdir(), *(path for folder in FOLDERS for path in (ROOT / folder).rglob("*"))]
-    for path in sorted(found):
-        if path.suffix in SUFFIXES and not any(path.is_relative_to(other) for other in LEFT_OUT):
+    """Yield all text files. Git is not used, because a copy of the source may not be a repository."""
+    paths = [*ROOT.iterdir(), *(path for folder in FOLDERS for path in (ROOT / folder).rglob("*"))]
+    for path in sorted(paths):
+        if path.suffix in SUFFIXES and not any(path.is_relative_to(other) for other in EXCLUDED):
             yield path
 
 
 def is_obscure(line: str, file: str = "") -> bool:
-    """Does the line send its reader to a place that cannot be found?
+    """Return whether the line refers to something that a reader cannot find.
 
-    Files about Raft cite sections of its paper without naming it.
+    Files about Raft may cite sections of its paper without naming it.
     """
     if FORBIDDEN.search(line):
         return True
@@ -52,7 +52,7 @@ def is_obscure(line: str, file: str = "") -> bool:
 @pytest.mark.slow
 def test_every_reference_can_be_followed() -> None:
     """A failure lists each place as `file:line: text`."""
-    found = [
+    places = [
         f"{name}:{number}: {line.strip()}"
         for path in files()
         for name in [path.relative_to(ROOT).as_posix()]
@@ -60,7 +60,7 @@ def test_every_reference_can_be_followed() -> None:
         if is_obscure(line, name)
     ]
 
-    assert not found, "say the rule itself, or name the source:\n" + "\n".join(found)
+    assert not places, "say the rule itself, or name the source:\n" + "\n".join(places)
 
 
 @pytest.mark.parametrize(
@@ -75,7 +75,7 @@ def test_every_reference_can_be_followed() -> None:
         "most of the file is read first (section 10)",
     ],
 )
-def test_what_cannot_be_followed(line: str) -> None:
+def test_obscure_reference_is_detected(line: str) -> None:
     assert is_obscure(line)
 
 
@@ -89,16 +89,18 @@ def test_what_cannot_be_followed(line: str) -> None:
         "Figure 2, RequestVote rule 2",
     ],
 )
-def test_what_can_be_followed(line: str) -> None:
+def test_clear_reference_is_accepted(line: str) -> None:
     assert not is_obscure(line)
 
 
 DOCKER = re.compile(r"\b(?:[Dd]ocker|Docker's (?:own )?client|docker/cli|moby|engine) v?(2\d\.\d+(?:\.\d+)?)\b")
 
 
-def test_one_version_of_docker_is_named() -> None:
-    """It is the one that `docker node ls` shows; docs/fidelity.md says which parts are newer."""
-    found = {(version, path.name) for path in files() for version in DOCKER.findall(path.read_text(encoding="utf-8"))}
+def test_only_one_version_of_docker_is_named() -> None:
+    """`docker node ls` shows this version. docs/fidelity.md lists the parts that follow a newer one."""
+    mentions = {
+        (version, path.name) for path in files() for version in DOCKER.findall(path.read_text(encoding="utf-8"))
+    }
 
-    assert ("28.2.2", "fidelity.md") in found
-    assert {version for version, _ in found} == {DOCKER_VERSION}, found
+    assert ("28.2.2", "fidelity.md") in mentions
+    assert {version for version, _ in mentions} == {DOCKER_VERSION}, mentions

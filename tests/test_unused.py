@@ -1,4 +1,4 @@
-"""Warnings about faults, values and methods that had no effect: each is given when true, and only then."""
+"""A warning is given for a fault, a value or a method exactly when it had no effect."""
 
 from __future__ import annotations
 
@@ -31,14 +31,16 @@ def keys(*timeline: Keys, web: Keys | None = None) -> Keys:
 
 
 def unused(*timeline: Keys, web: Keys | None = None, **options: Any) -> list[str]:
-    return [one.subject for one in swarmsim.run(swarmsim.Scenario(**keys(*timeline, web=web)), **options).unused]
+    return [
+        warning.subject for warning in swarmsim.run(swarmsim.Scenario(**keys(*timeline, web=web)), **options).unused
+    ]
 
 
-def fault(**words: Any) -> Keys:
-    return {"at": "9s", "name": "it", "for": "10s", **words}
+def fault(**settings: Any) -> Keys:
+    return {"at": "9s", "name": "it", "for": "10s", **settings}
 
 
-#: A fault and other entries with which it hits nothing; then the same with which it does.
+#: For each fault: a timeline in which it has no effect, and a timeline in which it has one.
 FAULTS = {
     "crash": ([fault(crash="w1"), CRASH], [fault(crash="w1", **{"for": "30s"}), CRASH]),
     "stop_engine": ([fault(stop_engine="w1"), CRASH], [fault(stop_engine="w2"), CRASH]),
@@ -71,11 +73,11 @@ FAULTS = {
 
 @pytest.mark.parametrize("gossip", [True, False])
 @pytest.mark.parametrize("case", FAULTS)
-def test_a_fault_is_reported_only_if_it_hit_nothing(case: str, gossip: bool) -> None:
-    misses, hits = FAULTS[case]
+def test_fault_is_reported_only_if_it_had_no_effect(case: str, gossip: bool) -> None:
+    without_effect, with_effect = FAULTS[case]
 
-    assert unused(*misses, gossip=gossip) == ["it"]
-    assert unused(*hits, gossip=gossip) == []
+    assert unused(*without_effect, gossip=gossip) == ["it"]
+    assert unused(*with_effect, gossip=gossip) == []
 
 
 def test_a_fault_after_stop_at_is_not_reported() -> None:
@@ -115,7 +117,7 @@ def test_the_run_time_of_a_job_is_used_even_if_the_job_is_interrupted() -> None:
     assert swarmsim.run(swarmsim.Scenario(**keys(web=job), duration="9s")).unused == ()
 
 
-def test_a_value_that_an_update_brings_is_not_used_by_the_old_containers() -> None:
+def test_value_set_by_an_update_is_not_used_by_the_old_containers() -> None:
     assert unused({**UPDATE, "x-sim": {"stop": "2s"}}) == ["services.web.x-sim.stop"]
 
 
@@ -150,7 +152,7 @@ def test_a_setting_is_reported_only_if_it_had_no_effect(
 
     result = swarmsim.run(swarmsim.load(file, set=[setting]))
 
-    assert [one.subject for one in result.unused] == [setting.partition("=")[0]] * is_unused
+    assert [warning.subject for warning in result.unused] == [setting.partition("=")[0]] * is_unused
 
 
 def test_a_conditional_setting_is_used_when_its_situation_arises(tmp_path: Path) -> None:
@@ -186,7 +188,7 @@ def test_a_method_is_reported_only_in_runs_that_did_not_call_it() -> None:
 
 
 @pytest.mark.parametrize("base", [base for base in REPLACEABLE if base is not Placement])
-def test_the_methods_that_are_reported_are_exactly_those_that_did_not_run(base: type) -> None:
+def test_exactly_the_methods_that_did_not_run_are_reported(base: type) -> None:
     called = set()
 
     def recording(name: str) -> Any:
@@ -201,7 +203,7 @@ def test_the_methods_that_are_reported_are_exactly_those_that_did_not_run(base: 
 
     result = swarmsim.run(swarmsim.Scenario(**keys(KILL)).but(cluster={"managers": 3}), components=[spy])
 
-    assert {one.subject for one in result.unused} == {f"Spy.{name}" for name in names if name not in called}
+    assert {warning.subject for warning in result.unused} == {f"Spy.{name}" for name in names if name not in called}
 
 
 def test_a_misspelt_method_gets_a_suggestion_and_the_run_still_passes() -> None:
@@ -224,10 +226,10 @@ def test_x_sim_for_an_image_that_never_ran_is_reported() -> None:
     cluster = swarmsim.run(swarmsim.Scenario(**keys(web={"x-sim": {"start": "1s"}}))).cluster
     images = {"web": {"start": "1s"}, "wbe:1": {"start": "1s"}, "web:1": {"start": "2s"}}
 
-    assert [one.subject for one in unused_images(images, cluster)] == ["--x-sim wbe:1", "--x-sim web:1"]
+    assert [warning.subject for warning in unused_images(images, cluster)] == ["--x-sim wbe:1", "--x-sim web:1"]
 
 
-def test_over_several_runs_only_what_none_of_them_used_remains() -> None:
+def test_only_what_all_runs_left_unused_is_reported() -> None:
     a, b = Unused("fault", "a", "w1 was already off"), Unused("fault", "b", "")
 
     assert unused_in_all([[a, b], None, [a._replace(reason="w2 was already off")]]) == (a,)
@@ -236,7 +238,7 @@ def test_over_several_runs_only_what_none_of_them_used_remains() -> None:
 
 @pytest.fixture
 def file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
-    """`stop` is never used. The second crash hits the node that is already off under some seeds only."""
+    """`stop` is never used. Under some seeds, the second crash affects a node that is already off."""
     monkeypatch.chdir(tmp_path)
     entries = CRASH, {"at": "8s..40s", "name": "second", "crash": "w1", "for": "1s"}
     Path("a.yaml").write_text(as_file(keys(*entries, web={"x-sim": {"stop": "2s"}}), []), encoding="utf-8")
@@ -262,17 +264,21 @@ def test_commands_show_a_warning_once_and_exit_with_0(
     assert capsys.readouterr().out.count("`services.web.x-sim.stop`") == 1
 
 
-def test_test_shows_what_no_seed_used_and_its_json_has_every_run(file: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_test_command_warns_if_unused_in_all_seeds_and_lists_each_run_in_json(
+    file: str, capsys: pytest.CaptureFixture[str]
+) -> None:
     assert main(["test", "-j1", file, "--seeds", "7..8", "--json", "r.json"]) == 0
 
     report = json.loads(Path("r.json").read_text("utf-8"))
     assert [line.strip() for line in capsys.readouterr().out.splitlines() if "warning" in line] == [STOP]
-    assert [(one["file"], one["subject"]) for one in report["unused"]] == [(file, "services.web.x-sim.stop")]
+    assert [(warning["file"], warning["subject"]) for warning in report["unused"]] == [
+        (file, "services.web.x-sim.stop")
+    ]
     assert {len(run["unused"]) for run in report["runs"]} == {1, 2}
 
 
 @pytest.mark.slow
-def test_pytest_shows_what_no_seed_used(file: str) -> None:
+def test_pytest_plugin_warns_if_unused_in_all_seeds(file: str) -> None:
     from .test_pytest_plugin import run
 
     out = run(Path.cwd(), "--swarmsim-seeds", "7..8")
@@ -281,12 +287,12 @@ def test_pytest_shows_what_no_seed_used(file: str) -> None:
     assert "2 passed" in out
 
 
-def test_a_sweep_names_the_variants_in_which_a_fault_hit_nothing(file: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_sweep_names_the_variants_in_which_a_fault_had_no_effect(file: str, capsys: pytest.CaptureFixture[str]) -> None:
     setting = "timeline.second.at=10s,40s"
     assert main(["sweep", file, "-j1", "--seeds", "1", "--figure=", "--set", setting, "--json", "r.json"]) == 0
 
     assert "`second` hit nothing: w1 was already off (only with 10s)" in capsys.readouterr().out
-    assert [len(one["unused"]) for one in json.loads(Path("r.json").read_text("utf-8"))["variants"]] == [2, 1]
+    assert [len(variant["unused"]) for variant in json.loads(Path("r.json").read_text("utf-8"))["variants"]] == [2, 1]
 
 
 @pytest.mark.slow
@@ -294,4 +300,6 @@ def test_explore_shows_the_methods_that_no_run_called(file: str, capsys: pytest.
     main(["explore", "-j1", "--seeds", "1..8", "--with-component", f"{__name__}:Hasty", "--json", "r.json"])
 
     assert "did you mean `delay_after`?" in capsys.readouterr().out
-    assert [one["subject"] for one in json.loads(Path("r.json").read_text("utf-8"))["unused"]] == ["Hasty.dealy_after"]
+    assert [warning["subject"] for warning in json.loads(Path("r.json").read_text("utf-8"))["unused"]] == [
+        "Hasty.dealy_after"
+    ]

@@ -15,8 +15,8 @@ import pytest
 ROOT = Path(__file__).parents[1]
 #: A command at the start of a line or within a sentence.
 COMMAND = re.compile(r"^(?:\$ )?(swarmsim [a-z].*)$|`(swarmsim [a-z][^`\n]* [^`\n]+)`", re.MULTILINE)
-#: A file that the reader is told to write: its name stands above the block.
-NAMED = re.compile(r"^`([\w.]+)`:\n\n```\w*\n(.*?)^```$", re.DOTALL | re.MULTILINE)
+#: A file that the reader is asked to write. Its name is on the line above the code block.
+NAMED_FILE = re.compile(r"^`([\w.]+)`:\n\n```\w*\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 #: The exit code of each command of a page, in order. A command that finds a failure exits with 1.
 EXIT_CODES = {
     "README.md": [1, 0, 0, 0, 1, 0],
@@ -28,7 +28,7 @@ EXIT_CODES = {
 
 @pytest.fixture(scope="module")
 def installed(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
-    """The environment of a Python that imports swarmsim from the unpacked wheel."""
+    """Return the environment for a Python that imports swarmsim from the unpacked wheel."""
     folder = tmp_path_factory.mktemp("wheel")
     build = [sys.executable, "-m", "hatchling", "build", "--target", "wheel", "--directory", str(folder)]
     subprocess.run(build, cwd=ROOT, check=True, capture_output=True)
@@ -66,10 +66,10 @@ def test_the_wheel_has_the_manual_and_its_index(installed: dict[str, str], tmp_p
 
 @pytest.mark.slow
 @pytest.mark.parametrize("page", EXIT_CODES)
-def test_the_commands_of_a_page_work_one_after_the_other(page: str, installed: dict[str, str], tmp_path: Path) -> None:
-    """Except for those that run until Ctrl-C; and `test` gets one file of a folder, to save time."""
+def test_commands_of_a_page_work_in_order(page: str, installed: dict[str, str], tmp_path: Path) -> None:
+    """Commands that run until Ctrl-C are skipped. To save time, `test` gets one file instead of a folder."""
     text = (ROOT / page).read_text(encoding="utf-8")
-    for name, content in NAMED.findall(text):
+    for name, content in NAMED_FILE.findall(text):
         (tmp_path / name).write_text(content, encoding="utf-8")
     commands = [shlex.split(line or inline, comments=True) for line, inline in COMMAND.findall(text)]
     commands = [command for command in commands if command[1] not in ("play", "learn")]

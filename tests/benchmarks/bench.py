@@ -1,4 +1,4 @@
-"""What runs cost: counted, and timed in units of a bare SimPy timeout in the same process.
+"""Measures the cost of runs, in SimPy events and in units of a bare SimPy timeout in the same process.
 
     make bench        (or: python tests/benchmarks/bench.py [--quick] [--only SECTION])
 
@@ -42,12 +42,12 @@ def main() -> None:
     parser.add_argument(
         "--only", choices=SECTIONS, metavar="SECTION", help="measure this section, and leave the others"
     )
-    wanted = parser.parse_args()
-    repeats = 3 if wanted.quick else 9
-    if wanted.only:
-        part = ["", f"### {wanted.only}", "", *SECTIONS[wanted.only](repeats)]
+    options = parser.parse_args()
+    repeats = 3 if options.quick else 9
+    if options.only:
+        part = ["", f"### {options.only}", "", *SECTIONS[options.only](repeats)]
         print("\n".join(part))
-        write_only(wanted.only, part)
+        write_only(options.only, part)
         return
     lines = [
         f"Processor time on {processor()}, {os.cpu_count()} cores.",
@@ -63,7 +63,7 @@ def main() -> None:
 
 
 def processor() -> str:
-    """Its name, where the system tells it (Linux)."""
+    """Return the processor's model name on Linux, and a generic name elsewhere."""
     with suppress(OSError):
         for line in Path("/proc/cpuinfo").read_text(encoding="utf-8").splitlines():
             if line.startswith("model name"):
@@ -72,7 +72,7 @@ def processor() -> str:
 
 
 def how_built() -> str:
-    """Optimizations make Python itself about a third faster."""
+    """Describe the Python build. Optimizations make Python about a third faster."""
     optimized = "--enable-optimizations" in (sysconfig.get_config_var("CONFIG_ARGS") or "")
     return "with optimizations" if optimized else "without optimizations"
 
@@ -85,7 +85,7 @@ def write(lines: list[str]) -> None:
 
 
 def write_only(title: str, part: list[str]) -> None:
-    """Replace one table of the page; a new one comes last."""
+    """Replace one table of the page, or append it if it is new."""
     before, _, rest = PAGE.read_text(encoding="utf-8").partition(BEGIN)
     tables, _, after = rest.partition(END)
     head, *sections = tables.rstrip("\n").split("\n\n### ")

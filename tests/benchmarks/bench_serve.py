@@ -60,14 +60,14 @@ async def poll(path: Path, delay: float, latencies: list[float]) -> None:
         head = await reader.readuntil(b"\r\n\r\n")
         assert head.startswith(b"HTTP/1.1 200"), head
         await reader.readexactly(int(head.lower().partition(b"content-length: ")[2].split()[0]))
-        latencies.append(time.perf_counter() - due)  # from when it was due, so that a backlog counts
+        latencies.append(time.perf_counter() - due)  # measured from the due time, so that a backlog counts
     writer.close()
 
 
 async def poll_together(path: Path) -> list[float]:
     latencies: list[float] = []
-    dice = random.Random(1)
-    await asyncio.gather(*(poll(path, dice.random() / POLLS_PER_SECOND, latencies) for _ in range(CLIENTS)))
+    rng = random.Random(1)
+    await asyncio.gather(*(poll(path, rng.random() / POLLS_PER_SECOND, latencies) for _ in range(CLIENTS)))
     return latencies
 
 

@@ -1,4 +1,4 @@
-"""What whole clusters cost: short runs, and a service from create to all RUNNING on many nodes."""
+"""Benchmarks of whole clusters: short runs, and starting a service on many nodes."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ from tests.benchmarks.measuring import Row, cells, measure, peak, print_peak, ta
 
 ROOT = Path(__file__).parents[2]
 
-#: An overlay with room for all: the ingress network of a swarm, a /24, ends at some 250 tasks, as in Docker.
-WIDE = "networks: {wide: {ipam: {config: [{subnet: 10.20.0.0/16}]}}}"
+#: An overlay network with room for all tasks. A /24, such as the ingress network, is full at about 250 tasks.
+WIDE_NETWORK = "networks: {wide: {ipam: {config: [{subnet: 10.20.0.0/16}]}}}"
 
-#: Workers, tasks, and the kind. The first of each kind is what the others are compared with.
-PLAIN, OVERLAY, UNTOLD = "no network", "on an overlay network", "on an overlay network, without gossip"
+#: `SIZES` lists (workers, tasks, kind). The first row of each kind is the baseline for the others.
+PLAIN, OVERLAY, NO_GOSSIP = "no network", "on an overlay network", "on an overlay network, without gossip"
 SIZES = (
     *((100, 3_000, PLAIN), (1_000, 30_000, PLAIN)),
     *((10, 200, OVERLAY), (100, 2_000, OVERLAY)),
-    *((10, 200, UNTOLD), (100, 2_000, UNTOLD)),
+    *((10, 200, NO_GOSSIP), (100, 2_000, NO_GOSSIP)),
 )
 
 
@@ -48,7 +48,7 @@ def scenario(name: str) -> Callable[[], int]:
 
 
 def service_up(workers: int, tasks: int, kind: str = PLAIN) -> Callable[[], int]:
-    """From create to all running, on 3 managers (drained) and so many workers."""
+    """Return a run that lasts from creating a service until all its tasks run. The 3 managers are drained."""
     overlay = kind != PLAIN
     text = f"""
 cluster:
@@ -62,7 +62,7 @@ services:
     deploy: {{replicas: {tasks}}}
     x-sim: {{pull: 1s, start: 200ms}}
     {"networks: [wide]" if overlay else ""}
-{WIDE if overlay else ""}
+{WIDE_NETWORK if overlay else ""}
 expect:
   - {{service: web, running: {tasks}}}
 """
@@ -72,7 +72,7 @@ expect:
     loaded = swarmsim.load(path)
 
     def run() -> int:
-        result = swarmsim.run(loaded, seed=1, gossip=kind != UNTOLD)
+        result = swarmsim.run(loaded, seed=1, gossip=kind != NO_GOSSIP)
         assert result.passed, result.verdicts
         return result.sim_events
 
@@ -90,7 +90,7 @@ def short_runs(repeats: int) -> list[str]:
 
 
 def services(repeats: int) -> list[str]:
-    """`times`: what a task costs, against the smaller cluster of its kind."""
+    """Return the table. The relative cost compares the cost per task with the smaller cluster of the same kind."""
     first: dict[str, Row] = {}
     lines = []
     for workers, tasks, kind in SIZES:
@@ -98,9 +98,9 @@ def services(repeats: int) -> list[str]:
         row = measure(name, service_up(workers, tasks, kind), 1 if tasks > 10_000 else min(repeats, 3))
         row.units /= tasks
         base = first.setdefault(kind, row)
-        used = peak(__file__, str(workers), str(tasks), kind)
+        peak_mib = peak(__file__, str(workers), str(tasks), kind)
         rate = f"{row.events / row.seconds:,.0f}"
-        lines.append([*cells(row), rate, f"{row.units / base.units:.2f}", f"{used:,}"])
+        lines.append([*cells(row), rate, f"{row.units / base.units:.2f}", f"{peak_mib:,}"])
     head = (
         "run",
         "SimPy events",
@@ -114,6 +114,6 @@ def services(repeats: int) -> list[str]:
 
 
 if __name__ == "__main__":
-    _, _, many, wanted, of_kind = sys.argv
-    service_up(int(many), int(wanted), of_kind)()
+    _, _, workers_arg, tasks_arg, kind_arg = sys.argv
+    service_up(int(workers_arg), int(tasks_arg), kind_arg)()
     print_peak()

@@ -1,4 +1,4 @@
-"""What large swarms cost: nothing to do, one crash among many, and many tasks on many nodes."""
+"""Benchmarks of large swarms: idle, with one crash, and with many tasks on many nodes."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def idle(nodes: int) -> int:
 
 
 def one_crash(nodes: int) -> int:
-    """A minute in which one worker is off for 20 s."""
+    """Simulate a minute in which one worker is off for 20 s."""
     result = swarmsim.run(
         swarmsim.Scenario(
             cluster={"managers": 3, "workers": nodes - 3},
@@ -41,7 +41,7 @@ def one_crash(nodes: int) -> int:
 
 
 def ten_tasks_each(nodes: int) -> int:
-    """From create to all running."""
+    """Simulate from creating the service until all its tasks run."""
     return service_up(nodes, 10 * nodes)()
 
 
@@ -51,7 +51,7 @@ KINDS: dict[str, Callable[[int], int]] = {
     "ten tasks a node, from create to all RUNNING": ten_tasks_each,
 }
 
-#: `times`: what a node costs, compared with the first of the same kind. The last takes minutes.
+#: The cost per node is compared with the first row of the same kind. The last row takes minutes.
 SIZES = (
     *(("one crash, 60 s simulated", nodes) for nodes in (100, 250, 500, 1_000)),
     *(("idle, 10 minutes simulated", nodes) for nodes in (1_000, 10_000)),
@@ -64,9 +64,9 @@ def rows(repeats: int) -> list[str]:
     lines = []
     for kind, nodes in SIZES if repeats > 3 else SIZES[:-1]:
         row = measure(f"{nodes:,} nodes: {kind}", partial(KINDS[kind], nodes), 3 if nodes <= 1_000 else 1)
-        each = row.units / nodes
-        times = each / first.setdefault(kind, each)
-        lines.append([*cells(row), f"{times:.2f}", f"{peak(__file__, kind, str(nodes)):,}"])
+        per_node = row.units / nodes
+        ratio = per_node / first.setdefault(kind, per_node)
+        lines.append([*cells(row), f"{ratio:.2f}", f"{peak(__file__, kind, str(nodes)):,}"])
     return table(("run", "SimPy events", "bare timeouts", "CPU seconds", "relative cost", "peak MiB"), lines)
 
 

@@ -1,6 +1,6 @@
-"""Timing in units of a bare SimPy timeout, measured around each run in the same process.
+"""Times runs in units of a bare SimPy timeout, which is measured before and after each run in the same process.
 
-So a machine whose speed drifts, or another machine, gives the same ratios.
+The results are therefore comparable between machines, and on a machine whose speed drifts.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ UNIT_TIMEOUTS = 100_000
 
 @dataclass
 class Row:
-    """`events`: what the run counted. `units`: bare SimPy timeouts."""
+    """One measurement. `events` is the count that the run returned, and `units` its time in bare SimPy timeouts."""
 
     name: str
     events: int
@@ -32,7 +32,7 @@ class Row:
 
 
 def unit() -> float:
-    """Seconds of one bare SimPy timeout."""
+    """Return the CPU seconds of one bare SimPy timeout."""
     env = simpy.Environment()
 
     def clock() -> object:
@@ -46,7 +46,7 @@ def unit() -> float:
 
 
 def measure(name: str, run: Callable[[], int], repeats: int, note: str = "") -> Row:
-    """The median of `repeats` runs, each in units measured just before and after it."""
+    """Return the median of `repeats` runs. The unit is measured just before and after each run."""
     units, seconds, events = [], [], 0
     for _ in range(repeats):
         gc.collect()
@@ -60,13 +60,13 @@ def measure(name: str, run: Callable[[], int], repeats: int, note: str = "") -> 
 
 
 def peak(script: str, *arguments: str) -> int:
-    """Peak MiB of a process that does only this: `script --peak ARGUMENTS` prints it by `print_peak`."""
+    """Return the peak MiB of `script --peak ARGUMENTS`, which must report it with `print_peak`."""
     command = [sys.executable, script, "--peak", *arguments]
     return int(subprocess.run(command, check=True, capture_output=True, text=True).stdout)
 
 
 def print_peak() -> None:
-    """The kernel's high-water mark of this program; `ru_maxrss` would count what the parent had when it forked."""
+    """Print this process's peak MiB. `ru_maxrss` is only a fallback: it includes the parent's memory at the fork."""
     status = Path("/proc/self/status")
     if status.exists():
         line = next(line for line in status.read_text().splitlines() if line.startswith("VmHWM"))
@@ -76,7 +76,7 @@ def print_peak() -> None:
 
 
 def table(head: Iterable[str], rows: Iterable[Iterable[str]]) -> list[str]:
-    """Markdown: the first column to the left, the others to the right."""
+    """Format a Markdown table, with the first column aligned left and the others right."""
     names = list(head)
     lines = [names, ["---", *["---:"] * (len(names) - 1)], *(list(row) for row in rows)]
     return ["| " + " | ".join(cells) + " |" for cells in lines]

@@ -1,7 +1,7 @@
-"""What Raft costs: five servers, without and with a simulated cluster around them.
+"""Benchmarks of five Raft servers, alone and inside a simulated swarm.
 
-The core's rows have no clock, network or disk: messages are handed over and Readies carried out at once. The
-simulated rows are a swarm of five managers with a network without latency and disks without fsync time.
+Raft alone has no clock, network or disk: messages are delivered and each Ready is processed immediately. The simulated
+swarm has five managers, a network without latency and disks without fsync time.
 """
 
 from __future__ import annotations
@@ -20,15 +20,15 @@ from tests.swarm.raft.network import run_ready, server
 
 SERVERS = (1, 2, 3, 4, 5)
 PROPOSALS, BATCH = 20_000, 10
-Group = dict[int, RawNode]
+Servers = dict[int, RawNode]
 
 
 # -- the core alone --
-def exchange(group: Group) -> int:
-    """Carry out all Readies and hand over all messages until nobody has anything to say; gives how many messages."""
+def exchange(servers: Servers) -> int:
+    """Process each Ready and deliver all messages until none is left. Return the number of messages."""
     messages, sent = deque[Any](), 0
     while True:
-        for raft in group.values():
+        for raft in servers.values():
             while raft.has_ready():
                 messages.extend(run_ready(raft).messages)
         if not messages:
@@ -36,34 +36,34 @@ def exchange(group: Group) -> int:
         sent += len(messages)
         while messages:
             message = messages.popleft()
-            group[message.dst].step(message)
+            servers[message.dst].step(message)
 
 
-def cold() -> Group:
-    """Timeouts of 10, 12, 14 ... ticks: the first is the candidate."""
+def new_followers() -> Servers:
+    """Create five followers with election timeouts of 10, 12, 14... ticks, so that the first one campaigns."""
     return {id: server(id, SERVERS, dice=2 * (id - 1)) for id in SERVERS}
 
 
 def election() -> int:
-    """From the first tick of five followers to the leader's first entry committed on all; gives the messages."""
-    group, sent = cold(), 0
-    while not (1 == group[1].commit_index == min(raft.last_applied for raft in group.values())):
-        for raft in group.values():
+    """Run from the first tick until all have committed the leader's first entry. Return the number of messages."""
+    servers, sent = new_followers(), 0
+    while not (1 == servers[1].commit_index == min(raft.last_applied for raft in servers.values())):
+        for raft in servers.values():
             raft.tick()
-        sent += exchange(group)
+        sent += exchange(servers)
     return sent
 
 
 def replication() -> int:
-    """`PROPOSALS` entries in batches, committed and applied on all; gives the messages."""
-    group = cold()
-    group[1].campaign()
-    sent = exchange(group)
+    """Replicate and apply `PROPOSALS` entries in batches. Return the number of messages."""
+    servers = new_followers()
+    servers[1].campaign()
+    sent = exchange(servers)
     batch = tuple(Entry(data=b"x", size=1) for _ in range(BATCH))
     for _ in range(PROPOSALS // BATCH):
-        group[1].step(Propose(1, NONE, 0, batch))
-        sent += exchange(group)
-    assert all(raft.last_applied == PROPOSALS + 1 for raft in group.values())
+        servers[1].step(Propose(1, NONE, 0, batch))
+        sent += exchange(servers)
+    assert all(raft.last_applied == PROPOSALS + 1 for raft in servers.values())
     return sent
 
 
@@ -73,7 +73,7 @@ def swarm() -> Cluster:
 
 
 def simulated_election() -> int:
-    """All five managers are switched on again at once; until one leads. Gives the SimPy events."""
+    """Restart all five managers together and run until one is the leader. Return the number of SimPy events."""
     cluster = swarm()
     for host in cluster.hosts.values():
         host.crash("power", 0)
@@ -85,26 +85,26 @@ def simulated_election() -> int:
 
 
 def transactions() -> int:
-    """As many objects through the leader's store, `BATCH` in each transaction; gives the SimPy events."""
+    """Create `PROPOSALS` objects in the store, `BATCH` per transaction. Return the number of SimPy events."""
     cluster = swarm()
     cluster.run(SECOND)
     leader = cluster.hosts["m1"].drivers["manager"]
 
-    def creating(first: int) -> Batch:
+    def create_batch(first: int) -> Batch:
         names = [f"config{i}" for i in range(first, first + BATCH)]
         return Batch([lambda tx, n=n: tx.create(Config(n, ConfigSpec(n))) for n in names])
 
-    def all_of_them() -> Any:
+    def all_batches() -> Any:
         for first in range(0, PROPOSALS, BATCH):
-            yield creating(first)
+            yield create_batch(first)
 
-    leader.start_concurrently(all_of_them())
+    leader.start_concurrently(all_batches())
     cluster.run(cluster.env.now + 60 * SECOND)
     assert all(len(cluster.store(name).configs) == PROPOSALS for name in cluster.names)
     return cluster.env.count_scheduled()
 
 
-#: What is run, its name, what it counts, how often at most.
+#: Each row has a function, its title, the unit of its count and the maximum number of repeats.
 ROWS = (
     (election, "Raft alone: an election from cold, five servers", "messages", 9),
     (replication, f"Raft alone: {PROPOSALS:,} proposals in batches of {BATCH}, applied on all five", "messages", 3),
@@ -114,8 +114,8 @@ ROWS = (
 
 
 def rows(repeats: int) -> list[str]:
-    found = []
-    for run, name, counted, most in ROWS:
-        row = measure(name, run, min(repeats, most))
-        found.append([name, f"{row.events:,} {counted}", *cells(row)[2:]])
-    return table(("run", "counted", "bare timeouts", "CPU seconds"), found)
+    lines = []
+    for run, name, counted, max_repeats in ROWS:
+        row = measure(name, run, min(repeats, max_repeats))
+        lines.append([name, f"{row.events:,} {counted}", *cells(row)[2:]])
+    return table(("run", "counted", "bare timeouts", "CPU seconds"), lines)

@@ -1,9 +1,9 @@
-"""What the scheduler costs: the grid of SwarmKit's own benchmark, and some shapes beside it.
+"""Benchmarks of the scheduler: the sizes of SwarmKit's own benchmark, and a few other workloads.
 
-So many nodes, so many tasks pending at once: one pass with its store transactions in memory, from the scheduler's start
-until it has followed its own commits. SwarmKit's tasks have no spec version, so that each is placed with a tree of its
-own (*one by one*); those of a service have one, and are placed as a *batch*. Go's seconds are those of
-BenchmarkScheduler (manager/scheduler/scheduler_test.go) on a machine of the same class: an order of magnitude.
+Each row is one pass over many pending tasks with an in-memory store, from the scheduler's start until it has processed
+its own commits. The tasks of SwarmKit's benchmark have no spec version, so each gets its own decision tree (*one by
+one*). A service's tasks have a version, and are placed as a *batch*. The Go times are from BenchmarkScheduler
+(manager/scheduler/scheduler_test.go) on a similar machine, and give only the order of magnitude.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ PLUGIN = ("Network", "special")
 
 
 class Shape(NamedTuple):
-    """`services`: the tasks are dealt out to so many. `special`: they need a network that every third node has."""
+    """A workload. The tasks are divided among `services`. `special` tasks need a network that every third node has."""
 
     name: str
     nodes: int
@@ -61,12 +61,12 @@ def one_by_one(nodes: int, tasks: int, go: float | None = None, special: bool = 
 
 
 #: BenchmarkScheduler1kNodes{1k,10k,100k}Tasks.
-GO = {1_000: 0.33, 10_000: 3.1, 100_000: 40.5}
+GO_SECONDS = {1_000: 0.33, 10_000: 3.1, 100_000: 40.5}
 COUNTS = (1_000, 10_000, 100_000)
 
 SHAPES = [
-    *(Shape("batch", 1_000, n, go=GO[n]) for n in COUNTS),
-    *(one_by_one(1_000, n, GO[n]) for n in COUNTS),
+    *(Shape("batch", 1_000, n, go=GO_SECONDS[n]) for n in COUNTS),
+    *(one_by_one(1_000, n, GO_SECONDS[n]) for n in COUNTS),
     *(Shape("preference over a label of ten values", 1_000, n, TEN_VALUES) for n in COUNTS),
     Shape("preferences over ten labels, nested", 1_000, 10_000, NESTED),
     *(one_by_one(1_000, n, special=True) for n in COUNTS[:2]),
@@ -77,17 +77,17 @@ SHAPES = [
 
 
 # -- a store before the pass --
-def described(i: int, special: bool) -> NodeDescription:
+def describe_node(i: int, special: bool) -> NodeDescription:
     usual = NodeDescription(f"host{i}")
     return usual.evolve(plugins=(*usual.plugins, PLUGIN)) if special and i % 3 == 0 else usual
 
 
-def a_node(i: int, special: bool) -> Node:
+def make_node(i: int, special: bool) -> Node:
     labels = {"ten": str(i % 10), **{f"level{n}": str(i >> n & 1) for n in range(10)}}
-    return Node(f"node{i}", NodeSpec(labels), status=NodeStatus(NodeState.READY), description=described(i, special))
+    return Node(f"node{i}", NodeSpec(labels), status=NodeStatus(NodeState.READY), description=describe_node(i, special))
 
 
-def a_task(i: int, shape: Shape) -> Task:
+def make_task(i: int, shape: Shape) -> Task:
     attached = (NetworkAttachment("special"),) if shape.special else ()
     return Task(
         f"task{i}",
@@ -104,17 +104,17 @@ def a_task(i: int, shape: Shape) -> Task:
 
 def store_of(shape: Shape) -> FakeManager:
     manager = FakeManager()
-    manager.create(*(a_node(i, shape.special) for i in range(shape.nodes)))
+    manager.create(*(make_node(i, shape.special) for i in range(shape.nodes)))
     manager.create(Network("special", NetworkSpec("special", driver="special")))
     for i in range(shape.services):
         manager.create(Service(f"service{i}", ServiceSpec(f"web{i}", shape.spec), 1))
-    manager.create(*(a_task(i, shape) for i in range(shape.tasks)))
+    manager.create(*(make_task(i, shape) for i in range(shape.tasks)))
     manager.commits.clear()
     return manager
 
 
-def a_pass(manager: FakeManager) -> Callable[[], int]:
-    """Returns how many tasks were placed."""
+def make_pass(manager: FakeManager) -> Callable[[], int]:
+    """Return a function that runs one pass and returns the number of placed tasks."""
 
     def run() -> int:
         manager.add_machine(Scheduler("m1", manager.store))
@@ -126,30 +126,30 @@ def a_pass(manager: FakeManager) -> Callable[[], int]:
 
 # -- measuring --
 def row_of(shape: Shape) -> Row:
-    """The median of three for short ones; what stands in the store beforehand is not counted."""
+    """Measure a pass, without the time to fill the store. Short passes report the median of three."""
     rows = []
     for _ in range(3 if shape.tasks <= 10_000 else 1):
         manager = store_of(shape)
         with infrequent_gc():  # as in a run
-            rows.append(measure(shape.name, a_pass(manager), 1))
+            rows.append(measure(shape.name, make_pass(manager), 1))
         assert rows[-1].events == shape.tasks, f"{shape}: {rows[-1].events} placed"
     return Row(shape.name, shape.tasks, median(r.units for r in rows), median(r.seconds for r in rows))
 
 
 def line(shape: Shape, row: Row, first: dict[str, float]) -> list[str]:
-    """`times`: what a task costs, against the first row of the same name."""
-    each = row.units / shape.tasks
-    times = each / first.setdefault(shape.name, each)
+    """Format a row. The relative cost compares the cost per task with the first row of the same name."""
+    per_task = row.units / shape.tasks
+    ratio = per_task / first.setdefault(shape.name, per_task)
     used = f"{peak(__file__, str(SHAPES.index(shape))):,}" if shape.tasks >= 100_000 else ""
-    against = (f"{shape.go}", f"{row.seconds / shape.go:.2f}") if shape.go else ("", "")
+    go_cells = (f"{shape.go}", f"{row.seconds / shape.go:.2f}") if shape.go else ("", "")
     return [
         *(shape.name, f"{shape.nodes:,}", f"{shape.tasks:,}"),
-        *(f"{row.seconds:.2f}", *against, f"{row.units:,.0f}", f"{each:.0f}", f"{times:.2f}", used),
+        *(f"{row.seconds:.2f}", *go_cells, f"{row.units:,.0f}", f"{per_task:.0f}", f"{ratio:.2f}", used),
     ]
 
 
 def passes(repeats: int) -> list[str]:
-    """The grid; with few repeats without the rows of 100,000 tasks."""
+    """Return the table. With three repeats or fewer, the rows with 100,000 tasks are omitted."""
     first: dict[str, float] = {}
     shapes = [shape for shape in SHAPES if shape.tasks < 100_000 or repeats > 3]
     head = (
@@ -168,5 +168,5 @@ def passes(repeats: int) -> list[str]:
 
 
 if __name__ == "__main__":
-    a_pass(store_of(SHAPES[int(sys.argv[2])]))()
+    make_pass(store_of(SHAPES[int(sys.argv[2])]))()
     print_peak()

@@ -1,4 +1,4 @@
-"""What a sweep costs beside `test`, and with ten times the runs: whole commands, with their worker process."""
+"""Compares the cost of `sweep` with `test`, and with a tenth of the runs. The worker process is included."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ COMMANDS = (("test", 300), ("sweep", 300), ("sweep", 30))
 
 
 def cost(command: str, runs: int) -> tuple[float, float]:
-    """Seconds of processor time, and the peak MiB of the largest process."""
+    """Return the CPU seconds, and the peak MiB of the largest process."""
     options = ["--seeds", f"1..{runs}", "--jobs", "1", *(["--figure", ""] if command == "sweep" else [])]
-    # A small parent in between, because a child's peak counts what its parent had when it forked.
+    # Use a small intermediate parent, because a child's peak includes its parent's memory at the fork.
     measured = "import resource, subprocess, sys; subprocess.run(sys.argv[1:], check=True, stdout=subprocess.DEVNULL)"
     measured += "; used = resource.getrusage(resource.RUSAGE_CHILDREN); print(used[0] + used[1], used.ru_maxrss)"
     line = [sys.executable, "-c", measured, sys.executable, "-m", "swarmsim", command, "worker-crash", *options]
@@ -23,7 +23,7 @@ def cost(command: str, runs: int) -> tuple[float, float]:
 
 
 def rows(repeats: int) -> list[str]:
-    rounds = [[cost(*one) for one in COMMANDS] for _ in range(min(repeats, 3))]
+    rounds = [[cost(*arguments) for arguments in COMMANDS] for _ in range(min(repeats, 3))]
     cells = []
     for n, (command, runs) in enumerate(COMMANDS):
         seconds, peak = (median(costs[n][part] for costs in rounds) for part in (0, 1))

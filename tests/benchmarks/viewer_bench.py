@@ -1,7 +1,7 @@
 """Measures the live page in Chromium, with 5 managers, 10 workers and 60 tasks.
 
-Beside times on the wall it prints CPU times, which a busy machine distorts less: those of the page's main thread and of
-this process, which runs the session, together.
+It prints wall-clock times and CPU times, which a busy machine distorts less. A CPU time is the sum for the page's main
+thread and this process, which runs the session.
 
 python -m tests.benchmarks.viewer_bench
 """
@@ -64,7 +64,7 @@ def main() -> None:
         devtools.send("Performance.enable", {"timeDomain": "threadTicks"})
 
         def cpu() -> float:
-            metrics = {one["name"]: one["value"] for one in devtools.send("Performance.getMetrics")["metrics"]}
+            metrics = {metric["name"]: metric["value"] for metric in devtools.send("Performance.getMetrics")["metrics"]}
             return 1000 * (metrics["TaskDuration"] + time.process_time())
 
         for view in ("raft", "cluster", "pipeline", "gossip"):

@@ -18,7 +18,7 @@ from swarmsim.analysis.history.metrics import METRICS
 from . import judge, outages
 from .expectations import expectations, recovery_expectations
 from .sampler import observe
-from .scenarios import Words
+from .scenarios import Keys
 from .states import FAIL, PASS, UNKNOWN
 from .variations import varied_scenario
 
@@ -33,45 +33,47 @@ class Answer(NamedTuple):
     form: str = "measurements"
 
 
-def case(seed: int, generate: Callable[[int], Words] = varied_scenario) -> Words:
-    """A generated scenario with its expectations."""
-    words = generate(seed)
-    seen = observe(words)[1]
-    return words | {"expect": expectations(words, seen) + recovery_expectations(words, seen)}
+def case(seed: int, generate: Callable[[int], Keys] = varied_scenario) -> Keys:
+    """Generate a scenario with expectations."""
+    spec = generate(seed)
+    seen = observe(spec)[1]
+    return spec | {"expect": expectations(spec, seen) + recovery_expectations(spec, seen)}
 
 
-def answers(seed: int, generate: Callable[[int], Words] = varied_scenario) -> list[Answer]:
-    words = generate(seed)
-    seen = observe(words)[1]
-    words["expect"] = expectations(words, seen) + recovery_expectations(words, seen)
-    if "stop_at" in words:
-        result = swarmsim.run(swarmsim.Scenario(**words), gossip=seed % 4 == 0)
+def answers(seed: int, generate: Callable[[int], Keys] = varied_scenario) -> list[Answer]:
+    spec = generate(seed)
+    seen = observe(spec)[1]
+    spec["expect"] = expectations(spec, seen) + recovery_expectations(spec, seen)
+    if "stop_at" in spec:
+        result = swarmsim.run(swarmsim.Scenario(**spec), gossip=seed % 4 == 0)
     else:  # the expectations decide when the run ends
-        result, seen = observe(words)
-    found = []
-    for expect, verdict in zip(words["expect"], result.verdicts, strict=False):
-        found.append(Answer(verdict.name, str(verdict.state), judge.verdict(expect, seen), verdict.seen, _form(expect)))
-    for service in sorted(words["services"].keys() - {"job"}):
+        result, seen = observe(spec)
+    results = []
+    for expect, verdict in zip(spec["expect"], result.verdicts, strict=False):
+        results.append(
+            Answer(verdict.name, str(verdict.state), judge.verdict(expect, seen), verdict.seen, _form(expect))
+        )
+    for service in sorted(spec["services"].keys() - {"job"}):
         for name, naive in outages.measures(service, seen).items():
             value = METRICS[name].read(result.history, [service]).value
             product = None if isnan(value) else round(value * 1e6)
-            found.append(Answer(f"{service} {name} in microseconds", product, naive))
-    return found
+            results.append(Answer(f"{service} {name} in microseconds", product, naive))
+    return results
 
 
-def _form(expect: Words) -> str:
+def _form(expect: Keys) -> str:
     form = next((form for form in FORMS if form in expect), "other expectations")
     if form != "restored_within":
         return form
     return f"{form}, {'leader' if 'leader' in expect else 'one service' if 'service' in expect else 'all services'}"
 
 
-def disagreements(seed: int, found: list[Answer]) -> list[str]:
+def disagreements(seed: int, results: list[Answer]) -> list[str]:
     return [
-        f"{one.question}: swarmsim says {one.product} ({one.remark}), the naive judge {one.naive}\n"
+        f"{answer.question}: swarmsim says {answer.product} ({answer.remark}), the naive judge {answer.naive}\n"
         f"  again: python -m tests.naive.compare {seed}"
-        for one in found
-        if one.product != one.naive
+        for answer in results
+        if answer.product != answer.naive
     ]
 
 
@@ -82,10 +84,10 @@ def main(seeds: str) -> int:
     for seed in range(int(first), int(last or first) + 1):
         if not last:
             print(json.dumps(case(seed)))
-        found = answers(seed)
-        for one in found:
-            counts[one.form][one.naive] += 1
-        for line in disagreements(seed, found):
+        results = answers(seed)
+        for answer in results:
+            counts[answer.form][answer.naive] += 1
+        for line in disagreements(seed, results):
             different += 1
             print(line, flush=True)
     measurements = counts.pop("measurements").total()

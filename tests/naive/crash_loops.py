@@ -1,6 +1,6 @@
 """Finds crash loops in samples, following docs/measures.md#crash-loops.
 
-Left out, because no generated scenario has them: containers that the kernel kills for lack of memory.
+Out-of-memory kills are not handled, because no generated scenario has them.
 """
 
 from __future__ import annotations
@@ -10,26 +10,26 @@ from .sampler import Container, Observed
 
 
 def crash_loops(service: str, seen: Observed) -> list[Span]:
-    """A loop that is not over when the run ends has the end `seen.end + 1`."""
+    """Return the service's crash loops. A loop that is not over when the run ends has the end `seen.end + 1`."""
     parts = [(exit.time, exit.time) for exit in seen.exits if exit.service == service and exit.code]
     for time, end, sample in zip(seen.times, [*seen.times[1:], seen.end + 1], seen.samples, strict=True):
         for container in sample.containers:
             if container.service == service and container.serving and has_crashed(container, time, seen):
                 parts.append((time, end))
-    for (of, needed), times in seen.missed_at.items():
-        for start, end in crash_loops(needed, seen) if of == service else ():
+    for (dependent, needed), times in seen.missed_at.items():
+        for start, end in crash_loops(needed, seen) if dependent == service else ():
             parts += [(time, end) for time in times if start <= time < end][:1]
     joined = _joined([*parts, *outages(service, seen)])
     return [(start, end) for start, end in joined if start < end and any(start <= time <= end for time, _ in parts)]
 
 
 def has_crashed(container: Container, time: int, seen: Observed) -> bool:
-    """Has a container of the same version exited with an error by itself, by this time?"""
+    """Return whether a container of the same version has exited with an error of its own by this time."""
     return any(exit.version == container.version and exit.code and exit.time <= time for exit in seen.exits)
 
 
 def exit_code_is_unknown(service: str, seen: Observed) -> bool:
-    """Does the run end before any container of a running version has reached the end of its `run` time?"""
+    """Return whether the run ends before any container of a running version has finished its `run` time."""
     running = {c.version for c in seen.at(seen.end).containers if c.service == service and c.has_run_time}
     return bool(running - {exit.version for exit in seen.exits})
 

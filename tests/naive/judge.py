@@ -1,7 +1,7 @@
 """Judges expectations from samples, following docs/scenarios.md#expectations sentence by sentence.
 
-It is slow and plain on purpose. When it disagrees with swarmsim, decide from the manual which of the two is wrong, and
-make the manual more precise if it does not tell. Do not copy swarmsim's code here.
+This judge is deliberately slow and simple. When it disagrees with swarmsim, use the manual to decide which one is
+right, and make the manual more precise if it leaves the question open. Do not copy swarmsim's code here.
 """
 
 from __future__ import annotations
@@ -16,21 +16,21 @@ from .outages import outages
 from .sampler import Entry, Observed, Sample, Task
 from .states import FAIL, PASS, UNKNOWN, worst
 
-Words = dict[str, Any]
+Keys = dict[str, Any]
 
 FINISHED = ("complete", "shutdown", "failed", "rejected", "remove", "orphaned")
 FAULTS = ("crash", "stop_engine", "freeze", "partition", "kill", "unhealthy", "eavesdrop")
 NOT_ABOUT_MANAGERS = ("label", "drain", "pause", "activate", "kill", "unhealthy", "eavesdrop")
 
 
-def verdict(expect: Words, seen: Observed) -> str:
+def verdict(expect: Keys, seen: Observed) -> str:
     return worst(_verdict(part, seen) for part in _repetitions(expect, seen))
 
 
-def _repetitions(expect: Words, seen: Observed) -> list[Words]:
-    """The expectation once for each repetition or batch of the entry that its `after` names."""
+def _repetitions(expect: Keys, seen: Observed) -> list[Keys]:
+    """Return a copy of the expectation for each repetition or batch of the entry that its `after` names."""
     anchor = expect.get("after", "").partition(" + ")[0].removesuffix(".end")
-    names = [name for name, entry in seen.entries.items() if entry.words["name"] == anchor]
+    names = [name for name, entry in seen.entries.items() if entry.data["name"] == anchor]
     if len(names) < 2:
         return [expect]
     parts = {name: expect | {"after": expect["after"].replace(anchor, name)} for name in names}
@@ -38,16 +38,16 @@ def _repetitions(expect: Words, seen: Observed) -> list[Words]:
         return [part | {"node": f"{name}.target"} for name, part in parts.items()]
     if "node" not in expect or not _nodes(expect["node"], seen):
         return list(parts.values())
-    found = []
+    results = []
     for node in _nodes(expect["node"], seen):
-        hit = [name for name in names if node in seen.entries[name].nodes]
-        hit += [name for name in names if hit and seen.entries[name].began is None]
-        found += [parts[name] | {"node": node} for name in hit or names]
-    return found
+        affecting = [name for name in names if node in seen.entries[name].nodes]
+        affecting += [name for name in names if affecting and seen.entries[name].began is None]
+        results += [parts[name] | {"node": node} for name in affecting or names]
+    return results
 
 
-def _verdict(expect: Words, seen: Observed) -> str:
-    times = {key: moment(expect[key], seen) for key in ("after", "from", "until") if key in expect}
+def _verdict(expect: Keys, seen: Observed) -> str:
+    times = {key: time_of(expect[key], seen) for key in ("after", "from", "until") if key in expect}
     if None in times.values() or ("node" in expect and not _nodes(expect["node"], seen)):
         return UNKNOWN
     if "node" in expect and len(nodes := _nodes(expect["node"], seen)) > 1:
@@ -75,7 +75,7 @@ def _verdict(expect: Words, seen: Observed) -> str:
     return UNKNOWN if cut_short else PASS
 
 
-def _within(expect: Words, seen: Observed, after: int) -> str:
+def _within(expect: Keys, seen: Observed, after: int) -> str:
     earliest, deadline = _window(expect["within"], after)
     if after > seen.end:
         return UNKNOWN
@@ -98,7 +98,7 @@ def _within(expect: Words, seen: Observed, after: int) -> str:
     return UNKNOWN if too_short else FAIL
 
 
-def _reached_within(expect: Words, seen: Observed, after: int) -> str:
+def _reached_within(expect: Keys, seen: Observed, after: int) -> str:
     earliest, deadline = _window(expect["reached_within"], after)
     if after > seen.end:
         return UNKNOWN
@@ -112,16 +112,16 @@ def _reached_within(expect: Words, seen: Observed, after: int) -> str:
 
 
 def _window(limit: str, after: int) -> tuple[int, int]:
-    """The earliest time and the deadline of `T` or `A..B`."""
+    """Return the earliest time and the deadline for a limit of the form `T` or `A..B`."""
     earliest, _, latest = limit.rpartition("..")
     return after + duration(earliest or "0s"), after + duration(latest)
 
 
-def _already_held(expect: Words, seen: Observed, after: int) -> bool:
+def _already_held(expect: Keys, seen: Observed, after: int) -> bool:
     return holds(expect, seen.at(after), seen) and holds(expect, seen.at(after - 1), seen)
 
 
-def _missed_outage(expect: Words, seen: Observed, after: int, deadline: int) -> bool:
+def _missed_outage(expect: Keys, seen: Observed, after: int, deadline: int) -> bool:
     if "leader" in expect:
         periods = leaderless.periods(seen.committers, seen.end)
         spans = [(start, end) for start, end, same_leader in periods if not (same_leader and end <= deadline)]
@@ -136,15 +136,15 @@ def _missed_outage(expect: Words, seen: Observed, after: int, deadline: int) -> 
     return False
 
 
-def _depends_on_crashing_containers(expect: Words, seen: Observed) -> bool:
-    """Would the condition be false at the end without the containers of versions that have exited with an error?"""
+def _depends_on_crashing_containers(expect: Keys, seen: Observed) -> bool:
+    """Return whether the end state meets the condition only with containers of versions that have crashed."""
     last = seen.at(seen.end)
     others = [container for container in last.containers if not has_crashed(container, seen.end, seen)]
     return not holds(expect, last._replace(containers=others), seen)
 
 
-def _periods(expect: Words, seen: Observed, after: int) -> Iterator[tuple[int, int | None]]:
-    """When the condition was reached, and when it ended; None if it lasted to the end of the run."""
+def _periods(expect: Keys, seen: Observed, after: int) -> Iterator[tuple[int, int | None]]:
+    """Yield the start and end of each period in which the condition held. The end is None if it lasted."""
     runs = groupby(seen.during(after, seen.end), lambda item: holds(expect, item[1], seen))
     changes = [(next(items)[0], true) for true, items in runs]
     for (start, true), (end, _) in zip(changes, [*changes[1:], (None, None)], strict=True):
@@ -153,7 +153,7 @@ def _periods(expect: Words, seen: Observed, after: int) -> Iterator[tuple[int, i
 
 
 # -- conditions --
-def holds(expect: Words, sample: Sample, seen: Observed) -> bool:
+def holds(expect: Keys, sample: Sample, seen: Observed) -> bool:
     if "leader" in expect:
         if expect["leader"] in ("any", "none"):
             return (sample.leader is None) == (expect["leader"] == "none")
@@ -196,7 +196,7 @@ def _range(counts: int | str) -> tuple[float, float]:
 
 
 def _nodes(selector: str | list[str], seen: Observed) -> list[str]:
-    """Generated scenarios never change a role, so the names tell the managers from the workers."""
+    """Resolve a selector. Generated scenarios never change a role, so a node's name shows its role."""
     if isinstance(selector, list):
         return selector
     if selector.endswith(".target"):
@@ -207,8 +207,8 @@ def _nodes(selector: str | list[str], seen: Observed) -> list[str]:
 
 
 # -- related entries --
-def _excused(expect: Words, seen: Observed, start: int, end: int) -> bool:
-    """Did a related entry begin, or a related fault end, after the condition was reached?"""
+def _excused(expect: Keys, seen: Observed, start: int, end: int) -> bool:
+    """Return whether a related entry began, or a related fault ended, after the condition was reached."""
     for entry in seen.entries.values():
         for time in (entry.began, entry.ended if _is(entry, *FAULTS) else None):
             if time is not None and start < time <= end and _counts_as_related(expect, entry, seen, time, end):
@@ -216,7 +216,7 @@ def _excused(expect: Words, seen: Observed, start: int, end: int) -> bool:
     return False
 
 
-def _counts_as_related(expect: Words, entry: Entry, seen: Observed, time: int, end: int) -> bool:
+def _counts_as_related(expect: Keys, entry: Entry, seen: Observed, time: int, end: int) -> bool:
     return not entry.refused and not _changed_nothing(entry, seen) and _related(expect, entry, seen, time, end)
 
 
@@ -225,10 +225,10 @@ def _changed_nothing(entry: Entry, seen: Observed) -> bool:
         return False
     before, after = seen.at(entry.began - 1).store, seen.at(entry.ended).store
     if _is(entry, "scale"):
-        service = before.services.get(entry.words["scale"])
-        return service is not None and service.replicas == entry.words["replicas"]
+        service = before.services.get(entry.data["scale"])
+        return service is not None and service.replicas == entry.data["replicas"]
     if _is(entry, "update"):
-        old, new = (store.services.get(entry.words["update"]) for store in (before, after))
+        old, new = (store.services.get(entry.data["update"]) for store in (before, after))
         # Even an update with the same spec resets the state of the rolling update, and runs a job again.
         return old is not None and (old.spec, old.update, old.iteration) == (new.spec, new.update, new.iteration)
     return _is(entry, "label", "drain", "pause", "activate") and all(
@@ -236,7 +236,7 @@ def _changed_nothing(entry: Entry, seen: Observed) -> bool:
     )
 
 
-def _related(expect: Words, entry: Entry, seen: Observed, time: int, end: int) -> bool:
+def _related(expect: Keys, entry: Entry, seen: Observed, time: int, end: int) -> bool:
     if "leader" in expect:
         return _affects_a_manager(entry, seen)
     if "service" in expect:
@@ -249,11 +249,11 @@ def _related(expect: Words, entry: Entry, seen: Observed, time: int, end: int) -
 
 
 def _related_to_service(service: str, entry: Entry, seen: Observed, time: int, end: int) -> bool:
-    if any(entry.words.get(verb) == service for verb in ("scale", "update", "rollback", "remove")):
+    if any(entry.data.get(verb) == service for verb in ("scale", "update", "rollback", "remove")):
         return True
     if any((exit.time, exit.service) == (end, service) for exit in seen.exits):
         return False
-    if any(entry.words.get(verb) in (service, f"one of {service}") for verb in ("kill", "unhealthy")):
+    if any(entry.data.get(verb) in (service, f"one of {service}") for verb in ("kill", "unhealthy")):
         return True
     samples = [sample for _, sample in seen.during(time - 1, end)]
     tasks = [task for sample in samples for task in sample.store.tasks if task.service == service]
@@ -269,7 +269,11 @@ def _related_to_service(service: str, entry: Entry, seen: Observed, time: int, e
         return True
     if _cuts_off(entry, [node for node in used if len({s.store.nodes[node] for s in samples}) > 1], seen):
         return True
-    if any(_related_to_service(needed, entry, seen, time, end) for of, needed in seen.missed_at if of == service):
+    if any(
+        _related_to_service(needed, entry, seen, time, end)
+        for dependent, needed in seen.missed_at
+        if dependent == service
+    ):
         return True
     waiting = [{task.id for task in s.store.tasks if task.service == service and _waits(task)} for s in samples]
     old = {task.id for task in seen.at(time - duration("1s")).store.tasks}
@@ -283,12 +287,12 @@ def _affects_a_manager(entry: Entry, seen: Observed) -> bool:
 
 
 def _cuts_off(entry: Entry, nodes: list[str], seen: Observed) -> bool:
-    """Is it a link fault between one of the nodes and a manager?"""
+    """Return whether the entry is a link fault between one of the nodes and a manager."""
     if not _is(entry, "partition"):
         return False
     managers, named = set(_nodes("managers", seen)), set(entry.nodes)
-    peers = set(_nodes(entry.words.get("peers", "nodes"), seen)) - named
-    return any(one & managers and other.intersection(nodes) for one, other in ((named, peers), (peers, named)))
+    peers = set(_nodes(entry.data.get("peers", "nodes"), seen)) - named
+    return any(side & managers and other.intersection(nodes) for side, other in ((named, peers), (peers, named)))
 
 
 def _names(entry: Entry, nodes: list[str]) -> bool:
@@ -296,12 +300,12 @@ def _names(entry: Entry, nodes: list[str]) -> bool:
 
 
 def _is(entry: Entry, *verbs: str) -> bool:
-    return any(verb in entry.words for verb in verbs)
+    return any(verb in entry.data for verb in verbs)
 
 
 # -- times --
-def moment(text: str, seen: Observed) -> int | None:
-    """The microsecond that a MOMENT stands for, or None if its anchor never occurred."""
+def time_of(text: str, seen: Observed) -> int | None:
+    """Return the microsecond of a time reference such as `e1.end + 5s`, or None if its anchor never occurred."""
     if text[0].isdigit():
         return duration(text)
     anchor, _, offset = text.partition(" + ")

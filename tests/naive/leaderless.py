@@ -1,6 +1,6 @@
 """Finds the periods without a leader that can commit, following docs/measures.md#periods-without-a-leader.
 
-Left out, because no generated scenario has them: disk faults, blocked ports and changes of the Raft membership.
+Disk faults, blocked ports and Raft membership changes are not handled, because no generated scenario has them.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ def periods(committers: list[tuple[int, str | None]], end: int) -> list[Leaderle
 
 
 def committer(cluster: Any) -> str | None:
-    """The leader that can commit in the live cluster now, if there is one."""
+    """Return the leader that can currently commit in the live cluster, or None."""
     members = [name for name in cluster.nodes if name.startswith("m")]
     working = {name: cluster.nodes[name].raft for name in members if _works(cluster.nodes[name])}
     for leader, raft in working.items():
@@ -43,9 +43,9 @@ def _works(node: Any) -> bool:
     return node.host.up and node.raft is not None and not frozen
 
 
-def _connected(cluster: Any, one: str, other: str) -> bool:
+def _connected(cluster: Any, first: str, second: str) -> bool:
     peers = cluster.network.peers
-    for pair in ((one, other), (other, one)) if one != other else ():
+    for pair in ((first, second), (second, first)) if first != second else ():
         # A manager that restarts has new connections, but the old one stays in `down` until it is next looked up.
         backs_off = pair in peers.down and peers.down[pair].peer == peers.peer(*pair)
         if backs_off or peers.blocking_rules(*pair):

@@ -1,6 +1,6 @@
 """Measures time down, time degraded and recovery from samples, following docs/measures.md sentence by sentence.
 
-Left out, because no generated scenario has them: containers of a service that exit with code 0, `loss` and `registry`.
+`loss`, `registry` and non-job containers that exit with 0 are not handled, because no generated scenario has them.
 """
 
 from __future__ import annotations
@@ -19,55 +19,55 @@ NOT_ACCEPTED = ("new", "pending", "assigned")
 Span = tuple[int, int]
 
 
-class Moment(NamedTuple):
-    """The state of a service from `time` until the next moment."""
+class ServiceState(NamedTuple):
+    """The state of a service from `time` until its next state."""
 
     time: int
     desired: int
     available: int
-    lost: bool  # a replica is lost at this moment
+    lost: bool  # a replica is lost at `time`
 
 
 def measures(service: str, seen: Observed) -> Mapping[str, int | None]:
-    """In microseconds, or None for "not measured". `down` and `degraded` are totals, as in `sweep`."""
+    """Return microseconds, or None for "not measured". `down` and `degraded` are totals, as in `sweep`."""
     steps = _steps(service, seen, seen.end)  # the end itself has no length
     spans = _outages(steps, seen)
-    found = {"down": 0, "degraded": 0, "recovery": 0}
+    totals = {"down": 0, "degraded": 0, "recovery": 0}
     if not spans and any(entry.began is None for entry in seen.entries.values()):
-        return dict.fromkeys(found)
+        return dict.fromkeys(totals)
     for start, end in spans:
         empty = [(max(start, m.time), min(end, until)) for m, until in steps if m.desired and not m.available]
         down = _merged([(since, until) for since, until in empty if since < until])
         edges = [start, *(edge for part in down for edge in part), end]
         others = [until - since for since, until in zip(edges[::2], edges[1::2], strict=True)]
-        found["down"] += sum(until - since for since, until in down)
-        found["degraded"] += sum(length for length in others if length >= 50_000 or not down)
-        found["recovery"] = max(found["recovery"], end - start)
-    return found
+        totals["down"] += sum(until - since for since, until in down)
+        totals["degraded"] += sum(length for length in others if length >= 50_000 or not down)
+        totals["recovery"] = max(totals["recovery"], end - start)
+    return totals
 
 
 def outages(service: str, seen: Observed) -> list[Span]:
-    """An outage that is not over in the last microsecond of the run has the end `seen.end + 1`."""
+    """Return the service's outages. An outage that is not over when the run ends has the end `seen.end + 1`."""
     return _outages(_steps(service, seen, seen.end + 1), seen)
 
 
-def _steps(service: str, seen: Observed, end: int) -> list[tuple[Moment, int]]:
-    """The moments before `end`, each with the time at which it is over."""
-    moments = [moment for moment in _moments(service, seen) if moment.time < end]
-    return list(zip(moments, [moment.time for moment in moments[1:]] + [end], strict=True))
+def _steps(service: str, seen: Observed, end: int) -> list[tuple[ServiceState, int]]:
+    """Return the states before `end`, each with the time at which it ends."""
+    states = [state for state in _states(service, seen) if state.time < end]
+    return list(zip(states, [state.time for state in states[1:]] + [end], strict=True))
 
 
-def _outages(steps: list[tuple[Moment, int]], seen: Observed) -> list[Span]:
-    found = []
-    for short, group in groupby(steps, lambda step: step[0].available < step[0].desired):
+def _outages(steps: list[tuple[ServiceState, int]], seen: Observed) -> list[Span]:
+    spans = []
+    for is_short, group in groupby(steps, lambda step: step[0].available < step[0].desired):
         period = list(group)
         end = period[-1][1]
-        losses = [moment.time for moment, _ in period if moment.lost]
-        if short and period[-1] is steps[-1]:
-            found.append((period[0][0].time, end))
-        elif short and losses and end > _measured_from(seen):
-            found.append((losses[0], end))
-    return _merged(found)
+        losses = [state.time for state, _ in period if state.lost]
+        if is_short and period[-1] is steps[-1]:
+            spans.append((period[0][0].time, end))
+        elif is_short and losses and end > _measured_from(seen):
+            spans.append((losses[0], end))
+    return _merged(spans)
 
 
 def _merged(spans: list[Span]) -> list[Span]:
@@ -78,7 +78,7 @@ def _merged(spans: list[Span]) -> list[Span]:
 
 
 def _measured_from(seen: Observed) -> int:
-    """An outage that is over by this time is ignored."""
+    """Return the start of the measurement. An outage that is over by this time is ignored."""
     began = [entry.began for entry in seen.entries.values() if entry.began is not None]
     first = min(began, default=seen.end)
     if seen.steady is None or seen.steady > first:
@@ -92,9 +92,9 @@ def _measured_from(seen: Observed) -> int:
 
 
 @lru_cache(maxsize=4)
-def _moments(service: str, seen: Observed) -> list[Moment]:
+def _states(service: str, seen: Observed) -> list[ServiceState]:
     requested: dict[str, int] = {}
-    overdue: set[int] = set()  # the times at which a task that was requested 2 s ago does not even exist
+    overdue: set[int] = set()  # the times at which a task that was requested 2 s earlier does not exist yet
     slots, replicas, scaled_at = {0}, 0, 0
     for time, sample in seen.during(0, seen.end):
         stored = sample.store.services.get(service)
@@ -109,17 +109,17 @@ def _moments(service: str, seen: Observed) -> list[Moment]:
                     overdue.add(requested[task.id] + 2 * SECOND)
     times = {0, *seen.times, *(time + 2 * SECOND for time in requested.values())}
     times |= {time for entry in seen.entries.values() for time in (entry.began, entry.ended) if time is not None}
-    moments: list[Moment] = []
+    states: list[ServiceState] = []
     was_available: set[str] = set()
     starting: set[str] = set()
     running: set[str] = set()
     for time in sorted(time for time in times if time <= seen.end):
         sample, cut_off = seen.at(time), _cut_off(seen, time)
-        away = cut_off | _hit(seen, time, "crash", "stop_engine", "freeze")
+        away = cut_off | _affected_nodes(seen, time, "crash", "stop_engine", "freeze")
         available = _available(service, sample, cut_off)
         was_available |= available
         tasks = [task for task in sample.store.tasks if task.service == service and task.id not in was_available]
-        lost = time in overdue or (bool(moments) and len(available) < moments[-1].available)
+        lost = time in overdue or (bool(states) and len(available) < states[-1].available)
         for task in tasks:
             if task.id in starting or task.desired in MEANT_TO_RUN:
                 lost |= task.id in running and not any(container.task == task.id for container in sample.containers)
@@ -127,8 +127,8 @@ def _moments(service: str, seen: Observed) -> list[Moment]:
         starting = {task.id for task in tasks if task.desired in MEANT_TO_RUN}
         running = {container.task for container in sample.containers}
         desired = _desired(service, sample, had_tasks=any(since <= time for since in requested.values()))
-        moments.append(Moment(time, desired, len(available), lost))
-    return moments
+        states.append(ServiceState(time, desired, len(available), lost))
+    return states
 
 
 def _is_interrupted(task: Task, sample: Sample, away: set[str], age: int) -> bool:
@@ -158,34 +158,34 @@ def _active(seen: Observed, time: int, *verbs: str) -> list:
     return [
         entry
         for entry in seen.entries.values()
-        if any(verb in entry.words for verb in verbs)
+        if any(verb in entry.data for verb in verbs)
         if entry.began is not None and entry.began <= time and (entry.ended is None or time < entry.ended)
     ]
 
 
-def _hit(seen: Observed, time: int, *verbs: str) -> set[str]:
+def _affected_nodes(seen: Observed, time: int, *verbs: str) -> set[str]:
     return {node for entry in _active(seen, time, *verbs) for node in entry.nodes}
 
 
 def _cut_off(seen: Observed, time: int) -> set[str]:
-    nodes, found = set(seen.at(0).store.nodes), set()
+    nodes, cut_off = set(seen.at(0).store.nodes), set()
     blocked: set[tuple[str, str]] = set()  # from a named node to a peer, by the partitions that divide only some nodes
     for entry in _active(seen, time, "partition"):
         named = set(entry.nodes)
-        peers = {entry.words["peers"]} if "peers" in entry.words else nodes - named
+        peers = {entry.data["peers"]} if "peers" in entry.data else nodes - named
         if named | peers == nodes:
-            found |= named if len(named) <= len(peers) else peers
+            cut_off |= named if len(named) <= len(peers) else peers
         else:
-            blocked |= {(one, other) for one in named for other in peers}
-    groups = _groups(sorted(nodes - found), blocked) if blocked else []
-    groups.sort(key=lambda group: (-len(group), len(group & {one for one, _ in blocked})))
-    return found.union(*groups[1:])
+            blocked |= {(node, other) for node in named for other in peers}
+    groups = _groups(sorted(nodes - cut_off), blocked) if blocked else []
+    groups.sort(key=lambda group: (-len(group), len(group & {node for node, _ in blocked})))
+    return cut_off.union(*groups[1:])
 
 
 def _groups(nodes: list[str], blocked: set[tuple[str, str]]) -> list[set[str]]:
-    """The groups of nodes with no link between them."""
+    """Split the nodes into groups that have no link between them."""
     groups: list[set[str]] = []
     for node in nodes:
-        linked = [group for group in groups if any(not blocked & {(node, one), (one, node)} for one in group)]
+        linked = [group for group in groups if any(not blocked & {(node, member), (member, node)} for member in group)]
         groups = [group for group in groups if group not in linked] + [{node}.union(*linked)]
     return groups

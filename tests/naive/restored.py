@@ -13,9 +13,9 @@ from .states import FAIL, PASS, UNKNOWN, worst
 
 def verdict(expect: dict[str, Any], seen: Observed, limit: int, first: int, until: int | None) -> str:
     """`limit`, `first` and `until` are the expectation's `restored_within`, `from` and `until` in microseconds."""
-    found = [(start, end) for start, end in spans(expect, seen, first) if until is None or start < until]
-    states = [_timed(span, seen, limit, first) for span in found]
-    if not any(first < end for _, end in found) and any(entry.began is None for entry in seen.entries.values()):
+    periods = [(start, end) for start, end in spans(expect, seen, first) if until is None or start < until]
+    states = [_timed(span, seen, limit, first) for span in periods]
+    if not any(first < end for _, end in periods) and any(entry.began is None for entry in seen.entries.values()):
         states.append(UNKNOWN)  # docs/measures.md#not-measured
     if until is None:
         undecided = any(exit_code_is_unknown(service, seen) for service in _services(expect, seen))
@@ -25,15 +25,15 @@ def verdict(expect: dict[str, Any], seen: Observed, limit: int, first: int, unti
 
 
 def spans(expect: dict[str, Any], seen: Observed, first: int = 0) -> list[Span]:
-    """The outages, crash loops or periods without a leader that the expectation is about."""
+    """Return the outages, crash loops or leaderless periods to which the expectation applies."""
     if "leader" in expect:
         return [(period.start, period.end) for period in leaderless.periods(seen.committers, seen.end)]
-    found = []
+    periods = []
     for service in _services(expect, seen):
         loops = crash_loops(service, seen)
-        found += [(max(start, first), end) for start, end in loops if first < end]
-        found += [span for span in outages(service, seen) if not any(start <= span[0] < end for start, end in loops)]
-    return found
+        periods += [(max(start, first), end) for start, end in loops if first < end]
+        periods += [span for span in outages(service, seen) if not any(start <= span[0] < end for start, end in loops)]
+    return periods
 
 
 def _services(expect: dict[str, Any], seen: Observed) -> list[str]:

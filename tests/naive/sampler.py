@@ -1,10 +1,10 @@
-"""Looks at the containers, the managers and the store of a running simulation. It never reads the trace.
+"""Samples the containers, the managers and the store of a running simulation, without reading the trace.
 
-The grid is the simulator's own clock, so there is a sample for every microsecond and no answer depends on the
-resolution. That is affordable because nothing changes between two events, except that a program begins to listen. A
-sample is therefore taken only at those times, and is kept only if it differs from the previous one.
+The samples cover every microsecond of the simulator's clock, so no answer depends on a sampling interval. That is
+affordable because nothing changes between two events, except that a program begins to listen. A sample is therefore
+taken only at those times, and is kept only if it differs from the previous one.
 
-The runner supplies the anchors: when `steady` came, when each entry began and ended, and which nodes it hit.
+The runner supplies the anchors: the time of `steady`, and each entry's start, end and affected nodes.
 """
 
 from __future__ import annotations
@@ -29,8 +29,8 @@ class Container(NamedTuple):
     slot: int
     node: str
     serving: bool
-    unproven: bool  # it waits to become healthy
-    failing: bool  # it hangs, or misses a service that it needs
+    awaiting_health: bool  # it has a health check that has not passed yet
+    failing: bool  # it hangs, or a service that it needs is unavailable
     version: int  # equal for containers of one service whose tasks have the same spec
     has_run_time: bool
 
@@ -71,13 +71,13 @@ class Store(NamedTuple):
 
 
 class Sample(NamedTuple):
-    containers: list[Container]  # those that run
+    containers: list[Container]  # only the running ones
     leader: str | None
     store: Store
 
 
 class Entry(NamedTuple):
-    words: dict[str, Any]
+    data: dict[str, Any]
     began: int | None
     ended: int | None
     nodes: tuple[str, ...]
@@ -94,7 +94,7 @@ class Observed:
     elections: list[int] = field(default_factory=list)  # when a manager became leader
     entries: dict[str, Entry] = field(default_factory=dict)
     exits: list[Exit] = field(default_factory=list)
-    #: By service and needed service: the times of the samples in which a container missed it.
+    #: By service and needed service: the times of the samples in which a container could not reach the needed one.
     missed_at: dict[tuple[str, str], list[int]] = field(default_factory=dict)
     committers: list[tuple[int, str | None]] = field(default_factory=list)  # each change of the leader that can commit
     steady: int | None = None
@@ -104,13 +104,13 @@ class Observed:
         return self.samples[max(0, bisect_right(self.times, time) - 1)]
 
     def during(self, first: int, last: int) -> list[tuple[int, Sample]]:
-        """The samples from `first` to `last`, both included, each with the time from which it applies."""
+        """Return the samples from `first` to `last` inclusive, each with the time from which it applies."""
         later = [(time, sample) for time, sample in zip(self.times, self.samples, strict=True) if first < time <= last]
         return [(first, self.at(first)), *later] if first <= last else []
 
 
-def observe(words: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
-    """Run a scenario whose entries all have names. Returns the product's result and what the sampler saw."""
+def observe(spec: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
+    """Run a scenario whose entries all have names. Return swarmsim's result and the sampler's observations."""
     balanced: dict[str, bool] = {}
 
     def spy(method: Any, value: bool) -> Any:
@@ -120,26 +120,26 @@ def observe(words: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
 
         return patch.object(ServiceBinding, method.__name__, call)
 
-    def ran_out(engine: Engine, event: Any, method: Any = Engine._on_run_time_over) -> None:
+    def on_run_time_over(engine: Engine, event: Any, method: Any = Engine._on_run_time_over) -> None:
         container, code, _ = event.value
         if container.running:
             sampler.seen.exits.append(Exit(engine.env.now, container.service, sampler.version(container), code))
         method(engine, event)
 
-    exits = patch.object(Engine, "_on_run_time_over", ran_out)
+    exits = patch.object(Engine, "_on_run_time_over", on_run_time_over)
     with spy(ServiceBinding.activate, True), spy(ServiceBinding.disable, False), exits:
-        simulation = swarmsim.Simulation(swarmsim.Scenario(**words), live=False, gossip=False)
+        simulation = swarmsim.Simulation(swarmsim.Scenario(**spec), live=False, gossip=False)
         sampler = _Sampler(simulation.cluster, balanced)
-        simulation.env.after_each_microsecond(sampler.look)
+        simulation.env.after_each_microsecond(sampler.after_microsecond)
         result = simulation.run_to_end()
     sampler.sample(result.ended_at)
     seen, timeline = sampler.seen, simulation.timeline
     seen.end, seen.steady = result.ended_at, timeline.steady_at
-    written = {entry["name"]: entry for entry in words.get("timeline", ())}
-    for name, life in timeline.states.items():
+    written = {entry["name"]: entry for entry in spec.get("timeline", ())}
+    for name, state in timeline.states.items():
         entry = written[name.partition("-")[0]]  # `e1-2` is the second repetition or batch of `e1`
         seen.entries[name] = Entry(
-            entry, life.fired_at, life.ended_at, timeline.targets.get(name, ()), bool(life.error)
+            entry, state.fired_at, state.ended_at, timeline.targets.get(name, ()), bool(state.error)
         )
     return result, seen
 
@@ -147,12 +147,11 @@ def observe(words: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
 class _Sampler:
     def __init__(self, cluster: Any, balanced: dict[str, bool]) -> None:
         self.cluster = cluster
-        self.balanced = (
-            balanced  # by task: True once its node adds it to the load balancers, False once it takes it out
-        )
+        #: By task: True once its node adds it to the load balancers, and False once the node removes it.
+        self.balanced = balanced
         self.stopped: set[str] = set()  # tasks that were shut down or removed
-        self.stopped_early: set[str] = set()  # those of them whose container had yet to become healthy
-        self.stores: dict[str, Any] = {}  # by manager; one that crashes may have applied a commit in that microsecond
+        self.stopped_early: set[str] = set()  # the stopped tasks whose container was not healthy yet
+        self.stores: dict[str, Any] = {}  # by manager; a crashing one may have just applied a commit
         self.seen = Observed()
         self.listens_at: dict[str, int] = {}  # by task, for every container that has started
         self.terms = {(name, node.raft.term) for name, node in cluster.nodes.items() if name == cluster.leader()}
@@ -161,7 +160,7 @@ class _Sampler:
         self.index = -1
         self.store = Store({}, {}, {}, [])
 
-    def look(self) -> None:
+    def after_microsecond(self) -> None:
         now, next_event = self.cluster.env.now, self.cluster.env.peek()
         self.sample(now)
         for time in sorted(time for time in self.listens_at.values() if now < time < next_event):
@@ -195,7 +194,7 @@ class _Sampler:
             if store.index > self.index:
                 self.index, self.store = store.index, _copy(store, self.store)
                 self.stopped |= {task.id for task in self.store.tasks if task.desired in STOPPED}
-        self.stopped_early |= self.stopped & {container.task for container in containers if container.unproven}
+        self.stopped_early |= self.stopped & {container.task for container in containers if container.awaiting_health}
         sample = Sample(containers, max(leaders)[1] if leaders else None, self.store)
         seen = self.seen
         if not seen.samples or (sample != seen.samples[-1] and now >= seen.times[-1]):
@@ -224,14 +223,14 @@ class _Sampler:
             and (container.health is Health.HEALTHY or not checked)
             and self.balanced.get(container.task, container.task not in self.stopped_early)
         )
-        unproven = checked and container.health is Health.STARTING
+        awaiting_health = checked and container.health is Health.STARTING
         return Container(
             container.task,
             container.service,
             container.slot,
             container.node,
             serving,
-            unproven,
+            awaiting_health,
             bool(problems),
             self.version(container),
             container.spec.spec.container.behaviour.run is not None,

@@ -8,5 +8,5 @@ PASS, FAIL, UNKNOWN = "PASS", "FAIL", "UNKNOWN"
 
 
 def worst(states: Iterable[str]) -> str:
-    """The verdict of an expectation that must pass for each of its parts."""
+    """Return the verdict of an expectation that must pass for each of its parts."""
     return min(states, key=[FAIL, UNKNOWN, PASS].index, default=PASS)

@@ -19,20 +19,22 @@ from .compare import answers, disagreements
 from .sampler import observe
 from .scenarios import scenario
 
-QUICK, MORE = range(8, 19), range(19, 99)
+QUICK_SEEDS, SLOW_SEEDS = range(8, 19), range(19, 99)
 
 
-@pytest.mark.parametrize("seeds", [QUICK, pytest.param(MORE, marks=pytest.mark.slow)], ids=["quick", "more"])
+@pytest.mark.parametrize(
+    "seeds", [QUICK_SEEDS, pytest.param(SLOW_SEEDS, marks=pytest.mark.slow)], ids=["quick", "more"]
+)
 def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
-    found = {seed: answers(seed) for seed in seeds}
+    results = {seed: answers(seed) for seed in seeds}
 
-    assert [line for seed in seeds for line in disagreements(seed, found[seed])] == []
-    counts = Counter(one.naive for seed in seeds for one in found[seed])
+    assert [line for seed in seeds for line in disagreements(seed, results[seed])] == []
+    counts = Counter(answer.naive for seed in seeds for answer in results[seed])
     assert min(counts["PASS"], counts["FAIL"], 3 * counts["UNKNOWN"]) > 3 * len(seeds)
 
 
 def test_a_needed_service_that_starts_in_the_same_microsecond_causes_no_outage() -> None:
-    [recovery] = [one for one in answers(927, scenario) if one.question.startswith("web recovery")]
+    [recovery] = [answer for answer in answers(927, scenario) if answer.question.startswith("web recovery")]
 
     assert (recovery.product, recovery.naive) == (0, 0)
 
@@ -60,7 +62,7 @@ def test_a_task_that_is_shut_down_before_its_container_starts_is_never_available
         "a leader can always commit",
     ],
 )
-def test_the_comparison_finds_a_wrong_rule(module: Any, name: str, wrong: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_comparison_detects_a_planted_bug(module: Any, name: str, wrong: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, name, wrong)
 
     assert any(disagreements(seed, answers(seed)) for seed in range(1, 200))
@@ -78,14 +80,14 @@ def test_the_comparison_finds_a_wrong_rule(module: Any, name: str, wrong: Any, m
 def test_the_naive_judge_is_not_satisfied_by_the_state_before_an_entry(
     first: dict[str, str], expect: dict[str, Any], stop_at: str, verdict: str
 ) -> None:
-    words = {
+    spec = {
         "cluster": {"managers": 1, "workers": 1},
         "services": {"web": {"image": "web:1", "deploy": {"replicas": 2}}},
         "timeline": [{"at": "8s", **first, "name": "e1"}, {"at": "9s", "join_token": "worker", "name": "e2"}],
         "stop_at": stop_at,
     }
 
-    assert judge.verdict(expect | {"within": "25s", "after": "e1"}, observe(words)[1]) == verdict
+    assert judge.verdict(expect | {"within": "25s", "after": "e1"}, observe(spec)[1]) == verdict
 
 
 @pytest.mark.parametrize(

@@ -9,9 +9,9 @@ import pytest
 import swarmsim
 from swarmsim.analysis.history.metrics import METRICS
 from .compare import case
-from .judge import duration, moment
+from .judge import duration, time_of
 from .sampler import observe
-from .scenarios import Words, scenario
+from .scenarios import Keys, scenario
 
 seeded = pytest.mark.parametrize(
     "seeds", [range(1, 4), pytest.param(range(4, 24), marks=pytest.mark.slow)], ids=["quick", "more"]
@@ -25,51 +25,51 @@ UNRELATED = [
 ]
 
 
-def run(words: Words) -> swarmsim.Result:
-    return swarmsim.run(swarmsim.Scenario(**words), gossip=False)
+def run(spec: Keys) -> swarmsim.Result:
+    return swarmsim.run(swarmsim.Scenario(**spec), gossip=False)
 
 
-def turned_into_pass(words: Words, before: swarmsim.Result, after: swarmsim.Result) -> list[Words]:
-    states = zip(words["expect"], before.verdicts, after.verdicts, strict=False)
+def turned_into_pass(spec: Keys, before: swarmsim.Result, after: swarmsim.Result) -> list[Keys]:
+    states = zip(spec["expect"], before.verdicts, after.verdicts, strict=False)
     return [expect for expect, old, new in states if (old.state, new.state) == ("FAIL", "PASS")]
 
 
 @seeded
 def test_an_unrelated_entry_never_turns_fail_into_pass(seeds: range) -> None:
-    """A command can shift the random latencies of later messages. Such a run is another run, and is not compared."""
+    """A command can shift the random latencies of later messages. Runs in which that happens are not compared."""
     compared = 0
     for seed in seeds:
-        words = {"stop_at": "90s"} | case(seed, scenario)
-        before, seen = observe(words)
+        spec = {"stop_at": "90s"} | case(seed, scenario)
+        before, seen = observe(spec)
         for entry in UNRELATED:
-            # Just before something changes, an entry is most easily taken for the cause.
+            # An entry just before a change is the most likely to be mistaken for its cause.
             time = Random(f"{seed} {entry}").choice(seen.times[1:]) - 1
-            timeline = [*words["timeline"], {"at": f"{time}us", **entry, "name": "unrelated"}]
+            timeline = [*spec["timeline"], {"at": f"{time}us", **entry, "name": "unrelated"}]
 
-            after, seen_after = observe(words | {"timeline": timeline})
+            after, seen_after = observe(spec | {"timeline": timeline})
 
             if (seen.times, seen.samples) == (seen_after.times, seen_after.samples):
                 compared += 1
-                assert turned_into_pass(words, before, after) == [], f"seed {seed} with {timeline[-1]}"
+                assert turned_into_pass(spec, before, after) == [], f"seed {seed} with {timeline[-1]}"
     assert compared >= len(seeds)
 
 
 @seeded
 def test_a_run_that_ends_before_the_deadline_never_turns_fail_into_pass(seeds: range) -> None:
-    """An expectation that reaches to the end of the run asks another question of a shorter run, and is left out."""
+    """Expectations that extend to the end of the run are skipped: they mean something else in a shorter run."""
     compared = 0
     for seed in seeds:
-        words = case(seed, scenario)
-        before, seen = observe(words)
-        for expect, verdict in zip(words["expect"], before.verdicts, strict=False):
+        spec = case(seed, scenario)
+        before, seen = observe(spec)
+        for expect, verdict in zip(spec["expect"], before.verdicts, strict=False):
             if verdict.state != "FAIL" or not expect.keys() & {"within", "until"}:
                 continue
-            deadline = moment(expect.get("until") or expect["after"], seen)
+            deadline = time_of(expect.get("until") or expect["after"], seen)
             deadline += duration(expect.get("within", "0s").rpartition("..")[2])
             ends = [time - 1 for time in (*seen.times, deadline - 1) if 1 < time < min(deadline, seen.end)]
             end = Random(f"{seed} {expect}").choice(ends[-3:] or [1])
 
-            after = run(words | {"expect": [expect], "stop_at": f"{end}us"})
+            after = run(spec | {"expect": [expect], "stop_at": f"{end}us"})
 
             compared += 1
             assert after.verdicts[0].state != "PASS", f"seed {seed} with stop_at: {end}us: {verdict.name}"
@@ -78,31 +78,32 @@ def test_a_run_that_ends_before_the_deadline_never_turns_fail_into_pass(seeds: r
 
 @seeded
 def test_slower_containers_never_shorten_a_recovery(seeds: range) -> None:
-    """One entry with a fixed time and target, so that all runs suffer the same. Timing may vary by half a second.
+    """All runs get the same entry, with a fixed time and target. Timing may vary by half a second.
 
-    A short crash is left out where only the fast containers have started. It kills those, and their successors wait
-    for the restart delay, while a task that had not started yet simply goes on. There the slow run is really faster.
+    A short crash is not used at times when only the fast containers have started. It kills those, and their
+    replacements wait for the restart delay, while a task that had not started yet simply continues. In that case the
+    slow run really does recover sooner.
     """
     outages = 0
     for seed in seeds:
-        dice = Random(seed)
-        what = dice.choice([{"crash": "w1"}, {"stop_engine": "w1"}, {"partition": "w1"}, {"drain": "w1"}])
-        at = dice.choice(["1s", "4s", "10s", "60s"])
-        what |= {} if "drain" in what else {"for": dice.choice(["3s", "100s"]) if at in ("1s", "60s") else "100s"}
-        what = dice.choice([what, what, what, {"update": "web", "image": "web:2"}])
+        rng = Random(seed)
+        action = rng.choice([{"crash": "w1"}, {"stop_engine": "w1"}, {"partition": "w1"}, {"drain": "w1"}])
+        at = rng.choice(["1s", "4s", "10s", "60s"])
+        action |= {} if "drain" in action else {"for": rng.choice(["3s", "100s"]) if at in ("1s", "60s") else "100s"}
+        action = rng.choice([action, action, action, {"update": "web", "image": "web:2"}])
         web = scenario(seed)["services"]["web"]
-        words = {
+        spec = {
             "seed": seed,
             "cluster": {"managers": 1, "workers": 3, "nodes": {"m1": {"availability": "drain"}}},
-            "timeline": [{"at": at, **what}],
+            "timeline": [{"at": at, **action}],
             "duration": "300s",
         }
 
         times = []
         for start in ("500ms", "6s", "30s"):
-            result = run(words | {"services": {"web": web | {"x-sim": {"start": start}}}})
+            result = run(spec | {"services": {"web": web | {"x-sim": {"start": start}}}})
             times.append(METRICS["recovery"].read(result.history, ["web"]).value)
 
         outages += times[0] > 0
-        assert times[0] - 0.5 <= times[1] <= times[2] + 0.5, f"seed {seed}: {words['timeline']}"
+        assert times[0] - 0.5 <= times[1] <= times[2] + 0.5, f"seed {seed}: {spec['timeline']}"
     assert outages >= len(seeds) / 2

@@ -12,7 +12,7 @@ import swarmsim
 from swarmsim.analysis.history.metrics import METRICS
 from .compare import case
 from .judge import duration
-from .scenarios import Words, scenario
+from .scenarios import Keys, scenario
 
 seeded = pytest.mark.parametrize(
     "seeds", [range(3, 4), pytest.param(range(4, 24), marks=pytest.mark.slow)], ids=["quick", "more"]
@@ -29,16 +29,16 @@ SLOWDOWNS = {
 NOISE = 0.5
 
 
-def run(spec: Words) -> swarmsim.Result:
+def run(spec: Keys) -> swarmsim.Result:
     return swarmsim.run(swarmsim.Scenario(**spec), gossip=False)
 
 
-def states(spec: Words) -> list[str]:
+def states(spec: Keys) -> list[str]:
     return [str(verdict.state) for verdict in run(spec).verdicts[: len(spec["expect"])]]
 
 
-def with_shorter_limit(expect: Words, rng: Random) -> Words | None:
-    """The same `restored_within` or `reached_within` with an earlier deadline, or None if there is no such."""
+def with_shorter_limit(expect: Keys, rng: Random) -> Keys | None:
+    """Return the `restored_within` or `reached_within` with an earlier deadline, or None if there is none."""
     for key in sorted(expect.keys() & {"restored_within", "reached_within"}):
         earliest, dots, latest = expect[key].rpartition("..")
         low, high = duration(earliest or "0s") + 1, duration(latest) - 1
@@ -47,7 +47,7 @@ def with_shorter_limit(expect: Words, rng: Random) -> Words | None:
     return None
 
 
-def with_setting(spec: Words, path: tuple[str, ...], value: str) -> Words:
+def with_setting(spec: Keys, path: tuple[str, ...], value: str) -> Keys:
     section = changed = deepcopy(spec)
     for key in path[:-1]:
         section = section.setdefault(key, {})
@@ -72,8 +72,11 @@ def test_a_shorter_limit_never_turns_fail_into_pass(seeds: range) -> None:
     assert failures >= len(seeds) / 2
 
 
-def disturbed_service(seed: int) -> Words:
-    """One entry with a fixed time and target, after even the slow swarm has started, so all runs suffer the same."""
+def disturbed_service(seed: int) -> Keys:
+    """Generate a scenario with one entry.
+
+    It comes after even the slow swarm has started, so all runs are comparable.
+    """
     rng = Random(f"slower {seed}")
     fault = {rng.choice(["crash", "stop_engine", "partition", "freeze"]): "w1"}
     lasts = rng.choice([{}, {"for": "3s"}, {"for": "100s"}])
@@ -121,7 +124,7 @@ def test_a_slower_swarm_never_turns_fail_into_pass(seeds: range) -> None:
     ],
     ids=["a short fault goes unnoticed", "the container had not started"],
 )
-def test_a_slower_swarm_can_escape_a_restart(slowdown: str, entry: Words, limit: str) -> None:
+def test_a_slower_swarm_can_escape_a_restart(slowdown: str, entry: Keys, limit: str) -> None:
     spec = {
         "cluster": {"managers": 1, "workers": 1, "nodes": {"m1": {"availability": "drain"}}},
         "services": {"web": {"image": "web:1", "deploy": {"restart_policy": {"delay": "30s"}}}},
@@ -136,7 +139,7 @@ def test_a_slower_swarm_can_escape_a_restart(slowdown: str, entry: Words, limit:
 @pytest.mark.parametrize(
     "seeds", [range(2, 3), pytest.param(range(8, 20), marks=pytest.mark.slow)], ids=["quick", "more"]
 )
-def test_a_run_without_duration_decides_restored_within_as_a_much_longer_run_does(seeds: range) -> None:
+def test_run_without_duration_gives_the_same_restored_within_verdict_as_a_longer_run(seeds: range) -> None:
     """Each expectation has a run of its own, so that no other expectation keeps the run going."""
     counts: Counter[str] = Counter()
     for seed in seeds:

@@ -1,7 +1,8 @@
-"""Runs of swarmsim against facts of real clusters, recorded in the same situations.
+"""Compares runs of swarmsim with facts about real clusters that were recorded in the same situations.
 
-`facts/NAME.json` holds what was read off three recordings each; `NAME.yaml` re-enacts them. See `compare.py`. Those in
-`engine/` are of whole engines, the others of SwarmKit alone, with containers that do nothing (`on_stop: complete`).
+`facts/NAME.json` holds the facts of three recordings, and `NAME.yaml` reproduces their situation (see `compare.py`).
+The recordings in `engine/` are of complete Docker engines. The others are of SwarmKit alone, with containers that do
+nothing (`on_stop: complete`).
 """
 
 from __future__ import annotations
@@ -18,11 +19,11 @@ from swarmsim.analysis.report.recording import lines
 
 HERE = Path(__file__).parent
 NAMES = sorted(path.stem for path in HERE.glob("*.yaml"))
-OF_ENGINES = sorted(path.stem for path in (HERE / "engine").glob("*.yaml"))
+ENGINE_NAMES = sorted(path.stem for path in (HERE / "engine").glob("*.yaml"))
 SEEDS = (1, 2, 3)
-#: Of a hundred facts, so many must hold; a fact that one seed in three misses is within what real runs differ by.
-SHARE = 97
-SHARE_OF_ENGINES = 95
+#: The percentage of facts that must hold. Real runs also differ, so one seed in three may miss a fact.
+MIN_PERCENT = 97
+MIN_ENGINE_PERCENT = 95
 #: A rollback visits the slots in a random order. It has its own tests, because the recordings show only one order.
 ROLLBACK = "update_failure_rollback"
 
@@ -38,29 +39,29 @@ def recording(name: str, seed: int, folder: Path = HERE) -> list[dict[str, Any]]
     return [json.loads(line) for line in lines(result.trace, name)]
 
 
-def test_every_recorded_situation_is_re_enacted() -> None:
+def test_every_recording_has_a_scenario() -> None:
     assert sorted(path.stem for path in (HERE / "facts").glob("*.json")) == NAMES
-    assert sorted(path.stem for path in (HERE / "engine" / "facts").glob("*.json")) == OF_ENGINES
+    assert sorted(path.stem for path in (HERE / "engine" / "facts").glob("*.json")) == ENGINE_NAMES
 
 
 @pytest.mark.parametrize("name", [name for name in NAMES if name != ROLLBACK])
-def test_the_facts_of_the_recordings_hold(name: str) -> None:
+def test_facts_of_swarmkit_recordings_hold(name: str) -> None:
     real = compare.real_facts(str(HERE / "facts"), name)
 
     held, total, misses = compare.compare(real, [recording(name, seed) for seed in SEEDS])
 
-    assert held * 100 >= SHARE * total, "\n".join([f"{held} of {total} facts of {name} hold", *misses])
+    assert held * 100 >= MIN_PERCENT * total, "\n".join([f"{held} of {total} facts of {name} hold", *misses])
 
 
-@pytest.mark.parametrize("name", OF_ENGINES)
+@pytest.mark.parametrize("name", ENGINE_NAMES)
 @pytest.mark.mostly_slow(keep_every=4)
-def test_the_facts_of_recorded_engines_hold(name: str) -> None:
+def test_facts_of_engine_recordings_hold(name: str) -> None:
     folder = HERE / "engine"
     real = compare.real_facts(str(folder / "facts"), name)
 
     held, total, misses = compare.compare(real, [recording(name, seed, folder) for seed in range(1, 6)])
 
-    assert held * 100 >= SHARE_OF_ENGINES * total, "\n".join([f"{held} of {total} facts of {name} hold", *misses])
+    assert held * 100 >= MIN_ENGINE_PERCENT * total, "\n".join([f"{held} of {total} facts of {name} hold", *misses])
 
 
 @pytest.fixture(scope="module")
@@ -69,7 +70,7 @@ def rollbacks() -> list[list[dict[str, Any]]]:
 
 
 def rollback_stops_a_running_task(run: list[dict[str, Any]]) -> bool:
-    """In the recordings it does not: it first takes the two slots that wait for a restart, while the others fail."""
+    """The recorded rollback does not: it starts with the two slots that await a restart, while the others fail."""
     started = next(i for i, line in enumerate(run) if line.get("update") == "ROLLBACK_STARTED")
     return any((line.get("state"), line.get("desired")) == ("RUNNING", "SHUTDOWN") for line in run[started:])
 
@@ -95,7 +96,7 @@ def test_most_facts_of_the_recorded_rollback_hold_in_any_order_of_slots(rollback
 def test_a_rollback_for_earlier_failures_is_written_before_the_restarts_of_the_same_commit(
     rollbacks: list[list[dict[str, Any]]],
 ) -> None:
-    """As in all three recordings. The successors then have the old spec, and the rollback leaves them alone."""
+    """All three recordings show this. The replacements then have the old spec, so the rollback skips them."""
     raced = 0
     for run in rollbacks:
         started = next(i for i, line in enumerate(run) if line.get("update") == "ROLLBACK_STARTED")
@@ -110,11 +111,11 @@ def test_a_rollback_for_earlier_failures_is_written_before_the_restarts_of_the_s
     assert raced >= 5
 
 
-def test_a_fact_that_does_not_hold_is_found() -> None:
-    """The comparison can fail: a run of another situation misses most facts."""
+def test_comparison_reports_facts_that_do_not_hold() -> None:
+    """A run of a different scenario misses most facts."""
     real = compare.real_facts(str(HERE / "facts"), "worker_crash")
 
     held, total, misses = compare.compare(real, [recording("create", 1)])
 
-    assert held * 100 < SHARE * total
+    assert held * 100 < MIN_PERCENT * total
     assert misses

@@ -25,7 +25,7 @@ MARGIN = 30
 
 
 def runnable(scenario: Scenario) -> Scenario:
-    """The scenario with a fixed duration. Raises `LabError` with everything in it that the lab cannot run."""
+    """Return the scenario with a fixed duration. Raise `LabError` if the lab does not support all of it."""
     if not refusals(scenario) and scenario.duration is None:
         scenario = scenario.but(duration=f"{run(scenario).ended_at // 1_000_000 + MARGIN}s")
     if refused := refusals(scenario):

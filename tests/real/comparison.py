@@ -1,4 +1,4 @@
-"""Two recordings side by side. Differences are marked, not judged: both sides make random choices."""
+"""Prints two recordings side by side. A difference is marked but is not an error: both sides make random choices."""
 
 from __future__ import annotations
 
@@ -15,10 +15,13 @@ _WIDTH = 44
 
 def side_by_side(real: Recording, model: Recording) -> str:
     rows = [("", "", real.engine, f"{model.engine}, seed {model.seed}")]
-    for title, ours, theirs in (("Timeline", real.entries, model.entries), ("Changes", real.series, model.series)):
+    for title, real_part, model_part in (
+        ("Timeline", real.entries, model.entries),
+        ("Changes", real.series, model.series),
+    ):
         rows += [("", "", "", ""), ("", title, "", "")]
-        for subject in {**theirs, **ours}:
-            left, right = ours.get(subject, []), theirs.get(subject, [])
+        for subject in {**model_part, **real_part}:
+            left, right = real_part.get(subject, []), model_part.get(subject, [])
             if not (subject.endswith(": update") and len(left) == len(right) == 1):
                 mark = "" if _end(left) == _end(right) else "*"
                 for n, cells in enumerate(_aligned(left, right)):
@@ -35,20 +38,22 @@ def side_by_side(real: Recording, model: Recording) -> str:
     lines = [f"{real.scenario}, {real.duration:g} s", ""]
     for mark, subject, *texts in rows:
         wrapped = (textwrap.wrap(text, _WIDTH, subsequent_indent=" " * 10) or [""] for text in texts)
-        for n, (one, other) in enumerate(zip_longest(*wrapped, fillvalue="")):
-            lines.append(f"{'' if n else mark:1} {'' if n else subject:{width}}  {one:{_WIDTH}}  {other}".rstrip())
+        for n, (left_text, right_text) in enumerate(zip_longest(*wrapped, fillvalue="")):
+            lines.append(
+                f"{'' if n else mark:1} {'' if n else subject:{width}}  {left_text:{_WIDTH}}  {right_text}".rstrip()
+            )
     lines += ["", "* ends differently. The scenario's expectations are not checked."]
     lines += [f"warning: {side.engine}: {warning}" for side in (real, model) for warning in side.warnings]
     return "\n".join(lines)
 
 
 def _end(changes: Changes) -> str | None:
-    """The last value, without the text of an error, which the simulator prints as Docker's client does."""
+    """Return the last value without its error text, because the simulator formats errors as Docker's client does."""
     return changes[-1][1].partition(":")[0] if changes else None
 
 
 def _aligned(left: Changes, right: Changes) -> Iterator[tuple[str, str]]:
-    """Pairs of cells, with equal values next to each other."""
+    """Yield pairs of cells, aligned so that equal values are next to each other."""
     matcher = SequenceMatcher(None, [value for _, value in left], [value for _, value in right], autojunk=False)
     for _, a, b, c, d in matcher.get_opcodes():
         cells = ([f"{at:6.1f} s  {value}" for at, value in part] for part in (left[a:b], right[c:d]))

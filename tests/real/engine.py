@@ -29,7 +29,7 @@ class Engine:
         return self.request("POST", route, body)
 
     def request(self, method: str, route: str, body: Any = None, timeout: float = 30) -> Any:
-        """The answer, decoded if it is JSON. A body of bytes is sent as a tar archive, and any other as JSON."""
+        """Return the response, decoded if it is JSON. A bytes body is sent as a tar archive, any other as JSON."""
         is_archive = isinstance(body, bytes)
         data = body if is_archive or body is None else json.dumps(body)
         connection = http.client.HTTPConnection("engine")

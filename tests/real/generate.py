@@ -1,18 +1,18 @@
-"""Random scenarios that the lab can run, most of them about managers: `python -m tests.real.generate SEED`."""
+"""Generates random scenarios for the lab, mostly with manager faults: `python -m tests.real.generate SEED`."""
 
 from __future__ import annotations
 
 import sys
 from random import Random
 
-#: Seconds that an outage lasts: shorter than an election timeout, about as long, and much longer.
-LENGTHS = (5, 15, 30, 30, 60)
+#: Outage durations in seconds: shorter than an election timeout, about as long, and much longer.
+OUTAGE_DURATIONS = (5, 15, 30, 30, 60)
 #: Seconds from the end of the last entry to the end of the run. TCP can wait for more than a minute.
-SETTLING = 110
+SETTLING_TIME = 110
 
 
 class _Draft:
-    """m1 is the leader at the start, on both back ends."""
+    """A scenario under construction. m1 is the first leader, both in the lab and in the simulator."""
 
     def __init__(self, seed: int) -> None:
         self.random = Random(seed)
@@ -32,7 +32,7 @@ class _Draft:
         self.add(f"{self.random.choice(verbs)}: [{', '.join(names)}]", lasts)
 
     def length(self) -> int:
-        return self.random.choice(LENGTHS)
+        return self.random.choice(OUTAGE_DURATIONS)
 
     def manager(self) -> str:
         return self.random.choice(["m1", *self.managers])
@@ -75,7 +75,7 @@ def scenario_text(seed: int) -> str:
     draft.random.choice(faults)()
     return "\n".join(
         [
-            f"duration: {draft.end + SETTLING}s",
+            f"duration: {draft.end + SETTLING_TIME}s",
             f"cluster: {{managers: {len(draft.managers)}, workers: {len(draft.workers)}}}",
             "services:",
             f'  web: {{image: "web:1", deploy: {{replicas: {len(draft.managers + draft.workers)}}}}}',

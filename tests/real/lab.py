@@ -53,7 +53,7 @@ exec tini-static -- cat
 
 
 def cgroup_root(mounts: str, user: int) -> Path:
-    """Where cgroup v2 is mounted according to the text of /proc/mounts. Raises `LabError` if no lab can run."""
+    """Find the cgroup v2 mount point in the text of /proc/mounts. Raise `LabError` if the lab cannot run."""
     if user != 0:
         raise LabError("the lab needs root, because it creates namespaces and cgroups")
     for line in mounts.splitlines():
@@ -64,7 +64,7 @@ def cgroup_root(mounts: str, user: int) -> Path:
 
 
 def check_machine() -> Path:
-    """The root of cgroup v2. Raises `LabError` with what is missing."""
+    """Return the root of cgroup v2. Raise `LabError` if a requirement of the lab is missing."""
     mounts = Path("/proc/mounts")
     root = cgroup_root(mounts.read_text() if mounts.exists() else "", os.geteuid())
     for program, package in (("ip", "iproute2"), ("unshare", "util-linux"), ("nsenter", "util-linux")):
@@ -83,7 +83,7 @@ def wait_until(condition: Callable[[], object], what: str, seconds: float = 120)
 
 @contextmanager
 def _uninterrupted() -> Iterator[None]:
-    """A second Ctrl-C must not stop the clean-up."""
+    """Ignore signals, so that a second Ctrl-C does not stop the clean-up."""
     handlers = [(number, signal.signal(number, signal.SIG_IGN)) for number in SIGNALS]
     try:
         yield
@@ -93,7 +93,7 @@ def _uninterrupted() -> Iterator[None]:
 
 
 def _remove_cgroup(cgroup: Path) -> None:
-    """Kill the processes in it and below it, and remove it."""
+    """Kill the processes in the cgroup and its descendants, and remove the cgroup."""
 
     def is_removed() -> bool:
         with suppress(OSError):
@@ -196,13 +196,13 @@ class Host:
         self._folder, self._cgroup = lab.folder / str(number), lab.cgroup / str(number)
         self.log = lab.folder / f"{number}.log"
         self.engine = Engine(self._folder / "docker.sock")
-        self.up = False  # the engine answers, and has not been told to stop
+        self.up = False  # the engine responds, and has not been asked to stop
         self._init: subprocess.Popen[str] | None = None
         self._dockerd: subprocess.Popen[str] | None = None
 
     @property
     def has_crashed(self) -> bool:
-        """Has the engine ended without being told to?"""
+        """True if the engine has exited without being asked to stop."""
         return self._dockerd is not None and self._dockerd.poll() is not None and self.up
 
     @property

@@ -1,4 +1,4 @@
-"""What the real swarm's leader reports over time. Each host is polled by its own thread, so none delays another."""
+"""Records the state that the real swarm's leader reports. Each host has its own thread, so none delays another."""
 
 from __future__ import annotations
 
@@ -21,7 +21,8 @@ class Observer:
         self.managers: set[str] = set()  # as the leader last listed them
         self.converged: set[str] = set()  # services that have all their tasks running
         self._names, self._services = names, services
-        self._leading: list[str] = []  # a leader that is cut off stays here, before its successor, until it steps down
+        # A partitioned leader stays in the list, before its successor, until it steps down.
+        self._leading: list[str] = []
         self._lock = threading.Lock()
         self._began = time.monotonic()
 
@@ -35,7 +36,7 @@ class Observer:
         return next(reversed(self._leading), None)
 
     def poll(self, host: Host) -> None:
-        """Only the leader is asked. A request to a manager without a leader would keep its engine from stopping."""
+        """Query the host if it is the leader. A request to a leaderless manager would keep its engine from stopping."""
         self.claim(host.name, host.up and is_leader(host.log.read_text(errors="replace")))
         if self.leader() == host.name:
             with suppress(RequestFailed):
@@ -77,7 +78,7 @@ class Observer:
 
 
 def is_leader(log: str) -> bool:
-    """Is "leader" the last Raft state in an engine's log, and does its manager still run?"""
+    """Return whether the last Raft state in an engine's log is "leader" and its manager is still running."""
     ends = (" became follower at term ", " became candidate at term ", "Stopping manager", "Starting up")
     return log.rfind(" became leader at term ") > max(map(log.rfind, ends))
 

@@ -41,7 +41,7 @@ def unpack(folder: Path) -> None:
 
 
 def environment(folder: Path, dockerd: Path) -> dict[str, str]:
-    """The whole environment of the lab's processes: no proxy or Docker setting of the user's reaches them."""
+    """Return the whole environment of the lab's processes, without the user's proxy and Docker settings."""
     libraries = sorted(folder.glob("**/lib/*-linux-gnu*"))
     programs = [dockerd.parent, folder / "usr/bin", folder / "usr/sbin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"]
     return {
@@ -52,7 +52,7 @@ def environment(folder: Path, dockerd: Path) -> dict[str, str]:
 
 
 def image(folder: Path) -> bytes:
-    """The file system of the only image, as a tar archive: busybox and its commands."""
+    """Return the file system of the lab's only image as a tar archive: busybox and its commands."""
     busybox = folder / "bin/busybox"
     commands = subprocess.run([busybox, "--list"], check=True, capture_output=True, text=True).stdout.split()
     archive = io.BytesIO()

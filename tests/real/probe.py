@@ -18,8 +18,8 @@ PERIOD, TIMEOUT = 0.25, 1.0
 
 
 def addresses_in(reply: bytes, question_end: int) -> set[str]:
-    """The IPv4 addresses of a DNS reply (RFC 1035, 4.1)."""
-    found, at = set(), question_end
+    """Return the IPv4 addresses in a DNS reply (RFC 1035, 4.1)."""
+    addresses, at = set(), question_end
     for _ in range(int.from_bytes(reply[6:8])):
         while 0 < reply[at] < 0xC0:  # the labels of a name, which ends with a zero or with a pointer
             at += reply[at] + 1
@@ -27,8 +27,8 @@ def addresses_in(reply: bytes, question_end: int) -> set[str]:
         kind, _, _, length = struct.unpack_from("!HHIH", reply, at)
         at += 10 + length
         if kind == 1:
-            found.add(socket.inet_ntoa(reply[at - length : at]))
-    return found
+            addresses.add(socket.inet_ntoa(reply[at - length : at]))
+    return addresses
 
 
 async def look_up(name: str) -> set[str]:
@@ -58,8 +58,8 @@ async def answers(address: str, service: str) -> bool:
 
 
 async def one_round(service: str, known: set[str]) -> None:
-    found = await look_up(f"tasks.{service}")
-    began, addresses = time.monotonic(), sorted(known | found)
+    resolved = await look_up(f"tasks.{service}")
+    began, addresses = time.monotonic(), sorted(known | resolved)
     results = await asyncio.gather(*(answers(address, service) for address in addresses))
     for address, answered in zip(addresses, results, strict=True):
         (known.add if answered else known.discard)(address)

@@ -1,4 +1,4 @@
-"""What was observed in one run, in the same form for the real swarm and for the simulator. Times are in seconds."""
+"""The observations of one run, in the same form for the real swarm and the simulator. Times are in seconds."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ NONE = "none"
 
 @dataclass
 class Recording:
-    """`series` has the changes of each subject, such as `leader` or `web: answering`, as (time, new value).
+    """The observations of one run.
 
-    `entries` has what happened to each entry of the timeline in the same form, and `tasks` the end state of each
-    service's tasks.
+    `series` holds the changes of each subject, such as `leader` or `web: answering`, as (time, new value). `entries`
+    holds the progress of each timeline entry in the same form, and `tasks` the end state of each service's tasks.
     """
 
     engine: str
@@ -58,14 +58,14 @@ class Recording:
         self.tasks[f"{service}: running on"] = ", ".join(f"{node} ×{n}" for node, n in sorted(nodes.items())) or NONE
 
     def time_down(self, service: str) -> float | None:
-        """How long no task answered while replicas were desired, since the first answer. None if none ever answered."""
+        """Return the time after the first answer in which desired replicas did not answer, or None if none ever did."""
         first = next((at for at, count in self.series.get(f"{service}: answering", []) if count != "0"), None)
         if first is None:
             return None
         return self.time_while(first, self.duration, is_down, f"{service}: answering", f"{service}: replicas")
 
     def time_while(self, since: float, until: float, holds: Callable[..., bool], *subjects: str) -> float:
-        """The total time between two moments in which the values of the subjects met a condition."""
+        """Return the total time between `since` and `until` in which the subjects' values met the condition."""
         series = [self.series.get(subject, []) for subject in subjects]
         times = sorted({since, until} | {at for changes in series for at, _ in changes if since < at < until})
         return sum(end - at for at, end in pairwise(times) if holds(*(_value_at(changes, at) for changes in series)))
@@ -83,7 +83,7 @@ class Recording:
         return cls(**keys)
 
     def to_json(self) -> str:
-        """JSON with one line for each subject, so that two recordings can be compared with diff."""
+        """Format as JSON with one line for each subject, so that two recordings can be compared with diff."""
         parts = []
         for key, value in {"format": 1, **asdict(self)}.items():
             text = json.dumps(value)
@@ -117,13 +117,13 @@ def new_recording(engine: str, scenario: Scenario) -> Recording:
 
 
 def with_lab_network(scenario: Scenario) -> Scenario:
-    """The services as the lab creates them: on the client's network, which delays the stop of a container."""
+    """Attach the services to the client's network, as the lab does. This delays the stop of a container."""
     attached = {"networks": [NETWORK], "deploy": {"endpoint_mode": "dnsrr"}}
     return scenario.but(networks={NETWORK: {}}, services=dict.fromkeys(scenario.services, attached))
 
 
 def with_client(scenario: Scenario) -> Scenario:
-    """Add the lab's client too, which finds tasks by gossip. A selector such as `workers` would include it."""
+    """Add the lab's client, which finds tasks by gossip. Note that a selector such as `workers` includes its node."""
     placed = {
         name: {"deploy": {"placement": {"constraints": [*_constraints(keys), f"node.hostname != {CLIENT}"]}}}
         for name, keys in scenario.data["services"].items()
@@ -151,24 +151,24 @@ def simulated(result: Result) -> Recording:
         functions = (service.stored, service.desired, service.listed, service.update, service.running)
         cut_off = history.unreachable.get(name) or StepFunction(0)
         spans = joint_spans(0, end, *functions, _found_by_client(result, name), cut_off)
-        for at, _, (stored, wanted, listed, update, running, found, lost) in spans:
-            replicas = ABSENT if not stored else "global" if service.mode == "global" else wanted
+        for at, _, (stored, desired, listed, update, running, known, lost) in spans:
+            replicas = ABSENT if not stored else "global" if service.mode == "global" else desired
             recording.put(f"{name}: replicas", at / 1e6, replicas)
             recording.put(f"{name}: running", at / 1e6, listed if stored else 0)
             recording.put(f"{name}: update", at / 1e6, update.name.lower() if stored and update is not None else NONE)
-            recording.put(f"{name}: answering", at / 1e6, min(found, running - lost))
+            recording.put(f"{name}: answering", at / 1e6, min(known, running - lost))
         tasks = [] if service.removed else [history.tasks.by_id[task].at(end) for task in service.tasks]
         recording.put_tasks(name, ((task.now.name.lower(), task.node.partition("~")[0]) for task in tasks if task))
     return recording
 
 
 def _found_by_client(result: Result, service: str) -> StepFunction[int]:
-    """How many tasks can answer the client: its node has heard of the task, and the task's node of the client.
+    """Count the tasks that can answer the client: the client's node knows the task, and the task's node the client.
 
-    Without the client's node, all tasks can. A task that is stopping counts until it exits.
+    If the scenario has no client, all running tasks count. A task that is stopping counts until it exits.
     """
     served, has_client = result.history.services.served, CLIENT in result.scenario.services
-    changes = [(some[0].since, "runs", task, True) for task, some in served.items() if some[0].service == service]
+    changes = [(spans[0].since, "runs", task, True) for task, spans in served.items() if spans[0].service == service]
     for _, at, _, event in result.trace.of(EndpointLearned, EndpointDropped, ContainerExited):
         last = served[event.task][-1] if event.task in served else None
         if isinstance(event, ContainerExited):
@@ -183,8 +183,8 @@ def _found_by_client(result: Result, service: str) -> StepFunction[int]:
     count = StepFunction(0)
     for at, kind, subject, holds in sorted(changes, key=lambda change: change[0]):
         (now[kind].add if holds else now[kind].discard)(subject)
-        found = [task for task in now["runs"] & now["known"] if served[task][0].node in now["knows client"]]
-        count.put(at, len(found if has_client else now["runs"]))
+        reachable = [task for task in now["runs"] & now["known"] if served[task][0].node in now["knows client"]]
+        count.put(at, len(reachable if has_client else now["runs"]))
     return count
 
 
@@ -203,7 +203,7 @@ def _entries(result: Result, recording: Recording) -> None:
 
 
 def _nodes(result: Result, recording: Recording) -> None:
-    """A host that has joined again is shown as its newest node."""
+    """Record the node states. A host that has rejoined is shown as its newest node."""
     hosts = {
         host.name: node_state("ready", host.role == "manager", host.availability) for host in result.scenario.hosts
     }

@@ -1,4 +1,7 @@
-"""What the lab cannot run. The tables list what it can, so a new key of the scenario language is refused."""
+"""Finds the parts of a scenario that the lab cannot run.
+
+The tables list the supported keys, so new ones are refused.
+"""
 
 from __future__ import annotations
 
@@ -48,31 +51,33 @@ _X_SIM = ("pull", "start", "stop", "stop_exit", "run", "exit", "health", "listen
 
 
 def refusals(scenario: Scenario) -> list[str]:
-    """Everything in the scenario that the lab does not support, each with its name and place."""
-    found = [*_others("", scenario.data, _FILE), *_cluster(scenario)]
+    """Return the name and location of everything in the scenario that the lab does not support."""
+    unsupported = [*_unsupported("", scenario.data, _FILE), *_cluster(scenario)]
     for name, keys in (scenario.data.get("services") or {}).items():
         if name in scenario.services:
-            found += _service(f"services.{name}.", keys, scenario.services[name])
+            unsupported += _service(f"services.{name}.", keys, scenario.services[name])
     patches: dict[str, dict[str, Any]] = {}
     for entry in scenario.timeline:
-        found += [f"{text} (line {entry.line})" if entry.line else text for text in _entry(scenario, entry, patches)]
+        unsupported += [
+            f"{text} (line {entry.line})" if entry.line else text for text in _entry(scenario, entry, patches)
+        ]
     if (scenario.duration or 0) > MAX_DURATION:
-        found.append("a duration of more than 1h")
-    return list(dict.fromkeys(found))
+        unsupported.append("a duration of more than 1h")
+    return list(dict.fromkeys(unsupported))
 
 
-def _others(prefix: str, keys: Iterable[str] | None, supported: Iterable[str]) -> list[str]:
+def _unsupported(prefix: str, keys: Iterable[str] | None, supported: Iterable[str]) -> list[str]:
     return [f"{prefix}{key}" for key in keys or () if key not in supported and not key.startswith("x-")]
 
 
 def _cluster(scenario: Scenario) -> Iterator[str]:
     cluster, names = scenario.data["cluster"], scenario.known.names
-    yield from _others("cluster.", cluster, _CLUSTER)
-    yield from _others("cluster.defaults.", cluster.get("defaults"), _NODE)
+    yield from _unsupported("cluster.", cluster, _CLUSTER)
+    yield from _unsupported("cluster.defaults.", cluster.get("defaults"), _NODE)
     for name, keys in (cluster.get("nodes") or {}).items():
-        yield from _others(f"cluster.nodes.{name}.", keys, _NODE)
+        yield from _unsupported(f"cluster.nodes.{name}.", keys, _NODE)
     swarm = cluster.get("swarm")
-    yield from ["cluster.swarm: none"] if isinstance(swarm, str) else _others("cluster.swarm.", swarm, _SWARM)
+    yield from ["cluster.swarm: none"] if isinstance(swarm, str) else _unsupported("cluster.swarm.", swarm, _SWARM)
     if len(names) > MAX_NODES:
         yield f"more than {MAX_NODES} nodes"
     if CLIENT in names:
@@ -82,8 +87,8 @@ def _cluster(scenario: Scenario) -> Iterator[str]:
 
 
 def _service(prefix: str, keys: Mapping[str, Any], spec: ServiceSpec) -> Iterator[str]:
-    yield from _others(prefix, keys, _SERVICE)
-    yield from _others(f"{prefix}deploy.", keys.get("deploy"), _DEPLOY)
+    yield from _unsupported(prefix, keys, _SERVICE)
+    yield from _unsupported(f"{prefix}deploy.", keys.get("deploy"), _DEPLOY)
     if not isinstance(spec.mode, Replicated | Global):
         yield f"{prefix}deploy.mode of a job"
     container = spec.task.container
@@ -91,35 +96,35 @@ def _service(prefix: str, keys: Mapping[str, Any], spec: ServiceSpec) -> Iterato
         yield f"{prefix}healthcheck.start_interval"
     behaviour = container.behaviour
     changed = [f.name for f in fields(behaviour) if getattr(behaviour, f.name) != getattr(DEFAULT_BEHAVIOUR, f.name)]
-    yield from _others(f"{prefix}x-sim.", changed, _X_SIM)
+    yield from _unsupported(f"{prefix}x-sim.", changed, _X_SIM)
     if behaviour.fail == "pull":
         yield f"{prefix}x-sim.fail: pull"
 
 
 def _entry(scenario: Scenario, entry: TimelineEntry, patches: dict[str, dict[str, Any]]) -> Iterator[str]:
-    verb, what = entry.verb, entry.action
+    verb, action = entry.verb, entry.action
     if verb not in VERBS or entry.live:
         yield f"{verb} with live: true" if entry.live else verb
         return
-    model = type(what).model_fields
-    given = [field.alias or name for name, field in model.items() if name in what.model_fields_set]
-    yield from _others(f"{verb} with ", given, (verb, "via", "refused", *VERBS[verb]))
-    if (how := getattr(what, "how", "power")) != "power":
+    model = type(action).model_fields
+    set_keys = [field.alias or name for name, field in model.items() if name in action.model_fields_set]
+    yield from _unsupported(f"{verb} with ", set_keys, (verb, "via", "refused", *VERBS[verb]))
+    if (how := getattr(action, "how", "power")) != "power":
         yield f"crash with how: {how}"
     if entry.when is not None:
         yield f"{verb} with when"
-    for part in (part for aim in entry.targets.values() for part in flatten(aim)):
+    for part in (part for selector in entry.targets.values() for part in flatten(selector)):
         if isinstance(part, NodesRunning):
             yield f"{verb} with the selector `node running` or `nodes running`"
-    if isinstance(what, Update) and what.patch and entry.targets[verb] in scenario.services:
+    if isinstance(action, Update) and action.patch and entry.targets[verb] in scenario.services:
         name = entry.targets[verb]
         before = scenario.stack.update(name, patches[name]) if name in patches else scenario.services[name]
-        patches[name] = merged(patches.get(name, {}), what.patch)
+        patches[name] = merged(patches.get(name, {}), action.patch)
         after = scenario.stack.update(name, patches[name])
-        yield from _service("update with ", what.patch, after)
-        if "mode" in (what.patch.get("deploy") or {}):
+        yield from _service("update with ", action.patch, after)
+        if "mode" in (action.patch.get("deploy") or {}):
             yield "update with deploy.mode"
         # The simulator keeps the tasks, but the lab would have to replace them to change their script.
         old, new = before.task.container, after.task.container
-        if old == new and old.behaviour != new.behaviour and not what.force:
+        if old == new and old.behaviour != new.behaviour and not action.force:
             yield "update of x-sim without a change of the container"

@@ -24,7 +24,7 @@ NODE_UPDATES = {
     "pause": {"Availability": "pause"},
     "activate": {"Availability": "active"},
 }
-#: The service label with the index of the Compose keys that are in force. A rollback restores it with the spec.
+#: The service label that holds the index of the current Compose patch. A rollback restores it with the spec.
 _PATCH = "lab.patch"
 
 
@@ -43,13 +43,13 @@ class Swarm:
         self.image = ""
         self._tokens: dict[str, str] = {}
         self._patches: list[dict[str, Any]] = [{}]
-        self._holds: Counter[tuple[str, str]] = Counter()  # the faults in force, by host and verb
+        self._holds: Counter[tuple[str, str]] = Counter()  # the active faults, by host and verb
         self._rules: dict[str, list[str]] = {}  # by entry
         self._host_locks = {name: threading.Lock() for name in scenario.known.names}
         self._lock = threading.Lock()
 
     def form(self) -> str:
-        """Start all hosts, also those that join later. Returns the path of the client's network namespace."""
+        """Start all hosts, including those that join later. Return the path of the client's network namespace."""
         lab, scenario, settings = self.lab, self.scenario, self.scenario.cluster.swarm
         for name in (*scenario.known.names, CLIENT):
             lab.add_host(name)
@@ -88,7 +88,7 @@ class Swarm:
         return str(engine.get("/containers/client/json")["NetworkSettings"]["SandboxKey"])
 
     def _set_up_node(self, manager: Engine, name: str, changes: dict[str, Any]) -> None:
-        """The managers still write to a node that has just joined, which makes an update fail."""
+        """Update the node, with retries: the managers still write to a node that has just joined, which conflicts."""
         for _ in range(3):
             with suppress(RequestFailed):
                 return update_node(manager, name, changes)
@@ -121,18 +121,18 @@ class Swarm:
 
         in_parallel(apply, names)
 
-    def disturb(self, entry: str, nodes: Sequence[str], peers: Sequence[str], direction: str, share: float) -> None:
-        groups = sides(nodes, peers, self.names) if share == 1 else (nodes, peers)
-        one, other = ([self.lab.hosts[name].address for name in group] for group in groups)
-        self.set_rules(entry, link_rules(one, other, direction, share))
+    def disturb(self, entry: str, nodes: Sequence[str], peers: Sequence[str], direction: str, loss: float) -> None:
+        groups = sides(nodes, peers, self.names) if loss == 1 else (nodes, peers)
+        near, far = ([self.lab.hosts[name].address for name in group] for group in groups)
+        self.set_rules(entry, link_rules(near, far, direction, loss))
 
     def set_rules(self, entry: str, rules: list[str]) -> None:
         with self._lock:
             self._rules[entry] = rules
-            self.lab.set_firewall([rule for some in self._rules.values() for rule in some])
+            self.lab.set_firewall([rule for entry_rules in self._rules.values() for rule in entry_rules])
 
     def node_step(self, step: Any, names: Sequence[str], via: str) -> None:
-        """Raises `RequestFailed`, like `service_step`."""
+        """Carry out a step on nodes. Raise `RequestFailed` on an error, as `service_step` does."""
         if step.verb == "join":
             self.names += [name for name in names if name not in self.names]
             in_parallel(lambda name: self._join(name, via, step.role, step.availability), names)
@@ -169,7 +169,7 @@ class Swarm:
                 engine.post(route, self.changed_spec(step, service["Spec"]))
 
     def changed_spec(self, step: Any, current: dict[str, Any]) -> dict[str, Any]:
-        """The spec after a `scale` or an `update`. What the step does not name keeps its current value."""
+        """Return the spec after a `scale` or an `update`. Fields that the step does not name keep their values."""
         body = dict(current)
         replicas = step.replicas if step.verb == "scale" else (step.patch.get("deploy") or {}).get("replicas")
         if replicas is not None:

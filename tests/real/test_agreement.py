@@ -1,4 +1,4 @@
-"""The simulator agrees with the recordings of real daemons as well as docs/fidelity.md says. No daemon is needed."""
+"""The simulator agrees with recordings of real daemons as closely as docs/fidelity.md states. No daemon is needed."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ from .recording import Recording
 
 FILES = sorted(RECORDINGS.glob("*.yaml"))
 MANUAL = Path(__file__).parents[2] / "docs/fidelity.md"
-#: The share of the real durations that must lie within the simulated ranges, whatever `--rewrite` has written.
-LEAST_AGREEMENT = 0.78
+#: The fraction of the real durations that must be within the simulated ranges, even after `--rewrite`.
+MIN_AGREEMENT = 0.78
 #: This run ended 2 s after an election that took longer than with any seed.
 UNEXPLAINED = {"generated-10.1"}
 
@@ -40,12 +40,12 @@ def election(without_leader: float) -> Recording:
 def test_a_duration_agrees_only_within_two_seconds_of_the_seeds_in_which_it_occurred(
     real: float, simulated: list[float], agrees: bool
 ) -> None:
-    found = judge("run", election(real), [election(seconds) for seconds in simulated])
+    result = judge("run", election(real), [election(seconds) for seconds in simulated])
 
-    assert [one.is_within for one in found.durations if one.kind == "no leader"] == [agrees]
+    assert [duration.is_within for duration in result.durations if duration.kind == "no leader"] == [agrees]
 
 
-def test_an_end_state_must_occur_whole_in_one_seed() -> None:
+def test_whole_end_state_must_occur_with_a_single_seed() -> None:
     def ending(first: str, second: str) -> Recording:
         nodes = {"node w1": [(0.0, first)], "node w2": [(0.0, second)]}
         return replace(election(0), series=election(0).series | nodes)
@@ -56,11 +56,11 @@ def test_an_end_state_must_occur_whole_in_one_seed() -> None:
     assert judge("run", real, [*others, real]).differences == {}
 
 
-def test_a_recording_is_read_back_as_it_was_saved() -> None:
+def test_recording_survives_a_json_round_trip() -> None:
     assert Recording.from_json(election(12).to_json()) == election(12)
 
 
-def test_the_recorded_scenarios_are_those_of_the_generator() -> None:
+def test_recorded_scenarios_match_the_generator() -> None:
     assert len(FILES) >= 50
     for file in FILES:
         assert file.read_text() == scenario_text(int(file.stem.removeprefix("generated-")))
@@ -69,7 +69,7 @@ def test_the_recorded_scenarios_are_those_of_the_generator() -> None:
 
 @pytest.mark.mostly_slow(keep_every=2)
 @pytest.mark.parametrize("file", FILES, ids=lambda file: file.stem)
-def test_what_the_real_managers_reported_at_the_end_occurs_with_some_seed(file: Path) -> None:
+def test_real_end_state_occurs_with_some_seed(file: Path) -> None:
     waiting = {name: real for name, real in real_runs(file).items() if name not in UNEXPLAINED}
     for model in simulated_runs(load(file)):
         for name, real in list(waiting.items()):
@@ -82,24 +82,24 @@ def test_what_the_real_managers_reported_at_the_end_occurs_with_some_seed(file: 
 
 
 @pytest.mark.parametrize("name", ["generated-23", "generated-35"])
-def test_a_manager_that_returns_takes_as_long_as_a_real_one(name: str) -> None:
-    found = list(agreements([RECORDINGS / f"{name}.yaml"]))
+def test_returning_manager_takes_as_long_as_a_real_one(name: str) -> None:
+    results = list(agreements([RECORDINGS / f"{name}.yaml"]))
 
-    assert [line for one in found for line in misses(one)] == []
-    assert any(duration.kind == "nodes settled" for one in found for duration in one.durations)
+    assert [line for result in results for line in misses(result)] == []
+    assert any(duration.kind == "nodes settled" for result in results for duration in result.durations)
 
 
 @pytest.mark.slow
-def test_the_manual_has_the_agreement_with_all_recordings(
+def test_agreement_table_in_the_manual_is_up_to_date(
     golden: Callable[[str, str], None], request: pytest.FixtureRequest
 ) -> None:
-    found = list(agreements(FILES))
-    durations = [duration for one in found for duration in one.durations]
+    results = list(agreements(FILES))
+    durations = [duration for result in results for duration in result.durations]
     text = MANUAL.read_text(encoding="utf-8")
-    expected = re.sub(r"(?s)(?<=<!-- begin: agreement -->\n).*(?=<!-- end: agreement -->)", table(found), text)
+    expected = re.sub(r"(?s)(?<=<!-- begin: agreement -->\n).*(?=<!-- end: agreement -->)", table(results), text)
     if request.config.getoption("--rewrite"):
         MANUAL.write_text(text := expected, encoding="utf-8")
 
-    assert sum(duration.is_within for duration in durations) >= LEAST_AGREEMENT * len(durations)
-    assert table(found) in text
-    golden("differences.txt", "".join(f"{line}\n" for one in found for line in misses(one)))
+    assert sum(duration.is_within for duration in durations) >= MIN_AGREEMENT * len(durations)
+    assert table(results) in text
+    golden("differences.txt", "".join(f"{line}\n" for result in results for line in misses(result)))

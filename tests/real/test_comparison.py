@@ -26,7 +26,7 @@ def recording(series: dict[str, list[tuple[float, str]]], engine: str = "Docker 
         ([(0, "0")], [(0, "1")], None),
     ],
 )
-def test_a_service_is_down_while_it_should_answer_and_does_not(
+def test_service_is_down_while_replicas_are_desired_and_none_answers(
     answering: list[tuple[float, str]], replicas: list[tuple[float, str]], down: float | None
 ) -> None:
     assert recording({"web: answering": answering, "web: replicas": replicas}).time_down("web") == down
@@ -75,7 +75,7 @@ def test_the_simulated_side_agrees_with_the_simulators_own_report() -> None:
     assert model.time_down("web") == pytest.approx(result.history.downtime["web"].total_down / 1e6, abs=0.05)
 
 
-def test_a_leader_that_is_cut_off_does_not_hide_its_successor() -> None:
+def test_partitioned_leader_does_not_hide_its_successor() -> None:
     observer = Observer(recording({}), ["m1", "m2"], [])
 
     for name in ("m1", "m2", "m1"):
@@ -93,7 +93,7 @@ def test_an_engine_leads_from_its_election_until_it_steps_down_or_restarts(end: 
     assert not is_leader("")
 
 
-def test_a_host_that_has_joined_again_is_shown_as_its_newest_node() -> None:
+def test_rejoined_host_is_shown_as_its_newest_node() -> None:
     observer = Observer(recording({}), ["w1", "w2"], [])
     node = {"Description": {"Hostname": "w1"}, "Spec": {"Availability": "drain"}}
 

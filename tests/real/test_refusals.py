@@ -1,4 +1,4 @@
-"""What the lab cannot run is refused by name, before anything starts."""
+"""Unsupported parts of a scenario are refused by name before the lab starts."""
 
 from __future__ import annotations
 
@@ -54,15 +54,15 @@ def scenario(entry: Keys | None = None, web: Keys | None = None, cluster: Keys |
         ({"duration": "2h"}, "a duration of more than 1h"),
     ],
 )
-def test_what_is_not_supported_is_named(keys: Keys, name: str) -> None:
+def test_unsupported_feature_is_refused_by_name(keys: Keys, name: str) -> None:
     assert refusals(scenario(**keys)) == [name]
 
 
 def test_the_example_scenarios_are_accepted_and_use_every_supported_verb() -> None:
     loaded = [load(path) for path in SCENARIOS]
 
-    assert [text for one in loaded for text in refusals(one)] == []
-    assert {entry.verb for one in loaded for entry in one.timeline} == set(VERBS)
+    assert [text for example in loaded for text in refusals(example)] == []
+    assert {entry.verb for example in loaded for entry in example.timeline} == set(VERBS)
 
 
 def test_all_refusals_are_printed_before_a_lab_starts(
@@ -107,5 +107,5 @@ def test_a_machine_without_root_or_cgroup_v2_is_refused(mounts: str, user: int, 
         cgroup_root(mounts, user)
 
 
-def test_cgroup_v2_is_found_beside_version_1() -> None:
+def test_cgroup_v2_is_found_when_v1_is_also_mounted() -> None:
     assert cgroup_root(V1 + V2, 0) == Path("/sys/fs/cgroup/unified")

@@ -30,7 +30,7 @@ def container(web: Keys) -> Any:
 
 
 def swarm_of(*timeline: Keys) -> tuple[Swarm, Any, list[Any]]:
-    """A swarm on a lab that only records its calls, and the faults and steps of the timeline."""
+    """Return a swarm, its mock lab, and the faults and steps of the timeline."""
     loaded = scenario(*timeline)
     hosts = {name: Mock(address=name) for name in (*loaded.known.names, CLIENT)}
     lab: Any = SimpleNamespace(hosts=hosts, set_firewall=Mock())
@@ -69,12 +69,12 @@ def test_x_sim_becomes_the_containers_script() -> None:
     ]
 
 
-def test_a_container_has_no_health_check_unless_the_simulated_one_has() -> None:
+def test_container_has_a_health_check_only_if_the_simulated_one_does() -> None:
     assert "Healthcheck" not in container({"healthcheck": {"interval": "1s"}})
     assert "Healthcheck" not in container({"healthcheck": {"disable": True}, "x-sim": {"health": "1s"}})
 
 
-def test_the_pull_time_passes_once_for_an_image_and_the_start_time_for_each_container(tmp_path: Path) -> None:
+def test_pull_time_applies_once_per_image_and_start_time_once_per_container(tmp_path: Path) -> None:
     environment = container({"x-sim": {"pull": "1050ms", "start": "4s"}})["Env"]
     (tmp_path / "config.json").write_text(json.dumps({"process": {"env": environment}}))
     script = 'sleep() { echo "$1"; }\n' + RUNC_WRAPPER.replace("/var/lib/", "./")
@@ -87,7 +87,7 @@ def test_the_pull_time_passes_once_for_an_image_and_the_start_time_for_each_cont
     assert pauses("kill", "id") == []
 
 
-def test_updates_add_up_and_keep_the_scaled_replicas_but_not_what_was_rolled_back() -> None:
+def test_updates_accumulate_and_keep_the_replica_count_but_not_rolled_back_changes() -> None:
     swarm, _, (scale, slow, image, force) = swarm_of(
         {"scale": "web", "replicas": 5},
         {"update": "web", "stop_grace_period": "3s"},
@@ -124,7 +124,7 @@ def test_a_host_starts_only_when_its_last_fault_has_ended() -> None:
     assert lab.hosts["w1"].mock_calls == [call.stop_engine(), call.power_off(), call.power_off(), call.start_engine()]
 
 
-def test_the_end_of_a_link_fault_leaves_the_other_faults_in_force() -> None:
+def test_ending_a_link_fault_leaves_the_other_faults_active() -> None:
     swarm, lab, _ = swarm_of()
 
     swarm.disturb("partition", ["w1"], ["m1", "w2"], "both", 1)

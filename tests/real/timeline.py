@@ -37,8 +37,8 @@ def run_real(lab: Lab, scenario: Scenario) -> Recording:
     return Timeline(swarm, recording).run(probe)
 
 
-def _draw(random: Random, low: int, high: int) -> float:
-    """In seconds. Like the simulator, it uses the stream only for a real range, so both sides choose the same."""
+def _pick_time(random: Random, low: int, high: int) -> float:
+    """Pick a time in seconds. As in the simulator, a fixed time uses no random number, so both sides pick the same."""
     return (low if low == high else random.randint(low, high)) / 1e6
 
 
@@ -46,9 +46,9 @@ class Timeline:
     def __init__(self, swarm: Swarm, recording: Recording) -> None:
         self._swarm, self._scenario, self._recording = swarm, swarm.scenario, recording
         self._observer = Observer(recording, swarm.scenario.known.names, list(swarm.scenario.services))
-        self._anchors: dict[str, float] = {}  # when `steady`, each entry and each entry's end came
+        self._anchors: dict[str, float] = {}  # the times of `steady` and of each entry's start and end
         self._targets: dict[str, tuple[str, ...]] = {}
-        self._rounds: dict[str, list[tuple[float, int]]] = defaultdict(list)  # of the client, by service
+        self._rounds: dict[str, list[tuple[float, int]]] = defaultdict(list)  # the client's results, by service
         self._over = threading.Event()
         self._errors: list[Exception] = []
 
@@ -83,7 +83,7 @@ class Timeline:
         return recording
 
     def _start(self, action: Callable[[Any], None], argument: object) -> None:
-        """An error in any thread ends the run."""
+        """Run the action in a new thread. An error in any thread ends the run."""
 
         def guarded() -> None:
             try:
@@ -96,7 +96,7 @@ class Timeline:
         threading.Thread(target=guarded, daemon=True).start()
 
     def _sleep_until(self, time: float) -> bool:
-        """False if the run is over."""
+        """Sleep, and return False if the run is over."""
         return not self._over.wait(max(0, time - self._observer.now()))
 
     def _listen(self, probe: subprocess.Popen[str]) -> None:
@@ -124,7 +124,7 @@ class Timeline:
 
     def _play(self, entry: TimelineEntry) -> None:
         random = rng.stream(self._scenario.seed, "entry", entry.stream)
-        time, anchor = _draw(random, entry.at.low, entry.at.high), entry.at.anchor
+        time, anchor = _pick_time(random, entry.at.low, entry.at.high), entry.at.anchor
         if entry.at.entry is not None:
             anchor = self._scenario.anchors.find(entry.at.entry).label + ".end" * entry.at.at_end
         while anchor is not None and anchor not in self._anchors:
@@ -157,7 +157,7 @@ class Timeline:
         else:
             swarm.hold(entry.verb, nodes, +1)
         if entry.duration_range is not None and self._sleep_until(
-            self._anchors[label] + _draw(random, *entry.duration_range)
+            self._anchors[label] + _pick_time(random, *entry.duration_range)
         ):
             self._reach(f"{label}.end", label, "ends")
             if is_link_fault:
@@ -167,8 +167,8 @@ class Timeline:
 
     def _step(self, entry: TimelineEntry, random: Random) -> None:
         swarm, label = self._swarm, entry.label
-        kind, aim = entry.action.selector_fields[entry.verb], entry.targets[entry.verb]
-        nodes = () if kind == "service" else aim.names if kind == "host" else self._nodes(aim, random)
+        kind, target = entry.action.selector_fields[entry.verb], entry.targets[entry.verb]
+        nodes = () if kind == "service" else target.names if kind == "host" else self._nodes(target, random)
         self._targets[label] = nodes
         managers = (name for name in swarm.names if name in self._observer.managers and swarm.lab.hosts[name].up)
         via = entry.via or next(managers, "")
@@ -177,7 +177,7 @@ class Timeline:
             if not via and entry.verb != "leave":
                 raise RequestFailed("no manager is up")
             if kind == "service":
-                swarm.service_step(entry.action, aim, via)
+                swarm.service_step(entry.action, target, via)
             else:
                 swarm.node_step(entry.action, nodes, via)
         except RequestFailed as error:

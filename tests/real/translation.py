@@ -1,4 +1,4 @@
-"""Services, `x-sim` and link faults in the terms of the Engine API, busybox and nftables. No I/O."""
+"""Translates services, `x-sim` and link faults for the Engine API, busybox and nftables. It performs no I/O."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def _digest(text: str) -> str:
 
 
 def program(service: str, container: ContainerSpec) -> str:
-    """The shell script that stands in for the container's program. It serves a file named after its service."""
+    """Return the shell script that replaces the container's program. It serves a file named after its service."""
     behaviour = container.behaviour
     run = f"pause {_milliseconds(behaviour.run)}" if behaviour.run else "sleep 1000000"
     lines = [
@@ -67,9 +67,9 @@ def program(service: str, container: ContainerSpec) -> str:
 
 
 def service_body(spec: ServiceSpec, image_id: str) -> dict[str, Any]:
-    """The body of a request that creates or updates the service.
+    """Return the body of a request that creates or updates the service.
 
-    An engine pulls nothing for an image that is given by its ID. The default `start` and `stop` times stand for the
+    An engine does not pull an image that is given by its ID. The default `start` and `stop` times represent the
     engine's own work, so only the time beyond them is added.
     """
     original = spec.task.container
@@ -91,13 +91,13 @@ def service_body(spec: ServiceSpec, image_id: str) -> dict[str, Any]:
     return service_spec_to_json(replace(spec, task=task, endpoint=EndpointSpec(ResolutionMode.DNSRR)))
 
 
-def link_rules(nodes: Sequence[str], peers: Sequence[str], direction: str, share: float) -> list[str]:
-    """nftables rules that drop that share of the IP packets between two groups of addresses.
+def link_rules(nodes: Sequence[str], peers: Sequence[str], direction: str, loss: float) -> list[str]:
+    """Return nftables rules that drop IP packets between two groups of addresses with probability `loss`.
 
     A partition also drops ARP, as in the simulator. That decides how long TCP waits between its attempts.
     """
     ways = {"out": [(nodes, peers)], "in": [(peers, nodes)], "both": [(nodes, peers), (peers, nodes)]}[direction]
-    limit = round(share * 10_000)
+    limit = round(loss * 10_000)
     chance = f"numgen random mod 10000 < {limit} " if limit < 10_000 else ""
     matches = ["ip saddr {} ip daddr {}"] + ["arp saddr ip {} arp daddr ip {}"] * (not chance)
     sets = [[f"{{ {', '.join(group)} }}" for group in way] for way in ways]
@@ -105,7 +105,7 @@ def link_rules(nodes: Sequence[str], peers: Sequence[str], direction: str, share
 
 
 def sides(nodes: Sequence[str], peers: Sequence[str], everyone: Sequence[str]) -> tuple[list[str], list[str]]:
-    """Both sides of a link fault. If it divides the swarm in two, the client is on the larger side (measures.md)."""
+    """Return both sides of a link fault. If it splits the swarm, the client joins the larger side (measures.md)."""
     if {*nodes, *peers} != set(everyone):
         return [*nodes], [*peers]
     return ([*nodes, CLIENT], [*peers]) if len(nodes) > len(peers) else ([*nodes], [*peers, CLIENT])
