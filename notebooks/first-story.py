@@ -43,8 +43,8 @@ print(swarm.node_ls())
 
 # %%
 swarm.create("web", image="nginx:1.27", replicas=12)
-took = swarm.run_until(lambda: swarm.running("web") == 12)
-print(f"12 containers run after {took:.2f} s of simulated time")
+elapsed = swarm.run_until(lambda: swarm.running("web") == 12)
+print(f"12 containers run after {elapsed:.2f} s of simulated time")
 
 # %%
 swarm.run_for("1s")
@@ -61,8 +61,8 @@ from swarmsim.trace.events import TaskChanged
 for recorded in swarm.trace.of(TaskChanged):
     task = recorded.event
     if task.name == "web.1":
-        who, state = task.component.name.lower(), task.now.name
-        print(f"{recorded.at / 1e6:7.3f} s  {who:<12}  {state:<9}  {task.node:<2}  {task.message}")
+        component, state = task.component.name.lower(), task.now.name
+        print(f"{recorded.at / 1e6:7.3f} s  {component:<12}  {state:<9}  {task.node:<2}  {task.message}")
 
 # %% [markdown]
 # Every task goes through the same five stages. The *API* stores the service, the *orchestrator* creates the task, the
@@ -137,12 +137,12 @@ from swarmsim.trace.events import ContainerStarted
 
 *_, last = swarm.trace.of(ContainerStarted)
 
-before = crashed_at
+previous_at = crashed_at
 for recorded in reversed(swarm.trace.chain(last.seq)):
     event, at = recorded.event, recorded.at / 1e6
-    told = [str(getattr(event, field)) for field in ("node", "name", "how", "message") if getattr(event, field, "")]
-    print(f"{at:7.3f} s  +{at - before:6.3f}  {type(event).__name__:<16}  {', '.join(told)}")
-    before = at
+    details = [str(getattr(event, field)) for field in ("node", "name", "how", "message") if getattr(event, field, "")]
+    print(f"{at:7.3f} s  +{at - previous_at:6.3f}  {type(event).__name__:<16}  {', '.join(details)}")
+    previous_at = at
 
 # %% [markdown]
 # From the top: `w1` crashes, the leader waits for its heartbeat until the timeout, `w1` is marked `Down`, the restart
@@ -222,9 +222,9 @@ for seed in range(1, 9):
 # two runs are identical. To report a bug, give the file, the seed and the digest.
 
 # %%
-again = swarmsim.run(scenario, seed=7)
-print(again.digest[:12], again.digest == swarmsim.run(scenario, seed=7).digest)
-print(again.again)
+result = swarmsim.run(scenario, seed=7)
+print(result.digest[:12], result.digest == swarmsim.run(scenario, seed=7).digest)
+print(result.again)  # the command that repeats this run
 
 # %% [markdown]
 # ## Exercises

@@ -13,18 +13,18 @@
 # %% [markdown]
 # # The five stages: from a command to a container
 #
-# `docker service create` returns at once, but the containers start seconds later. In between, the request passes five
-# stages on the leading manager. This notebook follows it and measures where the time goes. Lesson 6 of
-# `swarmsim learn` shows the same as an animation.
+# `docker service create` returns immediately, but the containers start seconds later. In between, the request passes
+# through five stages on the leading manager. This notebook follows the request and measures where the time goes.
+# Lesson 6 of `swarmsim learn` shows the same process as an animation.
 #
-# Afterwards you will be able to
+# You will learn to:
 #
 # * name the five stages and the task state that each one leaves behind,
-# * say which part of a start is slow, and how the network between the managers affects it,
+# * explain which part of a startup is slow, and how the network between the managers affects it,
 # * tell from a task's state where it is stuck.
 #
-# A **service** describes what should run. A **task** is the order to run one of its containers. The **store** is the
-# managers' database, and every write to it is an entry in the Raft log.
+# A **service** describes what should run. A **task** is the instruction to run one of its containers. The **store** is
+# the managers' database, and every write to it is an entry in the Raft log.
 
 # %%
 import swarmsim
@@ -68,7 +68,7 @@ for recorded in swarm.trace.of(TaskChanged):
 #
 # ## Where does the time go?
 #
-# **Predict:** we make every message 50 times slower, from 1 ms to 50 ms. Does the start take 50 times as long?
+# **Predict:** we make every message 50 times slower, from 1 ms to 50 ms. Does the startup take 50 times as long?
 
 # %%
 
@@ -78,12 +78,12 @@ PHASES = {"API and orchestrator": BLUE, "allocator": PURPLE, "scheduler": ORANGE
 
 
 def milestones(swarm):
-    """When web.1 became NEW, PENDING and ASSIGNED, and when its container started, in seconds."""
+    """Return when web.1 became NEW, PENDING and ASSIGNED, and when its container started, in seconds."""
     first = {}
     for recorded in swarm.trace.of(TaskChanged):
         if recorded.event.name == "web.1":
             first.setdefault(recorded.event.now.name, recorded.at / 1e6)
-    started = next(one.at / 1e6 for one in swarm.trace.of(ContainerStarted) if one.event.name == "web.1")
+    started = next(start.at / 1e6 for start in swarm.trace.of(ContainerStarted) if start.event.name == "web.1")
     return [first["NEW"], first["PENDING"], first["ASSIGNED"], started]
 
 
@@ -139,10 +139,10 @@ swarm.run_for("10s")
 print(swarm.service_ps("db"))
 
 # %% [markdown]
-# ## Now you
+# ## Exercises
 #
 # 1. Create a service with `deploy={"resources": {"reservations": {"memory": "64G"}}}`. Where does it stop, and what
-#    does `swarm.why("NAME.1")` say?
+#    does `swarm.why("NAME.1")` report?
 # 2. Create a service and call `swarm.crash("leader")` right afterwards. Do its containers still start? Use the trace
 #    to find out how long it takes, and explain why no stage has to remember anything.
 # 3. Write your own version of the scheduler's decision in the notebook `placement-exercise`.

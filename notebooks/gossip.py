@@ -11,24 +11,24 @@
 # ---
 
 # %% [markdown]
-# # Gossip: how news spreads and how failures are detected
+# # Gossip: how updates spread and how failures are detected
 #
 # Every node of a swarm accepts requests for a published port and forwards them to a container, wherever that runs. This
 # is the **routing mesh**. No manager tells the nodes where the containers are. They tell each other by **gossip**: five
-# times a second, a node that has news passes it to a few random nodes. Lesson 9 of `swarmsim learn` shows this as an
-# animation.
+# times a second, a node that has an update passes it to a few random nodes. Lesson 9 of `swarmsim learn` shows this as
+# an animation.
 #
-# Afterwards you will be able to
+# You will learn to:
 #
-# * say how the time to reach all nodes grows with the size of the cluster,
+# * describe how the time to reach all nodes grows with the size of the cluster,
 # * explain how gossip detects a dead node, and why one broken link does not fool it,
-# * say what gossip decides and what the managers decide.
+# * distinguish the decisions that gossip makes from those that the managers make.
 #
-# ## Spreading one piece of news
+# ## Spreading one update
 #
 # One container starts. We record when each node learns its address.
 #
-# **Predict:** does the news take 16 times as long to reach 80 nodes as to reach 5?
+# **Predict:** does the update take 16 times as long to reach 80 nodes as to reach 5?
 
 # %%
 import swarmsim
@@ -49,21 +49,21 @@ for nodes, colour in ((5, BLUE), (20, ORANGE), (80, GREEN)):
     learned = [recorded.at / 1e6 for recorded in swarm_of(nodes).trace.of(EndpointLearned)]
     delays = [at - learned[0] for at in learned]
     print(f"{nodes:2} nodes: {len(delays)} know after {delays[-1]:.2f} s")
-    shares = [100 * (i + 1) / nodes for i in range(len(delays))]
-    axes.step(delays, shares, where="post", color=colour, label=f"{nodes} nodes")
+    percentages = [100 * (i + 1) / nodes for i in range(len(delays))]
+    axes.step(delays, percentages, where="post", color=colour, label=f"{nodes} nodes")
 axes.set(xlabel="seconds after the container started", ylabel="nodes that know (%)")
 axes.legend(frameon=False)
 figure
 
 # %% [markdown]
-# Every node that has heard the news helps to spread it, so the number of informed nodes multiplies with each round. The
-# time grows roughly with the logarithm of the cluster's size.
+# Every node that has received the update helps to spread it, so the number of informed nodes multiplies with each
+# round. The time grows roughly with the logarithm of the cluster's size.
 #
 # ## Detecting a dead node
 #
 # Once a second, each node **probes** one other node with a ping. If there is no reply, it asks up to three others to
-# try. If these **indirect probes** fail too, the node becomes a **suspect**. A suspect that does not object in time is
-# declared dead.
+# try. If these **indirect probes** fail too, the node becomes a **suspect**. A suspect that does not refute the
+# suspicion in time is declared dead.
 #
 # The managers have their own detector. Their **dispatcher** expects a heartbeat from each node about every 5 s, and
 # marks the node as down after three times that long.
@@ -73,23 +73,23 @@ figure
 
 # %%
 def report(swarm, since):
-    """When each detector first reacted to w1."""
+    """Print when each detector first reacted to w1."""
     detectors = {
         "gossip suspects w1": (PeerSuspected, "peer"),
         "gossip declares w1 dead": (PeerDeclaredDead, "peer"),
         "the dispatcher marks w1 down": (HeartbeatExpired, "node"),
     }
     for text, (kind, field) in detectors.items():
-        times = [one.at / 1e6 - since for one in swarm.trace.of(kind) if getattr(one.event, field) == "w1"]
+        times = [record.at / 1e6 - since for record in swarm.trace.of(kind) if getattr(record.event, field) == "w1"]
         print(f"{text:29} {f'after {times[0]:.1f} s' if times else 'never'}")
 
 
 def try_fault(fault, **settings):
     swarm = swarm_of(6, replicas=6)
-    began = swarm.now
+    start = swarm.now
     swarm.do(fault, "w1", **settings)
     swarm.run_for("1m")
-    report(swarm, began)
+    report(swarm, start)
 
 
 try_fault("crash")
@@ -112,7 +112,7 @@ try_fault("partition", peers="w2")
 #
 # Gossip uses port 7946, and heartbeats use port 2377.
 #
-# **Predict:** what does each detector say if a firewall blocks only one of these ports on w1?
+# **Predict:** what does each detector report if a firewall blocks only one of these ports on w1?
 
 # %%
 for port in (7946, 2377):
@@ -124,9 +124,9 @@ for port in (7946, 2377):
 # With port 7946 blocked, `docker node ls` shows a healthy node whose container gets no requests from other nodes. With
 # port 2377 blocked, the node is listed as down while its container keeps serving.
 #
-# ## Now you
+# ## Exercises
 #
 # 1. Repeat the first experiment with ten seeds. How much does the time for the last node vary?
-# 2. Try `try_fault("loss", share="30%")` and higher shares. At which share does gossip first suspect the healthy node?
-#    Is it declared dead?
+# 2. Try `try_fault("loss", share="30%")` and higher loss rates. At which rate does gossip first suspect the healthy
+#    node? Is it declared dead?
 # 3. Call `try_fault("freeze", for_="3s")`, which pauses Docker on w1. Which pause is long enough for each detector?

@@ -50,9 +50,10 @@ swarm.do("join", "w1")
 
 
 def show(name):
-    me = swarm.nodes[name].identity
-    begins, ends = (at / 86_400e6 for at in me.valid)
-    print(f"{me.node_id}: a {me.role.name.lower()}, signed by {me.issuer}, valid from day {begins:.2f} to {ends:.2f}")
+    identity = swarm.nodes[name].identity
+    start, end = (at / 86_400e6 for at in identity.valid)
+    role = identity.role.name.lower()
+    print(f"{identity.node_id}: a {role}, signed by {identity.issuer}, valid from day {start:.2f} to {end:.2f}")
 
 
 show("w1")
@@ -66,14 +67,14 @@ show("w1")
 # **Predict before you continue.** `docker node promote w1` returns immediately. Is `w1` a manager at that point?
 
 # %%
-began = swarm.now
+promoted_at = swarm.now
 swarm.promote("w1")
-print(f"answered after {(swarm.now - began) * 1000:.0f} ms")
+print(f"answered after {(swarm.now - promoted_at) * 1000:.0f} ms")
 show("w1")
 
 swarm.run_for("20s")
 show("w1")
-ended = swarm.now
+demoted_at = swarm.now
 swarm.demote("w1")
 swarm.run_for("20s")
 show("w1")
@@ -90,38 +91,39 @@ PLACES = ("desired", "stored", "certificate", "Raft group")
 
 
 def changes(node, since, until):
-    """For each place, when the role changed (in seconds after `since`) and whether it became manager."""
-    found = {place: [] for place in PLACES}
+    """For each place, list when the role changed (in seconds after `since`) and whether it became manager."""
+    history = {place: [] for place in PLACES}
     for recorded in swarm.trace.of(NodeChanged, RoleTaken, MembershipChanged):
         event, at = recorded.event, recorded.at / 1e6 - since
         if type(event) is NodeChanged and event.id == node:
-            says = {"desired": event.desired_role is NodeRole.MANAGER, "stored": event.role is NodeRole.MANAGER}
+            is_manager = {"desired": event.desired_role is NodeRole.MANAGER, "stored": event.role is NodeRole.MANAGER}
         elif type(event) is RoleTaken and event.node == node:
-            says = {"certificate": event.role is NodeRole.MANAGER}
+            is_manager = {"certificate": event.role is NodeRole.MANAGER}
         elif type(event) is MembershipChanged:
-            says = {"Raft group": node in event.members}
+            is_manager = {"Raft group": node in event.members}
         else:
             continue
-        for place, manager in says.items():
-            before = found[place][-1][1] if found[place] else False
+        for place, manager in is_manager.items():
+            before = history[place][-1][1] if history[place] else False
             if manager != before and at < until:
-                found[place].append((at, manager))
-    return found
+                history[place].append((at, manager))
+    return history
 
 
 @styled
 def draw_roles(node):
     figure = Picture(figsize=(9.6, 3.0), dpi=100)
     figure.alt_text = "When the role of a node changes in each of four places, after a promotion and after a demotion"
-    for axes, since, title in zip(figure.subplots(1, 2), (began, ended), ("promotion", "demotion"), strict=True):
-        for row, found in enumerate(changes(node, since, 1.0).values()):
-            is_manager = ([False] + [manager for at, manager in found if at < 0])[-1]
-            here = [(0.0, is_manager)] + [(at, manager) for at, manager in found if at >= 0]
-            for (at, manager), (until, _) in zip(here, [*here[1:], (1.0, None)], strict=True):
+    panels = {"promotion": promoted_at, "demotion": demoted_at}
+    for axes, (title, since) in zip(figure.subplots(1, 2), panels.items(), strict=True):
+        for row, history in enumerate(changes(node, since, 1.0).values()):
+            is_manager = ([False] + [manager for at, manager in history if at < 0])[-1]
+            steps = [(0.0, is_manager)] + [(at, manager) for at, manager in history if at >= 0]
+            for (at, manager), (until, _) in zip(steps, [*steps[1:], (1.0, None)], strict=True):
                 axes.barh(row, until - at, left=at, height=0.7, color=BLUE if manager else PALE)
-            at = here[-1][0]
-            axes.text(at + 0.01, row, f"{at * 1000:.0f} ms", va="center", color="white" if here[-1][1] else INK)
-        axes.set_yticks(range(len(PLACES)), PLACES if since == began else [""] * len(PLACES))
+            at = steps[-1][0]
+            axes.text(at + 0.01, row, f"{at * 1000:.0f} ms", va="center", color="white" if steps[-1][1] else INK)
+        axes.set_yticks(range(len(PLACES)), PLACES if since == promoted_at else [""] * len(PLACES))
         axes.invert_yaxis()
         axes.set_xlim(0, 1)
         axes.set_xlabel(f"seconds after the {title}")

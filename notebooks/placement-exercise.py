@@ -68,12 +68,12 @@ def check(code, seeds="1..12"):
     for command, question in (("test", "useful"), ("explore", "correct")):
         options = ["--with-component", "mine:Mine", "--seeds", seeds, "--jobs", "1"]
         options += ["--first"] if command == "explore" else []
-        words = [sys.executable, "-B", "-m", "swarmsim", command, "packing.yaml", *options]
-        done = subprocess.run(words, cwd=folder, capture_output=True, text=True, check=False)
-        print(f"{question}: {'yes' if done.returncode == 0 else 'NO'}")
-        if done.returncode:
+        arguments = [sys.executable, "-B", "-m", "swarmsim", command, "packing.yaml", *options]
+        process = subprocess.run(arguments, cwd=folder, capture_output=True, text=True, check=False)
+        print(f"{question}: {'yes' if process.returncode == 0 else 'NO'}")
+        if process.returncode:
             # The last line of a report has only the totals.
-            lines = done.stdout.splitlines()[:-1] or done.stderr.splitlines()
+            lines = process.stdout.splitlines()[:-1] or process.stderr.splitlines()
             print(*(f"    {line}" for line in lines), sep="\n")
 
 
@@ -106,7 +106,7 @@ class Mine(Placement):
 
 # %% [markdown]
 # It passes the scenario for which it was written. But `explore` found a situation in which small tasks wait forever,
-# although w3 has room. The printed file is in `folder`; open it to see how little it takes.
+# although w3 has room. The printed file is in `folder`; open it to see how few steps it needs.
 #
 # ## Your turn
 #
@@ -134,7 +134,7 @@ class Mine(Placement):
 # ## Going further
 #
 # 1. A passing search is evidence and not proof. Run `check(code, seeds="1..200")` on your solution.
-# 2. Packing has a price. How many replicas of `small` does the crash of one node take out with your placement, and how
+# 2. Packing has a cost. How many replicas of `small` does the crash of one node take out with your placement, and how
 #    many with Docker's?
 # 3. Find a compromise that leaves room for `large` but never puts more than half of the replicas of `small` on one node
 #    while another has room.

@@ -71,8 +71,8 @@ for recorded in result.trace.of(HostCrashed, BecameCandidate, VoteGranted, Becam
 # ## Many elections
 #
 # One election says little about typical behaviour, so we need a distribution. `sweep` runs a scenario with many seeds
-# on all CPU cores and measures each run. Here it measures the time from the crash until a follower hears from the new
-# leader.
+# on all CPU cores and measures each run. Here it measures the time from the crash until a follower receives a message
+# from the new leader.
 
 # %%
 from functools import partial
@@ -116,25 +116,25 @@ from swarmsim.tools.experiments import figure_16
 from swarmsim.tools.experiments.published_quantiles import QUANTILES
 
 COLOURS = (BLACK, VERMILLION, BLUE, GREEN, ORANGE, PURPLE, SKY)
-SIGNS = ("o", "s", "^", "D", "v", "P", "X")
+MARKERS = ("o", "s", "^", "D", "v", "P", "X")
 LEGEND = "lines: simulated\npoints: published"
 
 
-def distribution(axes, values, colour, **look):
+def plot_distribution(axes, values, colour, **style):
     """Plot the cumulative distribution of the values, in percent."""
     values = sorted(values)
-    shares = [100 * (i + 1) / len(values) for i in range(len(values))]
-    axes.plot(values, shares, drawstyle="steps-post", color=colour, linewidth=1.4, **look)
+    percentages = [100 * (i + 1) / len(values) for i in range(len(values))]
+    axes.plot(values, percentages, drawstyle="steps-post", color=colour, linewidth=1.4, **style)
 
 
-def published(axes, of, colour, sign):
-    """The published quantiles, without the two extremes: the points that our curve should go through."""
-    points = [(x, 100 * p) for p, x in zip(QUANTILES, of.values, strict=True) if 0 < p < 1]
-    look = {"markerfacecolor": colour, "markeredgecolor": INK, "markeredgewidth": 0.6, "markersize": 5}
-    axes.plot(*zip(*points, strict=True), linestyle="", marker=sign, **look, zorder=3)
+def plot_published(axes, quantiles, colour, marker):
+    """Plot the published quantiles, except the two extremes. The simulated curve should pass through them."""
+    points = [(x, 100 * p) for p, x in zip(QUANTILES, quantiles.values, strict=True) if 0 < p < 1]
+    style = {"markerfacecolor": colour, "markeredgecolor": INK, "markeredgewidth": 0.6, "markersize": 5}
+    axes.plot(*zip(*points, strict=True), linestyle="", marker=marker, **style, zorder=3)
 
 
-def percent(axes, label="cumulative percent"):
+def use_percent_axis(axes, label="cumulative percent"):
     axes.set_ylim(0, 100)
     axes.set_yticks(range(0, 101, 20), [f"{y}%" for y in range(0, 101, 20)])
     axes.set_ylabel(label)
@@ -155,14 +155,14 @@ def draw_figure_16():
     figure.alt_text = "Figure 16 of the Raft paper: our curves through the published quantiles"
     above, below = figure.subplots(2, 1)
     for axes, curves in ((above, TOP), (below, BOTTOM)):
-        for timeouts, colour, sign in zip(curves, COLOURS, SIGNS, strict=False):
-            colour, sign = (PURPLE, "P") if timeouts == "150-300" else (colour, sign)  # the curve that is in both
-            if timeouts != figure_16.TIED:  # ours last for ever: see below
-                distribution(axes, experiment.times(samples, timeouts), colour)
-            published(axes, figure_16.PUBLISHED[timeouts], colour, sign)
+        for timeouts, colour, marker in zip(curves, COLOURS, MARKERS, strict=False):
+            colour, marker = (PURPLE, "P") if timeouts == "150-300" else (colour, marker)  # shown in both panels
+            if timeouts != figure_16.TIED:  # these simulated elections never end; see below
+                plot_distribution(axes, experiment.times(samples, timeouts), colour)
+            plot_published(axes, figure_16.PUBLISHED[timeouts], colour, marker)
             line = "" if timeouts == figure_16.TIED else "-"
-            axes.plot([], [], color=colour, marker=sign, linestyle=line, markeredgecolor=INK, label=f"{timeouts} ms")
-        percent(axes)
+            axes.plot([], [], color=colour, marker=marker, linestyle=line, markeredgecolor=INK, label=f"{timeouts} ms")
+        use_percent_axis(axes)
         axes.set_xlabel("time without leader (ms)")
     above.set_xscale("log")
     above.set_xlim(80, 200_000)
@@ -182,7 +182,7 @@ print(experiment.table(samples))
 
 # %% [markdown]
 # **A narrow range is much slower.** With 150 to 155 ms, the servers time out almost together and each votes for
-# itself, so nobody wins. The vote is *split*, and everyone has to wait for another timeout. A little randomness helps
+# itself, so none wins. The vote is *split*, and all of them have to wait for another timeout. A little randomness helps
 # a lot: with a range of 50 ms, the worst of a thousand crashes took half a second. With no randomness (150-150), a
 # cluster can be without a leader for a minute.
 #
@@ -217,18 +217,18 @@ def draw_split_votes():
     figure.alt_text = "How often votes are split: the formula, and what was simulated"
     axes = figure.add_axes((0.09, 0.12, 0.89, 0.85))
     latencies = [i / 200 for i in range(1, 61)]
-    for (servers, failed), colour, sign in zip(GROUPS, COLOURS, SIGNS, strict=False):
+    for (servers, failed), colour, marker in zip(GROUPS, COLOURS, MARKERS, strict=False):
         chances = [100 * split_votes.split_chance(servers, servers - failed, x) for x in latencies]
         axes.plot(latencies, chances, color=colour, linewidth=1.2)
         for cell in cells:
             if (cell.servers, cell.failed) == (servers, failed):
-                share = split_votes.split_share(samples[cell.name])
-                bar = 100 * 2 * deviation_of_share(share, runs)
-                look = {"markerfacecolor": colour, "markeredgecolor": INK, "markersize": 6, "capsize": 3}
-                axes.errorbar(cell.low, 100 * share, bar, fmt=sign, ecolor=colour, **look, zorder=3)
+                fraction = split_votes.split_share(samples[cell.name])
+                error = 100 * 2 * deviation_of_share(fraction, runs)
+                style = {"markerfacecolor": colour, "markeredgecolor": INK, "markersize": 6, "capsize": 3}
+                axes.errorbar(cell.low, 100 * fraction, error, fmt=marker, ecolor=colour, **style, zorder=3)
         label = f"{servers} servers, {failed} failed"
-        axes.plot([], [], color=colour, marker=sign, markeredgecolor=INK, label=label)
-    percent(axes, "elections with a split vote")
+        axes.plot([], [], color=colour, marker=marker, markeredgecolor=INK, label=label)
+    use_percent_axis(axes, "elections with a split vote")
     axes.set_xlim(0, 0.3)
     axes.set_xlabel("latency, as a fraction of the timeout range")
     axes.legend(frameon=False, loc="upper left", title="lines: the formula, points: simulated")
@@ -263,11 +263,11 @@ def draw_wan():
         for p in wan.PUBLISHED:
             if p.different == different:
                 colour, style = (BLUE, GREEN, VERMILLION)[p.failed], ("-", "--", "-.")[p.failed]
-                ours = [e.took / 1000 for e in samples[p.name]]
-                label = f"{p.failed} failed: {mean(ours):.0f}/{p.mean} ms"
-                distribution(axes, ours, colour, linestyle=style, label=label)
+                simulated = [e.took / 1000 for e in samples[p.name]]
+                label = f"{p.failed} failed: {mean(simulated):.0f}/{p.mean} ms"
+                plot_distribution(axes, simulated, colour, linestyle=style, label=label)
                 axes.axvline(p.mean, color=colour, linestyle=style, linewidth=0.8)
-        percent(axes, "cumulative percent" if not different else "")
+        use_percent_axis(axes, "cumulative percent" if not different else "")
         axes.set_xlim(300, 1500)
         axes.set_xlabel("election time (ms)")
         axes.legend(frameon=False, loc="lower right", title="mean, ours/theirs (the vertical line)")
@@ -302,11 +302,11 @@ def draw_refloated():
     figure = Picture(figsize=(9.6, 3.6), dpi=100)
     figure.alt_text = "Raft Refloated: four ways to be a candidate, our curves through the published quantiles"
     for axes, timeouts in zip(figure.subplots(1, 2, sharey=True), PANELS, strict=True):
-        for variant, colour, sign in zip(refloated.VARIANTS, COLOURS, SIGNS, strict=False):
-            distribution(axes, experiment.times(samples, variant, timeouts), colour)
-            published(axes, refloated.PUBLISHED[variant][timeouts], colour, sign)
-            axes.plot([], [], color=colour, marker=sign, markeredgecolor=INK, label=variant)
-        percent(axes, "cumulative percent" if timeouts == PANELS[0] else "")
+        for variant, colour, marker in zip(refloated.VARIANTS, COLOURS, MARKERS, strict=False):
+            plot_distribution(axes, experiment.times(samples, variant, timeouts), colour)
+            plot_published(axes, refloated.PUBLISHED[variant][timeouts], colour, marker)
+            axes.plot([], [], color=colour, marker=marker, markeredgecolor=INK, label=variant)
+        use_percent_axis(axes, "cumulative percent" if timeouts == PANELS[0] else "")
         axes.set_xlim(75, 1200 if timeouts == PANELS[0] else 400)
         axes.set_xlabel("time to elect a leader (ms)")
         axes.legend(frameon=False, loc="lower right", title=LEGEND)
@@ -330,7 +330,7 @@ draw_refloated()
 # extensions:
 #
 # * **PreVote**: a server checks whether it could win an election before it increases its term.
-# * **CheckQuorum**: a leader steps down if it does not hear from a majority. etcd combines this with a *lease*: a
+# * **CheckQuorum**: a leader steps down if it gets no replies from a majority. etcd combines this with a *lease*: a
 #   server that is in contact with a leader ignores vote requests.
 
 # %%
@@ -343,14 +343,14 @@ from swarmsim.tools.experiments import partial_connectivity as partial
 experiment = EXPERIMENTS["V5"]
 samples = experiment.samples(1)
 
-FATES = {
+VERDICT_COLOURS = {
     partial.STABLE: GREEN,
     partial.RECOVERS: SKY,
     partial.LIVELOCK: ORANGE,
     partial.DEADLOCK: VERMILLION,
     partial.NO_LEADER: PALE,
 }
-HEADS = {"with lease": "CheckQuorum\nwith lease", "both": "PreVote and\nCheckQuorum"}
+HEADINGS = {"with lease": "CheckQuorum\nwith lease", "both": "PreVote and\nCheckQuorum"}
 
 
 def draw_topology(axes, x, y, topology):
@@ -358,14 +358,14 @@ def draw_topology(axes, x, y, topology):
     scenario = partial.template(partial.TOPOLOGIES[topology])
     names, links = sorted(scenario.managers), partial.links_left(scenario)
     leader, turn = scenario.managers[0], 2 * pi / len(names)
-    on = {leader, *(name for link in links for name in link)}
+    running = {leader, *(name for link in links for name in link)}
     places = {n: (x + 0.27 * sin(i * turn), y + 0.30 * cos(i * turn)) for i, n in enumerate(names)}
     for a, b in links:
         axes.plot(*zip(places[a], places[b], strict=True), color=SOFT, linewidth=1.2, zorder=1)
     for name, place in places.items():
-        fill = "white" if name not in on else SKY if name in scenario.behind else BLUE
-        look = {"facecolor": fill, "edgecolor": INK, "linewidth": 0.8}
-        axes.scatter(*place, s=110, marker="s" if name == leader else "o", **look, zorder=2)
+        fill = "white" if name not in running else SKY if name in scenario.behind else BLUE
+        style = {"facecolor": fill, "edgecolor": INK, "linewidth": 0.8}
+        axes.scatter(*place, s=110, marker="s" if name == leader else "o", **style, zorder=2)
         colour = "white" if fill == BLUE else INK
         axes.text(*place, name[1:], color=colour, ha="center", va="center_baseline", size=7, zorder=3)
 
@@ -379,14 +379,14 @@ def draw_matrix():
         axes.text(0.02, row, topology, va="center", weight="bold")
         draw_topology(axes, 1.35, row, topology)
         for column, variant in enumerate(partial.VARIANTS):
-            (fate,) = samples[f"{topology}, {variant}"]
-            left, elected = 1.9 + column, "s" if fate.elected != 1 else ""
-            box = Rectangle((left, row - 0.45), 0.94, 0.9, facecolor=FATES[fate.verdict], alpha=0.55)
+            (outcome,) = samples[f"{topology}, {variant}"]
+            left, plural = 1.9 + column, "s" if outcome.elected != 1 else ""
+            box = Rectangle((left, row - 0.45), 0.94, 0.9, facecolor=VERDICT_COLOURS[outcome.verdict], alpha=0.55)
             axes.add_patch(box)
-            told = f"\n{fate.elected} leader{elected}" if fate.elected else ""
-            axes.text(left + 0.47, row, fate.verdict + told, ha="center", va="center")
+            detail = f"\n{outcome.elected} leader{plural}" if outcome.elected else ""
+            axes.text(left + 0.47, row, outcome.verdict + detail, ha="center", va="center")
     for column, variant in enumerate(partial.VARIANTS):
-        axes.text(2.37 + column, -0.53, HEADS.get(variant, variant), ha="center", weight="bold")
+        axes.text(2.37 + column, -0.53, HEADINGS.get(variant, variant), ha="center", weight="bold")
     axes.text(1.35, -0.53, "links left", ha="center", weight="bold")
     axes.set(xlim=(0, 7.9), ylim=(5.5, -0.85))
     axes.axis("off")
@@ -439,10 +439,10 @@ def draw_failover():
     figure.alt_text = "A swarm's failover: our curve and twenty recorded times"
     axes = figure.add_axes((0.09, 0.16, 0.89, 0.81))
     for managers, colour, style in ((3, BLUE, "-"), (5, GREEN, "--"), (7, ORANGE, "-.")):
-        ours = experiment.times(samples, managers)
-        distribution(axes, ours, colour, linestyle=style, label=f"simulated, {managers} managers")
-    distribution(axes, failover.RECORDED, VERMILLION, marker="o", markersize=4, label="recorded, 3 managers")
-    percent(axes)
+        simulated = experiment.times(samples, managers)
+        plot_distribution(axes, simulated, colour, linestyle=style, label=f"simulated, {managers} managers")
+    plot_distribution(axes, failover.RECORDED, VERMILLION, marker="o", markersize=4, label="recorded, 3 managers")
+    use_percent_axis(axes)
     axes.set_xlim(0, 35)
     axes.set_xlabel("time without leader (s)")
     axes.legend(frameon=False, loc="lower right")

@@ -38,15 +38,15 @@ def show(rule: str) -> swarmsim.Result:
     return result
 
 
-def in_force(rule: str) -> swarmsim.Result:
+def run_with_rule(rule: str) -> swarmsim.Result:
     """Run the same timeline with the rule enabled."""
     scenario = swarmsim.load(rule)
     scenario.switch(off=[], on=[rule])
     return swarmsim.run(scenario, seed=1)
 
 
-def broken(result: swarmsim.Result) -> str:
-    """The first safety violation, or an empty string."""
+def first_violation(result: swarmsim.Result) -> str:
+    """Return the first safety violation, or an empty string."""
     safety = next(verdict for verdict in result.verdicts if verdict.name == "raft safety")
     return str(safety.broken[0]) if safety.broken else ""
 
@@ -74,14 +74,14 @@ result.plot()
 # With the rule enabled, the same timeline is harmless:
 
 # %%
-print("violated:", broken(in_force("one-vote")) or "nothing")
+print("violated:", first_violation(run_with_rule("one-vote")) or "nothing")
 
 # %% [markdown]
 # Keeping the vote in memory is not enough. In the next scenario `s3` follows the rule, but does not write its vote to
 # disk and *restarts* between the two requests:
 
 # %%
-print(broken(swarmsim.run("persist-vote", seed=1)))
+print(first_violation(swarmsim.run("persist-vote", seed=1)))
 
 # %% [markdown]
 # ## Figure 8
@@ -154,14 +154,13 @@ result = show("read-quorum")
 
 # %%
 from swarmsim.swarm.ablation import RULES
-from swarmsim.swarm.raft.ablation import RULES as RULES_OF_RAFT
+from swarmsim.swarm.raft.ablation import RULES as RAFT_RULES
 
-for rule in RULES_OF_RAFT:
-    off, on = swarmsim.run(rule, seed=1), in_force(rule)
-    lost = broken(off) or f"safe in this run; at stake: {RULES[rule].fails}"
-    kept = broken(on)
-    assert off.passed and not kept
-    print(f"{rule}: {RULES[rule].protects}\n    {lost}")
+for rule in RAFT_RULES:
+    disabled, enabled = swarmsim.run(rule, seed=1), run_with_rule(rule)
+    outcome = first_violation(disabled) or f"safe in this run; at stake: {RULES[rule].fails}"
+    assert disabled.passed and not first_violation(enabled)
+    print(f"{rule}: {RULES[rule].protects}\n    {outcome}")
 
 # %% [markdown]
 # ## Exercises
@@ -190,4 +189,4 @@ scenario = swarmsim.Scenario(
     ],
     expect=[{"convergence": "waived"}],
 )
-print(broken(swarmsim.run(scenario, seed=1)) or "nothing was violated")
+print(first_violation(swarmsim.run(scenario, seed=1)) or "nothing was violated")
