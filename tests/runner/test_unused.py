@@ -279,7 +279,7 @@ def test_test_command_warns_if_unused_in_all_seeds_and_lists_each_run_in_json(
 
 @pytest.mark.slow
 def test_pytest_plugin_warns_if_unused_in_all_seeds(file: str) -> None:
-    from .test_pytest_plugin import run
+    from tests.test_pytest_plugin import run
 
     out = run(Path.cwd(), "--swarmsim-seeds", "7..8")
 
