@@ -131,9 +131,9 @@ def _is_command(action: Any) -> bool:
 
 def _ignored(step: Step) -> Step:
     class Ignored(type(step)):  # type: ignore[misc]
-        carry_out = Step.execute
+        execute = Step.execute
 
-        def ask(self, cluster: Any, order: Any) -> Iterator[Any]:
+        def send(self, cluster: Any, context: Any) -> Iterator[Any]:
             yield from ()
 
     ignored: Step = Ignored.model_construct(**dict(step))
@@ -143,10 +143,10 @@ def _ignored(step: Step) -> Step:
 def _harmless(fault: Fault) -> Fault:
     class Harmless(type(fault)):  # type: ignore[misc]
         verb = Eavesdrop.verb
-        off = property(lambda self: "")
+        crash_kind = property(lambda self: "")
         begin = Eavesdrop.begin
         undo = Eavesdrop.undo
-        missed = Eavesdrop.why_no_effect
+        why_no_effect = Eavesdrop.why_no_effect
 
     harmless: Fault = Harmless.model_construct(**dict(fault))
     return harmless
