@@ -194,7 +194,7 @@ def test_a_node_goes_on_asking_another_manager_for_its_certificate() -> None:
     def calls(managers: tuple[str, ...], broken: dict[str, int]) -> tuple[list[str], Any]:
         """Whom a node asks; each of `broken` refuses from its n-th call on, others say that it is pending."""
         asked: list[str] = []
-        body: Any = SimpleNamespace(remotes=Remotes(managers), has_manager=False)
+        body: Any = SimpleNamespace(remotes=Remotes(managers), runs_raft=False)
         handler = Supervisor(body, None)._poll_certificate("w1", managers[0], RecordingOutbox())
         answer: Any = None
         try:
