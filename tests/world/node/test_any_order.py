@@ -120,6 +120,7 @@ class Operators(RuleBasedStateMachine):
             return
         if 2 * running > members:
             self.swarm.run_until(lambda: self.swarm.leader() is not None, within=ELECTIONS)
+            self.swarm.run_for("1s")  # a new leader does not serve requests until it has signaled its leadership
             self.swarm.do("update_swarm", "default", task_history_limit=5, via=self.swarm.leader())
         else:
             assert self.swarm.leader() is None, f"{running} of {members} managers have a leader"
