@@ -1,4 +1,4 @@
-"""Hand-made traces: what a test tells the checks. Times are in seconds; whatever a test does not say is as usual."""
+"""Builds traces by hand for the tests of the checks. Times are in seconds, and omitted fields get defaults."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def us(seconds: float) -> int:
 
 
 class Story:
-    """A trace in the making; `at(3.5)` sets the time of what follows."""
+    """A trace builder. `at(3.5)` sets the time of the events that follow."""
 
     def __init__(self, managers: int = 3, workers: int = 2, **ready: Any) -> None:
         self.trace = Trace()
@@ -55,56 +55,56 @@ class Story:
         return self
 
     def end(self, seconds: float) -> Trace:
-        """The run ends there."""
+        """End the run at this time and return the trace."""
         self.at(seconds).add(RunEnded("duration"))
         return self.trace
 
     # -- objects --
     def node(self, name: str, **changes: Any) -> Story:
-        """Write a node: as it was, but for `changes`."""
-        known = self.nodes.get(name)
+        """Record a node change. Fields that are not in `changes` keep their values."""
+        previous = self.nodes.get(name)
         self.index += 1
-        if known is None:
+        if previous is None:
             role = NodeRole.MANAGER if name in self.managers else NodeRole.WORKER
-            known = NodeChanged(
+            previous = NodeChanged(
                 self.index, name, name, "CREATE", NodeState.READY, "", Availability.ACTIVE, role, role,
                 IssuanceState.ISSUED, (), name, "linux", "x86_64", "192.168.0.1",
             )  # fmt: skip
-            changed = known._replace(**changes)
+            changed = previous._replace(**changes)
         else:
-            changed = known._replace(**{"index": self.index, "action": "UPDATE", **changes})
+            changed = previous._replace(**{"index": self.index, "action": "UPDATE", **changes})
         self.nodes[name] = changed
         return self.add(changed)
 
     def service(self, name: str = "web", **changes: Any) -> Story:
-        """Write a service: a replicated one of one task, up to date, unless told otherwise."""
-        known = self.services.get(name)
+        """Record a service change. A new service is replicated, has one replica and is up to date by default."""
+        previous = self.services.get(name)
         self.index += 1
-        if known is None:
-            known = ServiceChanged(
+        if previous is None:
+            previous = ServiceChanged(
                 self.index, name, "CREATE", "replicated", 1, 0, 1, "t1", (), "any", 0, None, "", None, False
             )  # fmt: skip
-            changed = known._replace(**changes)
+            changed = previous._replace(**changes)
         else:
-            changed = known._replace(**{"index": self.index, "action": "UPDATE", **changes})
+            changed = previous._replace(**{"index": self.index, "action": "UPDATE", **changes})
         self.services[name] = changed
         return self.add(changed)
 
     def task(self, id: str = "t1", now: TaskState = S.RUNNING, **changes: Any) -> Story:
-        """Write a task of slot 1 of `web` on w1, in that state, whoever moved it there."""
-        known = self.tasks.get(id)
+        """Record a task in state `now`. By default, the task is in slot 1 of `web` and is assigned to w1."""
+        previous = self.tasks.get(id)
         self.index += 1
-        if known is None:
-            known = TaskChanged(
+        if previous is None:
+            previous = TaskChanged(
                 self.index, id, "web.1", "web", 1, 1, "CREATE", Component.ORCHESTRATOR, None, now, S.RUNNING,
                 "w1" if now >= S.ASSIGNED else "", "", "", 1, "t1", None, None,
             )  # fmt: skip
-            changed = known._replace(**changes)
+            changed = previous._replace(**changes)
         else:
-            usual = {"index": self.index, "action": "UPDATE", "was": known.now, "now": now}
-            if now >= S.ASSIGNED and not known.node:
-                usual["node"] = "w1"
-            changed = known._replace(**{**usual, **changes})
+            defaults = {"index": self.index, "action": "UPDATE", "was": previous.now, "now": now}
+            if now >= S.ASSIGNED and not previous.node:
+                defaults["node"] = "w1"
+            changed = previous._replace(**{**defaults, **changes})
         self.tasks[id] = changed
         return self.add(changed)
 
@@ -118,7 +118,7 @@ class Story:
         return self.add(ContainerExited(node, id, name, service, 0, why))
 
     def running(self, id: str = "t1", node: str = "w1", **changes: Any) -> Story:
-        """A new task, brought by all components as far as it goes, and its container."""
+        """Record a new task on its way from NEW to RUNNING, and the start of its container."""
         service, slot = changes.get("service", "web"), changes.get("slot", 1)
         name = changes.setdefault("name", f"{service}.{slot or node}")
         self.task(id, S.NEW, **{"node": "" if slot else node, **changes})

@@ -1,4 +1,4 @@
-"""The bound of *convergence*, part by part, and the quiet time (docs/checks.md, docs/scenarios.md#time)."""
+"""The parts of the convergence bound, and the quiet time (docs/checks.md, docs/scenarios.md#time)."""
 
 from __future__ import annotations
 
@@ -14,81 +14,81 @@ from tests.analysis.checks.story import SECOND, Story
 ALWAYS = {"restart delay": 5.0, "pull and start": 2.5, "always": 10.0}
 
 
-def heard(story: Story) -> ConvergenceBound:
+def bound_of(story: Story) -> ConvergenceBound:
     bound = ConvergenceBound()
     dispatch_events(story.trace, [bound])
     return bound
 
 
 def parts(story: Story) -> dict[str, float]:
-    """The parts that count, in seconds, without those of 0 s."""
-    return {name: us / SECOND for name, us in heard(story).parts() if us}
+    """Return the nonzero parts of the bound, in seconds."""
+    return {name: us / SECOND for name, us in bound_of(story).parts() if us}
 
 
 def web(**settings: Any) -> Story:
     return Story().service("web", **settings)
 
 
-def test_always_the_longest_restart_delay_the_longest_pull_and_start_and_ten_seconds() -> None:
+def test_bound_always_includes_longest_restart_delay_longest_start_and_ten_seconds() -> None:
     story = web(restart_delay=7 * SECOND, start_time=3 * SECOND)
     story.service("db", restart_delay=2 * SECOND, start_time=9 * SECOND)
 
     assert parts(story) == {"restart delay": 7.0, "pull and start": 9.0, "always": 10.0}
-    assert heard(story).total == 26 * SECOND
+    assert bound_of(story).total == 26 * SECOND
     assert parts(Story()) == {"always": 10.0}
 
 
-def test_a_fault_of_a_worker_adds_detection_and_registration() -> None:
+def test_worker_fault_adds_detection_and_registration() -> None:
     assert parts(web().fault("crash", "w1")) == {"detection": 16.5, "registration": 30.0, **ALWAYS}
 
 
-def test_a_fault_of_a_manager_adds_the_leader_and_doubles_the_detection() -> None:
+def test_manager_fault_adds_an_election_and_doubles_the_detection_time() -> None:
     assert parts(web().fault("crash", "m2")) == {"leader": 120.0, "detection": 33.0, "registration": 30.0, **ALWAYS}
 
 
-def test_the_links_of_a_manager_count_as_the_manager_itself() -> None:
+def test_fault_on_a_link_to_a_manager_counts_as_a_manager_fault() -> None:
     assert "leader" in parts(web().fault("loss", "w1", peers=("m1", "w2")))
     assert "leader" not in parts(web().fault("loss", "w1", peers=("w2",)))
 
 
-def test_detection_and_leader_go_by_the_swarm_s_own_settings() -> None:
+def test_detection_and_election_times_follow_the_swarm_settings() -> None:
     story = Story(heartbeat_period=10 * SECOND, election_tick=3).service().fault("crash", "m1")
 
-    found = parts(story)
+    seconds = parts(story)
 
-    assert (found["leader"], found["detection"]) == (36.0, 63.0)
+    assert (seconds["leader"], seconds["detection"]) == (36.0, 63.0)
 
 
 @pytest.mark.parametrize("verb", ["scale", "update", "remove", "drain"])
-def test_what_stops_containers_adds_three_seconds_and_the_longest_grace_period(verb: str) -> None:
+def test_step_that_stops_containers_adds_three_seconds_and_the_longest_grace_period(verb: str) -> None:
     story = web(stop_grace=20 * SECOND).service("db", stop_grace=4 * SECOND)
 
     assert parts(story.step(verb, "none"))["stopping"] == 23.0
 
 
 @pytest.mark.parametrize("verb", ["create", "pause", "activate"])
-def test_what_stops_nothing_does_not(verb: str) -> None:
+def test_step_that_stops_no_containers_adds_no_stopping_time(verb: str) -> None:
     assert parts(web().step(verb, "none")) == ALWAYS
 
 
-def test_a_partition_stops_containers_too_and_other_faults_do_not() -> None:
+def test_partition_adds_stopping_time_but_a_delay_does_not() -> None:
     assert parts(web().fault("partition", "w1"))["stopping"] == 13.0
     assert "stopping" not in parts(web().fault("delay", "w1"))
 
 
 @pytest.mark.parametrize(("how", "stops"), [("power", False), ("process", True), ("stopped", True)])
-def test_an_engine_that_ends_without_its_containers_stops_them_later(how: str, stops: bool) -> None:
-    """Before it takes part again; a loss of power leaves none."""
-    found = parts(web().fault("crash", "w1").add(HostCrashed("w1", how)))
+def test_crash_adds_stopping_time_only_if_containers_survive_it(how: str, stops: bool) -> None:
+    """The engine stops surviving containers before it rejoins the swarm. A power loss leaves none."""
+    seconds = parts(web().fault("crash", "w1").add(HostCrashed("w1", how)))
 
-    assert found.get("stopping") == (13.0 if stops else None)
+    assert seconds.get("stopping") == (13.0 if stops else None)
 
 
 def test_stopping_takes_at_most_a_minute() -> None:
     assert parts(web(stop_grace=300 * SECOND).step("scale"))["stopping"] == 60.0
 
 
-def test_a_killed_container_is_no_matter_of_nodes_and_links() -> None:
+def test_killed_container_adds_no_detection_or_registration_time() -> None:
     assert parts(web().fault("kill", "web.1")) == ALWAYS
 
 
@@ -108,7 +108,7 @@ def test_an_update_adds_its_batches(settings: dict[str, Any], seconds: float) ->
     assert parts(web(**settings).step("update"))["update"] == seconds
 
 
-def test_of_several_updated_services_the_longest_counts_and_of_others_none() -> None:
+def test_only_the_longest_update_of_an_updated_service_counts() -> None:
     story = web(replicas=2).service("db", replicas=3).service("cache", replicas=90)
 
     assert parts(story.step("update", "web").step("update", "db"))["update"] == 3 * 20.5
@@ -124,8 +124,8 @@ def test_of_several_updated_services_the_longest_counts_and_of_others_none() -> 
     ],
     ids=["one task", "two at a time", "global: all at once"],
 )
-def test_a_job_adds_how_long_its_containers_run(settings: dict[str, Any], seconds: float) -> None:
-    """Rounds x (starting and running one task); a service that is no job owes nothing once its containers exit."""
+def test_job_adds_the_run_time_of_its_containers(settings: dict[str, Any], seconds: float) -> None:
+    """Rounds x (starting and running one task). Other services need not keep exiting containers running."""
     assert parts(web(run_time=30 * SECOND, **settings))["jobs"] == seconds
     assert "jobs" not in parts(web(run_time=30 * SECOND, replicas=5))
 
@@ -137,29 +137,29 @@ def test_a_service_that_was_removed_still_has_to_stop() -> None:
 
 
 # ---- disturbances and the quiet time -----------------------------------------------------------------------------
-def test_the_last_disturbance_is_the_last_entry_that_began_or_ended() -> None:
+def test_last_disturbance_is_the_latest_start_or_end_of_an_entry() -> None:
     story = web().at(5).fault("crash", "w1")
-    seen = [heard(story).last]
-    for seconds, more in ((7, "step"), (8, "answered"), (9, "fault_ends"), (12, None)):
+    times = [bound_of(story).last]
+    for seconds, action in ((7, "step"), (8, "answered"), (9, "fault_ends"), (12, None)):
         story.at(seconds)
-        if more == "step":
+        if action == "step":
             story.step("scale")
-        elif more == "answered":
+        elif action == "answered":
             story.answered("scale")
-        elif more:
+        elif action:
             story.fault_ends("crash", "w1")
         else:
-            story.node("w1")  # no entry
-        seen.append(heard(story).last)
+            story.node("w1")  # not a timeline entry
+        times.append(bound_of(story).last)
 
-    assert seen == [s * SECOND for s in (5, 7, 8, 9, 9)]
+    assert times == [s * SECOND for s in (5, 7, 8, 9, 9)]
 
 
-def test_what_is_created_at_0s_is_no_disturbance_by_an_entry() -> None:
-    created = heard(web().step("create", entry="").at(1).answered("create", entry=""))
+def test_initial_service_creation_is_not_a_disturbance() -> None:
+    created = bound_of(web().step("create", entry="").at(1).answered("create", entry=""))
 
     assert (created.disturbed, created.last) == (False, SECOND)
-    assert heard(web().step("scale")).disturbed
+    assert bound_of(web().step("scale")).disturbed
 
 
 @pytest.mark.parametrize(
@@ -174,13 +174,13 @@ def test_what_is_created_at_0s_is_no_disturbance_by_an_entry() -> None:
     ids=["nothing happened", "a step", "a worker's fault", "a kill", "a manager's fault"],
 )
 def test_the_quiet_time_is_one_detection_time_after_a_fault_else_a_second(story: Story, quiet: float) -> None:
-    assert heard(story).quiet == quiet * SECOND
+    assert bound_of(story).quiet == quiet * SECOND
 
 
-def test_the_bound_is_said_part_by_part() -> None:
-    said = heard(web(restart_delay=0).fault("crash", "w1")).describe()
+def test_description_lists_each_part_of_the_bound() -> None:
+    text = bound_of(web(restart_delay=0).fault("crash", "w1")).describe()
 
-    assert said == "bound 59s = detection 16.5s + registration 30s + pull and start 2.5s + always 10s"
+    assert text == "bound 59s = detection 16.5s + registration 30s + pull and start 2.5s + always 10s"
 
 
 def test_a_raft_only_cluster_has_no_agents_to_detect_or_register() -> None:

@@ -1,7 +1,7 @@
-"""The checks fail on real runs of a cluster in which one component is broken, and pass on the same runs of a whole one.
+"""The checks fail on real runs with one broken component, and pass on the same runs without the bug.
 
-Each test breaks one class, runs a scenario, and says which check finds it. What is broken is what a bug would break:
-a Raft core that votes for whoever asks, a disk that lies, an agent that reports what cannot be.
+Each test breaks one class, runs a scenario, and asserts which check detects it. The bugs are realistic: a Raft core
+that grants every vote, a disk that drops writes, an agent that reports an impossible state.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ from swarmsim.trace.recorder import Recorded
 from swarmsim.world.sim.disk import HostDisk
 from swarmsim.world.sim.engine import Engine
 
-Words = list[dict[str, Any]]
+Timeline = list[dict[str, Any]]
 S = TaskState
 
 
@@ -47,39 +47,39 @@ def scenario(*timeline: dict[str, Any], managers: int = 3, duration: str = "90s"
     )
 
 
-def failed(words: swarmsim.Scenario, seed: int = 1) -> dict[str, str]:
-    """The checks that fail on a run, and what they saw."""
-    return {v.name: v.seen for v in swarmsim.run(words, seed).verdicts if v.state is FAIL}
+def failed(setup: swarmsim.Scenario, seed: int = 1) -> dict[str, str]:
+    """Return the message of each failed check, by name."""
+    return {v.name: v.seen for v in swarmsim.run(setup, seed).verdicts if v.state is FAIL}
 
 
 # ---- raft safety -------------------------------------------------------------------------------------------------
-def raft_violations(words: swarmsim.Scenario, seed: int = 1, wanted: str = "") -> list[str]:
-    """The properties that a run violates, in the order in which they are found; it ends with the one that is wanted."""
+def raft_violations(setup: swarmsim.Scenario, seed: int = 1, stop_on: str = "") -> list[str]:
+    """Return the violated Raft properties in order. The run stops as soon as `stop_on` is violated."""
     check = RaftSafety()
 
     def until(recorded: Recorded) -> bool:
         dispatch_events([recorded], [check])
-        return any(one.property == wanted for one in check.violations)
+        return any(violation.property == stop_on for violation in check.violations)
 
-    # An assertion of the core or the store: there, too, a bug was noticed, but later.
+    # An assertion in the Raft core or the store may detect the same bug later.
     with contextlib.suppress(AssertionError):
-        swarmsim.run(words, seed, until=until)
-    return [one.property for one in check.violations]
+        swarmsim.run(setup, seed, until=until)
+    return [violation.property for violation in check.violations]
 
 
-#: Each cannot hear the other, and all others hear both: whoever asks second asks the voters of the first.
+#: m2 and m3 reach everyone except each other, so the second candidate asks the voters of the first.
 RIVALS = scenario(
     {"at": "8s", "crash": "m1", "how": "power"},
     {"at": "8s", "partition": "m2", "peers": ["m3"]},
     *({"at": f"{20 + i}s", "scale": "web", "replicas": 1 + i % 3, "name": f"s{i}", "via": "m4"} for i in range(25)),
     managers=5,
 )
-#: m3 hears nothing for a while, and knows nothing of what is committed meanwhile. Then it may campaign.
+#: m3 is partitioned for a while and misses committed entries. Afterwards it may campaign.
 LEFT_BEHIND = scenario(
     {"at": "8s", "partition": "m3", "for": "25s"},
     *({"at": f"{9 + i}s", "scale": "web", "replicas": 1 + i % 3, "name": f"s{i}", "via": "m1"} for i in range(20)),
 )
-#: All managers lose power, one after the other, while something is committed.
+#: m2 loses power after several entries have been committed.
 POWER_CUTS = scenario(
     *({"at": f"{5 + i}s", "scale": "web", "replicas": 1 + i % 3, "name": f"s{i}", "via": "m1"} for i in range(5)),
     {"at": "12s", "crash": "m2", "how": "power", "for": "2s"},
@@ -87,42 +87,42 @@ POWER_CUTS = scenario(
 
 
 def never_refuses(patch: pytest.MonkeyPatch) -> None:
-    """A core that votes for whoever asks, however often and however old its log."""
+    """Make the core grant every vote, however often it has voted and however old the candidate's log is."""
     patch.setattr(RawNode, "in_lease", lambda self: False)
     patch.setattr(RawNode, "may_vote_for", lambda self, m: True)
     patch.setattr(RawNode, "log_is_up_to_date", lambda self, m: True)
 
 
 def forgets_the_lease(patch: pytest.MonkeyPatch) -> None:
-    """Stability is lost without it, safety is not."""
+    """Disable the leader lease, which costs stability but not safety."""
     patch.setattr(RawNode, "in_lease", lambda self: False)
 
 
 def votes_for_old_logs(patch: pytest.MonkeyPatch) -> None:
-    """Against Raft section 5.4.1, a candidate with an old log gets votes."""
+    """Grant votes to candidates with outdated logs, which violates section 5.4.1 of the Raft paper."""
     patch.setattr(RawNode, "in_lease", lambda self: False)
     patch.setattr(RawNode, "log_is_up_to_date", lambda self, m: True)
 
 
 def commits_alone(patch: pytest.MonkeyPatch) -> None:
-    """A leader that takes its own copy for a majority."""
+    """Make the leader treat its own copy of an entry as a majority."""
     patch.setattr(RawNode, "quorum_committed", lambda self: self.log.last_index)
 
 
 def wins_alone(patch: pytest.MonkeyPatch) -> None:
-    """A candidate that takes its own vote for a majority."""
+    """Make a candidate treat its own vote as a majority."""
     from swarmsim.swarm.raft.quorum import VoteResult
 
     patch.setattr(RawNode, "election_result", lambda self: VoteResult.WON)
 
 
 def has_a_lying_disk(patch: pytest.MonkeyPatch) -> None:
-    """It says that all is durable, and writes nothing (a cache without a battery)."""
+    """Make the disk acknowledge writes without storing them, like a cache without a battery."""
     patch.setattr(HostDisk, "_settle", lambda self, last: None)
 
 
 @pytest.mark.parametrize(
-    ("broken", "words", "property"),
+    ("broken", "setup", "property"),
     [
         (never_refuses, RIVALS, "one vote a term"),
         (votes_for_old_logs, LEFT_BEHIND, "voted for a log that is behind"),
@@ -133,49 +133,53 @@ def has_a_lying_disk(patch: pytest.MonkeyPatch) -> None:
     ],
     ids=lambda case: case.__name__ if callable(case) else None,
 )
-def test_a_raft_member_that_breaks_a_rule_is_found_out(
-    monkeypatch: pytest.MonkeyPatch, broken: Callable[[pytest.MonkeyPatch], None], words: Any, property: str
+def test_raft_safety_detects_a_member_that_breaks_a_rule(
+    monkeypatch: pytest.MonkeyPatch, broken: Callable[[pytest.MonkeyPatch], None], setup: Any, property: str
 ) -> None:
-    """In one of a few runs: elections are drawn, and the bug must get its chance."""
+    """Several seeds are tried, because election timeouts are random and not every run triggers the bug."""
     broken(monkeypatch)
 
-    assert any(property in raft_violations(words, seed, property) for seed in (1, 2, 3, 4))
+    assert any(property in raft_violations(setup, seed, property) for seed in (1, 2, 3, 4))
 
 
-@pytest.mark.parametrize("words", [RIVALS, LEFT_BEHIND, POWER_CUTS], ids=["rivals", "left behind", "power cuts"])
-@pytest.mark.parametrize("careless", [None, forgets_the_lease], ids=["whole", "without the lease"])
+@pytest.mark.parametrize("setup", [RIVALS, LEFT_BEHIND, POWER_CUTS], ids=["rivals", "left behind", "power cuts"])
+@pytest.mark.parametrize("weaken", [None, forgets_the_lease], ids=["whole", "without the lease"])
 @pytest.mark.mostly_slow(keep_every=4)
-def test_a_whole_raft_is_safe_in_the_same_runs(monkeypatch: pytest.MonkeyPatch, words: Any, careless: Any) -> None:
-    if careless is not None:
-        careless(monkeypatch)
+def test_correct_raft_is_safe_in_the_same_scenarios(monkeypatch: pytest.MonkeyPatch, setup: Any, weaken: Any) -> None:
+    if weaken is not None:
+        weaken(monkeypatch)
 
-    assert [raft_violations(words, seed) for seed in (1, 2)] == [[], []]
+    assert [raft_violations(setup, seed) for seed in (1, 2)] == [[], []]
 
 
 # ---- task transitions --------------------------------------------------------------------------------------------
-def test_an_agent_that_reports_an_illegal_state_is_found_out(monkeypatch: pytest.MonkeyPatch) -> None:
-    """REMOVE is only ever desired."""
-    honest = controller._advance
+def test_task_transitions_detects_an_agent_that_reports_an_illegal_state(monkeypatch: pytest.MonkeyPatch) -> None:
+    """REMOVE is valid only as a desired state."""
+    advance = controller._advance
 
-    def lies(*args: Any) -> Any:
-        step = yield from honest(*args)
+    def faulty(*args: Any) -> Any:
+        step = yield from advance(*args)
         return StepResult(S.REMOVE, "removed") if step is not None and step.state is S.RUNNING else step
 
-    monkeypatch.setattr(controller, "_advance", lies)
+    monkeypatch.setattr(controller, "_advance", faulty)
 
-    found = failed(scenario(duration="30s"))
+    failures = failed(scenario(duration="30s"))
 
-    assert "the dispatcher set its state to REMOVE, which is valid only as a desired state" in found["task transitions"]
+    assert (
+        "the dispatcher set its state to REMOVE, which is valid only as a desired state" in failures["task transitions"]
+    )
 
 
-def test_an_orchestrator_that_makes_tasks_run_by_decree_is_found_out(monkeypatch: pytest.MonkeyPatch) -> None:
-    """It writes the observed state, which is not its own."""
-    made = orchestrator_task.set_desired_state
+def test_task_transitions_detects_an_orchestrator_that_writes_the_observed_state(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """The orchestrator may change only the desired state."""
+    original = orchestrator_task.set_desired_state
 
-    def decree(task_id: str, desired: TaskState, cause: int) -> Any:
-        change = made(task_id, desired, cause)
+    def set_both_states(task_id: str, desired: TaskState, cause: int) -> Any:
+        change = original(task_id, desired, cause)
 
-        def and_more(tx: Any) -> None:
+        def change_and_shut_down(tx: Any) -> None:
             change(tx)
             from swarmsim.api.objects import Task
 
@@ -183,76 +187,76 @@ def test_an_orchestrator_that_makes_tasks_run_by_decree_is_found_out(monkeypatch
             if task is not None:
                 tx.update(task.evolve(status=task.status.evolve(state=S.SHUTDOWN)))
 
-        return and_more
+        return change_and_shut_down
 
     for module in ("replicated", "task"):
-        monkeypatch.setattr(f"swarmsim.swarm.manager.orchestrator.{module}.set_desired_state", decree)
+        monkeypatch.setattr(f"swarmsim.swarm.manager.orchestrator.{module}.set_desired_state", set_both_states)
 
-    found = failed(scenario({"at": "10s", "scale": "web", "replicas": 1}, duration="40s"))
+    failures = failed(scenario({"at": "10s", "scale": "web", "replicas": 1}, duration="40s"))
 
     assert (
         "the orchestrator moved it from RUNNING to SHUTDOWN, a transition that belongs to another component"
-        in found["task transitions"]
+        in failures["task transitions"]
     )
 
 
 # ---- convergence -------------------------------------------------------------------------------------------------
 def two_tasks_a_slot(patch: pytest.MonkeyPatch) -> None:
-    """An orchestrator that makes each new task twice."""
-    addition = ReplicatedOrchestrator._add_task
+    """Make the orchestrator create each new task twice."""
+    add_task = ReplicatedOrchestrator._add_task
 
     def twice(self: Any, service: Any, number: int, cause: int, out: Any) -> Any:
-        one, other = addition(self, service, number, cause, out), addition(self, service, number, cause, out)
-        return lambda tx: (one(tx), other(tx))
+        first, second = add_task(self, service, number, cause, out), add_task(self, service, number, cause, out)
+        return lambda tx: (first(tx), second(tx))
 
     patch.setattr(ReplicatedOrchestrator, "_add_task", twice)
 
 
 def forgets_dead_tasks(patch: pytest.MonkeyPatch) -> None:
-    """An orchestrator that does not notice that a task has ended."""
+    """Make the orchestrator ignore tasks that have ended."""
     patch.setattr(ReplicatedOrchestrator, "_check_task", lambda self, task, cause: None)
 
 
 def never_starts_again(patch: pytest.MonkeyPatch) -> None:
-    """A restart supervisor that makes the successor and forgets to let it start."""
+    """Make the restart supervisor create a replacement but never start it."""
     patch.setattr(RestartSupervisor, "_release", lambda self, start, out: None)
 
 
 def never_places(patch: pytest.MonkeyPatch) -> None:
-    """A scheduler that is asleep."""
+    """Make the scheduler do nothing."""
     patch.setattr(Scheduler, "on_message", lambda self, src, message, out: None)
     patch.setattr(Scheduler, "on_start", lambda self, saved, out: None)
 
 
 def never_expires(patch: pytest.MonkeyPatch) -> None:
-    """A dispatcher that believes in its nodes."""
+    """Make the dispatcher ignore expired heartbeats."""
     patch.setattr(Dispatcher, "_on_heartbeat_expired", lambda self, session, out: None)
 
 
 def starts_nothing(patch: pytest.MonkeyPatch) -> None:
-    """An engine that says that a container runs, and starts none."""
+    """Make the engine report a successful start without starting a container."""
     perform = Engine._perform
 
-    def lies(self: Any, driver: Any, effect: Any) -> simpy.Event:
+    def faulty(self: Any, driver: Any, effect: Any) -> simpy.Event:
         if type(effect.command) is Start:
             return simpy.Event(self.env).succeed()
         return perform(self, driver, effect)
 
-    patch.setattr(Engine, "_perform", lies)
+    patch.setattr(Engine, "_perform", faulty)
 
 
 def stops_nothing(patch: pytest.MonkeyPatch) -> None:
-    """An engine that says that a container has stopped, or is removed, and lets it run."""
+    """Make the engine report that a container was stopped or removed while it keeps running."""
 
-    def lies(self: Any, driver: Any, command: Any) -> simpy.Event:
+    def faulty(self: Any, driver: Any, command: Any) -> simpy.Event:
         return simpy.Event(self.env).succeed(143)
 
-    patch.setattr(Engine, "_stop", lies)
-    patch.setattr(Engine, "_remove", lies)
+    patch.setattr(Engine, "_stop", faulty)
+    patch.setattr(Engine, "_remove", faulty)
 
 
 def never_leads(patch: pytest.MonkeyPatch) -> None:
-    """Candidates that are all refused."""
+    """Refuse every vote."""
     patch.setattr(RawNode, "may_vote_for", lambda self, m: False)
 
 
@@ -280,22 +284,22 @@ LEADER = {"at": "10s", "crash": "m1"}
     ],
     ids=lambda case: case.__name__ if callable(case) else None,
 )
-def test_a_component_that_leaves_something_undone_is_found_out(
+def test_convergence_detects_a_component_that_leaves_work_undone(
     monkeypatch: pytest.MonkeyPatch,
     broken: Callable[[pytest.MonkeyPatch], None],
-    entries: Words,
+    entries: Timeline,
     duration: str,
     seen: str,
 ) -> None:
     broken(monkeypatch)
 
-    found = failed(scenario(*entries, duration=duration))
+    failures = failed(scenario(*entries, duration=duration))
 
-    assert seen in found["convergence"]
+    assert seen in failures["convergence"]
 
 
 @pytest.mark.parametrize("entry", [CRASH, KILL, LEADER, {"at": "10s", "scale": "web", "replicas": 1}], ids=str)
-def test_a_whole_swarm_converges_in_the_same_runs(entry: dict[str, Any]) -> None:
+def test_correct_swarm_converges_in_the_same_scenarios(entry: dict[str, Any]) -> None:
     result = swarmsim.run(scenario(entry, duration="300s"), 1)
 
     assert [v.seen for v in result.verdicts if v.state is not PASS] == []
@@ -305,7 +309,7 @@ def test_a_whole_swarm_converges_in_the_same_runs(entry: dict[str, Any]) -> None
 SCALE = {"at": "10s", "scale": "web", "replicas": 3}
 
 
-def test_a_control_api_that_refuses_what_it_should_not_is_found_out(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_timeline_detects_a_control_api_that_refuses_a_valid_request(monkeypatch: pytest.MonkeyPatch) -> None:
     handle = controlapi.ControlApi.on_call
 
     def refuses(self: Any, call: Any, out: Any) -> Any:
@@ -316,24 +320,24 @@ def test_a_control_api_that_refuses_what_it_should_not_is_found_out(monkeypatch:
 
     monkeypatch.setattr(controlapi.ControlApi, "on_call", refuses)
 
-    found = failed(scenario(SCALE, duration="40s"))
+    failures = failed(scenario(SCALE, duration="40s"))
 
-    assert found["timeline"] == (
+    assert failures["timeline"] == (
         "`scale` was refused at 10.0 s: web: Error response from daemon: "
         "rpc error: code = Unknown desc = update out of sequence"
     )
 
 
-def test_a_control_api_that_accepts_what_it_should_refuse_is_found_out() -> None:
-    """Here it is the file that is wrong; to the check that is the same."""
-    found = failed(scenario({**SCALE, "refused": "out of sequence"}, duration="40s"))
+def test_timeline_detects_an_accepted_request_that_should_have_been_refused() -> None:
+    """Here the scenario is wrong rather than the API, but the check cannot distinguish the two."""
+    failures = failed(scenario({**SCALE, "refused": "out of sequence"}, duration="40s"))
 
-    assert found["timeline"].startswith(
+    assert failures["timeline"].startswith(
         "`scale` was accepted at 10.0 s, but was expected to be refused with `out of sequence`"
     )
 
 
-def test_a_control_api_that_does_not_answer_leaves_it_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_timeline_is_unknown_if_the_control_api_never_answers(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(controlapi.ControlApi, "on_call", lambda self, call, out: None)
 
     result = swarmsim.run(scenario(SCALE, duration="15s"), 1)

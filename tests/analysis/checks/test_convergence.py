@@ -1,4 +1,4 @@
-"""*convergence* can fail: each clause of docs/checks.md, what passes by rule, and what stays unknown."""
+"""The convergence check: each failing clause of docs/checks.md, the exemptions, and the UNKNOWN cases."""
 
 from __future__ import annotations
 
@@ -35,11 +35,11 @@ from swarmsim.trace.events import (
 )
 from tests.analysis.checks.story import SECOND, S, Story
 
-LONG = 300.0  # after every bound
+LONG = 300.0  # longer than every bound
 
 
-def judge(story: Story, end: float = LONG, wanted: BoundExpectation | None = None) -> Verdict:
-    check = Convergence(wanted)
+def judge(story: Story, end: float = LONG, expectation: BoundExpectation | None = None) -> Verdict:
+    check = Convergence(expectation)
     return check.verdict(dispatch_events(story.end(end), [check]))
 
 
@@ -51,13 +51,13 @@ def reasons(story: Story) -> list[str]:
     return watch.reasons()
 
 
-def well() -> Story:
-    """One service of one task, which runs on w1."""
+def healthy() -> Story:
+    """Return a story with one service whose only task runs on w1."""
     return Story().service().running()
 
 
-def test_all_as_it_shall_be_passes() -> None:
-    verdict = judge(well())
+def test_converged_swarm_passes() -> None:
+    verdict = judge(healthy())
 
     assert (verdict.state, verdict.seen, verdict.details) == (PASS, "0.0 s after the start, bound 17.5 s", ())
     assert verdict.always
@@ -69,43 +69,43 @@ def job(**settings: Any) -> Story:
 
 
 def global_service(**settings: Any) -> Story:
-    """It runs on all five nodes."""
+    """Return a story with a global service that runs on all five nodes."""
     story = Story().service(mode="global", replicas=0, **settings)
     for name in (*story.managers, *story.workers):
         story.running(f"t-{name}", name, slot=0, name=f"web.{name}")
     return story
 
 
-#: what the report says -> how it came to be so
+#: The expected reason, and a story that causes it.
 FAILS: dict[str, Story] = {
-    "no manager leads": well().add(SteppedDown("m1", 2, "no quorum")),
+    "no manager leads": healthy().add(SteppedDown("m1", 2, "no quorum")),
     # -- a slot is empty, or there are too many
-    "web: 1 of 2 slots are filled": well().service(replicas=2),
-    "web: 2 of 1 slots are filled": well().running("t2", "w2", slot=2),
+    "web: 1 of 2 slots are filled": healthy().service(replicas=2),
+    "web: 2 of 1 slots are filled": healthy().running("t2", "w2", slot=2),
     "web.w1: no task": global_service().task("t-w1", S.RUNNING, action="REMOVE").exits("t-w1", "w1"),
     # -- exactly one task
-    "web.1: 2 tasks are desired": well().running("t2", "w2"),
+    "web.1: 2 tasks are desired": healthy().running("t2", "w2"),
     # -- up to date
-    "web.1: its task is not up to date": well().service(template="t2"),
+    "web.1: its task is not up to date": healthy().service(template="t2"),
     # -- on a READY node
-    "web.1: its task is on w1, which is DOWN": well().node("w1", state=NodeState.DOWN),
-    "web.1: its task is on w1, which is UNKNOWN": well().node("w1", state=NodeState.UNKNOWN),
-    "web.1: its task is on w1, which is DISCONNECTED": well().node("w1", state=NodeState.DISCONNECTED),
-    "web.1: its task is on w1, which is gone": well().node("w1", action="REMOVE"),
+    "web.1: its task is on w1, which is DOWN": healthy().node("w1", state=NodeState.DOWN),
+    "web.1: its task is on w1, which is UNKNOWN": healthy().node("w1", state=NodeState.UNKNOWN),
+    "web.1: its task is on w1, which is DISCONNECTED": healthy().node("w1", state=NodeState.DISCONNECTED),
+    "web.1: its task is on w1, which is gone": healthy().node("w1", action="REMOVE"),
     # -- its container really running
-    "web.1: its container is not running on w1, though the managers report RUNNING": well().exits(),
+    "web.1: its container is not running on w1, though the managers report RUNNING": healthy().exits(),
     "web.1: its container is not running on w2, though the managers report RUNNING": Story()
     .service()
     .task(node="w2")
     .runs(),
     # -- and no other container of it on READY nodes
-    "web: 1 more containers are running than desired, on w1, w2": well()
+    "web: 1 more containers are running than desired, on w1, w2": healthy()
     .task("t0", S.SHUTDOWN, desired=S.SHUTDOWN)
     .runs("t0", "w2"),
-    "web: 1 more containers are running than desired, on w1": well()
+    "web: 1 more containers are running than desired, on w1": healthy()
     .task("t1", S.SHUTDOWN, desired=S.REMOVE)
     .service(action="REMOVE"),
-    # -- a task on its way
+    # -- a task that is not running
     "web.1: its task is NEW": Story().service().task("t1", S.NEW),
     "web.1: its task is PENDING": Story().service().task("t1", S.PENDING),
     "web.1: its task is PREPARING": Story().service().task("t1", S.PREPARING),
@@ -114,7 +114,7 @@ FAILS: dict[str, Story] = {
     "web.1: its task is FAILED: task: non-zero exit (1)": Story()
     .service()
     .task("t1", S.FAILED, error="task: non-zero exit (1)"),
-    # -- what no node suits, in the scheduler's words
+    # -- no suitable node, with the scheduler's message
     "web.1: its task is PENDING: no suitable node (insufficient resources on 5 nodes)": Story()
     .service()
     .task("t1", S.PENDING)
@@ -140,7 +140,7 @@ FAILS: dict[str, Story] = {
 
 
 @pytest.mark.parametrize("why", FAILS)
-def test_each_clause_fails_and_says_which(why: str) -> None:
+def test_each_failing_clause_gives_its_reason(why: str) -> None:
     assert why in reasons(FAILS[why])
 
 
@@ -154,19 +154,18 @@ def test_after_the_bound_the_check_fails_with_the_reason(why: str) -> None:
     assert verdict.details[-1].startswith("bound ")
 
 
-def test_a_service_that_is_gone_means_no_container_whatever_its_tasks_say() -> None:
-    """Its object goes first; its task is still wanted until the orchestrator comes to it."""
-    assert reasons(well().service(action="REMOVE")) == ["web: 1 more containers are running than desired, on w1"]
+def test_removed_service_must_have_no_containers_even_if_its_task_is_still_desired() -> None:
+    """The service is deleted first. Its task stays desired until the orchestrator handles the deletion."""
+    assert reasons(healthy().service(action="REMOVE")) == ["web: 1 more containers are running than desired, on w1"]
 
 
-def test_what_is_right_of_a_service_is_not_complained_of() -> None:
-    """Its one slot is filled; only the container of the past is wrong."""
-    story = well().task("t0", S.SHUTDOWN, desired=S.SHUTDOWN).runs("t0", "w2")
+def test_only_the_leftover_container_is_reported_when_the_slot_is_filled() -> None:
+    story = healthy().task("t0", S.SHUTDOWN, desired=S.SHUTDOWN).runs("t0", "w2")
 
     assert reasons(story) == ["web: 1 more containers are running than desired, on w1, w2"]
 
 
-def test_a_global_job_is_owed_by_every_eligible_node() -> None:
+def test_global_job_must_run_on_every_eligible_node() -> None:
     story = Story().service(mode="global-job", iteration=0)
     missing = len([r for r in reasons(story) if r.endswith("no task for the job's current run")])
     for name in (*story.managers, *story.workers):
@@ -176,19 +175,19 @@ def test_a_global_job_is_owed_by_every_eligible_node() -> None:
     assert reasons(story) == []
 
 
-def test_a_global_job_owes_nothing_to_a_node_that_came_after_it() -> None:
-    """SwarmKit's jobs orchestrator hears of services and tasks, not of nodes (jobs/orchestrator.go `handleEvent`)."""
+def test_global_job_need_not_run_on_a_node_that_joined_later() -> None:
+    """SwarmKit's jobs orchestrator ignores node events (jobs/orchestrator.go `handleEvent`)."""
     story = Story(1, 0).service(mode="global-job", iteration=0, ends_alone=True)
     story.running("t1", "m1", slot=0, iteration=0).task("t1", S.COMPLETE).exits("t1", "m1")
 
     story.node("w9", action="CREATE")
     assert reasons(story) == []
 
-    story.service(iteration=1)  # a new run is owed by all
+    story.service(iteration=1)  # a new run must include all nodes
     assert reasons(story) == ["web.m1: no task for the job's current run", "web.w9: no task for the job's current run"]
 
 
-def test_a_global_job_owes_nothing_to_a_node_that_went_down_and_came_back() -> None:
+def test_global_job_need_not_run_on_a_node_that_went_down_and_came_back() -> None:
     story = Story(1, 1).service(mode="global-job", iteration=0, ends_alone=True)
     story.task("t1", S.COMPLETE, slot=0, node="m1", iteration=0, name="web.m1")
     assert reasons(story) == ["web.w1: no task for the job's current run"]
@@ -198,12 +197,12 @@ def test_a_global_job_owes_nothing_to_a_node_that_went_down_and_came_back() -> N
     assert reasons(story) == []
 
 
-def test_a_job_of_which_nothing_may_run_says_so() -> None:
+def test_job_with_max_concurrent_zero_is_reported_with_that_reason() -> None:
     assert reasons(job(replicas=0)) == ["web: 0 of 2 completed, because its max-concurrent is 0"]
 
 
-def test_a_job_waits_for_the_node_of_its_task_when_that_goes_down() -> None:
-    """SwarmKit's jobs orchestrator hears of no nodes (jobs/orchestrator.go `handleEvent`), so nothing replaces it."""
+def test_job_waits_for_the_node_of_its_task_when_the_node_goes_down() -> None:
+    """Nothing replaces the task: the jobs orchestrator ignores node events (jobs/orchestrator.go `handleEvent`)."""
     story = job().task("t1", S.COMPLETE, iteration=0).task("t2", S.ASSIGNED, slot=2, node="w1", iteration=0)
 
     story.node("w1", state=NodeState.DOWN)
@@ -211,8 +210,8 @@ def test_a_job_waits_for_the_node_of_its_task_when_that_goes_down() -> None:
     assert reasons(story) == ["web.2: its task is ASSIGNED on w1, which is DOWN, and a job waits for its node"]
 
 
-def test_what_a_global_service_has_on_a_paused_node_stays_as_it_is() -> None:
-    """Neither updated nor evicted (global.go `reconcileServicesOneNode`, constraint_enforcer.go)."""
+def test_global_task_on_a_paused_node_is_left_unchanged() -> None:
+    """The task is neither updated nor evicted (global.go `reconcileServicesOneNode`, constraint_enforcer.go)."""
     story = global_service().node("w1", availability=Availability.PAUSE)
 
     story.service(template="t2")
@@ -229,11 +228,11 @@ def test_a_task_that_was_pending_when_its_service_changed_will_not_be_tried_agai
 
     story.service(spec_version=2)
 
-    said = "PENDING and will not be retried, because its service has changed since: no suitable node"
-    assert reasons(story) == [f"web.1: its task is {said}"]
+    reason = "PENDING and will not be retried, because its service has changed since: no suitable node"
+    assert reasons(story) == [f"web.1: its task is {reason}"]
 
 
-def test_a_task_that_waits_to_be_restarted_says_how_the_one_before_ended() -> None:
+def test_reason_for_a_restarting_task_includes_how_the_previous_task_ended() -> None:
     story = Story().service().task("t1", S.REJECTED, desired=S.SHUTDOWN, error="No such image: nope:1")
 
     story.task("t2", S.PREPARING, desired=S.READY)
@@ -246,7 +245,7 @@ def test_a_task_that_waits_to_be_restarted_says_how_the_one_before_ended() -> No
     assert reasons(story) == [f"web.1: its task is PREPARING: {before}"]
 
 
-def test_an_update_that_waits_for_a_dead_node_says_so() -> None:
+def test_reason_names_the_dead_node_that_an_update_waits_for() -> None:
     """A rolling update waits without limit for each new task (update/updater.go `updateTask`)."""
     story = Story().service(replicas=2).running("t1", "w1").running("t2", "w2", slot=2)
     story.service(template="t2", spec_version=2, update=UpdateState.UPDATING)
@@ -261,7 +260,7 @@ def test_an_update_that_waits_for_a_dead_node_says_so() -> None:
         f"web.2: its task is not up to date; {awaited}",
     ]
 
-    story.task("t3", S.ASSIGNED, desired=S.SHUTDOWN)  # its successor runs elsewhere, but the update waits on
+    story.task("t3", S.ASSIGNED, desired=S.SHUTDOWN)  # its successor runs elsewhere, but the update keeps waiting
     assert reasons(story) == [f"web.2: its task is not up to date; {awaited}"]
 
     story.task("t3", S.ASSIGNED, desired=S.RUNNING, action="REMOVE")
@@ -270,9 +269,9 @@ def test_an_update_that_waits_for_a_dead_node_says_so() -> None:
     ]
 
 
-def test_an_update_that_waits_for_a_task_that_fits_nowhere_says_so() -> None:
+def test_reason_names_the_unplaceable_task_that_an_update_waits_for() -> None:
     """With start-first the old task may hold what the new one needs (github:moby/moby#40797)."""
-    story = well().running("t2", "w2", slot=2)
+    story = healthy().running("t2", "w2", slot=2)
     story.service(replicas=2, template="t2", spec_version=2, update=UpdateState.UPDATING)
     story.task("t3", S.PENDING, template="t2", spec_version=2, node="")
 
@@ -286,14 +285,16 @@ def test_an_update_that_waits_for_a_task_that_fits_nowhere_says_so() -> None:
     ]
 
 
-def test_an_update_that_is_paused_says_so() -> None:
-    story = well().service(template="t2", update=UpdateState.PAUSED, message="update paused due to failure of task x")
+def test_reason_mentions_a_paused_update() -> None:
+    story = healthy().service(
+        template="t2", update=UpdateState.PAUSED, message="update paused due to failure of task x"
+    )
 
-    said = "its task is not up to date; the update is paused (update paused due to failure of task x)"
-    assert reasons(story) == [f"web.1: {said}"]
+    reason = "its task is not up to date; the update is paused (update paused due to failure of task x)"
+    assert reasons(story) == [f"web.1: {reason}"]
 
 
-def test_a_label_that_makes_a_node_eligible_makes_it_owe_a_task() -> None:
+def test_node_that_becomes_eligible_through_a_label_needs_a_global_task() -> None:
     story = Story().service(mode="global", replicas=0, constraints=("node.labels.zone == a",))
     before = reasons(story)
     story.node("w2", labels=(("zone", "a"),))
@@ -303,28 +304,28 @@ def test_a_label_that_makes_a_node_eligible_makes_it_owe_a_task() -> None:
     assert (before, after, reasons(story)) == ([], ["web.w2: no task"], [])
 
 
-def test_many_slots_that_are_not_right_are_told_in_short() -> None:
+def test_long_list_of_slot_problems_is_truncated() -> None:
     story = Story().service(replicas=20)
     for i in range(1, 21):
         story.task(f"t{i}", S.PENDING, slot=i, name=f"web.{i}")
 
-    told = reasons(story)
+    lines = reasons(story)
 
-    assert len(told) == 9
-    assert told[0] == "web.1: its task is PENDING"
-    assert told[-1] == "web: 12 more slots have problems"
+    assert len(lines) == 9
+    assert lines[0] == "web.1: its task is PENDING"
+    assert lines[-1] == "web: 12 more slots have problems"
 
 
-def test_what_was_placed_is_no_longer_said_to_suit_no_node() -> None:
+def test_placed_task_is_no_longer_reported_as_unplaceable() -> None:
     story = Story().service().task("t1", S.PENDING).add(TaskNotPlaced("t1", "web.1", "no suitable node"))
     story.add(TaskPlaced("t1", "web.1", "w1", 1, 0, "", "")).task("t1", S.ASSIGNED)
 
     assert reasons(story) == ["web.1: its task is ASSIGNED"]
 
 
-# ---- what passes by rule ---------------------------------------------------------------------------------------
+# ---- exemptions ----
 def left_empty() -> Story:
-    """Its task failed, and the restart policy's attempts are used up."""
+    """Return a story whose task has failed with no restart attempts left."""
     story = Story().service(condition="on-failure", max_attempts=1).task("t1", S.FAILED, desired=S.SHUTDOWN)
     return story.add(RestartRefused("t1", "web.1", "max attempts reached"))
 
@@ -345,11 +346,14 @@ PASSES: dict[str, tuple[Story, tuple[str, ...]]] = {
     ),
     "no services at all": (Story(), ()),
     "a service that was removed, its containers gone": (
-        well().task("t1", S.SHUTDOWN, desired=S.REMOVE).exits().service(action="REMOVE"),
+        healthy().task("t1", S.SHUTDOWN, desired=S.REMOVE).exits().service(action="REMOVE"),
         (),
     ),
     "a container of the past on a node that is not READY": (
-        well().task("t0", S.RUNNING, desired=S.SHUTDOWN, node="w2").runs("t0", "w2").node("w2", state=NodeState.DOWN),
+        healthy()
+        .task("t0", S.RUNNING, desired=S.SHUTDOWN, node="w2")
+        .runs("t0", "w2")
+        .node("w2", state=NodeState.DOWN),
         (),
     ),
     "no task of a global service on a node that is DOWN": (
@@ -381,19 +385,13 @@ PASSES: dict[str, tuple[Story, tuple[str, ...]]] = {
         Story().service(mode="global", replicas=0, constraints=("node.role == none",)),
         (),
     ),
-    "scaled to nothing": (
-        well().task("t1", S.SHUTDOWN, desired=S.REMOVE).exits().service(replicas=0),
-        (),
-    ),
-    "the dead tasks of a slot's past": (
-        well().task("t0", S.FAILED, desired=S.SHUTDOWN),
-        (),
-    ),
+    "scaled to nothing": (healthy().task("t1", S.SHUTDOWN, desired=S.REMOVE).exits().service(replicas=0), ()),
+    "the dead tasks of a slot's past": (healthy().task("t0", S.FAILED, desired=S.SHUTDOWN), ()),
 }
 
 
 @pytest.mark.parametrize("what", PASSES)
-def test_what_passes_by_rule_passes_and_deserves_a_word(what: str) -> None:
+def test_exempt_state_passes_with_the_expected_notes(what: str) -> None:
     story, notes = PASSES[what]
 
     verdict = judge(story)
@@ -401,24 +399,24 @@ def test_what_passes_by_rule_passes_and_deserves_a_word(what: str) -> None:
     assert (verdict.state, verdict.details) == (PASS, notes)
 
 
-def test_a_job_owes_its_completions_even_if_its_containers_exit_by_themselves() -> None:
+def test_job_must_reach_its_completions_even_though_its_containers_exit() -> None:
     assert judge(job(ends_alone=True)).state is FAIL
 
 
-def test_a_slot_that_was_left_empty_is_owed_again_once_there_is_a_new_task() -> None:
+def test_slot_that_was_left_empty_must_run_again_once_it_has_a_new_task() -> None:
     story = left_empty().task("t2", S.PENDING)
 
     assert reasons(story) == ["web.1: its task is PENDING"]
 
 
-def test_more_slots_than_wanted_fail_even_where_others_were_left_empty() -> None:
+def test_too_many_filled_slots_fail_even_if_another_slot_was_left_empty() -> None:
     story = left_empty().running("t2", "w2", slot=2).running("t3", "w2", slot=3)
 
     assert reasons(story) == ["web: 2 of 1 slots are filled"]
 
 
-# ---- the moment -------------------------------------------------------------------------------------------------
-def test_it_is_reached_at_the_moment_at_which_all_is_as_it_shall_be() -> None:
+# ---- the time of convergence ----
+def test_convergence_time_is_measured_from_the_last_disturbance() -> None:
     story = Story().service().at(5).fault("crash", "w1").at(30).running()
 
     verdict = judge(story)
@@ -426,7 +424,7 @@ def test_it_is_reached_at_the_moment_at_which_all_is_as_it_shall_be() -> None:
     assert (verdict.state, verdict.seen) == (PASS, "25.0 s after the last disturbance, bound 64.0 s")
 
 
-def test_reached_after_the_bound_is_too_late() -> None:
+def test_convergence_after_the_bound_fails() -> None:
     story = Story().service().at(5).step("pause", "w2").at(23).running()
 
     verdict = judge(story)
@@ -437,17 +435,18 @@ def test_reached_after_the_bound_is_too_late() -> None:
     )
 
 
-def test_to_the_end_of_the_run_a_later_failure_counts() -> None:
-    """Nothing disturbs it, and a container is gone at 100 s: not converged."""
-    assert judge(well().at(100).exits()).state is FAIL
+def test_failure_after_an_earlier_convergence_counts() -> None:
+    """A container exits at 100 s without any disturbance."""
+    assert judge(healthy().at(100).exits()).state is FAIL
     assert (
-        judge(well().at(100).exits().at(120).runs()).seen == "converged too late, 120.0 s after the start, bound 17.5 s"
+        judge(healthy().at(100).exits().at(120).runs()).seen
+        == "converged too late, 120.0 s after the start, bound 17.5 s"
     )
 
 
-def test_the_state_after_the_whole_microsecond_counts() -> None:
+def test_only_the_last_state_of_each_microsecond_counts() -> None:
     """A task that is replaced within one microsecond was never missing."""
-    story = well().at(100).exits().task("t1", S.FAILED, desired=S.SHUTDOWN).running("t2", "w2")
+    story = healthy().at(100).exits().task("t1", S.FAILED, desired=S.SHUTDOWN).running("t2", "w2")
 
     assert judge(story).seen == "0.0 s after the start, bound 17.5 s"
 
@@ -460,8 +459,8 @@ def test_the_state_after_the_whole_microsecond_counts() -> None:
         (69.0, FAIL, "not converged 64.0 s after the last disturbance, bound 64.0 s: no manager leads"),
     ],
 )
-def test_a_run_that_ends_before_the_bound_leaves_it_unknown(end: float, state: object, seen: str) -> None:
-    story = well().at(5).fault("crash", "w1").add(SteppedDown("m1", 2, "no quorum"))
+def test_verdict_is_unknown_if_the_run_ends_before_the_bound(end: float, state: object, seen: str) -> None:
+    story = healthy().at(5).fault("crash", "w1").add(SteppedDown("m1", 2, "no quorum"))
 
     verdict = judge(story, end)
 
@@ -476,8 +475,8 @@ def test_a_run_that_ends_before_the_bound_leaves_it_unknown(end: float, state: o
         (47.0, PASS, "25.0 s after the last disturbance, bound 64.0 s"),
     ],
 )
-def test_a_run_that_ends_before_the_quiet_time_leaves_it_unknown(end: float, state: object, seen: str) -> None:
-    """It must be kept: a node that is dead may not have been found out yet."""
+def test_verdict_is_unknown_if_the_run_ends_before_the_quiet_time(end: float, state: object, seen: str) -> None:
+    """Convergence must last, because a dead node may not have been detected yet."""
     story = Story().service().at(5).fault("crash", "w1").at(30).running()
 
     verdict = judge(story, end)
@@ -485,25 +484,25 @@ def test_a_run_that_ends_before_the_quiet_time_leaves_it_unknown(end: float, sta
     assert (verdict.state, verdict.seen) == (state, seen)
 
 
-def test_the_quiet_time_counts_from_the_last_disturbance_where_all_was_well_before() -> None:
-    story = well().at(50).fault("crash", "w2")
+def test_quiet_time_starts_at_the_last_disturbance_if_the_swarm_stayed_converged() -> None:
+    story = healthy().at(50).fault("crash", "w2")
 
     assert judge(story, 66).state is UNKNOWN
     assert judge(story, 67).state is PASS
 
 
-# ---- what a scenario may ask instead ------------------------------------------------------------------------------
-def test_another_bound_may_be_asked_for() -> None:
+# ---- overrides in the scenario ----
+def test_scenario_can_set_its_own_bound() -> None:
     story = Story().service().at(5).step("pause", "w2").at(23).running()
-    ask = BoundExpectation("convergence", text="convergence 20s", line=9, bound=20 * SECOND)
+    expectation = BoundExpectation("convergence", text="convergence 20s", line=9, bound=20 * SECOND)
 
-    verdict = judge(story, wanted=ask)
+    verdict = judge(story, expectation=expectation)
 
     assert (verdict.state, verdict.name, verdict.line) == (PASS, "convergence 20s", 9)
     assert verdict.seen.endswith("bound 20.0 s")
 
 
-def test_a_shorter_bound_fails_and_is_said_to_be_the_scenario_s() -> None:
+def test_failure_says_that_the_bound_was_set_by_the_scenario() -> None:
     story = Story().service().at(5).step("pause", "w2")
 
     verdict = judge(story, 20, BoundExpectation("convergence", bound=3 * SECOND))
@@ -512,28 +511,28 @@ def test_a_shorter_bound_fails_and_is_said_to_be_the_scenario_s() -> None:
     assert verdict.details[-1] == "bound 3.0 s, set by the scenario"
 
 
-def test_it_may_be_waived_and_the_report_says_so_and_what_was_seen() -> None:
-    verdict = judge(Story().service(), wanted=BoundExpectation("convergence", waived=True))
+def test_waived_check_passes_and_still_reports_what_happened() -> None:
+    verdict = judge(Story().service(), expectation=BoundExpectation("convergence", waived=True))
 
     assert verdict.state is PASS
     assert verdict.seen.startswith("waived by the scenario; not converged 300.0 s after the start")
 
 
-# ---- incremental: an event costs the same however many tasks there are ------------------------------------------
-class Obvious:
-    """The slow twin: keeps everything that was said, and judges all of it anew when it is asked."""
+# ---- the incremental watch agrees with a full evaluation ----
+class ReferenceWatch:
+    """A slow reference implementation that keeps all state and evaluates it from scratch on every call."""
 
     def __init__(self) -> None:
         self.nodes: dict[str, NodeChanged] = {}
         self.services: dict[str, ServiceChanged] = {}
         self.tasks: dict[str, TaskChanged] = {}
-        self.slots: dict[str, tuple[str, Any]] = {}  # of each task there ever was
+        self.slots: dict[str, tuple[str, Any]] = {}  # for every task that ever existed
         self.containers: set[tuple[str, str]] = set()
         self.refused: dict[tuple[str, Any], None] = {}
         self.ended: dict[tuple[str, Any], None] = {}
         self.leader = True
 
-    def hear(self, e: Any) -> None:
+    def on_event(self, e: Any) -> None:
         if isinstance(e, NodeChanged | ServiceChanged):
             table: Any = self.nodes if isinstance(e, NodeChanged) else self.services
             key = e.node if isinstance(e, NodeChanged) else e.service
@@ -565,17 +564,21 @@ class Obvious:
         if service is not None and service.mode == "global":
             keys += [(name, node) for node in self.nodes if (name, node) not in keys]
         for slot in keys:
-            wanted = [t for t in self.tasks.values() if self.slots[t.task] == slot and t.desired < S.SHUTDOWN]
-            meant = (wanted[0].task, wanted[0].node) if len(wanted) == 1 and service is not None else None
-            mine = [(task, node) for task, node in self.containers if self.slots[task] == slot]
-            if any(self._ready(node) and (task, node) != meant for task, node in mine):
+            desired_tasks = [t for t in self.tasks.values() if self.slots[t.task] == slot and t.desired < S.SHUTDOWN]
+            expected_container = (
+                (desired_tasks[0].task, desired_tasks[0].node)
+                if len(desired_tasks) == 1 and service is not None
+                else None
+            )
+            containers = [(task, node) for task, node in self.containers if self.slots[task] == slot]
+            if any(self._ready(node) and (task, node) != expected_container for task, node in containers):
                 return False
             if service is None:
                 continue
-            if len(wanted) > 1 or (wanted and not self._right(service, wanted[0], slot)):
+            if len(desired_tasks) > 1 or (desired_tasks and not self._is_healthy(service, desired_tasks[0], slot)):
                 return False
-            filled += len(wanted)
-            if wanted:
+            filled += len(desired_tasks)
+            if desired_tasks:
                 continue
             if slot in self.refused or (service.condition == "none" and slot in self.ended):
                 excused += 1
@@ -583,7 +586,7 @@ class Obvious:
                 return False
         return service is None or service.mode == "global" or filled <= service.replicas <= filled + excused
 
-    def _right(self, service: ServiceChanged, task: TaskChanged, slot: tuple[str, Any]) -> bool:
+    def _is_healthy(self, service: ServiceChanged, task: TaskChanged, slot: tuple[str, Any]) -> bool:
         here = service.mode != "global" or self._availability(slot[1]) not in (None, Availability.DRAIN)
         running = task.now is S.RUNNING and (task.task, task.node) in self.containers
         return running and here and task.template == service.template and self._ready(task.node)
@@ -599,7 +602,7 @@ class Obvious:
 
 
 NODES = ("m1", "w1", "w2")
-acts = st.one_of(
+ACTIONS = st.one_of(
     st.tuples(st.just("node"), st.sampled_from(NODES), st.sampled_from(list(NodeState)[1:3])),
     st.tuples(st.just("availability"), st.sampled_from(NODES), st.sampled_from(list(Availability))),
     st.tuples(st.just("remove node"), st.sampled_from(NODES)),
@@ -619,9 +622,9 @@ acts = st.one_of(
 )
 
 
-def tell(story: Story, act: tuple[Any, ...]) -> None:
-    """One act of the above; nothing where it names a task that is not there."""
-    what, *args = act
+def apply_action(story: Story, action: tuple[Any, ...]) -> None:
+    """Apply one generated action. An action on a task does nothing if there are no tasks."""
+    what, *args = action
     alive = [id for id, t in story.tasks.items() if t.action != "REMOVE"]
     if what == "node":
         story.node(args[0], state=args[1])
@@ -646,10 +649,10 @@ def tell(story: Story, act: tuple[Any, ...]) -> None:
     elif what == "leader":
         story.add(BecameLeader("m1", 9) if args[0] else HostCrashed("m1", "power"))
     elif alive:
-        _tell_of(story, what, alive[args[0] % len(alive)], args)
+        _apply_task_action(story, what, alive[args[0] % len(alive)], args)
 
 
-def _tell_of(story: Story, what: str, id: str, args: list[Any]) -> None:
+def _apply_task_action(story: Story, what: str, id: str, args: list[Any]) -> None:
     task = story.tasks[id]
     if what == "state":
         story.task(id, args[1])
@@ -666,37 +669,36 @@ def _tell_of(story: Story, what: str, id: str, args: list[Any]) -> None:
 
 
 @settings(max_examples=250, deadline=None)
-@given(st.lists(acts, max_size=25), st.integers(0, 2**40))
-def test_after_each_event_it_says_what_a_look_at_everything_would_say(
-    script: list[tuple[Any, ...]], asked: int
+@given(st.lists(ACTIONS, max_size=25), st.integers(0, 2**40))
+def test_incremental_watch_agrees_with_the_reference_after_each_event(
+    script: list[tuple[Any, ...]], query_mask: int
 ) -> None:
-    """Whether it was asked in between (where the bits of `asked` are set) or not."""
+    """The bits of `query_mask` select the events after which the watch is queried, which must not matter."""
     story = Story(1, 2).service("a", replicas=1).service("agent", mode="global", replicas=0)
     for node in NODES:
         story.running(f"g-{node}", node, service="agent", slot=0)
     story.running("r", "w1", service="a")
-    for act in script:
-        tell(story, act)
-    watch, twin = ConvergenceWatch(), Obvious()
+    for action in script:
+        apply_action(story, action)
+    watch, reference = ConvergenceWatch(), ReferenceWatch()
 
     for recorded in story.trace:
         watch.on_event(recorded)
         if not isinstance(recorded.event, SwarmReady):
-            twin.hear(recorded.event)
-        if asked >> recorded.seq & 1:
-            assert watch.converged == twin.converged(), recorded
+            reference.on_event(recorded.event)
+        if query_mask >> recorded.seq & 1:
+            assert watch.converged == reference.converged(), recorded
 
-    assert watch.converged == twin.converged()
+    assert watch.converged == reference.converged()
 
 
-def test_a_task_state_may_be_any_of_the_list() -> None:
-    """So the stories above are about all of them."""
+def test_task_states_include_new_rejected_and_orphaned() -> None:
     assert {S.NEW, S.REJECTED, S.ORPHANED} < set(TaskState)
 
 
-def test_a_container_that_is_slow_to_stop_is_named_as_what_was_waited_for() -> None:
-    """The new task may have run all the while: a stack that was removed and deployed again, say."""
-    story = well().at(5).fault("kill", "w1").task("t1", S.RUNNING, desired=S.SHUTDOWN).running("t2", "w2")
+def test_verdict_names_the_slowly_stopping_container_that_delayed_convergence() -> None:
+    """The new task may have been running all along, for example after a stack was removed and deployed again."""
+    story = healthy().at(5).fault("kill", "w1").task("t1", S.RUNNING, desired=S.SHUTDOWN).running("t2", "w2")
 
     verdict = judge(story.at(20).add(ContainerExited("w1", "t1", "web.1", "web", 0, "stopped")), 90.0)
 

@@ -1,4 +1,4 @@
-"""Checks are incremental: an event costs the same however much has happened before (counted in lines, not in time)."""
+"""The checks are incremental: an event's cost, in executed lines, does not depend on the length of the trace."""
 
 from __future__ import annotations
 
@@ -35,24 +35,24 @@ from swarmsim.trace.events import (
 from swarmsim.trace.recorder import Recorded, Trace
 from tests.analysis.checks.story import S, Story
 
-ROOMS = tuple(str(Path(package.__file__).parent) for package in (checks, history))
+PACKAGE_PATHS = tuple(str(Path(package.__file__).parent) for package in (checks, history))
 
 
-class Heard:
-    """A history that is told event by event, as a trigger has it."""
+class LiveHistory:
+    """A history that is fed one event at a time, as it is for a trigger."""
 
     def __init__(self) -> None:
         self.history = History(Trace())
         self.handlers = dict.fromkeys(EVENTS, self.history.on_event)
 
 
-def lines_of(act: Callable[[], Any]) -> int:
-    """How many lines of the checks are executed: exact, and the same on every machine."""
+def count_lines(act: Callable[[], Any]) -> int:
+    """Count the executed lines of the checks. Unlike time, the count is the same on every machine."""
     count = 0
 
     def trace(frame: FrameType, event: str, arg: Any) -> Any:
         nonlocal count
-        if not frame.f_code.co_filename.startswith(ROOMS):
+        if not frame.f_code.co_filename.startswith(PACKAGE_PATHS):
             return None
         count += event == "line"
         return trace
@@ -67,14 +67,14 @@ def lines_of(act: Callable[[], Any]) -> int:
 
 
 def feed(listeners: list[Any], trace: Iterable[Recorded]) -> None:
-    hears = merge_handlers(listeners)
+    handlers = merge_handlers(listeners)
     for recorded in trace:
-        for handler in hears.get(type(recorded.event), ()):
+        for handler in handlers.get(type(recorded.event), ()):
             handler(recorded)
 
 
 def raft(rounds: int) -> Trace:
-    """Entries are appended and applied one by one; every tenth round has an election and a change of the group."""
+    """Return a trace that commits one entry per round, with an election and a membership change every ten."""
     trace = Trace()
     members, term, index = ("m1", "m2", "m3"), 2, 0
     trace.record(SwarmReady("m1", members, ()), 0, 0)
@@ -97,7 +97,7 @@ def raft(rounds: int) -> Trace:
 
 
 def swarm(size: int, rounds: int) -> Trace:
-    """So many services with a task each, and as many tasks of one; then one of them fails again and again."""
+    """Return a trace with `size` small services and one with `size` tasks, one of which fails in every round."""
     story = Story().service("big", replicas=size)
     for i in range(size):
         story.service(f"s{i}").running(f"a{i}", "w1", service=f"s{i}")
@@ -118,7 +118,7 @@ def swarm(size: int, rounds: int) -> Trace:
         (TaskTransitions, lambda n: swarm(2, n)),
         (TimelineCheck, lambda n: swarm(2, n)),
         (ConvergenceBound, lambda n: swarm(2, n)),
-        (Heard, lambda n: swarm(2, n)),
+        (LiveHistory, lambda n: swarm(2, n)),
         (Convergence, lambda n: swarm(2, n)),
     ],
     ids=["raft safety", "task transitions", "timeline", "bound", "history", "convergence"],
@@ -126,25 +126,25 @@ def swarm(size: int, rounds: int) -> Trace:
 def test_four_times_the_trace_costs_four_times_as_much(make: Callable[[], Any], trace: Callable[[int], Trace]) -> None:
     short, long = trace(60), trace(240)
 
-    few, many = (lines_of(lambda t=t: feed([make()], t)) for t in (short, long))
+    few, many = (count_lines(lambda t=t: feed([make()], t)) for t in (short, long))
 
     assert few > 60
     assert many < 4.2 * few
 
 
-@pytest.mark.parametrize("make", [TaskTransitions, TimelineCheck, ConvergenceBound, Heard, Convergence])
+@pytest.mark.parametrize("make", [TaskTransitions, TimelineCheck, ConvergenceBound, LiveHistory, Convergence])
 def test_an_event_costs_the_same_however_many_tasks_there_are(make: Callable[[], Any]) -> None:
     costs = []
     for size in (5, 80):
         check, trace = make(), list(swarm(size, 30))
-        before = 1 + next(i for i, r in enumerate(trace) if r.at)  # with the first, what was put off is done
+        before = 1 + next(i for i, r in enumerate(trace) if r.at)  # the first timed event triggers the deferred work
         feed([check], trace[:before])
-        costs.append(lines_of(lambda c=check, t=trace, b=before: feed([c], t[b:])))
+        costs.append(count_lines(lambda c=check, t=trace, b=before: feed([c], t[b:])))
 
     assert costs[1] <= 1.05 * costs[0]
 
 
-def test_asking_whether_all_is_well_after_each_event_looks_only_at_what_was_touched() -> None:
+def test_querying_convergence_after_each_event_judges_only_changed_slots() -> None:
     judged: list[str] = []
 
     class Counting(ConvergenceWatch):

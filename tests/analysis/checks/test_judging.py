@@ -1,4 +1,4 @@
-"""All together: a scenario's words, a trace, and the verdicts that come of them (`swarmsim.analysis.checks.judge`)."""
+"""`swarmsim.analysis.checks.judge` turns a scenario and a trace into verdicts."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def scenario(*expect: dict[str, Any], timeline: list[dict[str, Any]] | None = No
 
 
 def run(crash: bool = True) -> Trace:
-    """Steady at 3 s; w1 is off from 8 s to 28 s, DOWN at 20 s; web is scaled to two at 16 s, and soon is two."""
+    """Return a trace: steady at 3 s, w1 off from 8 s to 28 s and DOWN at 20 s, web scaled to two at 16 s."""
     story = Story().service().running("t1", "w2").at(3).add(SteadyReached())
     if crash:
         story.at(8).fault("crash", "w1").add(HostCrashed("w1", "power"))
@@ -42,17 +42,17 @@ def run(crash: bool = True) -> Trace:
 
 
 def state_of(verdicts: list[Verdict], name: str) -> str:
-    (found,) = [v for v in verdicts if v.name == name]
-    return f"{found.state} {found.seen}"
+    (verdict,) = [v for v in verdicts if v.name == name]
+    return f"{verdict.state} {verdict.seen}"
 
 
 # ---- registry ---------------------------------------------------------------------------------------------------
-def test_every_check_of_the_folder_is_registered() -> None:
-    """A check has a name and a verdict; a file that defines one must be in CHECKS."""
-    found = []
+def test_every_check_in_the_package_is_registered() -> None:
+    """A class with a `name` and a `verdict` is a check, and must be in CHECKS."""
+    defined = []
     for module in pkgutil.iter_modules(checks.__path__):
         members = vars(importlib.import_module(f"swarmsim.analysis.checks.{module.name}")).values()
-        found += [
+        defined += [
             m
             for m in members
             if isinstance(m, type)
@@ -61,10 +61,10 @@ def test_every_check_of_the_folder_is_registered() -> None:
             and "verdict" in vars(m)
         ]
 
-    assert sorted(map(repr, found)) == sorted(map(repr, CHECKS))
+    assert sorted(map(repr, defined)) == sorted(map(repr, CHECKS))
 
 
-def test_the_checks_run_always_and_are_named_as_the_report_names_them() -> None:
+def test_standard_checks_always_run_under_their_report_names() -> None:
     verdicts = verdicts_of(run(crash=False))
 
     assert [v.name for v in verdicts] == ["convergence", "raft safety", "task transitions", "timeline"]
@@ -76,8 +76,8 @@ def test_the_checks_run_always_and_are_named_as_the_report_names_them() -> None:
     assert all(v.always and v.state is PASS for v in verdicts)
 
 
-# ---- from words to verdicts -----------------------------------------------------------------------------------
-def test_expectations_come_first_in_the_order_of_the_file_then_the_checks() -> None:
+# ---- from expectations to verdicts ----
+def test_expectations_come_in_file_order_before_the_checks() -> None:
     verdicts = judge(scenario({"leader_changes": 0}, {"service": "web", "running": 2}), run())
 
     assert [v.name for v in verdicts][:2] == ["leader_changes 0", "web running 2"]
@@ -87,7 +87,7 @@ def test_expectations_come_first_in_the_order_of_the_file_then_the_checks() -> N
 @pytest.mark.parametrize(
     ("expect", "verdict"),
     [
-        # moments: an anchor, the end of an entry, a time of day; with and without more
+        # times: an anchor, the end of an entry, an absolute time, with and without an offset
         (
             {"node": "w1", "state": "down", "within": "8s..17s", "after": "crash"},
             "PASS after 12.0 s, until w1 came back",
@@ -112,10 +112,10 @@ def test_expectations_come_first_in_the_order_of_the_file_then_the_checks() -> N
     ],
     ids=str,
 )
-def test_words_are_bound_to_moments_and_names(expect: dict[str, Any], verdict: str) -> None:
-    found = judge(scenario(expect), run())[0]
+def test_times_and_names_in_an_expectation_are_resolved(expect: dict[str, Any], verdict: str) -> None:
+    actual = judge(scenario(expect), run())[0]
 
-    assert f"{found.state} {found.seen}" == verdict
+    assert f"{actual.state} {actual.seen}" == verdict
 
 
 @pytest.mark.parametrize(
@@ -131,18 +131,18 @@ def test_words_are_bound_to_moments_and_names(expect: dict[str, Any], verdict: s
     ],
     ids=str,
 )
-def test_an_anchor_that_never_came_leaves_the_expectation_unknown(expect: dict[str, Any], why: str) -> None:
-    found = judge(scenario(expect), run(crash=False))[0]
+def test_expectation_is_unknown_if_its_anchor_never_occurred(expect: dict[str, Any], why: str) -> None:
+    verdict = judge(scenario(expect), run(crash=False))[0]
 
-    assert (found.state, found.seen) == (UNKNOWN, why)
+    assert (verdict.state, verdict.seen) == (UNKNOWN, why)
 
 
-def test_steady_that_never_came_is_named() -> None:
+def test_expectation_is_unknown_if_steady_was_never_reached() -> None:
     story = Story().service().end(300)
 
-    found = judge(scenario({"service": "web", "running": 1, "from": "steady"}), story)[0]
+    verdict = judge(scenario({"service": "web", "running": 1, "from": "steady"}), story)[0]
 
-    assert (found.state, found.seen) == (UNKNOWN, "`steady` was never reached")
+    assert (verdict.state, verdict.seen) == (UNKNOWN, "`steady` was never reached")
 
 
 def test_the_reason_why_an_entry_did_not_fire_is_passed_on() -> None:
@@ -154,29 +154,29 @@ def test_the_reason_why_an_entry_did_not_fire_is_passed_on() -> None:
     assert state_of(verdicts, "timeline").startswith("UNKNOWN `crash` did not fire: no leader at 40s")
 
 
-def test_entries_of_the_file_that_left_no_trace_did_not_fire() -> None:
+def test_entry_without_events_is_reported_as_not_fired() -> None:
     assert state_of(judge(scenario(), run(crash=False)), "timeline") == "UNKNOWN `crash` did not fire"
 
 
-def test_refused_is_read_from_the_file() -> None:
-    wants = [{"at": "5s", "scale": "web", "replicas": 2, "refused": "out of sequence"}]
+def test_expected_refusal_is_read_from_the_scenario() -> None:
+    timeline = [{"at": "5s", "scale": "web", "replicas": 2, "refused": "out of sequence"}]
     story = Story().service().running("t1", "w1").at(5).step("scale").answered("scale")
 
-    found = judge(scenario(timeline=wants), story.end(300))
+    verdicts = judge(scenario(timeline=timeline), story.end(300))
 
     assert (
-        state_of(found, "timeline")
+        state_of(verdicts, "timeline")
         == "FAIL `scale` was accepted at 5.0 s, but was expected to be refused with `out of sequence`"
     )
 
 
-# ---- violates, and convergence with words of its own --------------------------------------------------------------
+# ---- `violates`, and convergence with its own bound ----
 def double_vote() -> Trace:
     story = Story().service().running("t1", "w1").at(5)
     return story.add(VoteGranted("m3", 9, "m1"), VoteGranted("m3", 9, "m2")).end(300)
 
 
-def test_a_check_that_must_fail_counts_as_passed_when_it_does() -> None:
+def test_violates_passes_if_the_check_fails() -> None:
     verdicts = verdicts_of(
         double_vote(), [BoundExpectation("violates", expected="raft safety", text="violates raft safety")]
     )
@@ -187,14 +187,14 @@ def test_a_check_that_must_fail_counts_as_passed_when_it_does() -> None:
     assert [(b.at, b.property) for b in verdicts[-3].broken] == [(5_000_000, "one vote a term")]
 
 
-def test_and_as_failed_when_it_passes() -> None:
+def test_violates_fails_if_the_check_passes() -> None:
     verdicts = verdicts_of(run(crash=False), [BoundExpectation("violates", expected="raft safety", text="violates")])
 
     assert (verdicts[0].state, verdicts[0].seen) == (FAIL, "it was not violated")
     assert state_of(verdicts, "raft safety") == "PASS always checked"
 
 
-def test_and_stays_unknown_when_it_is() -> None:
+def test_violates_is_unknown_if_the_check_is_unknown() -> None:
     short = Story().service().end(3)
 
     verdicts = verdicts_of(short, [BoundExpectation("violates", expected="convergence", text="violates")])
@@ -210,13 +210,13 @@ def test_only_the_named_check_is_excused() -> None:
 
 
 @pytest.mark.parametrize(
-    ("words", "state"),
+    ("expect_data", "state"),
     [({"convergence": "20s"}, FAIL), ({"convergence": "40s"}, PASS), ({"convergence": "waived"}, PASS)],
 )
-def test_convergence_with_another_bound_adds_no_verdict_of_its_own(words: dict[str, Any], state: object) -> None:
+def test_convergence_with_another_bound_adds_no_verdict_of_its_own(expect_data: dict[str, Any], state: object) -> None:
     story = Story().service().at(5).fault("crash", "w1").at(30).running("t1", "w2")
 
-    verdicts = judge(scenario(words), story.end(300))
+    verdicts = judge(scenario(expect_data), story.end(300))
 
     assert len(verdicts) == len(CHECKS) - 3, "there is no secret here, nobody listens, and no container fails"
     assert verdicts[0].state is state

@@ -1,4 +1,4 @@
-"""Who leads, by the trace: the manager that is up and leads in the highest term (docs/scenarios.md#selectors)."""
+"""The leader in a trace is the running manager that leads in the highest term (docs/scenarios.md#selectors)."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ FORMED = [READY, *(RaftRestarted(m, 2, "m1", 2, 2) for m in ("m1", "m2", "m3"))]
 
 
 def leaders(*events: Any) -> list[str]:
-    """Who leads after each event, those of 0 s left out."""
-    trace, leadership, found = Trace(), LeaderTracker(), []
+    """Return the leader after each event, starting from a pre-formed swarm."""
+    trace, leadership, names = Trace(), LeaderTracker(), []
     for event in FORMED:
         trace.record(event, 0, 0)
     dispatch_events(trace, [leadership])
@@ -34,11 +34,11 @@ def leaders(*events: Any) -> list[str]:
         trace = Trace()
         trace.record(event, 5, 0)
         dispatch_events(trace, [leadership])
-        found.append(leadership.leader)
-    return found
+        names.append(leadership.leader)
+    return names
 
 
-def test_the_first_leader_is_the_one_that_the_swarm_was_handed_over_with() -> None:
+def test_first_leader_is_that_of_the_preformed_swarm() -> None:
     leadership, trace = LeaderTracker(), Trace()
     before = leadership.leader
     trace.record(READY, 0, 0)
@@ -59,7 +59,7 @@ def test_the_first_leader_is_the_one_that_the_swarm_was_handed_over_with() -> No
     ],
     ids=lambda event: type(event).__name__,
 )
-def test_leadership_ends(end: Any) -> None:
+def test_leadership_ends_when_the_leader_steps_down_or_stops(end: Any) -> None:
     assert leaders(end) == [""]
 
 
@@ -73,22 +73,22 @@ def test_leadership_ends(end: Any) -> None:
     ],
     ids=lambda event: type(event).__name__,
 )
-def test_what_happens_to_others_ends_nothing(other: Any) -> None:
+def test_events_on_other_managers_do_not_end_the_leadership(other: Any) -> None:
     assert leaders(other) == ["m1"]
 
 
-def test_who_leads_in_a_higher_term_leads() -> None:
-    """The old one is cut off and does not know it yet."""
+def test_leader_of_the_higher_term_wins() -> None:
+    """The old leader is cut off and has not noticed yet."""
     assert leaders(BecameLeader("m2", 3), SteppedDown("m1", 2, "no quorum")) == ["m2", "m2"]
 
 
-def test_the_leader_of_a_lower_term_leads_again_if_the_higher_one_is_gone() -> None:
-    """It is up and still leads, as far as it knows."""
+def test_leader_of_a_lower_term_counts_again_if_the_newer_leader_crashes() -> None:
+    """The old leader is still running and has not stepped down."""
     assert leaders(BecameLeader("m2", 3), HostCrashed("m2", "power")) == ["m2", "m1"]
 
 
-def test_the_first_leader_s_term_is_the_one_it_was_formed_in() -> None:
-    """So that one of the same term does not outrank it, and one of a later term does."""
+def test_first_leader_has_the_term_in_which_the_swarm_was_formed() -> None:
+    """Only a leader of a later term outranks it."""
     leadership, trace = LeaderTracker(), Trace()
     for event in FORMED:
         trace.record(event, 0, 0)

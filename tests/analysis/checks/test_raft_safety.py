@@ -1,6 +1,6 @@
-"""*raft safety* can fail: for each property a trace that violates just it, and one that nearly does and passes.
+"""The Raft safety check: each property has a trace that violates only it, and a similar trace that passes.
 
-The Raft paper's Figure 3 and section 5.4.1; etcd-io/raft tla/etcdraft.tla.
+See Figure 3 and section 5.4.1 of the Raft paper, and tla/etcdraft.tla in etcd-io/raft.
 """
 
 from __future__ import annotations
@@ -37,18 +37,18 @@ M5 = (*M3, "m4", "m5")
 Events = list[Any]
 
 
-# ---- words for traces ------------------------------------------------------------------------------------------
+# ---- trace builders ----
 def formed(members: tuple[str, ...] = M3) -> Events:
-    """Handed over formed: m1 leads in term 2, and the log ends with entry 2 of term 2."""
-    return [SwarmReady("m1", members, ()), *[back(m, 2, "m1", 2, 2, commit=2) for m in members]]
+    """Return a pre-formed cluster: m1 leads in term 2, and each log ends with entry 2 of term 2."""
+    return [SwarmReady("m1", members, ()), *[restarted(m, 2, "m1", 2, 2, commit=2) for m in members]]
 
 
-def back(node: str, term: int, voted: str, last: int, last_term: int, commit: int = 2) -> RaftRestarted:
+def restarted(node: str, term: int, voted: str, last: int, last_term: int, commit: int = 2) -> RaftRestarted:
     return RaftRestarted(node, term, voted, commit, last, last_term)
 
 
 def append(*nodes: str, first: int = 3, term: int = 2, terms: tuple[int, ...] = (2,)) -> Events:
-    """Entries become durable on each of the nodes, which is in `term`."""
+    """Return the events for entries that become durable on each of the nodes, which are in `term`."""
     return [EntriesAppended(node, term, first, terms) for node in nodes]
 
 
@@ -57,8 +57,8 @@ def apply(*nodes: str, first: int = 3, term: int = 2, terms: tuple[int, ...] = (
 
 
 def restart(node: str, last: int) -> Events:
-    """It loses power and comes back in term 2 with a log up to entry `last` of term 2."""
-    return [HostCrashed(node, "power"), back(node, 2, "m1", last, 2)]
+    """Return a power loss and a restart in term 2, with a log that ends with entry `last` of term 2."""
+    return [HostCrashed(node, "power"), restarted(node, 2, "m1", last, 2)]
 
 
 def votes(candidate: str, term: int, *voters: str) -> Events:
@@ -66,12 +66,12 @@ def votes(candidate: str, term: int, *voters: str) -> Events:
 
 
 def elect(leader: str, term: int, *voters: str) -> Events:
-    """A whole election: candidacy, its own vote and those of the voters, victory."""
+    """Return a complete election, in which the candidate gets its own vote and those of `voters`."""
     return [BecameCandidate(leader, term), *votes(leader, term, *voters), BecameLeader(leader, term)]
 
 
-def removed(members: tuple[str, ...], *nodes: str, index: int = 3) -> Events:
-    """Entry `index`, of term 2, changes the group: durable on all, applied on `nodes`."""
+def reconfigure(members: tuple[str, ...], *nodes: str, index: int = 3) -> Events:
+    """Return a membership change at entry `index` of term 2, which is durable and applied on `nodes`."""
     return [
         *append(*nodes, first=index),
         *[e for n in nodes for e in (EntriesApplied(n, 2, index, (2,)), MembershipChanged(n, index, members))],
@@ -79,7 +79,7 @@ def removed(members: tuple[str, ...], *nodes: str, index: int = 3) -> Events:
 
 
 def joint(members: tuple[str, ...], outgoing: tuple[str, ...], index: int) -> Events:
-    """Entry `index`, of term 2, makes the configuration a joint one: durable on all of both, applied on m1."""
+    """Return the start of a joint configuration at entry `index`, durable on both sets and applied on m1."""
     return [
         *append(*dict.fromkeys((*outgoing, *members)), first=index),
         EntriesApplied("m1", 2, index, (2,)),
@@ -87,8 +87,8 @@ def joint(members: tuple[str, ...], outgoing: tuple[str, ...], index: int) -> Ev
     ]
 
 
-def left(members: tuple[str, ...], *nodes: str, index: int) -> Events:
-    """Entry `index`, of term 2 and durable on `nodes`, ends a joint configuration; applied on m1."""
+def leave_joint(members: tuple[str, ...], *nodes: str, index: int) -> Events:
+    """Return the end of a joint configuration at entry `index`, durable on `nodes` and applied on m1."""
     return [
         *append(*nodes, first=index),
         EntriesApplied("m1", 2, index, (2,)),
@@ -96,12 +96,12 @@ def left(members: tuple[str, ...], *nodes: str, index: int) -> Events:
     ]
 
 
-#: Entry 3 of term 2 on m1 and m2: committed. Entry 3 of term 2 on m1 alone: not.
+#: Entry 3 of term 2 is on m1 and m2, so it is committed.
 COMMITTED = [*formed(), *append("m1", "m2"), *apply("m1")]
-#: The same, and m1 was asked for a read before.
-EARLY = [*formed(), ReadAsked("m1", 1), *COMMITTED[len(formed()) :]]
-#: m1 loses touch; m2 leads in term 3 and has written its first entry, 4, to m2 and m3.
-MOVED_ON = [
+#: Like COMMITTED, but m1 received a read request first.
+READ_FIRST = [*formed(), ReadAsked("m1", 1), *COMMITTED[len(formed()) :]]
+#: m1 is cut off. m2 leads in term 3 and has written its first entry, 4, to m2 and m3.
+NEW_LEADER = [
     *formed(),
     *append(*M3),
     *elect("m2", 3, "m3"),
@@ -109,7 +109,7 @@ MOVED_ON = [
     *apply("m2", first=3, term=3, terms=(2, 3)),
 ]
 
-#: rule -> (what happens, a trace that violates it, a trace that nearly does)
+#: For each rule: a description, a trace that violates the rule, and a similar trace that does not.
 CASES: dict[str, list[tuple[str, Events, Events]]] = {
     "election safety": [
         (
@@ -137,8 +137,8 @@ CASES: dict[str, list[tuple[str, Events, Events]]] = {
         ),
         (
             "a new leader does",
-            [*MOVED_ON, *append("m2", first=4, term=3, terms=(3,))],
-            [*MOVED_ON, SteppedDown("m2", 3, "no quorum"), *append("m2", first=4, term=3, terms=(3,))],
+            [*NEW_LEADER, *append("m2", first=4, term=3, terms=(3,))],
+            [*NEW_LEADER, SteppedDown("m2", 3, "no quorum"), *append("m2", first=4, term=3, terms=(3,))],
         ),
     ],
     "log matching": [
@@ -161,8 +161,8 @@ CASES: dict[str, list[tuple[str, Events, Events]]] = {
         ),
         (
             "what its own term committed concerns later terms only",
-            [*MOVED_ON, *votes("m1", 4, "m3"), BecameLeader("m1", 4)],
-            [*MOVED_ON, *append("m1", first=4, term=3, terms=(3,)), *votes("m1", 4, "m3"), BecameLeader("m1", 4)],
+            [*NEW_LEADER, *votes("m1", 4, "m3"), BecameLeader("m1", 4)],
+            [*NEW_LEADER, *append("m1", first=4, term=3, terms=(3,)), *votes("m1", 4, "m3"), BecameLeader("m1", 4)],
         ),
         (
             "a deposed leader commits what the next leader lacks",
@@ -198,8 +198,8 @@ CASES: dict[str, list[tuple[str, Events, Events]]] = {
         ),
         (
             "one index makes different groups",
-            [*formed(M5), *removed(M5[:4], *M5[:4]), MembershipChanged("m5", 3, M3)],
-            [*formed(M5), *removed(M5[:4], *M5[:4]), MembershipChanged("m5", 3, M5[:4])],
+            [*formed(M5), *reconfigure(M5[:4], *M5[:4]), MembershipChanged("m5", 3, M3)],
+            [*formed(M5), *reconfigure(M5[:4], *M5[:4]), MembershipChanged("m5", 3, M5[:4])],
         ),
     ],
     "one vote a term": [
@@ -210,20 +210,20 @@ CASES: dict[str, list[tuple[str, Events, Events]]] = {
         ),
         (
             "one that it gave in the moment of a crash binds it, too",
-            [*formed(), HostCrashed("m3", "power"), back("m3", 3, "m1", 2, 2), VoteGranted("m3", 3, "m2")],
-            [*formed(), HostCrashed("m3", "power"), back("m3", 3, "", 2, 2), VoteGranted("m3", 3, "m2")],
+            [*formed(), HostCrashed("m3", "power"), restarted("m3", 3, "m1", 2, 2), VoteGranted("m3", 3, "m2")],
+            [*formed(), HostCrashed("m3", "power"), restarted("m3", 3, "", 2, 2), VoteGranted("m3", 3, "m2")],
         ),
     ],
     "a vote survives a crash": [
         (
             "a vote that was told is forgotten",
-            [*formed(), VoteGranted("m3", 3, "m1"), HostCrashed("m3", "power"), back("m3", 3, "", 2, 2)],
-            [*formed(), VoteGranted("m3", 3, "m1"), HostCrashed("m3", "power"), back("m3", 3, "m1", 2, 2)],
+            [*formed(), VoteGranted("m3", 3, "m1"), HostCrashed("m3", "power"), restarted("m3", 3, "", 2, 2)],
+            [*formed(), VoteGranted("m3", 3, "m1"), HostCrashed("m3", "power"), restarted("m3", 3, "m1", 2, 2)],
         ),
         (
             "or has become another",
-            [*formed(), VoteGranted("m3", 3, "m1"), HostCrashed("m3", "power"), back("m3", 3, "m2", 2, 2)],
-            [*formed(), VoteGranted("m3", 3, "m1"), HostCrashed("m3", "power"), back("m3", 4, "", 2, 2)],
+            [*formed(), VoteGranted("m3", 3, "m1"), HostCrashed("m3", "power"), restarted("m3", 3, "m2", 2, 2)],
+            [*formed(), VoteGranted("m3", 3, "m1"), HostCrashed("m3", "power"), restarted("m3", 4, "", 2, 2)],
         ),
     ],
     "voted for a log that is behind": [
@@ -294,8 +294,8 @@ CASES: dict[str, list[tuple[str, Events, Events]]] = {
         ),
         (
             "a vote that only its restart tells of is one",
-            [*formed(), HostCrashed("m3", "power"), back("m3", 3, "", 2, 2), *elect("m2", 3)],
-            [*formed(), HostCrashed("m3", "power"), back("m3", 3, "m2", 2, 2), *elect("m2", 3)],
+            [*formed(), HostCrashed("m3", "power"), restarted("m3", 3, "", 2, 2), *elect("m2", 3)],
+            [*formed(), HostCrashed("m3", "power"), restarted("m3", 3, "m2", 2, 2), *elect("m2", 3)],
         ),
         (
             "who is no member has no vote",
@@ -321,13 +321,13 @@ CASES: dict[str, list[tuple[str, Events, Events]]] = {
         ),
         (
             "after a restart, than a vote says",
-            [*formed(), VoteGranted("m3", 5, "m1"), HostCrashed("m3", "power"), back("m3", 4, "", 2, 2)],
-            [*formed(), BecameCandidate("m3", 5), HostCrashed("m3", "power"), back("m3", 4, "", 2, 2)],
+            [*formed(), VoteGranted("m3", 5, "m1"), HostCrashed("m3", "power"), restarted("m3", 4, "", 2, 2)],
+            [*formed(), BecameCandidate("m3", 5), HostCrashed("m3", "power"), restarted("m3", 4, "", 2, 2)],
         ),
         (
             "after a restart, than a durable entry says",
-            [*formed(), *append("m3", term=5, terms=(5,)), HostCrashed("m3", "power"), back("m3", 4, "", 3, 5)],
-            [*formed(), *append("m3", term=5, terms=(5,)), HostCrashed("m3", "power"), back("m3", 5, "", 3, 5)],
+            [*formed(), *append("m3", term=5, terms=(5,)), HostCrashed("m3", "power"), restarted("m3", 4, "", 3, 5)],
+            [*formed(), *append("m3", term=5, terms=(5,)), HostCrashed("m3", "power"), restarted("m3", 5, "", 3, 5)],
         ),
     ],
     "terms in a log only grow": [
@@ -383,13 +383,13 @@ CASES: dict[str, list[tuple[str, Events, Events]]] = {
     "a leader has every entry of its term": [
         (
             "a follower has one more",
-            [*MOVED_ON, *append("m3", first=5, term=3, terms=(3,))],
-            [*MOVED_ON, *append("m2", "m3", first=5, term=3, terms=(3,))],
+            [*NEW_LEADER, *append("m3", first=5, term=3, terms=(3,))],
+            [*NEW_LEADER, *append("m2", "m3", first=5, term=3, terms=(3,))],
         ),
         (
             "a leader that has stepped down is excused: its log may have been cut since",
-            [*MOVED_ON, *append("m3", first=5, term=3, terms=(3,))],
-            [*MOVED_ON, SteppedDown("m2", 3, "no quorum"), *append("m3", first=5, term=3, terms=(3,))],
+            [*NEW_LEADER, *append("m3", first=5, term=3, terms=(3,))],
+            [*NEW_LEADER, SteppedDown("m2", 3, "no quorum"), *append("m3", first=5, term=3, terms=(3,))],
         ),
     ],
     "committed is durable": [
@@ -400,26 +400,26 @@ CASES: dict[str, list[tuple[str, Events, Events]]] = {
         ),
         (
             "a member comes back without what it had applied",
-            [*COMMITTED, *apply("m2"), HostCrashed("m2", "power"), back("m2", 2, "m1", 2, 2)],
-            [*COMMITTED, *apply("m2"), HostCrashed("m2", "power"), back("m2", 2, "m1", 3, 2)],
+            [*COMMITTED, *apply("m2"), HostCrashed("m2", "power"), restarted("m2", 2, "m1", 2, 2)],
+            [*COMMITTED, *apply("m2"), HostCrashed("m2", "power"), restarted("m2", 2, "m1", 3, 2)],
         ),
         (
             "a member comes back knowing more as committed than it has",
-            [*formed(), HostCrashed("m3", "power"), back("m3", 2, "m1", 2, 2, commit=3)],
-            [*formed(), HostCrashed("m3", "power"), back("m3", 2, "m1", 3, 2, commit=3)],
+            [*formed(), HostCrashed("m3", "power"), restarted("m3", 2, "m1", 2, 2, commit=3)],
+            [*formed(), HostCrashed("m3", "power"), restarted("m3", 2, "m1", 3, 2, commit=3)],
         ),
     ],
     "what is durable survives a crash": [
         (
             "a follower has acknowledged an entry and comes back without it",
-            [*formed(), *append("m1", "m2"), HostCrashed("m2", "power"), back("m2", 2, "m1", 2, 2)],
-            [*formed(), *append("m1", "m2"), HostCrashed("m2", "power"), back("m2", 2, "m1", 3, 2)],
+            [*formed(), *append("m1", "m2"), HostCrashed("m2", "power"), restarted("m2", 2, "m1", 2, 2)],
+            [*formed(), *append("m1", "m2"), HostCrashed("m2", "power"), restarted("m2", 2, "m1", 3, 2)],
         ),
         (
-            # The disk had it, the trace had not: an append that overwrote the end in the moment of the crash.
+            # An append that overwrote the end of the log reached the disk during the crash, but not the trace.
             "a log that was overwritten in the last moment may be shorter",
-            [*formed(), *append("m1", "m2", terms=(2, 2)), HostCrashed("m2", "process"), back("m2", 3, "", 3, 2)],
-            [*formed(), *append("m1", "m2", terms=(2, 2)), HostCrashed("m2", "process"), back("m2", 3, "", 3, 3)],
+            [*formed(), *append("m1", "m2", terms=(2, 2)), HostCrashed("m2", "process"), restarted("m2", 3, "", 3, 2)],
+            [*formed(), *append("m1", "m2", terms=(2, 2)), HostCrashed("m2", "process"), restarted("m2", 3, "", 3, 3)],
         ),
     ],
     "committed is on a majority": [
@@ -445,8 +445,8 @@ CASES: dict[str, list[tuple[str, Events, Events]]] = {
         ),
         (
             "a copy that may have reached the disk in the moment of a crash counts, for nobody knows",
-            [*formed(), *append("m1"), HostCrashed("m2", "power"), back("m2", 2, "m1", 2, 2), *apply("m1")],
-            [*formed(), *append("m1"), HostCrashed("m2", "power"), back("m2", 2, "m1", 3, 2), *apply("m1")],
+            [*formed(), *append("m1"), HostCrashed("m2", "power"), restarted("m2", 2, "m1", 2, 2), *apply("m1")],
+            [*formed(), *append("m1"), HostCrashed("m2", "power"), restarted("m2", 2, "m1", 3, 2), *apply("m1")],
         ),
     ],
     "entries are applied in order": [
@@ -474,13 +474,13 @@ CASES: dict[str, list[tuple[str, Events, Events]]] = {
     "members change one at a time": [
         (
             "two leave at once",
-            [*formed(M5), *removed(M3, *M3)],
-            [*formed(M5), *removed(M5[:4], *M5[:4])],
+            [*formed(M5), *reconfigure(M3, *M3)],
+            [*formed(M5), *reconfigure(M5[:4], *M5[:4])],
         ),
         (
             "one leaves and one comes",
-            [*formed(), *removed(("m1", "m2", "m4"), "m1", "m2")],
-            [*formed(), *removed(("m1", "m2"), "m1", "m2"), *removed(("m1", "m2", "m4"), "m1", "m2", index=4)],
+            [*formed(), *reconfigure(("m1", "m2", "m4"), "m1", "m2")],
+            [*formed(), *reconfigure(("m1", "m2"), "m1", "m2"), *reconfigure(("m1", "m2", "m4"), "m1", "m2", index=4)],
         ),
         (
             "the second change is written before the first is in force",
@@ -505,12 +505,12 @@ CASES: dict[str, list[tuple[str, Events, Events]]] = {
         (
             "a joint configuration does not lie between the groups before and after it",
             [*formed(M5), *joint(("m1", "m2"), M3, index=3)],
-            [*formed(M5), *joint(("m1", "m2"), M5, index=3), *left(("m1", "m2"), *M5, index=4)],
+            [*formed(M5), *joint(("m1", "m2"), M5, index=3), *leave_joint(("m1", "m2"), *M5, index=4)],
         ),
         (
             "a joint configuration is left for another group than C_new",
-            [*formed(M5), *joint(("m1", "m2"), M5, index=3), *left(("m1",), *M5, index=4)],
-            [*formed(M5), *joint(("m1",), M5, index=3), *left(("m1",), *M5, index=4)],
+            [*formed(M5), *joint(("m1", "m2"), M5, index=3), *leave_joint(("m1",), *M5, index=4)],
+            [*formed(M5), *joint(("m1",), M5, index=3), *leave_joint(("m1",), *M5, index=4)],
         ),
     ],
     "linearizable reads": [
@@ -521,22 +521,22 @@ CASES: dict[str, list[tuple[str, Events, Events]]] = {
         ),
         (
             "a second read of one member is judged by what was applied when it was asked for itself",
-            [*EARLY, ReadAsked("m1", 2), ReadAnswered("m1", 1, 2), ReadAnswered("m1", 2, 2)],
-            [*EARLY, ReadAsked("m1", 2), ReadAnswered("m1", 2, 3), ReadAnswered("m1", 1, 2)],
+            [*READ_FIRST, ReadAsked("m1", 2), ReadAnswered("m1", 1, 2), ReadAnswered("m1", 2, 2)],
+            [*READ_FIRST, ReadAsked("m1", 2), ReadAnswered("m1", 2, 3), ReadAnswered("m1", 1, 2)],
         ),
     ],
 }  # fmt: skip
 
 
 def violations(events: Events) -> list[str]:
-    """The rules that a trace breaks, in order, the handing over at 0 s and all else a second later."""
+    """Return the violated rules in order. The pre-formed state is recorded at 0 s, and the rest at 1 s."""
     trace = Trace()
     for event in events:
         at = 0 if len(trace) < 1 + len(events[0].managers) else 1_000_000
         trace.record(event, at, 0)
     check = RaftSafety()
     dispatch_events(trace, [check])
-    return [one.property for one in check.violations]
+    return [violation.property for violation in check.violations]
 
 
 ALL = [(rule, what, bad, good) for rule, cases in CASES.items() for what, bad, good in cases]
@@ -544,12 +544,12 @@ NAMES = [f"{rule}: {what}" for rule, what, _, _ in ALL]
 
 
 @pytest.mark.parametrize(("rule", "what", "bad", "good"), ALL, ids=NAMES)
-def test_a_trace_that_violates_a_property_fails_just_it(rule: str, what: str, bad: Events, good: Events) -> None:
+def test_violating_trace_fails_only_its_property(rule: str, what: str, bad: Events, good: Events) -> None:
     assert set(violations(bad)) == {rule}
 
 
 @pytest.mark.parametrize(("rule", "what", "bad", "good"), ALL, ids=NAMES)
-def test_a_trace_that_nearly_does_passes(rule: str, what: str, bad: Events, good: Events) -> None:
+def test_similar_trace_without_the_violation_passes(rule: str, what: str, bad: Events, good: Events) -> None:
     assert violations(good) == []
 
 
@@ -562,7 +562,7 @@ def test_every_property_of_the_check_has_a_trace_that_fails_it() -> None:
     assert rules == set(CASES)
 
 
-# ---- what a verdict says -----------------------------------------------------------------------------------------
+# ---- verdict messages ----
 def judged(*events: Any) -> Any:
     trace = Trace()
     for i, event in enumerate(events):
@@ -571,7 +571,7 @@ def judged(*events: Any) -> Any:
     return check.verdict(dispatch_events(trace, [check]))
 
 
-def test_a_failure_says_what_was_seen_and_when() -> None:
+def test_failure_message_has_the_violation_and_its_time() -> None:
     verdict = judged(*formed(), *elect("m2", 3))
 
     assert verdict.state is FAIL
@@ -582,11 +582,11 @@ def test_a_failure_says_what_was_seen_and_when() -> None:
     assert verdict.always
 
 
-@pytest.mark.parametrize(("voted", "said"), [("", "no vote"), ("m2", "m2")])
-def test_a_forgotten_vote_is_named(voted: str, said: str) -> None:
-    verdict = judged(*formed(), VoteGranted("m3", 3, "m1"), back("m3", 3, voted, 2, 2))
+@pytest.mark.parametrize(("voted", "text"), [("", "no vote"), ("m2", "m2")])
+def test_failure_message_names_the_forgotten_vote(voted: str, text: str) -> None:
+    verdict = judged(*formed(), VoteGranted("m3", 3, "m1"), restarted("m3", 3, voted, 2, 2))
 
-    assert f"m3 voted for m1 in term 3 and restarted with {said} at" in verdict.seen
+    assert f"m3 voted for m1 in term 3 and restarted with {text} at" in verdict.seen
 
 
 def test_a_trace_without_violations_passes() -> None:
@@ -595,34 +595,34 @@ def test_a_trace_without_violations_passes() -> None:
     assert (verdict.state, verdict.seen) == (PASS, "always checked")
 
 
-def test_the_first_violation_is_the_one_to_look_at_and_a_few_more_are_kept() -> None:
+def test_first_violation_is_reported_and_a_few_more_are_kept() -> None:
     verdict = judged(*formed(), *[VoteGranted("m3", 3, f"m{i}") for i in range(50)])
 
     assert "voted for m0 and for m1" in verdict.seen
     assert len(verdict.details) == MAX_VIOLATIONS - 1
 
 
-# ---- disks that break their promises ----------------------------------------------------------------------------
-def test_a_member_whose_log_was_wiped_owes_nothing() -> None:
-    """Raft's premise is broken, not a rule of it: the member begins anew, under its old name."""
+# ---- wiped disks ----
+def test_member_whose_log_was_wiped_may_restart_empty() -> None:
+    """A wipe breaks Raft's assumptions rather than its rules. The member starts over under its old name."""
     wiped = DiskWiped("m3", ("raft",))
 
     verdict = judged(
-        *formed(), VoteGranted("m3", 3, "m1"), wiped, HostCrashed("m3", "power"), back("m3", 0, "", 0, 0, 0)
+        *formed(), VoteGranted("m3", 3, "m1"), wiped, HostCrashed("m3", "power"), restarted("m3", 0, "", 0, 0, 0)
     )
 
     assert (verdict.state, verdict.seen) == (PASS, "always checked")
 
 
 @pytest.mark.parametrize("wiped", [DiskWiped("m2", ("raft",)), DiskWiped("m3", ("agent",))])
-def test_a_log_that_is_gone_without_being_wiped_is_named(wiped: DiskWiped) -> None:
-    verdict = judged(*formed(), wiped, HostCrashed("m3", "power"), back("m3", 0, "", 0, 0, 0))
+def test_log_that_is_lost_without_a_wipe_is_a_violation(wiped: DiskWiped) -> None:
+    verdict = judged(*formed(), wiped, HostCrashed("m3", "power"), restarted("m3", 0, "", 0, 0, 0))
 
     assert "m3 restarted in term 0 after reaching term 2" in verdict.seen
 
 
 def test_a_wiped_member_is_excused_once() -> None:
-    fresh = back("m3", 0, "", 0, 0, 0)
+    fresh = restarted("m3", 0, "", 0, 0, 0)
     votes = [VoteGranted("m3", 3, "m1"), HostCrashed("m3", "power"), fresh]
 
     verdict = judged(*formed(), DiskWiped("m3", ("raft",)), HostCrashed("m3", "power"), fresh, *votes)
@@ -630,11 +630,11 @@ def test_a_wiped_member_is_excused_once() -> None:
     assert "m3 restarted in term 0 after reaching term 3" in verdict.seen
 
 
-# ---- members come and go ---------------------------------------------------------------------------------------
-def test_a_member_that_was_removed_and_joins_anew_begins_with_nothing() -> None:
-    """Another member of the same name: it owes neither the log nor the votes of the one before."""
-    leaves = removed(("m1", "m2"), "m1", "m2")
-    joins = removed(M3, "m1", "m2", index=4)
+# ---- membership changes ----
+def test_member_that_was_removed_and_rejoins_may_start_empty() -> None:
+    """The new member only shares the name, so the earlier log and votes do not bind it."""
+    leaves = reconfigure(("m1", "m2"), "m1", "m2")
+    joins = reconfigure(M3, "m1", "m2", index=4)
     fresh = RaftRestarted("m3", 0, "", 0, 0, 0)
     story = [*formed(), VoteGranted("m3", 5, "m1"), *leaves, *joins, fresh, SnapshotInstalled("m3", 3, 2)]
 
@@ -642,14 +642,14 @@ def test_a_member_that_was_removed_and_joins_anew_begins_with_nothing() -> None:
     assert violations([*formed(), VoteGranted("m3", 5, "m1"), fresh]) == ["terms never go back", "committed is durable"]
 
 
-def test_a_member_that_only_came_back_with_an_empty_disk_has_lost_its_log() -> None:
+def test_member_that_restarts_with_an_empty_disk_violates_durability() -> None:
     fresh = RaftRestarted("m2", 2, "m1", 0, 0, 0)
 
     assert violations([*COMMITTED, *apply("m2"), HostCrashed("m2", "power"), fresh]) == ["committed is durable"]
 
 
-def test_a_newcomer_s_quorum_is_that_of_the_group_it_joins() -> None:
-    joins = removed((*M3, "m4"), *M3)
+def test_new_member_needs_a_majority_of_the_group_that_it_joined() -> None:
+    joins = reconfigure((*M3, "m4"), *M3)
     story = [*formed(), *joins, SnapshotInstalled("m4", 3, 2), BecameFollower("m4", 2, "m1")]
 
     assert violations([*story, *elect("m4", 3, "m3", "m2")]) == []
@@ -657,23 +657,23 @@ def test_a_newcomer_s_quorum_is_that_of_the_group_it_joins() -> None:
 
 
 def test_a_restarted_member_campaigns_in_the_group_that_it_knows_to_be_committed() -> None:
-    """Entry 3 makes the group four. Who comes back without knowing it committed needs two votes, else three."""
-    grown = [*formed(), *removed((*M3, "m4"), *M3), HostCrashed("m1", "power")]
+    """Entry 3 adds a fourth member. A member needs three votes if it knows that entry is committed, else two."""
+    grown = [*formed(), *reconfigure((*M3, "m4"), *M3), HostCrashed("m1", "power")]
 
-    assert violations([*grown, back("m1", 2, "m1", 3, 2, commit=2), *elect("m1", 3, "m2")]) == []
-    assert violations([*grown, back("m1", 2, "m1", 3, 2, commit=3), *elect("m1", 3, "m2")]) == [
+    assert violations([*grown, restarted("m1", 2, "m1", 3, 2, commit=2), *elect("m1", 3, "m2")]) == []
+    assert violations([*grown, restarted("m1", 2, "m1", 3, 2, commit=3), *elect("m1", 3, "m2")]) == [
         "a leader has a majority"
     ]
 
 
-def test_what_a_restarted_member_surely_has_is_still_known() -> None:
-    """It had applied entry 3; whether its entry 4 is still the old one, nobody can tell: it judges nobody."""
+def test_entries_applied_before_a_restart_are_still_checked() -> None:
+    """m2 had applied entry 3. The trace does not show whether its entry 4 changed, so that one is not checked."""
     story = [
         *formed(),
         *append(*M3, terms=(2, 2)),
         *apply("m2", terms=(2,)),
         HostCrashed("m2", "power"),
-        back("m2", 3, "", 4, 3),
+        restarted("m2", 3, "", 4, 3),
     ]
 
     assert violations([*story, *append("m2", first=3, term=4, terms=(4,))]) == ["state machine safety"]
@@ -681,14 +681,14 @@ def test_what_a_restarted_member_surely_has_is_still_known() -> None:
 
 
 # ---- constant time ---------------------------------------------------------------------------------------------
-def test_the_frontier_is_the_furthest_item_of_all_earlier_terms() -> None:
-    """Twin: look through all that was put."""
+def test_commit_frontier_is_the_highest_index_of_all_earlier_terms() -> None:
+    """The reference searches all items added so far."""
     puts = [(2, 3), (4, 7), (3, 5), (3, 9), (6, 8), (5, 12), (5, 11), (9, 10)]
-    frontier, told = CommitFrontier(), []
+    frontier, added = CommitFrontier(), []
     for term, index in puts:
         frontier.put(term, LinkedEntry(None, index, term))
-        told.append((term, index))
-        for asked in range(12):
-            found = frontier.before(asked)
-            obvious = max((i for t, i in told if t < asked), default=None)
-            assert (found.index if found else None) == obvious, (asked, told)
+        added.append((term, index))
+        for query_term in range(12):
+            entry = frontier.before(query_term)
+            expected = max((i for t, i in added if t < query_term), default=None)
+            assert (entry.index if entry else None) == expected, (query_term, added)

@@ -13,8 +13,8 @@ BROKEN = {"at": "10s", "update": "web", "image": "web:2", "x-sim": {"run": "20s"
 
 def states(*later: dict[str, Any], duration: str = "90s") -> list[str]:
     services = {"web": {"image": "web:1"}}
-    words = {"duration": duration, "cluster": {"managers": 1}, "services": services, "timeline": [BROKEN, *later]}
-    result = swarmsim.run(swarmsim.Scenario(**words))
+    data = {"duration": duration, "cluster": {"managers": 1}, "services": services, "timeline": [BROKEN, *later]}
+    result = swarmsim.run(swarmsim.Scenario(**data))
     return [verdict.state for verdict in result.verdicts if verdict.name == "applications"]
 
 

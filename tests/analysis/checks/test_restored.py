@@ -111,7 +111,7 @@ def test_an_outage_that_begins_long_after_its_fault_counts() -> None:
     assert of_web("20s", at("steady + 5s", crash="w1", how="engine", for_="20s"), web=slow).state == "FAIL"
 
 
-def test_an_ordinary_start_is_no_outage_however_slow() -> None:
+def test_ordinary_start_is_not_an_outage_however_slow() -> None:
     slow = {**WEB, "x-sim": {"start": "60s"}}
 
     verdict = of_web("10s", at("100s", scale="web", replicas=9), web=slow)
@@ -125,7 +125,7 @@ def test_nothing_happens_silences_the_warning_about_a_run_without_outage() -> No
 
 
 @pytest.mark.parametrize(("start", "state"), [("1s", "PASS"), ("40s", "FAIL")])
-def test_without_a_service_it_covers_all_of_them(start: str, state: str) -> None:
+def test_expectation_without_a_service_covers_all_services(start: str, state: str) -> None:
     services = {"web": WEB, "db": {"image": "db:1", "x-sim": {"start": start}}}
 
     verdict = run({"restored_within": "30s"}, at("60s", kill="db"), services=services).verdicts[0]
@@ -216,13 +216,13 @@ def test_a_crash_loop_ends_when_its_version_is_gone(rollback_at: str, state: str
     assert of_web("30s", release, at(rollback_at, rollback="web"), web=web).state == state
 
 
-def test_containers_that_the_timeline_kills_are_no_crash_loop() -> None:
+def test_containers_that_the_timeline_kills_are_not_a_crash_loop() -> None:
     assert of_web("10s", at("10s", kill="web.1", every="10s", times=8)).state == "PASS"
     assert of_web("10s", at("10s", oom="web.1", every="10s", times=8)).state == "PASS"
 
 
 @pytest.mark.parametrize("reaction", ["exit", "fail"])
-def test_a_service_shares_the_crash_loop_of_one_that_it_needs(reaction: str) -> None:
+def test_service_shares_the_crash_loop_of_its_dependency(reaction: str) -> None:
     web = {"image": "web:1", "x-sim": {"needs": {"db": reaction}}}
     crashing = {"image": "db:1", "x-sim": {"run": "40s", "exit": 1}}
     kills = at("10s", kill="db", every="40s", times=3)

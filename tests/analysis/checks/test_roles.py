@@ -1,4 +1,4 @@
-"""*convergence* also asks who is a manager: the swarm's word, the certificates and the Raft group must agree."""
+"""Convergence requires that desired roles, certificates and the Raft group agree on the managers."""
 
 from __future__ import annotations
 
@@ -30,12 +30,12 @@ def members(story: Story, *names: str) -> Story:
     return story.add(MembershipChanged("m1", story.index, names, ()))
 
 
-def test_a_formed_swarm_agrees() -> None:
+def test_preformed_swarm_has_consistent_roles() -> None:
     assert reasons(Story()) == []
 
 
 def test_a_promoted_node_must_get_a_managers_certificate_and_join_the_group() -> None:
-    """One after the other, until all agree."""
+    """Each missing step is reported in turn."""
     story = Story()
     assert reasons(story.node("w1", desired_role=MANAGER)) == ["w1 should be a manager but has a worker's certificate"]
     story.node("w1", role=MANAGER)
@@ -53,21 +53,21 @@ def test_a_demoted_node_must_leave_the_group_and_get_a_workers_certificate() -> 
     assert reasons(members(story, "m1", "m2", "m3")) == ["m3 is a member of the Raft group but is not a manager"]
 
 
-def test_nothing_is_asked_of_a_node_that_is_off() -> None:
-    """But a worker that is off may not be a member."""
+def test_role_of_a_node_that_is_off_is_not_checked() -> None:
+    """A worker still must not be a member of the Raft group."""
     story = Story().node("w1", desired_role=MANAGER).add(HostCrashed("w1", "power"))
     assert reasons(story) == []
     assert reasons(members(story, "m1", "m2", "m3", "w2")) == ["w2 is a member of the Raft group but is not a manager"]
 
 
-# ---- on real runs, with a fault of old ------------------------------------------------------------------------
+# ---- real runs with former bugs planted again ----
 def convergence(*timeline: dict[str, Any]) -> str:
-    """What *convergence* says of a run if it fails."""
-    words = swarmsim.Scenario(cluster={"managers": 3, "workers": 2}, timeline=list(timeline), duration="400s")
-    return next((v.seen for v in swarmsim.run(words, 1).verdicts if v.name == "convergence" and v.state is FAIL), "")
+    """Return the message of the convergence check if it fails, or ""."""
+    scenario = swarmsim.Scenario(cluster={"managers": 3, "workers": 2}, timeline=list(timeline), duration="400s")
+    return next((v.seen for v in swarmsim.run(scenario, 1).verdicts if v.name == "convergence" and v.state is FAIL), "")
 
 
-def test_it_fails_where_a_promoted_node_asks_a_dead_manager_for_ever(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_convergence_fails_if_a_promoted_node_keeps_asking_a_dead_manager(monkeypatch: pytest.MonkeyPatch) -> None:
     replaced: tuple[dict[str, Any], ...] = ({"at": "1s", "crash": "m1"}, {"at": "60s", "promote": "w1"})
     assert convergence(*replaced) == ""
 
@@ -77,18 +77,18 @@ def test_it_fails_where_a_promoted_node_asks_a_dead_manager_for_ever(monkeypatch
     assert "w1 should be a manager but has a worker's certificate" in convergence(*replaced)
 
 
-def test_it_fails_where_a_demoted_node_joins_the_group_again(monkeypatch: pytest.MonkeyPatch) -> None:
-    """With a worker's certificate, at a leader that lets anybody in."""
+def test_convergence_fails_if_a_demoted_node_rejoins_the_raft_group(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The node has a worker's certificate, and the leader skips its access check."""
     demoted = {"at": "5s", "demote": "m3"}
     assert convergence(demoted) == ""
-    certified = Supervisor._install_certificate
+    install = Supervisor._install_certificate
 
-    def goes_on(self: Supervisor, certificate: Any, out: Outbox) -> None:
-        certified(self, certificate, out)
+    def install_and_restart_manager(self: Supervisor, certificate: Any, out: Outbox) -> None:
+        install(self, certificate, out)
         if certificate.role is WORKER:
             self._start_manager(out)
 
-    monkeypatch.setattr(Supervisor, "_install_certificate", goes_on)
+    monkeypatch.setattr(Supervisor, "_install_certificate", install_and_restart_manager)
     monkeypatch.setattr(AccessGuard, "refusal", lambda self, packet: None)
 
     assert "m3 is a member of the Raft group but is not a manager" in convergence(demoted)

@@ -1,4 +1,4 @@
-"""*timeline* can fail: entries that did not fire, and steps that were answered otherwise than the file says."""
+"""The timeline check reports entries that did not fire, and steps that got an unexpected answer."""
 
 from __future__ import annotations
 
@@ -24,13 +24,13 @@ def test_entries_that_fired_and_steps_that_were_accepted_pass() -> None:
 
 
 def test_an_entry_that_never_began_is_unknown() -> None:
-    """Nothing was learnt: not a success, and not a failure."""
+    """The run shows nothing about the entry, so it neither passes nor fails."""
     verdict = judge(Story().fault("crash", "w1"), EntryToCheck("crash", 3), EntryToCheck("second", 4))
 
     assert (verdict.state, verdict.seen, verdict.line) == (UNKNOWN, "`second` did not fire", 4)
 
 
-def test_an_entry_that_found_nothing_to_hit_is_unknown_and_says_why() -> None:
+def test_entry_without_a_target_is_unknown_and_gives_the_reason() -> None:
     verdict = judge(Story().at(31).not_fired("second", "no leader at 31 s"), EntryToCheck("second", 11))
 
     assert (verdict.state, verdict.seen, verdict.line) == (UNKNOWN, "`second` did not fire: no leader at 31 s", 11)
@@ -44,7 +44,7 @@ def test_a_step_that_was_not_answered_before_the_end_is_unknown() -> None:
     assert verdict.line == 4
 
 
-def test_what_is_created_at_0s_has_no_name_and_is_told_by_its_deed() -> None:
+def test_unnamed_initial_step_is_described_by_its_verb_and_target() -> None:
     unanswered = judge(Story().step("create", "web", entry=""))
     refused = judge(Story().step("create", "web", entry="").answered("create", "web", entry="", error=REFUSAL))
 
@@ -53,7 +53,7 @@ def test_what_is_created_at_0s_has_no_name_and_is_told_by_its_deed() -> None:
 
 
 def test_two_steps_of_one_name_wait_for_two_answers() -> None:
-    """Both are created at 0s, before any entry: they are told apart by their target."""
+    """Both services are created at 0 s by unnamed steps, which differ only in their target."""
     story = Story().step("create", "web", entry="").step("create", "db", entry="")
 
     assert judge(story.answered("create", "db", entry="")).seen.startswith("`create web` was sent")
@@ -81,7 +81,7 @@ def test_two_steps_of_one_name_wait_for_two_answers() -> None:
     ],
     ids=["accepted", "refused without `refused`", "as wanted", "accepted in spite of it", "another text", "other case"],
 )
-def test_a_step_is_answered_as_the_file_says(refused: str, error: str, state: object, seen: str) -> None:
+def test_answer_to_a_step_must_match_the_expected_refusal(refused: str, error: str, state: object, seen: str) -> None:
     story = Story().at(5).step("scale").answered("scale", error=error)
 
     verdict = judge(story, EntryToCheck("scale", 7, refused))
@@ -90,7 +90,7 @@ def test_a_step_is_answered_as_the_file_says(refused: str, error: str, state: ob
     assert verdict.line == (0 if state is PASS else 7)
 
 
-def test_what_is_wrong_outweighs_what_is_unknown_and_all_of_it_is_told() -> None:
+def test_failure_takes_precedence_over_unknown_and_both_are_reported() -> None:
     story = Story().at(5).step("scale").answered("scale", error=REFUSAL)
 
     verdict = judge(story, EntryToCheck("crash", 3), EntryToCheck("scale", 7))

@@ -198,7 +198,7 @@ def test_a_partition_of_the_only_manager_is_related_to_its_peers(what: dict[str,
 
 @pytest.mark.parametrize("entry", [{"eavesdrop": "nodes"}, {"join_token": "worker"}, {"create_network": "other"}])
 @pytest.mark.parametrize("wait", ["1ms", "30ms"])
-def test_an_entry_is_not_related_because_a_new_task_is_pending_for_a_moment(entry: dict[str, Any], wait: str) -> None:
+def test_entry_is_not_related_just_because_a_new_task_is_briefly_pending(entry: dict[str, Any], wait: str) -> None:
     """The update's first new task makes four containers, long after the entry."""
     update = {"update": "web", "image": "web:2", "deploy": {"update_config": {"order": "start-first"}}}
     pending = {"at": "10s", "when": {"service": "web", "pending": 1}, "wait": wait}
@@ -207,7 +207,7 @@ def test_an_entry_is_not_related_because_a_new_task_is_pending_for_a_moment(entr
     assert first_verdict(timeline, running(3, "1s", "update")).state == "FAIL"
 
 
-def test_a_condition_that_the_fault_brings_about_at_once_did_not_hold_before() -> None:
+def test_condition_that_the_fault_causes_immediately_did_not_hold_before() -> None:
     timeline = [{"at": "10s", "crash": "leader"}]
 
     ready = first_verdict(timeline, {"node": "w1", "state": "ready", "within": "1s", "after": "crash"}, duration="12s")
@@ -257,7 +257,7 @@ def test_a_first_start_that_is_over_before_any_entry_is_not_timed() -> None:
         {"scale": "web", "replicas": 3},
     ],
 )
-def test_an_entry_on_its_node_does_not_excuse_a_container_that_exits_by_itself(entry: dict[str, Any]) -> None:
+def test_entry_on_the_same_node_does_not_excuse_a_container_that_exits_on_its_own(entry: dict[str, Any]) -> None:
     services = {"web": {**WEB, "x-sim": {"run": "10s", "exit": 1}}}
     timeline = [{"at": "10s", "create": "web"}, {"at": "18s", **entry}]
 
@@ -282,7 +282,7 @@ def test_a_registry_fault_that_delays_a_pull_is_related() -> None:
     assert first_verdict(timeline, {"convergence": "30s"}).state == "PASS"
 
 
-# ---- "and then lasts" is tested ----
+# ---- the condition must last ----
 def exiting(run: str, code: int = 1) -> dict[str, Any]:
     return {"web": {**WEB, "x-sim": {"run": run, "exit": code}}}
 
@@ -372,7 +372,7 @@ def test_a_condition_that_missed_an_outage_is_unknown(verb: str, what: dict[str,
 
 
 @pytest.mark.parametrize("between", [[], [{"at": "crash + 10s", "label": "m1", "labels": {"a": "b"}}]])
-def test_an_outage_after_the_deadline_makes_it_unknown_too(between: list[dict[str, Any]]) -> None:
+def test_outage_after_the_deadline_also_makes_the_verdict_unknown(between: list[dict[str, Any]]) -> None:
     timeline = [{"at": "steady + 5s", "crash": "node running web.1", "how": "engine", "for": "5s"}, *between]
     services = {"web": {**WEB, "x-sim": {"start": "60s"}}}
 

@@ -1,4 +1,4 @@
-"""A trace of one service from (seconds, containers that run, containers that are wanted)."""
+"""Builds a trace of one service from tuples of (seconds, running containers, desired containers)."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ Levels = tuple[float, int, int]
 
 def service_with(levels: tuple[Levels, ...], name: str = "web") -> Trace:
     story, running = Story(1, 1), 0
-    for at, now, wanted in levels:
-        story.service(at, name, wanted)
+    for at, now, desired in levels:
+        story.service(at, name, desired)
         for i in range(running, now):
             story.add(at, ContainerStarted("w1", f"{name}#{i}", f"{name}.{i}", name))
         for i in range(now, running):

@@ -1,4 +1,4 @@
-"""How long a service is down or degraded, and when two containers write to one volume."""
+"""The time that a service is down or degraded, and periods in which two containers write to one volume."""
 
 from __future__ import annotations
 
@@ -38,26 +38,31 @@ def downtime_of(levels: tuple[tuple[float, int, int], ...], end: int) -> Downtim
 
 
 def test_an_outage_is_divided_into_down_and_degraded() -> None:
-    found = downtime_of(((1, 2, 2), (10, 1, 2), (12, 0, 2), (20, 1, 2), (25, 2, 2)), 60)
+    downtime = downtime_of(((1, 2, 2), (10, 1, 2), (12, 0, 2), (20, 1, 2), (25, 2, 2)), 60)
 
-    assert (found.down, found.degraded, found.total_degraded, found.longest) == (8 * S, 5 * S, 7 * S, 15 * S)
-    assert found.recovered
+    assert (downtime.down, downtime.degraded, downtime.total_degraded, downtime.longest) == (
+        8 * S,
+        5 * S,
+        7 * S,
+        15 * S,
+    )
+    assert downtime.recovered
 
 
-def test_a_container_that_lives_for_less_than_a_second_does_not_end_an_outage() -> None:
-    found = downtime_of(((1, 1, 1), (10, 0, 1), (15, 1, 1), (15.2, 0, 1)), 60)
+def test_container_that_runs_for_less_than_a_second_does_not_end_an_outage() -> None:
+    downtime = downtime_of(((1, 1, 1), (10, 0, 1), (15, 1, 1), (15.2, 0, 1)), 60)
 
-    assert (found.down, found.degraded, found.ends_down) == (50 * S, 0, True)
+    assert (downtime.down, downtime.degraded, downtime.ends_down) == (50 * S, 0, True)
 
 
 @settings(derandomize=True, max_examples=50, deadline=None)
 @given(st.lists(st.integers(0, 3), min_size=1, max_size=12))
 def test_the_totals_equal_a_count_of_the_seconds(counts: list[int]) -> None:
-    found = downtime_of(((1, 3, 3), *((2 + 2 * i, count, 3) for i, count in enumerate(counts))), 2 + 2 * len(counts))
+    downtime = downtime_of(((1, 3, 3), *((2 + 2 * i, count, 3) for i, count in enumerate(counts))), 2 + 2 * len(counts))
 
-    assert found.total_down == 2 * S * counts.count(0)
-    assert found.total_degraded == 2 * S * (counts.count(1) + counts.count(2))
-    assert (found.recovered, found.ends_down) == (counts[-1] == 3, counts[-1] == 0)
+    assert downtime.total_down == 2 * S * counts.count(0)
+    assert downtime.total_degraded == 2 * S * (counts.count(1) + counts.count(2))
+    assert (downtime.recovered, downtime.ends_down) == (counts[-1] == 3, counts[-1] == 0)
 
 
 @pytest.mark.parametrize(
@@ -77,18 +82,18 @@ def test_a_global_service_is_down_when_its_last_node_is_gone() -> None:
 
 
 def test_a_task_on_a_partitioned_node_is_not_available() -> None:
-    found = run({"deploy": ONLY_W1}, {"at": "10s", "partition": "w1", "for": "5s"}).history.downtime["app"]
+    downtime = run({"deploy": ONLY_W1}, {"at": "10s", "partition": "w1", "for": "5s"}).history.downtime["app"]
 
-    assert (found.down, found.recovered) == (5 * S, True)
+    assert (downtime.down, downtime.recovered) == (5 * S, True)
 
 
-def test_it_does_not_matter_which_side_of_a_partition_is_named() -> None:
+def test_downtime_is_the_same_whichever_side_of_a_partition_is_named() -> None:
     others = [name for name in run({"deploy": ONLY_W1}).scenario.nodes if name != "w1"]
 
-    found = run({"deploy": ONLY_W1}, {"at": "10s", "partition": others, "for": "5s"}).history.downtime["app"]
+    downtime = run({"deploy": ONLY_W1}, {"at": "10s", "partition": others, "for": "5s"}).history.downtime["app"]
 
     assert len(others) > 1
-    assert found.down == 5 * S
+    assert downtime.down == 5 * S
 
 
 @pytest.mark.parametrize(("share", "down"), [("100%", 5 * S), ("10%", 0)])
@@ -125,7 +130,7 @@ def test_start_first_puts_two_writers_on_a_local_volume(order: str, overlaps: in
 
     assert len(two_writers(result.history, result.scenario.services)) == overlaps
     assert (
-        sum("two writers on one volume: the old and the new app.1" in one.text for one in full_lines(result))
+        sum("two writers on one volume: the old and the new app.1" in line.text for line in full_lines(result))
         == overlaps
     )
 
@@ -153,9 +158,9 @@ INTERRUPTIONS = [
 
 def recovery(start: int, *timeline: dict[str, Any], replicas: int = 2) -> float:
     service = {"deploy": {"replicas": replicas}, "x-sim": {"start": f"{start}s"}}
-    found = run(service, *timeline, duration="4m").history.downtime["app"]
-    assert found.recovered
-    return found.longest / S
+    downtime = run(service, *timeline, duration="4m").history.downtime["app"]
+    assert downtime.recovered
+    return downtime.longest / S
 
 
 @pytest.mark.parametrize("entry", INTERRUPTIONS, ids=lambda entry: " ".join(map(str, entry.items())))
@@ -203,5 +208,5 @@ def test_a_start_that_waits_for_a_manager_or_a_node_is_an_outage() -> None:
     ],
     ids=lambda entry: next(iter(entry)),
 )
-def test_an_entry_that_holds_up_no_replica_does_not_make_a_start_an_outage(entry: dict[str, Any]) -> None:
+def test_entry_that_delays_no_replica_does_not_make_a_start_an_outage(entry: dict[str, Any]) -> None:
     assert recovery(20, {"at": "10s", **entry}) == 0

@@ -1,4 +1,4 @@
-"""What was done to the cluster: when each entry began and ended, and whom it hit."""
+"""The history of timeline entries: when each began and ended, and which nodes it affected."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from swarmsim.analysis.history import History
 from tests.analysis.checks.story import Story, us
 
 
-def test_entries_began_ended_and_hit() -> None:
+def test_entries_record_their_start_end_and_affected_nodes() -> None:
     story = Story().step("create", "web", entry="").at(5).fault("crash", "w1", "w2").at(9).step("drain", "w1, m1")
     story.at(10).answered("drain", "w1, m1").at(20).fault_ends("crash", "w1", "w2").step("scale", "web")
     entries = History(story.trace).entries

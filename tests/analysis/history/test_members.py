@@ -1,4 +1,4 @@
-"""Who left the swarm by force still counts for the quorum, and that is said: at the leave, and where nobody leads."""
+"""A manager that left by force still counts toward the quorum, and the report says so."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def run(*timeline: dict[str, Any]) -> Any:
 
 
 @pytest.mark.parametrize(
-    ("more", "said"),
+    ("more", "text"),
     [
         ([], "m3 is gone and still counts: 2 of 3 managers must be up"),
         (
@@ -29,18 +29,18 @@ def run(*timeline: dict[str, Any]) -> Any:
     ],
     ids=["left", "joined anew", "demoted", "demoted, and joined anew"],
 )
-def test_a_manager_that_left_by_force_counts_until_it_is_demoted(more: list[dict[str, Any]], said: str) -> None:
+def test_a_manager_that_left_by_force_counts_until_it_is_demoted(more: list[dict[str, Any]], text: str) -> None:
     trace = run(LEFT, *more).trace
 
-    assert gone_members(trace, len(trace)) == said
+    assert gone_members(trace, len(trace)) == text
 
 
-def test_who_is_gone_is_said_where_nobody_leads() -> None:
+def test_report_names_the_departed_manager_when_there_is_no_leader() -> None:
     result = run(LEFT, {"at": "40s", "crash": "m2", "name": "second"})
 
-    said = "m3 is gone and still counts: 2 of 3 managers must be up"
-    assert f"no manager leads; {said}" in result.verdicts[0].seen
-    assert str(swarmsim.story(result)).count(said) == 2  # at the leave, and when the leader steps down
+    text = "m3 is gone and still counts: 2 of 3 managers must be up"
+    assert f"no manager leads; {text}" in result.verdicts[0].seen
+    assert str(swarmsim.story(result)).count(text) == 2  # at the leave, and when the leader steps down
 
 
 def test_the_managers_of_an_earlier_swarm_do_not_count_in_a_new_one() -> None:

@@ -1,4 +1,4 @@
-"""The reachability graph agrees with the simulated network, and explains who is cut off."""
+"""The reachability graph agrees with the simulated network, and explains which nodes are cut off."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ def arrives(network: Network, src: str, dst: str, machine: str, transport: Trans
     st.sampled_from(["1500ms", "2500ms", "3500ms", "4500ms"]),
 )
 @pytest.mark.slow
-def test_an_edge_is_there_exactly_when_the_simulated_network_delivers(timeline: list[dict[str, Any]], at: str) -> None:
+def test_edge_exists_exactly_when_the_simulated_network_delivers(timeline: list[dict[str, Any]], at: str) -> None:
     """The graph comes from the trace of the whole run, and the packets go through a run that stops at that time."""
     whole = run(*timeline)
     network = run(*(entry for entry in timeline if int(entry["at"][0]) <= int(at[0])), duration=at).cluster.network
@@ -138,7 +138,7 @@ def test_a_partition_is_explained_by_its_effect(timeline: list[dict[str, Any]], 
     assert explain_partitions(run(*timeline).history, 3 * SECOND) == expected
 
 
-def test_of_a_star_only_the_centre_can_be_elected() -> None:
+def test_only_the_center_of_a_star_topology_can_be_elected() -> None:
     spokes = ["m2", "m3", "m4", "m5"]
     result = run(*({"partition": name, "peers": spokes[i + 1 :]} for i, name in enumerate(spokes[:-1])), managers=5)
 

@@ -1,4 +1,4 @@
-"""What becomes of requests: counted at once as if each of them went through the load balancers' tables by itself."""
+"""Request outcomes are counted in bulk, with the same result as routing each request through the load balancers."""
 
 from __future__ import annotations
 
@@ -36,17 +36,17 @@ VIP = "10.0.0.2"
 
 
 def client(**changes: Any) -> ClientStarted:
-    """50 requests a second to web's port 80, of all nodes by turns."""
+    """Return a client that sends 50 requests per second to port 80 of web, through each node in turn."""
     return ClientStarted("request", "web", "", NODES, 80, False, 50, 1_000_000, 30 * MS, None)._replace(**changes)
 
 
-class Tale:
-    """A trace in the making, of which every event is possible."""
+class TraceBuilder:
+    """A trace builder that skips impossible events."""
 
     def __init__(self) -> None:
         self.trace = Trace()
         self.now = 0
-        self.places: dict[str, str] = {}  # task -> node, of containers that run
+        self.places: dict[str, str] = {}  # the node of each running container, by task
         self.known: set[tuple[str, str]] = set()  # (node, task)
         self.off: dict[str, str] = {}
         self.cuts: set[str] = set()
@@ -72,7 +72,7 @@ class Tale:
             self.add(ContainerExited(self.places.pop(task), task, task, task[:3], 1, why))
 
     def turn(self, node: str, task: str) -> None:
-        """The node learns of the task, or drops it."""
+        """Add the task's endpoint to the node's table, or drop it if it is there."""
         kind = EndpointDropped if (node, task) in self.known else EndpointLearned
         if node in self.off or not any(r.event.task == task for r in self.trace.of(ContainerStarted)):
             return
@@ -81,7 +81,7 @@ class Tale:
             self.add(kind(node, task, task, network))
 
     def switch(self, node: str, how: str) -> None:
-        """The host goes off, or starts again."""
+        """Turn the host off if it is on, and on if it is off."""
         if node in self.off:
             del self.off[node]
             self.add(HostStarted(node))
@@ -113,7 +113,7 @@ class Tale:
 
 TASKS = st.sampled_from([f"web.{i}" for i in range(1, 6)] + ["api.1", "api.3"])
 NODE = st.sampled_from(NODES)
-ACTS = st.one_of(
+ACTIONS = st.one_of(
     st.tuples(st.just("start"), TASKS, NODE, st.sampled_from([0, 100])),
     st.tuples(st.just("exit"), TASKS),
     st.tuples(st.just("turn"), NODE, TASKS),
@@ -123,24 +123,24 @@ ACTS = st.one_of(
 )
 
 
-def each_by_itself(trace: Trace, e: ClientStarted, since: int) -> tuple[Counter[str], Counter[int]]:
-    """The slow twin: every request is sent when its time has come, and picks its task from the node's table.
+def route_each_request(trace: Trace, e: ClientStarted, since: int) -> tuple[Counter[str], Counter[int]]:
+    """Route every request separately through its node's table, as a slow reference.
 
-    How they fare, and for each who listens how many requests he can follow.
+    Return the number of requests with each outcome, and the number that each eavesdropper sees.
     """
     balancers = {name: LoadBalancer() for name in NODES}
-    running: dict[str, tuple[str, int]] = {}  # task -> its node, and when it listens
+    running: dict[str, tuple[str, int]] = {}  # for each task: its node, and when it starts listening
     boots: dict[str, int] = {}
     off: dict[str, str] = {}
     cuts: dict[str, str] = {}
-    ears: dict[str, tuple[int, set[str]]] = {}
+    taps: dict[str, tuple[int, set[str]]] = {}
     network = "back" if e.source else "mesh"
     events = [r for r in trace if type(r.event) is not ClientStarted]
 
-    def happens(event: Any, at: int, seq: int) -> None:
+    def apply_event(event: Any, at: int, seq: int) -> None:
         match event:
             case FaultStarted(kind="eavesdrop"):
-                ears[event.entry] = seq, {*event.nodes, *event.peers}
+                taps[event.entry] = seq, {*event.nodes, *event.peers}
             case EndpointLearned() | EndpointDropped() if event.network == network and event.name[:3] == "web":
                 known = EndpointRecord(event.task, event.name, network, "web", "web", VIP, "")
                 (balancers[event.node].learn if type(event) is EndpointLearned else balancers[event.node].drop)(known)
@@ -161,38 +161,40 @@ def each_by_itself(trace: Trace, e: ClientStarted, since: int) -> tuple[Counter[
                 cuts[event.entry] = event.nodes[0]
             case FaultEnded():
                 cuts.pop(event.entry, None)
-                ears.pop(event.entry, None)
+                taps.pop(event.entry, None)
             case PortBlocked() if event.port != ("esp" if e.encrypted else "4789"):
                 del cuts[event.entry]
 
     def silent(a: str, b: str) -> bool:
         return "power" in (off.get(a), off.get(b)) or (a != b and (a in cuts.values() or b in cuts.values()))
 
-    fates: Counter[str] = Counter()
-    waiting: list[tuple[int, str, str, int]] = []  # (when the answer comes, node, task, its number)
-    heard: set[tuple[int, int]] = set()
+    outcomes: Counter[str] = Counter()
+    waiting: list[tuple[int, str, str, int]] = []  # (answer time, node, task, request number)
+    intercepted: set[tuple[int, int]] = set()
 
-    def look(now: int) -> None:
-        """Which of the requests under way have an answer, or never will."""
-        for one in list(waiting):
-            answered, node, task, mine = one
+    def resolve(now: int) -> None:
+        """Resolve the requests in flight that have been answered or never will be."""
+        for request in list(waiting):
+            answered, node, task, request_number = request
             place = next(r.event.node for r in trace.of(ContainerStarted) if r.event.task == task)
-            heard.update((ear, mine) for ear, ends in ears.values() if node != place and {node, place} == ends)
-            fate = "timed out" if silent(node, place) else "cut" if task not in running else ""
-            fate = fate or ("served" if answered < now else "")
-            if fate:
-                waiting.remove(one)
-                fates[fate] += 1
+            intercepted.update(
+                (tap, request_number) for tap, ends in taps.values() if node != place and {node, place} == ends
+            )
+            outcome = "timed out" if silent(node, place) else "cut" if task not in running else ""
+            outcome = outcome or ("served" if answered < now else "")
+            if outcome:
+                waiting.remove(request)
+                outcomes[outcome] += 1
 
     times = [since + i * e.per // e.count for i in range(END * e.count // e.per + 1)]
     number = 0
     for at in sorted({*(r.at for r in events), *times, *(t + e.takes + 1 for t in times)}):
-        for one in [w for w in waiting if w[0] < at]:
-            waiting.remove(one)
-            fates["served"] += 1
+        for request in [w for w in waiting if w[0] < at]:
+            waiting.remove(request)
+            outcomes["served"] += 1
         while events and events[0].at <= at:
-            happens(events[0].event, at, events.pop(0).seq)
-        look(at)
+            apply_event(events[0].event, at, events.pop(0).seq)
+        resolve(at)
         while number < len(times) and times[number] == at:
             if at < END:
                 nodes = [n for t, (n, _) in running.items() if t[:3] == "api"] if e.source else e.nodes
@@ -200,60 +202,60 @@ def each_by_itself(trace: Trace, e: ClientStarted, since: int) -> tuple[Counter[
                     node = nodes[number % len(nodes)]
                     picked = None if off.get(node) == "power" else balancers[node].pick(network, VIP)
                     if off.get(node) == "power":
-                        fates["timed out"] += 1
+                        outcomes["timed out"] += 1
                     elif picked is None:
-                        fates["refused"] += 1
+                        outcomes["refused"] += 1
                     else:
                         task = picked.task_id
                         place = next(r.event.node for r in trace.of(ContainerStarted) if r.event.task == task)
                         if silent(node, place):
-                            fates["timed out"] += 1
+                            outcomes["timed out"] += 1
                         elif task not in running or running[task][1] > at:
-                            fates["refused"] += 1
+                            outcomes["refused"] += 1
                         else:
                             waiting.append((at + e.takes, node, task, number))
             number += 1
-        look(at)
-    fates["served"] += len(waiting)
-    return fates, Counter(ear for ear, _ in heard)
+        resolve(at)
+    outcomes["served"] += len(waiting)
+    return outcomes, Counter(tap for tap, _ in intercepted)
 
 
 @settings(max_examples=150, deadline=None)
 @given(
-    st.lists(st.tuples(st.integers(0, 300), ACTS), min_size=4, max_size=40),
+    st.lists(st.tuples(st.integers(0, 300), ACTIONS), min_size=4, max_size=40),
     st.sampled_from([1, 7, 50, 333]),
     st.sampled_from(["", "api"]),
     st.integers(0, 3),
     st.booleans(),
 )
-def test_requests_fare_as_if_each_went_through_the_tables(
-    acts: list[tuple[int, Any]], rate: int, source: str, first: int, encrypted: bool
+def test_bulk_counts_equal_routing_each_request_separately(
+    actions: list[tuple[int, Any]], rate: int, source: str, first: int, encrypted: bool
 ) -> None:
-    tale, e = Tale(), client(count=rate, source=source, nodes=() if source else NODES, encrypted=encrypted)
+    builder, e = TraceBuilder(), client(count=rate, source=source, nodes=() if source else NODES, encrypted=encrypted)
     since = None
-    for number, (gap, (verb, *words)) in enumerate(acts):
-        tale.now += gap * MS
-        if tale.now >= END:
+    for number, (gap, (verb, *arguments)) in enumerate(actions):
+        builder.now += gap * MS
+        if builder.now >= END:
             break
         if number == first:
-            tale.add(e)
-            since = tale.now
-        getattr(tale, verb)(*words)
+            builder.add(e)
+            since = builder.now
+        getattr(builder, verb)(*arguments)
     if since is None:
-        since = tale.now = min(tale.now, END)
-        tale.add(e)
-    tale.now = END
-    tale.add(RunEnded("duration"))
+        since = builder.now = min(builder.now, END)
+        builder.add(e)
+    builder.now = END
+    builder.add(RunEnded("duration"))
 
-    (found,) = History(tale.trace).clients
+    (requests,) = History(builder.trace).clients
 
-    fates, heard = each_by_itself(tale.trace, e, since)
-    assert {str(fate): n for fate, n in found.counts.items() if n} == dict(+fates)
-    assert _by_ear(found) == heard
+    outcomes, intercepted = route_each_request(builder.trace, e, since)
+    assert {str(outcome): n for outcome, n in requests.counts.items() if n} == dict(+outcomes)
+    assert _count_by_tap(requests) == intercepted
 
 
-def _by_ear(client: ClientRequests) -> Counter[int]:
-    found: Counter[int] = Counter()
-    for one in client.intercepted:
-        found[one.tap] += one.count
-    return found
+def _count_by_tap(client: ClientRequests) -> Counter[int]:
+    counts: Counter[int] = Counter()
+    for interception in client.intercepted:
+        counts[interception.tap] += interception.count
+    return counts

@@ -1,4 +1,4 @@
-"""Services over time: how many containers are wanted of each."""
+"""The history of services: how many tasks are desired, running and serving over time."""
 
 from __future__ import annotations
 
@@ -16,19 +16,19 @@ from swarmsim.trace.events import (
 from tests.analysis.plots.story import Story, us
 
 
-def test_a_global_service_wants_a_task_for_each_node_that_shall_have_one() -> None:
+def test_desired_count_of_a_global_service_is_the_number_of_its_desired_tasks() -> None:
     story = Story(1, 2)
     story.service(0, "agent", 0, mode="global")
     for name in story.nodes:
         story.task(1, f"agent.{name}", now=TaskState.ASSIGNED, node=name)
     story.task(20, "agent.w1", desired=TaskState.SHUTDOWN)
 
-    wanted = History(story.end(60)).services.get("agent").desired
+    desired = History(story.end(60)).services.get("agent").desired
 
-    assert [wanted.at(us(t)) for t in (0, 1, 20)] == [0, 3, 2]
+    assert [desired.at(us(t)) for t in (0, 1, 20)] == [0, 3, 2]
 
 
-def test_a_removed_service_wants_nothing() -> None:
+def test_removed_service_has_no_desired_tasks() -> None:
     story = Story()
     story.service(0, "web", 4)
     story.service(20, "web", 4, action="REMOVE")
@@ -37,7 +37,7 @@ def test_a_removed_service_wants_nothing() -> None:
 
 
 def web(*events: object) -> list[tuple[float, int]]:
-    """(second, tasks that serve) of a service with one task, `events` being (second, event)."""
+    """Return (seconds, serving tasks) at each change for a service with one task, given (seconds, event) pairs."""
     story = Story()
     story.service(0, "web", 1)
     for at, event in events:  # type: ignore[misc]
@@ -59,9 +59,9 @@ def test_a_task_without_a_health_check_serves_while_its_container_runs() -> None
 
 
 def test_a_task_with_a_health_check_serves_once_it_is_healthy() -> None:
-    found = web((1, health("starting")), (1, STARTS), (31, health("healthy")), (40, ENDS))
+    serving = web((1, health("starting")), (1, STARTS), (31, health("healthy")), (40, ENDS))
 
-    assert found == [(0, 0), (31, 1), (40, 0)]
+    assert serving == [(0, 0), (31, 1), (40, 0)]
 
 
 def test_a_task_that_never_gets_healthy_never_serves() -> None:
@@ -69,7 +69,7 @@ def test_a_task_that_never_gets_healthy_never_serves() -> None:
 
 
 @pytest.mark.parametrize(("node", "serving"), [("m1", [0]), ("w1", [0, 1])])
-def test_a_task_that_shall_stop_before_it_is_healthy_serves_only_if_its_node_announces_it(
+def test_task_shut_down_before_it_is_healthy_serves_only_if_its_own_node_announces_it(
     node: str, serving: list[int]
 ) -> None:
     story = Story()
@@ -85,15 +85,15 @@ def test_a_task_that_shall_stop_before_it_is_healthy_serves_only_if_its_node_ann
     assert History(story.end(60)).services.get("web").serving.values == serving
 
 
-def test_a_task_serves_no_more_once_its_own_node_takes_it_out_of_the_load_balancers() -> None:
-    """Another node may forget it for reasons of its own: it cannot hear w1 any more."""
+def test_task_stops_serving_when_its_own_node_removes_it_from_the_load_balancers() -> None:
+    """Another node may drop the endpoint just because it cannot reach w1."""
     elsewhere, here = (EndpointDropped(node, "t1", "web.1", "ingress") for node in ("m1", "w1"))
 
     assert web((1, STARTS), (10, elsewhere), (20, here), (22, ENDS)) == [(0, 0), (1, 1), (20, 0)]
 
 
-def test_containers_of_a_removed_service_are_not_those_of_the_next_one_of_its_name() -> None:
-    """`docker stack rm` and deploy at once: the old container may take long to stop."""
+def test_containers_of_a_removed_service_do_not_count_for_a_new_service_of_the_same_name() -> None:
+    """After `docker stack rm` and an immediate deploy, the old container may take a long time to stop."""
     story = Story()
     story.service(0, "web", 1)
     story.start(1, "web.1/1", "w1")

@@ -1,4 +1,4 @@
-"""A value over time: against a table with a value for each microsecond."""
+"""Step functions agree with a table that has a value for each microsecond."""
 
 from __future__ import annotations
 
@@ -13,7 +13,6 @@ from swarmsim.analysis.history.step_function import StepFunction, joint_spans
 def test_a_step_function_holds_the_last_value_of_each_microsecond(
     puts: list[tuple[int, int]], start: int, length: int
 ) -> None:
-    """Twin: a list with a value for each microsecond."""
     steps, table, at = StepFunction(7), [7] * 200, 0
     for pause, value in puts:
         at += pause
@@ -31,8 +30,7 @@ def test_a_step_function_holds_the_last_value_of_each_microsecond(
 
 
 @given(st.lists(st.lists(st.tuples(st.integers(1, 9), st.integers(0, 3)), max_size=6), min_size=1, max_size=3))
-def test_together_gives_each_stretch_in_which_no_value_changes(changes: list[list[tuple[int, int]]]) -> None:
-    """Twin: the values at each microsecond."""
+def test_joint_spans_cover_each_period_in_which_no_value_changes(changes: list[list[tuple[int, int]]]) -> None:
     functions, end = [], 40
     for puts in changes:
         function, at = StepFunction(0), 0
@@ -41,8 +39,8 @@ def test_together_gives_each_stretch_in_which_no_value_changes(changes: list[lis
             function.put(at, value)
         functions.append(function)
 
-    found = list(joint_spans(0, end, *functions))
+    spans = list(joint_spans(0, end, *functions))
 
-    assert [values for a, b, values in found for _ in range(a, b)] == [
+    assert [values for a, b, values in spans for _ in range(a, b)] == [
         tuple(f.at(t) for f in functions) for t in range(end)
     ]

@@ -1,4 +1,4 @@
-"""What the tasks of each node are doing: the store's word and the world's told apart."""
+"""The activity of each node's tasks, derived from both the store and the real containers."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def task(now: TaskState, desired: TaskState = TaskState.RUNNING, action: str = "
 
 
 def kinds(trace: Trace, node: str, end: float = 60) -> list[tuple[float, str]]:
-    """(seconds, what the node's tasks are doing), at each change."""
+    """Return (seconds, activities of the node's tasks) at each change."""
     spans = History(trace).tasks_by_node[node].counts.spans(0, us(end))
     return [
         (a / 1e6, " ".join(f"{n} {TaskActivity(k).name.lower()}" for k, n in enumerate(counts) if n))
@@ -46,17 +46,17 @@ def kinds(trace: Trace, node: str, end: float = 60) -> list[tuple[float, str]]:
         (S.PENDING, S.REMOVE, None, None),
     ],
 )
-def test_a_task_counts_as_what_the_store_and_the_world_say_of_it(
+def test_task_is_classified_by_its_stored_state_and_its_container(
     now: TaskState, desired: TaskState, container: str | None, expected: tuple[str, TaskActivity] | None
 ) -> None:
     assert classify_task(task(now, desired), container) == expected
 
 
-def test_a_container_starts_until_its_health_check_succeeds() -> None:
+def test_container_counts_as_starting_until_its_health_check_succeeds() -> None:
     assert classify_task(task(S.STARTING), "w1", awaiting_health=True) == ("w1", TaskActivity.STARTING)
 
 
-def test_a_container_of_a_task_that_the_store_has_forgotten_still_stops_somewhere() -> None:
+def test_container_of_a_deleted_task_counts_as_stopping() -> None:
     assert classify_task(task(S.RUNNING, action="REMOVE"), "w1") == ("w1", TaskActivity.STOPPING)
     assert classify_task(task(S.RUNNING, action="REMOVE"), None) is None
 
@@ -69,7 +69,7 @@ def test_a_dead_nodes_tasks_are_stale_until_it_comes_back() -> None:
     ]
 
 
-def test_a_replacement_starts_where_the_restart_delay_lets_it_wait() -> None:
+def test_replacement_counts_as_starting_during_the_restart_delay() -> None:
     assert (19.1, "2 running 1 starting") in kinds(worker_crash(), "w2")
     assert kinds(worker_crash(), "w2")[-1] == (24.3, "3 running")
 

@@ -32,10 +32,10 @@ def test_a_node_that_has_given_up_is_a_named_limitation(name: str, checks: str) 
 def test_a_node_that_gives_up_for_no_known_reason_is_not_excused(
     checks: str, outcome: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    begin = Supervisor._resume
+    resume = Supervisor._resume
 
     def fails_after_a_restart(self: Supervisor, identity: Any, out: Any) -> None:
-        return self._fail(EngineError("no"), out) if out.now else begin(self, identity, out)
+        return self._fail(EngineError("no"), out) if out.now else resume(self, identity, out)
 
     monkeypatch.setattr(Supervisor, "_resume", fails_after_a_restart)
 
@@ -47,9 +47,9 @@ def test_a_node_that_gives_up_for_no_known_reason_is_not_excused(
 
 def test_a_join_that_was_given_up_is_named_without_a_service() -> None:
     scenario = swarmsim.load(FOLDER / "join-left-unfinished.yaml")
-    words = {key: value for key, value in scenario.data.items() if key != "services"}
+    data = {key: value for key, value in scenario.data.items() if key != "services"}
 
-    assert swarmsim.run(swarmsim.Scenario(**words)).judgement.summary == "SwarmKit limitation (join-left-unfinished)"
+    assert swarmsim.run(swarmsim.Scenario(**data)).judgement.summary == "SwarmKit limitation (join-left-unfinished)"
 
 
 @pytest.mark.parametrize("entry", [{"crash": "w1"}, {"partition": "w1"}, {"leave": "w1"}], ids=lambda e: next(iter(e)))

@@ -40,7 +40,7 @@ def test_a_limitation_is_named_and_fails_only_with_strict(limitation: Limitation
 def test_an_unrelated_bug_in_the_same_run_is_still_reported(
     limitation: Limitation, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The orchestrator forgets one service. Nothing but the state at the end of the run shows that."""
+    """The orchestrator ignores one service, which only the final state of the run reveals."""
     reconcile = ReplicatedOrchestrator._reconcile
 
     def forgetful(self: ReplicatedOrchestrator, service: Any, *more: Any) -> Iterator[Any]:
@@ -63,7 +63,9 @@ def test_an_unrelated_bug_in_the_same_run_is_still_reported(
     result = next(result for result in runs if limitation.name in names(result))
 
     assert not result.passed
-    assert ("wrong-replica-count", "bystander") in {(found.kind, found.service) for found in result.violations}
+    assert ("wrong-replica-count", "bystander") in {
+        (violation.kind, violation.service) for violation in result.violations
+    }
 
 
 def _forced(service: str) -> list[dict[str, Any]]:
@@ -118,8 +120,8 @@ def test_one_slot_that_has_used_its_attempts_does_not_excuse_another(monkeypatch
 
     result = swarmsim.run(scenario.but(timeline=[*scenario.data["timeline"], {"at": "90s", "join": "w9"}]))
 
-    found = {(finding.problem.slot, finding.outcome) for finding in result.judgement.findings}
-    assert found == {("w1", Outcome.LIMITATION), ("w9", Outcome.VIOLATION)}
+    outcomes = {(finding.problem.slot, finding.outcome) for finding in result.judgement.findings}
+    assert outcomes == {("w1", Outcome.LIMITATION), ("w9", Outcome.VIOLATION)}
 
 
 def test_a_node_that_is_cut_off_does_not_excuse_another_node() -> None:
@@ -131,8 +133,8 @@ def test_a_node_that_is_cut_off_does_not_excuse_another_node() -> None:
     result.cluster.hosts["w3"].halt("agent", 0)
     result.cluster.run(result.ended_at + 30_000_000)
 
-    found = {(finding.problem.node, finding.outcome) for finding in result.judgement.findings}
-    assert found == {("w2", Outcome.LIMITATION), ("w3", Outcome.VIOLATION)}
+    outcomes = {(finding.problem.node, finding.outcome) for finding in result.judgement.findings}
+    assert outcomes == {("w2", Outcome.LIMITATION), ("w3", Outcome.VIOLATION)}
 
 
 def test_every_scenario_in_the_folder_belongs_to_a_limitation() -> None:
@@ -143,7 +145,9 @@ def test_every_scenario_in_the_folder_belongs_to_a_limitation() -> None:
 
 def test_list_shows_each_limitation_and_its_advice(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["list", "limitations"]) == 0
-    assert [line.split()[0] for line in capsys.readouterr().out.splitlines()] == [one.name for one in LIMITATIONS]
+    assert [line.split()[0] for line in capsys.readouterr().out.splitlines()] == [
+        limitation.name for limitation in LIMITATIONS
+    ]
 
     assert main(["list", "limitations", "no-quorum"]) == 0
     shown = capsys.readouterr().out
@@ -157,14 +161,14 @@ def test_list_shows_each_limitation_and_its_advice(capsys: pytest.CaptureFixture
     assert "did you mean `no-quorum`?" in capsys.readouterr().err
 
 
-def test_the_page_shows_the_catalogue(request: pytest.FixtureRequest) -> None:
+def test_limitations_page_lists_every_limitation(request: pytest.FixtureRequest) -> None:
     """`pytest --rewrite` generates everything after the introduction."""
     page = ROOT / "docs/limitations.md"
     introduction = page.read_text(encoding="utf-8").partition("\n## ")[0]
     sections = [
-        f"\n## {one.name}\n\n{one.summary[0].upper()}{one.summary[1:]}. {one.observed} [Scenario](../{one.scenario})\n"
-        f"\n{one.advice}\n"
-        for one in LIMITATIONS
+        f"\n## {item.name}\n\n{item.summary[0].upper()}{item.summary[1:]}. {item.observed} "
+        f"[Scenario](../{item.scenario})\n\n{item.advice}\n"
+        for item in LIMITATIONS
     ]
     if request.config.getoption("--rewrite"):
         page.write_text(introduction + "".join(sections), encoding="utf-8")

@@ -1,4 +1,4 @@
-"""Every run has one outcome, and "recovered" is never said of a swarm that is not."""
+"""Every run has one outcome, and a swarm is reported as recovered only if it really is."""
 
 from __future__ import annotations
 
@@ -27,8 +27,8 @@ TINY, NONE = {"subnet": "10.9.0.0/30"}, {"condition": "none"}
 
 
 def run(web: dict[str, Any], *timeline: dict[str, Any], **more: Any) -> swarmsim.Result:
-    words = {"checks": "invariants", "cluster": {"managers": 1, "workers": 1}, **more}
-    return swarmsim.run(swarmsim.Scenario(services={"web": {**WEB, **web}}, timeline=list(timeline), **words), seed=1)
+    data = {"checks": "invariants", "cluster": {"managers": 1, "workers": 1}, **more}
+    return swarmsim.run(swarmsim.Scenario(services={"web": {**WEB, **web}}, timeline=list(timeline), **data), seed=1)
 
 
 def test_a_swarm_that_replaces_its_tasks_has_recovered() -> None:
@@ -75,9 +75,9 @@ def test_every_problem_is_judged_and_not_only_the_first(monkeypatch: pytest.Monk
     impossible = {"image": "a:1", "deploy": {"replicas": 20, "placement": {"constraints": ["node.role == worker"]}}}
     scenario = swarmsim.Scenario(checks="invariants", cluster={"managers": 1}, services={"a": impossible, "web": WEB})
 
-    found = Counter((f.problem.service, f.outcome) for f in swarmsim.run(scenario).judgement.findings)
+    counts = Counter((f.problem.service, f.outcome) for f in swarmsim.run(scenario).judgement.findings)
 
-    assert found == {("a", Outcome.UNSATISFIABLE): 20, ("web", Outcome.VIOLATION): 2}
+    assert counts == {("a", Outcome.UNSATISFIABLE): 20, ("web", Outcome.VIOLATION): 2}
 
 
 def test_rewording_the_messages_changes_no_outcome(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -98,7 +98,7 @@ def test_rewording_the_messages_changes_no_outcome(monkeypatch: pytest.MonkeyPat
         ("fault-not-over", {"at": "10s", "partition": "w1"}, {}),
     ],
 )
-def test_a_run_that_cannot_tell_is_not_judged(reason: str, entry: dict[str, Any], more: dict[str, Any]) -> None:
+def test_inconclusive_run_is_not_judged(reason: str, entry: dict[str, Any], more: dict[str, Any]) -> None:
     result = run({}, entry, **more)
 
     assert (result.outcome, result.judgement.name) == (Outcome.NOT_JUDGED, reason)
@@ -110,13 +110,13 @@ def test_the_standard_checks_still_fail_whatever_the_outcome() -> None:
     assert (result.outcome, result.state) == (Outcome.UNSATISFIABLE, "FAIL")
 
 
-def test_a_violation_says_where_and_when() -> None:
+def test_violation_has_its_location_and_time() -> None:
     result = run({}, {"at": "10s", "kill": "web.2"}, without=["restart-delay"])
 
-    (found,) = result.violations
-    assert (found.kind, found.service, found.slot) == ("restart-too-soon", "web", 2)
-    assert result.trace[found.cause].at == found.at
-    assert result.trace[found.cause].event.task == found.task
+    (violation,) = result.violations
+    assert (violation.kind, violation.service, violation.slot) == ("restart-too-soon", "web", 2)
+    assert result.trace[violation.cause].at == violation.at
+    assert result.trace[violation.cause].event.task == violation.task
 
 
 # ---- against an independent count --------------------------------------------------------------------------
@@ -156,10 +156,10 @@ def test_no_run_is_called_recovered_while_under_replicated_or_without_a_leader(
         "web": {"image": "web:1", "deploy": deploy},
         "agent": {"image": "agent:1", "deploy": {"mode": "global"}},
     }
-    words = {"cluster": {"managers": 3, "workers": 2}, "services": services, "checks": checks}
+    data = {"cluster": {"managers": 3, "workers": 2}, "services": services, "checks": checks}
     timeline = [{"at": f"{at}s", **entry} for at, entry in sorted(entries.items())]
     try:
-        scenario = swarmsim.Scenario(timeline=timeline, **words, **({"duration": duration} if duration else {}))
+        scenario = swarmsim.Scenario(timeline=timeline, **data, **({"duration": duration} if duration else {}))
     except swarmsim.SwarmsimError:  # for example, a node crashes twice
         return
 
@@ -207,11 +207,17 @@ def test_junit_and_json_have_the_outcome_and_the_fields(tmp_path: Path) -> None:
 
     main(["test", str(LIMITATIONS / "attempts-used-up.yaml"), "--junit", str(junit), "--json", str(report), "-j", "1"])
 
-    properties = {one.get("name"): one.get("value") for one in ElementTree.parse(junit).iter("property")}
-    wanted = {"outcome": "limitation", "name": "attempts-used-up", "kind": "no-task", "service": "agent", "slot": "w1"}
+    properties = {element.get("name"): element.get("value") for element in ElementTree.parse(junit).iter("property")}
+    expected = {
+        "outcome": "limitation",
+        "name": "attempts-used-up",
+        "kind": "no-task",
+        "service": "agent",
+        "slot": "w1",
+    }
     data = json.loads(report.read_text(encoding="utf-8"))
-    assert wanted.items() <= properties.items()
-    assert wanted.items() <= data["runs"][0]["findings"][0].items()
+    assert expected.items() <= properties.items()
+    assert expected.items() <= data["runs"][0]["findings"][0].items()
     assert data["outcomes"] == {"recovered": 0, "unsatisfiable": 0, "limitation": 1, "not-judged": 0, "violation": 0}
 
 
@@ -288,8 +294,8 @@ def test_hosts_that_never_form_a_swarm_have_not_lost_a_quorum() -> None:
     ("stop_at", "state", "summary"), [("10s", "UNKNOWN", "not judged (stopped-early)"), ("200s", "PASS", "recovered")]
 )
 def test_invariants_do_not_pass_a_run_that_was_stopped_before_an_entry(stop_at: str, state: str, summary: str) -> None:
-    words = {"cluster": {"managers": 1, "workers": 2}, "services": {"web": {"image": "web:1"}}, "checks": "invariants"}
+    data = {"cluster": {"managers": 1, "workers": 2}, "services": {"web": {"image": "web:1"}}, "checks": "invariants"}
 
-    result = swarmsim.run(swarmsim.Scenario(**words, stop_at=stop_at, timeline=[{"at": "20s", "kill": "web.1"}]))
+    result = swarmsim.run(swarmsim.Scenario(**data, stop_at=stop_at, timeline=[{"at": "20s", "kill": "web.1"}]))
 
     assert (result.state, result.judgement.summary) == (state, summary)

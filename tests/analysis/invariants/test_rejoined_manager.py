@@ -1,4 +1,4 @@
-"""A demoted manager joins the Raft group again, then becomes a worker, and so takes the quorum with it."""
+"""A demoted manager rejoins the Raft group and then becomes a worker, which costs the swarm its quorum."""
 
 from __future__ import annotations
 
@@ -37,10 +37,10 @@ def result() -> swarmsim.Result:
 
 
 def test_a_task_that_the_last_leader_could_not_commit_is_explained(result: swarmsim.Result) -> None:
-    found = {finding.problem.kind: finding.name for finding in result.judgement.findings}
+    names = {finding.problem.kind: finding.name for finding in result.judgement.findings}
 
     assert result.outcome is Outcome.LIMITATION
-    assert found == {
+    assert names == {
         "no-leader": "no-quorum",
         "task-not-running": "demoted-manager-rejoins",
         "member-not-manager": "demoted-manager-rejoins",
@@ -61,7 +61,7 @@ def test_a_node_that_becomes_a_worker_without_joining_again_is_ready() -> None:
 
 
 @pytest.mark.slow
-def test_what_the_leader_left_undone_before_the_rejoin_is_a_violation(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_work_that_the_leader_left_undone_before_the_rejoin_is_a_violation(monkeypatch: pytest.MonkeyPatch) -> None:
     def forgetful(self: ReplicatedOrchestrator, *more: Any) -> Iterator[Any]:
         yield from ()
 
@@ -73,4 +73,4 @@ def test_what_the_leader_left_undone_before_the_rejoin_is_a_violation(monkeypatc
 
     assert result.cluster.leader() is None
     assert "demoted-manager-rejoins" in {finding.name for finding in result.judgement.findings}
-    assert ("wrong-replica-count", "web") in {(found.kind, found.service) for found in result.violations}
+    assert ("wrong-replica-count", "web") in {(violation.kind, violation.service) for violation in result.violations}

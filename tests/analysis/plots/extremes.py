@@ -1,4 +1,4 @@
-"""Runs at the edges of what a figure must hold: none, few, very many, very short, very long."""
+"""Extreme runs that a figure must handle: empty, tiny, huge, very short and very long ones."""
 
 from __future__ import annotations
 
@@ -115,7 +115,7 @@ def crash_loop_for_hours() -> Trace:
 
 
 def everything_at_once() -> Trace:
-    """Overlapping faults, kills, steps near the right edge, an entry that did not fire, tasks that no node suits."""
+    """Overlapping faults, kills, steps near the right edge, an entry that did not fire, and unplaceable tasks."""
     story = Story(3, 3)
     story.service(0, "web", 3)
     for i in range(3):
@@ -160,7 +160,7 @@ def two_hundred_nodes_for_weeks() -> Trace:
 
 
 def hundreds_of_terms_and_thousands_of_entries() -> Trace:
-    """A Raft group of nine by itself: each of 300 leaders writes, and half of that is overwritten by the next."""
+    """A Raft-only cluster of nine. Each of 300 leaders writes entries, and the next one overwrites half of them."""
     story = Story(9, 0)
     last = 5
     for n in range(300):

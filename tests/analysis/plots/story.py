@@ -1,4 +1,4 @@
-"""Traces made by hand: a few words a line, the rest of each event filled in."""
+"""Builds traces by hand for the tests of the figures. Omitted event fields get defaults."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def us(seconds: float) -> int:
 
 
 class Story:
-    """A trace in the making. Times are in seconds and must not go back."""
+    """A trace builder. Times are in seconds and must not decrease."""
 
     def __init__(self, managers: int = 3, workers: int = 3) -> None:
         self.trace = Trace()
@@ -41,7 +41,7 @@ class Story:
         self.nodes = (*self.managers, *self.workers)
         self.tasks: dict[str, TaskChanged] = {}
         self.running: dict[str, str] = {}  # task -> node
-        self.hit: dict[str, int] = {}  # node -> seq of the latest fault that hit it
+        self.last_fault: dict[str, int] = {}  # for each node, the seq of the latest fault on it
         if managers:
             self.add(0, SwarmReady(self.managers[0], self.managers, self.workers))
         for name in self.managers:
@@ -58,7 +58,7 @@ class Story:
         self.add(at, event)
 
     def task(self, at: float, task: str, **fields: Any) -> None:
-        """Write a task: what is not given stays as it was. `task` is `web.1`, or `web.1/2`, the second in its slot."""
+        """Record a task change, keeping omitted fields. `task` is `web.1`, or `web.1/2` for the slot's second task."""
         before = self.tasks.get(task)
         name = task.split("/", maxsplit=1)[0]
         if before is None:
@@ -73,7 +73,7 @@ class Story:
         self.add(at, event)
 
     def start(self, at: float, task: str, node: str) -> None:
-        """The task is assigned a second before `at`, and its container runs from then on."""
+        """Assign the task to the node and start its container."""
         self.task(at, task, now=TaskState.ASSIGNED, node=node)
         self.runs(at, task)
 
@@ -95,8 +95,8 @@ class Story:
         self.add(at, event)
 
     def crash(self, at: float, name: str) -> None:
-        """The host goes off, its containers with it."""
-        self.add(at, HostCrashed(name, "power"), self.hit.get(name, 0))
+        """Power off the host, which ends its containers."""
+        self.add(at, HostCrashed(name, "power"), self.last_fault.get(name, 0))
         for task in [t for t, node in self.running.items() if node == name]:
             self.exits(at, task)
 
@@ -124,7 +124,7 @@ class Story:
         )
         peers = more.get("peers", others)
         seq = self.add(at, fault_started(entry or kind, kind, nodes, peers, None, detail))
-        self.hit |= dict.fromkeys(nodes, seq)
+        self.last_fault |= dict.fromkeys(nodes, seq)
 
     def fault_ends(self, at: float, kind: str, *nodes: str, entry: str = "") -> None:
         self.add(at, fault_ended(entry or kind, kind, nodes))
@@ -166,7 +166,7 @@ def worker_crash() -> Trace:
 
 
 def figure_8() -> Trace:
-    """The Raft paper's Figure 8, (a) to (d), one index further up than a log of five."""
+    """Figure 8 (a) to (d) of the Raft paper, with the disputed entry at index 6."""
     story = Story(5, 0)
     story.writes(1.0, "m1", 6, 2)
     story.writes(1.1, "m2", 6, 2)

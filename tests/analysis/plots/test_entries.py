@@ -1,4 +1,4 @@
-"""Faults and steps: their words, their shades, and a place for each name."""
+"""The panel of faults and steps: labels, shading and label placement."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def labels(trace: Trace) -> list[str]:
     return [w.label for w in entry_windows(History(trace), us(60))]
 
 
-def test_a_fault_is_named_by_what_it_does_and_to_whom() -> None:
+def test_fault_label_has_its_verb_and_targets() -> None:
     story = Story()
     story.fault(1, "crash", "w1", detail="power off")
     story.fault(2, "partition", "m1", entry="p", peers=("m2", "m3"))
@@ -33,7 +33,7 @@ def test_a_fault_is_named_by_what_it_does_and_to_whom() -> None:
     ]
 
 
-def test_a_step_of_a_raft_group_says_what_is_written_and_who_joins() -> None:
+def test_raft_step_label_has_its_entries_or_membership_change() -> None:
     story = Story(3, 0)
     story.step(1, "propose", "m1", "1000 entries")
     story.step(2, "change_members", "m1", "add m4, drop m2")
@@ -46,14 +46,14 @@ def test_a_step_of_a_raft_group_says_what_is_written_and_who_joins() -> None:
     ]
 
 
-def test_of_many_nodes_the_first_are_named_and_the_others_counted() -> None:
+def test_label_names_the_first_nodes_and_counts_the_rest() -> None:
     story = Story(3, 9)
     story.fault(1, "crash", *story.workers)
 
     assert labels(story.end(60)) == ["crash w1, w2, w3 + 6"]
 
 
-def test_a_step_is_named_and_its_refusal_told() -> None:
+def test_step_label_mentions_a_refusal() -> None:
     story = Story()
     story.step(1, "scale", "web", "to 6")
     story.step(2, "drain", "w1", error="no leader")
@@ -63,7 +63,7 @@ def test_a_step_is_named_and_its_refusal_told() -> None:
     assert labels(story.end(60)) == ["scale web to 6", "drain w1 (refused)", "steady", "third skipped"]
 
 
-def test_a_fault_lasts_until_it_ends_or_to_the_end_and_a_kill_is_over_at_once() -> None:
+def test_fault_window_lasts_until_its_end_and_a_kill_has_no_duration() -> None:
     story = Story()
     story.fault(1, "crash", "w1", entry="a")
     story.fault(2, "crash", "w2", entry="b")
@@ -73,19 +73,19 @@ def test_a_fault_lasts_until_it_ends_or_to_the_end_and_a_kill_is_over_at_once() 
     assert [w.until for w in entry_windows(History(story.end(60)), us(60))] == [us(30), us(60), None]
 
 
-def test_a_host_that_was_switched_off_by_hand_is_a_fault_too() -> None:
-    """In a notebook nobody writes a timeline."""
+def test_host_crash_without_a_timeline_entry_is_shown_as_a_fault() -> None:
+    """Notebooks control hosts directly, without a timeline."""
     story = Story()
     story.crash(10, "w1")
     story.comes_back(30, "w1")
     story.crash(40, "w2")
 
-    found = [(w.label, w.start, w.until) for w in entry_windows(History(story.end(60)), us(60))]
+    windows = [(w.label, w.start, w.until) for w in entry_windows(History(story.end(60)), us(60))]
 
-    assert found == [("crash w1: power off", us(10), us(30)), ("crash w2: power off", us(40), us(60))]
+    assert windows == [("crash w1: power off", us(10), us(30)), ("crash w2: power off", us(40), us(60))]
 
 
-def test_what_is_created_at_zero_seconds_is_no_entry() -> None:
+def test_initial_service_creation_has_no_label() -> None:
     story = Story()
     story.step(0, "", "web")
 
@@ -109,14 +109,14 @@ def test_a_trace_without_faults_has_no_shade() -> None:
     assert not [p for p in lanes(Story().end(60)).patches if p.get_alpha()]
 
 
-def test_names_for_which_there_is_no_room_are_counted() -> None:
+def test_labels_that_do_not_fit_are_counted() -> None:
     story = Story()
     for i in range(20):
         story.step(1, "scale", "web", f"to {i}")
 
-    said = [t.get_text() for t in entries(story.end(60)).texts]
+    texts = [t.get_text() for t in entries(story.end(60)).texts]
 
-    assert f"and {20 - MAX_ROWS} more, not shown" in said
+    assert f"and {20 - MAX_ROWS} more, not shown" in texts
 
 
 @settings(deadline=None)
@@ -126,12 +126,12 @@ def test_names_for_which_there_is_no_room_are_counted() -> None:
         max_size=25,
     )
 )
-def test_no_name_stands_over_another_entry(found: list[tuple[int, int | None, str]]) -> None:
-    """The slow twin of the packing: all pairs in a row are compared."""
+def test_no_label_overlaps_another_entry(specs: list[tuple[int, int | None, str]]) -> None:
+    """Check the packing by comparing all pairs in each row."""
     width, end = 8.0, us(60)
     given_windows = [
         EntryWindow(us(a), None if b is None else us(max(a, b)), "step" if b is None else "fault", text)
-        for a, b, text in found
+        for a, b, text in specs
     ]
 
     placed, left_out = place_labels(given_windows, end, width)
@@ -144,7 +144,7 @@ def test_no_name_stands_over_another_entry(found: list[tuple[int, int | None, st
 
 
 def _covered(window: EntryWindow, x: float, text: str, end: int, width: float) -> tuple[float, float]:
-    """From where to where a bar and its name reach, in inches."""
+    """Return the horizontal extent of a bar and its label, in inches."""
     from swarmsim.analysis.plots.entries import LABEL_SIZE
     from swarmsim.analysis.plots.style import text_width
 

@@ -1,4 +1,4 @@
-"""What holds of every figure, at every size: nothing overlaps or is cut off, the same run gives the same bytes."""
+"""Properties of every figure at every size: no text overlaps or is cut off, and the output is reproducible."""
 
 from __future__ import annotations
 
@@ -43,26 +43,26 @@ def drawn(story: Callable[[], Trace]) -> plots.Picture:
 
 
 def texts(figure: Figure) -> list[tuple[str, Bbox]]:
-    """All texts that can be seen, with their boxes in pixels."""
+    """Return all visible texts, with their bounding boxes in pixels."""
     with mpl.style.context(["default", STYLE]):
         figure.draw_without_rendering()
         renderer = FigureCanvasAgg(figure).get_renderer()
-        found = [t for t in figure.findobj(Text) if isinstance(t, Text) and t.get_visible() and t.get_text().strip()]
-        return [(t.get_text(), t.get_window_extent(renderer)) for t in found]
+        boxes = [t for t in figure.findobj(Text) if isinstance(t, Text) and t.get_visible() and t.get_text().strip()]
+        return [(t.get_text(), t.get_window_extent(renderer)) for t in boxes]
 
 
-def overlaps(found: list[tuple[str, Bbox]]) -> list[tuple[str, str]]:
+def overlaps(boxes: list[tuple[str, Bbox]]) -> list[tuple[str, str]]:
     return [
         (a, b)
-        for i, (a, p) in enumerate(found)
-        for b, q in found[:i]
+        for i, (a, p) in enumerate(boxes)
+        for b, q in boxes[:i]
         if min(p.x1, q.x1) - max(p.x0, q.x0) > 1 and min(p.y1, q.y1) - max(p.y0, q.y0) > 1
     ]
 
 
-def cut_off(found: list[tuple[str, Bbox]], figure: Figure) -> list[str]:
+def cut_off(boxes: list[tuple[str, Bbox]], figure: Figure) -> list[str]:
     width, height = figure.bbox.width, figure.bbox.height
-    return [t for t, b in found if b.x0 < 0 or b.y0 < 0 or b.x1 > width or b.y1 > height]
+    return [t for t, b in boxes if b.x0 < 0 or b.y0 < 0 or b.x1 > width or b.y1 > height]
 
 
 def svg(figure: plots.Picture) -> bytes:
@@ -76,15 +76,15 @@ def svg(figure: plots.Picture) -> bytes:
 def test_no_text_overlaps_another_or_is_cut_off(story: Callable[[], Trace]) -> None:
     figure = drawn(story)
 
-    found = texts(figure)
+    boxes = texts(figure)
 
-    assert not overlaps(found)
-    assert not cut_off(found, figure)
+    assert not overlaps(boxes)
+    assert not cut_off(boxes, figure)
 
 
 @pytest.mark.parametrize("story", EXTREMES, ids=lambda story: story.__name__)
 @pytest.mark.mostly_slow(keep_every=4)
-def test_a_figure_is_no_larger_than_a_page_can_hold(story: Callable[[], Trace]) -> None:
+def test_figure_fits_on_a_page(story: Callable[[], Trace]) -> None:
     figure = drawn(story)
 
     assert figure.get_figwidth() < 10
@@ -97,7 +97,7 @@ def test_a_figure_is_no_larger_than_a_page_can_hold(story: Callable[[], Trace]) 
     "story", [empty, worker_crash, everything_at_once, figure_8, long_names], ids=lambda s: s.__name__
 )
 @pytest.mark.mostly_slow(keep_every=4)
-def test_a_panel_can_be_drawn_by_itself(story: Callable[[], Trace], name: str) -> None:
+def test_panel_can_be_drawn_alone(story: Callable[[], Trace], name: str) -> None:
     axes = FIGURES[name](story())
 
     figure = axes.get_figure(root=True)
@@ -105,14 +105,14 @@ def test_a_panel_can_be_drawn_by_itself(story: Callable[[], Trace], name: str) -
     assert not overlaps(texts(figure))
 
 
-@pytest.mark.parametrize("name", [name for name in PANELS if name != "topology"])  # it has no time axis
-def test_a_panel_can_be_drawn_into_axes_of_ones_own(name: str) -> None:
+@pytest.mark.parametrize("name", [name for name in PANELS if name != "topology"])  # topology has no time axis
+def test_panel_can_be_drawn_into_existing_axes(name: str) -> None:
     figure = Figure(figsize=(5, 3))
-    mine = figure.add_subplot()
+    existing = figure.add_subplot()
 
-    axes = FIGURES[name](worker_crash(), mine, 30)
+    axes = FIGURES[name](worker_crash(), existing, 30)
 
-    assert axes is mine
+    assert axes is existing
     assert axes.get_xlim() == (0, 30)
 
 
@@ -122,7 +122,7 @@ def test_the_same_run_gives_the_same_bytes() -> None:
     assert first == second
 
 
-def test_the_users_own_settings_change_nothing_and_are_left_as_they_were() -> None:
+def test_user_matplotlib_settings_are_ignored_and_preserved() -> None:
     expected = svg(run_figure(worker_crash(), HEADING))
 
     with mpl.rc_context({"font.size": 30, "text.usetex": True, "svg.hashsalt": "mine", "axes.grid": True}):
@@ -133,8 +133,8 @@ def test_the_users_own_settings_change_nothing_and_are_left_as_they_were() -> No
     assert kept == (30, "mine")
 
 
-def test_a_picture_says_in_words_what_it_shows() -> None:
-    """A reader of screens finds the question, the verdict and the digest."""
+def test_svg_title_describes_the_figure() -> None:
+    """A screen reader finds the question, the verdict and the digest."""
     root = ET.fromstring(svg(run_figure(worker_crash(), HEADING)))
 
     title = root.findtext("{http://www.w3.org/2000/svg}title") or ""
@@ -143,7 +143,7 @@ def test_a_picture_says_in_words_what_it_shows() -> None:
 
 
 @pytest.mark.parametrize("kind", ["svg", "png", "pdf"])
-def test_a_figure_is_saved_as_its_suffix_says(kind: str, tmp_path: Path) -> None:
+def test_file_suffix_selects_the_image_format(kind: str, tmp_path: Path) -> None:
     starts = {"svg": b"<?xml", "png": b"\x89PNG", "pdf": b"%PDF"}
     path = tmp_path / f"run.{kind}"
 
@@ -152,13 +152,13 @@ def test_a_figure_is_saved_as_its_suffix_says(kind: str, tmp_path: Path) -> None
     assert path.read_bytes().startswith(starts[kind])
 
 
-def test_a_question_may_hold_letters_that_the_font_lacks(recwarn: pytest.WarningsRecorder) -> None:
+def test_question_may_contain_characters_that_the_font_lacks(recwarn: pytest.WarningsRecorder) -> None:
     svg(run_figure(worker_crash(), Heading("工作节点失效后会怎样? \N{GREEK SMALL LETTER ALPHA} & <b>")))
 
     assert not recwarn.list
 
 
-def test_a_notebook_is_given_a_png() -> None:
+def test_notebook_representation_is_a_png() -> None:
     assert run_figure(worker_crash())._repr_png_().startswith(b"\x89PNG")
 
 
@@ -169,10 +169,10 @@ def test_all_panels_have_one_time_axis() -> None:
     assert len({(axes.get_position().x0, axes.get_position().x1) for axes in figure.axes}) == 1
 
 
-def test_of_a_raft_group_by_itself_the_logs_are_shown_and_no_services_or_nodes() -> None:
+def test_raft_only_figure_shows_logs_instead_of_services_and_nodes() -> None:
     def titles(trace: Trace) -> list[str]:
-        said = [t.get_text().split(":")[0] for axes in run_figure(trace).axes for t in axes.texts]
-        return [text for text in said if text in ("Faults and commands", "Managers", "Logs", "Services", "Nodes")]
+        labels = [t.get_text().split(":")[0] for axes in run_figure(trace).axes for t in axes.texts]
+        return [text for text in labels if text in ("Faults and commands", "Managers", "Logs", "Services", "Nodes")]
 
     assert titles(figure_8()) == ["Faults and commands", "Managers", "Logs"]
     assert titles(worker_crash()) == ["Faults and commands", "Managers", "Services", "Nodes"]
@@ -186,7 +186,7 @@ def test_only_the_lowest_panel_has_numbers_on_its_time_axis() -> None:
     assert lowest.get_xlabel() == "seconds since the swarm was ready"
 
 
-def test_the_time_axis_says_what_it_counts_from_where_there_is_no_swarm_yet() -> None:
+def test_time_axis_counts_from_host_start_if_there_is_no_swarm_yet() -> None:
     trace = swarmsim.run(swarmsim.Scenario(cluster={"managers": 1, "swarm": "none"}, duration="5s")).trace
 
     assert run_figure(trace).axes[-1].get_xlabel() == "seconds since the hosts started"
@@ -196,8 +196,8 @@ def labels_below(axes: Axes) -> list[str]:
     return [t.get_text() for t in axes.get_xticklabels() if t.get_text()]
 
 
-def test_drawing_needs_no_pyplot_and_using_swarmsim_no_matplotlib() -> None:
-    """`import swarmsim` and `swarmsim --help` are quick; figures need no window."""
+def test_drawing_does_not_import_pyplot_and_the_cli_does_not_import_matplotlib() -> None:
+    """This keeps `import swarmsim` and `swarmsim --help` fast, and lets figures work without a display."""
     source = (
         "import sys, swarmsim, swarmsim.cli.app\n"
         "swarmsim.cli.app.main(['--help'])\n"
@@ -213,7 +213,7 @@ def test_drawing_needs_no_pyplot_and_using_swarmsim_no_matplotlib() -> None:
     assert run.returncode == 0, run.stderr
 
 
-def test_every_figure_says_in_a_line_what_it_shows() -> None:
+def test_every_figure_has_a_one_line_summary() -> None:
     """`swarmsim list figures` prints these."""
     for name, figure in FIGURES.items():
         first, *_ = (figure.__doc__ or "").strip().split("\n")

@@ -1,4 +1,4 @@
-"""What stands above the panels: the scenario's question, and by what one knows the run again."""
+"""The heading of a figure: the scenario's question, and the facts that identify the run."""
 
 from __future__ import annotations
 
@@ -29,33 +29,33 @@ def result(*states: str, question: str = "are the replicas restored?") -> Any:
     )
 
 
-def test_the_title_is_the_question_and_below_it_name_seed_verdict_and_digest() -> None:
+def test_heading_has_the_question_name_seed_verdict_and_digest() -> None:
     run = result("PASS", "PASS")
 
-    found = make_heading(run)
+    heading = make_heading(run)
 
-    assert found.question == "Are the replicas restored?"
-    assert found.facts == ("worker-crash", "seed 7", "PASS", "2 of 2 checks passed", f"digest {run.digest[:12]}")
-    assert found.reasons == ()
+    assert heading.question == "Are the replicas restored?"
+    assert heading.facts == ("worker-crash", "seed 7", "PASS", "2 of 2 checks passed", f"digest {run.digest[:12]}")
+    assert heading.reasons == ()
 
 
 def test_without_a_question_the_name_is_the_title() -> None:
     assert make_heading(result("PASS", question="")).question == "worker-crash"
 
 
-def test_what_did_not_pass_is_told_with_what_was_seen() -> None:
-    found = make_heading(result("PASS", "FAIL", "UNKNOWN"))
+def test_heading_lists_verdicts_that_did_not_pass_with_their_messages() -> None:
+    heading = make_heading(result("PASS", "FAIL", "UNKNOWN"))
 
-    assert found.state == "FAIL"
-    assert found.reasons == ("FAIL check 1: so", "UNKNOWN check 2: so")
+    assert heading.state == "FAIL"
+    assert heading.reasons == ("FAIL check 1: so", "UNKNOWN check 2: so")
 
 
-def test_of_many_that_did_not_pass_the_first_are_told_and_the_rest_counted() -> None:
+def test_heading_lists_the_first_failed_verdicts_and_counts_the_rest() -> None:
     figure = save_run_figure(result(*["FAIL"] * 9))
 
-    said = [t.get_text() for t in figure.texts]
+    texts = [t.get_text() for t in figure.texts]
 
-    assert said[-3:] == ["FAIL check 0: so", "FAIL check 1: so", "and 7 more that did not pass"]
+    assert texts[-3:] == ["FAIL check 0: so", "FAIL check 1: so", "and 7 more that did not pass"]
 
 
 def test_the_figure_is_saved_where_a_path_is_given(tmp_path: Path) -> None:

@@ -1,4 +1,4 @@
-"""A lane for each manager: role as the height of a bar, term as a number."""
+"""The manager lanes, which show the role as the height of a bar and the term as a number."""
 
 from __future__ import annotations
 
@@ -18,15 +18,15 @@ from swarmsim.trace.recorder import Trace
 from .story import Story, us
 
 
-def said(axes_of: Trace) -> list[str]:
-    return [t.get_text() for t in lanes(axes_of).texts]
+def labels(trace: Trace) -> list[str]:
+    return [t.get_text() for t in lanes(trace).texts]
 
 
 def lane(trace: Trace, name: str, end: float = 60) -> list[RolePeriod]:
     return role_periods(History(trace).nodes.by_name[name], us(end))
 
 
-def test_at_zero_seconds_the_members_come_in_their_roles_and_their_term() -> None:
+def test_members_start_with_their_preformed_roles_and_term() -> None:
     trace = Story(3, 0).end(60)
 
     assert lane(trace, "m1") == [RolePeriod(0, us(60), RaftRole.LEADER, 2, 2)]
@@ -51,11 +51,11 @@ def test_a_candidate_that_tries_again_is_one_bar_with_its_first_and_last_term() 
         story.add(20 + 10 * n, BecameCandidate("m2", 3 + n))
 
     assert lane(story.end(60), "m2")[1:] == [RolePeriod(us(20), us(60), RaftRole.CANDIDATE, 3, 6)]
-    assert "candidate, terms 3 to 6" in said(story.trace)
+    assert "candidate, terms 3 to 6" in labels(story.trace)
 
 
 def test_a_deposed_leader_and_its_successor_overlap() -> None:
-    """The one that is cut off leads in its old term until it has heard no quorum for an election timeout."""
+    """The old leader keeps leading in its term until it has missed a quorum for one election timeout."""
     story = Story(3, 0)
     story.elected(20, "m2", 3, "m3")
     story.add(25, SteppedDown("m1", 2, "no quorum"))
@@ -66,7 +66,7 @@ def test_a_deposed_leader_and_its_successor_overlap() -> None:
     assert lane(trace, "m2")[1] == RolePeriod(us(20), us(60), RaftRole.LEADER, 3, 3)
 
 
-def test_a_followers_new_term_begins_a_new_stretch_and_is_written() -> None:
+def test_new_term_of_a_follower_starts_a_new_labeled_period() -> None:
     story = Story(3, 0)
     story.add(30, BecameFollower("m3", 7, ""))
     story.add(31, BecameFollower("m3", 7, "m1"))
@@ -75,11 +75,11 @@ def test_a_followers_new_term_begins_a_new_stretch_and_is_written() -> None:
         RolePeriod(0, us(30), RaftRole.FOLLOWER, 2, 2),
         RolePeriod(us(30), us(60), RaftRole.FOLLOWER, 7, 7),
     ]
-    assert "7" in said(story.trace)
+    assert "7" in labels(story.trace)
 
 
-def test_a_leaders_number_says_what_it_is() -> None:
-    assert "leader, term 2" in said(Story(3, 0).end(60))
+def test_leader_label_has_the_role_and_the_term() -> None:
+    assert "leader, term 2" in labels(Story(3, 0).end(60))
 
 
 def test_a_worker_has_no_lane_and_a_promoted_one_gets_one() -> None:
@@ -90,7 +90,7 @@ def test_a_worker_has_no_lane_and_a_promoted_one_gets_one() -> None:
     assert [node.name for node in raft_members(History(story.end(60)))] == ["m1", "w2"]
 
 
-def test_a_candidate_too_short_to_be_seen_gets_a_sign() -> None:
+def test_candidacy_too_short_to_be_seen_gets_a_marker() -> None:
     story = Story(3, 0)
     story.add(20, BecameCandidate("m2", 3))
     story.elected(20.01, "m2", 3, "m1", "m3")
@@ -110,15 +110,15 @@ def test_a_manager_whose_links_are_disturbed_is_underlined() -> None:
     assert [list(line.get_ydata()) for line in underlines] == [[1.95, 1.95]]
 
 
-def test_a_height_for_each_role_tells_them_apart_without_colour() -> None:
+def test_roles_are_distinguishable_by_height_without_color() -> None:
     heights = [SHAPES[role].height for role in (RaftRole.LEADER, RaftRole.CANDIDATE, RaftRole.FOLLOWER)]
 
     assert heights == sorted(heights, reverse=True)
     assert len(set(heights)) == 3
 
 
-def test_a_server_that_is_no_member_has_no_bar() -> None:
-    """It left the swarm, or applied a configuration without itself; a spare server has not been asked yet."""
+def test_server_that_is_not_a_member_has_no_bar() -> None:
+    """m2 left the swarm, m3 applied a configuration without itself, and s4 is a spare until it is added."""
     story = Story(3, 0)
     story.add(0, RaftRestarted("s4", 0, "", 0, 0))
     story.add(10, NodeLeft("m2"))

@@ -1,4 +1,4 @@
-"""The pictures of the pages are of current runs: `make demo`'s, and the Raft paper's Figure 8."""
+"""The pictures in the documentation show current runs: `make demo`, and Figure 8 of the Raft paper."""
 
 from __future__ import annotations
 
@@ -19,8 +19,8 @@ each_picture = pytest.mark.parametrize("name", PICTURES)
 
 
 @each_picture
-def test_a_picture_is_of_the_current_run(name: str, request: pytest.FixtureRequest) -> None:
-    """The picture names the digest of its run, and so does the command. `pytest --rewrite` draws it anew."""
+def test_documented_figure_shows_the_current_run(name: str, request: pytest.FixtureRequest) -> None:
+    """The figure's title contains the digest of its run. `pytest --rewrite` draws it again."""
     picture = ROOT / "docs" / "images" / name
     result = swarmsim.run(str(ROOT / "scenarios" / PICTURES[name]), seed=1)
     if request.config.getoption("--rewrite"):
@@ -40,8 +40,8 @@ def test_a_picture_is_small_and_a_page_shows_it(name: str) -> None:
     assert f"]({picture.relative_to(page.parent)})" in page.read_text(encoding="utf-8")
 
 
-def test_the_picture_of_a_page_is_of_the_current_run() -> None:
-    """Its digest stands in the README beside it, for a picture cannot be compared."""
+def test_readme_screenshot_shows_the_current_run() -> None:
+    """Screenshots cannot be compared, so the README has the run's digest in the alt text."""
     digest = swarmsim.run(str(ROOT / "scenarios" / "worker-crash.yaml"), seed=1).digest[:12]
 
     shown = f"(digest {digest})](docs/images/page.png)" in (ROOT / "README.md").read_text(encoding="utf-8")

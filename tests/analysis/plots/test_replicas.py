@@ -1,4 +1,4 @@
-"""Running against desired: what is told of outages, and which of many services are shown."""
+"""The panel of running and desired replicas: outage labels, and which of many services are shown."""
 
 from __future__ import annotations
 
@@ -11,34 +11,34 @@ from tests.analysis.history.levels import Levels, service_with
 from .story import Story, us, worker_crash
 
 
-def said(trace: Trace) -> list[str]:
+def labels(trace: Trace) -> list[str]:
     return [t.get_text() for t in replicas(trace).texts]
 
 
 def strips(most: int, **services: tuple[Levels, ...]) -> tuple[list[str], str]:
-    """The services that get a strip, and the line for the others."""
-    histories = {name: History(service_with(one, name)) for name, one in services.items()}
-    found = [history.services.get(name) for name, history in histories.items()]
+    """Return the services that get a strip, and the summary line for the others."""
+    histories = {name: History(service_with(levels, name)) for name, levels in services.items()}
+    all_services = [history.services.get(name) for name, history in histories.items()]
     outages = {name: read_downtime(history, us(60))[name].outages for name, history in histories.items()}
-    shown = choose_services(found, outages, most)
-    return [one.name for one in shown], describe_others(found, shown, outages)
+    shown = choose_services(all_services, outages, most)
+    return [service.name for service in shown], describe_others(all_services, shown, outages)
 
 
-def test_the_store_counts_the_dead_until_the_node_comes_back() -> None:
+def test_store_counts_tasks_on_a_dead_node_until_it_comes_back() -> None:
     """`docker service ls` says 6, then 8 of 6, while 4 and then 6 run."""
-    found = count_spans(History(worker_crash()).services.get("web"), StepFunction(0), us(60))
-    at = {round(start / 1e6, 1): level for start, _, level in found}
+    spans = count_spans(History(worker_crash()).services.get("web"), StepFunction(0), us(60))
+    at = {round(start / 1e6, 1): level for start, _, level in spans}
 
     assert at[8.0] == TaskCounts(4, 6, 6)
     assert at[24.3] == TaskCounts(6, 6, 8)
     assert at[38.4] == TaskCounts(6, 6, 6)
 
 
-def test_an_outage_is_told_where_it_is() -> None:
-    assert "4 of 6 for 16.3 s" in said(worker_crash())
+def test_outage_is_labeled_with_its_level_and_duration() -> None:
+    assert "4 of 6 for 16.3 s" in labels(worker_crash())
 
 
-def test_a_job_says_how_much_is_done() -> None:
+def test_job_is_labeled_with_its_completions() -> None:
     story = Story(1, 1)
     story.service(0, "batch", 2, mode="replicated-job")
     for i in (1, 2):
@@ -49,18 +49,18 @@ def test_a_job_says_how_much_is_done() -> None:
     story.task(5, "batch.1", now=TaskState.COMPLETE)
     trace = story.end(60)
 
-    assert "job: 1 of 2 completed" in said(trace)
+    assert "job: 1 of 2 completed" in labels(trace)
 
 
-def test_of_many_services_those_that_were_short_are_shown_in_the_order_of_their_creation() -> None:
+def test_under_replicated_services_are_shown_first_in_creation_order() -> None:
     quiet = {f"s{i}": ((0, 2, 2),) for i in range(20)}
 
-    found = strips(3, scaled=((0, 2, 2), (5, 3, 3), (6, 2, 2)), **quiet, bad=((0, 2, 2), (10, 0, 2), (20, 2, 2)))
+    selection = strips(3, scaled=((0, 2, 2), (5, 3, 3), (6, 2, 2)), **quiet, bad=((0, 2, 2), (10, 0, 2), (20, 2, 2)))
 
-    assert found == (["scaled", "bad"], "20 other services: never under-replicated")
+    assert selection == (["scaled", "bad"], "20 other services: never under-replicated")
 
 
-def test_what_is_left_out_is_counted_and_said_to_have_been_short() -> None:
+def test_hidden_services_are_counted_with_their_outages() -> None:
     _, others = strips(3, **{f"s{i}": ((0, 2, 2), (10, 0, 2), (20, 2, 2)) for i in range(10)})
 
     assert others == "8 other services: 8 under-replicated at some time"
@@ -74,8 +74,8 @@ def test_very_many_outages_are_summed_up() -> None:
         story.runs(2 + 2 * n, "web.1")
         story.exits(3 + 2 * n, "web.1")
 
-    assert "under-replicated 20 times: longest 19.0 s, lowest 0 of 1" in said(story.end(60))
+    assert "under-replicated 20 times: longest 19.0 s, lowest 0 of 1" in labels(story.end(60))
 
 
-def test_a_run_without_services_says_so() -> None:
-    assert "no services in this run" in said(Story().end(60))
+def test_run_without_services_gets_a_note() -> None:
+    assert "no services in this run" in labels(Story().end(60))

@@ -1,4 +1,4 @@
-"""Texts that fit, a time axis of any length, values thinned to what can be seen, colours that can be told apart."""
+"""The figures' shared parts: text fitting, time axes, downsampling, and distinguishable colors."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from .story import Story, us
 @settings(deadline=None)
 @given(st.text(max_size=60), st.floats(0.2, 3))
 @pytest.mark.slow
-def test_a_fitted_text_fits(text: str, room: float) -> None:
+def test_truncated_text_fits_its_width(text: str, room: float) -> None:
     assert style.text_width(style.truncate(text, room)) <= max(room, style.text_width("…"))
 
 
@@ -33,8 +33,8 @@ def test_a_fitted_text_fits(text: str, room: float) -> None:
 @pytest.mark.parametrize(
     "text", ["The swarm does not have a leader", "few managers: 5 of 7 (fi, ff)", "`web.1` → w3 · ×"]
 )
-def test_a_text_is_as_wide_as_matplotlib_sets_it(text: str, weight: str) -> None:
-    """The slow twin sets the whole text; kerning makes it a little narrower, never wider."""
+def test_estimated_text_width_matches_matplotlib(text: str, weight: str) -> None:
+    """The reference lays out the whole text. Kerning makes it slightly narrower, never wider."""
     font = FontProperties(family=style.FONT, size=style.NORMAL, weight=weight)
     width, _, _ = text_to_path.get_text_width_height_descent(text, font, ismath=False)
 
@@ -43,7 +43,7 @@ def test_a_text_is_as_wide_as_matplotlib_sets_it(text: str, weight: str) -> None
 
 @settings(deadline=None)
 @given(st.text("abc-_. ", max_size=60), st.floats(0.3, 3), st.integers(1, 4))
-def test_a_broken_name_keeps_its_end_and_has_no_more_lines_than_allowed(name: str, room: float, most: int) -> None:
+def test_wrapped_name_keeps_its_end_and_respects_the_line_limit(name: str, room: float, most: int) -> None:
     lines = style.wrap_name(name, room, most).split("\n")
 
     assert len(lines) <= most
@@ -70,7 +70,7 @@ def test_a_time_axis_has_no_more_ticks_than_fit(end: int) -> None:
 
 
 @pytest.mark.parametrize(
-    ("seconds", "unit_said", "second_label"),
+    ("seconds", "unit", "second_label"),
     [
         (0.08, "seconds", "0.01"),
         (10, "seconds", "1"),
@@ -82,15 +82,15 @@ def test_a_time_axis_has_no_more_ticks_than_fit(end: int) -> None:
         (40 * 86_400, "days", "5"),
     ],
 )
-def test_the_unit_of_the_time_axis_suits_the_run(seconds: float, unit_said: str, second_label: str) -> None:
+def test_time_axis_unit_depends_on_the_length_of_the_run(seconds: float, unit: str, second_label: str) -> None:
     step = tick_interval(seconds)
 
-    assert axis_unit(seconds) == unit_said
+    assert axis_unit(seconds) == unit
     assert tick_label(step, step, seconds) == second_label
 
 
 @pytest.mark.parametrize(
-    ("seconds", "words"),
+    ("seconds", "text"),
     [
         (0.045, "0.045 s"),
         (0.3, "0.3 s"),
@@ -100,8 +100,8 @@ def test_the_unit_of_the_time_axis_suits_the_run(seconds: float, unit_said: str,
         (3_459_600, "40 d 1 h"),
     ],
 )
-def test_a_duration_is_said_as_people_say_it(seconds: float, words: str) -> None:
-    assert format_time(us(seconds)) == words
+def test_duration_is_formatted_in_readable_units(seconds: float, text: str) -> None:
+    assert format_time(us(seconds)) == text
 
 
 def test_a_picture_ends_with_the_run_or_the_last_event_and_never_at_zero() -> None:
@@ -115,7 +115,7 @@ def test_a_picture_ends_with_the_run_or_the_last_event_and_never_at_zero() -> No
 
 @settings(deadline=None)
 @given(st.lists(st.tuples(st.integers(0, 10**9), st.integers(0, 3)), max_size=200))
-def test_coarse_steps_end_as_the_fine_ones_and_have_a_change_for_each_dot(changes: list[tuple[int, int]]) -> None:
+def test_downsampled_steps_keep_the_last_value_and_change_at_most_once_per_dot(changes: list[tuple[int, int]]) -> None:
     end = 10**9
     steps = StepFunction(0)
     for at, value in sorted(changes):
@@ -130,11 +130,11 @@ def test_coarse_steps_end_as_the_fine_ones_and_have_a_change_for_each_dot(change
     assert len(set(dots)) == len(dots)
 
 
-def test_marks_are_thinned_to_one_a_place() -> None:
+def test_marks_are_thinned_to_one_per_position() -> None:
     assert thin_out([0, 1, 2, 500, 501, 999], 1000, 10) == [0, 500, 999]
 
 
-def test_slabs_that_touch_join_and_gaps_part_them() -> None:
+def test_adjacent_slabs_are_joined_and_gaps_separate_them() -> None:
     shapes = to_polygons(
         [Slab(0, us(1), 0, 1), Slab(us(1), us(2), 0, 2), Slab(us(2), us(3), 0, 0), Slab(us(3), us(4), 0, 1)]
     )
@@ -143,21 +143,21 @@ def test_slabs_that_touch_join_and_gaps_part_them() -> None:
     assert shapes[0] == [(0, 1), (1, 1), (1, 2), (2, 2), (2, 0), (1, 0), (1, 0), (0, 0)]
 
 
-def test_names_lose_the_domain_only_if_they_can_be_told_apart_without() -> None:
-    apart, alike, short = Trace(), Trace(), Trace()
-    apart.record(SwarmReady("", ("alpha.example.org", "beta.example.org"), ()), 0, 0)
-    alike.record(SwarmReady("", ("node.east.example.org", "node.west.example.org"), ()), 0, 0)
+def test_names_lose_their_domain_only_if_they_stay_unique() -> None:
+    distinct, ambiguous, short = Trace(), Trace(), Trace()
+    distinct.record(SwarmReady("", ("alpha.example.org", "beta.example.org"), ()), 0, 0)
+    ambiguous.record(SwarmReady("", ("node.east.example.org", "node.west.example.org"), ()), 0, 0)
     short.record(SwarmReady("", ("m.1", "m.2"), ()), 0, 0)
 
-    assert list(short_names(History(apart)).values()) == ["alpha", "beta"]
-    assert list(short_names(History(alike)).values()) == ["node.east.example.org", "node.west.example.org"]
+    assert list(short_names(History(distinct)).values()) == ["alpha", "beta"]
+    assert list(short_names(History(ambiguous)).values()) == ["node.east.example.org", "node.west.example.org"]
     assert list(short_names(History(short)).values()) == ["m.1", "m.2"]
-    assert list_nodes(["alpha.example.org"], short_names(History(apart))) == "alpha"
+    assert list_nodes(["alpha.example.org"], short_names(History(distinct))) == "alpha"
 
 
 # ---- colours ----------------------------------------------------------------------------------------------
 
-#: What eyes without green, red and blue cones see of linear RGB (Machado, Oliveira and Fernandes 2009, severity 1).
+#: Linear RGB as seen without green, red or blue cones (Machado, Oliveira and Fernandes 2009, severity 1).
 DEFICIENCIES = {
     "deuteranopia": ((0.367, 0.861, -0.228), (0.280, 0.673, 0.047), (-0.012, 0.043, 0.969)),
     "protanopia": ((0.152, 1.053, -0.205), (0.115, 0.786, 0.099), (-0.004, -0.048, 1.052)),
@@ -183,7 +183,7 @@ def distance(a: tuple[float, ...], b: tuple[float, ...]) -> float:
 
 
 @pytest.mark.parametrize("deficiency", DEFICIENCIES)
-def test_the_colour_blind_tell_the_colours_of_one_panel_apart(deficiency: str) -> None:
+def test_panel_colors_are_distinguishable_with_color_blindness(deficiency: str) -> None:
     rows = DEFICIENCIES[deficiency]
 
     def seen(colour: str) -> tuple[float, ...]:
@@ -195,7 +195,7 @@ def test_the_colour_blind_tell_the_colours_of_one_panel_apart(deficiency: str) -
             assert distance(seen(a), seen(b)) > 0.09, f"{a} and {b}"
 
 
-def test_texts_can_be_read_on_their_ground() -> None:
+def test_text_has_enough_contrast_with_its_background() -> None:
     """WCAG 2: 4.5 to 1."""
     from swarmsim.analysis.plots.run_figure import STATE_COLORS
 

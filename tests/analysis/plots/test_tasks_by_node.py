@@ -1,4 +1,4 @@
-"""Tasks by node: the store's word and the world's told apart, and many nodes put together."""
+"""The panel of tasks by node: labels of node states, unplaced tasks, and merged rows for large clusters."""
 
 from __future__ import annotations
 
@@ -11,26 +11,26 @@ from .story import Story, us, worker_crash
 S = TaskState
 
 
-def test_what_befell_a_node_stands_in_its_row() -> None:
-    said = [t.get_text() for t in tasks_by_node(worker_crash()).texts]
+def test_node_row_is_labeled_with_its_state_changes() -> None:
+    texts = [t.get_text() for t in tasks_by_node(worker_crash()).texts]
 
     in_row, in_legend = ["off", "DOWN", "READY"], ["off"]
-    assert [word for word in said if word in ("off", "DOWN", "on", "READY")] == in_row + in_legend
+    assert [word for word in texts if word in ("off", "DOWN", "on", "READY")] == in_row + in_legend
 
 
-def test_the_moment_after_an_election_in_which_all_are_unknown_is_not_told() -> None:
+def test_brief_unknown_state_after_an_election_is_not_labeled() -> None:
     story = Story(3, 2)
     for name in story.workers:
         story.node(20, name, NodeState.UNKNOWN)
     story.node(20.2, "w1", NodeState.READY)
     story.node(50, "w2", NodeState.READY)
 
-    said = [t.get_text() for t in tasks_by_node(story.end(60)).texts]
+    texts = [t.get_text() for t in tasks_by_node(story.end(60)).texts]
 
-    assert said.count("UNKNOWN") == said.count("READY") == 1
+    assert texts.count("UNKNOWN") == texts.count("READY") == 1
 
 
-def test_a_drained_node_says_so() -> None:
+def test_drained_node_is_labeled() -> None:
     story = Story()
     story.node(20, "w2", NodeState.READY, Availability.DRAIN)
 
@@ -47,7 +47,7 @@ def test_tasks_without_a_node_have_a_row_only_if_they_wait_long_enough_to_be_see
     assert next(row.name for row in build_rows(History(slow.end(60)))) == NO_NODE
 
 
-def test_tasks_without_a_node_may_be_more_than_a_full_row_and_then_say_how_many() -> None:
+def test_unplaced_tasks_that_overflow_their_row_are_labeled_with_their_count() -> None:
     story = Story()
     for i in range(5):
         story.task(0, f"web.{i}", now=S.PENDING)
@@ -56,19 +56,19 @@ def test_tasks_without_a_node_may_be_more_than_a_full_row_and_then_say_how_many(
 
     axes = tasks_by_node(story.end(60))
 
-    said = [t.get_text() for t in axes.texts]
-    assert "5 tasks" in said
-    assert "Nodes: tasks by state (full height: 1 task)" in said
+    texts = [t.get_text() for t in axes.texts]
+    assert "5 tasks" in texts
+    assert "Nodes: tasks by state (full height: 1 task)" in texts
 
 
-def test_a_kill_names_tasks_and_makes_no_row() -> None:
+def test_kill_of_a_task_creates_no_node_row() -> None:
     story = Story()
     story.fault(5, "kill", "web.1")
 
     assert "web.1" not in [row.name for row in build_rows(History(story.end(60)))]
 
 
-def test_of_too_many_nodes_those_that_were_hit_are_kept() -> None:
+def test_nodes_with_faults_are_kept_if_there_are_too_many_rows() -> None:
     rows = [NodeRow(f"w{i}") for i in range(100)]
     rows[77].has_fault = True
 
@@ -78,7 +78,7 @@ def test_of_too_many_nodes_those_that_were_hit_are_kept() -> None:
     assert len(others) == 96
 
 
-def test_nodes_put_together_show_their_mean_rounded_up() -> None:
+def test_merged_rows_show_their_mean_rounded_up() -> None:
     rows = [NodeRow(f"w{i}") for i in range(4)]
     for i, row in enumerate(rows):
         row.tasks.add(us(i), TaskActivity.RUNNING, 2)
@@ -90,5 +90,5 @@ def test_nodes_put_together_show_their_mean_rounded_up() -> None:
     assert running == [(0.0, (1, 0)), (2.0, (2, 0)), (9.0, (2, 1))]
 
 
-def test_a_hatch_tells_the_kinds_apart_without_colour() -> None:
+def test_activities_are_distinguishable_by_hatching_without_color() -> None:
     assert len({key.hatch for key in KEYS.values()}) == len(KEYS)

@@ -31,12 +31,12 @@ def test_the_figure_of_a_run_shows_each_partition_and_groups_the_workers_of_a_la
     first = {"at": "1s", "partition": ["m1", "w1..w10"], "for": "1s"}
     figure = run(40, first, {"at": "3s", "partition": "m2", "port": 7946}).plot()
 
-    found = texts(figure)
+    boxes = texts(figure)
 
-    shown = {text for text, _ in found}
+    shown = {text for text, _ in boxes}
     assert {"at 1.0 s, port 2377: Raft and heartbeats", "at 3.0 s, port 7946: gossip", "w1\n+ 9", "cut off"} <= shown
-    assert not overlaps(found)
-    assert not cut_off(found, figure)
+    assert not overlaps(boxes)
+    assert not cut_off(boxes, figure)
 
 
 def test_the_figure_of_a_run_without_a_partition_has_no_topology() -> None:

@@ -1,11 +1,11 @@
-"""Traces made by hand, sentence by sentence: what the printed page is tested with, without a cluster.
+"""Builds traces by hand, so that the printed report can be tested without a cluster.
 
     s = Story(managers=3, workers=3)
     s.service(0, "web", replicas=2)
     s.task(1.0, "web.1", "RUNNING", "m1"); s.runs(1.0, "web.1", "m1")
     crash = s.crash(8.4, "w1", lasts=30)
 
-Every method returns the seq of what it recorded, to be given as `cause` of what follows.
+Every method returns the seq of the event that it recorded, which later events can take as their `cause`.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ def us(seconds: float) -> int:
 
 @dataclass
 class FakeScenario:
-    """What the page reads of a scenario."""
+    """The attributes of a scenario that the report reads."""
 
     managers: list[str]
     workers: list[str]
@@ -94,7 +94,7 @@ class Story:
 
     # -- services and tasks --
     def service(self, at: float, name: str, replicas: int = 1, cause: int = 0, **more: Any) -> int:
-        """`replicas` 0: global."""
+        """Record a service change. The service is global if `replicas` is 0."""
         mode = "replicated" if replicas else "global"
         spec = ServiceSpec(name, TaskSpec(ContainerSpec(f"{name}:1")), Replicated(replicas) if replicas else Global())
         self.scenario.services.setdefault(name, spec)
@@ -104,7 +104,7 @@ class Story:
         return self.add(at, ev.ServiceChanged(*fields, 0, "t", (), "any", 0, **rest), cause)
 
     def created(self, name: str, replicas: int, answered: float = 0.007) -> int:
-        """The service is created at 0 s, in file order."""
+        """Record the creation of one of the scenario's initial services at 0 s."""
         sent = self.add(0, step_sent("", "create", name, f"{replicas} × {name}:1", self.managers[0]))
         self.service(answered, name, replicas, sent)
         self.add(answered, ev.StepAnswered("", "create", name, ""), sent)
@@ -116,7 +116,7 @@ class Story:
         return sent
 
     def task(self, at: float, name: str, state: str, node: str = "", cause: int = 0, **more: Any) -> int:
-        """A task `web.3` is a new one of its slot when `new` is given, or when the slot is."""
+        """Record a task change. The task is created if `new` is true or if its slot has had no task yet."""
         service, _, slot = name.rpartition(".")
         created = more.pop("new", False) or name not in self._generations
         if created:
@@ -143,7 +143,7 @@ class Story:
         return self.add(at, exited, cause)
 
     def up(self, at: float, name: str, node: str, cause: int = 0) -> int:
-        """The task's container starts, and the store says so."""
+        """Start the task's container, and record the task as RUNNING."""
         if name not in self._generations:
             self.task(at - 0.5, name, "ASSIGNED", node, cause)
         started = self.runs(at, name, node, cause)

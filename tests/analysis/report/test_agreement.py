@@ -1,7 +1,7 @@
-"""The printed page, the figure and the checks say the same of each shipped run: they read it once.
+"""The printed report, the figure and the checks agree on every shipped scenario.
 
-The page is read as it is printed, the figure by what is drawn. The checks are asked by the readings that they keep
-for themselves, and containers are counted anew from the trace.
+The tests parse the printed text and inspect the drawn shapes. They compare both with the checks' own leader tracker,
+and with an independent count of containers.
 """
 
 from __future__ import annotations
@@ -39,60 +39,60 @@ LETTERS = {BLUE.lower(): "L", ORANGE.lower(): "C", SKY.lower(): "F"}
 CELL = re.compile(r"[×D?]*([LFC]?)(\d*)")
 
 
-class Moment(NamedTuple):
-    """A row of the printed timeline: for each node its letter and its number, as a reader knows them by then."""
+class TimelineRow(NamedTuple):
+    """A row of the printed timeline, with the latest role letter and number shown for each node."""
 
     at: int
     cells: dict[str, tuple[str, int]]
 
 
 class Page:
-    """The page as it is printed, with the exact time of each row."""
+    """The printed report, with the exact time of each row."""
 
     def __init__(self, result: Any, monkeypatch: pytest.MonkeyPatch) -> None:
         self.rows: list[tuple[int, str]] = []
         printed = NodeGrid.row
 
-        def row(grid: NodeGrid, *given: Any) -> list[Line]:
-            found = printed(grid, *given)
+        def row(grid: NodeGrid, *args: Any) -> list[Line]:
+            lines = printed(grid, *args)
             self.grid = grid
-            self.rows.append((grid._at, found[0].text))
-            return found
+            self.rows.append((grid._at, lines[0].text))
+            return lines
 
         monkeypatch.setattr(NodeGrid, "row", row)
         self.text = "\n".join(line.text for line in full_lines(result))
 
-    def moments(self) -> Iterator[Moment]:
-        """A cell stands for its node until it changes; a line or a gap changes nothing."""
+    def timeline_rows(self) -> Iterator[TimelineRow]:
+        """Yield each row's state. A cell keeps its value until a new one is printed."""
         starts = [self.grid.time_width + 2 + sum(self.grid.widths[:i]) for i in range(len(self.grid.widths) + 1)]
         known: dict[str, tuple[str, int]] = {}
         for at, text in self.rows:
             for name, start, stop in zip(self.grid.shown, starts, starts[1:], strict=False):
-                said = text[start:stop].strip()
-                if said not in ("│", "┊", ""):
-                    found = CELL.fullmatch(said)
-                    assert found, f"what does {said!r} mean?"
-                    known[name] = found[1], int(found[2] or 0)
-                elif not said and self.grid.history.is_raft_only:
-                    known[name] = "", 0  # off, or no member any more
-            yield Moment(at, dict(known))
+                cell = text[start:stop].strip()
+                if cell not in ("│", "┊", ""):
+                    match = CELL.fullmatch(cell)
+                    assert match, f"what does {cell!r} mean?"
+                    known[name] = match[1], int(match[2] or 0)
+                elif not cell and self.grid.history.is_raft_only:
+                    known[name] = "", 0  # off, or no longer a member
+            yield TimelineRow(at, dict(known))
 
-    def short(self) -> dict[str, tuple[float, float]]:
-        """Service -> the longest time that it was down, and that it was degraded, in seconds."""
+    def longest_outages(self) -> dict[str, tuple[float, float]]:
+        """Return the longest time down and the longest time degraded of each service, in seconds."""
         table = self.text.partition("\nservice ")[2].partition("\n\n")[0]
         rows = re.finditer(r"^(\S+) +\d+ +\d+ +(?:([\d.]+) s|\d+ ms|-) +(?:([\d.]+) s|\d+ ms|-) ", table, re.MULTILINE)
         return {row[1]: (float(row[2] or 0), float(row[3] or 0)) for row in rows}
 
 
 def drawn_roles(axes: Axes, names: list[str]) -> dict[str, list[tuple[float, float, str]]]:
-    """Of each manager's lane: from, until (in seconds) and letter of each bar."""
-    found: dict[str, list[tuple[float, float, str]]] = {name: [] for name in names}
+    """Return the bars in each manager's lane, as (from, until, role letter) with times in seconds."""
+    roles: dict[str, list[tuple[float, float, str]]] = {name: [] for name in names}
     for bars in axes.collections:
         letter = LETTERS.get(to_hex(bars.get_facecolor()[0])) if len(bars.get_facecolor()) else None
         for path in bars.get_paths() if letter else []:
             x, y = path.vertices[:, 0], path.vertices[:, 1]
-            found[names[int(y.mean())]].append((x.min(), x.max(), letter or ""))
-    return found
+            roles[names[int(y.mean())]].append((x.min(), x.max(), letter or ""))
+    return roles
 
 
 def letter_at(bars: list[tuple[float, float, str]], at: int) -> str:
@@ -100,18 +100,18 @@ def letter_at(bars: list[tuple[float, float, str]], at: int) -> str:
 
 
 def hatched(axes: Axes, rows: int) -> list[float]:
-    """Of each service: for how many seconds it is marked as short."""
-    found = [0.0] * rows
+    """Return the number of seconds for which each service is hatched as under-replicated."""
+    seconds = [0.0] * rows
     for shapes in axes.collections:
         if isinstance(shapes, PolyCollection) and shapes.get_hatch():
             for path in shapes.get_paths():
                 x, y = path.vertices[:, 0], path.vertices[:, 1]
-                found[int(y.mean())] += x.max() - x.min()
-    return found
+                seconds[int(y.mean())] += x.max() - x.min()
+    return seconds
 
 
 class Running:
-    """The plain twin: containers on each node and of each service, counted from what started and ended."""
+    """A reference count of the containers on each node and of each service."""
 
     def __init__(self) -> None:
         self.by_node: dict[str, int] = {}
@@ -128,7 +128,7 @@ class Running:
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
 @pytest.mark.mostly_slow(keep_every=21)
 def test_page_figure_and_checks_agree(path: Path, seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    """On who led when, which managers were members, and how many containers ran."""
+    """All three must agree on the leader, on the members of the Raft group, and on the number of containers."""
     result = swarmsim.run(path, seed=seed)
     history, end = result.history, result.ended_at
     page = Page(result, monkeypatch)
@@ -137,7 +137,7 @@ def test_page_figure_and_checks_agree(path: Path, seed: int, monkeypatch: pytest
     leadership, running = LeaderTracker(), Running()
     events = iter([*result.trace, None])
     event = next(events)
-    for at, cells in page.moments():
+    for at, cells in page.timeline_rows():
         while event is not None and event.at <= at:
             for reading in (leadership, running):
                 handler = reading.handlers.get(type(event.event))
@@ -159,32 +159,32 @@ def test_terminal_figure_viewer_and_sweep_show_the_same_outages(path: Path, monk
     result = swarmsim.run(path, seed=1)
     history, end = result.history, result.ended_at
     times = history.downtime
-    outages = {name: [[one.since, one.until] for one in downtime.outages] for name, downtime in times.items()}
+    outages = {name: [[outage.since, outage.until] for outage in downtime.outages] for name, downtime in times.items()}
 
-    printed = Page(result, monkeypatch).short()
+    printed = Page(result, monkeypatch).longest_outages()
     assert len(printed) == min(MAX_SERVICES, sum(map(bool, outages.values())))
     for name, row in printed.items():
         assert row == pytest.approx((times[name].down / 1e6, times[name].degraded / 1e6), abs=0.1), name
 
     strips = choose_services(
-        list(history.services.by_name.values()), {name: one.outages for name, one in times.items()}
+        list(history.services.by_name.values()), {name: downtime.outages for name, downtime in times.items()}
     )
     axes = replicas(result.trace)
     texts = [text.get_text() for text in axes.texts]
     for service, seconds in zip(strips, hatched(axes, len(strips)), strict=True):
         counts = service.serving, history.unreachable[service.name], service.desired
         spans = [span for a, b in outages[service.name] for span in joint_spans(a, b, *counts)]
-        missing = sum(b - a for a, b, (serving, cut, wanted) in spans if serving - cut < wanted) / 1e6
+        missing = sum(b - a for a, b, (serving, cut, desired) in spans if serving - cut < desired) / 1e6
         assert seconds == pytest.approx(missing, abs=0.06 + 4 * end / RESOLUTION / 1e6), service.name
         assert not spans or any(duration(times[service.name].longest) in text for text in texts), service.name
 
-    assert {one["name"]: one["short"] for one in run_data(history)["services"]} == outages
+    assert {item["name"]: item["short"] for item in run_data(history)["services"]} == outages
     live = LiveUpdates(result.trace).changes_after(0)["services"]
-    assert {one["name"]: [[a, min(b, end)] for a, b in one["short"] if a < end] for one in live} == outages
+    assert {item["name"]: [[a, min(b, end)] for a, b in item["short"] if a < end] for item in live} == outages
 
     (swept,) = run_grid(path, {}, seeds=[1], measures=["down", "degraded", "recovery"], jobs=1).runs()
     for measure, field in {"down": "total_down", "degraded": "total_degraded", "recovery": "longest"}.items():
-        expected = max((getattr(one, field) for one in times.values()), default=0) / 1e6
+        expected = max((getattr(downtime, field) for downtime in times.values()), default=0) / 1e6
         assert swept[measure] == (None if history.why_not_measured and not printed else expected), measure
 
     recorded = RunRecord.of(RunSpec(str(path)), result).to_json()["downtime"]
@@ -206,9 +206,11 @@ def test_a_partitioned_task_is_shown_as_unreachable() -> None:
     (outage,) = result.history.downtime["cron"].outages
 
     axes = replicas(result.trace)
-    (cron,) = (one for one in run_data(result.history)["services"] if one["name"] == "cron")
+    (cron,) = (service for service in run_data(result.history)["services"] if service["name"] == "cron")
 
     assert f"0 of 1 for {outage.length / 1e6:.1f} s" in [text.get_text() for text in axes.texts]
-    assert any(to_hex(colour) == UNREACHABLE_FILL.lower() for one in axes.collections for colour in one.get_facecolor())
+    assert any(
+        to_hex(colour) == UNREACHABLE_FILL.lower() for shapes in axes.collections for colour in shapes.get_facecolor()
+    )
     assert cron["short"] == [[outage.since, outage.until]]
     assert result.history.unreachable["cron"].at(outage.since) == 1

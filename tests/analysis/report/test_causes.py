@@ -1,4 +1,4 @@
-"""`swarmsim why`: the chain of causes of what is asked about, in plain words with times."""
+"""`swarmsim why` prints the chain of causes for a subject, with times."""
 
 from __future__ import annotations
 
@@ -33,11 +33,11 @@ def crash() -> Result:
     ],
 )
 def test_the_chain_goes_back_to_the_fault(crash: Result, subject: str, at: int, chain: list[str]) -> None:
-    said = "\n".join(explain_causes(crash.history, crash.verdicts, subject, at * 1_000_000))
+    text = "\n".join(explain_causes(crash.history, crash.verdicts, subject, at * 1_000_000))
 
-    places = [said.find(words) for words in chain]
-    assert -1 not in places, said
-    assert places == sorted(places), said
+    places = [text.find(part) for part in chain]
+    assert -1 not in places, text
+    assert places == sorted(places), text
 
 
 @pytest.mark.parametrize(
@@ -59,16 +59,16 @@ def test_the_chain_goes_back_to_the_fault(crash: Result, subject: str, at: int, 
         ("incidents/etcd-13527-stalled-disk", "leader", ["becomes leader", "asks for votes", "disk m1 .stalled"]),
     ],
 )
-def test_the_chain_is_what_the_comment_of_a_scenario_expects(name: str, subject: str, chain: list[str]) -> None:
+def test_chain_matches_the_story_of_each_shipped_scenario(name: str, subject: str, chain: list[str]) -> None:
     result = swarmsim.run(SCENARIOS / f"{name}.yaml")
 
-    said = explain_causes(result.history, result.verdicts, subject)
+    lines = explain_causes(result.history, result.verdicts, subject)
 
-    assert re.search(".*".join(chain), " ".join(said)), said
-    assert said[-1].split()[0] in {f"{r.at / 1e6:.3f}" for r in result.trace.of(FaultStarted, StepSent)}
+    assert re.search(".*".join(chain), " ".join(lines)), lines
+    assert lines[-1].split()[0] in {f"{r.at / 1e6:.3f}" for r in result.trace.of(FaultStarted, StepSent)}
 
 
-def test_a_violated_invariant_is_told_by_the_event_that_violated_it() -> None:
+def test_violated_invariant_is_explained_from_the_event_that_violated_it() -> None:
     result = swarmsim.run(swarmsim.load(SCENARIOS / "ablation" / "restart-delay.yaml").but(checks="invariants"))
 
     first, *before = explain_causes(result.history, result.verdicts, "invariants")
@@ -77,8 +77,8 @@ def test_a_violated_invariant_is_told_by_the_event_that_violated_it() -> None:
     assert "create broken" in before[-1]
 
 
-def test_a_slot_is_told_by_its_newest_task(crash: Result) -> None:
-    """The old one on the node that died is written again when that node is back."""
+def test_slot_is_explained_by_its_newest_task(crash: Result) -> None:
+    """The old task is written again later, when its dead node comes back."""
     lost = next(t.last.name for t in crash.history.tasks.by_id.values() if t.last.node == "w1" and t.last.error)
 
     first, *_ = explain_causes(crash.history, crash.verdicts, lost)
@@ -86,16 +86,16 @@ def test_a_slot_is_told_by_its_newest_task(crash: Result) -> None:
     assert "RUNNING" in first
 
 
-def test_a_broken_check_is_told_by_the_event_that_broke_it() -> None:
+def test_failed_check_is_explained_from_the_event_that_violated_it() -> None:
     result = swarmsim.run(SCENARIOS / "ablation" / "persist-vote.yaml", seed=1)
 
-    said = "\n".join(explain_causes(result.history, result.verdicts, "raft safety"))
+    text = "\n".join(explain_causes(result.history, result.verdicts, "raft safety"))
 
-    assert "votes for" in said
-    assert "the operator runs campaign" in said
+    assert "votes for" in text
+    assert "the operator runs campaign" in text
 
 
-def test_what_is_not_in_the_run_gets_a_hint(crash: Result) -> None:
+def test_subject_that_cannot_be_explained_gets_a_helpful_error(crash: Result) -> None:
     with pytest.raises(SwarmsimError, match="did you mean `web`"):
         explain_causes(crash.history, crash.verdicts, "webb")
     with pytest.raises(SwarmsimError, match="no event violated this check"):
@@ -110,8 +110,8 @@ def test_the_command_prints_the_chain(capsys: pytest.CaptureFixture[str]) -> Non
     assert capsys.readouterr().out.startswith("w1 at 25.0 s: the dispatcher marks w1 DOWN")
 
 
-def test_a_node_that_is_on_and_takes_no_part_says_why() -> None:
-    """Its certificate ran out while it was off: `docker info` shows it there, and managers only miss it."""
+def test_running_node_that_is_not_active_in_the_swarm_is_explained() -> None:
+    """The certificate expired while the node was off. Only `docker info` on the node shows that."""
     scenario = swarmsim.Scenario(
         cluster={"managers": 1, "workers": 1},
         timeline=[{"at": "1m", "crash": "w1", "for": "100d"}],
@@ -120,8 +120,8 @@ def test_a_node_that_is_on_and_takes_no_part_says_why() -> None:
 
     result = swarmsim.run(scenario)
 
-    told = [line.text for line in full_lines(result) if "is not active in the swarm" in line.text]
-    assert len(told) == 1
+    lines = [line.text for line in full_lines(result) if "is not active in the swarm" in line.text]
+    assert len(lines) == 1
     assert (
         "not active in the swarm: Swarm certificates have expired"
         in explain_causes(result.history, result.verdicts, "w1")[0]

@@ -1,4 +1,4 @@
-"""How a run tells of damaged disks: what a start found, why it was refused, what panicked."""
+"""The report describes damaged disks: repairs at startup, refused starts and panics."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from swarmsim.cli.app import main
 FOLDER = Path(__file__).parents[3] / "scenarios" / "disks"
 
 
-def told(name: str, capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
-    """The report of a scenario, its lines joined where they were broken."""
+def report_text(name: str, capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
+    """Return the report of a scenario as one line."""
     monkeypatch.chdir(tmp_path)
     assert main(["run", str(FOLDER / f"{name}.yaml")]) == 0
     lines = capsys.readouterr().out.splitlines()
@@ -20,7 +20,7 @@ def told(name: str, capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypa
 
 
 @pytest.mark.parametrize(
-    ("name", "words"),
+    ("name", "phrases"),
     [
         ("torn-record", ["power off in the middle of a write", "m2 truncates a torn record from its log: entry "]),
         (
@@ -49,20 +49,20 @@ def told(name: str, capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypa
 @pytest.mark.mostly_slow(keep_every=4)
 def test_the_report_says_what_happened_to_the_disk(
     name: str,
-    words: list[str],
+    phrases: list[str],
     capsys: pytest.CaptureFixture[str],
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    text = told(name, capsys, tmp_path, monkeypatch)
+    text = report_text(name, capsys, tmp_path, monkeypatch)
 
-    assert [word for word in words if word not in text] == []
+    assert [word for word in phrases if word not in text] == []
 
 
-def test_a_manager_that_fails_again_and_again_is_told_once(
+def test_repeatedly_failing_manager_is_reported_once(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    text = told("corrupt-log", capsys, tmp_path, monkeypatch)
+    text = report_text("corrupt-log", capsys, tmp_path, monkeypatch)
 
     assert text.count("m2's manager stops") == 1
 

@@ -1,4 +1,4 @@
-"""What the report says of a manager that cannot answer its leader, because its log does not list it."""
+"""The report explains why a manager cannot answer a leader that its log does not list."""
 
 from __future__ import annotations
 

@@ -13,7 +13,7 @@ from swarmsim.analysis.report.why import explain
 
 
 def run(web: dict[str, Any], *timeline: dict[str, Any], managers: int = 1) -> swarmsim.Result:
-    """Three replicas on three workers, unless `web` says otherwise."""
+    """Run web with three replicas on three workers, unless `web` overrides that."""
     deploy = {"placement": {"constraints": ["node.role == worker"]}, **web.get("deploy", {})}
     deploy = deploy if "mode" in deploy else {"replicas": 3, **deploy}
     scenario = swarmsim.Scenario(
@@ -26,7 +26,7 @@ def run(web: dict[str, Any], *timeline: dict[str, Any], managers: int = 1) -> sw
 
 
 def why(result: swarmsim.Result, at: float) -> str:
-    """The answer on one line."""
+    """Return the explanation as one line."""
     return " ".join(explain(result.history, result.verdicts, "", "web", int(at * 1e6)).split())
 
 

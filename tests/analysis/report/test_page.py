@@ -1,4 +1,4 @@
-"""What `swarmsim run` prints (docs/running.md#what-run-prints): whole pages, then single rules of them."""
+"""The output of `swarmsim run` (docs/running.md#what-run-prints): whole reports, then individual rules."""
 
 from __future__ import annotations
 
@@ -31,22 +31,22 @@ def page(result: Result, **options: Any) -> str:
 
 
 def rows(result: Result) -> list[str]:
-    """The words of the timeline, without its columns, wrapped lines put together."""
-    found: list[str] = []
+    """Return the texts of the timeline, without the node columns and with wrapped lines joined."""
+    texts: list[str] = []
     for line in report.full_lines(result):
-        words = line.text[line.cells :]
-        if line.cells and words.startswith("    ") and found:
-            found[-1] += " " + words.strip()
-        elif line.cells and words:
-            found.append(words)
-    return found
+        text = line.text[line.cells :]
+        if line.cells and text.startswith("    ") and texts:
+            texts[-1] += " " + text.strip()
+        elif line.cells and text:
+            texts.append(text)
+    return texts
 
 
 # ---- whole pages ------------------------------------------------------------------------------------------
 
 
 def worker_crash() -> Result:
-    """Two of six containers go with `w1`; DOWN after 11 s, replaced, and `w1` comes back empty."""
+    """w1 crashes with two of seven containers. It is DOWN after 11 s, they are replaced, and it returns empty."""
     s = Story()
     s.scenario.name, s.scenario.question = "worker-crash", "are the replicas restored after a worker dies?"
     s.scenario.file = "scenarios/worker-crash.yaml"
@@ -81,7 +81,7 @@ def worker_crash() -> Result:
 
 
 def no_leader() -> Result:
-    """The leader and one more die; nobody wins an election, a step is refused, an entry does not fire."""
+    """The leader and another manager crash. No election succeeds, a step is refused, and an entry does not fire."""
     s = Story(managers=3, workers=1)
     create = s.created("web", 4)
     for i, node in enumerate(["m1", "m2", "m3", "w1"], 1):
@@ -133,7 +133,7 @@ def many_services() -> Result:
 
 
 @pytest.mark.parametrize("story", [worker_crash, no_leader, many_services])
-def test_a_page_reads_as_it_did(story: Callable[[], Result], golden: Golden) -> None:
+def test_report_matches_its_golden_file(story: Callable[[], Result], golden: Golden) -> None:
     """Read the golden file as an engineer on call would: is every line true and clear, is there no noise?"""
     text = page(story(), figure="out/x-1.svg")
 
@@ -141,11 +141,11 @@ def test_a_page_reads_as_it_did(story: Callable[[], Result], golden: Golden) -> 
 
 
 @pytest.mark.parametrize("story", [worker_crash, no_leader, many_services])
-def test_no_line_is_wider_than_a_hundred(story: Callable[[], Result]) -> None:
+def test_no_line_exceeds_the_page_width(story: Callable[[], Result]) -> None:
     assert max(map(len, page(story()).splitlines())) <= WIDTH
 
 
-def test_quiet_says_what_is_not_pass_and_the_last_lines() -> None:
+def test_quiet_prints_only_verdicts_that_did_not_pass_and_the_footer() -> None:
     text = page(no_leader(), quiet=True)
 
     assert [line[:7].strip() for line in text.splitlines() if line[:1] != " "] == [
@@ -159,8 +159,8 @@ def test_quiet_says_what_is_not_pass_and_the_last_lines() -> None:
     assert [line[:7].strip() for line in page(worker_crash(), quiet=True).splitlines()] == ["PASS", "", "again:"]
 
 
-def test_letters_that_the_terminal_cannot_write_are_spelled_otherwise() -> None:
-    """An ASCII-only locale must not crash; columns stay in line."""
+def test_characters_that_the_terminal_cannot_encode_are_replaced() -> None:
+    """An ASCII-only locale must not cause a crash or misalign the columns."""
     raw = io.BytesIO()
     out = io.TextIOWrapper(raw, encoding="ascii")
     report.print_run(worker_crash(), file=out)
@@ -176,7 +176,7 @@ class Terminal(io.StringIO):
         return True
 
 
-def test_colour_only_repeats_what_stands_there(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_colored_output_has_the_same_text_as_plain_output(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("TERM", "xterm-256color")
     monkeypatch.delenv("NO_COLOR", raising=False)
     out = Terminal()
@@ -196,7 +196,7 @@ def test_no_color_is_respected(monkeypatch: pytest.MonkeyPatch) -> None:
     assert out.getvalue() == page(worker_crash())
 
 
-def test_a_verdict_that_fails_stands_alone_with_its_details_and_its_line() -> None:
+def test_failed_verdict_is_printed_with_its_details_and_source_line() -> None:
     s = Story()
     s.verdicts = [
         Verdict("convergence", FAIL, "not 30.0 s after the start", 3, ("web.2: no task", "bound 64 s"), always=True),
@@ -215,7 +215,7 @@ def test_a_verdict_that_fails_stands_alone_with_its_details_and_its_line() -> No
     ]
 
 
-def test_a_verdict_with_a_long_name_has_what_was_seen_on_a_line_of_its_own() -> None:
+def test_verdict_with_a_long_name_has_its_message_on_a_separate_line() -> None:
     s = Story()
     s.verdicts = [Verdict("x" * 60, PASS, "after 3.0 s"), Verdict("short", PASS, "as well")]
 
@@ -223,21 +223,21 @@ def test_a_verdict_with_a_long_name_has_what_was_seen_on_a_line_of_its_own() -> 
 
 
 @pytest.mark.parametrize(
-    ("parts", "total", "said"),
+    ("parts", "total", "expected"),
     [
         ([("detection", 11_143_000), ("delay", 5_004_000), ("start", 297_000)], 16_444_000, "11.1 5.0 0.3"),
         ([("a", 1_050_000), ("b", 1_050_000), ("c", 1_050_000)], 3_150_000, "1.1 1.1 1.0"),
         ([("a", 3_000_000), ("b", 20_000)], 3_020_000, "3.0"),
     ],
 )
-def test_parts_in_tenths_add_up_to_the_total(parts: list[tuple[str, int]], total: int, said: str) -> None:
-    assert " ".join(tenths for _, tenths in round_phases(parts, total)) == said
+def test_phases_rounded_to_tenths_add_up_to_the_total(parts: list[tuple[str, int]], total: int, expected: str) -> None:
+    assert " ".join(tenths for _, tenths in round_phases(parts, total)) == expected
 
 
-# ---- what is worth a line ---------------------------------------------------------------------------------
+# ---- timeline rows ----
 
 
-def test_a_stack_is_created_in_one_line_few_services_in_one_each() -> None:
+def test_many_initial_services_share_one_line_and_a_few_get_one_each() -> None:
     few, many = Story(), Story()
     for name in ("a", "b"):
         few.created(name, 1)
@@ -251,7 +251,7 @@ def test_a_stack_is_created_in_one_line_few_services_in_one_each() -> None:
     assert rows(many.end(1))[1] == "> create 9 services (s0, s1 and 7 more); m1 answers in 4 ms to 12 ms"
 
 
-def test_a_step_says_how_it_was_answered() -> None:
+def test_step_row_includes_its_answer() -> None:
     s = Story()
     s.step(1, "drain", "w1")
     s.step(2, "scale", "web", "to 6", error="rpc error: code = NotFound desc = service web not found")
@@ -269,7 +269,7 @@ def test_a_step_says_how_it_was_answered() -> None:
     ]
 
 
-def test_draws_are_printed_below_the_entry_that_made_them() -> None:
+def test_random_choices_are_printed_below_their_entry() -> None:
     s = Story()
     for what, value in (("at", "3.2s"), ("target", "w1"), ("for", "21.3s")):
         s.add(5, ev.DrawMade("crash", what, value))
@@ -286,7 +286,7 @@ def test_draws_are_printed_below_the_entry_that_made_them() -> None:
     ]
 
 
-def test_events_of_one_cause_within_100_ms_share_a_line_others_do_not() -> None:
+def test_only_events_with_one_cause_within_100_ms_share_a_line() -> None:
     s = Story(managers=1, workers=4)
     crash = s.crash(1, "w1")
     for at, name in ((12.0, "w1"), (12.09, "w2"), (12.3, "w3")):
@@ -300,8 +300,8 @@ def test_events_of_one_cause_within_100_ms_share_a_line_others_do_not() -> None:
     ]
 
 
-def test_the_limit_of_silence_is_that_of_the_period_in_force() -> None:
-    """`update_swarm` may change how often agents beat."""
+def test_heartbeat_limit_follows_the_current_heartbeat_period() -> None:
+    """`update_swarm` can change the period."""
     s = Story(managers=1, workers=2)
     s.down(12, "w1", 14, 0)
     s.add(20, ev.ClusterChanged(9, "c", "UPDATE", 1_000_000))
@@ -313,8 +313,8 @@ def test_the_limit_of_silence_is_that_of_the_period_in_force() -> None:
     ]
 
 
-def test_a_fault_may_hit_a_server_that_is_no_member_yet() -> None:
-    """It gets a column then."""
+def test_fault_on_a_server_that_is_not_yet_a_member_is_shown() -> None:
+    """The server then gets a column."""
     scenario = swarmsim.Scenario(
         cluster={"managers": ["s1", "s2", "s3"], "only": "raft", "raft": {"spare": "s3"}},
         timeline=[{"at": "1s", "partition": "s3", "for": "1s"}],
@@ -324,8 +324,8 @@ def test_a_fault_may_hit_a_server_that_is_no_member_yet() -> None:
     assert "! partition s3 from all others for 1 s" in rows(swarmsim.run(scenario))
 
 
-def test_what_repeats_itself_is_told_once_and_then_counted() -> None:
-    """A crash loop of a minute: the first time in full, the others in one line."""
+def test_repeated_event_is_printed_once_and_then_counted() -> None:
+    """In a crash loop, the first exit is printed in full and the others share one line."""
     s = Story(managers=1, workers=1)
     create = s.created("web", 1)
     for i in range(10):
@@ -340,7 +340,7 @@ def test_what_repeats_itself_is_told_once_and_then_counted() -> None:
     ]
 
 
-def test_a_leader_says_who_voted_and_how_long_nobody_led() -> None:
+def test_election_row_has_the_voters_and_the_time_without_a_leader() -> None:
     s = Story(managers=3, workers=0)
     crash = s.crash(5, "m1")
     s.add(14, ev.BecameCandidate("m3", 3), crash)
@@ -352,7 +352,7 @@ def test_a_leader_says_who_voted_and_how_long_nobody_led() -> None:
     ]
 
 
-def test_a_leader_that_is_cut_off_still_believes_that_it_leads() -> None:
+def test_election_row_notes_that_a_cut_off_leader_still_acts_as_leader() -> None:
     s = Story(managers=3, workers=0)
     cut = s.add(5, fault_started("partition", "partition", ("m1",), ("m2", "m3"), None, ""))
     s.elected(17, "m2", 3, ["m2", "m3"], cut)
@@ -367,7 +367,7 @@ def test_a_leader_that_is_cut_off_still_believes_that_it_leads() -> None:
     ]
 
 
-def test_a_new_leader_waits_twice_as_long_for_a_node_it_never_heard_of() -> None:
+def test_new_leader_waits_twice_as_long_for_a_node_that_has_not_registered() -> None:
     s = Story(managers=3, workers=1)
     crash = s.crash(5, "m1")
     s.elected(17, "m2", 3, ["m2", "m3"], crash)
@@ -398,7 +398,7 @@ def test_without_grace_the_limit_is_that_of_one_heartbeat() -> None:
 # ---- rules that are off -----------------------------------------------------------------------------------------
 
 
-def test_the_head_says_what_each_rule_that_is_off_is_for_and_what_the_author_expects() -> None:
+def test_header_describes_each_disabled_rule_and_the_authors_expectation() -> None:
     s = Story(managers=3, workers=0)
     s.scenario.without = ("persist-vote", "unlevelled-batches")
     s.scenario.expectation = "m3 votes twice."
@@ -412,15 +412,17 @@ def test_the_head_says_what_each_rule_that_is_off_is_for_and_what_the_author_exp
     ]
 
 
-def test_a_property_that_breaks_has_a_line_where_it_happens() -> None:
-    """One line for each property; how often it broke besides, the verdicts say."""
+def test_violated_property_gets_a_row_at_the_time_of_the_violation() -> None:
+    """Each property gets one row. The verdicts list any further violations."""
     s = Story(managers=3, workers=0)
     crash = s.crash(5, "m1")
     voted = s.add(16.9, ev.VoteGranted("m3", 3, "m2"), crash)
     s.elected(17, "m3", 3, ["m3", "m1"], crash)
-    wrong = [Broken(us(16.9), voted, "one vote a term", "m3 voted for m2 and for m3 in term 3")]
-    wrong += [Broken(us(at), voted + 1, "state machine safety", f"index {at} differs") for at in (18, 19, 20)]
-    s.verdicts = [Verdict("raft safety", FAIL, wrong[0].describe("raft safety"), always=True, broken=tuple(wrong))]
+    violations = [Broken(us(16.9), voted, "one vote a term", "m3 voted for m2 and for m3 in term 3")]
+    violations += [Broken(us(at), voted + 1, "state machine safety", f"index {at} differs") for at in (18, 19, 20)]
+    s.verdicts = [
+        Verdict("raft safety", FAIL, violations[0].describe("raft safety"), always=True, broken=tuple(violations))
+    ]
 
     assert rows(s.end(30))[-4:-1] == [
         "✗ one vote a term: m3 voted for m2 and for m3 in term 3",
@@ -429,8 +431,8 @@ def test_a_property_that_breaks_has_a_line_where_it_happens() -> None:
     ]
 
 
-def test_more_containers_than_wanted_are_told_with_what_still_runs_where() -> None:
-    """A partitioned node's containers run on while their replacements start elsewhere."""
+def test_surplus_containers_are_reported_with_their_nodes() -> None:
+    """A partitioned node's containers keep running while their replacements start elsewhere."""
     s = Story()
     create = s.created("web", 1)
     s.up(1, "web.1", "w1", create)
@@ -451,7 +453,7 @@ def test_more_containers_than_wanted_are_told_with_what_still_runs_where() -> No
     ]
 
 
-def test_a_task_that_is_not_placed_is_told_once_for_each_explanation() -> None:
+def test_unplaced_task_is_reported_once_per_explanation() -> None:
     s = Story()
     for at, text in ((1, "no suitable node (a)"), (2, "no suitable node (a)"), (3, "no suitable node (b)")):
         s.add(at, ev.TaskNotPlaced("web.1#1", "web.1", text))
@@ -473,7 +475,7 @@ def test_many_placements_are_counted_by_node() -> None:
     assert rows(s.end(5))[2] == "6 web tasks → m1 1, w1 3, w2 2: fewest web tasks, 3 nodes tied"
 
 
-def test_an_update_is_told_by_what_runs_the_new_spec_not_by_what_stops() -> None:
+def test_update_is_reported_by_the_tasks_that_run_the_new_spec() -> None:
     s = Story()
     create = s.created("web", 2)
     for i in (1, 2):
@@ -495,8 +497,8 @@ def test_an_update_is_told_by_what_runs_the_new_spec_not_by_what_stops() -> None
     ]
 
 
-def test_a_run_of_a_bad_minute_stays_readable() -> None:
-    """Forty services on a node that comes and goes: more lines than a screen are taken together."""
+def test_timeline_of_a_run_with_many_events_stays_short() -> None:
+    """Forty services run on a node that crashes three times, so rows must be merged."""
     s = Story(managers=1, workers=2)
     for i in range(40):
         s.up(1 + i / 50, f"s{i}.1", "w1", s.created(f"s{i}", 1))
@@ -510,12 +512,12 @@ def test_a_run_of_a_bad_minute_stays_readable() -> None:
         for i in range(40):
             s.runs(at + 6 + i / 4, f"s{i}.1", "w1", back)
 
-    found = rows(s.end(70))
-    assert len(found) < 45
-    assert "! crash w1 for 5 s: power off (crash 1); s0 0/1, s1 0/1 and 38 more" in found
+    texts = rows(s.end(70))
+    assert len(texts) < 45
+    assert "! crash w1 for 5 s: power off (crash 1); s0 0/1, s1 0/1 and 38 more" in texts
 
 
-def test_where_several_filters_refused_the_nodes_are_named() -> None:
+def test_rejected_nodes_are_named_if_several_filters_rejected_some() -> None:
     s = Story()
     refusals = (("ready", 1, ("w1",)), ("resources", 5, ("m1", "m2", "m3")))
     s.add(1, ev.TaskNotPlaced("web.1#1", "web.1", "no suitable node (x)", refusals))
@@ -526,7 +528,7 @@ def test_where_several_filters_refused_the_nodes_are_named() -> None:
     ]
 
 
-def test_nothing_is_moved_back_only_to_nodes_that_were_away() -> None:
+def test_note_that_no_tasks_moved_back_names_only_nodes_that_were_unavailable() -> None:
     s = Story(managers=1, workers=3)
     create = s.created("web", 3)
     for i in (1, 2, 3):
@@ -542,7 +544,7 @@ def test_nothing_is_moved_back_only_to_nodes_that_were_away() -> None:
     assert rows(s.end(10))[-1] == "end; no tasks were moved back to w1"
 
 
-def test_nodes_join_change_their_role_and_are_removed() -> None:
+def test_joins_role_changes_and_removals_of_nodes_are_reported() -> None:
     s = Story(managers=1, workers=1)
     join = s.step(5, "join", "w7", "as worker")
     s.add(5.01, created("w7", NodeState.UNKNOWN, NodeRole.WORKER, "CREATE"), join)
@@ -564,7 +566,7 @@ def created(name: str, state: NodeState, role: NodeRole, action: str) -> ev.Node
     return ev.NodeChanged(1, name, name, action, state, "", *rest)
 
 
-def test_a_crash_of_what_is_off_already_says_so() -> None:
+def test_crash_of_a_host_that_is_already_off_is_noted() -> None:
     s = Story()
     s.crash(5, "w1", entry="first")
     s.add(6, fault_started("second", "crash", ("w1",), (), None, "power off"))
@@ -577,7 +579,7 @@ def test_a_crash_of_what_is_off_already_says_so() -> None:
     ]
 
 
-def test_a_global_service_wants_nothing_on_a_node_that_is_down() -> None:
+def test_global_service_desires_no_task_on_a_node_that_is_down() -> None:
     s = Story(managers=1, workers=2)
     create = s.add(0, step_sent("", "create", "agent", "global × agent:1", "m1"))
     s.service(0, "agent", 0, create)
@@ -597,8 +599,8 @@ def test_a_global_service_wants_nothing_on_a_node_that_is_down() -> None:
     ]
 
 
-def test_a_removed_service_is_not_on_dockers_list() -> None:
-    """Its tasks on a node that is off stay RUNNING in the store, and no command shows them."""
+def test_removed_service_gets_no_docker_service_ls_note() -> None:
+    """The service's tasks on a node that is off stay RUNNING in the store, and no command shows them."""
     scenario = swarmsim.Scenario(
         cluster={"managers": 1, "workers": 2},
         services={"web": {"image": "nginx:1.27", "deploy": {"replicas": 3}}},
@@ -615,7 +617,7 @@ def heads(result: Result) -> list[str]:
     return next(line.text for line in report.full_lines(result) if "seconds" in line.text).split()[1:]
 
 
-def test_where_nodes_do_not_fit_managers_and_nodes_that_were_hit_come_first() -> None:
+def test_managers_and_nodes_with_faults_get_columns_first() -> None:
     s = Story(managers=3, workers=37)
     s.crash(5, "w30")
     s.crash(6, "w17", entry="second")
@@ -623,14 +625,14 @@ def test_where_nodes_do_not_fit_managers_and_nodes_that_were_hit_come_first() ->
     assert heads(s.end(10)) == ["m1", "m2", "m3", "w1", "w2", "w17", "w30", "+33"]
 
 
-def test_long_host_names_lose_what_they_share() -> None:
+def test_long_host_names_lose_their_common_parts() -> None:
     assert short_names(["m1", "w1"]) == ["m1", "w1"]
     assert short_names(["ip-10-0-1-7.ec2.internal", "ip-10-0-1-23.ec2.internal"]) == ["…7", "…23"]
     assert short_names(["manager-a.example.org", "worker-b.example.org"]) == ["manager-a", "worker-b"]
     assert short_names(["a.first.example.org", "a.second.example.org"]) == ["node1", "node2"]
 
 
-def test_a_cell_is_filled_when_something_changes_there_and_a_gap_is_an_outage() -> None:
+def test_cell_is_filled_on_a_change_and_blank_while_the_host_is_off() -> None:
     s = Story(managers=1, workers=2)
     create = s.created("web", 2)
     s.up(1, "web.1", "w1", create)
@@ -655,12 +657,12 @@ def test_a_cell_is_filled_when_something_changes_there_and_a_gap_is_an_outage() 
     ]
 
 
-def test_a_host_that_joined_again_has_the_role_of_its_new_node_alone() -> None:
-    """The old node of that name is a worker's, and goes DOWN later: that is no change of role."""
+def test_rejoined_host_has_only_the_role_of_its_new_node() -> None:
+    """The host's old worker node goes DOWN later, which is not a role change."""
     timeline = [{"at": "10s", "leave": "w2"}, {"at": "20s", "join": "w2", "as": "manager"}]
     scenario = swarmsim.Scenario(cluster={"managers": 3, "workers": 2}, timeline=timeline)
 
-    told = report.story(swarmsim.run(scenario, seed=1))
+    text = report.story(swarmsim.run(scenario, seed=1))
 
-    assert "w2 marked DOWN" in told
-    assert "now a" not in told
+    assert "w2 marked DOWN" in text
+    assert "now a" not in text

@@ -1,4 +1,4 @@
-"""The recording that a run writes (`--record`), in the form of those of a real cluster."""
+"""The recording that `--record` writes, in the same format as recordings of a real cluster."""
 
 from __future__ import annotations
 
@@ -31,11 +31,11 @@ services:
 
 
 def test_a_task_keeps_its_id_when_it_gets_a_node(tmp_path: Path) -> None:
-    """Slot 0 of a job: a line's id is that of the first one, `once.#1`."""
-    found = [row for row in recorded(tmp_path, JOB) if row["ev"] == "task"]
+    """A job's task is in slot 0, and every row keeps the ID from its first row, `once.#1`."""
+    rows = [row for row in recorded(tmp_path, JOB) if row["ev"] == "task"]
 
-    assert {row["id"] for row in found} == {"once.#1"}
-    assert found[-1]["state"] == "COMPLETE"
+    assert {row["id"] for row in rows} == {"once.#1"}
+    assert rows[-1]["state"] == "COMPLETE"
 
 
 ROLES = """
@@ -47,7 +47,7 @@ timeline:
 """
 
 
-def test_a_renewed_certificate_is_news_and_a_newcomers_first_is_not(tmp_path: Path) -> None:
+def test_certificate_renewal_gets_its_own_rows_but_the_first_issuance_does_not(tmp_path: Path) -> None:
     rows = [row for row in recorded(tmp_path, ROLES) if row["ev"] == "node"]
 
     assert [(r["action"], r["state"], r["cert"]) for r in rows if r["node"] == "w9"] == [
@@ -59,7 +59,7 @@ def test_a_renewed_certificate_is_news_and_a_newcomers_first_is_not(tmp_path: Pa
     assert demoted[-2:] == [("WORKER", "WORKER", "RENEW"), ("WORKER", "WORKER", "ISSUED")]
 
 
-def test_marks_stand_before_what_they_cause(tmp_path: Path) -> None:
+def test_marks_come_before_their_effects(tmp_path: Path) -> None:
     rows = recorded(tmp_path, ROLES)
 
     assert rows[0]["ev"] == "start"

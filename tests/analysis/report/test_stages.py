@@ -28,7 +28,7 @@ def run(name: str) -> Result:
 
 
 def run_raft(timeline: list[dict[str, str]]) -> Result:
-    """Without the lease, followers answer a candidate although they hear their leader."""
+    """Run without the lease, so that followers answer a candidate even while they have a leader."""
     cluster = {"managers": 3, "only": "raft"}
     return swarmsim.run(swarmsim.Scenario(cluster=cluster, without=["lease"], timeline=timeline, duration="3s"))
 
@@ -81,14 +81,14 @@ def test_the_chain_of_a_new_task_names_the_stages_in_order() -> None:
 
     chain = [line.split() for line in explain_causes(result.history, result.verdicts, "web.1") if "because the" in line]
 
-    assert list(dict.fromkeys(words[3] for words in reversed(chain))) == ["operator", *FIVE_AND_AGENT]
+    assert list(dict.fromkeys(tokens[3] for tokens in reversed(chain))) == ["operator", *FIVE_AND_AGENT]
 
 
 @pytest.mark.parametrize(
     "name", ["drain", "situations/failed-update-rolled-back", "situations/host-ports", "identity/from-nothing"]
 )
 def test_the_stage_derived_for_a_write_is_the_one_that_made_it(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The store files the CA and the role manager under ORCHESTRATOR, its default."""
+    """The store attributes writes of the CA and the role manager to ORCHESTRATOR, its default."""
     writers: dict[int, Component] = {}
     original = StoreRecorder._event
 

@@ -1,4 +1,4 @@
-"""Docker's tables, read from the trace: `node ls`, `service ls`, `service ps`; and how long services were short."""
+"""Docker's tables derived from the trace (`node ls`, `service ls`, `service ps`), and the causes of outages."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ SECOND = 1_000_000
 
 
 def cells(table: str) -> list[list[str]]:
-    """The rows of a table, cut where its heads begin."""
+    """Split a table's rows into cells at the positions of its column headers."""
     head, *rows = table.splitlines()
     starts = [i for i in range(len(head)) if head[i] != " " and (i == 0 or head[i - 2 : i] == "  ")]
     return [[row[a:b].rstrip() for a, b in zip(starts, [*starts[1:], None], strict=True)] for row in [head, *rows]]
@@ -38,7 +38,7 @@ def test_node_ls_has_dockers_columns_and_marks_the_manager_that_is_asked() -> No
     ]
 
 
-def test_node_ls_says_what_the_managers_believe() -> None:
+def test_node_ls_shows_the_managers_view_of_each_node() -> None:
     s = Story(managers=3, workers=2)
     s.crash(1, "m1", how="power off")
     s.elected(12, "m2", 3, ["m2", "m3"])
@@ -67,7 +67,7 @@ def test_a_manager_is_unreachable_once_the_leaders_stream_to_it_is_given_up(unti
     assert tables.manager_status(History(s.trace), "m3") == status
 
 
-def test_a_partition_that_is_over_leaves_nobody_unreachable() -> None:
+def test_manager_is_reachable_again_after_a_partition_ends() -> None:
     s = Story(managers=3, workers=0)
     wall = s.add(0.5, fault_started("partition", "partition", ("m3",), ("m1", "m2"), us(5), ""))
     s.add(5.5, ev.FaultEnded("partition", "partition", ("m3",)), wall)
@@ -76,7 +76,7 @@ def test_a_partition_that_is_over_leaves_nobody_unreachable() -> None:
     assert tables.manager_status(History(s.trace), "m3") == "Reachable"
 
 
-def test_without_a_leader_docker_has_only_an_error() -> None:
+def test_tables_show_dockers_error_if_there_is_no_leader() -> None:
     s = Story(managers=1, workers=1)
     assert tables.node_ls(s.trace).startswith("ID ")
 
@@ -92,7 +92,7 @@ def test_without_a_leader_docker_has_only_an_error() -> None:
 
 
 def test_service_ls_counts_a_dead_nodes_tasks_too() -> None:
-    """manager/controlapi/service.go `ListServiceStatuses`: RUNNING by the store, whatever is desired."""
+    """Tasks that are RUNNING in the store count in any desired state (controlapi/service.go `ListServiceStatuses`)."""
     s = Story()
     s.service(0, "web", 2, ports=("*:8080->80/tcp",))
     s.up(1, "web.1", "w1")
@@ -119,7 +119,7 @@ def test_service_ls_counts_a_dead_nodes_tasks_too() -> None:
         (["80->80/tcp", "81->81/tcp", "82->81/tcp"], "*:80-81->80-81/tcp, *:82->81/tcp"),
     ],
 )
-def test_service_ls_joins_ports_that_follow_each_other(published: list[str], shown: str) -> None:
+def test_service_ls_joins_consecutive_ports(published: list[str], shown: str) -> None:
     assert tables.format_ports([f"*:{port}" for port in published]) == shown
 
 
@@ -136,7 +136,7 @@ def test_a_digest_is_shown_only_where_there_is_no_tag(image: str, shown: str) ->
     assert tables.format_image(image) == shown
 
 
-def test_service_ls_says_how_many_may_run_on_one_node() -> None:
+def test_service_ls_shows_the_maximum_replicas_per_node() -> None:
     s = Story()
     s.service(0, "web", 4, max_per_node=1)
     s.up(1, "web.1", "w1")
@@ -144,8 +144,8 @@ def test_service_ls_says_how_many_may_run_on_one_node() -> None:
     assert "1/4 (max 1 per node)" in tables.service_ls(s.trace)
 
 
-def test_service_ls_of_a_global_service_and_of_jobs() -> None:
-    """Wanted are tasks whose desired state is RUNNING; jobs say how many tasks of their run are completed."""
+def test_service_ls_shows_replicas_of_global_services_and_jobs() -> None:
+    """A global service counts tasks whose desired state is RUNNING. A job adds its current run's completions."""
     s = Story()
     s.service(0, "agent", 0)
     s.up(1, "agent.w1", "w1")
@@ -194,7 +194,7 @@ def test_service_ps_shows_a_slots_history_below_its_newest_task() -> None:
     ]
 
 
-def test_an_age_counts_from_the_last_change_of_the_status_not_of_what_is_wanted() -> None:
+def test_task_age_counts_from_the_last_status_change_not_the_desired_state() -> None:
     s = Story()
     s.service(0, "web", 1)
     s.up(10, "web.1", "w1")
@@ -212,7 +212,7 @@ def test_long_errors_and_ids_are_cut_as_docker_cuts_them() -> None:
     assert cells(tables.service_ps(s.trace, "web"))[1][6] == '"no suitable node (insufficien…"'
 
 
-def test_a_service_that_is_not_there() -> None:
+def test_service_ps_of_a_missing_service_is_an_error() -> None:
     s = Story()
     s.service(0, "web", 1)
     s.service(1, "web", 1, action="REMOVE")
@@ -222,7 +222,7 @@ def test_a_service_that_is_not_there() -> None:
 
 
 @pytest.mark.parametrize(
-    ("seconds", "said"),
+    ("seconds", "expected"),
     [
         (0.9, "Less than a second"),
         (1.9, "1 second"),
@@ -242,12 +242,12 @@ def test_a_service_that_is_not_there() -> None:
         (800 * 86400, "2 years"),
     ],
 )
-def test_durations_are_said_as_docker_says_them(seconds: float, said: str) -> None:
+def test_durations_are_formatted_as_docker_formats_them(seconds: float, expected: str) -> None:
     """github.com/docker/go-units `HumanDuration`."""
-    assert tables.human_duration(us(seconds)) == said
+    assert tables.human_duration(us(seconds)) == expected
 
 
-def test_a_table_that_is_too_wide_loses_what_says_least() -> None:
+def test_table_that_is_too_wide_drops_its_least_useful_columns() -> None:
     heads = ("ID", "NAME", "NODE", "ERROR", "PORTS")
     rows = [("a" * 12, "web.1", "ip-10-0-0-1.example.org", '"task: non-zero exit (1)"', "")]
 
@@ -264,10 +264,10 @@ def test_a_table_that_is_too_wide_loses_what_says_least() -> None:
     assert tables.format_table(heads, rows, 30)[1] == 'web.1  ip-10-0-0-1  "task: no…'
 
 
-# ---- of what an outage consists ---------------------------------------------------------------------------
+# ---- the causes and phases of an outage ----
 
 
-def test_what_runs_by_the_store_alone_is_why_a_service_is_still_short() -> None:
+def test_task_that_runs_only_in_the_store_explains_under_replication() -> None:
     s = Story()
     s.service(0, "web", 2)
     s.up(1, "web.1", "w1")
@@ -280,7 +280,7 @@ def test_what_runs_by_the_store_alone_is_why_a_service_is_still_short() -> None:
     )
 
 
-def test_a_task_that_no_node_suits_is_why_a_service_is_still_short() -> None:
+def test_unplaceable_task_explains_under_replication() -> None:
     s = Story()
     s.service(2, "web", 2)
     s.up(3, "web.1", "w1")
@@ -290,8 +290,8 @@ def test_a_task_that_no_node_suits_is_why_a_service_is_still_short() -> None:
     assert why_under_replicated(history, history.services.get("web")) == "1 PENDING: no suitable node"
 
 
-def test_the_parts_are_read_from_the_chain_of_causes_and_add_up() -> None:
-    """Detection to the DOWN, the restart delay to the release, then pull and start."""
+def test_outage_phases_follow_the_chain_of_causes_and_add_up() -> None:
+    """Detection ends when the node is DOWN, and the restart delay when the task is released."""
     s = Story()
     s.service(0, "web", 1)
     s.up(1, "web.1", "w1")
@@ -307,12 +307,12 @@ def test_the_parts_are_read_from_the_chain_of_causes_and_add_up() -> None:
 
     history = s.end(40).history
     (outage,) = history.outages["web"]
-    found = outage_phases(history, outage)
+    phases = outage_phases(history, outage)
 
-    assert [(name, us / SECOND) for name, us in found] == [
+    assert [(name, us / SECOND) for name, us in phases] == [
         ("detection", 11.0),
         ("restart delay", 5.01),
         ("pull", 1.49),
         ("start", 0.5),
     ]
-    assert sum(us for _, us in found) == outage.length
+    assert sum(us for _, us in phases) == outage.length

@@ -1,4 +1,4 @@
-"""Why a task is where it is, as told to a user (`scenario.why`)."""
+"""The explanation of why a task was placed on its node (`Cluster.why`)."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from swarmsim.trace.events import TaskNotPlaced, TaskPlaced
 from swarmsim.trace.recorder import Trace
 
 
-def test_a_placement_tells_how_the_nodes_stood_and_what_refused_the_others() -> None:
+def test_placement_explanation_has_the_node_ranking_and_the_rejecting_filters() -> None:
     trace = Trace()
     ranks = ((0, 1, 4, 2), (0, 2, 5, 1), (3, 0, 0, 1))
     refusals = (("ready", 3, ("w1", "w2")), ("constraint", 1, ("w3",)))
@@ -25,7 +25,7 @@ def test_a_placement_tells_how_the_nodes_stood_and_what_refused_the_others() -> 
     ]
 
 
-def test_every_decision_about_a_slot_is_told() -> None:
+def test_explanation_has_every_decision_about_a_slot() -> None:
     trace = Trace()
     trace.record(TaskNotPlaced("t1", "web.3", "no suitable node", (("ready", 1, ("w1",)),)), 1_000_000, 0)
     trace.record(TaskPlaced("t1", "web.3", "w1", 1, 0, "", "fewest tasks"), 2_000_000, 0)
@@ -39,11 +39,11 @@ def test_every_decision_about_a_slot_is_told() -> None:
     assert explain_placement(trace, "db.1") == "the scheduler has made no decision about db.1"
 
 
-def test_a_user_asks_it_of_a_swarm() -> None:
+def test_cluster_why_explains_a_placement() -> None:
     swarm = swarmsim.Cluster(managers=1, workers=2)
     swarm.create("web", image="nginx:1.27", replicas=3)
     swarm.run_until(lambda: swarm.running("web") == 3)
 
-    said = swarm.why("web.1").splitlines()
-    assert " web.1 → " in said[0]
-    assert "of the service" in said[1]
+    lines = swarm.why("web.1").splitlines()
+    assert " web.1 → " in lines[0]
+    assert "of the service" in lines[1]

@@ -1,4 +1,4 @@
-"""The last lines of the page name the worst outage, so that no PASS stands beside a service that was down for hours."""
+"""The footer names the worst outage, so that a PASS does not hide a service that was down for hours."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ def last_lines(**deploy: object) -> str:
     return "\n".join(line.text for line in footer_lines(result, None))
 
 
-def test_a_restart_delay_of_a_day_is_said_to_be_the_reason_of_the_outage() -> None:
+def test_footer_blames_a_long_restart_delay_for_the_outage() -> None:
     text = last_lines(restart_policy={"delay": "24h"})
 
     assert "worst: nightly 0/1 for 1 d, mostly restart delay" in text
 
 
-def test_a_service_that_never_comes_back_is_short_to_the_end() -> None:
+def test_footer_reports_an_outage_that_lasts_until_the_end() -> None:
     text = last_lines(restart_policy={"condition": "none"})
 
     assert "worst: nightly 0/1 for " in text

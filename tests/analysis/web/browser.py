@@ -1,4 +1,4 @@
-"""A headless Chromium that opens a file and gives back what it made of it."""
+"""Opens pages in a headless Chromium and returns the resulting DOM."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ import pytest
 from swarmsim.analysis.web import html
 
 #: Seconds after which a test gives up. Nothing takes nearly that long, even on a busy machine.
-PATIENCE = 400
+TIMEOUT = 400
 
 FLAGS = (
     "--headless",
@@ -24,30 +24,30 @@ FLAGS = (
     "--disable-background-networking",
     "--disable-component-update",
     "--disable-sync",
-    "--virtual-time-budget=1000",  # timers come at once; nothing waits for the clock
+    "--virtual-time-budget=1000",  # timers fire without waiting for the real clock
 )
 
 
 def browser() -> str:
-    """The program. Without one the test is skipped, but not in CI."""
-    found = shutil.which("chromium")
-    if found is None and os.environ.get("CI") == "true":
+    """Return the path of Chromium. If it is missing, skip the test, or fail it in CI."""
+    path = shutil.which("chromium")
+    if path is None and os.environ.get("CI") == "true":
         pytest.fail("CI has no chromium: .ci/run installs it")
-    return found or pytest.skip("needs a browser: install chromium")
+    return path or pytest.skip("needs a browser: install chromium")
 
 
 def opened(page: Path | str, folder: Path, hash_: str = "") -> str:
-    """The page, a file or an address, as the browser has it once its code has run. `folder`: for its own files."""
+    """Return the DOM of a file or URL after its scripts have run. The browser's profile goes in `folder`."""
     root = ["--no-sandbox"] if os.geteuid() == 0 else []
     profile = f"--user-data-dir={folder / 'profile'}"
     address = page if isinstance(page, str) else page.as_uri()
     command = [browser(), *FLAGS, *root, profile, "--dump-dom", address + hash_]
-    run = subprocess.run(command, capture_output=True, text=True, check=True, timeout=PATIENCE)
+    run = subprocess.run(command, capture_output=True, text=True, check=True, timeout=TIMEOUT)
     return run.stdout
 
 
 def driven(page: str, code: str, folder: Path) -> str:
-    """The page after `code` has used it as a person would; what it tells with `say(text)` is the answer."""
+    """Run `code` in the page, and return the texts that it passes to `say`, joined by "|"."""
     before = re.search(r"<script>(.*?)</script>", page, re.DOTALL)
     assert before
     used = f"const said = [];\nconst say = (text) => said.push(text);\n{code}\ndocument.title = said.join('|');"
@@ -55,13 +55,13 @@ def driven(page: str, code: str, folder: Path) -> str:
     changed = page.replace(before[1], after).replace(html.csp_hash(before[1]), html.csp_hash(after), 1)
     file = folder / "driven.html"
     file.write_text(changed, encoding="utf-8")
-    found = re.search(r"<title>(.*?)</title>", opened(file, folder), re.DOTALL)
-    assert found
-    return unescape(found[1])
+    match = re.search(r"<title>(.*?)</title>", opened(file, folder), re.DOTALL)
+    assert match
+    return unescape(match[1])
 
 
 def evaluated(code: str, modules: tuple[str, ...], folder: Path, data: object = None) -> str:
-    """What `code` writes with `say(text)`, beside these modules of the page and with `data`."""
+    """Run `code` with these modules and `data` in scope, and return the texts that it passes to `say`."""
     joined = html.bundle_script(modules).removesuffix("}\n")
     page = folder / "code.html"
     page.write_text(
@@ -72,6 +72,6 @@ def evaluated(code: str, modules: tuple[str, ...], folder: Path, data: object = 
         f"try {{ {code} }} catch (error) {{ say(error.stack); }}\n}}</script>",
         encoding="utf-8",
     )
-    found = re.search(r'<pre id="said">(.*?)</pre>', opened(page, folder), re.DOTALL)
-    assert found
-    return unescape(found[1])
+    match = re.search(r'<pre id="said">(.*?)</pre>', opened(page, folder), re.DOTALL)
+    assert match
+    return unescape(match[1])

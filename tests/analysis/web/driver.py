@@ -9,13 +9,13 @@ from typing import Any
 from playwright.sync_api import Browser, Page, expect, sync_playwright
 
 from swarmsim.analysis.web.html import Extension
-from .browser import PATIENCE, browser
+from .browser import TIMEOUT, browser
 
 LAPTOP, PHONE = {"width": 1366, "height": 768}, {"width": 390, "height": 844}
 #: The live page, paused, with the page object as `window.page`.
 PAUSED = Extension("openLive(httpTransport('api')).then((opened) => { window.page = opened; });")
 
-expect.set_options(timeout=PATIENCE * 1000)
+expect.set_options(timeout=TIMEOUT * 1000)
 
 
 @contextmanager
@@ -27,16 +27,16 @@ def chromium() -> Iterator[Browser]:
 
 @contextmanager
 def tab(started: Browser, address: str, **settings: Any) -> Iterator[Page]:
-    """A page at laptop size. Any error in its console, such as a violation of its policy, fails the test."""
+    """Open a page at laptop size. Any console error, such as a security policy violation, fails the test."""
     errors: list[str] = []
     page = started.new_page(**{"viewport": LAPTOP, **settings})
-    page.set_default_timeout(PATIENCE * 1000)
+    page.set_default_timeout(TIMEOUT * 1000)
     page.on("pageerror", lambda error: errors.append(str(error.stack)))
     page.on("console", lambda message: errors.append(message.text) if message.type == "error" else None)
     try:
         page.goto(address)
         yield page
     finally:
-        seen = errors[:3]  # closing the page aborts its requests, which is no error
+        first_errors = errors[:3]  # closing the page aborts its requests, which is not an error
         page.close()
-        assert not seen, "\n".join(seen)
+        assert not first_errors, "\n".join(first_errors)

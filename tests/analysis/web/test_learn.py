@@ -91,9 +91,9 @@ def student(started: Browser, name: str, address: str = "", **settings: Any) -> 
     page_code = extension([lesson], START)
     settings = {"reduced_motion": "reduce", **settings}
     with served(Classroom({lesson.name: file}), page_code) as root, tab(started, root + address, **settings) as page:
-        one = Student(page)
-        one.idle()
-        yield one
+        player = Student(page)
+        player.idle()
+        yield player
 
 
 def elect(s: Student, right: bool) -> None:
@@ -258,7 +258,7 @@ def test_a_lesson_can_be_played_and_only_a_solution_passes(
         assert s.passes()
 
 
-def test_the_story_does_not_go_on_before_a_prediction(started: Browser) -> None:
+def test_lesson_does_not_advance_before_a_prediction(started: Browser) -> None:
     with student(started, "01-elections", "#lesson=01-elections&step=2", reduced_motion="no-preference") as s:
         s.page.click("#play")
         expect(s.page.locator("#notice")).to_contain_text("Make a prediction first")
@@ -280,7 +280,7 @@ def test_watching_the_solution_does_not_count_as_passing(started: Browser) -> No
         assert s.page.evaluate("document.documentElement.scrollWidth <= innerWidth")
 
 
-def test_answers_and_actions_outlast_a_reload_and_back_returns_to_the_previous_step(started: Browser) -> None:
+def test_answers_and_actions_survive_a_reload_and_back_returns_to_the_previous_step(started: Browser) -> None:
     with student(started, "01-elections", "#lesson=01-elections&step=2") as s:
         s.watch()
         s.press("Challenge: Elect m3")
@@ -371,7 +371,7 @@ def test_a_refused_scenario_stays_in_the_editor(started: Browser) -> None:
         expect(s.page.locator("textarea")).to_have_value("cluster: {managers: none}")
 
 
-def test_typed_scenarios_outlast_examples_links_and_reloads(started: Browser) -> None:
+def test_typed_scenarios_survive_examples_links_and_reloads(started: Browser) -> None:
     first, second = "cluster: {managers: 2}  # <b>mine</b>", "cluster: ["
     with student(started, "07-reconciliation", "#play=swarm") as s:
         editor = s.page.locator("#scenario")

@@ -1,4 +1,4 @@
-"""The page as a file: the same bytes for the same run, small, harmless, and of use without a script."""
+"""The HTML report as a file: reproducible, small, safe to open, and useful without JavaScript."""
 
 from __future__ import annotations
 
@@ -23,17 +23,17 @@ WORKER_CRASH = str(ROOT / "scenarios" / "worker-crash.yaml")
 
 
 class Elements(HTMLParser):
-    """All elements, and the text outside scripts and styles."""
+    """The elements of a page, and its text outside scripts and styles."""
 
     def __init__(self, page: str) -> None:
         super().__init__()
-        self.found: list[tuple[str, dict[str, str | None]]] = []
+        self.tags: list[tuple[str, dict[str, str | None]]] = []
         self.text = ""
         self._within = ""
         self.feed(page)
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        self.found.append((tag, dict(attrs)))
+        self.tags.append((tag, dict(attrs)))
         self._within = tag
 
     def handle_endtag(self, tag: str) -> None:
@@ -45,7 +45,7 @@ class Elements(HTMLParser):
 
 
 def event_links(page: str) -> list[str | None]:
-    links = [attributes["href"] for tag, attributes in Elements(page).found if tag == "a"]
+    links = [attributes["href"] for tag, attributes in Elements(page).tags if tag == "a"]
     return [link for link in links if link != "#details"]
 
 
@@ -67,7 +67,7 @@ def test_a_minute_of_eight_nodes_takes_at_most_2_mb() -> None:
     assert len(swarmsim.run(scenario).html().encode()) <= 2_000_000
 
 
-def test_without_a_script_the_page_has_the_verdicts_and_what_happened() -> None:
+def test_page_without_scripts_has_the_verdicts_and_the_timeline() -> None:
     result = swarmsim.run(WORKER_CRASH)
 
     text = Elements(result.html()).text
@@ -78,7 +78,7 @@ def test_without_a_script_the_page_has_the_verdicts_and_what_happened() -> None:
     assert "w1 marked DOWN: no heartbeat for 16.4 s" in text
 
 
-def test_requests_that_were_lost_stand_in_the_table_and_in_the_lanes() -> None:
+def test_lost_requests_appear_in_the_table_and_in_the_lanes() -> None:
     scenario = swarmsim.Scenario(
         cluster={"managers": 1, "workers": 1},
         services={"web": {"image": "web:1", "ports": ["8080:80"]}},
@@ -92,28 +92,28 @@ def test_requests_that_were_lost_stand_in_the_table_and_in_the_lanes() -> None:
 
     page = result.html()
 
-    [told] = data(page)["clients"]  # type: ignore[attr-defined]
-    assert (told["sent"], told["served"]) == (200, client.counts[SERVED])
-    assert [tuple(span) for span in told["lost"]] == client.lost
+    [client_data] = data(page)["clients"]  # type: ignore[attr-defined]
+    assert (client_data["sent"], client_data["served"]) == (200, client.counts[SERVED])
+    assert [tuple(span) for span in client_data["lost"]] == client.lost
     assert client.lost
     row = ["10/s to web:8080", "200", str(client.counts[SERVED]), str(client.counts[REFUSED])]
     assert "".join(row) in Elements(page).text
 
 
-def test_texts_of_users_stay_text() -> None:
-    """A trace may come from anybody: here all that was called `web` is called like this."""
+def test_user_supplied_text_is_escaped() -> None:
+    """A trace may be untrusted. Here, every `web` in it is replaced by markup."""
     evil = "</script><script>alert('<img src=x onerror=alert(1)>')</script><!--"
     trace = read_trace((line.replace("web", evil) for line in swarmsim.run(WORKER_CRASH).trace.lines()), "evil.jsonl")
 
     elements = Elements(page_of_trace(trace, evil))
 
-    tags = [tag for tag, _ in elements.found]
+    tags = [tag for tag, _ in elements.tags]
     assert tags.count("script") == 2  # the data and the page's own code
     assert "img" not in tags
     assert f"steady: {evil} 12/12" in elements.text
 
 
-def test_the_page_allows_its_own_code_alone_and_loads_nothing() -> None:
+def test_page_allows_only_its_own_script_and_loads_nothing() -> None:
     page = swarmsim.run(WORKER_CRASH).html()
     policy = unescape(re.search(r'Content-Security-Policy" content="([^"]*)"', page)[1])  # type: ignore[index]
     code = re.search(r"<script>(.*?)</script>", page, re.DOTALL)[1]  # type: ignore[index]
@@ -121,7 +121,7 @@ def test_the_page_allows_its_own_code_alone_and_loads_nothing() -> None:
     assert policy.startswith("default-src 'none'; ")
     assert html.csp_hash(code) in policy
     assert "unsafe" not in policy
-    assert not [tag for tag, attributes in Elements(page).found if "src" in attributes or tag == "link"]
+    assert not [tag for tag, attributes in Elements(page).tags if "src" in attributes or tag == "link"]
 
 
 def test_a_check_that_failed_is_a_link_to_its_event() -> None:
@@ -133,7 +133,7 @@ def test_a_check_that_failed_is_a_link_to_its_event() -> None:
     assert links[0] == f"#e={seq}"
 
 
-def test_an_expectation_that_failed_is_a_link_to_the_moment_that_decided_it() -> None:
+def test_failed_expectation_links_to_the_time_that_decided_it() -> None:
     timeline = [{"at": "steady + 5s", "crash": "w1"}]
     late = {"service": "web", "running": 6, "within": "3s", "after": "crash"}
     always = {"service": "web", "running": 6, "from": "steady"}
@@ -153,10 +153,10 @@ def test_an_expectation_that_failed_is_a_link_to_the_moment_that_decided_it() ->
     assert links[:2] == [f"#t={(crash + 3_000_000) / 1e6:.6f}", f"#t={crash / 1e6:.6f}"]
 
 
-def test_a_notebook_shows_the_page_by_itself() -> None:
+def test_notebook_shows_the_page_in_an_iframe() -> None:
     page = swarmsim.run(WORKER_CRASH).html()
 
-    [(tag, attributes)] = Elements(page._repr_html_()).found
+    [(tag, attributes)] = Elements(page._repr_html_()).tags
 
     assert tag == "iframe"
     assert attributes["srcdoc"] == page
@@ -164,7 +164,7 @@ def test_a_notebook_shows_the_page_by_itself() -> None:
 
 
 @pytest.mark.parametrize("kind", [*SENTENCES, *WRITES], ids=lambda kind: kind.__name__)
-def test_a_sentence_names_fields_of_its_event(kind: type) -> None:
+def test_sentence_template_uses_only_fields_of_its_event(kind: type) -> None:
     patterns = SENTENCES.get(kind) or " ".join(WRITES[kind].values())
     names = {name for name, _ in FIELD.findall(patterns)}
 
@@ -172,7 +172,7 @@ def test_a_sentence_names_fields_of_its_event(kind: type) -> None:
     assert names <= set(kind._fields)  # type: ignore[attr-defined]
 
 
-def test_a_saved_trace_has_the_page_of_its_run(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_replayed_trace_has_the_same_page_data_as_its_run(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     trace, page = tmp_path / "crash.jsonl", tmp_path / "run.html"
     app.main(["run", WORKER_CRASH, "--quiet", "--trace", str(trace), "--html", str(page)])
     capsys.readouterr()
@@ -186,9 +186,9 @@ def test_a_saved_trace_has_the_page_of_its_run(tmp_path: Path, capsys: pytest.Ca
 
 
 def data(page: str) -> dict[str, object]:
-    found = re.search(r'<script type="application/json" id="data">(.*?)</script>', page, re.DOTALL)
-    assert found
-    return dict(json.loads(found[1]))
+    match = re.search(r'<script type="application/json" id="data">(.*?)</script>', page, re.DOTALL)
+    assert match
+    return dict(json.loads(match[1]))
 
 
 def test_a_trace_is_not_overwritten_by_its_page(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -212,7 +212,7 @@ def test_broken_raft_is_headed_as_violated_and_correct_raft_as_safe() -> None:
     assert badges == [[("FAIL", "VIOLATED")], [("PASS", "SAFE")]]
 
 
-def test_terms_and_containers_have_different_signs_in_the_timeline() -> None:
+def test_terms_and_containers_have_different_symbols_in_the_timeline() -> None:
     raft, swarm = (
         set(re.findall(r'"cell">(L[^<]*)', swarmsim.run(name).html())) for name in ("one-vote", WORKER_CRASH)
     )
@@ -221,7 +221,7 @@ def test_terms_and_containers_have_different_signs_in_the_timeline() -> None:
     assert "L ▪2" in swarm
 
 
-def test_the_timeline_of_joining_tells_of_the_token_and_the_certificate() -> None:
+def test_timeline_of_a_join_shows_the_token_before_the_certificate() -> None:
     text = Elements(swarmsim.run("from-nothing").html()).text
 
     assert text.index("the CA accepts the worker join token of w1") < text.index("w1 receives a worker certificate")

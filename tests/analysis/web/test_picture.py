@@ -1,4 +1,4 @@
-"""The picture, used with mouse and keyboard: in reports, and on the live page."""
+"""Uses the viewer's picture with mouse and keyboard, in reports and on the live page."""
 
 from __future__ import annotations
 
@@ -42,8 +42,8 @@ def report(browser: Browser, html: str, folder: Path, hash_: str = "", **setting
 
 
 @contextmanager
-def live(browser: Browser, words: dict[str, Any]) -> Iterator[tuple[Page, Session]]:
-    session = Session(with_heartbeats(swarmsim.Scenario(**words)))
+def live(browser: Browser, data: dict[str, Any]) -> Iterator[tuple[Page, Session]]:
+    session = Session(with_heartbeats(swarmsim.Scenario(**data)))
     with served(session, PAUSED) as address, tab(browser, address) as page:
         expect(page.locator("#views button").first).to_be_visible()
         yield page, session
@@ -73,7 +73,7 @@ def show(page: Page, view: str) -> None:
 # ---- reports ----------------------------------------------------------------------------------------------
 
 
-def test_votes_are_told_apart_and_counted_against_the_majority(browser: Browser, tmp_path: Path) -> None:
+def test_votes_are_labeled_and_counted_against_the_majority(browser: Browser, tmp_path: Path) -> None:
     with report(browser, swarmsim.run("commit-own-term").html(), tmp_path) as page:
 
         def at(seconds: float) -> list[str]:
@@ -90,7 +90,7 @@ def test_votes_are_told_apart_and_counted_against_the_majority(browser: Browser,
         at(4.51)
         expect(thing(page, "node s5")).to_have_class(re.compile("leader"))
         colours = page.eval_on_selector_all("td button.entry", "all => all.map((one) => one.className)")
-        assert {re.search(r"term-\d", one)[0] for one in colours} == {"term-2", "term-3"}  # type: ignore[index]
+        assert {re.search(r"term-\d", classes)[0] for classes in colours} == {"term-2", "term-3"}  # type: ignore[index]
 
 
 def test_hiding_the_future_hides_the_verdict_and_later_events(browser: Browser, tmp_path: Path) -> None:
@@ -179,7 +179,7 @@ def test_a_saved_trace_shows_roles_and_logs_and_says_what_it_lacks(browser: Brow
 
 
 @pytest.mark.parametrize("name", ["from-nothing", "wiped-disk", "leader-demoted", "node-removed", "joint-consensus"])
-def test_every_view_can_be_drawn_and_inspected_at_every_moment(browser: Browser, tmp_path: Path, name: str) -> None:
+def test_every_view_can_be_drawn_and_inspected_at_any_time(browser: Browser, tmp_path: Path, name: str) -> None:
     sweep = """() => {
       const slider = document.getElementById("time");
       let picked = 0;
@@ -203,7 +203,7 @@ def test_every_view_can_be_drawn_and_inspected_at_every_moment(browser: Browser,
 # ---- live -------------------------------------------------------------------------------------------------
 
 
-def test_a_class_can_crash_the_leader_watch_the_election_and_save_it(browser: Browser, tmp_path: Path) -> None:
+def test_user_can_crash_the_leader_watch_the_election_and_save_the_run(browser: Browser, tmp_path: Path) -> None:
     with live(browser, RAFT) as (page, session):
         page.get_by_label("Value to propose").fill("<b>y</b>")
         page.get_by_role("button", name="Propose").click()
@@ -242,7 +242,7 @@ def test_aligned_timers_split_the_vote_and_spread_ones_do_not(
     (tmp_path / "saved.yaml").write_text(session.handle({"op": "save"})["file"], encoding="utf-8")
     result = swarmsim.run(tmp_path / "saved.yaml")
     assert result.digest == session.simulation.result().digest
-    assert [one.event.term for one in result.trace.of(BecameCandidate)].count(3) == candidates
+    assert [candidacy.event.term for candidacy in result.trace.of(BecameCandidate)].count(3) == candidates
 
 
 def test_keys_act_on_the_run_but_not_while_typing(browser: Browser) -> None:
@@ -264,7 +264,7 @@ def test_keys_act_on_the_run_but_not_while_typing(browser: Browser) -> None:
         page.keyboard.press("?")
         expect(page.locator("dialog")).to_contain_text("Align the election timers")
 
-    assert [next(iter(one.data.items())) for one in session.user_actions] == [
+    assert [next(iter(action.data.items())) for action in session.user_actions] == [
         ("propose", "m1"),
         ("crash", "m4"),
         ("partition", "m5"),
@@ -311,7 +311,7 @@ def test_playing_keeps_typed_text_and_speed_and_pauses_for_a_menu(browser: Brows
         assert page.evaluate("window.unreloaded")
 
 
-def test_with_reduced_motion_nothing_plays_by_itself(browser: Browser) -> None:
+def test_playback_does_not_start_automatically_with_reduced_motion(browser: Browser) -> None:
     session = Session(swarmsim.Scenario(**RAFT))
     with served(session) as address, tab(browser, address, reduced_motion="reduce") as page:
         expect(thing(page, "node m1")).to_be_visible()
@@ -340,7 +340,7 @@ def test_a_form_keeps_its_fields_after_an_error_and_creates_a_service(browser: B
         expect(page.locator("button.chip.running", has_text="db.")).to_have_count(5)
 
 
-def test_a_form_that_was_closed_opens_with_what_was_typed(browser: Browser) -> None:
+def test_reopened_form_keeps_the_typed_text(browser: Browser) -> None:
     with live(browser, EXAMPLE) as (page, _):
         go_to(page, 5)
         for shown, typed in [("nginx:1.27", "nginx:2"), ("nginx:2", "")]:
@@ -399,7 +399,7 @@ def test_a_rule_can_be_disabled_and_its_violation_is_shown(browser: Browser) -> 
         expect(page.locator("#violation")).to_have_text("raft safety violated")
 
 
-def test_a_page_built_from_pieces_equals_one_built_from_the_whole_run(browser: Browser) -> None:
+def test_page_built_from_updates_equals_one_built_from_the_whole_run(browser: Browser) -> None:
     """The live page gets small updates, and now and then the whole run."""
     pictures = """() => [3, 12, 21, 40, 58].flatMap((time) => ["raft", "cluster", "pipeline", "gossip"].map((view) => {
       page.setView(view);

@@ -1,4 +1,4 @@
-"""A recording tells what really happened, and changes nothing."""
+"""The viewer's recording of messages and timers is accurate, and does not change the run."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ from swarmsim.trace.events import BecameCandidate, BecameLeader, PeerSuspected
 CRASH = [{"at": "1s", "crash": "m1"}]
 
 
-def recorded(words: dict[str, Any], limit: int = 10**6) -> tuple[swarmsim.Result, Recording]:
-    simulation = Simulation(swarmsim.Scenario(**words), live=False)
+def recorded(data: dict[str, Any], limit: int = 10**6) -> tuple[swarmsim.Result, Recording]:
+    simulation = Simulation(swarmsim.Scenario(**data), live=False)
     recording = Recording(simulation.cluster, limit)
     return simulation.run_to_end(), recording
 
@@ -25,9 +25,9 @@ def rows(recording: Recording, kind: str, node: str, before: int = 2**60) -> lis
     return [row for row in recording.rows if row[0] == kind and row[2] == node and row[1] < before]
 
 
-@pytest.mark.parametrize("words", [RAFT | {"duration": "2s"}, EXAMPLE | {"duration": "40s"}], ids=["clock", "ticks"])
-def test_a_server_campaigns_exactly_when_its_recorded_timer_runs_out(words: dict[str, Any]) -> None:
-    result, recording = recorded(words | {"timeline": CRASH})
+@pytest.mark.parametrize("data", [RAFT | {"duration": "2s"}, EXAMPLE | {"duration": "40s"}], ids=["clock", "ticks"])
+def test_a_server_campaigns_exactly_when_its_recorded_timer_runs_out(data: dict[str, Any]) -> None:
+    result, recording = recorded(data | {"timeline": CRASH})
     candidacies = list(result.trace.of(BecameCandidate))
 
     assert candidacies
@@ -45,7 +45,7 @@ def test_a_leader_has_counted_a_majority_of_recorded_votes() -> None:
     arrived = [row[2] for row in votes if row[3] == leader and row[8]["vote_granted"] and row[1] + row[6] <= elected.at]
     before = RecordedServer(*rows(recording, "server", leader, elected.at)[-1][3])
 
-    assert len(arrived) == 2  # and its own
+    assert len(arrived) == 2  # plus the leader's own vote
     assert before.votes == {leader: True, arrived[0]: True} or before.votes == {leader: True, arrived[1]: True}
     assert RecordedServer(*rows(recording, "server", leader)[-1][3]).progress["m1"][0] == 0
 
@@ -78,7 +78,7 @@ def test_the_entry_that_leaves_a_joint_configuration_is_not_shown_as_empty() -> 
     assert log == {2: "", 3: "members", 4: "members"}
 
 
-def test_suspicion_that_a_node_only_heard_of_is_recorded() -> None:
+def test_suspicion_learned_through_gossip_is_recorded() -> None:
     result, recording = recorded(EXAMPLE | {"timeline": [{"at": "5s", "crash": "w1"}], "duration": "30s"})
     first = next(result.trace.of(PeerSuspected))
 

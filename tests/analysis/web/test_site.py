@@ -107,12 +107,12 @@ def test_the_site_plays_a_lesson_and_has_the_digest_of_cpython(address: str, sta
         page.click("#play")
         page.locator("#now", has_text=re.compile(r"^([6-9]\d|\d{3,})\.")).wait_for()
         page.click("#save")
-        saved, told = page.locator("dialog pre").inner_text(), page.locator("dialog").inner_text()
+        saved, dialog_text = page.locator("dialog pre").inner_text(), page.locator("dialog").inner_text()
 
     (tmp_path / "saved.yaml").write_text(saved, encoding="utf-8")
     result = swarmsim.run(tmp_path / "saved.yaml")
     assert (result.seed, result.ended_at >= 60_000_000) == (7, True)
-    assert f"with the digest {result.digest[:12]}" in told
+    assert f"with the digest {result.digest[:12]}" in dialog_text
     assert f"{address}pyodide/pyodide.asm.wasm" in requested
     assert [url for url in requested if not url.startswith(address)] == []
 
@@ -129,7 +129,7 @@ def test_the_first_lesson_appears_without_python(address: str, started: Browser)
 
 
 @pytest.mark.slow
-def test_a_pasted_stack_gets_the_report_of_the_command(
+def test_pasted_stack_gets_the_same_report_as_the_survive_command(
     address: str, started: Browser, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -157,7 +157,7 @@ def test_a_pasted_stack_gets_the_report_of_the_command(
         expect(opened.value.locator("#picture .service")).to_contain_text("web")
 
     def comparable(text: str) -> list[str]:
-        """Without the time taken, and in any order of the options in the command."""
+        """Remove the elapsed time, and ignore the order of options in the command."""
         return [" ".join(sorted(line.split())) for line in re.sub(r"runs in [\d.]+ s", "", text).strip().splitlines()]
 
     assert "only one replica" in shown

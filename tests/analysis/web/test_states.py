@@ -1,4 +1,4 @@
-"""The page says of every moment what Python says: in a browser, at twenty moments of runs of all kinds."""
+"""The page's JavaScript model agrees with Python's at twenty sampled times in each of many runs."""
 
 from __future__ import annotations
 
@@ -32,9 +32,9 @@ RUNS = (
     "identity/promoted-behind-a-firewall",
     "ablation/commit-own-term",
 )
-MOMENTS = 20
+SAMPLE_COUNT = 20
 
-#: The same as `state`, from the data of the page.
+#: Computes the same as `state`, from the page's data.
 CODE = """
 const out = data.map(({ run, moments }) => {
   const model = new Model(run);
@@ -62,7 +62,7 @@ say(JSON.stringify(out));
 
 
 def until(trace: Trace, time: int) -> Trace:
-    """What had happened by then."""
+    """Return the part of the trace up to and including `time`."""
     before = Trace()
     for recorded in trace:
         if recorded.at <= time:
@@ -71,9 +71,9 @@ def until(trace: Trace, time: int) -> Trace:
 
 
 def state(trace: Trace, time: int, hosts: set[str]) -> dict[str, Any]:
-    """All that can be said of a moment by who knows only what had happened by then.
+    """Return the state at `time`, computed only from the events up to then.
 
-    `hosts`: all nodes but newcomers that are known by their ids for a moment.
+    `hosts` excludes joining nodes that are briefly known only by their IDs.
     """
     before = until(trace, time)
     history = History(before)
@@ -112,41 +112,41 @@ def table(history: History, heads: tables.Row, rows: list[tables.Row]) -> str:
 
 
 def logs(trace: Trace, time: int) -> dict[str, Any]:
-    """The entries that each server has and has not lost."""
-    found = {
+    """Return the entries in each server's log at `time`."""
+    by_server = {
         name: sorted([e.first, e.last, e.term, e.applied is not None] for e in log.spans if e.until == time + 1)
         for name, log in LogHistories(trace, time + 1).logs.items()
     }
-    return {name: entries for name, entries in found.items() if entries}
+    return {name: entries for name, entries in by_server.items() if entries}
 
 
-def chosen(trace: Trace) -> list[int]:
-    """Moments at which something happened, evenly over the events, but for the last."""
+def sample_times(trace: Trace) -> list[int]:
+    """Return event times spread evenly over the trace, excluding the last."""
     times = sorted({recorded.at for recorded in trace})[:-1]
-    return sorted({times[i * len(times) // MOMENTS] for i in range(MOMENTS)})
+    return sorted({times[i * len(times) // SAMPLE_COUNT] for i in range(SAMPLE_COUNT)})
 
 
 @pytest.fixture(scope="module")
 def compared(tmp_path_factory: pytest.TempPathFactory) -> dict[str, list[tuple[int, Any, Any]]]:
-    """For each run (time, what Python says, what the browser says): one browser for all."""
+    """Return (time, Python's state, the browser's state) for each run. One browser serves all runs."""
     traces = {name: swarmsim.run(str(ROOT / "scenarios" / f"{name}.yaml")).trace for name in RUNS}
-    moments = {name: chosen(trace) for name, trace in traces.items()}
-    data = [{"run": run_data(History(trace)), "moments": moments[name]} for name, trace in traces.items()]
+    times = {name: sample_times(trace) for name, trace in traces.items()}
+    data = [{"run": run_data(History(trace)), "moments": times[name]} for name, trace in traces.items()]
     answer = evaluated(CODE, ("model.js", "docker.js"), tmp_path_factory.mktemp("browser"), data)
     assert answer.startswith("["), answer
-    said_there = dict(zip(RUNS, json.loads(answer), strict=True))
-    found = {}
+    browser_states = dict(zip(RUNS, json.loads(answer), strict=True))
+    comparisons = {}
     for name, trace in traces.items():
         hosts = set(History(trace).nodes.by_name)
-        pairs = zip(moments[name], said_there[name], strict=True)
-        found[name] = [(at, state(trace, at, hosts), there) for at, there in pairs]
-    return found
+        pairs = zip(times[name], browser_states[name], strict=True)
+        comparisons[name] = [(at, state(trace, at, hosts), there) for at, there in pairs]
+    return comparisons
 
 
 @pytest.mark.parametrize("name", RUNS)
 @pytest.mark.mostly_slow(keep_every=4)
-def test_the_browser_says_of_every_moment_what_python_says(name: str, compared: dict[str, Any]) -> None:
-    assert len(compared[name]) >= MOMENTS - 2
+def test_browser_state_equals_python_state_at_each_sampled_time(name: str, compared: dict[str, Any]) -> None:
+    assert len(compared[name]) >= SAMPLE_COUNT - 2
 
     for at, expected, there in compared[name]:
         for key, value in expected.items():

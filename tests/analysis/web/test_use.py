@@ -1,4 +1,4 @@
-"""What a reader does with the page, in a browser: follow a link, use the keys, search, ask why."""
+"""Uses the HTML report in a browser: links, keys, search and chains of causes."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ pytestmark = pytest.mark.slow
 ROOT = Path(__file__).parents[3]
 WORKER_CRASH = str(ROOT / "scenarios" / "worker-crash.yaml")
 
-#: How a person's keys arrive, and what the page then shows.
+#: JavaScript helpers that press keys and read the page.
 TOOLS = """
 const byId = (id) => document.getElementById(id);
 const press = (key, more = {}) => {
@@ -34,7 +34,7 @@ const line = () => document.querySelector("#story tr[aria-current] a").textConte
 const why = () => [...document.querySelectorAll("#why a")].map((link) => link.textContent);
 """
 
-#: Lanes that are 600 pixels wide, and in `texts` what is written on them: the words, where they begin and end, how low.
+#: Draws lanes 600 pixels wide, and collects each drawn text with its position in `texts`.
 LANES = """
 const texts = [];
 CanvasRenderingContext2D.prototype.fillText = function (text, x, y) {
@@ -56,13 +56,13 @@ duration: 60s
 
 
 def drawn(code: str, folder: Path) -> Any:
-    """What `code` says of the lanes of a run in which a node joins late."""
+    """Run `code` on the lanes of a run in which a node joins late, and return its JSON output."""
     file = folder / "late.yaml"
     file.write_text(LATE, encoding="utf-8")
     return json.loads(evaluated(LANES + code, SHARED_MODULES, folder, run_data(swarmsim.run(file).history)))
 
 
-def test_a_link_to_an_event_opens_its_moment_with_the_causes_back_to_the_fault(tmp_path: Path) -> None:
+def test_event_link_opens_its_time_with_the_causes_back_to_the_fault(tmp_path: Path) -> None:
     result = swarmsim.run(WORKER_CRASH)
     last = list(result.trace.of(ContainerStarted))[-1]
     page = tmp_path / "run.html"
@@ -81,7 +81,7 @@ def test_a_link_to_an_event_opens_its_moment_with_the_causes_back_to_the_fault(t
 
 
 def test_the_browser_shows_the_same_chain_as_why(tmp_path: Path) -> None:
-    """With the dispatcher's message, the election timeout and the effect of the partition."""
+    """The chain includes the dispatcher's message, the election timeout and the effect of the partition."""
     result = swarmsim.run(str(ROOT / "scenarios" / "partition-leader.yaml"))
     seqs = [recorded.seq for recorded in result.trace.of(BecameLeader, ContainerStarted, FaultStarted)]
     code = f"const model = new Model(data); say(JSON.stringify({seqs}.map((seq) => model.chain(seq))));"
@@ -104,9 +104,9 @@ say(why()[0]);
 press("3"); say(texts(".step a").length); say(texts(".stage.busy h3"));
 """
 
-    said = driven(swarmsim.run(WORKER_CRASH).html(), TOOLS + code, tmp_path).split("|")
+    output = driven(swarmsim.run(WORKER_CRASH).html(), TOOLS + code, tmp_path).split("|")
 
-    assert said == [
+    assert output == [
         "web.2",
         "API,orchestrator,allocator,scheduler,dispatcher,agent",
         "the allocator moves web.2 from NEW to PENDING",
@@ -115,7 +115,7 @@ press("3"); say(texts(".step a").length); say(texts(".stage.busy h3"));
     ]
 
 
-def test_a_closed_gossip_port_leaves_the_links_of_raft_whole(tmp_path: Path) -> None:
+def test_closed_gossip_port_leaves_the_raft_links_intact(tmp_path: Path) -> None:
     code = """
 say(JSON.stringify([250, 400].map((time) => {
   byId("time").value = time * 1e6;
@@ -137,7 +137,7 @@ say(JSON.stringify([250, 400].map((time) => {
     assert raft_closed == [2, ["m3", "on", "Unreachable", "DOWN", "alive"]]
 
 
-def test_the_keyboard_suffices(tmp_path: Path) -> None:
+def test_page_can_be_used_with_only_the_keyboard(tmp_path: Path) -> None:
     code = """
 press("Home"); say(byId("now").textContent);
 press("ArrowRight", { shiftKey: true }); press("ArrowRight", { shiftKey: true }); say(line());
@@ -150,9 +150,9 @@ press(" "); say(byId("play").textContent);
 press(" "); say(byId("play").textContent);
 """
 
-    said = driven(swarmsim.run(WORKER_CRASH).html(), TOOLS + code, tmp_path).split("|")
+    output = driven(swarmsim.run(WORKER_CRASH).html(), TOOLS + code, tmp_path).split("|")
 
-    assert said == [
+    assert output == [
         "0.000 s",
         "! crash w1 for 30 s: power off; web 10/12",
         "w1 goes down (power)",
@@ -165,7 +165,7 @@ press(" "); say(byId("play").textContent);
     ]
 
 
-def test_a_search_finds_events_and_a_click_on_a_manager_asks_why(tmp_path: Path) -> None:
+def test_search_finds_events_and_a_click_on_a_manager_explains_its_role(tmp_path: Path) -> None:
     code = """
 const search = byId("search");
 search.value = "w1 GOES down"; search.dispatchEvent(new Event("input")); say(byId("count").textContent);
@@ -177,17 +177,17 @@ document.querySelector(".ring .leader").dispatchEvent(new MouseEvent("click", { 
     result = swarmsim.run(str(ROOT / "scenarios" / "leader-crash.yaml"))
     page = driven(result.html(), TOOLS + code.replace("w1", "m1"), tmp_path)
 
-    found, now, why = page.split("|")
+    count, now, why = page.split("|")
 
-    assert found == f"1 of {len(result.trace)} events"
+    assert count == f"1 of {len(result.trace)} events"
     assert now == f"{result.history.entries.actions[-1].at / 1e6:.3f} s"
     assert (
         why == f"{result.history.nodes.leader.now} becomes leader in term {result.history.nodes.by_name['m2'].term.now}"
     )
 
 
-def test_two_runs_stand_under_one_cursor(tmp_path: Path) -> None:
-    """Figure 8 of the Raft paper, and beside it the same with the rule that prevents it."""
+def test_two_runs_can_be_compared_at_the_same_time(tmp_path: Path) -> None:
+    """Figure 8 of the Raft paper is compared with the same run under the rule that prevents it."""
     scenario = swarmsim.load(str(ROOT / "scenarios" / "ablation" / "commit-own-term.yaml"))
     broken = swarmsim.run(scenario).html()
     scenario.switch([], ["commit-own-term"])
@@ -208,7 +208,7 @@ setTimeout(() => {
     assert (int(applied), int(applied_with_the_rule)) == (1, 0)  # one server alone has committed index 2
 
 
-def test_names_that_are_markup_stay_text_in_all_tables(tmp_path: Path) -> None:
+def test_names_that_contain_markup_are_escaped_in_all_tables(tmp_path: Path) -> None:
     evil = "<img src=x onerror=alert(1)>"
     trace = read_trace((line.replace("web", evil) for line in swarmsim.run(WORKER_CRASH).trace.lines()), "evil.jsonl")
     page = tmp_path / "evil.html"
@@ -220,19 +220,19 @@ def test_names_that_are_markup_stay_text_in_all_tables(tmp_path: Path) -> None:
     assert shown.count("&lt;img src=x onerror=alert(1)&gt;.2") > 5
 
 
-def test_the_words_of_each_step_stand_within_the_lanes(tmp_path: Path) -> None:
+def test_step_labels_stay_within_the_lanes(tmp_path: Path) -> None:
     code = "say(JSON.stringify([lanes.width, texts.filter(({ y }) => y < lanes.groups[0].y)]));"
 
     width, texts = drawn(code, tmp_path)
 
-    said = [text["text"] for text in texts]
-    assert said[0] == "join late: as worker"
-    assert re.fullmatch(r"update web: image registry\.example\.org/a.*…", said[1])
-    assert said[2] == "scale web to 3 (refused)"
+    output = [text["text"] for text in texts]
+    assert output[0] == "join late: as worker"
+    assert re.fullmatch(r"update web: image registry\.example\.org/a.*…", output[1])
+    assert output[2] == "scale web to 3 (refused)"
     assert all(text["from"] >= 0 and text["until"] <= width for text in texts)
 
 
-def test_the_words_of_steps_that_follow_closely_are_shortened_and_do_not_overlap(tmp_path: Path) -> None:
+def test_labels_of_close_steps_are_shortened_and_do_not_overlap(tmp_path: Path) -> None:
     scenario = swarmsim.Scenario(
         cluster={"managers": 1, "workers": 6},
         timeline=[{"at": f"{5 + 4 * i}s", "partition": f"w{i + 1}"} for i in range(6)],
@@ -248,10 +248,12 @@ say(JSON.stringify(texts.filter(({ y }) => y < lanes.groups[0].y)));
     texts = json.loads(evaluated(LANES + code, SHARED_MODULES, tmp_path, run_data(swarmsim.run(scenario).history)))
 
     assert len(texts) == 6
-    assert all(one["until"] <= later["from"] for one, later in combinations(texts, 2) if one["y"] == later["y"])
+    assert all(
+        earlier["until"] <= later["from"] for earlier, later in combinations(texts, 2) if earlier["y"] == later["y"]
+    )
 
 
-def test_the_lane_of_a_node_begins_when_the_node_is_there(tmp_path: Path) -> None:
+def test_node_lane_starts_when_the_node_joins(tmp_path: Path) -> None:
     code = """
 const lane = lanes.groups.at(-1).lanes.find((one) => one.thing.name === "late");
 const inside = texts.filter(({ from, y }) => from > lanes.left && y > lane.y && y < lane.y + lane.height);

@@ -1,4 +1,4 @@
-"""An invariant that a user writes is one more verdict in every command, and changes nothing in the run."""
+"""A user-defined invariant adds a verdict in every command, and does not change the run."""
 
 from __future__ import annotations
 
@@ -90,21 +90,21 @@ def test_an_invariant_that_holds_passes_and_does_not_change_the_run() -> None:
 
 
 @pytest.mark.parametrize("command", [["run", "-q"], ["test", "-j", "1"], ["explore", "-j", "1", "--first"]])
-def test_every_command_checks_it(command: list[str], capsys: pytest.CaptureFixture[str]) -> None:
+def test_every_command_checks_a_user_invariant(command: list[str], capsys: pytest.CaptureFixture[str]) -> None:
     assert main([*command, "shop.yaml", "--with-component", "own_rules:OneWebPerNode"]) == 1
     assert "OneWebPerNode" in capsys.readouterr().out
 
 
-def test_shrink_keeps_what_violates_it() -> None:
+def test_shrink_keeps_the_part_that_violates_a_user_invariant() -> None:
     assert main(["shrink", "shop.yaml", "--with-component", "own_rules:OneWebPerNode"]) == 0
 
     small = swarmsim.run("shop.small.yaml")
-    assert [found.kind for found in small.violations] == ["OneWebPerNode"]
+    assert [violation.kind for violation in small.violations] == ["OneWebPerNode"]
     assert list(small.scenario.services) == ["web"]
 
 
 @pytest.mark.slow
-def test_pytest_checks_it_and_counts_the_outcomes() -> None:
+def test_pytest_plugin_checks_a_user_invariant_and_counts_the_outcomes() -> None:
     command = [sys.executable, "-m", "pytest", "shop.yaml", "--swarmsim-component", "own_rules:OneWebPerNode"]
 
     done = subprocess.run(command, capture_output=True, text=True, check=False)
@@ -206,4 +206,4 @@ def test_pytest_fail_reports_a_violation() -> None:
         def at_end(self, swarm: Swarm) -> None:
             pytest.fail("no worker")
 
-    assert [found.text for found in swarmsim.run(ONE_NODE, components=[Rule]).violations] == ["Rule: no worker"]
+    assert [violation.text for violation in swarmsim.run(ONE_NODE, components=[Rule]).violations] == ["Rule: no worker"]

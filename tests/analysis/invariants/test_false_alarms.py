@@ -1,4 +1,4 @@
-"""What looks like a violation and has a reason, or is left to operators by SwarmKit, too: a file for each."""
+"""Runs that look like violations but are legitimate, or that SwarmKit also leaves to operators: one file each."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ import pytest
 
 import swarmsim
 
-FILES = sorted(Path(__file__).with_name("no_fault").glob("*.yaml"))
+FILES = sorted(Path(__file__).with_name("false_alarms").glob("*.yaml"))
 
 
 @pytest.mark.parametrize("file", FILES, ids=lambda file: file.stem)
 @pytest.mark.mostly_slow(keep_every=9)
-def test_nobody_is_blamed(file: Path) -> None:
+def test_legitimate_run_passes_the_invariants(file: Path) -> None:
     result = swarmsim.run(file)
 
     assert result.scenario.by_invariants

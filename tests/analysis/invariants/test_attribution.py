@@ -23,11 +23,9 @@ UPDATE = {"at": "20s", "update": "web", "image": "web:2"}
 
 
 def run(components: list[type], *timeline: dict[str, Any], **more: Any) -> swarmsim.Result:
-    words = {"checks": "invariants", "cluster": {"managers": 1, "workers": 2}, **more}
+    data = {"checks": "invariants", "cluster": {"managers": 1, "workers": 2}, **more}
     services = {"web": {"image": "web:1", "deploy": {"replicas": 3, "update_config": {"delay": "5s"}}}}
-    return swarmsim.run(
-        swarmsim.Scenario(services=services, timeline=list(timeline), **words), 1, components=components
-    )
+    return swarmsim.run(swarmsim.Scenario(services=services, timeline=list(timeline), **data), 1, components=components)
 
 
 class Nowhere(Placement):
@@ -45,12 +43,12 @@ class NextDay(RestartSupervisor):
         return 86_400 * SECOND
 
 
-class AtOnce(RestartSupervisor):
+class NoDelay(RestartSupervisor):
     def delay_of(self, task: Any) -> int:
         return 0
 
 
-class Restless(Orchestrator):
+class KeepsMoving(Orchestrator):
     pause = 20 * SECOND
 
     def begin(self, out: Any) -> Any:
@@ -85,9 +83,9 @@ def grace(periods: float) -> type:
         (Nowhere, KILL, "task-not-running", "chose no node for web.1"),
         (Never, KILL, "slot-left-empty", "refused to restart web.1: not today"),
         (NextDay, KILL, "task-not-running", "delayed the restart of web.1 by 1d"),
-        (AtOnce, KILL, "restart-too-soon", "delayed the restart of web.1 by 0s"),
-        (AtOnce, CRASH, "restart-too-soon", "by 0s"),
-        (Restless, KILL, "never-rests", "it moved web."),
+        (NoDelay, KILL, "restart-too-soon", "delayed the restart of web.1 by 0s"),
+        (NoDelay, CRASH, "restart-too-soon", "by 0s"),
+        (KeepsMoving, KILL, "never-rests", "it moved web."),
         (Hasty, UPDATE, "update-too-fast", "a task of web."),
     ],
 )
@@ -96,11 +94,11 @@ def test_a_failure_names_the_component_and_its_last_decision(
 ) -> None:
     result = run([component], entry, duration="600s")
 
-    found = result.violations[0]
-    assert (result.state, found.kind) == ("FAIL", kind)
-    assert found.component.endswith(f":{component.__name__}")
-    assert decision in found.decision
-    assert found.decision in result.verdicts[-1].seen
+    violation = result.violations[0]
+    assert (result.state, violation.kind) == ("FAIL", kind)
+    assert violation.component.endswith(f":{component.__name__}")
+    assert decision in violation.decision
+    assert violation.decision in result.verdicts[-1].seen
 
 
 def test_a_slot_that_a_component_leaves_empty_fails_the_standard_checks_too() -> None:
@@ -123,17 +121,17 @@ def test_a_declaration_does_not_cover_another_component() -> None:
 
 
 def test_a_waived_invariant_is_reported_as_not_checked() -> None:
-    result = run([type("Quick", (AtOnce,), {"waives": ["restart-too-soon"]})], KILL)
+    result = run([type("Quick", (NoDelay,), {"waives": ["restart-too-soon"]})], KILL)
 
     assert result.outcome is Outcome.RECOVERED
     assert [text.split()[0] for text in result.judgement.disabled] == ["restart-too-soon"]
 
 
 def test_an_orchestrator_leaves_the_update_invariants_on() -> None:
-    found = run([Idle, Hasty], UPDATE).violations[0]
+    violation = run([Idle, Hasty], UPDATE).violations[0]
 
-    assert found.kind == "update-too-fast"
-    assert found.component.endswith(":Hasty")
+    assert violation.kind == "update-too-fast"
+    assert violation.component.endswith(":Hasty")
 
 
 def test_a_move_during_an_update_is_not_taken_for_a_step_of_the_update() -> None:
@@ -156,13 +154,13 @@ def test_a_move_just_before_the_last_command_is_not_taken_for_a_stuck_task() -> 
     assert run([MovesLate], {"at": "120s", "scale": "web", "replicas": 4}).outcome is Outcome.RECOVERED
 
 
-class SlowlyRestless(Restless):
+class KeepsMovingSlowly(KeepsMoving):
     pause = 120 * SECOND
 
 
 def test_explore_waits_long_enough_to_find_an_orchestrator_that_moves_a_task_every_few_minutes() -> None:
-    words = {"cluster": {"managers": 1, "workers": 2}, "services": {"web": {"image": "web:1"}}}
-    base = swarmsim.Scenario(**words, components=[SlowlyRestless])
+    data = {"cluster": {"managers": 1, "workers": 2}, "services": {"web": {"image": "web:1"}}}
+    base = swarmsim.Scenario(**data, components=[KeepsMovingSlowly])
 
     assert explore_seed(base.data, base.file, 2).judgement.name == "never-rests"
 
@@ -179,17 +177,17 @@ class DrainsAllNodes(Idle):
         yield out.update(drain)
 
 
-def test_a_node_that_an_orchestrator_has_closed_does_not_make_a_service_unsatisfiable() -> None:
-    found = run([DrainsAllNodes], duration="600s").violations[0]
+def test_node_that_an_orchestrator_drained_does_not_make_a_service_unsatisfiable() -> None:
+    violation = run([DrainsAllNodes], duration="600s").violations[0]
 
-    assert found.kind == "task-not-running"
-    assert "if the component had not changed that node" in found.text
-    assert found.component.endswith(":DrainsAllNodes")
-    assert found.decision.startswith("at 20.0")
-    assert found.decision.endswith("it changed m1")
+    assert violation.kind == "task-not-running"
+    assert "if the component had not changed that node" in violation.text
+    assert violation.component.endswith(":DrainsAllNodes")
+    assert violation.decision.startswith("at 20.0")
+    assert violation.decision.endswith("it changed m1")
 
 
-def test_an_orchestrator_has_six_minutes_to_open_a_node_again() -> None:
+def test_orchestrator_has_six_minutes_to_reactivate_a_node() -> None:
     assert run([DrainsAllNodes], duration="200s").judgement.summary == "not judged (node-withheld)"
 
 
@@ -233,7 +231,7 @@ def test_the_bound_follows_a_longer_restart_delay() -> None:
 
 
 def test_a_limitation_counts_only_if_unmodified_swarmkit_has_it_too() -> None:
-    """Both runs end with a job that waits for a dead node, but only the placement put it there."""
+    """Both runs end with a job that waits for a dead node, but in one of them the custom placement put it there."""
 
     class OnTheWorker(Placement):
         def choose(self, task: Any, nodes: Any) -> Any:
@@ -242,8 +240,8 @@ def test_a_limitation_counts_only_if_unmodified_swarmkit_has_it_too() -> None:
     job = {"image": "job:1", "deploy": {"mode": "replicated-job"}, "x-sim": {"run": "30s"}}
     busy = {"image": "busy:1", "deploy": {"placement": {"constraints": ["node.role == worker"]}}}
     timeline = [{"at": "10s", "create": "job"}, {"at": "20s", "crash": "w1"}, {"at": "21s", "remove": "busy"}]
-    words = {"checks": "invariants", "cluster": {"managers": 1, "workers": 1}, "timeline": timeline}
-    scenario = swarmsim.Scenario(services={"job": job, "busy": busy}, **words)
+    data = {"checks": "invariants", "cluster": {"managers": 1, "workers": 1}, "timeline": timeline}
+    scenario = swarmsim.Scenario(services={"job": job, "busy": busy}, **data)
     pinned = scenario.but(services={"job": {"deploy": busy["deploy"]}})
 
     assert swarmsim.run(scenario).outcome is Outcome.RECOVERED

@@ -1,4 +1,4 @@
-"""What the next command mends is found all the same: a swarm that has been left alone for long is in order."""
+"""A swarm must be consistent after a long pause, so a bug is detected even if the next command repairs its effect."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests.slips import Slip
 CUT_OFF = {"at": "10s", "partition": "w1", "for": "3s"}
 
 
-def _found(*timeline: Mapping[str, object]) -> set[str]:
+def _violations(*timeline: Mapping[str, object]) -> set[str]:
     scenario = swarmsim.Scenario(
         cluster={"managers": 1, "workers": 1},
         services={"web": {"image": "web:1", "deploy": {"replicas": 4}}},
@@ -25,14 +25,14 @@ def _found(*timeline: Mapping[str, object]) -> set[str]:
 
 
 @pytest.mark.parametrize(
-    ("replicas", "said"), [(1, "more containers are running than desired, on w1"), (7, "its task is ASSIGNED")]
+    ("replicas", "message"), [(1, "more containers are running than desired, on w1"), (7, "its task is ASSIGNED")]
 )
-def test_what_a_node_missed_while_it_was_cut_off_it_hears_without_another_command(
-    replicas: int, said: str, monkeypatch: pytest.MonkeyPatch
+def test_reconnected_node_gets_missed_assignments_without_another_command(
+    replicas: int, message: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     timeline = (CUT_OFF, {"at": "10100ms", "scale": "web", "replicas": replicas})
-    assert not _found(*timeline)
+    assert not _violations(*timeline)
 
     Slip(NetworkLink, "stall", "if pushed else", "if False else").plant(monkeypatch)
 
-    assert any(said in text for text in _found(*timeline))
+    assert any(message in text for text in _violations(*timeline))

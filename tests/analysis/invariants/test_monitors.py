@@ -1,4 +1,4 @@
-"""What no part of a swarm may do at any moment: `explore` sees it, and nothing of it where all rules are in force."""
+"""The monitors detect misbehavior during a run when a rule is off, and raise no false alarms with all rules on."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from swarmsim.tools.explore.search import run_with_invariants
         ("random-timeouts", "split-votes"),
     ],
 )
-def test_what_a_rule_forbids_ends_the_run_only_without_it(rule: str, kind: str) -> None:
+def test_monitor_ends_the_run_only_if_its_rule_is_off(rule: str, kind: str) -> None:
     scenario = swarmsim.load(f"scenarios/ablation/{rule}.yaml")
 
     without = run_with_invariants(scenario, 1)
@@ -33,7 +33,7 @@ def test_what_a_rule_forbids_ends_the_run_only_without_it(rule: str, kind: str) 
     assert not run_with_invariants(scenario.but(without=None), 1).early_violations
 
 
-def test_a_restart_delay_begins_before_a_leader_that_hung_has_written_it() -> None:
+def test_restart_delay_may_start_before_a_frozen_leader_records_it() -> None:
     scenario = swarmsim.Scenario(
         cluster={"managers": 3},
         services={"web": {"image": "web:1", "deploy": {"replicas": 4}}},
@@ -46,8 +46,8 @@ def test_a_restart_delay_begins_before_a_leader_that_hung_has_written_it() -> No
     assert not run_with_invariants(scenario, 1).early_violations
 
 
-def test_a_leader_that_was_frozen_may_give_up_whom_it_heard_before() -> None:
-    """To its successor they are UNKNOWN, and would have twice the time."""
+def test_thawed_leader_may_mark_nodes_down_by_its_old_heartbeats() -> None:
+    """The new leader has marked these nodes UNKNOWN, which would give them twice the time."""
     scenario = swarmsim.Scenario(
         cluster={"managers": 3, "workers": 2}, timeline=[{"at": "12s", "freeze": "leader", "for": "23s"}]
     )
@@ -55,7 +55,7 @@ def test_a_leader_that_was_frozen_may_give_up_whom_it_heard_before() -> None:
     assert not any(run_with_invariants(scenario, seed).early_violations for seed in range(1, 9))
 
 
-def test_failures_of_a_service_as_it_was_before_its_update_count_against_no_node() -> None:
+def test_failures_from_before_a_service_update_do_not_count_against_a_node() -> None:
     scenario = swarmsim.Scenario(
         cluster={"managers": 1, "workers": 1},
         services={"web": {"image": "web:1", "deploy": {"replicas": 10}}},
@@ -72,7 +72,7 @@ def test_failures_of_a_service_as_it_was_before_its_update_count_against_no_node
 ROLLS_BACK = {"replicas": 5, "update_config": {"failure_action": "rollback"}}
 
 
-def test_a_worker_may_have_been_connected_through_a_manager_that_loses_power() -> None:
+def test_worker_may_have_been_connected_through_a_manager_that_loses_power() -> None:
     scenario = swarmsim.Scenario(
         cluster={"managers": 2, "workers": 1},
         timeline=[
@@ -84,7 +84,7 @@ def test_a_worker_may_have_been_connected_through_a_manager_that_loses_power() -
     assert not run_with_invariants(scenario, 10529).early_violations
 
 
-def test_an_update_starts_tasks_that_wait_for_their_restart_delay() -> None:
+def test_update_may_start_tasks_that_are_waiting_for_their_restart_delay() -> None:
     scenario = swarmsim.Scenario(
         cluster={"managers": 1},
         services={"web": {"image": "web:1", "deploy": ROLLS_BACK, "ports": ["8080:80"]}},
@@ -96,7 +96,7 @@ def test_an_update_starts_tasks_that_wait_for_their_restart_delay() -> None:
     assert not run_with_invariants(scenario, 11077).early_violations
 
 
-def test_a_slow_leader_writes_late_what_it_has_decided() -> None:
+def test_slow_leader_may_commit_its_decisions_late() -> None:
     scenario = swarmsim.Scenario(
         cluster={"managers": 1, "workers": 1},
         services={"web": {"image": "web:1", "deploy": {"replicas": 5}}},
@@ -115,5 +115,5 @@ def test_a_node_that_has_left_may_be_marked_down_whenever_a_manager_can() -> Non
     assert not any(run_with_invariants(scenario, seed).early_violations for seed in range(1, 5))
 
 
-def test_an_orchestrator_of_the_users_may_move_tasks_that_run() -> None:
+def test_custom_orchestrator_may_move_running_tasks() -> None:
     assert not run_with_invariants(swarmsim.load("scenarios/components/rebalancer.yaml"), 1).early_violations

@@ -1,4 +1,4 @@
-"""An update ends as the failures of its tasks demand: neither more patiently nor less."""
+"""An update must pause or roll back exactly when the failures of its tasks require it."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def run(replicas: int, x_sim: Any = CRASHES, more: Any = (), components: Any = (
     return swarmsim.run(scenario, components=components)
 
 
-def found(result: swarmsim.Result) -> set[str]:
+def signatures(result: swarmsim.Result) -> set[str]:
     return {violation.signature for violation in result.violations}
 
 
@@ -39,7 +39,7 @@ def status(result: swarmsim.Result) -> str:
 
 
 def configured(monitor: int | None = None, **changes: Any) -> type[Updater]:
-    """An updater that misreads its settings."""
+    """Return an updater class that misreads its settings."""
 
     class Misreads(Updater):
         def _configure(self, status: Any) -> None:
@@ -56,11 +56,15 @@ class SkipsTheLastMonitorPeriod(Updater):
         yield from ()
 
 
-BLIND = configured(failure_action=FailureAction.CONTINUE)
-WRONG = [
-    (BLIND, {"replicas": 1}, "update-ignores-failure/completed"),
-    (BLIND, {"replicas": 1, "failure_action": "pause", "x_sim": {"fail": "start"}}, "update-ignores-failure/completed"),
-    (BLIND, {"replicas": 4, "parallelism": 0}, "update-ignores-failure/completed"),
+IGNORES_FAILURES = configured(failure_action=FailureAction.CONTINUE)
+FAULTY_UPDATERS = [
+    (IGNORES_FAILURES, {"replicas": 1}, "update-ignores-failure/completed"),
+    (
+        IGNORES_FAILURES,
+        {"replicas": 1, "failure_action": "pause", "x_sim": {"fail": "start"}},
+        "update-ignores-failure/completed",
+    ),
+    (IGNORES_FAILURES, {"replicas": 4, "parallelism": 0}, "update-ignores-failure/completed"),
     (configured(max_failure_ratio=1.0), {"replicas": 8, "max_failure_ratio": 0.25}, "update-ignores-failure"),
     (configured(max_failure_ratio=1.0), {"replicas": 2, "max_failure_ratio": 0.5}, "update-ignores-failure/completed"),
     (SkipsTheLastMonitorPeriod, {"replicas": 1}, "update-not-monitored"),
@@ -71,16 +75,18 @@ WRONG = [
 
 
 @pytest.mark.mostly_slow(keep_every=3)
-@pytest.mark.parametrize(("component", "settings", "signature"), WRONG)
-def test_an_update_that_ends_wrongly_is_a_violation(component: type, settings: dict[str, Any], signature: str) -> None:
-    assert found(run(components=[component], **settings)) == {signature}
-    assert found(run(**settings)) == set()
+@pytest.mark.parametrize(("component", "settings", "signature"), FAULTY_UPDATERS)
+def test_update_that_mishandles_task_failures_is_a_violation(
+    component: type, settings: dict[str, Any], signature: str
+) -> None:
+    assert signatures(run(components=[component], **settings)) == {signature}
+    assert signatures(run(**settings)) == set()
 
 
 def test_an_update_that_neither_rolls_back_nor_ends_is_a_violation(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(updater, "_start_rollback", lambda service, message: None)
 
-    assert found(run(1)) == {"update-ignores-failure/in-progress"}
+    assert signatures(run(1)) == {"update-ignores-failure/in-progress"}
 
 
 @pytest.mark.slow
@@ -90,10 +96,10 @@ def test_a_rollback_that_ignores_its_failures_is_a_violation() -> None:
         {"at": "80s", "rollback": "web"},
     ]
 
-    assert found(run(1, more=timeline, failure_action="continue", components=[BLIND])) == {
+    assert signatures(run(1, more=timeline, failure_action="continue", components=[IGNORES_FAILURES])) == {
         "update-ignores-failure/completed"
     }
-    assert found(run(1, more=timeline, failure_action="continue")) == set()
+    assert signatures(run(1, more=timeline, failure_action="continue")) == set()
 
 
 @pytest.mark.slow

@@ -1,4 +1,4 @@
-"""Harm during a run is a violation even if the run ends well: stopped replicas, and tasks that wait beside room."""
+"""Stopping too many replicas or leaving capacity unused is a violation, even if the run ends well."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ def run(component: type, timeline: Any = (), duration: str = "290s", **deploy: A
     labels = [
         {"at": at, "label": "m1", "labels": {"at": at}} for at in ("30s", "190s") if issubclass(component, Orchestrator)
     ]
-    words = {"cluster": WORKERS, "services": {"web": web}, "timeline": [*timeline, *labels], "duration": duration}
-    return swarmsim.run(swarmsim.Scenario(checks="invariants", **words), components=[component])
+    data = {"cluster": WORKERS, "services": {"web": web}, "timeline": [*timeline, *labels], "duration": duration}
+    return swarmsim.run(swarmsim.Scenario(checks="invariants", **data), components=[component])
 
 
-def found(result: swarmsim.Result) -> set[str]:
+def signatures(result: swarmsim.Result) -> set[str]:
     return {violation.signature for violation in result.violations}
 
 
@@ -36,7 +36,7 @@ STOPPERS = [harmful.RecyclesAllAtOnce, harmful.RecyclesOnATimer, harmful.Recycle
 def test_a_component_may_not_stop_more_healthy_replicas_than_an_update_would(component: type) -> None:
     result = run(component)
 
-    assert found(result) == {"too-many-stopped"}
+    assert signatures(result) == {"too-many-stopped"}
     assert component.__name__ in result.violations[0].component
 
 
@@ -65,25 +65,27 @@ def test_the_limit_is_the_parallelism_of_the_service(parallelism: int, passes: b
     ],
     ids=lambda entry: next(iter(entry)),
 )
-def test_a_component_is_not_blamed_for_what_others_stop_meanwhile(component: type, meanwhile: dict[str, Any]) -> None:
-    assert found(run(component, [{"at": "61s", **meanwhile}])) == set()
+def test_component_is_not_blamed_for_replicas_that_something_else_stops(
+    component: type, meanwhile: dict[str, Any]
+) -> None:
+    assert signatures(run(component, [{"at": "61s", **meanwhile}])) == set()
 
 
 def test_a_task_may_not_stay_pending_while_a_node_has_room() -> None:
-    assert found(run(harmful.WaitsForItsNode, CRASH)) == {"capacity-unused/pending"}
-    assert found(run(RendezvousHashing, CRASH)) == set()
+    assert signatures(run(harmful.WaitsForItsNode, CRASH)) == {"capacity-unused/pending"}
+    assert signatures(run(RendezvousHashing, CRASH)) == set()
 
 
 def test_a_short_wait_and_a_wait_without_room_are_allowed() -> None:
-    assert found(run(harmful.WaitsForItsNode, [{**CRASH[0], "for": "30s"}])) == set()
-    assert found(run(harmful.WaitsForItsNode, CRASH, placement={"max_replicas_per_node": 2})) == set()
+    assert signatures(run(harmful.WaitsForItsNode, [{**CRASH[0], "for": "30s"}])) == set()
+    assert signatures(run(harmful.WaitsForItsNode, CRASH, placement={"max_replicas_per_node": 2})) == set()
 
 
 def test_a_task_may_not_be_held_back_for_longer_than_six_minutes() -> None:
     kill = [{"at": "10s", "kill": "web.1"}]
 
-    assert found(run(harmful.WrongUnit, kill, "700s")) == {"capacity-unused/delayed"}
-    assert found(run(CappedBackoff, kill, "700s", restart_policy={"delay": "5m"})) == set()
+    assert signatures(run(harmful.WrongUnit, kill, "700s")) == {"capacity-unused/delayed"}
+    assert signatures(run(CappedBackoff, kill, "700s", restart_policy={"delay": "5m"})) == set()
 
 
 @pytest.mark.parametrize("declaration", [{"waives": ["capacity-unused"]}, {"leaves_slots_empty": True}])

@@ -1,7 +1,7 @@
-"""The pages are true: scenarios, commands and code in them work, links lead somewhere, the language is complete.
+"""The documentation is correct: its scenarios, commands, code and links work, and it covers all scenario keys.
 
-A `console` block shows the real output of its command; `pytest --rewrite` writes it again. A line `…` in it stands for
-lines that are left out.
+A `console` block shows the real output of its command, and `pytest --rewrite` regenerates it. A line `…` stands for
+omitted lines.
 """
 
 from __future__ import annotations
@@ -26,15 +26,15 @@ FILES = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").glob("*.md"))]
 PAGES = {str(path.relative_to(ROOT)): path.read_text(encoding="utf-8") for path in FILES}
 LANGUAGE = PAGES["docs/scenarios.md"]
 FENCED = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.DOTALL | re.MULTILINE)
-#: A file that the reader is told to write: its name stands above the block.
+#: A file that the reader is asked to create. Its name is on the line above the block.
 NAMED = re.compile(r"^`([\w.]+)`:\n\n```\w*\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 OMITTED = "…"
 
 
 def blocks(kind: str) -> list[Any]:
-    """(page, text) of every fenced block that is marked so, as parameters of a test."""
-    found = [(page, text) for page in PAGES for mark, text in FENCED.findall(PAGES[page]) if mark == kind]
-    return [pytest.param(page, text, id=f"{page}-{i}") for i, (page, text) in enumerate(found)]
+    """Return every fenced block of this language as a (page, text) test parameter."""
+    matches = [(page, text) for page in PAGES for mark, text in FENCED.findall(PAGES[page]) if mark == kind]
+    return [pytest.param(page, text, id=f"{page}-{i}") for i, (page, text) in enumerate(matches)]
 
 
 @pytest.fixture
@@ -48,17 +48,17 @@ def clone(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 # ---- scenarios and code --------------------------------------------------------------------------------------
 
 
-def is_whole(text: str) -> bool:
-    """Is it a scenario: a cluster, and what happens in it or must hold?"""
+def is_scenario(text: str) -> bool:
+    """Return whether the text is a complete scenario, with a cluster and a timeline or expectations."""
     return bool(re.search(r"^cluster:", text, re.MULTILINE) and re.search(r"^(timeline|expect):", text, re.MULTILINE))
 
 
 WRITTEN = {page: dict(NAMED.findall(text)) for page, text in PAGES.items()}
-#: What becomes of a file that has a name is shown by a command below it.
+#: Named files are left out, because a command on the same page runs them.
 SCENARIOS = [
     block
     for block in blocks("yaml")
-    if is_whole(block.values[1]) and block.values[1] not in WRITTEN[block.values[0]].values()
+    if is_scenario(block.values[1]) and block.values[1] not in WRITTEN[block.values[0]].values()
 ]
 
 
@@ -70,7 +70,7 @@ def test_a_scenario_that_a_page_shows_passes(page: str, text: str, tmp_path: Pat
     assert swarmsim.run(swarmsim.load(path), seed=1).state == "PASS"
 
 
-def test_the_pages_about_scenarios_show_some() -> None:
+def test_scenario_and_rule_pages_contain_scenarios() -> None:
     assert {block.values[0] for block in SCENARIOS} >= {"docs/scenarios.md", "docs/rules.md"}
 
 
@@ -79,26 +79,26 @@ def test_code_that_a_page_shows_runs(page: str, text: str, clone: Path) -> None:
     exec(compile(text, page, "exec"), {"__name__": "shown"})
 
 
-# ---- the language --------------------------------------------------------------------------------------------
+# ---- the scenario reference ----
 
 
 @pytest.mark.parametrize("word", [*VERBS, *FUTURE_KEYS, *SUBJECTS])
-def test_every_verb_subject_and_reserved_word_is_in_the_page_of_the_language(word: str) -> None:
+def test_scenario_reference_has_every_verb_subject_and_reserved_word(word: str) -> None:
     assert re.search(rf"`[^`\n]*\b{word}\b[^`\n]*`", LANGUAGE)
 
 
 @pytest.mark.parametrize("verb", VERBS)
-def test_every_setting_of_a_verb_is_in_the_page_of_the_language(verb: str) -> None:
+def test_scenario_reference_has_every_setting_of_each_verb(verb: str) -> None:
     keys = [field.alias or name for name, field in VERBS[verb].model_fields.items() if name != verb]
 
     assert not [key for key in keys if not re.search(rf"\b{key}\b", LANGUAGE)]
 
 
 @pytest.mark.parametrize(
-    "words", [ClusterConfig, SwarmConfig, NetworkConfig, LinkConfig, RaftSettings, *SUBJECTS.values()]
+    "model", [ClusterConfig, SwarmConfig, NetworkConfig, LinkConfig, RaftSettings, *SUBJECTS.values()]
 )
-def test_every_key_of_the_cluster_and_of_expectations_is_in_the_page_of_the_language(words: Any) -> None:
-    keys = [field.alias or name for name, field in words.model_fields.items()]
+def test_scenario_reference_has_every_cluster_and_expectation_key(model: Any) -> None:
+    keys = [field.alias or name for name, field in model.model_fields.items()]
 
     assert not [key for key in keys if not re.search(rf"\b{key}\b", LANGUAGE)]
 
@@ -108,28 +108,28 @@ def test_every_key_of_the_cluster_and_of_expectations_is_in_the_page_of_the_lang
 
 @cache
 def anchors(path: Path) -> list[str]:
-    """What GitHub makes of the headings of a page."""
+    """Return the anchors that GitHub generates for the headings of a page."""
     headings = re.findall(r"^#+ +(.+)$", FENCED.sub("", path.read_text(encoding="utf-8")), re.MULTILINE)
     return [re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings]
 
 
-def leads_somewhere(folder: Path, link: str) -> bool:
+def resolves(folder: Path, link: str) -> bool:
     name, _, anchor = link.partition("#")
     path = folder / name
     return path.exists() and (not anchor or anchors(path).count(anchor) == 1)
 
 
 @pytest.mark.parametrize("page", PAGES)
-def test_every_link_to_a_file_or_a_heading_leads_somewhere(page: str) -> None:
+def test_every_link_to_a_file_or_heading_resolves(page: str) -> None:
     path = ROOT / page
     links = re.findall(r"\]\(([^)\s]+)\)", FENCED.sub("", PAGES[page]))
     within = [path.name + link if link.startswith("#") else link for link in links if not re.match(r"\w+:", link)]
 
-    assert not [link for link in within if not leads_somewhere(path.parent, link)]
+    assert not [link for link in within if not resolves(path.parent, link)]
 
 
 def test_every_page_and_heading_that_the_code_cites_exists() -> None:
-    """By the path of the page, in the code, the tests, the notebooks and the pages themselves."""
+    """Citations are paths, and may be in the code, the tests, the notebooks or the pages."""
     sources = [path for folder in ("swarmsim", "tests", "notebooks") for path in sorted((ROOT / folder).rglob("*.py"))]
     cited = {
         link: source
@@ -138,11 +138,10 @@ def test_every_page_and_heading_that_the_code_cites_exists() -> None:
     }
 
     assert cited
-    assert not [f"{source}: {link}" for link, source in cited.items() if not leads_somewhere(ROOT, link)]
+    assert not [f"{source}: {link}" for link, source in cited.items() if not resolves(ROOT, link)]
 
 
-def test_every_package_is_on_the_map() -> None:
-    """Whoever looks for the place of a line finds it in the page about the architecture."""
+def test_architecture_page_mentions_every_package() -> None:
     names = [
         path.stem for path in (ROOT / "swarmsim").iterdir() if path.suffix == ".py" or (path / "__init__.py").exists()
     ]
@@ -154,16 +153,16 @@ def test_every_package_is_on_the_map() -> None:
 
 
 def commands() -> list[str]:
-    """Every `swarmsim COMMAND …` that a page shows, in a block or within a sentence."""
+    """Return every `swarmsim COMMAND …` that a page shows, in a block or within a sentence."""
     text = "\n".join(PAGES.values())
     fenced = "".join(block for _, block in FENCED.findall(text))
-    found = re.findall(r"^(?:\$ )?(swarmsim [a-z].*)$", fenced, re.MULTILINE)
-    return sorted({*found, *re.findall(r"`(swarmsim [a-z][^`\n]*)`", text)})
+    in_blocks = re.findall(r"^(?:\$ )?(swarmsim [a-z].*)$", fenced, re.MULTILINE)
+    return sorted({*in_blocks, *re.findall(r"`(swarmsim [a-z][^`\n]*)`", text)})
 
 
 @pytest.mark.parametrize("command", commands())
-def test_a_command_that_a_page_shows_is_understood(command: str) -> None:
-    """Its name, its options and their values; nothing is run. A sentence may leave out what it is run on."""
+def test_documented_command_line_parses(command: str) -> None:
+    """The command is parsed but not run. A command within a sentence may omit its argument."""
     _, name, *arguments = shlex.split(command, comments=True)
     known = typer.main.get_command(app.app).commands.get(name)  # type: ignore[attr-defined]
     assert known is not None, f"there is no command {name}"
@@ -200,17 +199,17 @@ def test_the_output_that_a_page_shows_is_real(
         new = path.read_text(encoding="utf-8").replace(text, "\n".join([command, *real]) + "\n")
         path.write_text(new, encoding="utf-8")
     else:
-        assert list(map(timeless, shown)) == list(map(timeless, real)), "write it again with pytest --rewrite"
+        assert list(map(normalized, shown)) == list(map(normalized, real)), "write it again with pytest --rewrite"
 
 
 def shortened(real: list[str], shown: list[str]) -> list[str]:
-    """As many of the real lines before and after the `…` as are shown."""
+    """Return the real output with the same lines omitted as in the page."""
     if OMITTED not in shown:
         return real
     first = shown.index(OMITTED)
     return [*real[:first], OMITTED, *real[len(real) - (len(shown) - first - 1) :]]
 
 
-def timeless(line: str) -> str:
-    """Without the real time, which differs from run to run, and the digest, which changes with each new event."""
+def normalized(line: str) -> str:
+    """Remove the wall-clock time, which varies, and the digest, which changes with each new event."""
     return re.sub(r"\bin \d+\.\d+ s|digest \w+", "", line)
