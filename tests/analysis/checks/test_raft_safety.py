@@ -555,7 +555,7 @@ def test_similar_trace_without_the_violation_passes(rule: str, what: str, bad: E
 
 def test_every_property_of_the_check_has_a_trace_that_fails_it() -> None:
     tree = ast.parse(inspect.getsource(raft_safety))
-    calls = [n for n in ast.walk(tree) if isinstance(n, ast.Call) and getattr(n.func, "attr", "") == "_violated"]
+    calls = [n for n in ast.walk(tree) if isinstance(n, ast.Call) and getattr(n.func, "attr", "") == "_report"]
     rules = {argument.value for call in calls for argument in call.args[1:2] if isinstance(argument, ast.Constant)}
 
     assert len(calls) >= 25
