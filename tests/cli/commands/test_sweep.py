@@ -162,7 +162,7 @@ def test_a_partitioned_node_counts_as_a_false_down_but_a_crashed_node_does_not()
 def test_a_mistake_is_reported_before_the_first_run(
     options: str, message: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.delattr("swarmsim.tools.sweep.grid.Plan.run")
+    monkeypatch.delattr("swarmsim.tools.sweep.grid.SweepPlan.run")
 
     assert main(f"sweep crash.yaml {options}") == 2
     assert message in capsys.readouterr().err
@@ -246,6 +246,7 @@ def test_the_figure_of_a_study_matches_the_output_of_its_command(study: str, req
 
     assert main(f"{command} -j 1") == 0
 
+    published = ROOT / "docs/images" / figure
     if request.config.getoption("--rewrite"):
-        (ROOT / "docs" / figure).write_bytes(Path("out", figure).read_bytes())
-    assert (ROOT / "docs" / figure).read_bytes() == Path("out", figure).read_bytes(), "write it with pytest --rewrite"
+        published.write_bytes(Path("out", figure).read_bytes())
+    assert published.read_bytes() == Path("out", figure).read_bytes(), "write it with pytest --rewrite"
