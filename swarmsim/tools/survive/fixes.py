@@ -221,7 +221,7 @@ class _ServiceFixer:
 
     @property
     def _start_period(self) -> int:
-        """1.5 times the startup time, in seconds, rounded up to a multiple of ten."""
+        """The startup time multiplied by 1.5, in seconds, rounded up to a multiple of ten."""
         return math.ceil(1.5 * self.current.startup / (10 * SECOND)) * 10
 
     def _pin(self, trade_off: str, introduces: tuple[Cause, ...] = ()) -> Iterator[Fix]:
