@@ -46,9 +46,12 @@ def test_validate_does_not_import_the_simulation() -> None:
     code = f"from swarmsim.cli.app import main; assert main(['validate', {str(file)!r}]) == 0"
     manager = ("swarmsim.swarm.manager.component", "swarmsim.swarm.manager.controlapi", "swarmsim.swarm.store")
     running = (*manager, "swarmsim.swarm.agent", "swarmsim.world.node", "swarmsim.swarm.raft", "swarmsim.swarm.gossip")
+    # The `runner` package itself is imported, because its subpackage `batch` defines the exit codes.
+    runner = [f"swarmsim.runner.{path.stem}" for path in (file.parents[1] / "swarmsim/runner").glob("*.py")]
 
-    loaded = loaded_after(code, (*HEAVY, *running, "swarmsim.runner", "swarmsim.swarm.ablation", "multiprocessing"))
+    loaded = loaded_after(code, (*HEAVY, *running, *runner, "swarmsim.swarm.ablation", "multiprocessing"))
 
+    assert "swarmsim.runner.run" in runner
     assert set(loaded) <= {"swarmsim.scenario.schema", "swarmsim.world.sim"}  # `sim` defines the settings of links
 
 
