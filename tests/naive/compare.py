@@ -50,9 +50,8 @@ def answers(seed: int, generate: Callable[[int], Keys] = varied_scenario) -> lis
         result, seen = observe(spec)
     results = []
     for expect, verdict in zip(spec["expect"], result.verdicts, strict=False):
-        results.append(
-            Answer(verdict.name, str(verdict.state), judge.verdict(expect, seen), verdict.seen, _form(expect))
-        )
+        naive = judge.verdict(expect, seen)
+        results.append(Answer(verdict.name, str(verdict.state), naive, verdict.seen, _form(expect)))
     for service in sorted(spec["services"].keys() - {"job"}):
         for name, naive in outages.measures(service, seen).items():
             value = METRICS[name].read(result.history, [service]).value

@@ -269,11 +269,7 @@ def _related_to_service(service: str, entry: Entry, seen: Observed, time: int, e
         return True
     if _cuts_off(entry, [node for node in used if len({s.store.nodes[node] for s in samples}) > 1], seen):
         return True
-    if any(
-        _related_to_service(needed, entry, seen, time, end)
-        for dependent, needed in seen.missed_at
-        if dependent == service
-    ):
+    if any(_related_to_service(needed, entry, seen, time, end) for name, needed in seen.missed_at if name == service):
         return True
     waiting = [{task.id for task in s.store.tasks if task.service == service and _waits(task)} for s in samples]
     old = {task.id for task in seen.at(time - duration("1s")).store.tasks}

@@ -19,12 +19,10 @@ from .compare import answers, disagreements
 from .sampler import observe
 from .scenarios import scenario
 
-QUICK_SEEDS, SLOW_SEEDS = range(8, 19), range(19, 99)
+FEW_SEEDS, MORE_SEEDS = range(8, 19), range(19, 99)
 
 
-@pytest.mark.parametrize(
-    "seeds", [QUICK_SEEDS, pytest.param(SLOW_SEEDS, marks=pytest.mark.slow)], ids=["quick", "more"]
-)
+@pytest.mark.parametrize("seeds", [FEW_SEEDS, pytest.param(MORE_SEEDS, marks=pytest.mark.slow)], ids=["quick", "more"])
 def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
     results = {seed: answers(seed) for seed in seeds}
 

@@ -73,10 +73,7 @@ def test_a_shorter_limit_never_turns_fail_into_pass(seeds: range) -> None:
 
 
 def disturbed_service(seed: int) -> Keys:
-    """Generate a scenario with one entry.
-
-    It comes after even the slow swarm has started, so all runs are comparable.
-    """
+    """Generate a scenario with one entry, which comes after even the slow swarm has started."""
     rng = Random(f"slower {seed}")
     fault = {rng.choice(["crash", "stop_engine", "partition", "freeze"]): "w1"}
     lasts = rng.choice([{}, {"for": "3s"}, {"for": "100s"}])

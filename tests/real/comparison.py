@@ -15,13 +15,10 @@ _WIDTH = 44
 
 def side_by_side(real: Recording, model: Recording) -> str:
     rows = [("", "", real.engine, f"{model.engine}, seed {model.seed}")]
-    for title, real_part, model_part in (
-        ("Timeline", real.entries, model.entries),
-        ("Changes", real.series, model.series),
-    ):
+    for title, actual, modeled in (("Timeline", real.entries, model.entries), ("Changes", real.series, model.series)):
         rows += [("", "", "", ""), ("", title, "", "")]
-        for subject in {**model_part, **real_part}:
-            left, right = real_part.get(subject, []), model_part.get(subject, [])
+        for subject in {**modeled, **actual}:
+            left, right = actual.get(subject, []), modeled.get(subject, [])
             if not (subject.endswith(": update") and len(left) == len(right) == 1):
                 mark = "" if _end(left) == _end(right) else "*"
                 for n, cells in enumerate(_aligned(left, right)):
@@ -38,10 +35,8 @@ def side_by_side(real: Recording, model: Recording) -> str:
     lines = [f"{real.scenario}, {real.duration:g} s", ""]
     for mark, subject, *texts in rows:
         wrapped = (textwrap.wrap(text, _WIDTH, subsequent_indent=" " * 10) or [""] for text in texts)
-        for n, (left_text, right_text) in enumerate(zip_longest(*wrapped, fillvalue="")):
-            lines.append(
-                f"{'' if n else mark:1} {'' if n else subject:{width}}  {left_text:{_WIDTH}}  {right_text}".rstrip()
-            )
+        for n, (first, second) in enumerate(zip_longest(*wrapped, fillvalue="")):
+            lines.append(f"{'' if n else mark:1} {'' if n else subject:{width}}  {first:{_WIDTH}}  {second}".rstrip())
     lines += ["", "* ends differently. The scenario's expectations are not checked."]
     lines += [f"warning: {side.engine}: {warning}" for side in (real, model) for warning in side.warnings]
     return "\n".join(lines)

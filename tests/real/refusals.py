@@ -1,7 +1,4 @@
-"""Finds the parts of a scenario that the lab cannot run.
-
-The tables list the supported keys, so new ones are refused.
-"""
+"""Finds the parts of a scenario that the lab cannot run. Any key that is not in the tables is refused."""
 
 from __future__ import annotations
 
@@ -52,18 +49,16 @@ _X_SIM = ("pull", "start", "stop", "stop_exit", "run", "exit", "health", "listen
 
 def refusals(scenario: Scenario) -> list[str]:
     """Return the name and location of everything in the scenario that the lab does not support."""
-    unsupported = [*_unsupported("", scenario.data, _FILE), *_cluster(scenario)]
+    parts = [*_unsupported("", scenario.data, _FILE), *_cluster(scenario)]
     for name, keys in (scenario.data.get("services") or {}).items():
         if name in scenario.services:
-            unsupported += _service(f"services.{name}.", keys, scenario.services[name])
+            parts += _service(f"services.{name}.", keys, scenario.services[name])
     patches: dict[str, dict[str, Any]] = {}
     for entry in scenario.timeline:
-        unsupported += [
-            f"{text} (line {entry.line})" if entry.line else text for text in _entry(scenario, entry, patches)
-        ]
+        parts += [f"{text} (line {entry.line})" if entry.line else text for text in _entry(scenario, entry, patches)]
     if (scenario.duration or 0) > MAX_DURATION:
-        unsupported.append("a duration of more than 1h")
-    return list(dict.fromkeys(unsupported))
+        parts.append("a duration of more than 1h")
+    return list(dict.fromkeys(parts))
 
 
 def _unsupported(prefix: str, keys: Iterable[str] | None, supported: Iterable[str]) -> list[str]:

@@ -31,9 +31,7 @@ def keys(*timeline: Keys, web: Keys | None = None) -> Keys:
 
 
 def unused(*timeline: Keys, web: Keys | None = None, **options: Any) -> list[str]:
-    return [
-        warning.subject for warning in swarmsim.run(swarmsim.Scenario(**keys(*timeline, web=web)), **options).unused
-    ]
+    return [item.subject for item in swarmsim.run(swarmsim.Scenario(**keys(*timeline, web=web)), **options).unused]
 
 
 def fault(**settings: Any) -> Keys:
@@ -271,9 +269,7 @@ def test_test_command_warns_if_unused_in_all_seeds_and_lists_each_run_in_json(
 
     report = json.loads(Path("r.json").read_text("utf-8"))
     assert [line.strip() for line in capsys.readouterr().out.splitlines() if "warning" in line] == [STOP]
-    assert [(warning["file"], warning["subject"]) for warning in report["unused"]] == [
-        (file, "services.web.x-sim.stop")
-    ]
+    assert [(item["file"], item["subject"]) for item in report["unused"]] == [(file, "services.web.x-sim.stop")]
     assert {len(run["unused"]) for run in report["runs"]} == {1, 2}
 
 
@@ -300,6 +296,4 @@ def test_explore_shows_the_methods_that_no_run_called(file: str, capsys: pytest.
     main(["explore", "-j1", "--seeds", "1..8", "--with-component", f"{__name__}:Hasty", "--json", "r.json"])
 
     assert "did you mean `delay_after`?" in capsys.readouterr().out
-    assert [warning["subject"] for warning in json.loads(Path("r.json").read_text("utf-8"))["unused"]] == [
-        "Hasty.dealy_after"
-    ]
+    assert [row["subject"] for row in json.loads(Path("r.json").read_text("utf-8"))["unused"]] == ["Hasty.dealy_after"]
