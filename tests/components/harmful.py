@@ -1,4 +1,4 @@
-"""Components that end well but may do harm on the way, and correct ones that resemble them."""
+"""Components that converge but may cause harm before they do, and correct ones that resemble them."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from .trial import SECOND, Work, is_running, least_loaded
 
 
 class Maintenance(Orchestrator):
-    """Calls `work` once, a minute after its manager has become the leader."""
+    """An orchestrator that calls `work` once, a minute after its manager has become the leader."""
 
     def begin(self, out: Outbox) -> Work:
         out.start(self.later(out))
@@ -54,7 +54,7 @@ class Maintenance(Orchestrator):
 
 # -- components with bugs --
 class RecyclesAllAtOnce(Maintenance):
-    """Bug: it starts all moves side by side."""
+    """Bug: it starts all moves concurrently."""
 
     def work(self, out: Outbox) -> Work:
         for task in self.replicas():

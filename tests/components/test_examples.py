@@ -1,4 +1,4 @@
-"""The shipped examples: what each decides, asked by hand, and what it changes beside the original."""
+"""The example components, called directly and compared with the built-in behavior in full runs."""
 
 from __future__ import annotations
 
@@ -20,19 +20,19 @@ from tests.swarm.manager.orchestrator.world import node, service, task
 FOLDER = Path(__file__).parents[2] / "scenarios" / "components"
 
 
-# -- by hand --
+# -- direct calls --
 def test_bin_packing_takes_the_fullest_node() -> None:
     nodes: Any = [SimpleNamespace(memory_bytes=free, nano_cpus=0, active=0) for free in (3, 1, 2)]
 
     assert BinPack().choose(task(service("web")), nodes) is nodes[1]
 
 
-def web(**on: int) -> tuple[MemoryStore, Change]:
-    """A store in which so many tasks run on each node, and the commit by which w3 becomes ready."""
-    store, of = MemoryStore(), service("web")
-    names = [name for name, count in on.items() for _ in range(count)]
-    tasks = [task(of, slot, TaskState.RUNNING, node=name) for slot, name in enumerate(names, 1)]
-    store.apply([Action(CREATE, one, 0) for one in (of, node("w3"), *map(node, on), *tasks)], 1)
+def web(**task_counts: int) -> tuple[MemoryStore, Change]:
+    """Return a store with the given number of tasks on each node, and the change that makes w3 ready."""
+    store, web_service = MemoryStore(), service("web")
+    names = [name for name, count in task_counts.items() for _ in range(count)]
+    tasks = [task(web_service, slot, TaskState.RUNNING, node=name) for slot, name in enumerate(names, 1)]
+    store.apply([Action(CREATE, obj, 0) for obj in (web_service, node("w3"), *map(node, task_counts), *tasks)], 1)
     return store, Change(CREATE, node("w3", NodeState.DOWN), node("w3"), 0)
 
 
@@ -53,7 +53,7 @@ def test_the_rebalancer_moves_a_task_from_the_busiest_node() -> None:
     assert out.events[-1].reason == "moved by Rebalancer"
 
 
-def test_the_rebalancer_leaves_alone_what_is_even() -> None:
+def test_rebalancer_does_not_move_tasks_of_a_balanced_service() -> None:
     store, joined = web(w1=1, w2=1)
 
     assert list(Rebalancer("m1", store).handle((joined,), RecordingOutbox())) == []
@@ -61,8 +61,8 @@ def test_the_rebalancer_leaves_alone_what_is_even() -> None:
 
 # -- in a run --
 @pytest.mark.parametrize("file", sorted(FOLDER.glob("*.yaml")), ids=lambda file: file.stem)
-def test_its_scenario_passes_with_it_and_fails_without(file: Path) -> None:
-    """Under every seed: docs/components.md has the comparison over a hundred."""
+def test_example_scenario_passes_with_its_component_and_fails_without_it(file: Path) -> None:
+    """This holds for every seed; docs/components.md compares a hundred seeds."""
     scenario = swarmsim.load(file)
     original = scenario.but(components=None)
 
@@ -70,15 +70,15 @@ def test_its_scenario_passes_with_it_and_fails_without(file: Path) -> None:
     assert [swarmsim.run(original, seed).state for seed in range(1, 9)] == ["FAIL"] * 8
 
 
-def test_the_orchestrator_that_the_page_shows_works() -> None:
-    """Without the annotations of the shipped one."""
+def test_orchestrator_in_the_documentation_works() -> None:
+    """The documented version lacks the annotations of the shipped one."""
     page = (FOLDER.parents[1] / "docs" / "components.md").read_text(encoding="utf-8")
     (code,) = [
         text for text in re.findall(r"```python\n(.*?)```", page, re.DOTALL) if "Rebalancer(Orchestrator)" in text
     ]
-    shown: dict[str, Any] = {"__name__": "shown"}
-    exec(code, shown)
+    namespace: dict[str, Any] = {"__name__": "shown"}
+    exec(code, namespace)
 
-    scenario = swarmsim.load(FOLDER / "rebalancer.yaml").but(components=[shown["Rebalancer"]])
+    scenario = swarmsim.load(FOLDER / "rebalancer.yaml").but(components=[namespace["Rebalancer"]])
 
     assert swarmsim.run(scenario).passed

@@ -30,23 +30,23 @@ CORRECT = ["RendezvousHashing", "CappedBackoff", "PeriodicRebalancer", "BrokenFi
 
 
 def explored(name: str, seed: int) -> GeneratedRun:
-    words = {"cluster": {"managers": 3, "workers": 3}, "services": DEFAULT_SERVICES}
-    base = swarmsim.Scenario.from_data(words, "generated").using([f"tests.components.trial:{name}"])
+    data = {"cluster": {"managers": 3, "workers": 3}, "services": DEFAULT_SERVICES}
+    base = swarmsim.Scenario.from_data(data, "generated").using([f"tests.components.trial:{name}"])
     return explore_seed(base.data, base.file, seed)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("name", "seed", "kind"), BUGS)
 def test_a_bug_is_found_and_its_component_is_named(name: str, seed: int, kind: str) -> None:
-    found = explored(name, seed)
+    run = explored(name, seed)
 
     assert seed <= 150
-    assert found.judgement.name == kind
-    assert name in found.lines[0]
+    assert run.judgement.name == kind
+    assert name in run.lines[0]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", CORRECT)
 def test_a_correct_component_is_not_blamed(name: str) -> None:
-    """Seeds 76 and 148 have a heartbeat of one second, and a grace that grows."""
+    """Seeds 76 and 148 have a heartbeat period of one second, and the grace period grows."""
     assert [explored(name, seed).lines for seed in (2, 3, 14, 30, 76, 148)] == [[]] * 6

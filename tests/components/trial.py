@@ -50,17 +50,17 @@ def just_started(changes: tuple[Change, ...]) -> list[Task]:
 
 
 def running_by_node(orchestrator: Orchestrator, service_id: str) -> dict[str, list[Task]]:
-    """The running replicas of a service on each node that accepts tasks."""
+    """Return the running replicas of a service on each node that accepts tasks."""
     store = orchestrator.store
-    on: dict[str, list[Task]] = {
+    tasks_on: dict[str, list[Task]] = {
         node.id: []
         for node in store.nodes.values()
         if node.status.state is NodeState.READY and node.spec.availability.name == "ACTIVE"
     }
     for task in store.tasks_of_service(service_id):
-        if task.slot and is_running(task) and task.node_id in on:
-            on[task.node_id].append(task)
-    return on
+        if task.slot and is_running(task) and task.node_id in tasks_on:
+            tasks_on[task.node_id].append(task)
+    return tasks_on
 
 
 def shut_down(task_id: str, out: Outbox) -> Work:
@@ -74,7 +74,7 @@ def shut_down(task_id: str, out: Outbox) -> Work:
 
 # -- components with bugs --
 class StickySlots(Placement):
-    """Bug: a slot returns to its previous node, and waits for ever if that node is gone."""
+    """Bug: a slot returns to its previous node, and waits forever if that node is gone."""
 
     def __init__(self) -> None:
         self.home: dict[tuple[str, int], str] = {}
@@ -168,13 +168,13 @@ class RejectionIsFinal(RestartSupervisor):
 
 
 class RestlessRebalancer(Orchestrator):
-    """Bug: a difference of one task counts as imbalance, so replicas that do not divide evenly move for ever."""
+    """Bug: a difference of one task counts as imbalance, so replicas that do not divide evenly move forever."""
 
     def handle(self, changes: tuple[Change, ...], out: Outbox) -> Work:
         for service_id in dict.fromkeys(task.service_id for task in just_started(changes)):
-            on = sorted(running_by_node(self, service_id).values(), key=len)
-            if on and len(on[-1]) > len(on[0]):
-                yield from self.move(on[-1][0], out)
+            loads = sorted(running_by_node(self, service_id).values(), key=len)
+            if loads and len(loads[-1]) > len(loads[0]):
+                yield from self.move(loads[-1][0], out)
 
 
 class DuplicateRemover(Orchestrator):
@@ -230,7 +230,7 @@ class LongestLogWins(RawNode):
 
 # -- correct components --
 class RendezvousHashing(Placement):
-    """Correct: each slot prefers the same node every time, and falls back on any other that suits it."""
+    """Correct: each slot prefers the same node every time, and falls back on any other suitable node."""
 
     def choose(self, task: Task, nodes: Sequence[NodeInfo]) -> NodeInfo | None:
         return max(nodes, key=lambda node: crc32(f"{task.service_name}/{task.slot}/{node.node.hostname}".encode()))
@@ -278,8 +278,8 @@ class PeriodicRebalancer(Orchestrator):
         status = self.store.services[service_id].update_status
         if status is not None and not status.state.name.endswith("COMPLETED"):
             return False
-        wanted = [task for task in self.store.tasks_of_service(service_id) if task.desired_state <= TaskState.RUNNING]
-        return all(is_running(task) for task in wanted)
+        live = [task for task in self.store.tasks_of_service(service_id) if task.desired_state <= TaskState.RUNNING]
+        return all(is_running(task) for task in live)
 
 
 class BrokenFirstSlowStart(Updater):

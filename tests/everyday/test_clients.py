@@ -1,4 +1,4 @@
-"""Clients that differ from the usual: a proxy with its own list of tasks, and connections that stay open."""
+"""Special clients: a proxy with its own list of tasks, and connections that stay open."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ EDGE = {"networks": ["edge"]}
 UPDATE = {"at": "20s", "update": "web", "image": "app:2"}
 
 
-def behind(proxy: dict[str, Any], labels: list[str], *timeline: dict[str, Any]) -> Any:
+def via_proxy(proxy: dict[str, Any], labels: list[str], *timeline: dict[str, Any]) -> Any:
     check = {"healthcheck": {"test": ["CMD", "probe"], "interval": "1s"}}
     web = service(on("w1", labels=labels, update_config={"order": "start-first"}), {**EDGE, **check})
     services = {"proxy": {"image": "traefik:v3", "deploy": on("w2"), **EDGE, **proxy}, "web": web}
@@ -27,7 +27,7 @@ def lost(client: ClientRequests) -> int:
 
 
 def test_traefik_loses_requests_until_its_next_refresh() -> None:
-    result = behind({}, [], UPDATE)
+    result = via_proxy({}, [], UPDATE)
 
     (span,) = result.history.clients[0].lost
     assert span.until / SECOND == pytest.approx(times(result, ContainerStarted, service="proxy")[0] + 30)
@@ -46,20 +46,20 @@ def test_traefik_loses_requests_until_its_next_refresh() -> None:
         ({"environment": {"TRAEFIK_PROVIDERS_SWARM_REFRESHSECONDS": "1"}}, []),
     ],
 )
-def test_the_virtual_ip_or_a_short_period_loses_nothing(proxy: dict[str, Any], labels: list[str]) -> None:
-    assert lost(behind(proxy, labels, UPDATE).history.clients[0]) == 0
+def test_virtual_ip_or_short_refresh_period_loses_no_requests(proxy: dict[str, Any], labels: list[str]) -> None:
+    assert lost(via_proxy(proxy, labels, UPDATE).history.clients[0]) == 0
 
 
-def test_the_list_is_current_when_the_client_starts() -> None:
-    assert lost(behind({"x-sim": {"proxy_refresh": "1m"}}, []).history.clients[0]) == 0
+def test_proxy_task_list_is_current_when_the_client_starts() -> None:
+    assert lost(via_proxy({"x-sim": {"proxy_refresh": "1m"}}, []).history.clients[0]) == 0
 
 
-def test_any_proxy_can_keep_a_list() -> None:
-    assert lost(behind({"image": "caddy:2", "x-sim": {"proxy_refresh": "1m"}}, [], UPDATE).history.clients[0]) > 300
+def test_any_proxy_can_keep_its_own_task_list() -> None:
+    assert lost(via_proxy({"image": "caddy:2", "x-sim": {"proxy_refresh": "1m"}}, [], UPDATE).history.clients[0]) > 300
 
 
 def test_a_proxy_that_cannot_reach_a_manager_keeps_its_old_list() -> None:
-    result = behind({}, [], UPDATE, {"at": "30s", "partition": "w2", "peers": "m1", "for": "5s"})
+    result = via_proxy({}, [], UPDATE, {"at": "30s", "partition": "w2", "peers": "m1", "for": "5s"})
 
     (span,) = result.history.clients[0].lost
     assert span.until / SECOND == pytest.approx(times(result, ContainerStarted, service="proxy")[0] + 45)

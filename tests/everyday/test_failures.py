@@ -45,14 +45,14 @@ def test_a_container_is_unhealthy_at_the_third_failed_probe_and_is_replaced() ->
     assert result.passed
 
 
-def test_a_short_hang_passes_unnoticed() -> None:
+def test_short_hang_is_not_detected_by_the_health_check() -> None:
     result = run({"web": service(more=CHECK)}, {"at": "20s", "unhealthy": "web", "for": "9s"})
 
     assert not times(result, ContainerHealthChanged, health="unhealthy")
     assert (serving(result, "web", 28), serving(result, "web", 29)) == (0, 1)
 
 
-def test_a_hang_that_passes_is_not_blamed_for_a_task_that_a_partition_ended() -> None:
+def test_temporary_hang_is_not_blamed_for_a_task_that_a_partition_ended() -> None:
     scenario = swarmsim.Scenario(
         cluster={"managers": 1, "workers": 1, "nodes": {"m1": {"availability": "drain"}}},
         services={"web": {"image": "web:1", "deploy": {"restart_policy": {"condition": "none"}}}},
@@ -109,7 +109,7 @@ def test_a_full_node_kills_its_largest_container_until_memory_is_back() -> None:
     assert result.passed
 
 
-def test_the_size_of_the_node_counts() -> None:
+def test_node_memory_size_decides_whether_containers_are_killed() -> None:
     services = {"web": service({"replicas": 2}, memory="3G")}
 
     assert not killed(run(services, cluster={"managers": 1}))
@@ -177,7 +177,7 @@ def test_a_release_that_crashes_after_monitor_fails_the_run() -> None:
     assert "only for `monitor` (5s)" in verdict(result).seen
 
 
-def test_a_release_that_is_rolled_back_or_ends_well_passes() -> None:
+def test_release_that_is_rolled_back_or_exits_cleanly_passes() -> None:
     assert release({"failure_action": "rollback", "monitor": "1m"}, "4m", run="40s", exit=1).passed
     assert release({}, "3m", run="40s", exit=0).passed
 

@@ -24,7 +24,7 @@ def test_a_service_uses_up_its_attempts_before_its_database_listens() -> None:
 
     assert len(times(result, ContainerExited, service="app", code=1)) == 4
     assert result.state == "FAIL"
-    assert [one.kind for one in verdict(result).violations] == ["not-restarted"]
+    assert [violation.kind for violation in verdict(result).violations] == ["not-restarted"]
 
 
 def test_without_a_limit_of_attempts_the_run_waits_until_the_service_is_up() -> None:
@@ -77,7 +77,7 @@ def test_an_old_container_behind_a_partition_does_not_fail_the_run() -> None:
     assert "recovers" not in page(result), "db and app started in the same microsecond"
 
 
-def test_one_serving_replica_meets_a_need() -> None:
+def test_one_serving_replica_satisfies_a_dependency() -> None:
     result = run({"db": service({"replicas": 2}), "app": service(needs="db")}, {"at": "10s", "kill": "db.1"})
 
     assert all(at < 5 for at in times(result, ContainerFailing))
@@ -91,7 +91,7 @@ def test_a_partition_hides_a_service_only_if_it_blocks_data(port: dict[str, Any]
     assert [serving(result, "app", at) for at in (9, 12, 16)] == [1, not lost, 1]
 
 
-def test_a_need_is_met_by_a_replica_on_the_same_side_of_every_partition() -> None:
+def test_dependency_is_satisfied_by_any_reachable_replica() -> None:
     db = service({"mode": "global", "placement": {"constraints": ["node.role == worker"]}})
     result = run(
         {"db": db, "app": service(on("m1"), needs={"db": "fail"})},
@@ -166,7 +166,7 @@ def test_a_container_that_outlives_its_engine_still_notices_a_missing_service() 
     assert times(result, ContainerExited, service="app", why="exited") == [21]
 
 
-def test_requests_to_a_service_fail_while_its_need_is_not_met() -> None:
+def test_requests_fail_while_a_dependency_is_unavailable() -> None:
     services = {"db": service(on("w1")), "app": service(on("w2"), {"ports": ["80:80"]}, needs={"db": "fail"})}
     client = {"at": "5s", "request": "app", "rate": "10/s", "to": "w2"}
     result = run(services, client, {"at": "10s", "partition": "w1", "peers": "w2", "for": "5s"})
@@ -174,7 +174,7 @@ def test_requests_to_a_service_fail_while_its_need_is_not_met() -> None:
     assert result.history.clients[0].counts["failed"] == 50
 
 
-def test_a_job_meets_a_need_once_it_has_completed() -> None:
+def test_job_satisfies_a_dependency_once_it_has_completed() -> None:
     job = service({"mode": "replicated-job"}, run="20s")
     result = run({"migrate": job, "app": service(needs={"migrate": "fail"})})
 
@@ -210,7 +210,7 @@ def test_depends_on_is_ignored_with_a_warning_unless_it_is_treated_as_needs() ->
         ("[[db]]", "is not a service"),
     ],
 )
-def test_a_wrong_need_is_refused_with_its_line(needs: str, error: str, tmp_path: Path) -> None:
+def test_invalid_dependency_is_rejected_with_its_line(needs: str, error: str, tmp_path: Path) -> None:
     (tmp_path / "stack.yml").write_text(
         f"services:\n  db: {{image: db}}\n  app:\n    x-sim: {{needs: {needs}}}\n    image: app\n"
     )
@@ -244,7 +244,7 @@ def test_peers_start_unless_their_health_checks_need_each_other(
 @pytest.mark.parametrize(
     "fault", [DB_OFF, {"at": "10s", "unhealthy": "c.1", "for": "20s"}, {"at": "10s", "partition": "w1", "for": "9s"}]
 )
-def test_an_outage_goes_round_a_cycle_and_ends_with_its_cause(fault: dict[str, Any]) -> None:
+def test_outage_spreads_around_a_dependency_cycle_and_ends_with_its_cause(fault: dict[str, Any]) -> None:
     services = {
         "a": service(on("w2"), needs={"b": "fail"}),
         "b": service(on("w2"), needs={"c": "fail"}),

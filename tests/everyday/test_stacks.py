@@ -18,8 +18,8 @@ from .world import SHIPPED, serving
 BLOG, PROXY = str(SHIPPED / "blog.yml"), str(SHIPPED / "proxy.yml")
 
 
-def scenario(**words: Any) -> swarmsim.Scenario:
-    return swarmsim.Scenario(cluster={"managers": 1}, **words)
+def scenario(**data: Any) -> swarmsim.Scenario:
+    return swarmsim.Scenario(cluster={"managers": 1}, **data)
 
 
 def test_the_stack_that_creates_a_shared_network_is_deployed_first() -> None:
@@ -40,7 +40,7 @@ def test_stacks_compete_for_resources() -> None:
     assert not result.passed
 
 
-def test_steps_find_the_stack_that_they_are_about() -> None:
+def test_steps_find_the_stack_that_they_refer_to() -> None:
     timeline = [
         {"at": "10s", "update": "traefik", "image": "traefik:v4"},
         {"at": "30s", "deploy": PROXY},
@@ -53,9 +53,9 @@ def test_steps_find_the_stack_that_they_are_about() -> None:
 
 
 def test_a_saved_scenario_still_finds_its_stacks() -> None:
-    words = relocate_paths({"stacks": ["proxy.yml", {"file": ["blog.yml"]}]}, "a/from.yaml", "b/to.yaml")
+    data = relocate_paths({"stacks": ["proxy.yml", {"file": ["blog.yml"]}]}, "a/from.yaml", "b/to.yaml")
 
-    assert words["stacks"] == ["../a/proxy.yml", {"file": ["../a/blog.yml"]}]
+    assert data["stacks"] == ["../a/proxy.yml", {"file": ["../a/blog.yml"]}]
 
 
 def test_why_takes_the_short_name_of_a_service_in_another_stack() -> None:
@@ -112,6 +112,6 @@ def test_stack_options_for_dependencies_and_credentials(options: list[str], code
         ([str(Path(BLOG).with_name("none.yml"))], "none.yml"),
     ],
 )
-def test_wrong_stacks_are_refused(stacks: Any, error: str) -> None:
+def test_invalid_stacks_are_rejected(stacks: Any, error: str) -> None:
     with pytest.raises(ScenarioError, match=error):
         scenario(stacks=stacks)

@@ -12,7 +12,7 @@ from .world import on, page, run, service, serving, times, verdict
 
 CHECK = {"healthcheck": {"test": ["CMD", "probe"], "interval": "2s", "retries": 2}}
 ON_NAS = {"volumes": ["/mnt/nas/files:/data"]}
-AWAY = {"at": "10s", "storage": "nodes", "for": "40s"}
+STORAGE_OUTAGE = {"at": "10s", "storage": "nodes", "for": "40s"}
 VOLUMES = {"nfs": {"driver_opts": {"type": "nfs", "o": "addr=nas", "device": ":/export/media"}}, "local": {}}
 
 
@@ -33,7 +33,7 @@ def test_containers_that_mount_the_storage_hang_until_it_is_back(path: dict[str,
         "local": service(more={"volumes": ["local:/data"]}),
     }
 
-    result = run(services, AWAY | path, volumes=VOLUMES)
+    result = run(services, STORAGE_OUTAGE | path, volumes=VOLUMES)
 
     assert [name for name in services if not serving(result, name, 30)] == down
     assert [serving(result, name) for name in services] == [1, 1, 1]
@@ -42,10 +42,10 @@ def test_containers_that_mount_the_storage_hang_until_it_is_back(path: dict[str,
 
 
 @pytest.mark.parametrize(("attempts", "state"), [(0, "PASS"), (2, "FAIL")])
-def test_rejected_tasks_use_up_the_attempts_while_the_storage_is_away(attempts: int, state: str) -> None:
+def test_rejected_tasks_use_up_restart_attempts_during_a_storage_outage(attempts: int, state: str) -> None:
     files = service({"restart_policy": {"max_attempts": attempts}}, ON_NAS | CHECK, shared="/mnt/nas")
 
-    result = run({"files": files}, AWAY)
+    result = run({"files": files}, STORAGE_OUTAGE)
 
     assert "bind source path does not exist: /mnt/nas/files" in page(result)
     assert (serving(result, "files", 45), serving(result, "files")) == (0, int(not attempts))
@@ -67,13 +67,13 @@ def test_storage_that_never_returns_fails_the_run() -> None:
 def test_a_container_that_was_created_before_the_outage_cannot_start_during_it() -> None:
     files = service(on("w1"), ON_NAS, shared="/mnt/nas")
 
-    result = run({"files": files}, {"at": "8s", "kill": "files.1"}, AWAY | {"storage": "w1"})
+    result = run({"files": files}, {"at": "8s", "kill": "files.1"}, STORAGE_OUTAGE | {"storage": "w1"})
 
     assert [at for at in times(result, ContainerStarted) if 10 < at < 50] == []
     assert serving(result, "files") == 1
 
 
-def test_an_unknown_verb_is_blamed_and_not_a_setting_beside_it() -> None:
+def test_error_names_the_unknown_verb_and_not_another_key_of_the_entry() -> None:
     with pytest.raises(ScenarioError, match="unknown verb `unplug`"):
         run({"files": service()}, {"at": "10s", "path": "/mnt/nas", "unplug": "w1"})
 

@@ -1,4 +1,4 @@
-"""Short ways to run a small scenario and look at it."""
+"""Helpers that run a small scenario and inspect its result."""
 
 from __future__ import annotations
 
@@ -21,9 +21,9 @@ def service(deploy: dict[str, Any] | None = None, more: dict[str, Any] | None = 
     return {"image": "app:1", "deploy": deploy or {}, "x-sim": sim, **(more or {})}
 
 
-def run(services: dict[str, Any], *timeline: dict[str, Any], **words: Any) -> Result:
-    words = {"cluster": {"managers": 1, "workers": 2}, **words}
-    return swarmsim.run(swarmsim.Scenario(services=services, timeline=list(timeline), **words))
+def run(services: dict[str, Any], *timeline: dict[str, Any], **settings: Any) -> Result:
+    settings = {"cluster": {"managers": 1, "workers": 2}, **settings}
+    return swarmsim.run(swarmsim.Scenario(services=services, timeline=list(timeline), **settings))
 
 
 def serving(result: Result, name: str, at: float | None = None) -> int:
@@ -32,14 +32,14 @@ def serving(result: Result, name: str, at: float | None = None) -> int:
 
 
 def times(result: Result, kind: type, **fields: Any) -> list[float]:
-    found = result.trace.of(kind)
-    return [r.at / SECOND for r in found if all(getattr(r.event, key) == value for key, value in fields.items())]
+    records = result.trace.of(kind)
+    return [r.at / SECOND for r in records if all(getattr(r.event, key) == value for key, value in fields.items())]
 
 
 def verdict(result: Result, name: str = "applications") -> Any:
-    return next(one for one in result.verdicts if one.name == name)
+    return next(candidate for candidate in result.verdicts if candidate.name == name)
 
 
 def page(result: Result) -> str:
-    """The printed report as one line, so that line breaks do not matter."""
+    """Return the printed report as one line, so that line breaks do not matter."""
     return " ".join(word for line in full_lines(result) for word in line.text.split() if word not in "│┊")

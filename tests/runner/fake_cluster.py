@@ -1,6 +1,6 @@
-"""A cluster without a control plane: real hosts, network and engines, and a control API that just remembers.
+"""A cluster without a control plane: real hosts, network and engines, and a control API that records requests.
 
-For tests of faults, steps and the timeline, which need the world and no protocol.
+It is used in tests of faults, steps and the timeline, which need no protocol.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ class FakeCluster:
         return answer
 
     def place(self, name: str, node: str, at: int = 0) -> Container:
-        """A container that runs on `node` since `at`."""
+        """Add a container that has been running on `node` since `at`."""
         service, _, slot = name.rpartition(".")
         task = Task(f"{name}-{at}", service, spec(service).task, TaskStatus(TaskState.RUNNING), TaskState.RUNNING)
         container = Container(task.id, name, service, int(slot), node, task, started_at=at)
@@ -72,7 +72,7 @@ class FakeCluster:
         return container
 
     def happened(self) -> list[tuple[int, str]]:
-        """(time, what) of the trace, for short asserts."""
+        """Return the time and class name of each event in the trace."""
         return [(r.at, type(r.event).__name__) for r in self.trace]
 
 
@@ -81,7 +81,7 @@ def spec(name: str, replicas: int = 3) -> ServiceSpec:
 
 
 def found(request: Any) -> Any:
-    """Answers `GetService` and `GetNode` with an object at version 7, all else with None."""
+    """Answer `GetService` and `GetNode` with an object at version 7, and other requests with None."""
     kind = type(request).__name__
     if kind == "GetService":
         return Service(f"id-{request.service}", spec(request.service), version=7)

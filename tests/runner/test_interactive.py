@@ -1,4 +1,4 @@
-"""`swarmsim.Cluster`: a swarm in a notebook does what scenario files say, and answers mistakes with a sentence."""
+"""`swarmsim.Cluster` offers the actions of scenario files as methods, and reports mistakes clearly."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ from swarmsim.scenario.vocabulary import VERBS
 
 @pytest.fixture
 def swarm() -> swarmsim.Cluster:
-    made = swarmsim.Cluster(managers=3, workers=2)
-    made.create("web", image="nginx:1.27", replicas=4)
-    made.run_until(lambda: made.running("web") == 4)
-    return made
+    cluster = swarmsim.Cluster(managers=3, workers=2)
+    cluster.create("web", image="nginx:1.27", replicas=4)
+    cluster.run_until(lambda: cluster.running("web") == 4)
+    return cluster
 
 
 def test_every_fault_and_step_of_the_language_is_a_method(swarm: swarmsim.Cluster) -> None:
@@ -26,7 +26,7 @@ def test_every_fault_and_step_of_the_language_is_a_method(swarm: swarmsim.Cluste
     assert all(callable(getattr(swarm, verb)) for verb in VERBS)
 
 
-def test_a_cut_lasts_until_it_is_healed(swarm: swarmsim.Cluster) -> None:
+def test_partition_lasts_until_it_is_healed(swarm: swarmsim.Cluster) -> None:
     assert swarm.partition("leader") == ("m1",)
     swarm.run_for("30s")
     assert swarm.leader() in ("m2", "m3")
@@ -49,7 +49,7 @@ def test_healing_one_host_leaves_the_faults_of_others(swarm: swarmsim.Cluster) -
         swarm.heal("w9")
 
 
-def test_a_fault_with_a_duration_ends_by_itself(swarm: swarmsim.Cluster) -> None:
+def test_fault_with_a_duration_ends_automatically(swarm: swarmsim.Cluster) -> None:
     swarm.crash("w1", for_="20s")
     assert not swarm.hosts["w1"].up
     with pytest.raises(SwarmsimError, match="starts by itself"):
@@ -84,7 +84,7 @@ def test_a_worker_is_promoted_and_demoted(swarm: swarmsim.Cluster) -> None:
     assert "w1" not in swarm.managers
 
 
-def test_what_was_done_by_hand_is_in_the_figure(swarm: swarmsim.Cluster) -> None:
+def test_interactive_actions_appear_in_the_plot(swarm: swarmsim.Cluster) -> None:
     swarm.crash("w1")
     swarm.run_for("10s")
     texts = " ".join(text.get_text() for axes in swarm.plot().axes for text in axes.texts)
@@ -92,16 +92,16 @@ def test_what_was_done_by_hand_is_in_the_figure(swarm: swarmsim.Cluster) -> None
     assert "crash" in texts
 
 
-def test_a_swarm_shows_itself_as_its_managers_see_it(swarm: swarmsim.Cluster) -> None:
-    shown = repr(swarm)
+def test_repr_shows_the_leader_nodes_and_services(swarm: swarmsim.Cluster) -> None:
+    text = repr(swarm)
 
-    assert "m1 leads" in shown
-    assert swarm.node_ls() in shown
-    assert swarm.service_ls() in shown
+    assert "m1 leads" in text
+    assert swarm.node_ls() in text
+    assert swarm.service_ls() in text
 
 
 @pytest.mark.parametrize(
-    ("slip", "said"),
+    ("slip", "message"),
     [
         (lambda s: s.crash("w9"), "unknown node `w9`; the cluster has m1, m2, m3, w1, w2"),
         (lambda s: s.start("w9"), "unknown node `w9`"),
@@ -113,19 +113,19 @@ def test_a_swarm_shows_itself_as_its_managers_see_it(swarm: swarmsim.Cluster) ->
         (lambda s: s.create("web", image="nginx"), "name conflicts with an existing object"),
     ],
 )
-def test_a_mistake_gets_a_sentence(swarm: swarmsim.Cluster, slip: Callable[[Any], Any], said: str) -> None:
+def test_mistake_raises_a_clear_error(swarm: swarmsim.Cluster, slip: Callable[[Any], Any], message: str) -> None:
     with pytest.raises(SwarmsimError) as error:
         slip(swarm)
 
-    assert said in str(error.value)
+    assert message in str(error.value)
 
 
-def test_a_method_that_is_almost_right_is_named(swarm: swarmsim.Cluster) -> None:
+def test_misspelled_method_gets_a_suggestion(swarm: swarmsim.Cluster) -> None:
     with pytest.raises(AttributeError, match="did you mean `partition`"):
         swarm.partiton("m1")
 
 
-def test_a_node_leaves_and_joins_again_by_dockers_words() -> None:
+def test_node_that_leaves_and_rejoins_is_listed_twice() -> None:
     swarm = swarmsim.Cluster(1, 2)
     swarm.leave("w2")
     swarm.run_for("30s")
@@ -136,7 +136,7 @@ def test_a_node_leaves_and_joins_again_by_dockers_words() -> None:
     assert [line.split()[2] for line in swarm.node_ls().splitlines() if " w2 " in line] == ["Ready", "Down"]
 
 
-def test_join_is_the_step_of_the_language(swarm: swarmsim.Cluster) -> None:
+def test_join_adds_a_worker_or_a_manager(swarm: swarmsim.Cluster) -> None:
     assert swarm.join("w9") == ("w9",)
     swarm.join("m9", as_="manager")
     swarm.run_for("5s")
@@ -182,7 +182,7 @@ def test_a_cluster_takes_the_settings_of_a_scenario() -> None:
 
 
 @pytest.mark.parametrize(
-    ("settings", "said"),
+    ("settings", "message"),
     [
         ({"managers": 0}, "cannot have 0 managers"),
         ({"raft": {"electoin": "1s"}}, "did you mean `election`"),
@@ -199,8 +199,8 @@ def test_a_cluster_takes_the_settings_of_a_scenario() -> None:
         ({"managers": "worker-crash"}, "write scenario="),
     ],
 )
-def test_a_wrong_setting_gets_the_error_of_a_scenario(settings: dict[str, Any], said: str) -> None:
-    with pytest.raises(SwarmsimError, match=said):
+def test_invalid_setting_raises_the_same_error_as_in_a_scenario(settings: dict[str, Any], message: str) -> None:
+    with pytest.raises(SwarmsimError, match=message):
         swarmsim.Cluster(**settings)
 
 
@@ -259,9 +259,9 @@ def test_a_process_waits_reads_state_and_acts(swarm: swarmsim.Cluster) -> None:
     def operator() -> Any:
         yield swarm.sleep("10s")
         seen.append((yield swarm.crash("node running web.1")))
-        for wrong in (lambda: swarm.crash("w9"), lambda: swarm.create("web", image="nginx")):
+        for invalid_action in (lambda: swarm.crash("w9"), lambda: swarm.create("web", image="nginx")):
             try:
-                yield wrong()
+                yield invalid_action()
             except SwarmsimError as error:
                 seen.append(str(error))
         yield swarm.scale("web", swarm.running("web") + 3, via=swarm.leader())

@@ -19,7 +19,7 @@ from swarmsim.trace.events import FaultStarted
 S = 1_000_000
 WEB = {"web": {"image": "nginx:1.27", "ports": ["80:80"], "deploy": {"replicas": 3}}}
 SWARM = {"cluster": {"managers": 3, "workers": 2, "digests": True}, "services": WEB}
-#: Its entries have labels, anchors and selectors that an action could disturb, and some come late.
+#: A scenario with labels, anchors and selectors that an action could disturb. Some entries fire late.
 WITH_TIMELINE = {
     **SWARM,
     "timeline": [
@@ -36,25 +36,25 @@ RAFT = {"cluster": {"managers": 3, "only": "raft", "raft": {"tick": "100ms"}}}
 NODES = st.sampled_from(
     ["m1", "m2", "w1", "w9", "leader", "followers", "one of nodes", "workers", "m2..w1", ["m3", "w2"], "zone=a"]
 )
-LASTS = st.sampled_from([{}, {}, {"for": "1us"}, {"for": "1s"}, {"for": "2s..20s"}])
+DURATIONS = st.sampled_from([{}, {}, {"for": "1us"}, {"for": "1s"}, {"for": "2s..20s"}])
 SERVICES = st.sampled_from(["web", "db"])
 
 
 def entry(verb: str, target: Any, *more: Any, **settings: Any) -> Any:
-    return st.builds(lambda aim, *rest: {verb: aim, **settings, **dict(*rest)}, target, *more)
+    return st.builds(lambda selector, *rest: {verb: selector, **settings, **dict(*rest)}, target, *more)
 
 
 ACTIONS = st.one_of(
-    *(entry(verb, NODES, LASTS) for verb in ("crash", "partition", "freeze", "stop_engine")),
-    entry("crash", NODES, LASTS, how="process"),
-    entry("loss", NODES, LASTS, share="30%"),
-    entry("disk", NODES, LASTS, **{"is": "stalled"}),
-    entry("registry", NODES, LASTS, **{"is": "unreachable"}),
-    entry("clock", NODES, LASTS, ahead="1h"),
-    entry("memory", NODES, LASTS),
-    entry("unhealthy", SERVICES, LASTS),
+    *(entry(verb, NODES, DURATIONS) for verb in ("crash", "partition", "freeze", "stop_engine")),
+    entry("crash", NODES, DURATIONS, how="process"),
+    entry("loss", NODES, DURATIONS, share="30%"),
+    entry("disk", NODES, DURATIONS, **{"is": "stalled"}),
+    entry("registry", NODES, DURATIONS, **{"is": "unreachable"}),
+    entry("clock", NODES, DURATIONS, ahead="1h"),
+    entry("memory", NODES, DURATIONS),
+    entry("unhealthy", SERVICES, DURATIONS),
     entry("request", SERVICES, rate="5/s"),
-    entry("slow", NODES, LASTS, by="1ms..5ms"),
+    entry("slow", NODES, DURATIONS, by="1ms..5ms"),
     *(entry(verb, NODES) for verb in ("drain", "activate", "promote", "demote", "leave", "propose", "campaign")),
     entry("label", NODES, add={"zone": "a"}),
     entry("join", st.sampled_from(["w9", "w1"]), st.sampled_from([{}, {"as": "manager"}])),
@@ -72,11 +72,11 @@ STEPS = st.one_of(
 )
 
 
-def later(simulation: Simulation, words: Any) -> Any:
+def later(simulation: Simulation, data: Any) -> Any:
     yield simulation.env.timeout(S)
     yield simulation.next_turn()
     with suppress(SwarmsimError):
-        simulation.act(words)
+        simulation.act(data)
 
 
 def take(simulation: Simulation, step: str, value: Any) -> None:
@@ -89,10 +89,10 @@ def take(simulation: Simulation, step: str, value: Any) -> None:
     elif step == "act in a process":
         simulation.env.process(later(simulation, value))
     else:
-        with suppress(SwarmsimError):  # an action that is refused must leave no mark
-            fate = simulation.act(value)
-            if step == "act and wait" and fate.entry.has_end:
-                simulation.wait(fate.ended)
+        with suppress(SwarmsimError):  # a refused action must have no effect
+            entry_state = simulation.act(value)
+            if step == "act and wait" and entry_state.entry.has_end:
+                simulation.wait(entry_state.ended)
 
 
 def from_file(scenario: Scenario) -> swarmsim.Result:
@@ -102,7 +102,7 @@ def from_file(scenario: Scenario) -> swarmsim.Result:
         return swarmsim.run(file)
 
 
-def said(result: swarmsim.Result) -> list[tuple[str, str]]:
+def verdict_states(result: swarmsim.Result) -> list[tuple[str, str]]:
     return [(verdict.name, str(verdict.state)) for verdict in result.verdicts]
 
 
@@ -116,7 +116,7 @@ def check_export(start: dict[str, Any], seed: int, steps: list[tuple[str, Any]])
 
     assert again.trace.events == live.trace.events
     assert again.digest == live.digest == swarmsim.run(live.scenario).digest
-    assert said(again) == said(live)
+    assert verdict_states(again) == verdict_states(live)
 
 
 RUNS = (st.sampled_from([SWARM, WITH_TIMELINE, RAFT]), st.integers(1, 99), st.lists(STEPS, min_size=8, max_size=16))
@@ -133,11 +133,11 @@ def test_random_actions_exported_and_run_again_give_the_same_digest(start: Any, 
 @pytest.mark.slow
 @settings(max_examples=150, **SEEDED)
 @given(*RUNS)
-def test_many_more_random_actions_do_so_too(start: Any, seed: int, steps: Any) -> None:
+def test_many_exported_random_actions_give_the_same_digest(start: Any, seed: int, steps: Any) -> None:
     check_export(start, seed, steps)
 
 
-def test_without_actions_a_live_simulation_in_small_steps_is_the_run_of_the_file() -> None:
+def test_live_simulation_in_small_steps_matches_a_normal_run() -> None:
     whole = swarmsim.run("worker-crash")
     simulation = Simulation(whole.scenario)
 
@@ -148,7 +148,7 @@ def test_without_actions_a_live_simulation_in_small_steps_is_the_run_of_the_file
     assert simulation.result().digest == whole.digest
 
 
-def test_a_result_does_not_change_when_the_simulation_goes_on() -> None:
+def test_result_does_not_change_when_the_simulation_continues() -> None:
     simulation = Simulation(Scenario(**SWARM))
     simulation.advance(5 * S)
     crash = simulation.act({"crash": "w1"})
@@ -173,10 +173,10 @@ def test_the_export_has_the_times_and_targets_of_the_actions() -> None:
     simulation.advance(10 * S)
     simulation.wait(simulation.end([cut]))
 
-    words = simulation.export().data
+    data = simulation.export().data
 
-    assert words["duration"] == "30s"
-    assert words["timeline"] == [
+    assert data["duration"] == "30s"
+    assert data["timeline"] == [
         {"at": "5s", "promote": "w1", "live": True},
         {"at": "20s", "partition": "leader", "for": "10s", "live": True},
         {"at": "20s", "crash": "w2", "for": "3s", "live": True},
@@ -239,15 +239,15 @@ def test_an_action_that_is_refused_is_not_recorded(action: Any, error: str) -> N
     assert simulation.export().data["timeline"] == []
 
 
-def test_a_process_must_wait_for_its_turn_and_cannot_advance_the_time() -> None:
+def test_process_must_wait_for_its_turn_and_cannot_advance_time() -> None:
     simulation = Simulation(Scenario(**SWARM))
     errors = []
 
     def process() -> Any:
         yield simulation.env.timeout(S)
-        for wrong in (lambda: simulation.act({"crash": "w1"}), lambda: simulation.advance(S)):
+        for invalid_call in (lambda: simulation.act({"crash": "w1"}), lambda: simulation.advance(S)):
             with pytest.raises(SwarmsimError) as error:
-                wrong()
+                invalid_call()
             errors.append(str(error.value))
 
     simulation.wait(simulation.env.process(process()))
@@ -269,7 +269,7 @@ def test_stop_at_ends_a_run_before_its_entries_and_duration_does_not() -> None:
 
 @pytest.mark.slow
 def test_an_endless_loop_stops_a_live_simulation_where_it_stops_a_run() -> None:
-    """The two orchestrators of jobs from `test_loops`."""
+    """Uses the two job orchestrators from `test_endless_loops`."""
     job = {"mode": "global-job", "resources": {"reservations": {"cpus": "2"}}}
     services = {"web": {"image": "nginx", "deploy": job, "networks": ["back"]}}
     cluster = {"managers": 3, "nodes": {"m1": {"cpus": 1}}}

@@ -1,4 +1,4 @@
-"""Entries that are not over are counted as things change, and the counts are what asking each of them would give."""
+"""`OpenEntries` counts unfinished entries incrementally, and agrees with a scan of all entries."""
 
 from __future__ import annotations
 
@@ -19,17 +19,17 @@ class Entry:
     label: str
     at: TimeRef
     when: object = None
-    begun: bool = False
+    fired: bool = False
     over: bool = False
 
 
-def moment(anchor: str | None) -> TimeRef:
+def time_ref(anchor: str | None) -> TimeRef:
     return TimeRef(low=0, high=0, anchor=anchor)
 
 
 def waits(entry: Entry, entries: dict[str, Entry], steady: bool) -> bool:
-    """The obvious way: from entry to anchor, up to what it hangs on in the end."""
-    if entry.begun:
+    """Return whether the entry is waiting, by following its chain of anchors (the reference implementation)."""
+    if entry.fired:
         return False
     if entry.when is not None:
         return True
@@ -42,44 +42,44 @@ def waits(entry: Entry, entries: dict[str, Entry], steady: bool) -> bool:
 
 @st.composite
 def timelines(draw: st.DrawFn) -> dict[str, Entry]:
-    """Each entry hangs on nothing, on `steady`, or on an earlier one; some have a condition."""
+    """Generate entries that are anchored to nothing, to `steady` or to an earlier entry. Some have a condition."""
     entries: dict[str, Entry] = {}
     for i in range(draw(st.integers(1, 8))):
         anchor = draw(st.sampled_from([None, STEADY, *entries]))
-        entries[f"e{i}"] = Entry(f"e{i}", moment(anchor), draw(st.sampled_from([None, None, "condition"])))
+        entries[f"e{i}"] = Entry(f"e{i}", time_ref(anchor), draw(st.sampled_from([None, None, "condition"])))
     return entries
 
 
 @seed(1)
 @given(timelines(), st.data())
-def test_the_counts_are_those_of_asking_every_entry(entries: dict[str, Entry], data: st.DataObject) -> None:
+def test_counts_match_a_scan_of_all_entries(entries: dict[str, Entry], data: st.DataObject) -> None:
     listed = data.draw(st.permutations(list(entries.values())))
     counted = OpenEntries(listed, lambda at: str(at.anchor))  # type: ignore[arg-type]
     steady = False
     for _ in range(12):
-        left = [entry for entry in entries.values() if not entry.over]
-        assert counted.waiting == sum(waits(entry, entries, steady) for entry in left)
-        assert counted.under_way == len(left) - counted.waiting
-        what = data.draw(st.sampled_from([STEADY, *entries]))
-        if what == STEADY:
+        unfinished = [entry for entry in entries.values() if not entry.over]
+        assert counted.waiting == sum(waits(entry, entries, steady) for entry in unfinished)
+        assert counted.under_way == len(unfinished) - counted.waiting
+        label = data.draw(st.sampled_from([STEADY, *entries]))
+        if label == STEADY:
             steady = True
             counted.mark_steady()
-        elif not entries[what].begun and data.draw(st.booleans()):
-            entries[what].begun = True
-            counted.mark_fired(what)
+        elif not entries[label].fired and data.draw(st.booleans()):
+            entries[label].fired = True
+            counted.mark_fired(label)
         else:
-            entries[what].over = True
-            counted.mark_finished(what)
+            entries[label].over = True
+            counted.mark_finished(label)
 
 
-def test_no_entry_is_asked_again_and_again_whether_it_is_over(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_entries_are_not_polled_repeatedly(monkeypatch: pytest.MonkeyPatch) -> None:
     asked = 0
     over = EntryState.is_finished
 
-    def counting(fate: EntryState) -> bool:
+    def counting(state: EntryState) -> bool:
         nonlocal asked
         asked += 1
-        return bool(over.__get__(fate))
+        return bool(over.__get__(state))
 
     monkeypatch.setattr(EntryState, "is_finished", property(counting))
     timeline = [{"at": f"{i}s", "drain" if i % 2 else "activate": "w1"} for i in range(1, 51)]

@@ -1,4 +1,4 @@
-"""What the registry has: images that are missing, and images for some platforms only (docs/scenarios.md#cluster)."""
+"""The registry: missing images, and images for some platforms only (docs/scenarios.md#cluster)."""
 
 from __future__ import annotations
 
@@ -17,9 +17,9 @@ ARM = {"platform": "linux/aarch64"}
 REDIS = {"redis": {"image": "redis:7", "deploy": {"replicas": 1}}}
 
 
-def run(images: dict[str, Any], **words: Any) -> Any:
-    cluster = {"managers": 1, "workers": 2, "defaults": ARM, "images": images, **words.pop("cluster", {})}
-    return swarmsim.run(swarmsim.Scenario(cluster=cluster, services=REDIS, duration="60s", **words), seed=1)
+def run(images: dict[str, Any], **settings: Any) -> Any:
+    cluster = {"managers": 1, "workers": 2, "defaults": ARM, "images": images, **settings.pop("cluster", {})}
+    return swarmsim.run(swarmsim.Scenario(cluster=cluster, services=REDIS, duration="60s", **settings), seed=1)
 
 
 def test_an_image_for_another_platform_fits_no_node() -> None:
@@ -53,13 +53,13 @@ def test_a_missing_image_must_be_one_that_the_run_uses() -> None:
         scenario.mark_missing(["redis:8"])
 
 
-def test_what_is_no_platform_is_told() -> None:
+def test_invalid_platform_is_rejected() -> None:
     with pytest.raises(ScenarioError, match="`arm` is not a valid platform"):
         run({"redis:7": "arm"})
 
 
 def test_without_the_registry_only_a_node_that_has_the_image_starts_it_again() -> None:
-    """It is known by its digest, so nobody has to be asked. The client waits 15 s for one, and then a node does."""
+    """The image is known by its digest, so no lookup is needed. For a new tag, client and node each wait 15 s."""
     timeline = [
         {"at": "10s", "registry": "nodes", "is": "unreachable"},
         {"at": "20s", "kill": "redis.1"},
@@ -78,15 +78,15 @@ def test_without_the_registry_only_a_node_that_has_the_image_starts_it_again() -
     assert rejected == 50 + 15 + 15
 
 
-def stack(*timeline: dict[str, Any], expect: Any = (), **words: Any) -> swarmsim.Result:
-    """Three tasks of web:1 on three nodes, deployed from a file that `deploy` entries deploy again."""
-    cluster = {"managers": 1, "workers": 2, **words}
+def stack(*timeline: dict[str, Any], expect: Any = (), **settings: Any) -> swarmsim.Result:
+    """Run three tasks of web:1 on three nodes, from a stack file that `deploy` entries can deploy again."""
+    cluster = {"managers": 1, "workers": 2, **settings}
     scenario = {"cluster": cluster, "stack": "web.yml", "timeline": timeline, "expect": expect, "duration": "120s"}
     return swarmsim.run(swarmsim.Scenario.from_data(scenario, str(Path(__file__).parent / "stacks" / "s.yaml")))
 
 
 def versions(result: swarmsim.Result) -> list[str]:
-    """The images of the tasks that shall run at the end."""
+    """Return the images of the tasks whose desired state is RUNNING at the end."""
     tasks = result.cluster.store().tasks.values()
     return [task.spec.container.image for task in tasks if task.desired_state is TaskState.RUNNING]
 
@@ -95,8 +95,8 @@ def started(result: swarmsim.Result) -> int:
     return sum(1 for _ in result.trace.of(ContainerStarted))
 
 
-def test_a_tag_that_is_pushed_anew_changes_nothing_until_a_deploy_asks_for_it() -> None:
-    """The services run a digest, and so does a task that is replaced."""
+def test_pushed_tag_changes_nothing_until_a_deploy_resolves_it() -> None:
+    """Services are pinned to a digest, and replacement tasks use that digest too."""
     push = {"at": "10s", "push": "web:1"}
 
     before = stack()
@@ -113,7 +113,7 @@ def test_a_tag_that_is_pushed_anew_changes_nothing_until_a_deploy_asks_for_it() 
 
 
 def test_a_deploy_that_reads_no_digest_replaces_all_tasks_and_nodes_may_run_different_versions() -> None:
-    """Each node then takes for the tag what it means when a task starts there."""
+    """Each node then resolves the tag when a task starts there."""
     result = stack(
         {"at": "10s", "registry": "m1", "is": "unreachable", "for": "20s"},
         {"at": "11s", "deploy": "web.yml", "name": "again"},
@@ -121,8 +121,8 @@ def test_a_deploy_that_reads_no_digest_replaces_all_tasks_and_nodes_may_run_diff
         {"at": "62s", "kill": "web.1"},
     )
 
-    said = " ".join(r.event.text for r in result.trace.of(ClientSaid) if r.event.entry == "again")
-    assert "image web:1 could not be accessed on a registry to record\nits digest" in said
+    client_output = " ".join(r.event.text for r in result.trace.of(ClientSaid) if r.event.entry == "again")
+    assert "image web:1 could not be accessed on a registry to record\nits digest" in client_output
     assert set(versions(result)) == {"web:1"}
     followed = {r.event.name: r.event.image for r in result.trace.of(TagFollowed)}
     assert followed["web_web.2"] == followed["web_web.3"] != followed["web_web.1"]
@@ -139,7 +139,7 @@ def test_an_image_that_was_missing_is_there_once_it_is_pushed() -> None:
 
 
 def test_an_image_can_be_pushed_for_another_platform() -> None:
-    """From a laptop with another processor; the deploy afterwards finds no node."""
+    """The image is pushed from a laptop with another processor, so the next deploy finds no node."""
     pending = {"service": "web", "pending": 1, "error": "unsupported platform on 3 nodes"}
 
     result = stack(
@@ -152,14 +152,14 @@ def test_an_image_can_be_pushed_for_another_platform() -> None:
 
 
 def test_images_for_arm_run_on_a_raspberry_pi() -> None:
-    """It calls itself armv7l; the client leaves the architecture out for that (moby/swarmkit#2294)."""
+    """The node reports armv7l, so the client omits the architecture (moby/swarmkit#2294)."""
     result = run({"redis:7": ["linux/arm/v7", "linux/amd64"]}, cluster={"defaults": {"platform": "linux/armv7l"}})
 
     assert result.passed
 
 
-def test_who_expects_an_unsupported_platform_must_say_what_the_image_is_made_for() -> None:
-    """Else it runs on all of them, and the expectation could never hold."""
+def test_expecting_an_unsupported_platform_requires_the_platforms_of_the_image() -> None:
+    """Otherwise the image runs on every platform, and the expectation could never hold."""
     expect = [{"service": "redis", "pending": 1, "error": "unsupported platform"}]
 
     with pytest.raises(ScenarioError, match=r'write cluster: {images: {"redis:7": linux/amd64}}'):
@@ -171,7 +171,7 @@ def test_only_images_that_services_have_can_be_pushed() -> None:
         run({}, timeline=[{"at": "1s", "push": "redis:77"}])
 
 
-def test_a_slow_registry_delays_what_is_pulled_until_it_is_fast_again() -> None:
+def test_slow_registry_delays_pulls_until_the_fault_ends() -> None:
     timeline = [
         {"at": "10s", "registry": "m1", "is": "slow", "by": "30s", "for": "20s"},
         {"at": "11s", "update": "redis", "image": "redis:8"},
@@ -184,14 +184,14 @@ def test_a_slow_registry_delays_what_is_pulled_until_it_is_fast_again() -> None:
     assert pulled == pytest.approx([11 + 30 + 2, 60 + 2], abs=0.2)
 
 
-def test_only_a_slow_registry_is_slow_by_something() -> None:
+def test_slow_registry_requires_a_delay() -> None:
     with pytest.raises(ScenarioError, match="`by` is missing in `registry`; write by: 50ms"):
         swarmsim.Scenario(cluster={"managers": 1}, timeline=[{"at": "1s", "registry": "m1", "is": "slow"}])
 
 
-def test_where_no_platform_is_said_of_an_image_the_page_says_what_it_assumes() -> None:
-    """Tasks then start on ARM nodes as if the image were made for them."""
-    said = 'write for example cluster: {images: {"redis:7": linux/amd64}}'
+def test_report_states_its_assumption_when_an_image_has_no_platforms() -> None:
+    """Tasks then start on ARM nodes as if the image were built for them."""
+    hint = 'write for example cluster: {images: {"redis:7": linux/amd64}}'
 
-    assert said in " ".join(str(swarmsim.story(run({}))).split())
-    assert said not in " ".join(str(swarmsim.story(run({"redis:7": ["linux/amd64", "linux/arm64"]}))).split())
+    assert hint in " ".join(str(swarmsim.story(run({}))).split())
+    assert hint not in " ".join(str(swarmsim.story(run({"redis:7": ["linux/amd64", "linux/arm64"]}))).split())

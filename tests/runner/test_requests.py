@@ -1,4 +1,4 @@
-"""Requests lost in an update, a drain and a crash are those that Docker's rules give (docs/requests.md)."""
+"""Updates, drains and crashes lose the requests that Docker's rules predict (docs/requests.md)."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ CHECKED = {"healthcheck": {"test": ["CMD", "true"], "interval": "5s"}}
 UPDATE = {"update": "web", "image": "web:2"}
 
 
-def asked(
+def run_client(
     event: dict[str, Any], replicas: int = 3, order: str = "stop-first", to: Any = "m1", **service: Any
 ) -> ClientRequests:
-    """100 requests a second from 30 s on; each container accepts connections 4 s after its start."""
+    """Send 100 requests per second from 30 s on. Each container accepts connections 4 s after it starts."""
     deploy = {"replicas": replicas, "update_config": {"order": order}}
     web = {"image": "web:1", "ports": ["8080:80"], "deploy": deploy, "x-sim": {"listen": "4s"}, **service}
     scenario = swarmsim.Scenario(
@@ -34,38 +34,38 @@ def asked(
 
 
 def lost(client: ClientRequests) -> dict[str, int]:
-    return {str(fate): n for fate, n in client.counts.items() if n and fate != "served"}
+    return {str(outcome): n for outcome, n in client.counts.items() if n and outcome != "served"}
 
 
 @pytest.mark.parametrize("event", [UPDATE, {"drain": "w1"}, {"stop_engine": "w1"}], ids=["update", "drain", "stop"])
-def test_with_a_health_check_an_orderly_change_loses_nothing(event: dict[str, Any]) -> None:
-    assert lost(asked(event, **CHECKED)) == {}
+def test_orderly_change_loses_no_requests_with_a_health_check(event: dict[str, Any]) -> None:
+    assert lost(run_client(event, **CHECKED)) == {}
 
 
-def test_without_a_health_check_an_update_loses_what_goes_to_containers_that_do_not_listen_yet() -> None:
-    """Three containers, each for 4 s: a third of 100 requests a second, or half while another is withdrawn."""
-    found = lost(asked(UPDATE))
+def test_update_without_a_health_check_loses_requests_until_containers_listen() -> None:
+    """Each of three containers refuses for 4 s a third of the requests, or half while another is withdrawn."""
+    losses = lost(run_client(UPDATE))
 
-    assert found.keys() == {"refused"}
-    assert 3 * 4 * 100 / 3 <= found["refused"] <= 3 * 4 * 100 / 2
+    assert losses.keys() == {"refused"}
+    assert 3 * 4 * 100 / 3 <= losses["refused"] <= 3 * 4 * 100 / 2
 
 
 @pytest.mark.parametrize(("service", "seconds"), [({}, 2 + 0.5 + 0.5 + 4), (CHECKED, 2 + 0.5 + 0.5 + 5)])
-def test_an_update_of_the_only_replica_loses_all_until_the_new_one_serves(
+def test_update_of_the_only_replica_loses_all_requests_until_the_new_one_serves(
     service: dict[str, Any], seconds: float
 ) -> None:
     """Withdrawn for 2 s, stopped in 0.5 s, started in 0.5 s; then it listens after 4 s, or is healthy after 5 s."""
-    found = lost(asked(UPDATE, replicas=1, **service))
+    losses = lost(run_client(UPDATE, replicas=1, **service))
 
-    assert found["refused"] / 100 == pytest.approx(seconds, abs=0.3)
-
-
-def test_start_first_with_a_health_check_loses_nothing_of_a_single_replica() -> None:
-    assert lost(asked(UPDATE, replicas=1, order="start-first", **CHECKED)) == {}
+    assert losses["refused"] / 100 == pytest.approx(seconds, abs=0.3)
 
 
-def test_a_node_without_power_gets_its_share_until_gossip_declares_it_dead() -> None:
-    client = asked({"crash": "w1"}, **CHECKED)
+def test_start_first_with_a_health_check_loses_no_requests_to_a_single_replica() -> None:
+    assert lost(run_client(UPDATE, replicas=1, order="start-first", **CHECKED)) == {}
+
+
+def test_crashed_node_receives_requests_until_gossip_declares_it_dead() -> None:
+    client = run_client({"crash": "w1"}, **CHECKED)
 
     (span,) = client.lost
     assert lost(client).keys() == {"timed out"}
@@ -73,8 +73,8 @@ def test_a_node_without_power_gets_its_share_until_gossip_declares_it_dead() -> 
     assert span.until < 50_000_000
 
 
-def test_who_asks_the_node_that_is_off_loses_everything() -> None:
-    assert lost(asked({"crash": "w1"}, to="w1", **CHECKED)) == {"timed out": 10_005}  # 5 were under way
+def test_requests_to_a_crashed_node_all_fail() -> None:
+    assert lost(run_client({"crash": "w1"}, to="w1", **CHECKED)) == {"timed out": 10_005}  # 5 were in flight
 
 
 def test_a_port_in_host_mode_answers_only_where_a_container_runs() -> None:
@@ -86,11 +86,11 @@ def test_a_port_in_host_mode_answers_only_where_a_container_runs() -> None:
 
     (client,) = swarmsim.run(scenario, seed=1).history.clients
 
-    assert {str(fate): n for fate, n in client.counts.items() if n} == {"served": 50, "refused": 50}
+    assert {str(outcome): n for outcome, n in client.counts.items() if n} == {"served": 50, "refused": 50}
 
 
 @pytest.mark.parametrize(
-    ("request_", "said"),
+    ("request_", "expected"),
     [
         ({"rate": "10"}, "is not a valid rate; write requests per second"),
         ({"rate": "10/s", "port": 81}, "web does not publish port 81"),
@@ -99,8 +99,8 @@ def test_a_port_in_host_mode_answers_only_where_a_container_runs() -> None:
         ({"rate": "10/s", "via": "m1"}, "write to: w1 instead of `via`"),
     ],
 )
-def test_a_request_that_can_never_arrive_is_told_before_the_run(request_: dict[str, Any], said: str) -> None:
-    with pytest.raises(ScenarioError, match=said):
+def test_impossible_request_is_rejected_before_the_run(request_: dict[str, Any], expected: str) -> None:
+    with pytest.raises(ScenarioError, match=expected):
         swarmsim.Scenario(
             cluster={"managers": 1},
             services={"web": {"image": "web:1", "ports": ["80:80"]}, "db": {"image": "db:1"}},
@@ -108,9 +108,9 @@ def test_a_request_that_can_never_arrive_is_told_before_the_run(request_: dict[s
         )
 
 
-@pytest.mark.parametrize(("lost", "said"), [(0, "FAIL"), ("1..", "PASS")])
-def test_lost_requests_can_be_expected(lost: Any, said: str) -> None:
-    """The only task is killed while the client asks; what counts from the client's beginning is found."""
+@pytest.mark.parametrize(("lost", "expected"), [(0, "FAIL"), ("1..", "PASS")])
+def test_lost_requests_can_be_expected(lost: Any, expected: str) -> None:
+    """The only task is killed while the client sends requests. An expectation can be anchored to the client's start."""
     scenario = swarmsim.Scenario(
         cluster={"managers": 1},
         services={"web": {"image": "web:1", "ports": ["80:80"]}},
@@ -123,11 +123,11 @@ def test_lost_requests_can_be_expected(lost: Any, said: str) -> None:
 
     first, second = swarmsim.run(scenario, seed=1).verdicts[:2]
 
-    assert (first.state, second.state) == (said, "PASS")
+    assert (first.state, second.state) == (expected, "PASS")
     assert "the first at 14.9" in first.seen or "the first at 15.0" in first.seen
 
 
-def test_without_a_client_nothing_is_known_of_lost_requests() -> None:
+def test_lost_requests_are_unknown_without_a_client() -> None:
     services = {"web": {"image": "web:1", "ports": ["80:80"]}}
     expect = [{"service": "web", "lost": 0}]
 

@@ -1,4 +1,4 @@
-"""The timeline: moments, draws, the order within a microsecond, what does not fire (docs/scenarios.md#time)."""
+"""The timeline: times, random choices, order within a microsecond, skipped entries (docs/scenarios.md#time)."""
 
 from __future__ import annotations
 
@@ -16,9 +16,9 @@ CLUSTER = {"managers": 3, "workers": 3}
 WEB = {"web": {"image": "nginx", "deploy": {"replicas": 3}}}
 
 
-def play(*entries: dict[str, Any], seed: int = 1, until: int = 60, steady: int = 2, **words: Any) -> FakeCluster:
+def play(*entries: dict[str, Any], seed: int = 1, until: int = 60, steady: int = 2, **settings: Any) -> FakeCluster:
     """Play a timeline on a cluster without a control plane that is steady after `steady` seconds."""
-    scenario = Scenario(cluster=CLUSTER, timeline=list(entries), **words)
+    scenario = Scenario(cluster=CLUSTER, timeline=list(entries), **settings)
     cluster = FakeCluster()
     for slot, node in enumerate(("w1", "w2", "w3"), 1):
         cluster.place(f"web.{slot}", node)
@@ -42,10 +42,10 @@ def not_fired(cluster: FakeCluster) -> dict[str, str]:
     return {e.entry: e.reason for _, e in events(cluster, EntryNotFired)}
 
 
-# ---- moments ---------------------------------------------------------------------------------------------
+# ---- times ----
 
 
-def test_anchors_are_steady_the_beginning_and_the_end_of_entries() -> None:
+def test_entries_can_be_anchored_to_steady_and_to_the_start_or_end_of_an_entry() -> None:
     cluster = play(
         {"at": "steady + 5s", "crash": "w1", "for": "10s"},
         {"at": "crash + 1s", "partition": "w2", "for": "1s"},
@@ -87,7 +87,7 @@ def test_an_entry_at_the_duration_fires_and_one_after_it_does_not() -> None:
 # ---- the same microsecond --------------------------------------------------------------------------------
 
 
-def test_what_ends_comes_before_what_begins_in_file_order() -> None:
+def test_ends_come_before_starts_and_starts_follow_file_order() -> None:
     cluster = play(
         {"at": "10s", "crash": "w2", "name": "b"},
         {"at": "5s", "crash": "w1", "name": "a", "for": "5s"},
@@ -98,7 +98,7 @@ def test_what_ends_comes_before_what_begins_in_file_order() -> None:
     assert order == [("FaultEnded", "a"), ("FaultStarted", "b"), ("FaultStarted", "c")]
 
 
-def test_entries_come_before_all_else_of_their_microsecond() -> None:
+def test_entries_fire_before_other_events_of_the_same_microsecond() -> None:
     scenario = Scenario(cluster=CLUSTER, timeline=[{"at": "5s", "crash": "w1"}])
     cluster = FakeCluster()
     seen = []
@@ -110,7 +110,7 @@ def test_entries_come_before_all_else_of_their_microsecond() -> None:
     assert seen == [False]
 
 
-def test_what_hangs_on_an_end_begins_right_after_it() -> None:
+def test_entry_anchored_to_an_end_fires_immediately_after_it() -> None:
     scenario = Scenario(
         cluster=CLUSTER,
         timeline=[{"at": "1s", "crash": "w1", "for": "4s", "name": "a"}, {"at": "a.end", "crash": "w2", "name": "b"}],
@@ -132,21 +132,21 @@ def test_services_are_created_at_0s_before_all_entries() -> None:
     assert first[0] == ("StepSent", 0)
 
 
-def test_services_written_in_place_are_created_one_after_the_other() -> None:
-    """Each is a command of its own, sent when the one before was answered."""
+def test_inline_services_are_created_sequentially() -> None:
+    """Each service is a separate command, which is sent when the previous one has been answered."""
     cluster = play(services={name: {"image": "nginx"} for name in "abc"}, networks={"net": {}})
 
     sent = [(at, e.target) for at, e in events(cluster, StepSent)]
     assert sent == [(0, "net"), (ANSWER, "a"), (2 * ANSWER, "b"), (3 * ANSWER, "c")]
 
 
-def test_a_service_that_a_create_entry_names_waits_for_it() -> None:
+def test_service_with_a_create_entry_is_not_created_earlier() -> None:
     cluster = play({"at": "4s", "create": "web"}, services=WEB)
 
     assert [(at / SECOND, e.entry, e.target) for at, e in events(cluster, StepSent)] == [(4, "create", "web")]
 
 
-# ---- draws -----------------------------------------------------------------------------------------------
+# ---- random choices ----
 
 
 def test_draws_are_in_the_trace_in_the_order_at_targets_for() -> None:
@@ -157,7 +157,7 @@ def test_draws_are_in_the_trace_in_the_order_at_targets_for() -> None:
     assert draws[1].value == started(cluster)[0][2][0]
 
 
-def test_editing_one_entry_moves_no_draw_of_another() -> None:
+def test_editing_one_entry_does_not_change_the_random_choices_of_another() -> None:
     other = {"at": "1s..5s", "crash": "2 of workers", "for": "1s..9s", "name": "other"}
 
     before = play({"at": "1s..2s", "kill": "one of web"}, other, services=WEB)
@@ -168,26 +168,26 @@ def test_editing_one_entry_moves_no_draw_of_another() -> None:
     assert len(of_other[0]) == 3
 
 
-def test_another_seed_draws_otherwise() -> None:
+def test_different_seeds_give_different_choices() -> None:
     entry = {"at": "1s..50s", "crash": "one of workers"}
 
     assert started(play(entry, seed=1)) == started(play(entry, seed=1))
     assert len({started(play(entry, seed=seed))[0][0] for seed in range(5)}) > 1
 
 
-def test_what_is_fixed_is_not_drawn() -> None:
+def test_fixed_values_use_no_random_numbers() -> None:
     assert events(play({"at": "1s", "crash": "w1", "for": "2s"}), DrawMade) == []
 
 
 # ---- targets, when the entry fires -----------------------------------------------------------------------
 
 
-#: A host that the file names everywhere, and that joins after the end of these runs.
+#: A host that is known to the scenario but joins only after these runs have ended.
 JOINS_LATER = {"at": "100s", "join": "n1"}
 
 
 @pytest.mark.parametrize("seed", range(5))
-def test_a_host_that_joins_later_is_not_drawn_before(seed: int) -> None:
+def test_host_is_not_chosen_before_it_joins(seed: int) -> None:
     cluster = play({"at": "1s", "crash": "3 of workers"}, JOINS_LATER, seed=seed)
 
     assert started(cluster) == [(1, "crash", ("w1", "w2", "w3"))]
@@ -210,7 +210,7 @@ def test_an_entry_that_names_a_host_which_joins_later_does_not_fire(entry: dict[
     assert events(cluster, FaultStarted, StepSent) == []
 
 
-def test_a_group_is_the_hosts_that_have_joined_by_then() -> None:
+def test_group_contains_only_hosts_that_have_joined() -> None:
     cluster = play({"at": "1s", "drain": "workers"}, JOINS_LATER)
 
     assert [e.target for _, e in events(cluster, StepSent)] == ["w1, w2, w3"]
@@ -222,31 +222,31 @@ def test_the_leader_is_found_when_the_entry_fires() -> None:
     assert started(cluster) == [(1, "crash", ("m1",))]
 
 
-def test_a_count_is_drawn_among_those_that_are_on() -> None:
+def test_random_targets_are_chosen_among_hosts_that_are_up() -> None:
     cluster = play({"at": "1s", "crash": "w1..w2"}, {"at": "2s", "crash": "one of workers", "name": "next"})
 
     assert started(cluster)[1] == (2, "next", ("w3",))
 
 
-def test_too_few_that_are_on_and_the_entry_does_not_fire() -> None:
+def test_entry_does_not_fire_if_too_few_hosts_are_up() -> None:
     cluster = play({"at": "1s", "crash": "w1..w2"}, {"at": "2s", "crash": "2 of workers", "name": "next"})
 
     assert not_fired(cluster) == {"next": "2 of workers wanted, 1 of them on at 2s"}
 
 
-def test_a_bare_group_is_all_its_nodes_on_or_off() -> None:
+def test_group_without_a_count_includes_hosts_that_are_down() -> None:
     cluster = play({"at": "1s", "crash": "w1", "name": "a"}, {"at": "2s", "crash": "workers", "name": "b"})
 
     assert started(cluster)[1][2] == ("w1", "w2", "w3")
 
 
-def test_the_node_where_a_task_runs() -> None:
+def test_selector_finds_the_node_that_runs_a_task() -> None:
     cluster = play({"at": "1s", "crash": "node running web.2"}, services=WEB)
 
     assert started(cluster)[0][2] == ("w2",)
 
 
-def test_the_target_of_another_entry() -> None:
+def test_selector_finds_the_target_of_another_entry() -> None:
     cluster = play(
         {"at": "1s", "kill": "one of web"},
         {"at": "2s", "drain": "kill.target"},
@@ -259,19 +259,19 @@ def test_the_target_of_another_entry() -> None:
     assert drained.target == f"w{killed.nodes[0][-1]}"
 
 
-def test_nothing_is_hit_in_anothers_stead() -> None:
+def test_missing_target_is_not_replaced_by_another() -> None:
     cluster = play({"at": "1s", "crash": "w2"}, {"at": "2s", "kill": "web.2"}, services=WEB)
 
     assert "web.2 wanted" in not_fired(cluster)["kill"]
 
 
-def test_no_leader_no_fault() -> None:
+def test_fault_on_the_leader_does_not_fire_without_a_leader() -> None:
     cluster = play({"at": "1s", "crash": "leader", "name": "a"}, {"at": "2s", "crash": "leader", "name": "b"})
 
     assert not_fired(cluster) == {"b": "no leader at 2s"}
 
 
-def test_what_waits_for_an_entry_that_did_not_fire_does_not_either() -> None:
+def test_entry_does_not_fire_if_its_anchor_did_not_fire() -> None:
     cluster = play(
         {"at": "1s", "crash": "m1"},
         {"at": "2s", "partition": "leader", "for": "1s"},
@@ -281,13 +281,13 @@ def test_what_waits_for_an_entry_that_did_not_fire_does_not_either() -> None:
     assert not_fired(cluster) == {"partition": "no leader at 2s", "drain": "`partition` did not fire"}
 
 
-def test_an_anchor_that_never_came() -> None:
+def test_entry_does_not_fire_if_steady_is_never_reached() -> None:
     cluster = play({"at": "steady", "crash": "w1"}, steady=70)
 
     assert not_fired(cluster) == {"crash": "`steady` never came"}
 
 
-def test_peers_are_all_others_unless_said() -> None:
+def test_peers_default_to_all_other_nodes() -> None:
     cluster = play(
         {"at": "1s", "partition": "m1", "name": "a"},
         {"at": "1s", "partition": "m2", "peers": "managers", "name": "b"},
@@ -297,7 +297,7 @@ def test_peers_are_all_others_unless_said() -> None:
     assert peers == [("m2", "m3", "w1", "w2", "w3"), ("m1", "m3")]
 
 
-def test_overlapping_crashes_of_one_node() -> None:
+def test_overlapping_crashes_keep_a_node_down_until_the_last_one_ends() -> None:
     cluster = play(
         {"at": "1s", "crash": "w1", "for": "10s", "name": "a"},
         {"at": "5s", "crash": "w1", "for": "10s", "name": "b"},

@@ -1,4 +1,4 @@
-"""`when:`: entries that wait for a state of things (docs/scenarios.md#timeline)."""
+"""`when:` makes an entry wait for a condition (docs/scenarios.md#timeline)."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ from swarmsim.trace.events import (
 WEB = {"web": {"image": "nginx:1.27", "deploy": {"replicas": 3}, "x-sim": {"pull": "1s", "start": "200ms..900ms"}}}
 
 
-def run(*timeline: dict[str, Any], **words: Any) -> swarmsim.Result:
+def run(*timeline: dict[str, Any], **settings: Any) -> swarmsim.Result:
     scenario = swarmsim.Scenario(
-        cluster={"managers": 1, "workers": 2}, services=WEB, timeline=list(timeline), duration="60s", **words
+        cluster={"managers": 1, "workers": 2}, services=WEB, timeline=list(timeline), duration="60s", **settings
     )
     return swarmsim.run(scenario, seed=1)
 
@@ -33,17 +33,17 @@ def test_an_entry_begins_in_the_microsecond_in_which_its_condition_comes_true() 
     assert sent == third
 
 
-def test_what_the_store_says_is_later_than_what_is() -> None:
-    """`tasks … state: running` waits for the report; `running` for the container."""
+def test_condition_on_the_store_fires_later_than_one_on_containers() -> None:
+    """`tasks … state: running` waits for the agent's report, while `running` waits for the container."""
     result = run({"when": {"service": "web", "tasks": 3, "state": "running"}, "scale": "web", "replicas": 4})
 
     third = [r.at for r in result.trace.of(ContainerStarted)][2]
-    told = [r.at for r in result.trace.of(TaskChanged) if r.event.now.name == "RUNNING"][2]
+    reported = [r.at for r in result.trace.of(TaskChanged) if r.event.now.name == "RUNNING"][2]
     sent = next(r.at for r in result.trace.of(StepSent) if r.event.verb == "scale")
-    assert third < told == sent
+    assert third < reported == sent
 
 
-def test_wait_counts_from_the_condition_and_is_drawn() -> None:
+def test_random_wait_starts_when_the_condition_holds() -> None:
     result = run({"when": {"service": "web", "running": 3}, "wait": "1s..2s", "crash": "w1", "for": "5s"})
 
     third = [r.at for r in result.trace.of(ContainerStarted)][2]
@@ -52,13 +52,13 @@ def test_wait_counts_from_the_condition_and_is_drawn() -> None:
     assert [r.event.what for r in result.trace.of(DrawMade)] == ["wait"]
 
 
-def test_a_condition_is_looked_at_only_from_its_moment_on() -> None:
+def test_condition_is_not_checked_before_the_time_of_its_entry() -> None:
     result = run({"at": "20s", "when": {"service": "web", "running": 3}, "crash": "w1", "for": "5s"})
 
     assert next(r.at for r in result.trace.of(FaultStarted)) == 20_000_000
 
 
-def test_an_entry_may_wait_for_what_another_brings_about() -> None:
+def test_entry_can_wait_for_the_effect_of_another_entry() -> None:
     result = run(
         {"at": "steady + 1s", "crash": "w1"},
         {"at": "crash", "when": {"node": "crash.target", "state": "down"}, "scale": "web", "replicas": 5},
@@ -68,8 +68,8 @@ def test_an_entry_may_wait_for_what_another_brings_about() -> None:
     assert result.passed, result.verdicts
 
 
-def test_a_condition_that_never_comes_leaves_the_run_undecided() -> None:
-    """Rule 2: nothing asked for is skipped in silence."""
+def test_condition_that_never_holds_makes_the_run_unknown() -> None:
+    """Rule 2: no requested entry is skipped silently."""
     scenario = swarmsim.Scenario(
         cluster={"managers": 1, "workers": 2},
         services=WEB,
@@ -83,8 +83,8 @@ def test_a_condition_that_never_comes_leaves_the_run_undecided() -> None:
     assert reason.startswith("`when: web running 99` did not come within the bound of convergence")
 
 
-def test_a_wait_that_begins_when_all_is_quiet_is_given_up_too() -> None:
-    """Nothing else happens in a Raft group by itself, so nobody but the clock can end the run."""
+def test_wait_that_starts_in_an_idle_cluster_times_out() -> None:
+    """Nothing else happens in an idle Raft-only cluster, so only the deadline can end the run."""
     late = {"at": "20s", "when": {"event": "BecameCandidate"}, "crash": "leader", "for": "1s"}
 
     result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 3, "only": "raft"}, timeline=[late]), seed=1)
@@ -93,17 +93,17 @@ def test_a_wait_that_begins_when_all_is_quiet_is_given_up_too() -> None:
     assert [r.event.entry for r in result.trace.of(EntryNotFired)] == ["crash"]
 
 
-def test_an_entry_may_wait_for_the_nth_event_of_a_kind_and_hit_its_node() -> None:
+def test_entry_can_wait_for_the_nth_event_and_target_its_node() -> None:
     outage = {"at": "10s", "crash": "leader", "for": "40s"}
     vote = {"when": {"event": "VoteGranted", "count": 2}, "crash": "node of event", "for": "5ms", "name": "hit"}
     result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 3}, timeline=[outage, vote]), seed=1)
 
     votes = [r for r in result.trace.of(VoteGranted) if r.at > 10_000_000]
-    (hit,) = (r for r in result.trace.of(FaultStarted) if r.event.entry == "hit")
-    assert (hit.at, hit.event.nodes) == (votes[1].at, (votes[1].event.node,))
+    (crash,) = (r for r in result.trace.of(FaultStarted) if r.event.entry == "hit")
+    assert (crash.at, crash.event.nodes) == (votes[1].at, (votes[1].event.node,))
 
 
-def test_fields_narrow_an_event_down() -> None:
+def test_fields_filter_the_awaited_event() -> None:
     result = run({"when": {"event": "TaskChanged", "name": "web.2", "now": "RUNNING"}, "drain": "w1"})
 
     runs = next(r for r in result.trace.of(TaskChanged) if (r.event.name, r.event.now.name) == ("web.2", "RUNNING"))
@@ -111,7 +111,7 @@ def test_fields_narrow_an_event_down() -> None:
     assert drain.at == runs.at
 
 
-def test_an_event_without_a_node_hits_nobody_and_says_so() -> None:
+def test_targeting_an_event_without_a_node_is_reported() -> None:
     result = run({"when": {"event": "ServiceChanged"}, "crash": "node of event"})
 
     assert "the event names no node" in next(v.seen for v in result.verdicts if v.name == "timeline")

@@ -1,4 +1,4 @@
-"""When a run without `duration` ends (docs/scenarios.md#time)."""
+"""The end of a run that has no `duration` (docs/scenarios.md#time)."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from swarmsim.scenario.loader import Scenario
 
 
 def test_an_update_that_never_ends_does_not_keep_the_run_going() -> None:
-    """A job that is rolled back stays ROLLBACK_STARTED: no updater cares for jobs."""
+    """A job that is rolled back stays in ROLLBACK_STARTED, because no updater handles jobs."""
     scenario = Scenario(
         cluster={"managers": 1},
         services={"job": {"image": "a:1", "deploy": {"mode": "replicated-job"}, "x-sim": {"run": "5s"}}},

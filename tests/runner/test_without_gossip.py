@@ -1,4 +1,4 @@
-"""`run(gossip=False)`: nodes tell one another nothing, and whoever does not ask about that sees no difference."""
+"""`run(gossip=False)` skips gossip, and changes no result that does not depend on gossip."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from swarmsim.tools.suite.runs import run_one
 from swarmsim.trace.events import GOSSIP_EVENTS, ContainerStarted, EndpointLearned, PeerSuspected
 
 ROOT = Path(__file__).parents[2]
-CUT: dict[str, Any] = {
+FAULTY: dict[str, Any] = {
     "cluster": {"managers": 3, "workers": 3, "network": {"loss": "2%"}},
     "services": {"web": {"image": "nginx:1.27", "ports": ["80:80"], "deploy": {"replicas": 6}}},
     "timeline": [
@@ -30,38 +30,38 @@ CUT: dict[str, Any] = {
 WEB = {"request": "web", "rate": "10/s", "for": "5s", "at": "4s"}
 
 
-def seen(result: Result) -> list[Any]:
-    """All but gossip, its own numbers left out."""
+def observable(result: Result) -> list[Any]:
+    """Return the digest, verdicts, longest outage and non-gossip events, without sequence numbers."""
     rest = [(r.at, r.event) for r in result.trace if type(r.event) not in GOSSIP_EVENTS]
     verdicts = [(str(v.state), v.name, v.seen) for v in result.verdicts]
     return [result.digest, verdicts, result.history.longest_outage, rest]
 
 
 def learned_elsewhere(result: Result) -> Iterator[bool]:
-    """Does a node send traffic to a task of another?"""
+    """Yield, for each learned endpoint, whether its task runs on a different node."""
     places = {r.event.task: r.event.node for r in result.trace.of(ContainerStarted)}
     return (r.event.node != places[r.event.task] for r in result.trace.of(EndpointLearned))
 
 
 @pytest.mark.parametrize("seed", [1, 2, 3])
-def test_all_but_gossip_is_equal_where_it_is_left_out(seed: int) -> None:
-    scenario = swarmsim.Scenario(**CUT)
+def test_skipping_gossip_changes_no_other_result(seed: int) -> None:
+    scenario = swarmsim.Scenario(**FAULTY)
 
     full, less = swarmsim.run(scenario, seed), swarmsim.run(scenario, seed, gossip=False)
 
     assert any(full.trace.of(PeerSuspected)) and not any(less.trace.of(PeerSuspected))
     assert less.sim_events < full.sim_events
-    assert seen(less) == seen(full)
+    assert observable(less) == observable(full)
 
 
 @pytest.mark.parametrize("number", [5, 8])
-def test_so_it_is_in_scenarios_drawn_at_random(number: int) -> None:
+def test_skipping_gossip_changes_no_other_result_in_generated_scenarios(number: int) -> None:
     scenario = swarmsim.Scenario.from_data(generate_scenario(number), f"drawn-{number}")
 
-    assert seen(swarmsim.run(scenario, number, gossip=False)) == seen(swarmsim.run(scenario, number))
+    assert observable(swarmsim.run(scenario, number, gossip=False)) == observable(swarmsim.run(scenario, number))
 
 
-def test_many_runs_and_one_give_the_same_digest() -> None:
+def test_batch_run_and_single_run_give_the_same_digest() -> None:
     file = str(ROOT / "scenarios" / "worker-crash.yaml")
 
     assert run_one(RunSpec(file), 2).digest == swarmsim.run(file, 2).digest
@@ -78,16 +78,16 @@ def test_many_runs_and_one_give_the_same_digest() -> None:
         ({"cluster": {"managers": 3, "workers": 3, "probes": "exact"}}, True),
     ],
 )
-def test_gossip_stays_where_something_depends_on_it(more: dict[str, Any], needed: bool) -> None:
-    """Requests go where load balancers send them; a delay is drawn for each packet."""
-    scenario = swarmsim.Scenario(**{**CUT, **more})
+def test_gossip_is_kept_if_the_scenario_depends_on_it(more: dict[str, Any], needed: bool) -> None:
+    """Requests are routed by load balancers, and a random delay is drawn for each packet."""
+    scenario = swarmsim.Scenario(**{**FAULTY, **more})
 
     assert needs_gossip(scenario) is needed
     result = swarmsim.run(scenario, gossip=False)
     assert any(learned_elsewhere(result)) is needed
 
 
-def test_components_of_ones_own_may_look_at_gossip() -> None:
+def test_gossip_is_kept_for_custom_components() -> None:
     from swarmsim.components import BinPack
 
-    assert needs_gossip(swarmsim.Scenario(**CUT).using([BinPack]))
+    assert needs_gossip(swarmsim.Scenario(**FAULTY).using([BinPack]))

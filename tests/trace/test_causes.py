@@ -1,4 +1,4 @@
-"""Why did this happen? In real runs the chain of causes ends at the fault, or at the operator's step."""
+"""In real runs, the chain of causes of an event ends at the fault or at the operator's step."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ from swarmsim.trace.events import (
 from swarmsim.trace.recorder import Recorded, Trace
 
 AT = 20_000_000
-#: What happens at 20 s, one entry a run.
+#: The timeline entry that each run has at 20 s.
 RUNS: dict[str, dict[str, Any]] = {
     "worker loses power": {"crash": "w1", "how": "power", "for": "60s"},
     "worker's engine dies": {"crash": "w1", "how": "process"},
@@ -46,7 +46,7 @@ RUNS: dict[str, dict[str, Any]] = {
     "containers are killed": {"kill": "web"},
     "worker is drained": {"drain": "w1"},
 }
-#: Who is marked DOWN first, where anybody is.
+#: The first node that is marked DOWN, for the runs that have one.
 DOWN = {
     "worker loses power": "w1",
     "worker's engine dies": "w1",
@@ -57,17 +57,17 @@ DOWN = {
     "leader is cut off": "m1",
     "worker's packets are late": "w1",
 }
-ELECTS = ["leader loses power", "leader's engine dies", "leader is cut off"]
-#: Facts of the run itself, which nothing that was recorded brought about.
-OF_THE_RUN = (DrawMade, EntryNotFired, RunEnded, SteadyReached)
+RUNS_WITH_ELECTION = ["leader loses power", "leader's engine dies", "leader is cut off"]
+#: Events about the run itself, which have no recorded cause.
+UNCAUSED_EVENTS = (DrawMade, EntryNotFired, RunEnded, SteadyReached)
 
 
 def run(*entries: dict[str, Any], seed: int = 1) -> Trace:
     service = {"image": "nginx", "deploy": {"replicas": 6}, "x-sim": {"pull": "1s..2s", "start": "200ms"}}
-    words = swarmsim.Scenario(
+    scenario = swarmsim.Scenario(
         cluster={"managers": 3, "workers": 3}, services={"web": service}, timeline=list(entries), duration="150s"
     )
-    return swarmsim.run(words, seed).trace
+    return swarmsim.run(scenario, seed).trace
 
 
 @cache
@@ -88,19 +88,19 @@ def after(trace: Trace, *kinds: type) -> list[Recorded]:
 
 
 def is_entry(recorded: Recorded) -> bool:
-    """The fault or the step at 20 s."""
+    """Return whether the event is the fault or step at 20 s."""
     return type(recorded.event) in (FaultStarted, StepSent) and recorded.at == AT
 
 
-def in_order(wanted: list[type], found: list[type]) -> bool:
-    """Do they occur in this order, other events between them?"""
-    rest = iter(found)
-    return all(kind in rest for kind in wanted)
+def in_order(expected: list[type], actual: list[type]) -> bool:
+    """Return whether `expected` is a subsequence of `actual`."""
+    rest = iter(actual)
+    return all(kind in rest for kind in expected)
 
 
-# ---- what a fault leads to ---------------------------------------------------------------------------------------
+# ---- effects of one fault ----
 @pytest.mark.parametrize("name", DOWN)
-def test_a_node_that_is_marked_down_was_so_because_of_the_fault(name: str) -> None:
+def test_node_down_traces_back_to_the_fault(name: str) -> None:
     """HeartbeatExpired and the node's change to DOWN both lead back to the fault."""
     trace = trace_of(name)
     expired = [r for r in after(trace, HeartbeatExpired) if r.event.node == DOWN[name]]
@@ -124,7 +124,7 @@ def test_a_node_that_is_marked_down_was_so_because_of_the_fault(name: str) -> No
         ("leader is cut off", MessageDropped),
     ],
 )
-def test_and_the_chain_names_what_silenced_it(name: str, silence: type) -> None:
+def test_chain_of_a_down_node_includes_the_crash_or_dropped_message(name: str, silence: type) -> None:
     trace = trace_of(name)
 
     marked = next(r for r in after(trace, NodeChanged) if r.event.state is NodeState.DOWN)
@@ -132,9 +132,9 @@ def test_and_the_chain_names_what_silenced_it(name: str, silence: type) -> None:
     assert in_order([NodeChanged, HeartbeatExpired, silence, FaultStarted], kinds(trace, marked))
 
 
-@pytest.mark.parametrize("name", ELECTS)
-def test_a_leader_was_elected_because_of_the_fault(name: str) -> None:
-    """Through the candidacy of whoever did not hear the old one."""
+@pytest.mark.parametrize("name", RUNS_WITH_ELECTION)
+def test_election_traces_back_to_the_fault(name: str) -> None:
+    """The chain passes through the candidacy of the manager that lost contact with the old leader."""
     trace = trace_of(name)
     elected = after(trace, BecameLeader)
 
@@ -145,7 +145,7 @@ def test_a_leader_was_elected_because_of_the_fault(name: str) -> None:
 
 
 def replaced(trace: Trace) -> list[Recorded]:
-    """Tasks that replaced another after 20 s: the change of each to RUNNING, and its container's start."""
+    """Return the changes to RUNNING and the container starts of replacement tasks after 20 s."""
     return [
         r
         for r in after(trace, TaskChanged, ContainerStarted)
@@ -154,28 +154,28 @@ def replaced(trace: Trace) -> list[Recorded]:
 
 
 @pytest.mark.parametrize("name", [name for name in RUNS if name != "worker hears nobody"])
-def test_a_task_that_runs_in_another_s_place_does_so_because_of_the_fault(name: str) -> None:
+def test_replacement_task_traces_back_to_the_fault(name: str) -> None:
     trace = trace_of(name)
-    found = replaced(trace)
+    events = replaced(trace)
 
-    assert len(found) >= 2
-    for recorded in found:
+    assert len(events) >= 2
+    for recorded in events:
         assert is_entry(root(trace, recorded)), kinds(trace, recorded)
 
 
 @pytest.mark.parametrize("name", RUNS)
-def test_nothing_that_happens_after_the_entry_happens_without_it(name: str) -> None:
-    """The swarm is in peace otherwise: every event leads to the entry, whatever its class."""
+def test_every_later_event_traces_back_to_the_entry(name: str) -> None:
+    """The swarm is otherwise idle, so this holds for events of every class."""
     trace = trace_of(name)
 
-    strays = [r for r in after(trace) if not is_entry(root(trace, r)) and type(r.event) not in OF_THE_RUN]
+    strays = [r for r in after(trace) if not is_entry(root(trace, r)) and type(r.event) not in UNCAUSED_EVENTS]
 
     assert [(r.at, type(r.event).__name__, [k.__name__ for k in kinds(trace, r)]) for r in strays] == []
 
 
-# ---- more than one -----------------------------------------------------------------------------------------------
-def test_of_two_faults_each_is_blamed_for_its_own() -> None:
-    """A worker dies, then the leader. The next leader finds the worker silent because it died, not because it leads."""
+# ---- several faults ----
+def test_each_of_two_faults_is_the_cause_of_its_own_effects() -> None:
+    """A worker dies, then the leader. The worker is marked DOWN because it died, not because the leader changed."""
     trace = run(
         {"at": "20s", "crash": "w1", "how": "power", "name": "first"},
         {"at": "21s", "crash": "m1", "how": "power", "name": "second"},
@@ -188,7 +188,7 @@ def test_of_two_faults_each_is_blamed_for_its_own() -> None:
     assert {root(trace, r).event.entry for r in trace.of(BecameLeader)} == {"second"}
 
 
-def test_what_the_end_of_a_fault_brings_about_leads_to_the_end() -> None:
+def test_recovery_traces_back_to_the_end_of_the_fault() -> None:
     """A node is READY again because its host started, because the fault ended."""
     trace = trace_of("worker loses power")
 
@@ -197,8 +197,8 @@ def test_what_the_end_of_a_fault_brings_about_leads_to_the_end() -> None:
     assert in_order([NodeChanged, FaultEnded, FaultStarted], kinds(trace, ready))
 
 
-def test_a_second_partition_of_the_same_way_is_blamed_for_itself() -> None:
-    """Not the first, which is long over."""
+def test_repeated_partition_is_the_cause_of_its_own_effects() -> None:
+    """The first partition ended long before, and must not be blamed."""
     cuts = [{"at": f"{at}s", "partition": "w1", "for": "30s", "name": f"cut{at}"} for at in (20, 80)]
     trace = run(*cuts)
 
@@ -210,10 +210,10 @@ def test_a_second_partition_of_the_same_way_is_blamed_for_itself() -> None:
 @pytest.mark.parametrize("name", ["leader loses power", "leader's engine dies", "leader is cut off"])
 def test_sessions_fail_because_of_the_fault(name: str) -> None:
     trace = trace_of(name)
-    found = after(trace, SessionFailed, NodeRegistered)
+    events = after(trace, SessionFailed, NodeRegistered)
 
-    assert len(found) >= 8
-    assert all(is_entry(root(trace, r)) for r in found)
+    assert len(events) >= 8
+    assert all(is_entry(root(trace, r)) for r in events)
 
 
 def test_a_leader_that_is_cut_off_steps_down_because_of_the_fault() -> None:

@@ -1,4 +1,4 @@
-"""A saved trace is read back as it was."""
+"""Reading a saved trace."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ ROOT = Path(__file__).parents[2]
 
 
 @pytest.mark.parametrize("name", ["worker-crash", "voting-app", "ablation/commit-own-term", "situations/node-removed"])
-def test_a_saved_trace_is_read_back_as_it_was(name: str) -> None:
+def test_saved_trace_round_trips(name: str) -> None:
     trace = swarmsim.run(str(ROOT / "scenarios" / f"{name}.yaml")).trace
 
     read = read_trace(trace.lines(), "saved.jsonl")
@@ -24,7 +24,7 @@ def test_a_saved_trace_is_read_back_as_it_was(name: str) -> None:
     assert read.digest() == trace.digest()
 
 
-def test_what_a_verbose_run_noted_is_left_out() -> None:
+def test_notes_of_a_verbose_run_are_skipped() -> None:
     scenario = swarmsim.Scenario(cluster={"managers": 3, "network": {"loss": "20%"}}, duration="20s")
     result = run(scenario, verbose=True)
     assert result.trace.notes
@@ -33,7 +33,7 @@ def test_what_a_verbose_run_noted_is_left_out() -> None:
 
 
 @pytest.mark.parametrize(
-    ("lines", "said"),
+    ("lines", "message"),
     [
         ([], "saved.jsonl: no events; write a trace with swarmsim run --trace"),
         (["cluster: {}"], "saved.jsonl:1: not a trace event; write one with swarmsim run --trace"),
@@ -45,8 +45,8 @@ def test_what_a_verbose_run_noted_is_left_out() -> None:
         ),
     ],
 )
-def test_what_is_no_trace_is_refused_with_its_line(lines: list[str], said: str) -> None:
+def test_invalid_trace_is_rejected_with_its_line(lines: list[str], message: str) -> None:
     with pytest.raises(SwarmsimError) as refused:
         read_trace(lines, "saved.jsonl")
 
-    assert str(refused.value).startswith(said)
+    assert str(refused.value).startswith(message)

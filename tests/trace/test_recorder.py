@@ -23,7 +23,7 @@ ROOT = Path(__file__).parents[2]
 
 
 def ended(*whys: str) -> Trace:
-    """A trace of `RunEnded` events, one a microsecond, each the cause of the next."""
+    """Return a trace of `RunEnded` events, one per microsecond, each the cause of the next."""
     trace = Trace()
     for i, why in enumerate(whys):
         trace.record(RunEnded(why), i, i)
@@ -31,7 +31,7 @@ def ended(*whys: str) -> Trace:
 
 
 # ---- stamps ----------------------------------------------------------------------------------------------------
-def test_an_event_is_stamped_with_its_place_its_time_and_its_cause() -> None:
+def test_event_is_stamped_with_its_sequence_number_time_and_cause() -> None:
     trace = Trace()
 
     first = trace.record(FaultStarted("crash", "crash", ("w1",), (), None, ""), 5, 0)
@@ -43,7 +43,7 @@ def test_an_event_is_stamped_with_its_place_its_time_and_its_cause() -> None:
     assert len(trace) == 2
 
 
-def test_there_is_no_event_0_and_none_after_the_last() -> None:
+def test_sequence_number_out_of_range_is_rejected() -> None:
     trace = ended("a")
 
     for seq in (0, 2):
@@ -51,19 +51,19 @@ def test_there_is_no_event_0_and_none_after_the_last() -> None:
             trace[seq]
 
 
-def test_listeners_hear_each_event_at_once_and_in_order() -> None:
+def test_listeners_receive_each_event_immediately_and_in_order() -> None:
     trace = Trace()
-    heard: list[tuple[str, int, int]] = []
-    trace.listeners.append(lambda r: heard.append(("one", r.seq, len(trace))))
-    trace.listeners.append(lambda r: heard.append(("two", r.seq, len(trace))))
+    received: list[tuple[str, int, int]] = []
+    trace.listeners.append(lambda r: received.append(("one", r.seq, len(trace))))
+    trace.listeners.append(lambda r: received.append(("two", r.seq, len(trace))))
 
     trace.record(RunEnded("a"), 0, 0)
     trace.record(RunEnded("b"), 0, 0)
 
-    assert heard == [("one", 1, 1), ("two", 1, 1), ("one", 2, 2), ("two", 2, 2)]
+    assert received == [("one", 1, 1), ("two", 1, 1), ("one", 2, 2), ("two", 2, 2)]
 
 
-def test_events_of_some_classes_in_order() -> None:
+def test_of_returns_the_events_of_the_given_classes_in_order() -> None:
     trace = ended("a", "b")
     trace.record(HostCrashed("w1", "power"), 9, 0)
     trace.record(NodeRegistered("w1", "s", "m1"), 9, 0)
@@ -73,7 +73,7 @@ def test_events_of_some_classes_in_order() -> None:
 
 # ---- lines -------------------------------------------------------------------------------------------------------
 def values(hint: Any) -> st.SearchStrategy[Any]:
-    """Any value that a field of that type may have."""
+    """Return a strategy for any value that a field of this type may have."""
     if hint is NoneType:
         return st.none()
     if hint is int:
@@ -99,15 +99,15 @@ def events(cls: type) -> st.SearchStrategy[Any]:
 
 
 def as_json(value: Any) -> Any:
-    """The slow, obvious twin of `recorder.to_json_value`."""
+    """Convert a value to JSON data. This is the reference implementation of `recorder.to_json_value`."""
     if isinstance(value, IntEnum):
         return value.name
     return [as_json(part) for part in value] if isinstance(value, tuple) else value
 
 
 @pytest.mark.parametrize("cls", EVENTS, ids=lambda cls: cls.__name__)
-def test_a_line_is_what_json_dumps_with_sorted_keys_gives(cls: type) -> None:
-    """The generated formatter against the obvious one, for whatever a field may hold."""
+def test_line_matches_json_dumps_with_sorted_keys(cls: type) -> None:
+    """Compare the generated formatter with `json.dumps` for arbitrary field values."""
 
     @settings(max_examples=15, deadline=None)
     @given(st.integers(1, 10**9), st.integers(0, 10**15), st.integers(0, 10**9), events(cls))
@@ -115,10 +115,10 @@ def test_a_line_is_what_json_dumps_with_sorted_keys_gives(cls: type) -> None:
         fields = {name: as_json(value) for name, value in event._asdict().items()}
         stamps = {"seq": seq, "at": at, "cause": cause, "ev": cls.__name__}
 
-        said = line(Recorded(seq, at, cause, event))
+        text = line(Recorded(seq, at, cause, event))
 
-        assert said == json.dumps({**stamps, **fields}, sort_keys=True, separators=(",", ":"))
-        assert "\n" not in said
+        assert text == json.dumps({**stamps, **fields}, sort_keys=True, separators=(",", ":"))
+        assert "\n" not in text
 
     holds()
 
@@ -134,7 +134,7 @@ def test_a_field_that_hides_a_stamp_is_a_bug() -> None:
 
 
 # ---- the digest ------------------------------------------------------------------------------------------------
-def test_the_digest_is_that_of_the_lines() -> None:
+def test_digest_is_the_hash_of_the_lines() -> None:
     trace = ended("a", "b")
 
     assert trace.digest() == hashlib.sha256("\n".join(trace.lines()).encode()).hexdigest()
@@ -143,7 +143,7 @@ def test_the_digest_is_that_of_the_lines() -> None:
 @pytest.mark.parametrize(
     "events", [0, DIGEST_CHUNK_LINES - 1, DIGEST_CHUNK_LINES, DIGEST_CHUNK_LINES + 1, 3 * DIGEST_CHUNK_LINES]
 )
-def test_the_digest_of_a_long_trace_is_that_of_its_lines_too(events: int) -> None:
+def test_digest_of_a_long_trace_is_the_hash_of_its_lines(events: int) -> None:
     trace = ended(*("x" * events))
 
     assert trace.digest() == hashlib.sha256("\n".join(trace.lines()).encode()).hexdigest()
@@ -166,7 +166,7 @@ def test_the_digest_changes_with_time_and_cause(at: int, cause: int) -> None:
     assert trace.digest() != ended("a").digest()
 
 
-def test_the_digest_is_taken_anew_when_something_was_recorded_since() -> None:
+def test_digest_is_recomputed_after_a_new_event() -> None:
     trace = ended("a")
     before = trace.digest()
 
@@ -200,7 +200,7 @@ def run_here(verbose: bool) -> Any:
 
 @pytest.mark.slow
 def test_one_seed_gives_one_digest_in_every_process_and_verbosity_changes_nothing() -> None:
-    """Neither PYTHONHASHSEED nor what a verbose run notes changes the digest."""
+    """Neither PYTHONHASHSEED nor the notes of a verbose run change the digest."""
     code = RUN.replace("VERBOSE", "False") + "print(result.digest)"
     processes = [
         subprocess.Popen(
@@ -235,7 +235,7 @@ def noted(verbose: bool) -> Trace:
     return trace
 
 
-def test_what_is_too_frequent_to_record_is_counted() -> None:
+def test_notes_are_counted_whether_or_not_the_run_is_verbose() -> None:
     assert noted(verbose=False).counts == noted(verbose=True).counts == {"heartbeat": 3, "probe": 1}
 
 
@@ -244,10 +244,10 @@ def test_notes_carry_no_seq_and_are_outside_the_digest() -> None:
     assert list(noted(verbose=True)) == list(noted(verbose=False))
 
 
-def test_a_verbose_run_tells_its_notes_between_the_events_as_they_came() -> None:
+def test_verbose_run_writes_notes_and_events_in_order() -> None:
     lines = [json.loads(text) for text in noted(verbose=True).lines()]
 
-    assert [(found.get("note") or found["why"], found["at"]) for found in lines] == [
+    assert [(row.get("note") or row["why"], row["at"]) for row in lines] == [
         ("heartbeat", 0),
         ("a", 1),
         ("heartbeat", 2),
@@ -259,7 +259,7 @@ def test_a_verbose_run_tells_its_notes_between_the_events_as_they_came() -> None
     assert len(list(noted(verbose=False).lines())) == 2
 
 
-# ---- why, and where two runs part ----------------------------------------------------------------------------
+# ---- chains of causes, and differences between traces ----
 def test_a_chain_leads_from_an_event_to_its_first_cause() -> None:
     trace = Trace()
     for cause in (0, 1, 1, 2, 4):
@@ -290,14 +290,14 @@ def test_the_first_difference_is_a_pair_of_events() -> None:
 
 
 @pytest.mark.parametrize("swap", [False, True])
-def test_where_one_trace_is_shorter_the_other_goes_on(swap: bool) -> None:
+def test_first_difference_of_a_shorter_trace_is_none(swap: bool) -> None:
     a, b = ended("a"), ended("a", "b")
     if swap:
         a, b = b, a
 
-    found = first_difference(a, b)
+    difference = first_difference(a, b)
 
-    assert found == ((a[2], None) if swap else (None, b[2]))
+    assert difference == ((a[2], None) if swap else (None, b[2]))
 
 
 def test_traces_that_differ_only_in_a_stamp_differ() -> None:
@@ -308,7 +308,7 @@ def test_traces_that_differ_only_in_a_stamp_differ() -> None:
     assert first_difference(a, b) == (a[1], b[1])
 
 
-def test_the_catalogue_can_be_listed_with_what_each_event_means() -> None:
+def test_describe_events_lists_every_event_with_its_description() -> None:
     listed = dict(describe_events())
 
     assert set(listed) == {cls.__name__ for cls in EVENTS}

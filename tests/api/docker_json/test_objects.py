@@ -31,8 +31,8 @@ def test_a_task_refers_to_its_node_service_and_networks_by_their_ids() -> None:
     store = swarm.store()
     directory = dj.Directory(store.networks.values())
 
-    [service] = (dj.service_to_json(one, clock, directory) for one in store.services.values())
-    [task] = (dj.task_to_json(one, clock, directory) for one in store.tasks.values())
+    [service] = (dj.service_to_json(item, clock, directory) for item in store.services.values())
+    [task] = (dj.task_to_json(item, clock, directory) for item in store.tasks.values())
     node = dj.node_to_json(store.nodes["w2"], clock)
     [attachment], [address] = task["NetworksAttachments"], service["Endpoint"]["VirtualIPs"]
     ingress = dj.network_to_json(store.networks[address["NetworkID"]], clock)
@@ -49,9 +49,9 @@ def test_a_task_refers_to_its_node_service_and_networks_by_their_ids() -> None:
 
 def test_only_the_whole_unlock_key_unlocks() -> None:
     key = "k" * 25
-    shown, wanted = dj.unlock_key_to_json(key), UnlockKey(key, 0).human_readable
+    encoded, expected = dj.unlock_key_to_json(key), UnlockKey(key, 0).human_readable
 
-    assert len(base64.b64decode(shown.removeprefix("SWMKEY-1-") + "=")) == 32
-    assert dj.unlock_key_from_json({"UnlockKey": shown}) == wanted
-    for wrong in (wanted, shown[:-1], shown[:-1] + "Z", ""):
-        assert dj.unlock_key_from_json({"UnlockKey": wrong}) != wanted
+    assert len(base64.b64decode(encoded.removeprefix("SWMKEY-1-") + "=")) == 32
+    assert dj.unlock_key_from_json({"UnlockKey": encoded}) == expected
+    for invalid_key in (expected, encoded[:-1], encoded[:-1] + "Z", ""):
+        assert dj.unlock_key_from_json({"UnlockKey": invalid_key}) != expected

@@ -1,4 +1,4 @@
-"""Specs are read as the engine reads them, and everything that was sent comes back."""
+"""Specs are parsed as the engine parses them, and every field that was sent is returned."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def is_outdated(old: ServiceSpec, data: Any) -> bool:
     return is_task_dirty(Service("id", dj.service_spec_from_json(data, current=old), spec_version=1), task, None)
 
 
-def test_nothing_appears_that_was_not_sent_except_the_engines_defaults() -> None:
+def test_only_the_engines_defaults_are_added_to_a_spec() -> None:
     assert stored(service()) == {
         "Name": "web",
         "Labels": {},
@@ -96,7 +96,7 @@ IGNORED = [
 
 
 @pytest.mark.parametrize(("container", "template"), IGNORED)
-def test_a_field_that_is_not_simulated_comes_back_and_makes_tasks_outdated(container: Any, template: Any) -> None:
+def test_unsimulated_field_round_trips_and_makes_tasks_outdated(container: Any, template: Any) -> None:
     data = service(container, template)
 
     back = stored(data)["TaskTemplate"]
@@ -107,7 +107,7 @@ def test_a_field_that_is_not_simulated_comes_back_and_makes_tasks_outdated(conta
     assert not is_outdated(dj.service_spec_from_json(data), {**data, "Mode": {"Replicated": {"Replicas": 9}}})
 
 
-def test_update_settings_keep_their_nanoseconds_and_outdate_no_task() -> None:
+def test_update_settings_keep_nanoseconds_and_do_not_make_tasks_outdated() -> None:
     data = service(UpdateConfig={"Delay": 5, "Monitor": 1_000_000_001})
 
     assert data["UpdateConfig"].items() <= stored(data)["UpdateConfig"].items()
@@ -115,7 +115,7 @@ def test_update_settings_keep_their_nanoseconds_and_outdate_no_task() -> None:
 
 
 @pytest.mark.parametrize("name", DEPLOYS)
-def test_scaling_a_service_of_a_stack_file_outdates_no_task(name: str) -> None:
+def test_scaling_a_stack_service_does_not_make_tasks_outdated(name: str) -> None:
     files, env, _ = DEPLOYS[name]
     for spec in load_stack([str(STACKS / file) for file in files], name=name, env=env).services:
         echoed = json.loads(json.dumps(dj.service_spec_to_json(spec)))
@@ -126,7 +126,7 @@ def test_scaling_a_service_of_a_stack_file_outdates_no_task(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", DEPLOYS)
-def test_what_the_real_client_sent_for_a_stack_needs_no_unsimulated_field(name: str) -> None:
+def test_recorded_client_requests_use_no_unsimulated_field(name: str) -> None:
     """Otherwise deploying the same file to a served scenario would replace its tasks."""
     for body in json.loads((RECORDED / f"{name}.json").read_text())["services"]:
         spec = dj.service_spec_from_json(body)
@@ -135,7 +135,7 @@ def test_what_the_real_client_sent_for_a_stack_needs_no_unsimulated_field(name: 
 
 
 @pytest.mark.parametrize("target", ["back", "n" * 25, "nnn"])
-def test_references_are_names_inside_and_ids_outside(target: str) -> None:
+def test_references_are_names_in_specs_and_ids_in_json(target: str) -> None:
     secrets = [{"File": FILE, "SecretID": "s" * 25, "SecretName": "key"}]
     spec = dj.service_spec_from_json(service({"Secrets": secrets}, {"Networks": [{"Target": target}]}), DIRECTORY)
 
@@ -185,7 +185,7 @@ def test_behaviour_comes_from_the_image_then_from_labels() -> None:
     assert (behaviour.exit, behaviour.run, behaviour.start, behaviour.fail) == (3, (2e6, 2e6), (7e6, 7e6), "none")
 
 
-def test_an_update_drops_the_behaviour_of_the_old_image_and_keeps_the_scenarios() -> None:
+def test_update_replaces_the_image_behaviour_and_keeps_the_scenario_settings() -> None:
     images = {"web:1": {"fail": "start"}}
     old = dj.service_spec_from_json(service(Labels={"x-sim.exit": "1"}), images=images)
     container = replace(old.task.container, behaviour=replace(old.task.container.behaviour, memory=9), credentials=4)
@@ -196,24 +196,24 @@ def test_an_update_drops_the_behaviour_of_the_old_image_and_keeps_the_scenarios(
     assert (new.behaviour.fail, new.behaviour.exit, new.behaviour.memory, new.credentials) == ("none", 0, 9, 4)
 
 
-def test_a_job_ends_by_itself_and_runs_as_many_tasks_as_may_run_at_once() -> None:
+def test_job_containers_exit_and_total_completions_default_to_max_concurrent() -> None:
     spec = dj.service_spec_from_json(service(Mode={"ReplicatedJob": {"MaxConcurrent": 3}}))
 
     assert (spec.mode, spec.task.container.behaviour.run) == (ReplicatedJob(3, 3), (10e6, 10e6))
 
 
-def test_swarm_init_keeps_the_defaults_for_zeros_and_remembers_the_rest() -> None:
+def test_swarm_init_uses_defaults_for_zero_values_and_keeps_other_fields() -> None:
     external = [{"Protocol": "cfssl", "URL": "https://ca", "Options": {"a": "b"}, "CACert": ""}]
     spec = {"Labels": {"a": "b"}, "Raft": {"ElectionTick": 0}, "CAConfig": {"ExternalCAs": external}}
     request = {"ListenAddr": "0.0.0.0:2377", "DefaultAddrPool": [], "DataPathPort": 5000, "Spec": spec}
 
-    made = dj.init_request_from_json(request).spec
-    back = swarm_spec_to_json(made)
+    cluster_spec = dj.init_request_from_json(request).spec
+    back = swarm_spec_to_json(cluster_spec)
 
-    assert replace(made, unsimulated="", external_cas=()) == ClusterSpec()
+    assert replace(cluster_spec, unsimulated="", external_cas=()) == ClusterSpec()
     assert (back["Labels"], back["CAConfig"]["ExternalCAs"]) == ({"a": "b"}, external)
-    assert dj.swarm_spec_from_json(back, made) == made
-    assert swarm_spec_to_json(dj.swarm_spec_from_json({}, made))["Labels"] == {}
+    assert dj.swarm_spec_from_json(back, cluster_spec) == cluster_spec
+    assert swarm_spec_to_json(dj.swarm_spec_from_json({}, cluster_spec))["Labels"] == {}
 
 
 @pytest.mark.parametrize(
@@ -250,7 +250,7 @@ def test_the_durations_of_a_swarm_keep_their_nanoseconds() -> None:
     assert sent.items() <= swarm_spec_to_json(dj.swarm_spec_from_json(sent, ClusterSpec())).items()
 
 
-def test_nodes_networks_and_configs_come_back_as_sent() -> None:
+def test_nodes_networks_and_configs_round_trip() -> None:
     node = {"Name": "n", "Labels": {"a": "b"}, "Role": "manager", "Availability": "drain"}
     pool = {"Subnet": "10.1.0.0/24", "IPRange": "10.1.0.0/25", "AuxiliaryAddresses": {"a": "10.1.0.9"}}
     ipam = {"Driver": "default", "Options": {"a": "b"}, "Config": [pool]}
@@ -277,28 +277,28 @@ _CHOICES = {
 }
 
 
-def generate(shape: Any, dice: Any, name: str = "") -> Any:
-    """A value of the shape, with about half of its fields."""
+def generate(shape: Any, rng: Any, name: str = "") -> Any:
+    """Generate a value of the given shape, with about half of its fields set."""
     if isinstance(shape, shapes.Always | shapes.Pointer):
-        return generate(shape.shape, dice, name)
+        return generate(shape.shape, rng, name)
     if isinstance(shape, dict):
-        return {key: generate(inner, dice, key) for key, inner in shape.items() if dice.random() < 0.5}
+        return {key: generate(inner, rng, key) for key, inner in shape.items() if rng.random() < 0.5}
     if isinstance(shape, list):
-        return [generate(shape[0], dice) for _ in range(dice.randrange(3))]
+        return [generate(shape[0], rng) for _ in range(rng.randrange(3))]
     if isinstance(shape, shapes.Map):
-        return dict.fromkeys(dice.sample("ab", dice.randrange(3)), "v")
+        return dict.fromkeys(rng.sample("ab", rng.randrange(3)), "v")
     if shape is str:
-        return dice.choice(_CHOICES.get(name, ["", "a", "b"]))
-    return dice.choice([False, True] if shape is bool else [0, 1, 1500, 2_000_000])
+        return rng.choice(_CHOICES.get(name, ["", "a", "b"]))
+    return rng.choice([False, True] if shape is bool else [0, 1, 1500, 2_000_000])
 
 
 @settings(max_examples=150, derandomize=True, deadline=None)
 @given(st.randoms(use_true_random=True))
-def test_any_valid_service_comes_back_as_the_engine_stores_it(dice: Any) -> None:
-    data = {**generate(SERVICE_SPEC, dice), "Mode": {"Global": {}}}
-    data["TaskTemplate"] = generate(SERVICE_SPEC["TaskTemplate"], dice)
+def test_any_valid_service_round_trips(rng: Any) -> None:
+    data = {**generate(SERVICE_SPEC, rng), "Mode": {"Global": {}}}
+    data["TaskTemplate"] = generate(SERVICE_SPEC["TaskTemplate"], rng)
     container = data["TaskTemplate"].setdefault("ContainerSpec", {})
-    container["Configs"] = [one for one in container.get("Configs", ()) if ("File" in one) != ("Runtime" in one)]
+    container["Configs"] = [ref for ref in container.get("Configs", ()) if ("File" in ref) != ("Runtime" in ref)]
 
     spec = dj.service_spec_from_json(data)
     back = dj.service_spec_to_json(spec)
@@ -309,14 +309,14 @@ def test_any_valid_service_comes_back_as_the_engine_stores_it(dice: Any) -> None
 
 @settings(max_examples=150, derandomize=True, deadline=None)
 @given(st.randoms(use_true_random=True), st.sampled_from([None, True, -1, 2**70, 1.5, "", "\ud800", [], [None], {}]))
-def test_a_wrong_value_anywhere_is_accepted_or_refused_but_never_crashes(dice: Any, junk: Any) -> None:
+def test_invalid_value_in_any_field_never_crashes_the_parser(rng: Any, junk: Any) -> None:
     data = owner = {
-        **generate(SERVICE_SPEC, dice),
-        **service(generate(SERVICE_SPEC["TaskTemplate"].shape["ContainerSpec"], dice)),
+        **generate(SERVICE_SPEC, rng),
+        **service(generate(SERVICE_SPEC["TaskTemplate"].shape["ContainerSpec"], rng)),
     }
     while True:
-        key = dice.choice(list(owner) if isinstance(owner, dict) else range(len(owner)))
-        if not owner[key] or not isinstance(owner[key], dict | list) or dice.random() < 0.2:
+        key = rng.choice(list(owner) if isinstance(owner, dict) else range(len(owner)))
+        if not owner[key] or not isinstance(owner[key], dict | list) or rng.random() < 0.2:
             break
         owner = owner[key]
     owner[key] = junk

@@ -1,4 +1,4 @@
-"""`--dask`: the same results as on this machine, from a cluster that the tests start here, also if a worker dies."""
+"""`--dask` gives the same results as a local run, even if a worker dies. The tests start a local cluster."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ components: [deadly:Deadly]
 timeline: [{at: steady + 1s, crash: one of workers, for: 20s}]
 expect: [{service: web, running: 4, within: 16s, after: crash}]
 """
-#: The first process that comes to its fourth run dies in it.
+#: A component that kills the first process to reach its fourth run.
 DEADLY = """\
 import os, signal
 from swarmsim.components import BinPack
@@ -57,7 +57,7 @@ class Deadly(BinPack):
 
 @pytest.fixture(scope="module")
 def cluster() -> Iterator[LocalCluster]:
-    """A scheduler with two workers, on the loopback and any free port."""
+    """Start a scheduler with two workers on free loopback ports."""
     with (
         dask.config.set({"distributed.scheduler.allowed-failures": 1}),
         LocalCluster(n_workers=2, threads_per_worker=1, **LOOPBACK) as started,
@@ -67,7 +67,7 @@ def cluster() -> Iterator[LocalCluster]:
 
 @pytest.fixture
 def address(cluster: LocalCluster) -> str:
-    """Of the scheduler, once it has both workers: the previous test may have killed one, which then restarts."""
+    """Return the scheduler's address once it has both workers. The previous test may have killed one."""
     with Client(cluster, set_as_default=False) as client:
         client.wait_for_workers(2, timeout=120)
     return str(cluster.scheduler_address)
@@ -82,48 +82,48 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
-def said(capsys: pytest.CaptureFixture[str]) -> str:
-    """Without the time that it took."""
+def printed(capsys: pytest.CaptureFixture[str]) -> str:
+    """Return the printed output without the elapsed time."""
     return re.sub(r"in \d+\.\d s", "", capsys.readouterr().out)
 
 
 @pytest.mark.slow
-def test_of_the_runs_of_a_worker_that_dies_none_is_lost_and_none_counted_twice(
+def test_runs_of_a_dead_worker_are_neither_lost_nor_counted_twice(
     folder: Path, address: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    asked = ["test", "crash.yaml", "--seeds", "1..24", "--junit", "junit.xml"]
+    arguments = ["test", "crash.yaml", "--seeds", "1..24", "--junit", "junit.xml"]
 
-    code = app.main([*asked, "--dask", address])
+    code = app.main([*arguments, "--dask", address])
 
-    found = said(capsys)
+    remote_output = printed(capsys)
     assert (folder / "died").exists()
     names = [case.get("name") for case in ElementTree.parse(folder / "junit.xml").iter("testcase")]
     assert names == [f"seed {seed}" for seed in range(1, 25)]
-    assert app.main([*asked, "--jobs", "1"]) == code
-    assert said(capsys) == found
-    assert "24 runs" in found
+    assert app.main([*arguments, "--jobs", "1"]) == code
+    assert printed(capsys) == remote_output
+    assert "24 runs" in remote_output
 
 
-def test_survive_says_the_same_on_a_cluster(folder: Path, address: str, capsys: pytest.CaptureFixture[str]) -> None:
-    asked = ["survive", "shop.yml", "--failure", "gone", "--seeds", "1"]
+def test_survive_matches_a_local_run(folder: Path, address: str, capsys: pytest.CaptureFixture[str]) -> None:
+    arguments = ["survive", "shop.yml", "--failure", "gone", "--seeds", "1"]
 
-    assert app.main([*asked, "--dask", address]) == 0
-    found = said(capsys)
+    assert app.main([*arguments, "--dask", address]) == 0
+    remote_output = printed(capsys)
 
-    assert app.main([*asked, "--jobs", "1"]) == 0
-    assert said(capsys) == found
+    assert app.main([*arguments, "--jobs", "1"]) == 0
+    assert printed(capsys) == remote_output
 
 
-def test_a_search_finds_the_same_on_a_cluster(folder: Path, address: str) -> None:
+def test_search_gives_the_same_results_on_a_cluster(folder: Path, address: str) -> None:
     with on_dask(address):
         assert available_processors() == 2
-        found = list(search(None, range(1, 6)))
+        remote_output = list(search(None, range(1, 6)))
 
-    assert found == list(search(None, range(1, 6), jobs=1))
+    assert remote_output == list(search(None, range(1, 6), jobs=1))
 
 
 @pytest.mark.slow
-def test_a_run_that_kills_every_worker_is_told_and_the_others_go_on(folder: Path, address: str) -> None:
+def test_run_that_kills_every_worker_fails_and_other_runs_continue(folder: Path, address: str) -> None:
     with on_dask(address), worker_pool(2) as pool:
         deadly, good = pool.submit(_die), pool.submit(abs, -3)
 
@@ -159,7 +159,7 @@ def _die() -> None:
     os.kill(os.getpid(), signal.SIGKILL)
 
 
-def test_a_folder_that_a_worker_does_not_have_is_told(folder: Path, address: str) -> None:
+def test_folder_missing_on_a_worker_is_reported(folder: Path, address: str) -> None:
     with on_dask(address), worker_pool(1) as pool:
         folder.rename(folder.with_name("moved"))
 
@@ -168,7 +168,7 @@ def test_a_folder_that_a_worker_does_not_have_is_told(folder: Path, address: str
             pool.submit(abs, -1).result()
 
 
-def test_a_scheduler_that_does_not_answer_is_told(
+def test_unreachable_scheduler_is_reported(
     folder: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr("swarmsim.runner.batch.dask_pool.WAIT_TIMEOUT", 0.5)
@@ -181,16 +181,14 @@ def test_a_scheduler_that_does_not_answer_is_told(
     assert f"--dask: no scheduler at {address}: " in capsys.readouterr().err
 
 
-def test_the_cluster_decides_how_many_runs_go_on_at_once(
-    folder: Path, address: str, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_jobs_option_is_rejected_with_dask(folder: Path, address: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["test", "shop.yml", "--dask", address, "--jobs", "2"]) == 2
 
     assert "--jobs cannot be used" in capsys.readouterr().err
 
 
-def test_a_run_that_does_not_end_is_given_up_on_a_worker_too(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A worker runs it in a thread."""
+def test_endless_run_hits_the_time_limit_in_a_worker_thread(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Dask workers execute runs in threads."""
     monkeypatch.setattr("swarmsim.runner.batch.time_limit.CPU_TIME_LIMIT", 0.1)
     with ThreadPoolExecutor(1) as thread, pytest.raises(TimeoutError, match=r"not done after 0\.1 s"):
         thread.submit(_never_done).result()
@@ -202,7 +200,7 @@ def _never_done() -> None:
             pass
 
 
-def test_a_worker_with_another_version_is_told(address: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_worker_with_a_different_version_is_reported(address: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("swarmsim.runner.batch.dask_pool.source_version", lambda: "another")
 
     with (
@@ -213,14 +211,14 @@ def test_a_worker_with_another_version_is_told(address: str, monkeypatch: pytest
         pool.submit(abs, -1).result()
 
 
-def test_a_worker_reads_a_component_again_that_has_changed(folder: Path, address: str) -> None:
-    asked = ["test", "crash.yaml", "--seeds", "1..4", "--dask", address]
+def test_worker_reloads_a_changed_component(folder: Path, address: str) -> None:
+    arguments = ["test", "crash.yaml", "--seeds", "1..4", "--dask", address]
     (folder / "deadly.py").write_text("from swarmsim.components import BinPack as Deadly")
-    assert app.main(asked) != 2
+    assert app.main(arguments) != 2
 
     (folder / "deadly.py").write_text("from swarmsim.components import BinPack as Renamed")
 
-    assert app.main(asked) == 2
+    assert app.main(arguments) == 2
 
 
 PLACED = """\
@@ -236,7 +234,7 @@ ELSEWHERE = ["test", "shop.yml", "--with-component", "elsewhere:Placed", "--seed
 
 @pytest.fixture
 def library(folder: Path, address: str, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
-    """A component outside the project's folder, on the Python path of the client only."""
+    """Create a component outside the project folder, on the Python path of the client only."""
     library = folder.with_name(f"{folder.name}-library")
     library.mkdir()
     (library / "elsewhere.py").write_text(PLACED)
@@ -248,8 +246,8 @@ def library(folder: Path, address: str, monkeypatch: pytest.MonkeyPatch) -> Iter
 
 
 def _forget_library(path: Path | None = None) -> None:
-    """As in a new process, which has `path` on its Python path."""
-    sys.path[:] = [*(one for one in sys.path if "-library" not in one), *([str(path)] if path else [])]
+    """Reset the imports as in a new process that has `path` on its Python path."""
+    sys.path[:] = [*(entry for entry in sys.path if "-library" not in entry), *([str(path)] if path else [])]
     for name in ("elsewhere", "elsewhere_index"):
         sys.modules.pop(name, None)
 
@@ -294,13 +292,13 @@ def test_a_worker_that_lacks_a_module_is_named(
 
 
 @pytest.mark.slow
-def test_a_sweep_gives_the_same_on_a_cluster_with_the_current_measure(folder: Path, address: str) -> None:
-    asked = ["sweep", "shop.yml", "--set", "cluster.workers=1,2", "--seeds", "1..2", "--figure", ""]
-    asked += ["--measure", "starts,own_measure:value", "--csv"]
+def test_sweep_on_a_cluster_matches_a_local_sweep_after_the_measure_changes(folder: Path, address: str) -> None:
+    arguments = ["sweep", "shop.yml", "--set", "cluster.workers=1,2", "--seeds", "1..2", "--figure", ""]
+    arguments += ["--measure", "starts,own_measure:value", "--csv"]
     for value in ("1", "result.seed"):
         (folder / "own_measure.py").write_text(f"def value(result): return {value}")
         unload_user_modules()
-        assert app.main([*asked, "cluster.csv", "--dask", address]) == 0
+        assert app.main([*arguments, "cluster.csv", "--dask", address]) == 0
 
-    assert app.main([*asked, "here.csv", "--jobs", "1"]) == 0
+    assert app.main([*arguments, "here.csv", "--jobs", "1"]) == 0
     assert (folder / "cluster.csv").read_text() == (folder / "here.csv").read_text()

@@ -1,4 +1,4 @@
-"""A run whose process always dies is reported alike by every command: as BUG, with a command, and exit code 3."""
+"""Every command reports a run whose process always dies as BUG, with a command to repeat it and exit code 3."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
 
 
 @pytest.mark.parametrize("command", ["test", "survive --failure gone:w1", "explore", "explore --matrix", "sweep"])
-def test_every_command_reports_it_and_does_the_other_runs(
+def test_every_command_reports_the_dead_run_and_finishes_the_other_runs(
     command: str, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(matrix, "STEPS", {"spec stored": matrix.STEPS["spec stored"]})
@@ -76,24 +76,24 @@ def test_every_command_reports_it_and_does_the_other_runs(
     assert app.main(shlex.split(lines[at + 1])[2:]) in (0, 1)
 
 
-def test_a_sweep_does_not_measure_it_and_tries_it_again_when_it_resumes(capsys: pytest.CaptureFixture[str]) -> None:
-    asked = ["sweep", *COMMON, "--measure", "recovery", "--csv", "runs.csv", "--log", "log"]
+def test_sweep_does_not_measure_a_dead_run_and_retries_it_on_resume(capsys: pytest.CaptureFixture[str]) -> None:
+    arguments = ["sweep", *COMMON, "--measure", "recovery", "--csv", "runs.csv", "--log", "log"]
 
-    assert app.main(asked) == 3
+    assert app.main(arguments) == 3
     rows = [(row["state"], row["recovery"]) for row in csv.DictReader(Path("runs.csv").read_text().splitlines())]
     assert rows == [("PASS", "0"), ("BUG", ""), ("PASS", "0")]
 
     Path("deadly").unlink()
-    assert app.main(asked) == 0
+    assert app.main(arguments) == 0
     assert "2 taken from log" in capsys.readouterr().out
 
 
-def test_explore_counts_it_neither_as_a_violation_nor_as_recovered() -> None:
+def test_explore_counts_a_dead_run_as_not_judged() -> None:
     assert app.main(["explore", *COMMON, "--seeds", "2", "--json", "found.json"]) == 3
 
-    found = json.loads(Path("found.json").read_text())
-    assert {outcome: runs for outcome, runs in found["outcomes"].items() if runs} == {"not-judged": 1}
-    assert [(one["seed"], one["state"]) for one in found["failures"]] == [(2, "BUG")]
+    report = json.loads(Path("found.json").read_text())
+    assert {outcome: runs for outcome, runs in report["outcomes"].items() if runs} == {"not-judged": 1}
+    assert [(failure["seed"], failure["state"]) for failure in report["failures"]] == [(2, "BUG")]
 
 
 def test_run_grid_raises_because_it_has_no_exit_code() -> None:

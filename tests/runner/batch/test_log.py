@@ -62,7 +62,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
 
 
 def saved(*seeds: int) -> list[int]:
-    """Save these seeds as a new command would; returns the seeds that the log had."""
+    """Save these seeds as a new command would, and return the seeds that were already in the log."""
     unload_user_modules()
     log = open_log("log", swarmsim.load("small.yaml"))
     known = [seed for seed in range(10) if log.get(seed)]
@@ -108,7 +108,7 @@ def test_a_log_survives_a_change_to_other_files() -> None:
 
 
 def test_a_module_that_changed_after_its_import_is_not_logged_as_the_new_code(monkeypatch: pytest.MonkeyPatch) -> None:
-    """swarmsim reads again only the modules that it has imported itself."""
+    """swarmsim reloads only the modules that it imported itself."""
     monkeypatch.syspath_prepend(Path.cwd())
     monkeypatch.delitem(sys.modules, "own", raising=False)
     Path("own.py").write_text("from swarmsim.components import BinPack\nclass Own(BinPack): pass\n")
@@ -159,7 +159,7 @@ def test_a_file_that_is_not_a_log_is_left_alone(text: str) -> None:
     assert Path("log").read_text() == text
 
 
-def test_a_damaged_line_is_named() -> None:
+def test_damaged_line_is_reported_with_its_number() -> None:
     saved(1)
     append("log", '{"seed": \n{"seed": 2, "wrong": []}\n')
 
@@ -167,7 +167,7 @@ def test_a_damaged_line_is_named() -> None:
         saved()
 
 
-def test_results_from_a_log_are_counted_apart_from_runs(capsys: pytest.CaptureFixture[str]) -> None:
+def test_logged_results_are_counted_separately_from_new_runs(capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["explore", "--seeds", "2", "--log", "log"]) == 0
     assert "from log" not in capsys.readouterr().out
 
@@ -176,14 +176,14 @@ def test_results_from_a_log_are_counted_apart_from_runs(capsys: pytest.CaptureFi
 
 
 @pytest.mark.parametrize(
-    ("log", "options", "code", "found"),
+    ("log", "options", "code", "message"),
     [
         ("generated.jsonl", [], 0, "2 results from another version of swarmsim (none failed)"),
         ("shop.jsonl", ["shop.yml", "--without", "persist-log"], 1, "3 results from another version of swarmsim"),
     ],
 )
-def test_a_log_of_the_first_releases_keeps_its_lines_and_its_runs_are_repeated(
-    log: str, options: list[str], code: int, found: str, capsys: pytest.CaptureFixture[str]
+def test_old_format_log_keeps_its_lines_and_its_runs_are_repeated(
+    log: str, options: list[str], code: int, message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     shutil.copytree(RELEASED, ".", dirs_exist_ok=True)
     old = Path(log).read_text()
@@ -191,14 +191,14 @@ def test_a_log_of_the_first_releases_keeps_its_lines_and_its_runs_are_repeated(
     assert app.main(["explore", *options, "--seeds", "2", "--log", log]) == code
 
     out = capsys.readouterr().out
-    assert found in out
+    assert message in out
     assert "taken from" not in out
     assert Path(log).read_text().startswith(old)
     _header, record = Path(log).read_text().removeprefix(old).splitlines()
     assert json.loads(record)["seed"] == 2
 
 
-def test_a_log_of_the_first_releases_opens_although_other_nodes_are_assumed_now() -> None:
+def test_old_format_log_opens_although_the_assumed_nodes_have_changed() -> None:
     shutil.copytree(RELEASED, ".", dirs_exist_ok=True)
     log = Path("shop.jsonl")
     log.write_text(log.read_text().replace('"nodes": {}', '"nodes": {"w2": {"labels": {"disk": "ssd"}}}'))
@@ -207,7 +207,7 @@ def test_a_log_of_the_first_releases_opens_although_other_nodes_are_assumed_now(
     assert len(open_log("shop.jsonl", base).outdated) == 3
 
 
-def test_a_log_of_the_first_releases_is_refused_for_another_scenario() -> None:
+def test_old_format_log_is_refused_for_another_scenario() -> None:
     shutil.copy(RELEASED / "shop.jsonl", "log")
 
     with pytest.raises(SwarmsimError, match="was written for another scenario"):

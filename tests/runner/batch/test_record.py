@@ -26,7 +26,7 @@ def test_the_json_of_a_run_has_its_state_its_digest_and_the_command_that_repeats
     assert (data["outcome"], data["error"], data["again"]) == (result.outcome, None, result.again)
 
 
-def test_a_mistake_of_the_user_is_an_error_and_any_other_exception_is_a_bug() -> None:
+def test_user_mistake_is_an_error_and_any_other_exception_is_a_bug() -> None:
     mistake, bug = (RunRecord.of_error(SPEC, 1, error) for error in (SwarmsimError("no such node"), KeyError("w9")))
 
     assert (mistake.state, mistake.error) == ("ERROR", "no such node")

@@ -1,4 +1,4 @@
-"""A container that is no task of the swarm joins one of its networks, in a whole swarm."""
+"""A standalone container attaches to a network of a full swarm."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from swarmsim.world.cluster import Cluster, describe
 from .test_joining import ask, run_for
 
 
-def test_an_attachment_gets_an_address_and_lasts_until_it_is_taken_away() -> None:
+def test_attachment_gets_an_address_and_lasts_until_it_is_detached() -> None:
     """The swarm has a task for each attachment, on the container's own node, until it is detached."""
     cluster = Cluster(describe(3, 2))
     ask(cluster, CreateNetwork(NetworkSpec("open", attachable=True)))
@@ -31,7 +31,7 @@ def test_an_attachment_gets_an_address_and_lasts_until_it_is_taken_away() -> Non
 
 
 def test_an_attachment_of_a_removed_node_is_orphaned() -> None:
-    """An attachment belongs to no service, so its orphaned task is deleted at once (SwarmKit TestOrphanNodeTasks)."""
+    """An attachment has no service, so its orphaned task is deleted immediately (SwarmKit TestOrphanNodeTasks)."""
     cluster = Cluster(describe(3, 2))
     ask(cluster, CreateNetwork(NetworkSpec("open", attachable=True)))
     id = ask(cluster, AttachNetwork("w2", "c1", "open"))

@@ -1,4 +1,4 @@
-"""The leader's certificate authority by itself (SwarmKit ca/server.go)."""
+"""The leader's certificate authority in isolation (SwarmKit ca/server.go)."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ class World:
         self.manager.add_machine(Authority("m1", self.store), "ca")
 
     def ask(self, request: Any) -> Any:
-        """The answer, None while there is none; an error is its code and text."""
+        """Send a request and return the answer, None if there is none yet, or the code and text of the error."""
         id = self.manager.request("ca", request)
         self.manager.run_for(SECOND)
         answer = self.manager.answers.get(id)
@@ -60,22 +60,22 @@ class World:
 
 
 @pytest.mark.parametrize(("token", "role"), [("worker", WORKER), ("manager", MANAGER)])
-def test_the_token_says_the_role_and_an_issuance_costs_two_proposals(token: str, role: NodeRole) -> None:
+def test_token_decides_the_role_and_issuance_takes_two_proposals(token: str, role: NodeRole) -> None:
     """The certificate of a new node is first PENDING, then ISSUED (SwarmKit TestIssueNodeCertificate)."""
     world = World()
     before = len(world.manager.commits)
 
     id = world.ask(IssueCertificate("w1", token, Availability.DRAIN))
 
-    made = world.store.nodes[id]
-    assert (made.role, made.spec.desired_role, made.spec.membership) == (role, role, Membership.ACCEPTED)
-    assert made.spec.availability is Availability.DRAIN
+    new_node = world.store.nodes[id]
+    assert (new_node.role, new_node.spec.desired_role, new_node.spec.membership) == (role, role, Membership.ACCEPTED)
+    assert new_node.spec.availability is Availability.DRAIN
     states = [changes[0].new.certificate.status for _, changes in world.manager.commits[before:]]
     assert states == [I.PENDING, I.ISSUED]
     assert world.ask(CertificateStatus(id)).role is role
 
 
-def test_a_newcomer_needs_a_token() -> None:
+def test_new_node_needs_a_valid_token() -> None:
     """After the tokens are rotated, only the new ones are valid (SwarmKit TestNewNodeCertificateRequiresToken)."""
     world = World()
     assert world.ask(IssueCertificate("w1", "")) == BAD_TOKEN
@@ -89,8 +89,8 @@ def test_a_newcomer_needs_a_token() -> None:
     assert world.ask(IssueCertificate("m2", "new manager")) == "m2"
 
 
-def test_a_renewal_gets_the_role_that_the_store_says() -> None:
-    """Not the desired one: promotion and demotion wait for the role manager."""
+def test_renewal_gets_the_observed_role_from_the_store() -> None:
+    """The desired role is not used, because promotion and demotion wait for the role manager."""
     world = World(node("w1"))
     promoted = world.store.nodes["w1"].evolve(spec=NodeSpec(desired_role=MANAGER))
     world.manager.write(promoted)
@@ -103,20 +103,20 @@ def test_a_renewal_gets_the_role_that_the_store_says() -> None:
     assert world.issued("w1").role is MANAGER
 
 
-def test_a_node_that_is_not_there_renews_nothing() -> None:
+def test_unknown_node_cannot_renew_its_certificate() -> None:
     """A node that is not in the store cannot renew its certificate (SwarmKit TestRenewTLSConfigWithNoNode)."""
     assert World().ask(RenewCertificate("w1")) == ("NotFound", "node w1 not found when attempting to renew certificate")
 
 
-def test_a_removed_nodes_certificate_is_none() -> None:
-    """server.go: without a token its holder is a stranger."""
+def test_removed_node_cannot_renew_its_certificate() -> None:
+    """A removed node is treated as a new one, so it needs a token (server.go)."""
     world = World(node("w1"))
     world.change(blacklisted=(("w1", 0),))
 
     assert world.ask(RenewCertificate("w1")) == BAD_TOKEN
 
 
-def test_what_an_earlier_leader_left_is_signed_at_the_start() -> None:
+def test_new_leader_signs_pending_certificates_on_start() -> None:
     """A new leader signs certificates that are PENDING or RENEW, if the node is accepted as a member."""
     stranger = node("stranger", I.PENDING, membership=Membership.PENDING)
     others = [node(s.name, s) for s in (I.UNKNOWN, I.ISSUED, I.FAILED, I.ROTATE)]
@@ -133,15 +133,15 @@ def test_what_an_earlier_leader_left_is_signed_at_the_start() -> None:
 
 
 @pytest.mark.parametrize("status", list(I))
-def test_a_request_for_the_status_waits_for_a_final_one(status: IssuanceState) -> None:
-    """server.go `NodeCertificateStatus`: ISSUED, FAILED or ROTATE."""
+def test_status_request_waits_for_a_final_state(status: IssuanceState) -> None:
+    """The final states are ISSUED, FAILED and ROTATE (server.go `NodeCertificateStatus`)."""
     world = World(node("w1", status, membership=Membership.PENDING))
     final = status in (I.ISSUED, I.FAILED, I.ROTATE, I.RENEW)  # a renewal is signed meanwhile
 
     assert (world.ask(CertificateStatus("w1")) is not None) is final
 
 
-def test_a_status_that_was_waited_for_comes_when_it_is_written() -> None:
+def test_waiting_status_request_is_answered_when_the_state_is_written() -> None:
     world = World(node("w1", I.UNKNOWN))
     id = world.manager.request("ca", CertificateStatus("w1"))
     world.manager.run(SECOND)
@@ -153,10 +153,10 @@ def test_a_status_that_was_waited_for_comes_when_it_is_written() -> None:
     assert world.manager.answers[id].err == "no"
 
 
-@pytest.mark.parametrize(("wanted", "given"), [(HOUR, HOUR), (2 * DAY, 2 * DAY), (HOUR - 1, 90 * DAY), (0, 90 * DAY)])
-def test_a_certificate_lives_for_an_hour_at_least(wanted: int, given: int) -> None:
+@pytest.mark.parametrize(("expiry", "given"), [(HOUR, HOUR), (2 * DAY, 2 * DAY), (HOUR - 1, 90 * DAY), (0, 90 * DAY)])
+def test_certificate_is_valid_for_at_least_an_hour(expiry: int, given: int) -> None:
     """Less than an hour is replaced by the default of 90 days (SwarmKit TestNewRootCANonDefaultExpiry)."""
-    world = World(node_cert_expiry=wanted)
+    world = World(node_cert_expiry=expiry)
 
     world.ask(IssueCertificate("w1", "worker"))
 
@@ -187,12 +187,12 @@ def test_a_locked_cluster_has_a_key_from_the_start() -> None:
     assert keys[1]
 
 
-def test_the_status_of_a_node_that_is_not_there() -> None:
+def test_status_of_an_unknown_node_is_not_found() -> None:
     """server.go `NodeCertificateStatus`."""
     assert World().ask(CertificateStatus("w1")) == ("NotFound", "NotFound")
 
 
-def test_who_has_neither_token_nor_a_certificate_of_this_swarm_gets_none() -> None:
+def test_node_without_a_token_or_a_certificate_of_this_swarm_is_refused() -> None:
     """A node with a certificate of another swarm gets none from this one.
 
     Nodes show no certificates here, so it is a node that this swarm does not know (SwarmKit
@@ -208,20 +208,20 @@ def test_who_has_neither_token_nor_a_certificate_of_this_swarm_gets_none() -> No
     assert list(world.store.nodes) == ["w1"]
 
 
-def test_anybody_may_ask_for_the_root() -> None:
-    """Any node can get the root certificate, with the digest that join tokens contain."""
+def test_any_node_can_get_the_root_certificate() -> None:
+    """The answer includes the digest that join tokens contain."""
     world = World()
     world.change(ca_digest="d")
 
     assert world.ask(GetRootCaCertificate()) == RootCaAnswer("root", "d")
 
 
-# -- who signs --
-THEIRS = ExternalCa("https://ca.example")
+# -- external CAs --
+EXTERNAL_CA = ExternalCa("https://ca.example")
 
 
 class External:
-    """External CAs, of which those in `answering` answer; `asked` is who was asked, for which root."""
+    """Fake external CAs. Only those in `answering` respond, and `asked` records the URL and root of each call."""
 
     def __init__(self, *answering: ExternalCa) -> None:
         self.answering = answering
@@ -241,27 +241,27 @@ def signing(external: External, root: RootCa, *cas: ExternalCa) -> World:
     return world
 
 
-def test_what_cannot_be_signed_now_is_signed_later() -> None:
+def test_failed_signing_is_retried() -> None:
     """An external CA that failed is asked again every ten seconds (SwarmKit TestIssueNodeCertificateBrokenCA)."""
     external = External()
-    world = signing(external, DEFAULT_ROOT.evolve(ca_key=""), THEIRS)
+    world = signing(external, DEFAULT_ROOT.evolve(ca_key=""), EXTERNAL_CA)
     world.ask(IssueCertificate("w1", "worker"))
     world.manager.run_for(25 * SECOND)
     assert world.issued("w1").status is I.PENDING
     assert len(external.asked) == 3
 
-    external.answering = (THEIRS,)
+    external.answering = (EXTERNAL_CA,)
     world.manager.run_for(10 * SECOND)
 
     assert (world.issued("w1").status, world.issued("w1").issuer) == (I.ISSUED, "root")
 
 
-def test_a_slow_external_authority_holds_up_all_who_wait() -> None:
-    """One certificate after the other; after five seconds the authority gives up and tries the next one."""
+def test_slow_external_ca_delays_all_waiting_nodes() -> None:
+    """Certificates are signed sequentially. After five seconds the authority gives up and tries the next one."""
     for takes, issued in ((3, [I.ISSUED, I.PENDING]), (6, [I.PENDING, I.PENDING])):
-        external = External(THEIRS)
+        external = External(EXTERNAL_CA)
         external.takes = takes * SECOND
-        world = signing(external, DEFAULT_ROOT, THEIRS)
+        world = signing(external, DEFAULT_ROOT, EXTERNAL_CA)
         for name in ("w1", "w2"):
             world.ask(IssueCertificate(name, "worker"))
         world.manager.run_for(3 * SECOND)
@@ -272,11 +272,11 @@ def test_a_slow_external_authority_holds_up_all_who_wait() -> None:
         assert {world.issued(name).status for name in ("w1", "w2")} == {I.ISSUED}
 
 
-def test_an_external_authority_signs_where_there_is_one() -> None:
+def test_external_ca_signs_if_one_is_configured() -> None:
     """An external CA signs even if the swarm has the key of its root (SwarmKit TestCAServerUpdateRootCA)."""
     for key in ("", DEFAULT_ROOT.ca_key):
-        external = External(THEIRS)
-        world = signing(external, DEFAULT_ROOT.evolve(ca_key=key), THEIRS)
+        external = External(EXTERNAL_CA)
+        world = signing(external, DEFAULT_ROOT.evolve(ca_key=key), EXTERNAL_CA)
 
         world.ask(IssueCertificate("w1", "worker"))
 
@@ -284,7 +284,7 @@ def test_an_external_authority_signs_where_there_is_one() -> None:
         assert external.asked == [("https://ca.example", "root")]
 
 
-def test_during_a_rotation_the_next_root_decides_who_signs() -> None:
+def test_new_root_selects_the_signer_during_a_rotation() -> None:
     """External CAs of the old root are not asked; if the new root's key is missing, only its own external CA signs."""
     new = RootCertificate("new", "new-key")
     for_new = ExternalCa("https://new.example", new)
@@ -292,18 +292,18 @@ def test_during_a_rotation_the_next_root_decides_who_signs() -> None:
     def rotating(key: str) -> RootCa:
         return DEFAULT_ROOT.evolve(rotation=RootRotation(new, key, replace(new, signed_by="root")))
 
-    external = External(THEIRS)
-    world = signing(external, rotating("new-key"), THEIRS)
+    external = External(EXTERNAL_CA)
+    world = signing(external, rotating("new-key"), EXTERNAL_CA)
     world.ask(IssueCertificate("w1", "worker"))
     assert (world.issued("w1").issuer, world.issued("w1").vouched_by) == ("new", "root")
     assert external.asked == []
 
-    external = External(THEIRS, for_new)
-    world = signing(external, rotating(""), THEIRS, for_new)
+    external = External(EXTERNAL_CA, for_new)
+    world = signing(external, rotating(""), EXTERNAL_CA, for_new)
     world.ask(IssueCertificate("w1", "worker"))
     assert world.issued("w1").issuer == "new"
     assert external.asked == [("https://new.example", "new")]
 
-    world = signing(External(THEIRS), rotating(""), THEIRS)
+    world = signing(External(EXTERNAL_CA), rotating(""), EXTERNAL_CA)
     world.ask(IssueCertificate("w1", "worker"))
     assert world.issued("w1").status is I.PENDING

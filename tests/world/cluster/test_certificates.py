@@ -32,13 +32,13 @@ DIGEST, SECRET = "d" * 50, "s" * 25
 
 
 def stored(swarm: Cluster) -> ClusterObject:
-    found = swarm.store().cluster
-    assert found is not None
-    return found
+    cluster = swarm.store().cluster
+    assert cluster is not None
+    return cluster
 
 
 def roles(swarm: Cluster) -> tuple[int, int]:
-    """(managers, workers), where what is desired is so, in the store as in the Raft group."""
+    """Return (managers, workers), after asserting that the store and the Raft group match the desired roles."""
     nodes = list(swarm.store().nodes.values())
     leader = swarm.leader()
     assert leader is not None
@@ -64,7 +64,7 @@ def roles(swarm: Cluster) -> tuple[int, int]:
         "",
     ],
 )
-def test_a_token_that_is_none_is_refused_at_once(token: str) -> None:
+def test_malformed_token_is_refused_immediately(token: str) -> None:
     """A malformed token is refused before any manager is asked (SwarmKit TestDownloadRootCAWrongCAHash)."""
     swarm = Cluster(describe(1, 0))
     swarm.add_host("w9")
@@ -77,7 +77,7 @@ def test_a_token_that_is_none_is_refused_at_once(token: str) -> None:
 
 
 @pytest.mark.parametrize("form", ["SWMTKN-1-{}-{}", "SWMTKN-2-0-{}-{}"])
-def test_a_token_of_another_root_is_no_way_in(form: str) -> None:
+def test_token_for_another_root_is_refused(form: str) -> None:
     """A token with another root's digest is refused after five tries, two seconds apart."""
     swarm = Cluster(describe(1, 0))
     swarm.add_host("w9")
@@ -95,7 +95,7 @@ def test_a_token_of_another_root_is_no_way_in(form: str) -> None:
     assert list(swarm.store().nodes) == ["m1"]
 
 
-def test_both_versions_of_a_token_say_the_same() -> None:
+def test_both_token_versions_have_the_same_digest_and_secret() -> None:
     """Tokens with `SWMTKN-2` also say whether FIPS is mandatory."""
     first, second = parse_join_token(f"SWMTKN-1-{DIGEST}-{SECRET}"), parse_join_token(f"SWMTKN-2-1-{DIGEST}-{SECRET}")
 
@@ -105,12 +105,12 @@ def test_both_versions_of_a_token_say_the_same() -> None:
 
 
 # -- renewal --
-@pytest.mark.parametrize(("life", "least", "most"), [(90 * DAY + HOUR, 45, 72), (2 * HOUR, 1 / 24, 1.6 / 24)])
-def test_a_certificate_is_renewed_between_half_and_four_fifths_of_its_life(
-    life: int, least: float, most: float
+@pytest.mark.parametrize(("lifetime", "least", "most"), [(90 * DAY + HOUR, 45, 72), (2 * HOUR, 1 / 24, 1.6 / 24)])
+def test_certificate_is_renewed_between_half_and_four_fifths_of_its_lifetime(
+    lifetime: int, least: float, most: float
 ) -> None:
     """The time is a random whole minute: for a certificate of 90 days between day 45 and day 72."""
-    days = [renewal_at(7, 7 + life, Random(seed)) - 7 for seed in range(300)]
+    days = [renewal_at(7, 7 + lifetime, Random(seed)) - 7 for seed in range(300)]
 
     assert all(at % MINUTE == 0 for at in days)
     assert least <= min(days) / DAY < max(days) / DAY < most + 0.05
@@ -118,7 +118,7 @@ def test_a_certificate_is_renewed_between_half_and_four_fifths_of_its_life(
     assert renewal_at(0, MINUTE, Random(1)) == 0
 
 
-def test_certificates_are_renewed_in_good_time_with_the_same_role() -> None:
+def test_certificates_are_renewed_before_expiry_with_the_same_role() -> None:
     """A renewal ends no session (SwarmKit TestRenewTLSConfigWorker, TestRenewTLSConfigManager)."""
     swarm = Cluster(describe(3, 2, swarm=ClusterSpec(node_cert_expiry=HOUR)))
     before = {n.id: n for n in swarm.store().nodes.values()}
@@ -137,7 +137,7 @@ def test_certificates_are_renewed_in_good_time_with_the_same_role() -> None:
     assert NodeRegistered not in facts
 
 
-def test_a_certificate_of_ninety_days_is_left_alone() -> None:
+def test_ninety_day_certificate_is_not_renewed_in_the_first_hour() -> None:
     """Certificates of 90 days cause no write in the first hour."""
     swarm = Cluster(describe(3, 2))
     index = swarm.store().index
@@ -160,7 +160,7 @@ def test_a_certificate_of_ninety_days_is_left_alone() -> None:
         (DAY + MINUTE, True, False),
     ],
 )
-def test_a_certificate_is_good_within_its_life(now: int, allow_expired: bool, refused: bool) -> None:
+def test_certificate_is_accepted_only_within_its_validity_period(now: int, allow_expired: bool, refused: bool) -> None:
     """An expired certificate can be allowed, one not valid yet cannot (SwarmKit TestLoadSecurityConfigExpiredCert)."""
     if refused:
         with pytest.raises(ApiError, match="x509: certificate has expired or is not yet valid"):
@@ -170,7 +170,7 @@ def test_a_certificate_is_good_within_its_life(now: int, allow_expired: bool, re
 
 
 @pytest.mark.parametrize("away", [30, 90])
-def test_a_node_that_was_off_beyond_its_certificate_does_not_start(away: int) -> None:
+def test_node_does_not_start_if_its_certificate_expired_while_it_was_off(away: int) -> None:
     """With certificates of one hour, a worker returns after 30 minutes without power, but not after 90."""
     swarm = Cluster(describe(3, 1, swarm=ClusterSpec(node_cert_expiry=HOUR)))
     run_for(swarm, 10)
@@ -185,17 +185,14 @@ def test_a_node_that_was_off_beyond_its_certificate_does_not_start(away: int) ->
     assert (back, error is None) == ((True, True) if away == 30 else (False, False))
 
 
-def test_a_node_goes_on_asking_another_manager_for_its_certificate() -> None:
-    """When one manager stops answering, the node asks another one.
-
-    If that one fails, too, the try is over (SwarmKit TestGetRemoteSignedCertificateConnectionErrors).
-    """
+def test_certificate_polling_fails_over_to_another_manager() -> None:
+    """If the second manager fails too, the attempt ends (SwarmKit TestGetRemoteSignedCertificateConnectionErrors)."""
 
     def calls(managers: tuple[str, ...], broken: dict[str, int]) -> tuple[list[str], Any]:
-        """Whom a node asks; each of `broken` refuses from its n-th call on, others say that it is pending."""
+        """Return the managers polled and the error. Each manager in `broken` fails after that many calls."""
         asked: list[str] = []
-        body: Any = SimpleNamespace(remotes=Remotes(managers), runs_raft=False)
-        handler = Supervisor(body, None)._poll_certificate("w1", managers[0], RecordingOutbox())
+        swarm_node: Any = SimpleNamespace(remotes=Remotes(managers), runs_raft=False)
+        handler = Supervisor(swarm_node, None)._poll_certificate("w1", managers[0], RecordingOutbox())
         answer: Any = None
         try:
             while len(asked) < 12:
@@ -245,7 +242,7 @@ def test_a_node_trusts_a_new_root_that_vouches_for_its_certificate() -> None:
 
 
 def write(swarm: Cluster, root: Any) -> None:
-    """Put a root into the store that came about in no honest way."""
+    """Write a root directly into the store, bypassing root rotation."""
     leader = swarm.leader()
     assert leader is not None
     raft = swarm.nodes[leader].raft
@@ -257,7 +254,7 @@ def write(swarm: Cluster, root: Any) -> None:
 
 # -- whole swarms --
 @pytest.mark.parametrize("joined", [False, True])
-def test_a_swarm_comes_about(joined: bool) -> None:
+def test_new_swarm_has_ready_nodes_and_one_leader(joined: bool) -> None:
     """All nodes are READY, have certificates and the desired role; one leads (SwarmKit TestClusterCreate)."""
     swarm = Cluster.joined(describe(2, 0)) if joined else Cluster(describe(2, 0))
     run_for(swarm, 3)
@@ -273,7 +270,7 @@ def test_a_swarm_comes_about(joined: bool) -> None:
 
 
 @pytest.mark.parametrize("first", ["promote", "demote", "demote the leader"])
-def test_roles_settle(first: str) -> None:
+def test_promotion_and_demotion_converge(first: str) -> None:
     """A node's role can be changed and changed back (SwarmKit TestDemotePromote, TestPromoteDemote)."""
     swarm = Cluster(describe(3, 1))
     node, steps = {
@@ -301,7 +298,7 @@ def test_a_swarm_can_shrink_to_one_manager() -> None:
 
 
 @pytest.mark.parametrize("how", ["process", "power"])
-def test_a_worker_that_restarts_is_the_node_that_it_was(how: str) -> None:
+def test_restarted_worker_keeps_its_identity(how: str) -> None:
     """A restarted worker uses the certificate on its disk and asks for no other (SwarmKit TestNodeRejoins)."""
     swarm = Cluster(describe(3, 1))
     serial = swarm.store().nodes["w1"].certificate.serial
@@ -316,7 +313,7 @@ def test_a_worker_that_restarts_is_the_node_that_it_was(how: str) -> None:
     assert swarm.store().nodes["w1"].certificate.serial == serial
 
 
-def test_the_unlock_key_comes_changes_and_goes() -> None:
+def test_unlock_key_is_created_rotated_and_removed() -> None:
     """Without autolock the unlock key is shown as `SWMKEY-1-` (SwarmKit TestAutolockManagers)."""
     swarm = Cluster(describe(2, 0))
 

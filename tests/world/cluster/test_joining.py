@@ -1,4 +1,4 @@
-"""How a swarm comes about and changes: init, join, promotion, demotion (SwarmKit node/, ca/, manager/)."""
+"""Forming and changing a swarm: init, join, promotion and demotion (SwarmKit node/, ca/, manager/)."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ SECOND = 1_000_000
 
 
 def ask(cluster: Cluster, request: Any, via: str | None = None) -> Any:
-    """One request of an operator, and its answer."""
+    """Send an operator's request and return its answer."""
     answer: list[Any] = []
 
     def client() -> Any:
@@ -39,13 +39,13 @@ def ask(cluster: Cluster, request: Any, via: str | None = None) -> Any:
 
 
 def desire(cluster: Cluster, name: str, role: NodeRole) -> None:
-    """`docker node promote` and `demote`."""
+    """Set the desired role, like `docker node promote` or `demote`."""
     node = ask(cluster, GetNode(name))
     ask(cluster, UpdateNode(node.id, node.version, replace(node.spec, desired_role=role)))
 
 
 def members(cluster: Cluster, name: str) -> tuple[str, ...]:
-    """The Raft group as that manager knows it."""
+    """Return the members of the Raft group as that manager sees them."""
     raft = cluster.nodes[name].raft
     assert raft is not None
     return tuple(sorted(raft.members()))
@@ -56,7 +56,7 @@ def run_for(cluster: Cluster, seconds: float) -> None:
 
 
 def plain(store: MemoryStore) -> dict[str, Any]:
-    """What a store says, without ids, versions, times and secrets, which differ from swarm to swarm."""
+    """Return the contents of a store without IDs, versions, times and secrets, which differ between swarms."""
     names = {network.id: network.name for network in store.networks.values()}
     without = {"serial": 0, "not_before": 0, "not_after": 0, "organisation": ""}
     nodes = [
@@ -73,12 +73,12 @@ def plain(store: MemoryStore) -> dict[str, Any]:
     return {"nodes": nodes, "networks": networks, "cluster": cluster.spec, "keys": keys}
 
 
-# ---- handed over, and joined ---------------------------------------------------------------------------------
+# ---- pre-formed and joined clusters ----
 
 
 @pytest.mark.parametrize(("managers", "workers"), [(1, 2), (3, 2)])
-def test_a_cluster_that_is_handed_over_is_one_that_joined_node_by_node(managers: int, workers: int) -> None:
-    """A simulation can start with a ready cluster; its stores hold the same as if each node had joined."""
+def test_preformed_cluster_equals_one_that_joined_node_by_node(managers: int, workers: int) -> None:
+    """A simulation can start with a pre-formed cluster, whose stores look as if each node had joined."""
     joined = Cluster.joined(describe(managers, workers))
     formed = Cluster(describe(managers, workers))
 
@@ -92,7 +92,7 @@ def test_a_cluster_that_is_handed_over_is_one_that_joined_node_by_node(managers:
     assert joined.leader() == formed.leader() == "m1"
 
 
-def test_a_cluster_that_joined_runs_services_as_one_that_was_handed_over() -> None:
+def test_joined_cluster_runs_services_like_a_preformed_one() -> None:
     swarm = Cluster.joined(describe(3, 2))
     spec = ServiceSpec("web", TaskSpec(ContainerSpec("nginx")), Replicated(5))
 
@@ -134,7 +134,7 @@ def test_a_wrong_token_is_refused_and_tried_five_times() -> None:
     assert "w9" not in swarm.store().nodes
 
 
-def test_a_new_worker_of_a_handed_over_cluster_is_ready_and_gets_tasks() -> None:
+def test_new_worker_of_a_preformed_cluster_is_ready_and_gets_tasks() -> None:
     """A new worker gets its share of the tasks of a new service."""
     swarm = Cluster(describe(1, 1))
     swarm.add_host("w9")
@@ -152,7 +152,7 @@ def test_a_new_worker_of_a_handed_over_cluster_is_ready_and_gets_tasks() -> None
 
 
 def test_a_promoted_worker_gets_a_managers_certificate_and_joins_the_group() -> None:
-    """A promoted node's role changes at once; the Raft group grows when the node itself has joined it."""
+    """A promoted node's role changes immediately, but the Raft group grows only when the node joins it."""
     swarm = Cluster(describe(3, 1))
 
     desire(swarm, "w1", NodeRole.MANAGER)
@@ -183,8 +183,8 @@ def test_a_demoted_manager_leaves_the_group_then_becomes_a_worker() -> None:
     assert "raft" not in swarm.hosts["m3"].drivers
 
 
-def test_a_demoted_leader_hands_over_and_its_successor_removes_it() -> None:
-    """A demoted leader transfers its leadership, so nobody waits for an election timeout."""
+def test_demoted_leader_transfers_leadership_and_is_removed_by_its_successor() -> None:
+    """The transfer avoids waiting for an election timeout."""
     swarm = Cluster(describe(3, 0))
 
     desire(swarm, "m1", NodeRole.WORKER)
@@ -259,7 +259,7 @@ def test_a_member_whose_node_object_is_removed_by_force_leaves_the_group() -> No
     assert members(swarm, "m1") == ("m1", "m2")
 
 
-def test_a_member_that_was_removed_but_stays_a_manager_joins_anew_after_twice_16_s() -> None:
+def test_removed_member_that_is_still_a_manager_rejoins_after_32_seconds() -> None:
     """A removed member waits 16 s for a worker's certificate, asks for one, and waits 16 s more before it joins."""
     swarm = Cluster(describe(3, 0))
     swarm.run(SECOND)
@@ -280,7 +280,7 @@ def test_a_member_that_was_removed_but_stays_a_manager_joins_anew_after_twice_16
     assert new.raft_id not in (0, old.raft_id)
 
 
-def test_a_single_manager_that_restarts_leads_again_at_once() -> None:
+def test_single_manager_leads_again_immediately_after_a_restart() -> None:
     """The only member of a Raft group campaigns without waiting for an election timeout."""
     swarm = Cluster(describe(1, 1))
     swarm.run(SECOND)
@@ -293,14 +293,14 @@ def test_a_single_manager_that_restarts_leads_again_at_once() -> None:
     assert swarm.leader() == "m1"
 
 
-def test_membership_changes_are_told_by_every_member() -> None:
+def test_every_member_records_a_membership_change() -> None:
     swarm = Cluster(describe(3, 1))
 
     desire(swarm, "w1", NodeRole.MANAGER)
     run_for(swarm, 10)
 
-    told = [r.event.node for r in swarm.trace.of(MembershipChanged) if len(r.event.members) == 4]
-    assert sorted(told) == ["m1", "m2", "m3", "w1"]
+    recorders = [r.event.node for r in swarm.trace.of(MembershipChanged) if len(r.event.members) == 4]
+    assert sorted(recorders) == ["m1", "m2", "m3", "w1"]
 
 
 def test_a_task_object_is_shared_by_all_stores() -> None:
@@ -314,7 +314,7 @@ def test_a_task_object_is_shared_by_all_stores() -> None:
 
 
 def test_a_token_outlives_the_last_manager() -> None:
-    """Operators have it in their notes; what it opens is gone, and the join fails."""
+    """The operator still has the token, but the swarm is gone, so the join fails."""
     scenario = swarmsim.Scenario(
         cluster={"managers": 1},
         timeline=[

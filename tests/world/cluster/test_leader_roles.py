@@ -1,4 +1,4 @@
-"""The role manager and the key manager of a leader, by themselves (SwarmKit manager/role_manager.go, keymanager)."""
+"""The leader's role manager and key manager in isolation (SwarmKit manager/role_manager.go, keymanager)."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def node(id: str, desired: NodeRole = MANAGER, role: NodeRole = MANAGER) -> Node
 
 
 class Group:
-    """Three members on three hosts; `asked` has what was asked of this leader's Raft member, and when."""
+    """Three Raft members on three hosts. `asked` records the time, request and timeout of each call to Raft."""
 
     def __init__(self, *nodes: Node) -> None:
         self.manager = FakeManager()
@@ -48,8 +48,8 @@ class Group:
         return None
 
     def start(self) -> Group:
-        made = RoleManager("m1", self.store, lambda: tuple(self.members), lambda id: self.quorum)
-        self.manager.add_machine(made)
+        role_manager = RoleManager("m1", self.store, lambda: tuple(self.members), lambda id: self.quorum)
+        self.manager.add_machine(role_manager)
         return self
 
     def ids(self) -> list[str]:
@@ -71,8 +71,8 @@ def group() -> Group:
     return Group(node("m1"), node("m2"), node("m3")).start()
 
 
-def test_a_demoted_node_leaves_the_group_at_once_and_its_role_follows_with_the_next_tick(group: Group) -> None:
-    """A promoted node joins by itself (SwarmKit TestRoleManagerRemovesDemotedNodesAndAddsPromotedNodes)."""
+def test_demoted_node_leaves_raft_immediately_and_changes_role_on_the_next_tick(group: Group) -> None:
+    """A promoted node must join Raft itself (SwarmKit TestRoleManagerRemovesDemotedNodesAndAddsPromotedNodes)."""
     group.manager.run(3 * SECOND)
     group.desire("m3", WORKER)
     assert (group.ids(), group.role("m3")) == (["m1", "m2"], MANAGER)
@@ -84,14 +84,14 @@ def test_a_demoted_node_leaves_the_group_at_once_and_its_role_follows_with_the_n
     assert (group.ids(), group.role("m3")) == (["m1", "m2"], MANAGER)
 
 
-def test_an_event_of_the_node_writes_its_role_before_the_tick(group: Group) -> None:
+def test_node_event_updates_the_role_before_the_next_tick(group: Group) -> None:
     group.desire("m3", WORKER)
     group.manager.write(group.store.nodes["m3"])
 
     assert (group.manager.now, group.role("m3")) == (0, WORKER)
 
 
-def test_a_node_that_was_demoted_before_leaves_at_the_start() -> None:
+def test_previously_demoted_node_is_removed_on_start() -> None:
     """A new leader removes demoted managers (SwarmKit TestRoleManagerRemovesDemotedNodesOnStartup)."""
     group = Group(node("m1"), node("m2"), node("m3", WORKER)).start()
     assert group.ids() == ["m1", "m2"]
@@ -100,19 +100,19 @@ def test_a_node_that_was_demoted_before_leaves_at_the_start() -> None:
     assert group.role("m3") is WORKER
 
 
-def test_a_member_without_a_node_leaves_at_the_start() -> None:
+def test_member_without_a_node_object_is_removed_on_start() -> None:
     """A Raft member without a node object is removed (SwarmKit TestRoleManagerRemovesDeletedNodesOnStartup)."""
     assert Group(node("m1"), node("m2")).start().ids() == ["m1", "m2"]
 
 
-def test_a_node_that_is_deleted_leaves(group: Group) -> None:
+def test_deleted_node_is_removed_from_raft(group: Group) -> None:
     group.manager.delete(group.store.nodes["m3"])
 
     assert group.ids() == ["m1", "m2"]
 
 
-def test_what_would_lose_the_quorum_waits(group: Group) -> None:
-    """Skipped, and tried again with each tick."""
+def test_removal_that_would_lose_quorum_is_postponed(group: Group) -> None:
+    """The removal is retried on each tick."""
     group.quorum = False
     group.desire("m3", WORKER)
     group.manager.run(12 * SECOND)
@@ -123,8 +123,8 @@ def test_what_would_lose_the_quorum_waits(group: Group) -> None:
     assert group.when(LeaveRequest) == [15]
 
 
-def test_events_of_other_nodes_neither_try_nor_put_off_what_waits(group: Group) -> None:
-    """The ticker runs on; an event is about its own node."""
+def test_events_of_other_nodes_neither_trigger_nor_delay_a_retry(group: Group) -> None:
+    """The ticker keeps running, and an event affects only its own node."""
     group.refuses.add(LeaveRequest)
     group.desire("m3", WORKER)
     group.manager.delete(group.store.nodes["m2"])
@@ -137,7 +137,7 @@ def test_events_of_other_nodes_neither_try_nor_put_off_what_waits(group: Group) 
     assert asked == [(0, "m3"), (0, "m2"), (5, "m2"), (5, "m3"), (10, "m2"), (10, "m3")]
 
 
-def test_a_leader_that_is_demoted_hands_over(group: Group) -> None:
+def test_demoted_leader_transfers_leadership(group: Group) -> None:
     """On success its successor removes it."""
     group.desire("m1", WORKER)
 
@@ -146,8 +146,8 @@ def test_a_leader_that_is_demoted_hands_over(group: Group) -> None:
     assert group.role("m1") is MANAGER
 
 
-def test_a_leader_that_nobody_succeeds_removes_itself(group: Group) -> None:
-    """role_manager.go `removeMember`; within the 5 s of both together."""
+def test_demoted_leader_removes_itself_if_the_transfer_fails(group: Group) -> None:
+    """The transfer and the removal share a timeout of 5 s (role_manager.go `removeMember`)."""
     group.refuses.add(TransferLeadership)
     group.desire("m1", WORKER)
 
@@ -161,7 +161,7 @@ def keys(manager: FakeManager) -> list[tuple[str, int]]:
 
 
 @pytest.mark.parametrize("subsystems", [SUBSYSTEMS, SUBSYSTEMS[1:]])
-def test_each_subsystem_has_three_keys_and_the_oldest_goes(subsystems: tuple[str, ...]) -> None:
+def test_each_subsystem_has_three_keys_and_rotation_replaces_the_oldest(subsystems: tuple[str, ...]) -> None:
     """A rotation replaces the oldest key of each subsystem (SwarmKit TestKeyManagerDefaultSubsystem)."""
     manager = FakeManager()
     manager.create(Cluster("c", ClusterSpec()))
@@ -179,8 +179,8 @@ def test_each_subsystem_has_three_keys_and_the_oldest_goes(subsystems: tuple[str
     assert max(lamport for _, lamport in after) == first[-1][1] + len(subsystems)
 
 
-def test_a_new_leader_adopts_the_keys_and_starts_the_clock_anew() -> None:
-    """keymanager.go `Run`: 12 hours since this leader started."""
+def test_new_leader_keeps_the_keys_and_restarts_the_rotation_timer() -> None:
+    """The 12 hours are counted from the start of this leader (keymanager.go `Run`)."""
     manager = FakeManager()
     manager.create(Cluster("c", ClusterSpec()))
     manager.add_machine(KeyManager("m1", manager.store))

@@ -1,4 +1,4 @@
-"""What the load balancers of a whole swarm know of its containers."""
+"""The load balancers of a full swarm track its containers."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ def test_every_load_balancer_forgets_a_container_that_died() -> None:
     for seed in range(1, 6):
         result = swarmsim.run(KILLED, seed=seed)
 
-        who_knows: dict[str, set[str]] = defaultdict(set)
+        nodes_by_task: dict[str, set[str]] = defaultdict(set)
         for event in (recorded.event for recorded in result.trace):
             if isinstance(event, EndpointLearned):
-                who_knows[event.task].add(event.node)
+                nodes_by_task[event.task].add(event.node)
             elif isinstance(event, EndpointDropped):
-                who_knows[event.task].discard(event.node)
-        assert {task for task, nodes in who_knows.items() if nodes} == {c.task for c in result.cluster.containers()}
+                nodes_by_task[event.task].discard(event.node)
+        assert {task for task, nodes in nodes_by_task.items() if nodes} == {c.task for c in result.cluster.containers()}
 
 
 def test_a_running_container_is_learned_again_after_a_leave_that_arrived_late() -> None:

@@ -1,4 +1,4 @@
-"""The leader of a cluster that starts formed may be anywhere between two checks of its quorum."""
+"""The leader of a pre-formed cluster starts at a random point between two quorum checks."""
 
 import swarmsim
 from swarmsim.trace.events import BecameFollower
@@ -11,7 +11,7 @@ def test_the_seed_decides_whether_an_isolated_leader_steps_down_after_10_or_20_s
     waits = []
     for seed in range(1, 21):
         followers = swarmsim.run(scenario, seed).trace.of(BecameFollower)
-        waits.append(next(one.at for one in followers if one.at and one.event.node == "m1") / 1e6 - 5)
+        waits.append(next(record.at for record in followers if record.at and record.event.node == "m1") / 1e6 - 5)
 
     assert 9 <= min(waits) < 12
     assert 18 < max(waits) <= 20

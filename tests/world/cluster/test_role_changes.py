@@ -1,4 +1,4 @@
-"""While nodes are promoted, demoted, replaced or off: their connections, certificates, and the Raft group."""
+"""Connections, certificates and Raft membership while nodes are promoted, demoted, replaced or down."""
 
 from __future__ import annotations
 
@@ -70,12 +70,12 @@ def test_workers_of_a_demoted_manager_register_with_another_one(seed: int) -> No
 
 # ---- certificates ----------------------------------------------------------------------------------------------
 @pytest.mark.parametrize("seed", SEEDS)
-def test_a_worker_takes_the_place_of_a_dead_manager(seed: int) -> None:
-    """It asks for its certificate on the connection that took the request, not at the first manager that it knows."""
+def test_worker_can_replace_a_dead_manager(seed: int) -> None:
+    """The worker polls for its certificate at the manager that took the request, not at the first known manager."""
     result = run({"at": "1s", "crash": "m1"}, {"at": "60s", "promote": "w1"}, seed=seed)
 
     taken = [(r.at, r.event.node, r.event.role) for r in result.trace.of(RoleTaken)]
-    assert [what[1:] for what in taken] == [("w1", NodeRole.MANAGER)]
+    assert [change[1:] for change in taken] == [("w1", NodeRole.MANAGER)]
     assert taken[0][0] < 120 * SECOND
     assert "w1" in members(result)
     assert result.passed, result.verdicts
@@ -84,7 +84,7 @@ def test_a_worker_takes_the_place_of_a_dead_manager(seed: int) -> None:
 # ---- the Raft group is for managers --------------------------------------------------------------------------
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_node_that_was_demoted_never_votes_or_leads_again(seed: int) -> None:
-    """A manager's loop ends with its role, also for one that was cut off while it was demoted (node.go)."""
+    """The manager stops when the role changes, even if the node was partitioned during its demotion (node.go)."""
     result = run(
         {"at": "1s", "demote": "m5"},
         {"at": "1030ms", "partition": "m5", "for": "20s"},  # after 32 s it would be `demoted-manager-rejoins`
@@ -106,7 +106,7 @@ def test_a_node_that_was_demoted_never_votes_or_leads_again(seed: int) -> None:
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_manager_is_replaced_by_another(seed: int) -> None:
-    """A snapshot leaves with the members of now, so a newcomer may have later members at old indices."""
+    """A snapshot is sent with the current members, so a new member may see later members at old indices."""
     result = run({"at": "5s", "promote": "w1"}, {"at": "5600ms", "demote": "m3"}, seed=seed)
 
     assert result.passed, result.verdicts
@@ -114,8 +114,8 @@ def test_a_manager_is_replaced_by_another(seed: int) -> None:
 
 
 def test_a_vote_for_a_manager_that_joined_later_survives_a_crash() -> None:
-    """Its name stands in the log that came back, not in the snapshot before it."""
-    found = []
+    """The candidate's name is in the recovered log, but not in the snapshot before it."""
+    votes = []
     for seed in range(1, 13):
         result = run(
             {"at": "1s", "promote": "w1"},
@@ -126,15 +126,15 @@ def test_a_vote_for_a_manager_that_joined_later_survives_a_crash() -> None:
             duration="100s",
         )
         assert result.passed, result.verdicts
-        found += [r.event.voted_for for r in result.trace.of(RaftRestarted) if r.event.node == "m2" and r.at]
+        votes += [r.event.voted_for for r in result.trace.of(RaftRestarted) if r.event.node == "m2" and r.at]
 
-    assert "w1" in found
-    assert "" not in found
+    assert "w1" in votes
+    assert "" not in votes
 
 
 # ---- a member that loses power before it has a log -----------------------------------------------------------
-def test_a_promoted_node_that_comes_back_with_an_empty_log_knows_nobody_and_takes_the_quorum_with_it() -> None:
-    """It is a member, and cannot answer a leader whose address it has never saved (raft.go `JoinAndStart`)."""
+def test_promoted_node_that_restarts_with_an_empty_log_breaks_the_quorum() -> None:
+    """The node is a member, but cannot answer a leader whose address it never saved (raft.go `JoinAndStart`)."""
     stuck = 0
     for seed in range(1, 9):
         result = run({"at": "5s", "promote": "w1"}, {"at": "5700ms", "crash": "w1", "for": "5s"}, seed=seed, managers=1)
@@ -148,8 +148,8 @@ def test_a_promoted_node_that_comes_back_with_an_empty_log_knows_nobody_and_take
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_a_host_that_loses_power_while_it_joins_goes_on_joining(seed: int) -> None:
-    """The engine remembers that the join is in progress, so the node asks to be let in again, though it has a log."""
+def test_host_resumes_joining_after_a_power_loss(seed: int) -> None:
+    """The engine remembers that a join is in progress, so the node asks to join again although it has a log."""
     result = run(
         {"at": "5s", "join": "n1", "as": "manager"},
         {"at": "5020ms", "crash": "n1", "for": "5s"},
@@ -162,9 +162,9 @@ def test_a_host_that_loses_power_while_it_joins_goes_on_joining(seed: int) -> No
     assert result.cluster.store().nodes["n1"].status.state is NodeState.READY
 
 
-# ---- who cannot be let in ------------------------------------------------------------------------------------
-def test_a_manager_that_the_leader_cannot_dial_back_is_no_member_and_its_engine_is_in_no_swarm() -> None:
-    """The leader tries for 5 s; the join fails with its words, and nothing goes on in the background."""
+# ---- failed joins ----
+def test_manager_join_fails_if_the_leader_cannot_dial_back() -> None:
+    """The leader tries for 5 s. The join then fails with the leader's error, and is not retried in the background."""
     result = run(
         {"at": "5s", "partition": "w2", "peers": "m1", "for": "60s"},
         {"at": "4s", "leave": "w2"},
@@ -176,13 +176,13 @@ def test_a_manager_that_the_leader_cannot_dial_back_is_no_member_and_its_engine_
         "Error response from daemon: manager stopped: can't initialize raft node: rpc error: code = DeadlineExceeded "
         "desc = could not connect to prospective new cluster member using its advertised address: "
     )
-    asked = next(r.at for r in result.trace.of(StepAnswered) if r.event.entry == "join")
-    assert 11 * SECOND <= asked <= 11.2 * SECOND
+    answered_at = next(r.at for r in result.trace.of(StepAnswered) if r.event.entry == "join")
+    assert 11 * SECOND <= answered_at <= 11.2 * SECOND
     assert members(result) == {"m1", "m2", "m3"}
     assert not result.cluster.nodes["w2"].in_swarm
 
 
-def test_a_host_cannot_join_through_a_node_that_is_no_manager_any_more() -> None:
+def test_host_cannot_join_through_a_demoted_manager() -> None:
     result = run({"at": "5s", "demote": "m1"}, {"at": "60s", "join": "n1", "via": "m1"})
 
     assert "connection refused" in refusal(result, "join")
@@ -190,7 +190,7 @@ def test_a_host_cannot_join_through_a_node_that_is_no_manager_any_more() -> None
 
 
 def test_a_worker_that_is_promoted_and_cannot_be_dialled_back_loses_its_agent_too() -> None:
-    """Its node ends with its manager, and is started again with growing pauses (moby noderunner.go)."""
+    """The node stops with its manager, and is restarted with growing delays (moby noderunner.go)."""
     result = run(
         {"at": "5s", "partition": "w1", "peers": "m1", "for": "100s"},
         {"at": "6s", "promote": "w1"},
@@ -199,12 +199,12 @@ def test_a_worker_that_is_promoted_and_cannot_be_dialled_back_loses_its_agent_to
     stops = [r for r in result.trace.of(ManagerStopped) if r.event.node == "w1"]
     assert len(stops) > 2
     assert all(r.event.with_node for r in stops)
-    assert result.cluster.store().nodes["w1"].status.state is NodeState.READY  # the way is free again
+    assert result.cluster.store().nodes["w1"].status.state is NodeState.READY  # the partition has ended
     assert "w1" in members(result)
 
 
-# ---- names that the cluster did not begin with ---------------------------------------------------------------
-def test_a_draw_among_managers_is_one_among_those_that_are_there() -> None:
+# ---- hosts that join later ----
+def test_random_manager_is_chosen_among_current_managers() -> None:
     result = run({"at": "1s", "crash": "one of followers", "for": "5s"}, {"at": "20s", "join": "n1", "as": "manager"})
 
     assert {r.event.node for r in result.trace.of(HostStarted)} < {"m2", "m3"}
@@ -213,7 +213,7 @@ def test_a_draw_among_managers_is_one_among_those_that_are_there() -> None:
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_leader_may_die_while_a_host_joins_again(seed: int) -> None:
-    """Nobody knows the new node's host before it has registered."""
+    """The host of the new node is unknown until the node has registered."""
     result = run(
         {"at": "1s", "leave": "w1"},
         {"at": "10s", "join": "w1", "via": "m2"},
@@ -226,7 +226,7 @@ def test_a_leader_may_die_while_a_host_joins_again(seed: int) -> None:
     assert result.cluster.leader() in ("m2", "m3")
 
 
-def test_a_newcomer_that_caught_up_has_all_members() -> None:
+def test_new_manager_knows_all_members_after_catching_up() -> None:
     result = run({"at": "5s", "promote": "w1"})
 
     assert list(result.trace.of(SnapshotInstalled))
@@ -235,7 +235,7 @@ def test_a_newcomer_that_caught_up_has_all_members() -> None:
     assert set(raft.members()) == members(result) == {"m1", "m2", "m3", "w1"}
 
 
-def test_a_demoted_leader_registers_at_once_or_when_its_manager_has_shut_down() -> None:
+def test_demoted_leader_registers_immediately_or_after_its_manager_stops() -> None:
     """Real engines had a worker's certificate after 0.5 to 0.8 s, and registered after 0.4 to 3.6 s or 5.4 to 19 s."""
     took = []
     for seed in range(1, 16):
@@ -245,7 +245,7 @@ def test_a_demoted_leader_registers_at_once_or_when_its_manager_has_shut_down() 
 
     assert min(took) < 1
     assert 5 < max(took) < 20
-    assert not [one for one in took if 2 < one < 5]
+    assert not [seconds for seconds in took if 2 < seconds < 5]
 
 
 def seconds_until_it_is_a_worker(result: swarmsim.Result, demoted: int) -> float:

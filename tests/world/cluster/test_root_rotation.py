@@ -1,4 +1,4 @@
-"""Rotation of the root (SwarmKit ca/reconciler.go): the reconciler by itself, and in a whole swarm."""
+"""Root CA rotation (SwarmKit ca/reconciler.go), with the reconciler in isolation and in a full swarm."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def node(id: str, status: IssuanceState = I.ISSUED, issuer: str = "old", accepte
 
 
 class World:
-    """A leader's authority; nobody renews unless a test does it."""
+    """A leader's certificate authority. Nodes renew their certificates only when a test calls `report`."""
 
     def __init__(self, root: RootCa, *nodes: Node, start: bool = True) -> None:
         self.manager = FakeManager()
@@ -65,7 +65,7 @@ class World:
         return {n.id: n.certificate.status.name for n in self.store.nodes.values()}
 
     def report(self, id: str, issuer: str) -> None:
-        """The node has renewed its certificate, and its session says so."""
+        """Record that the node has renewed its certificate and reported the new issuer."""
         known = self.store.nodes[id]
         assert known.description is not None
         renewed = known.certificate.evolve(status=I.ISSUED, issuer=issuer)
@@ -94,7 +94,7 @@ AFTER = {
 
 
 @pytest.mark.parametrize("down", [False, True])
-def test_nodes_of_another_issuer_are_told_to_rotate(down: bool) -> None:
+def test_nodes_with_another_issuer_are_marked_for_rotation(down: bool) -> None:
     """Nodes renew even if the rotation began while no CA ran (SwarmKit TestRootRotationReconciliationWithChanges)."""
     world = World(rotating() if down else PLAIN, *MIXED)
     if not down:
@@ -106,7 +106,7 @@ def test_nodes_of_another_issuer_are_told_to_rotate(down: bool) -> None:
     assert (states["renew"], states["pending"]) == ("ROTATE", "ROTATE"), "signed first, then told like the others"
 
 
-def test_another_target_rotates_those_of_the_former() -> None:
+def test_new_target_rotates_nodes_that_have_the_previous_target() -> None:
     """A node that already has a certificate of the former target must renew it again."""
     world = World(rotating(), node("a", issuer="new"), node("b"))
     world.rotate(rotating(NEWER))
@@ -115,7 +115,7 @@ def test_another_target_rotates_those_of_the_former() -> None:
     assert world.states() == {"a": "ROTATE", "b": "ROTATE"}
 
 
-def test_when_all_report_the_new_issuer_it_is_the_root() -> None:
+def test_new_issuer_becomes_the_root_when_all_nodes_report_it() -> None:
     """When the last node has renewed its certificate, the root, its digest and both join tokens change."""
     world = World(rotating(), node("a"), node("b"))
     world.report("a", "new")
@@ -133,7 +133,7 @@ def test_when_all_report_the_new_issuer_it_is_the_root() -> None:
     assert cluster.join_token_manager != cluster.join_token_worker
 
 
-def test_a_node_that_is_removed_holds_nothing_up() -> None:
+def test_removed_node_does_not_block_the_rotation() -> None:
     """The rotation finishes when the last node without a new certificate is deleted."""
     world = World(rotating(), node("a", issuer="new"), node("gone"))
     world.manager.run_for(60 * SECOND)
@@ -146,7 +146,7 @@ def test_a_node_that_is_removed_holds_nothing_up() -> None:
 
 
 class Reconciler(Machine):
-    """The reconciler without the signer, so that what is to be signed stays so."""
+    """The reconciler without the signer, so that pending certificates stay pending."""
 
     def __init__(self, store: MemoryStore) -> None:
         self.rotations = RootRotations(store)
@@ -162,10 +162,10 @@ class Reconciler(Machine):
 
 
 @pytest.mark.parametrize(
-    ("status", "told"),
+    ("status", "marked"),
     [(I.ROTATE, False), (I.RENEW, False), (I.PENDING, False), (I.ISSUED, True), (I.FAILED, True), (I.UNKNOWN, True)],
 )
-def test_who_is_on_the_way_is_not_told_again(status: IssuanceState, told: bool) -> None:
+def test_node_that_is_already_renewing_is_not_marked_again(status: IssuanceState, marked: bool) -> None:
     """Nothing is written for a node that is renewing already (SwarmKit TestRootRotationReconciliationNoChanges)."""
     world = World(rotating(), node("on-target", issuer="new"), node("other", status), start=False)
     commits = len(world.manager.commits)
@@ -173,11 +173,11 @@ def test_who_is_on_the_way_is_not_told_again(status: IssuanceState, told: bool) 
     world.manager.add_machine(Reconciler(world.store))
     world.manager.run_for(60 * SECOND)
 
-    assert len(world.manager.commits) - commits == told
-    assert world.states()["other"] == ("ROTATE" if told else status.name)
+    assert len(world.manager.commits) - commits == marked
+    assert world.states()["other"] == ("ROTATE" if marked else status.name)
 
 
-def test_an_aborted_rotation_leaves_those_that_were_told() -> None:
+def test_aborted_rotation_leaves_marked_nodes_unchanged() -> None:
     """After an abort, certificates in the state ROTATE keep it, and nothing more is written."""
     world = World(rotating(), *[node(f"n{i}") for i in range(3)])
     assert set(world.states().values()) == {"ROTATE"}
@@ -191,31 +191,31 @@ def test_an_aborted_rotation_leaves_those_that_were_told() -> None:
     assert world.cluster.root == PLAIN
 
 
-def test_a_change_of_the_key_alone_begins_nothing() -> None:
+def test_changing_only_the_key_starts_no_renewals() -> None:
     """Only the issuer of a node's certificate decides whether the node must renew it."""
     world = World(rotating(), node("a"), node("fresh", I.RENEW))
     assert world.store.nodes["fresh"].certificate.issuer == "new"
-    told = len(world.manager.commits)
+    commits = len(world.manager.commits)
 
     rotation = world.cluster.root.rotation
     assert rotation is not None
     world.rotate(world.cluster.root.evolve(rotation=rotation.evolve(ca_key="")))
 
-    assert len(world.manager.commits) == told + 1, "the test's own"
+    assert len(world.manager.commits) == commits + 1, "the test's own"
 
 
-def test_thirty_nodes_are_told_every_three_seconds() -> None:
+def test_thirty_nodes_are_marked_every_three_seconds() -> None:
     """The limit of 30 is SwarmKit's `IssuanceStateRotateMaxBatchSize`."""
     world = World(rotating(), *[node(f"n{i}") for i in range(70)], start=False)
     world.manager.run(0)
     world.start()
 
-    told = []
+    marked = []
     for _ in range(4):
-        told.append(list(world.states().values()).count("ROTATE"))
+        marked.append(list(world.states().values()).count("ROTATE"))
         world.manager.run_for(3 * SECOND)
 
-    assert told == [30, 60, 70, 70]
+    assert marked == [30, 60, 70, 70]
 
 
 # -- a whole swarm --
@@ -255,7 +255,7 @@ def test_all_nodes_of_a_swarm_get_a_certificate_of_the_new_root() -> None:
     assert swarm.leader() == "m1"
 
 
-def test_a_node_that_is_down_holds_the_rotation_up() -> None:
+def test_node_that_is_down_blocks_the_rotation() -> None:
     """The rotation finishes only when the node comes back or is removed."""
     swarm = Swarm(describe(3, 2))
     swarm.hosts["w2"].crash("power", 0)
@@ -286,7 +286,7 @@ def test_a_node_that_returns_lets_the_rotation_finish() -> None:
     assert len(issuers(swarm)) == 1
 
 
-def test_a_new_leader_goes_on_with_the_rotation() -> None:
+def test_new_leader_continues_the_rotation() -> None:
     """A new leader finds all that it needs for the rotation in the store."""
     swarm = Swarm(describe(3, 2))
     rotate(swarm, 1)
@@ -301,7 +301,7 @@ def test_a_new_leader_goes_on_with_the_rotation() -> None:
     assert len(issuers(swarm)) == 1
 
 
-def test_of_three_rotations_the_last_wins() -> None:
+def test_last_of_three_rotations_wins() -> None:
     """Three rotations begin one second apart, and the last one wins (SwarmKit TestRepeatedRootRotation)."""
     swarm = Swarm(describe(3, 3))
     for count in (1, 2, 3):

@@ -1,6 +1,6 @@
-"""A cluster volume from its creation to its removal, in a whole swarm with a storage system behind it.
+"""A cluster volume from creation to removal, in a full swarm with a storage backend.
 
-Every step is another component's: control API, CSI manager, scheduler, dispatcher, agent, orchestrator.
+Each step belongs to a different component: control API, CSI manager, scheduler, dispatcher, agent, orchestrator.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ PUBLISHED = PublishState.PUBLISHED
 
 
 def swarm(zones: tuple[str, ...] = ("Z1", "Z1"), **storage: Any) -> tuple[Cluster, CsiBackend]:
-    """Three managers and a worker for each zone; all have the plugin, and the same storage behind it."""
+    """Create three managers and one worker per zone. The workers have the plugin and share one storage backend."""
     plan = describe(3, len(zones))
     hosts = [
         replace(h, csi=(NodeCsiInfo("csi", f"csi-{h.name}", {"zone": zone}),))
@@ -66,15 +66,15 @@ def tasks(cluster: Cluster, state: TaskState = TaskState.RUNNING) -> list[Task]:
 
 
 def volume(cluster: Cluster) -> Volume:
-    found: Volume = ask(cluster, GetVolume("data"))
-    return found
+    answer: Volume = ask(cluster, GetVolume("data"))
+    return answer
 
 
 def states(cluster: Cluster) -> dict[str, PublishState]:
     return {s.node_id: s.state for s in volume(cluster).publish_status}
 
 
-def test_a_service_runs_with_its_volume_once_the_storage_has_made_it() -> None:
+def test_service_runs_once_its_volume_has_been_created() -> None:
     """The task waits for the volume, which is then published to the task's node and mounted there."""
     cluster, storage = swarm()
     ask(cluster, service())
@@ -95,7 +95,7 @@ def test_a_service_runs_with_its_volume_once_the_storage_has_made_it() -> None:
     assert [c.task for c in cluster.containers()] == [task.id]
 
 
-def test_a_volume_follows_its_service_to_another_node_and_goes_with_it() -> None:
+def test_volume_is_released_and_deleted_after_its_service_moves_and_is_removed() -> None:
     """A volume that no task uses is unmounted and unpublished; when it is removed, the storage deletes it."""
     cluster, storage = swarm()
     ask(cluster, CreateVolume(SPEC))
@@ -122,7 +122,7 @@ def test_a_volume_follows_its_service_to_another_node_and_goes_with_it() -> None
     assert storage.volumes == {}
 
 
-def test_a_drained_volume_evicts_what_uses_it() -> None:
+def test_draining_a_volume_evicts_its_tasks() -> None:
     """The task is REJECTED, and its replacement stays PENDING because no volume can be used."""
     cluster, _ = swarm()
     ask(cluster, CreateVolume(SPEC))
@@ -151,7 +151,7 @@ def test_tasks_go_where_the_storage_can_be_reached() -> None:
     assert len(tasks(cluster)) == 3
 
 
-def test_a_new_leader_finishes_what_the_old_one_had_asked_of_the_storage() -> None:
+def test_new_leader_finishes_the_pending_storage_requests_of_the_old_one() -> None:
     """The CSI manager looks at all volumes when it starts."""
     cluster, storage = swarm(latency=(3_000_000, 3_000_000))
     ask(cluster, CreateVolume(SPEC))

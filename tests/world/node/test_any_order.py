@@ -1,9 +1,9 @@
-"""Whatever operators and the world do to a swarm, in any order, its nodes stay who they are.
+"""Nodes keep a consistent identity under any sequence of operator commands and faults.
 
-    pytest tests/world/node/test_any_order.py                            some hundred steps, always the same
-    SWARMSIM_NODE_STEPS=5000 pytest tests/world/node/test_any_order.py   that many, other ones each time
+    pytest tests/world/node/test_any_order.py                            a few hundred fixed steps
+    SWARMSIM_NODE_STEPS=5000 pytest tests/world/node/test_any_order.py   that many random steps
 
-Hypothesis draws what comes next, and shrinks what it finds. A refusal is an answer like any other.
+Hypothesis chooses the steps and shrinks failures. A refused command is a valid outcome.
 """
 
 from __future__ import annotations
@@ -27,28 +27,28 @@ STEPS_PER_RUN = 15
 NAMES = st.sampled_from(["m1", "m2", "m3", "w1", "w2", "n1", "n2"])
 PAUSES = st.sampled_from(["10ms", "300ms", "2s", "15s", "40s"])
 DURATIONS = st.sampled_from(["2s", "20s", "60s"])
-#: After so long without a fault or a command a majority has a leader, and a minority has none.
-CALM = "2m"
-#: Of two managers only one may have the whole log; each candidacy of the other puts it off.
-ELECTIONS = "10m"
+#: After this long without a fault or a command, a majority has a leader and a minority has none.
+SETTLE_TIME = "2m"
+#: Only one of two managers may have the whole log, and each candidacy of the other delays its election.
+ELECTION_TIME_MAX = "10m"
 
 
 class Operators(RuleBasedStateMachine):
-    """A swarm of a few hosts, and all that is done to the identity of its nodes."""
+    """A small swarm, with every command and fault that affects the identity of its nodes."""
 
     @initialize(seed=st.integers(0, 1000), managers=st.sampled_from([3, 1, 2]), bare=st.booleans())
     def begin(self, seed: int, managers: int, bare: bool) -> None:
-        """`bare`: m1 begins a swarm that the other hosts are not in."""
+        """Create the cluster. With `bare`, m1 initializes a swarm that the other hosts have not joined."""
         self.swarm = swarmsim.Cluster(managers, 2, seed=seed, bare=bare)
         self.witness = Witness(self.swarm)
         self.removed: dict[str, None] = {}
         if bare:
             self.swarm.do("init_swarm", "m1")
 
-    def act(self, pause: str, verb: str, target: str, **words: Any) -> bool:
-        """Was it done?"""
+    def act(self, pause: str, verb: str, target: str, **options: Any) -> bool:
+        """Run a command, wait for `pause`, and return whether the command succeeded."""
         try:
-            self.swarm.do(verb, target, **words)
+            self.swarm.do(verb, target, **options)
             return True
         except SwarmsimError:
             return False
@@ -93,12 +93,12 @@ class Operators(RuleBasedStateMachine):
         self.act(pause, verb, target, **({"rotate": True} if verb == "join_token" else {}))
 
     @rule(name=NAMES, pause=PAUSES)
-    def begin_anew(self, name: str, pause: str) -> None:
-        """The log of that manager may end before a removal was written."""
+    def force_new_cluster(self, name: str, pause: str) -> None:
+        """Force a new cluster. The log of that manager may end before a removal was written."""
         if self.act(pause, "init_swarm", name, force_new_cluster=True):
             self.removed = {id: None for id in self.removed if id not in self.swarm.store(name).nodes}
 
-    # -- the world --
+    # -- faults --
     @rule(name=NAMES, how=st.sampled_from(["power", "process"]), lasts=DURATIONS, pause=PAUSES)
     def crash(self, name: str, how: str, lasts: str, pause: str) -> None:
         self.act(pause, "crash", name, how=how, **{"for": lasts})
@@ -113,22 +113,22 @@ class Operators(RuleBasedStateMachine):
 
     @rule()
     def heal(self) -> None:
-        """All faults have ended: a majority of managers has a leader, who writes; a minority has none."""
-        self.swarm.run_for(CALM)
+        """Let all faults end, then check that a majority has a leader that can write and a minority has none."""
+        self.swarm.run_for(SETTLE_TIME)
         running, members = self.group()
         if not members:
             return
         if 2 * running > members:
-            self.swarm.run_until(lambda: self.swarm.leader() is not None, within=ELECTIONS)
+            self.swarm.run_until(lambda: self.swarm.leader() is not None, within=ELECTION_TIME_MAX)
             self.swarm.run_for("1s")  # a new leader does not serve requests until it has signaled its leadership
             self.swarm.do("update_swarm", "default", task_history_limit=5, via=self.swarm.leader())
         else:
             assert self.swarm.leader() is None, f"{running} of {members} managers have a leader"
 
     def group(self) -> tuple[int, int]:
-        """How many members of the Raft group run, of how many, as the one knows it that has read furthest.
+        """Return the numbers of running and of all Raft members, as seen by the one with the highest commit index.
 
-        One that lost its log before anything was on its disk counts for nothing: SwarmKit has no way back for it.
+        A member that lost its log before anything reached its disk does not count: SwarmKit cannot recover it.
         """
         nodes = self.swarm.nodes
         rafts = [nodes[name].raft for name in self.swarm.managers if self.swarm.hosts[name].up]
@@ -138,7 +138,7 @@ class Operators(RuleBasedStateMachine):
         ids = list(known.raw.progress)
         return len([raft for raft in rafts if raft is not None and raft.id in ids and raft.raw.progress]), len(ids)
 
-    # -- what holds all the time --
+    # -- invariants --
     @invariant()
     def managers_have_managers_certificates(self) -> None:
         for name, node in self.swarm.nodes.items():
@@ -146,14 +146,14 @@ class Operators(RuleBasedStateMachine):
             assert not node.runs_raft or role is NodeRole.MANAGER, f"{name} runs a manager as {role}"
 
     @invariant()
-    def somebody_shall_be_a_manager(self) -> None:
-        """The last one cannot be demoted, nor removed before."""
+    def a_manager_remains(self) -> None:
+        """The last manager cannot be demoted, and cannot be removed without a demotion."""
         nodes = self.swarm.store().nodes.values()
         assert not nodes or any(node.spec.desired_role is NodeRole.MANAGER for node in nodes)
 
     @invariant()
     def removed_nodes_stay_out(self) -> None:
-        """Whoever leads knows all that was ever written; a manager that starts does not know yet what is committed."""
+        """Check only the leader, because a manager that is starting does not yet know which entries are committed."""
         leader = self.swarm.leader()
         raft = self.swarm.nodes[leader].raft if leader is not None else None
         if raft is not None and raft.is_leader:
@@ -162,19 +162,19 @@ class Operators(RuleBasedStateMachine):
 
     @invariant()
     def no_call_is_answered_that_a_certificate_does_not_allow(self) -> None:
-        assert self.witness.wrong == []
+        assert self.witness.violations == []
 
     def teardown(self) -> None:
         if not hasattr(self, "swarm"):
             return
         self.heal()
         always = [v for v in verdicts_of(self.swarm.trace) if v.name in ("raft safety", "task transitions")]
-        wrong = [f"{v.name}: {v.seen}" for v in always if v.state is not PASS]
-        assert wrong == [], wrong
+        violations = [f"{v.name}: {v.seen}" for v in always if v.state is not PASS]
+        assert violations == [], violations
 
 
-def test_nodes_stay_who_they_are_whatever_is_done_to_them() -> None:
-    """No manager without a manager's certificate, no removed node in again, no call that a certificate forbids."""
+def test_node_identities_stay_consistent_under_random_commands_and_faults() -> None:
+    """Managers have manager certificates, removed nodes stay removed, and unauthorized calls are refused."""
     run_state_machine_as_test(
         Operators,
         settings=settings(

@@ -12,7 +12,7 @@ from swarmsim.swarm.manager.raft_node.storage import Record
 
 
 def locked(**more: Any) -> swarmsim.Cluster:
-    """Three managers, of which m3 was off and waits for its key."""
+    """Return a swarm of three managers with autolock, in which m3 has just crashed."""
     swarm = swarmsim.Cluster(3, 0)
     swarm.update_swarm("default", autolock=True)
     swarm.run_for("1s")
@@ -21,14 +21,14 @@ def locked(**more: Any) -> swarmsim.Cluster:
 
 
 def keys(swarm: swarmsim.Cluster, name: str) -> set[str]:
-    """With which keys all that a start would read of its log is written."""
+    """Return the keys that encrypt the log records that the manager would read on start."""
     records = swarm.hosts[name].disk.peek("raft").values()
     return {record.key for record in records if type(record) is Record and record.key}
 
 
 @pytest.mark.parametrize("how", ["power", "process"])
 def test_a_manager_that_restarts_waits_for_its_key(how: str) -> None:
-    """Until then its engine refuses every command, and nobody hears of it; unlocked, it is the member that it was."""
+    """While locked, it refuses every command and appears down. Once unlocked, it is the same member as before."""
     swarm = locked(how=how, for_="3s")
     swarm.run_for("40s")
 
@@ -53,8 +53,8 @@ def test_a_manager_that_restarts_waits_for_its_key(how: str) -> None:
         ("wrong", "invalid key string"),
     ],
 )
-def test_a_wrong_key_leaves_it_locked_with_all_that_it_has(typed: str, error: str) -> None:
-    """What is no key at all is refused as such (SwarmKit manager/encryption)."""
+def test_wrong_key_leaves_the_manager_locked_and_its_disk_unchanged(typed: str, error: str) -> None:
+    """A malformed key gets a different error (SwarmKit manager/encryption)."""
     swarm = locked(for_="3s")
     swarm.run_for("5s")
     before = dict(swarm.hosts["m3"].disk.peek("raft"))
@@ -66,8 +66,8 @@ def test_a_wrong_key_leaves_it_locked_with_all_that_it_has(typed: str, error: st
     assert swarm.hosts["m3"].disk.peek("raft") == before != {}
 
 
-def test_a_manager_that_was_off_needs_the_key_of_then() -> None:
-    """Each manager heeds a new key by itself, when it hears of it."""
+def test_manager_that_missed_a_rotation_needs_the_old_key() -> None:
+    """Each manager switches to a new key only when it receives that key."""
     swarm = swarmsim.Cluster(3, 0)
     swarm.update_swarm("default", autolock=True)
     swarm.run_for("1s")
@@ -86,8 +86,8 @@ def test_a_manager_that_was_off_needs_the_key_of_then() -> None:
     assert swarm.nodes["m3"].lock.key == second, "it has heard of the new one by now"
 
 
-def test_locking_writes_the_log_with_another_key() -> None:
-    """What was open may have been read; another unlock key, or none, changes nothing about that.
+def test_enabling_autolock_reencrypts_the_log_with_a_new_key() -> None:
+    """The unprotected key may have been read. Rotating or removing the unlock key does not change the log's key.
 
     SwarmKit TestManagerLockUnlock, TestRaftDEKUpdateKEK.
     """
@@ -106,8 +106,8 @@ def test_locking_writes_the_log_with_another_key() -> None:
     assert {node.lock.key for node in swarm.nodes.values()} == {""}
 
 
-def test_keys_change_also_where_a_snapshot_has_just_been_taken() -> None:
-    """There can't be two at one index, so the next entry brings the one that is needed (raft.go `needsSnapshot`)."""
+def test_key_rotation_works_immediately_after_a_snapshot() -> None:
+    """Two snapshots cannot have the same index, so the next entry triggers one (raft.go `needsSnapshot`)."""
     swarm = swarmsim.Cluster(3, 0)
     swarm.update_swarm("default", autolock=True, snapshot_interval=1)
     swarm.run_for("5s")
@@ -117,7 +117,7 @@ def test_keys_change_also_where_a_snapshot_has_just_been_taken() -> None:
 
 @pytest.mark.parametrize("after", [1, 4, 8, 15, 40])
 def test_a_crash_while_the_key_changes_loses_nothing(after: int) -> None:
-    """With a pending key both are good, until one has written all (SwarmKit TestRaftEncryptionKeyRotationWait)."""
+    """Both keys are valid until the new one encrypts everything (SwarmKit TestRaftEncryptionKeyRotationWait)."""
     swarm = swarmsim.Cluster(3, 0, engine_start="1s")
     swarm.create("web", image="nginx", replicas=3)
     swarm.update_swarm("default", autolock=True)
@@ -136,14 +136,14 @@ def test_a_crash_while_the_key_changes_loses_nothing(after: int) -> None:
 
 
 @pytest.mark.parametrize("how", ["power", "process"])
-def test_keys_change_again_and_again_under_load_and_restarts(how: str) -> None:
+def test_repeated_key_rotation_survives_load_and_restarts(how: str) -> None:
     """SwarmKit TestRaftEncryptionKeyRotationStress."""
     swarm = swarmsim.Cluster(3, 0)
-    made = []
+    created = []
     for i in range(8):
         swarm.update_swarm("default", autolock=i % 2 == 0)
         swarm.create(f"s{i}", image="nginx", replicas=0)
-        made.append(f"s{i}")
+        created.append(f"s{i}")
         name = f"m{1 + i % 3}"
         swarm.crash(name, how=how, for_="1s")
         swarm.run_for("8s")
@@ -153,13 +153,13 @@ def test_keys_change_again_and_again_under_load_and_restarts(how: str) -> None:
 
     for node in swarm.nodes.values():
         assert node.store is not None
-        assert sorted(service.name for service in node.store.services.values()) == made
+        assert sorted(service.name for service in node.store.services.values()) == created
         assert node.keys().pending == ""
 
 
 @pytest.mark.parametrize("way", ["join", "promote"])
-def test_who_becomes_a_manager_of_a_locked_swarm_is_locked_at_its_next_start(way: str) -> None:
-    """It is given the unlock key as a manager, and has none as a worker (TestLoadSecurityConfigDownloadAllCerts)."""
+def test_new_manager_of_an_autolocked_swarm_is_locked_after_a_restart(way: str) -> None:
+    """A node has the unlock key as a manager, but not as a worker (TestLoadSecurityConfigDownloadAllCerts)."""
     swarm = swarmsim.Cluster(3, 1)
     swarm.update_swarm("default", autolock=True)
     if way == "join":

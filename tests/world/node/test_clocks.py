@@ -1,4 +1,4 @@
-"""Clocks that are wrong, and the certificates that are dated and judged by them (`clock`, `rotate_ca`)."""
+"""Clock skew, and its effect on issuing and validating certificates (`clock`, `rotate_ca`)."""
 
 from __future__ import annotations
 
@@ -11,26 +11,26 @@ from swarmsim.errors import EXPIRED, ScenarioError, SwarmsimError
 
 HOUR = 3_600_000_000
 DAY = 24 * HOUR
-USELESS = "x509: certificate has expired or is not yet valid"
+NOT_VALID = "x509: certificate has expired or is not yet valid"
 
 
 def test_a_certificate_is_dated_by_the_leaders_clock() -> None:
-    """One that begins in the future is no use yet; an hour is forgiven, for it begins an hour before it is signed."""
+    """A certificate that is not valid yet is refused. Certificates are backdated, so an hour of skew is tolerated."""
     for ahead, joins in (("50m", True), ("70m", False)):
         swarm = swarmsim.Cluster(1, 0)
         swarm.clock("m1", ahead=ahead)
         if joins:
             swarm.do("join", "w9")
         else:
-            with pytest.raises(SwarmsimError, match=USELESS):
+            with pytest.raises(SwarmsimError, match=NOT_VALID):
                 swarm.do("join", "w9")
         swarm.run_for("5s")
 
         assert (swarm.nodes["w9"].identity is not None) is joins
 
 
-def test_a_host_that_lives_in_the_future_takes_all_certificates_for_expired() -> None:
-    """Its session stands until it is broken; then neither side takes the other's certificate."""
+def test_host_with_a_clock_far_ahead_sees_all_certificates_as_expired() -> None:
+    """Its session lasts until it is interrupted. After that, neither side accepts the other's certificate."""
     swarm = swarmsim.Cluster(3, 2)
     swarm.clock("w1", ahead="100d", for_="10m")
     swarm.run_for("1m")
@@ -48,8 +48,8 @@ def test_a_host_that_lives_in_the_future_takes_all_certificates_for_expired() ->
     assert swarm.store().nodes["w1"].status.state is NodeState.READY, "its clock is right again"
 
 
-def test_clocks_hurry_nothing() -> None:
-    """Elections, heartbeats and restarts count time; they do not read it off the clock."""
+def test_clock_skew_does_not_affect_timers() -> None:
+    """Elections, heartbeats and restarts use elapsed time, not the wall clock."""
 
     def story(**clock: str) -> list[tuple[int, str]]:
         swarm = swarmsim.Cluster(3, 2)
@@ -63,7 +63,7 @@ def test_clocks_hurry_nothing() -> None:
     assert story(ahead="3h") == story(behind="50m") == story()
 
 
-def test_clocks_may_be_wrong_twice() -> None:
+def test_overlapping_clock_offsets_add_up() -> None:
     swarm = swarmsim.Cluster(1, 0)
     swarm.clock("m1", ahead="2h", for_="10s")
     swarm.clock("m1", behind="30m", for_="20s")
@@ -73,7 +73,7 @@ def test_clocks_may_be_wrong_twice() -> None:
     assert swarm.nodes["m1"].wall_clock == swarm.env.now
 
 
-def test_a_clock_that_drifts_is_wrong_by_more_and_more_until_it_is_set() -> None:
+def test_clock_drift_grows_until_the_fault_ends() -> None:
     swarm = swarmsim.Cluster(1, 1)
     swarm.clock("w1", behind="6m", per="1d", for_="11d")
 
@@ -85,14 +85,14 @@ def test_a_clock_that_drifts_is_wrong_by_more_and_more_until_it_is_set() -> None
     assert swarm.nodes["w1"].wall_clock == swarm.env.now
 
 
-@pytest.mark.parametrize("words", [{}, {"ahead": "1h", "behind": "1h"}])
-def test_a_clock_is_wrong_in_one_direction(words: dict[str, str]) -> None:
+@pytest.mark.parametrize("offsets", [{}, {"ahead": "1h", "behind": "1h"}])
+def test_clock_fault_needs_exactly_one_direction(offsets: dict[str, str]) -> None:
     with pytest.raises(ScenarioError, match="write ahead: 2h or behind: 2h"):
-        swarmsim.Scenario(cluster={"managers": 1}, timeline=[{"at": "1s", "clock": "m1", **words}])
+        swarmsim.Scenario(cluster={"managers": 1}, timeline=[{"at": "1s", "clock": "m1", **offsets}])
 
 
 def test_a_rotation_ends_with_new_tokens_once_all_nodes_have_renewed() -> None:
-    """Thirty nodes are told every three seconds; one that is off holds it up."""
+    """Thirty nodes are marked for rotation every three seconds. A node that is down blocks the rotation."""
     swarm = swarmsim.Cluster(3, 3)
     before = swarm.token_for("worker")
     swarm.crash("w3", for_="60s")
@@ -108,8 +108,8 @@ def test_a_rotation_ends_with_new_tokens_once_all_nodes_have_renewed() -> None:
     assert {node.certificate.issuer for node in swarm.store().nodes.values()} == {cluster.root.ca_cert.name}
 
 
-def test_a_swarm_with_short_certificates_lives_for_long() -> None:
-    """Ninety renewals of each node, and no connection is refused."""
+def test_swarm_with_short_lived_certificates_stays_healthy() -> None:
+    """Each node renews about ninety times, and no connection is refused."""
     swarm = swarmsim.Cluster(3, 2, swarm=ClusterSpec(node_cert_expiry=HOUR))
     swarm.run_for("60h")
 

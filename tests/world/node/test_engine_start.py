@@ -15,8 +15,8 @@ OFF = {"at": "1s", "crash": "w1", "for": "2s"}
 
 
 def run(*timeline: dict[str, Any], seed: int = 1, **cluster: Any) -> swarmsim.Result:
-    words = {"managers": 1, "workers": 1, **cluster}
-    return swarmsim.run(swarmsim.Scenario(cluster=words, timeline=list(timeline)), seed=seed)
+    data = {"managers": 1, "workers": 1, **cluster}
+    return swarmsim.run(swarmsim.Scenario(cluster=data, timeline=list(timeline)), seed=seed)
 
 
 def times(result: swarmsim.Result, kind: type) -> list[int]:
@@ -40,7 +40,7 @@ def test_a_run_waits_for_an_engine_that_takes_the_given_time(seconds: int) -> No
 
 
 @pytest.mark.parametrize("cluster", [{"only": "raft"}, {"raft": {"rules": "paper"}}])
-def test_servers_in_raft_experiments_start_at_once(cluster: dict[str, Any]) -> None:
+def test_servers_in_raft_experiments_start_immediately(cluster: dict[str, Any]) -> None:
     result = run({"at": "1s", "crash": "m3", "for": "2s"}, managers=3, workers=0, **cluster)
 
     assert times(result, HostStarted) == [3 * SECOND]
@@ -50,7 +50,7 @@ def test_the_report_says_how_long_the_engine_takes() -> None:
     assert "crash ends: w1 restarts, which takes 4.0 s" in story(run(OFF, engine_start="4s"))
 
 
-def test_a_crash_during_the_start_makes_the_engine_begin_again() -> None:
+def test_crash_during_startup_restarts_the_startup() -> None:
     result = run(OFF, {"at": "4s", "crash": "w1", "for": "10s", "name": "again"}, engine_start="4s")
 
     assert times(result, EngineStarting) == [3 * SECOND, 14 * SECOND]

@@ -1,4 +1,4 @@
-"""Disaster recovery: one manager goes on alone (SwarmKit manager/state/raft/storage.go, node/node.go)."""
+"""Disaster recovery with `--force-new-cluster` (SwarmKit manager/state/raft/storage.go, node/node.go)."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ ADD, REMOVE = ConfChangeType.ADD_NODE, ConfChangeType.REMOVE_NODE
 
 
 def forced(*off: str, workers: int = 1) -> swarmsim.Cluster:
-    """Of three managers with a service `off` lose their power; then m1 goes on alone."""
+    """Create three managers and a service, crash the hosts in `off`, and force a new cluster on m1."""
     swarm = swarmsim.Cluster(3, workers)
     swarm.create("web", image="nginx", replicas=4)
     swarm.run_for("5s")
@@ -30,20 +30,20 @@ def forced(*off: str, workers: int = 1) -> swarmsim.Cluster:
     return swarm
 
 
-def test_what_was_not_committed_is_dropped_and_all_others_are_removed() -> None:
-    """The log's own words decide who the others are."""
+def test_uncommitted_entries_are_dropped_and_other_members_are_removed() -> None:
+    """The configuration entries in the log determine the other members."""
     storage = RaftStorage(Keys("key"))
     members = [Entry(1, i, EntryType.CONF_CHANGE, ConfChange(ADD, i, context=f"m{i}")) for i in (1, 2, 3)]
-    left = Entry(1, 4, EntryType.CONF_CHANGE, ConfChange(REMOVE, 3))
-    written = [*members, left, Entry(1, 5, data="kept"), Entry(1, 6, data="dropped")]
+    removal = Entry(1, 4, EntryType.CONF_CHANGE, ConfChange(REMOVE, 3))
+    written = [*members, removal, Entry(1, 5, data="kept"), Entry(1, 6, data="dropped")]
     disk: dict[Any, Any] = storage.create(1) | storage.save(None, written, HardState(1, 1, 5), 0)
 
     opened, _ = RaftStorage.open(disk, Keys("key"))
     disk |= remove_other_members(opened, 1)
 
-    for found in (opened.recovered, RaftStorage.open(disk, Keys("key"))[0].recovered):
-        assert [entry.data for entry in found.entries[4:]] == ["kept", ConfChange(REMOVE, 2)]
-        assert found.hard_state.commit_index == 6
+    for recovered in (opened.recovered, RaftStorage.open(disk, Keys("key"))[0].recovered):
+        assert [entry.data for entry in recovered.entries[4:]] == ["kept", ConfChange(REMOVE, 2)]
+        assert recovered.hard_state.commit_index == 6
 
 
 def test_a_forced_cluster_keeps_services_nodes_and_tokens() -> None:
@@ -61,7 +61,7 @@ def test_a_forced_cluster_keeps_services_nodes_and_tokens() -> None:
 
 @pytest.mark.parametrize("back", [("m2",), ("m2", "m3")])
 def test_managers_of_the_old_cluster_come_back_as_new_members(back: tuple[str, ...]) -> None:
-    """Each hears that it was removed, wipes its log, and joins as another Raft member."""
+    """Each one learns that it was removed, wipes its log, and joins as a new Raft member."""
     swarm = forced("m2", "m3")
     old = {name: node.identity.raft_id for name, node in swarm.nodes.items() if node.identity is not None}
     for name in back:
@@ -79,7 +79,7 @@ def test_managers_of_the_old_cluster_come_back_as_new_members(back: tuple[str, .
 
 
 def test_an_old_manager_that_stays_away_is_removed_like_any_node() -> None:
-    """It is no member of the Raft group, so it cannot be demoted, and need not be."""
+    """The old manager is not a member of the Raft group, so a demotion is neither possible nor needed."""
     swarm = forced("m2", "m3")
     swarm.run_for("40s")
 
@@ -90,7 +90,7 @@ def test_an_old_manager_that_stays_away_is_removed_like_any_node() -> None:
     assert sorted(swarm.store().nodes) == ["m1", "m3", "w1"]
 
 
-def test_only_a_manager_can_go_on_alone() -> None:
+def test_only_a_manager_can_force_a_new_cluster() -> None:
     swarm = swarmsim.Cluster(1, 1)
 
     with pytest.raises(SwarmsimError, match="This node is not participating as a swarm manager"):
@@ -98,7 +98,7 @@ def test_only_a_manager_can_go_on_alone() -> None:
 
 
 def test_a_healthy_swarm_can_be_split_by_force_and_heals() -> None:
-    """Nothing prevents it; the others, who are up, learn with their next message that they are members no more."""
+    """Nothing prevents this. The other managers learn from their next message that they were removed."""
     swarm = forced()
     swarm.run_for("3m")
 
@@ -110,7 +110,7 @@ def test_a_healthy_swarm_can_be_split_by_force_and_heals() -> None:
 
 
 def test_a_forced_cluster_keeps_its_new_members_when_it_restarts() -> None:
-    """It is forced once, and not again with each start."""
+    """The new cluster is forced only once, not on every start."""
     swarm = forced("m2", "m3")
     swarm.do("join", "m4", as_="manager")
     swarm.run_for("5s")
@@ -122,14 +122,14 @@ def test_a_forced_cluster_keeps_its_new_members_when_it_restarts() -> None:
     assert sorted(raft.members()) == ["m1", "m4"]
 
 
-def test_a_locked_manager_is_forced_when_it_has_its_key() -> None:
+def test_locked_manager_forces_the_new_cluster_once_it_is_unlocked() -> None:
     swarm = swarmsim.Cluster(3, 0)
     swarm.update_swarm("default", autolock=True)
     swarm.run_for("1s")
     with pytest.raises(SwarmsimError, match="needs to be unlocked"):
         swarm.init_swarm("m1", force_new_cluster=True)
     swarm.run_for("60s")
-    assert swarm.leader() in ("m2", "m3")  # nothing has begun yet
+    assert swarm.leader() in ("m2", "m3")  # the new cluster has not started yet
 
     swarm.unlock_swarm("m1")
     swarm.run_for("2m")
@@ -138,8 +138,8 @@ def test_a_locked_manager_is_forced_when_it_has_its_key() -> None:
     assert [v.name for v in verdicts_of(swarm.trace) if v.name == "raft safety" and v.state is not PASS] == []
 
 
-def test_a_manager_that_cannot_write_does_not_go_on_alone_and_says_so() -> None:
-    """The others do without it."""
+def test_forcing_a_new_cluster_fails_on_a_full_disk() -> None:
+    """The other managers continue without this one."""
     result = swarmsim.run(
         swarmsim.Scenario(
             cluster={"managers": 3},
@@ -158,8 +158,8 @@ def test_a_manager_that_cannot_write_does_not_go_on_alone_and_says_so() -> None:
 
 
 @pytest.mark.parametrize("seed", [4, 7, 8])
-def test_who_joins_a_swarm_that_was_given_up_is_no_manager_of_the_new_one(seed: int) -> None:
-    """Two managers go on alone, one after the other; the third, which was cut off, finds the first."""
+def test_node_that_joins_an_abandoned_swarm_is_not_a_manager_of_the_new_one(seed: int) -> None:
+    """Two managers force a new cluster in turn. The third, which was partitioned, joins the first."""
     swarm = swarmsim.Cluster(3, 0, seed=seed)
     swarm.partition("m3", for_="60s")
     swarm.init_swarm("m2", force_new_cluster=True)
@@ -176,8 +176,8 @@ def test_who_joins_a_swarm_that_was_given_up_is_no_manager_of_the_new_one(seed: 
     assert [v.seen for v in verdicts_of(swarm.trace) if v.name == "raft safety" and v.state is not PASS] == []
 
 
-def test_who_is_promoted_into_a_swarm_that_was_given_up_belongs_there() -> None:
-    """The old managers count the one that went on alone as a member still."""
+def test_node_promoted_into_an_abandoned_swarm_stays_in_that_swarm() -> None:
+    """The old managers still count the one that forced a new cluster as a member."""
     swarm = swarmsim.Cluster(3, 1)
     swarm.promote("w1")
     swarm.partition("m1")
@@ -194,14 +194,14 @@ def test_who_is_promoted_into_a_swarm_that_was_given_up_belongs_there() -> None:
     ("ends", "kept"),
     [
         ([{"stop_engine": "m3", "for": "5s"}], True),
-        ([], True),  # the command itself stops the manager in good order
+        ([], True),  # the command itself stops the manager gracefully
         ([{"crash": "m3", "how": "process", "for": "5s"}], False),
         ([{"crash": "m3", "how": "power", "for": "5s"}], False),
     ],
     ids=["stopped", "running", "killed", "power loss"],
 )
 def test_only_a_kill_or_a_power_loss_loses_the_last_committed_write(ends: list[dict[str, Any]], kept: bool) -> None:
-    """A new commit index is not synced by itself, but closing the log syncs it (etcd `WAL.Close`)."""
+    """A new commit index alone triggers no sync, but closing the log does (etcd `WAL.Close`)."""
     timeline = [
         {"at": "1s", "label": "w1", "labels": {"disk": "ssd"}},
         {"at": "5s", "stop_engine": ["m1", "m2"], "name": "two-stop"},

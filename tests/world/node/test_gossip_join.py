@@ -48,4 +48,4 @@ def test_a_failed_join_is_tried_again_for_ten_seconds_of_each_minute() -> None:
         result = run({"at": "4s", "leave": "w1"}, firewall, {"at": "12s", "join": "w1"})
         took.append(seconds_until_w1_knows_the_task(result))
 
-    assert [0 <= one - joined < SYNC for one, joined in zip(took, (61, 65, 121), strict=True)] == [True] * 3
+    assert [0 <= seconds - joined < SYNC for seconds, joined in zip(took, (61, 65, 121), strict=True)] == [True] * 3

@@ -1,4 +1,4 @@
-"""Who may connect to whom, and call what (SwarmKit ca/auth.go, manager/manager.go)."""
+"""Authentication of connections and authorization of calls (SwarmKit ca/auth.go, manager/manager.go)."""
 
 from __future__ import annotations
 
@@ -34,13 +34,13 @@ MANAGER, WORKER = NodeRole.MANAGER, NodeRole.WORKER
 IDENTITY = Path(__file__).parents[3] / "scenarios" / "identity"
 
 
-def shown(role: NodeRole = WORKER, **differs: Any) -> Credentials:
+def credentials(role: NodeRole = WORKER, **overrides: Any) -> Credentials:
     usual = Credentials("w1", role, "cluster", "root", "", (0, HOUR), "root")
-    return usual._replace(**differs)
+    return usual._replace(**overrides)
 
 
 def answer(request: Any, service: str, certificate: Credentials | None, *removed: str) -> str:
-    """What a caller with that certificate is told; "": it may."""
+    """Return the error for a caller with this certificate, or "" if the call is allowed."""
     cluster = ClusterObject("cluster", ClusterSpec(), blacklisted=tuple((id, 0) for id in removed))
     try:
         authorize(Call(Address("w1", "agent"), 1, request, 0, service, certificate), "cluster", cluster)
@@ -62,15 +62,15 @@ def answer(request: Any, service: str, certificate: Credentials | None, *removed
         ("ca", RenewCertificate("w1"), True),
     ],
 )
-def test_a_service_is_for_certain_roles(service: str, request_: Any, workers_may: bool) -> None:
-    """A worker's certificate opens the dispatcher and the authority; a manager's opens all."""
-    refused = answer(request_, service, shown(WORKER))
+def test_each_service_allows_only_certain_roles(service: str, request_: Any, workers_may: bool) -> None:
+    """A worker's certificate gives access to the dispatcher and the CA, and a manager's to every service."""
+    refused = answer(request_, service, credentials(WORKER))
 
     assert refused == ("" if workers_may else "remote certificate not part of OUs: [swarm-manager]")
-    assert answer(request_, service, shown(MANAGER)) == ""
+    assert answer(request_, service, credentials(MANAGER)) == ""
 
 
-def test_only_who_wants_to_join_needs_no_certificate() -> None:
+def test_only_the_ca_calls_for_joining_need_no_certificate() -> None:
     """SwarmKit TestManager: calls without a certificate to other services give the exact error."""
     nothing = "unauthorized peer role: rpc error: code = PermissionDenied desc = no client certificates in request"
 
@@ -79,21 +79,21 @@ def test_only_who_wants_to_join_needs_no_certificate() -> None:
         assert answer(JoinRequest("w1", "w1"), service, None) == nothing
 
 
-def test_another_swarms_certificate_and_a_removed_nodes_are_refused() -> None:
+def test_certificates_of_other_swarms_and_removed_nodes_are_refused() -> None:
     beat = HeartbeatRequest("w1", "s")
 
-    foreign = answer(beat, "dispatcher", shown(organisation="other"))
+    foreign = answer(beat, "dispatcher", credentials(organisation="other"))
 
     assert foreign == "remote certificate not part of organization: cluster"
-    assert answer(beat, "dispatcher", shown(), "w1") == "node w1 was removed from swarm"
-    assert answer(beat, "dispatcher", shown(), "w2") == ""
+    assert answer(beat, "dispatcher", credentials(), "w1") == "node w1 was removed from swarm"
+    assert answer(beat, "dispatcher", credentials(), "w2") == ""
 
 
-def test_a_manager_that_passes_a_request_on_does_not_lend_its_own_role() -> None:
-    """The certificate that counts is that of the first caller (SwarmKit `AuthorizeForwardedRoleAndOrg`)."""
-    passed_on = Forwarded(JoinRequest("w1", "w1"), "w1", shown(WORKER))
+def test_forwarded_request_is_authorized_with_the_role_of_the_original_caller() -> None:
+    """Follows SwarmKit's `AuthorizeForwardedRoleAndOrg`."""
+    passed_on = Forwarded(JoinRequest("w1", "w1"), "w1", credentials(WORKER))
 
-    assert answer(passed_on, "raft", shown(MANAGER)) == "remote certificate not part of OUs: [swarm-manager]"
+    assert answer(passed_on, "raft", credentials(MANAGER)) == "remote certificate not part of OUs: [swarm-manager]"
 
 
 @pytest.mark.parametrize(
@@ -108,21 +108,21 @@ def test_a_manager_that_passes_a_request_on_does_not_lend_its_own_role() -> None
         ({"issuer": "other", "root": "root"}, {}, "w1", "remote error: tls: unknown certificate authority"),
     ],
 )
-def test_both_ends_of_a_connection_look_at_the_others_certificate(
+def test_both_ends_of_a_connection_verify_the_peer_certificate(
     client: dict[str, Any], server: dict[str, Any], whose: str | None, text: str
 ) -> None:
-    """The client looks first, so where both are wrong it is the server's that is named."""
-    found = handshake(shown(**client), shown(MANAGER, node_id="m1")._replace(**server), 10, 10)
+    """The client verifies first, so the error names the server's certificate if both are invalid."""
+    failure = handshake(credentials(**client), credentials(MANAGER, node_id="m1")._replace(**server), 10, 10)
 
-    assert (found.node_id if found is not None else None) == whose
-    assert found is None or text in found.error.text
+    assert (failure.node_id if failure is not None else None) == whose
+    assert failure is None or text in failure.error.text
 
 
-def test_each_end_goes_by_its_own_clock() -> None:
+def test_each_end_verifies_with_its_own_clock() -> None:
     early, late = HOUR // 2, 2 * HOUR
 
-    at_client = handshake(shown(), shown(MANAGER, node_id="m1"), late, early)
-    at_server = handshake(shown(), shown(MANAGER, node_id="m1"), early, late)
+    at_client = handshake(credentials(), credentials(MANAGER, node_id="m1"), late, early)
+    at_server = handshake(credentials(), credentials(MANAGER, node_id="m1"), early, late)
 
     assert at_client is not None
     assert at_server is not None
@@ -131,7 +131,7 @@ def test_each_end_goes_by_its_own_clock() -> None:
 
 # -- whole swarms --
 def cut_off(name: str, minutes: int) -> Cluster:
-    """With certificates of one hour, `name` is cut off for so long; then it has two minutes."""
+    """Partition `name` for `minutes` in a swarm with one-hour certificates, then run two more minutes."""
     swarm = swarmsim.Cluster(3, 1, swarm=ClusterSpec(node_cert_expiry=HOUR))
     swarm.run_for("10s")
     swarm.partition(name, for_=f"{minutes}m")
@@ -142,8 +142,8 @@ def cut_off(name: str, minutes: int) -> Cluster:
 @pytest.mark.parametrize("name", ["m3", "w1"])
 @pytest.mark.parametrize("minutes", [20, 70])
 @pytest.mark.mostly_slow(keep_every=6)
-def test_nothing_passes_between_a_swarm_and_an_expired_certificate(name: str, minutes: int) -> None:
-    """A node that was cut off until its certificate was over stays apart, though all packets pass again."""
+def test_node_with_an_expired_certificate_cannot_reconnect(name: str, minutes: int) -> None:
+    """A node whose certificate expired during a partition stays disconnected after the partition ends."""
     swarm = cut_off(name, minutes)
     refused = [r.event for r in swarm.trace.of(ConnectionRefused)]
     back = minutes == 20
@@ -155,7 +155,7 @@ def test_nothing_passes_between_a_swarm_and_an_expired_certificate(name: str, mi
 
 @pytest.mark.slow
 def test_a_manager_with_an_expired_certificate_gets_no_votes() -> None:
-    """It asks for them again and again, and disturbs nobody's leader."""
+    """The manager keeps requesting votes, but does not disturb the leader."""
     swarm = cut_off("m3", 70)
     leader, elections = swarm.leader(), len(list(swarm.trace.of(BecameLeader)))
 
@@ -165,8 +165,8 @@ def test_a_manager_with_an_expired_certificate_gets_no_votes() -> None:
     assert leader != "m3"
 
 
-def test_managers_that_could_not_connect_do_as_soon_as_their_clocks_allow_it() -> None:
-    """They try again all the time, and not only when a way opens that was closed."""
+def test_managers_reconnect_as_soon_as_their_clocks_are_correct() -> None:
+    """They retry continuously, not only when a partition ends."""
     swarm = swarmsim.Cluster(3, 0)
     swarm.clock("m3", ahead="100d", for_="2m")
     swarm.partition("m3", for_="10s")
@@ -179,8 +179,8 @@ def test_managers_that_could_not_connect_do_as_soon_as_their_clocks_allow_it() -
     assert swarm.store("m3").index == swarm.store().index
 
 
-def test_a_connection_outlives_the_certificates_that_it_was_made_with() -> None:
-    """The leader gives itself one that begins in an hour, for its clock is wrong; its followers go on with it."""
+def test_existing_connection_survives_an_invalid_new_certificate() -> None:
+    """The leader's skewed clock gives it a certificate that is valid only in an hour. Its followers stay connected."""
     swarm = swarmsim.Cluster(2, 0)
     swarm.clock("m1", ahead="2h", for_="30s")
     swarm.rotate_ca("default")
@@ -193,8 +193,8 @@ def test_a_connection_outlives_the_certificates_that_it_was_made_with() -> None:
     assert swarm.network.refused_pairs == {}
 
 
-def test_a_node_with_an_expired_certificate_says_so() -> None:
-    """Its engine is up, its node is not, and the text says what to do."""
+def test_node_reports_its_expired_certificate() -> None:
+    """The engine runs but the node does not, and the error says what to do."""
     text = "Swarm certificates have expired. To replace them, leave the swarm and join again."
     swarm = Cluster(describe(1, 1, swarm=ClusterSpec(node_cert_expiry=HOUR)))
     swarm.hosts["w1"].crash("power", 0)
@@ -209,8 +209,8 @@ def test_a_node_with_an_expired_certificate_says_so() -> None:
     assert [r.event for r in swarm.trace.of(NodeStopped)] == [NodeStopped("w1", text)]
 
 
-def test_in_the_good_case_nobody_is_looked_at_twice() -> None:
-    """No connection is refused, and so no message is looked at, in a run with every kind of cut and crash."""
+def test_crashes_and_partitions_cause_no_refused_connections() -> None:
+    """Without refused connections, the network does not have to check individual messages."""
     assert {"crash", "partition"} <= {fault.verb for fault in FAULTS}
     swarm = swarmsim.Cluster(3, 2)
     for verb, node in (("crash", "m1"), ("partition", "m2"), ("crash", "w1"), ("partition", "w2")):
@@ -223,14 +223,14 @@ def test_in_the_good_case_nobody_is_looked_at_twice() -> None:
 
 @pytest.mark.parametrize("path", sorted(IDENTITY.glob("*.yaml")), ids=lambda path: path.stem)
 @pytest.mark.mostly_slow(keep_every=4)
-def test_an_identity_scenario_goes_as_its_file_says(path: Path) -> None:
+def test_identity_scenario_passes(path: Path) -> None:
     result = swarmsim.run(str(path))
 
     assert [(v.name, v.seen) for v in result.verdicts if str(v.state) != "PASS"] == []
 
 
-def test_a_leader_notices_that_the_manager_of_a_node_which_is_well_has_ended() -> None:
-    """Two members are no quorum when one of them is a worker by now: its agent and its engine run on."""
+def test_leader_notices_a_stopped_manager_on_a_healthy_node() -> None:
+    """Two members lose quorum when one stops its manager, even though its agent and engine keep running."""
     swarm = swarmsim.Cluster(2, 0)
     swarm.run_for("30s")
     supervisor = swarm.hosts["m2"].drivers["node"].out

@@ -1,4 +1,4 @@
-"""The keys of gossip: who misses two rotations understands nobody, and nobody it, until a session brings new ones."""
+"""Gossip keys: a node that misses two rotations cannot gossip until a new session delivers the current keys."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def run(*timeline: dict[str, Any], hours: int, workers: int = 2, gossip: bool = 
 
 
 def after(rotations: int) -> Keyring:
-    """The ring of a node that has heard of so many rotations."""
+    """Return the keyring of a node that has received this number of rotations."""
     keys = [EncryptionKey(subsystem, n, f"{subsystem} {n}") for n in range(3) for subsystem in (GOSSIP, "ipsec")]
     return gossip_keyring(
         tuple(key.__class__(key.subsystem, key.lamport + rotations, f"{key.lamport + rotations}") for key in keys)
@@ -43,7 +43,7 @@ def after(rotations: int) -> Keyring:
 
 
 @pytest.mark.parametrize(("missed", "understood"), [(0, True), (1, True), (2, False), (3, False)])
-def test_who_missed_one_rotation_is_understood_and_who_missed_two_is_not(missed: int, understood: bool) -> None:
+def test_keyrings_are_compatible_after_one_missed_rotation_but_not_after_two(missed: int, understood: bool) -> None:
     """Both have a key in common after two rotations, but neither sends with it (agent.go `getPrimaryKeyTag`)."""
     assert after(0).is_compatible(after(missed)) is understood
     assert after(missed).is_compatible(after(0)) is understood
@@ -64,8 +64,8 @@ def test_a_node_that_missed_two_rotations_is_cut_off_from_gossip_until_its_next_
     assert all(cut in result.trace.chain(r.seq) for r in dropped)
 
 
-def test_those_who_missed_the_same_rotations_understand_one_another() -> None:
-    """A rack that is cut off from the managers."""
+def test_nodes_that_missed_the_same_rotations_can_gossip_with_each_other() -> None:
+    """The case of a rack that is cut off from the managers."""
     result = run({"at": "1h", **FIREWALL, "partition": "w1..w2", "peers": ["m1", "w3"]}, hours=26, workers=3)
 
     assert [r.event.node for r in result.trace.of(GossipKeysOutdated)] == ["w1", "w2"]
@@ -75,15 +75,15 @@ def test_those_who_missed_the_same_rotations_understand_one_another() -> None:
     }
 
 
-def test_while_all_hear_of_new_keys_nobody_is_in_doubt() -> None:
+def test_key_rotation_has_no_effect_if_all_nodes_receive_the_keys() -> None:
     result = run(hours=100)
 
     assert result.cluster.network.ciphers is None
     assert not list(result.trace.of(GossipKeysOutdated, PeerDeclaredDead))
 
 
-def test_an_engine_that_starts_is_silent_until_a_manager_gives_it_the_keys() -> None:
-    """They are in memory only."""
+def test_restarted_engine_cannot_gossip_until_a_manager_sends_the_keys() -> None:
+    """The keys are kept only in memory."""
     timeline = [{"at": "60s", **FIREWALL, "for": "1h"}, {"at": "70s", "crash": "w1", "how": "process", "for": "10s"}]
 
     result = run(*timeline, hours=2)
@@ -94,7 +94,7 @@ def test_an_engine_that_starts_is_silent_until_a_manager_gives_it_the_keys() -> 
     assert min(back) > 60_000_000 + HOUR > crash.at
 
 
-def test_who_is_cut_off_is_told_alike_without_gossip() -> None:
+def test_outdated_keys_are_recorded_even_without_gossip() -> None:
     firewall = {"at": "1h", **FIREWALL, "for": "29h"}
 
     with_it, without = (run(firewall, hours=31, gossip=gossip) for gossip in (True, False))

@@ -1,4 +1,4 @@
-"""Where secrets are, and where nobody finds them (SwarmKit manager/dispatcher/assignments.go, agent/secrets)."""
+"""Secrets reach only the nodes that need them (SwarmKit manager/dispatcher/assignments.go, agent/secrets)."""
 
 from __future__ import annotations
 
@@ -26,8 +26,8 @@ def secrets_stay(result: swarmsim.Result) -> str:
     return next(v.state for v in result.verdicts if v.name == "secrets stay")
 
 
-def test_a_secret_goes_with_its_task() -> None:
-    """Each time that the task moves, its new node has the secret before the old one is asked again."""
+def test_secret_follows_its_task() -> None:
+    """The task moves several times, and in the end only its current node has the secret."""
     result = swarmsim.run(str(SCENARIO))
     held: dict[str, tuple[str, ...]] = {}
     places = []
@@ -42,20 +42,20 @@ def test_a_secret_goes_with_its_task() -> None:
     assert [name for name, agent in agents.items() if agent.secrets] == [container.node]  # type: ignore[attr-defined]
 
 
-def test_what_is_in_a_secret_is_nowhere_to_be_read(tmp_path: Path) -> None:
-    """Not in the trace, on the page, in the printed report, in an error or in the words of an object."""
+def test_secret_data_appears_in_no_output(tmp_path: Path) -> None:
+    """Checks the trace, the HTML page, the printed report and the repr of the stored objects."""
     result = swarmsim.run(str(SCENARIO))
     stored = list(result.cluster.store().secrets.values())
     assert [secret.spec.data for secret in stored] == [CONTENT.encode()], "it is there, for who mounts it"
 
     printed = io.StringIO()
     page.print_run(result, file=printed)
-    shown = [*map(repr, result.trace), str(result.html()), printed.getvalue(), *map(repr, stored)]
+    outputs = [*map(repr, result.trace), str(result.html()), printed.getvalue(), *map(repr, stored)]
 
-    assert [text for text in shown if CONTENT in text] == []
+    assert [text for text in outputs if CONTENT in text] == []
 
 
-def test_a_manager_that_sends_every_secret_to_every_node_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_manager_that_sends_every_secret_to_every_node_is_detected(monkeypatch: pytest.MonkeyPatch) -> None:
     message = AssignmentSet.message
 
     def generous(self: AssignmentSet, complete: bool) -> Any:
@@ -66,7 +66,7 @@ def test_a_manager_that_sends_every_secret_to_every_node_is_found(monkeypatch: p
     assert secrets_stay(swarmsim.run(str(SCENARIO))) == FAIL
 
 
-def test_a_run_without_secrets_says_nothing_of_them() -> None:
+def test_run_without_secrets_has_no_verdict_about_secrets() -> None:
     result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 1}))
 
     assert "secrets stay" not in [v.name for v in result.verdicts]
@@ -74,7 +74,7 @@ def test_a_run_without_secrets_says_nothing_of_them() -> None:
 
 @pytest.mark.parametrize(("kept", "down", "state"), [(1, False, PASS), (40, False, FAIL), (40, True, PASS)])
 def test_a_node_loses_a_secret_with_its_last_task(kept: int, down: bool, state: str) -> None:
-    """Soon, if managers can tell it; one that is DOWN cannot be told."""
+    """The node must drop the secret soon, unless it is DOWN and the managers cannot reach it."""
     story = Story().service().add(SecretsUsed("t1", ("key",))).running("t1", "w1").add(SecretsHeld("w1", ("key",)))
     if down:
         story.at(9).node("w1", state=NodeState.DOWN)
@@ -84,5 +84,5 @@ def test_a_node_loses_a_secret_with_its_last_task(kept: int, down: bool, state: 
     assert next(v.state for v in verdicts_of(trace) if v.name == "secrets stay") == state
 
 
-def test_an_object_does_not_say_what_is_in_it() -> None:
+def test_repr_of_a_secret_hides_its_data() -> None:
     assert "hunter2" not in repr(Secret("id", SecretSpec("key", data=b"hunter2")))

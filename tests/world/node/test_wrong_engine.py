@@ -1,4 +1,4 @@
-"""Engines that cannot carry out a swarm command say why (moby daemon/cluster/cluster.go `errNoManager`)."""
+"""Engines that cannot run a swarm command report the reason (moby daemon/cluster/cluster.go `errNoManager`)."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ WORKER = (
     "Please run this command on a manager node or promote the current node to a manager."
 )
 SERVICES = {"web": {"image": "nginx"}, "later": {"image": "nginx"}}
-#: What each command needs beside its value.
-WORDS: dict[str, dict[str, Any]] = {
+#: A valid timeline entry for each manager command.
+COMMANDS: dict[str, dict[str, Any]] = {
     "api": {"api": "DELETE /services/web"},
     "create": {"create": "later"},
     "remove": {"remove": "web"},
@@ -34,17 +34,17 @@ WORDS: dict[str, dict[str, Any]] = {
     **{verb: {verb: "data"} for verb in ("remove_volume", "create_network", "remove_network")},
     **{verb: {verb: "m1"} for verb in ("drain", "pause", "activate", "promote", "demote", "remove_node")},
 }
-#: Those that are said to the engine itself or to no engine, or read files first.
+#: Commands that go to the engine itself or to no engine, or that read files first.
 OTHERS = {"push", "request", "deploy", "remove_stack", "join", "leave", "init_swarm", "unlock_swarm"}
 
 
-def test_every_command_to_managers_is_tried_here() -> None:
-    assert {s.verb for s in STEPS if not issubclass(s, RaftStep)} == {*WORDS, *OTHERS}
+def test_every_manager_command_is_covered() -> None:
+    assert {s.verb for s in STEPS if not issubclass(s, RaftStep)} == {*COMMANDS, *OTHERS}
 
 
-@pytest.mark.parametrize("verb", WORDS)
+@pytest.mark.parametrize("verb", COMMANDS)
 def test_a_worker_refuses_every_swarm_command(verb: str) -> None:
-    entry = {"at": "3s", "via": "w1", "refused": "Worker nodes", "name": "asked", **WORDS[verb]}
+    entry = {"at": "3s", "via": "w1", "refused": "Worker nodes", "name": "asked", **COMMANDS[verb]}
     cluster = {"managers": 1, "workers": 1, "defaults": {"plugins": ["csi:ebs"]}}
     scenario = swarmsim.Scenario(cluster=cluster, services=SERVICES, timeline=[entry])
 
@@ -54,7 +54,7 @@ def test_a_worker_refuses_every_swarm_command(verb: str) -> None:
     assert WORKER in answer
 
 
-def test_a_worker_that_is_asked_by_mistake_is_found_in_the_file() -> None:
+def test_command_sent_to_a_worker_by_mistake_is_rejected_on_load() -> None:
     timeline = [{"at": "3s", "drain": "m1", "via": "w1"}]
 
     with pytest.raises(ScenarioError, match="`w1` is a worker, but only managers accept commands"):

@@ -1,7 +1,7 @@
-"""Who looks over the shoulder of a swarm: is any call answered that the caller's certificate does not allow?
+"""Detects calls in a swarm that are answered although the caller's certificate does not allow them.
 
-The table is that of SwarmKit's generated wrappers (api/*.pb.go), written a second time: what the product refuses by, in
-`ca.access`, must not judge itself.
+The table comes from SwarmKit's generated wrappers (api/*.pb.go). It duplicates `ca.access` on purpose, so that the code
+under test does not check itself.
 """
 
 from __future__ import annotations
@@ -35,13 +35,13 @@ WITHOUT_CERTIFICATE = (
 
 
 class Witness:
-    """Sees every call between two hosts, and its answer."""
+    """An observer of every call between two hosts, and of its answer."""
 
     def __init__(self, swarm: swarmsim.Cluster) -> None:
         self.swarm = swarm
         self.answered = 0
-        self.wrong: list[str] = []
-        self._objections: dict[Any, str] = {}  # against calls that are not answered yet
+        self.violations: list[str] = []
+        self._objections: dict[Any, str] = {}  # for calls that have not been answered yet
         self._carry = swarm.network.carry
         swarm.network.carry = self.carry  # type: ignore[method-assign]
 
@@ -55,27 +55,27 @@ class Witness:
                 if type(answer) is not EffectFailure:
                     self.answered += 1
                     if objection:
-                        self.wrong.append(f"{packet.src.node} answered {packet.dst.node}: {objection}")
+                        self.violations.append(f"{packet.src.node} answered {packet.dst.node}: {objection}")
         self._carry(packet, transport)
 
     def objection(self, call: Call, callee: str) -> str:
-        """What speaks against an answer; "": nothing."""
-        request, shown = call.request, call.certificate
+        """Return the reason why the call must not be answered, or "" if it is allowed."""
+        request, certificate = call.request, call.certificate
         if type(request) is messages.Forwarded:
-            if shown is None or shown.role is not NodeRole.MANAGER:
+            if certificate is None or certificate.role is not NodeRole.MANAGER:
                 return "who passes a call on is no manager"
-            request, shown = request.request, request.certificate
+            request, certificate = request.request, request.certificate
         if type(request) in WITHOUT_CERTIFICATE:
             return ""
-        said = f"{type(request).__name__} of "
+        prefix = f"{type(request).__name__} of "
         node = self.swarm.nodes[callee]
-        if shown is None:
-            return f"{said}a stranger"
-        if node.identity is not None and shown.organisation != node.identity.organisation:
-            return f"{said}a node of another swarm"
-        if shown.role not in ALLOWED.get(call.service, MANAGER):
-            return f"{said}a {shown.role.name.lower()}, to {call.service}"
+        if certificate is None:
+            return f"{prefix}a stranger"
+        if node.identity is not None and certificate.organisation != node.identity.organisation:
+            return f"{prefix}a node of another swarm"
+        if certificate.role not in ALLOWED.get(call.service, MANAGER):
+            return f"{prefix}a {certificate.role.name.lower()}, to {call.service}"
         cluster = node.store.cluster if node.store is not None else None
-        if cluster is not None and shown.node_id in dict(cluster.blacklisted):
-            return f"{said}{shown.node_id}, which was removed"
+        if cluster is not None and certificate.node_id in dict(cluster.blacklisted):
+            return f"{prefix}{certificate.node_id}, which was removed"
         return ""

@@ -1,4 +1,4 @@
-"""A service that the managers accept and a real engine rejects does not run, also if it comes from a file."""
+"""A service that the managers accept but a real engine rejects does not run, even if it comes from a file."""
 
 from __future__ import annotations
 
@@ -30,9 +30,9 @@ ACCEPTED = {
 }
 
 
-def run(**words: Any) -> Any:
+def run(**settings: Any) -> Any:
     cluster = {"managers": 1, "workers": 0, "defaults": {"cpus": 2}}
-    return swarmsim.run(Scenario.from_data({"cluster": cluster, "duration": "10s", **words}, "Scenario"))
+    return swarmsim.run(Scenario.from_data({"cluster": cluster, "duration": "10s", **settings}, "Scenario"))
 
 
 def test_an_engine_creates_no_container_with_invalid_settings() -> None:
@@ -40,9 +40,9 @@ def test_an_engine_creates_no_container_with_invalid_settings() -> None:
 
     cluster = run(services=services).cluster
 
-    assert [one.service for one in cluster.engines["m1"].running()] == [f"s{len(REJECTED)}"]
+    assert [container.service for container in cluster.engines["m1"].running()] == [f"s{len(REJECTED)}"]
     for index, text in enumerate(REJECTED):
-        assert any(text in one.status.err for one in cluster.store().tasks.values() if one.service_name == f"s{index}")
+        assert any(text in t.status.err for t in cluster.store().tasks.values() if t.service_name == f"s{index}")
 
 
 @pytest.mark.parametrize(("subnet", "exists"), [("10.5.0.0/24", True), ("10.5.0.7/24", False)])

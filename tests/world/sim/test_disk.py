@@ -1,4 +1,4 @@
-"""A host's disk: what is durable when, and what a crash leaves (`sim.disk`)."""
+"""A host's disk: when writes become durable, and which of them survive a crash (`sim.disk`)."""
 
 from __future__ import annotations
 
@@ -19,21 +19,21 @@ def disk(fsync: tuple[int, int] = (1_000, 3_000), seed: int = 1) -> tuple[SimClo
     return env, HostDisk(env, Random(seed), fsync)
 
 
-def test_a_write_is_durable_when_its_fsync_is_over() -> None:
+def test_write_is_durable_when_its_fsync_completes() -> None:
     env, d = disk((2_000, 2_000))
     done = d.write("raft", {"term": 3})
-    told = []
-    done.callbacks.append(lambda e: told.append((env.now, d.read("raft"))))
+    acks = []
+    done.callbacks.append(lambda e: acks.append((env.now, d.read("raft"))))
 
     env.run(2_000)
     before = d.read("raft")
     env.run(5_000)
 
     assert before == {}
-    assert told == [(2_000, {"term": 3})]
+    assert acks == [(2_000, {"term": 3})]
 
 
-def test_an_fsync_s_duration_is_drawn_from_its_range_ends_included() -> None:
+def test_fsync_duration_is_drawn_from_an_inclusive_range() -> None:
     _, d = disk((3, 5))
     taken: Counter[int] = Counter()
     for _ in range(300):
@@ -76,7 +76,7 @@ def test_none_deletes_a_key() -> None:
     assert d.read("raft") == {2: "b", 4: "d"}
 
 
-def test_each_machine_has_a_space_of_its_own() -> None:
+def test_each_machine_has_its_own_key_space() -> None:
     env, d = disk()
     d.preload("agent", {"k": "agent's"})
     d.write("raft", {"k": "raft's"})
@@ -88,7 +88,7 @@ def test_each_machine_has_a_space_of_its_own() -> None:
     assert d.read("agent") == {"k": "agent's"}
 
 
-def test_what_was_read_is_a_copy() -> None:
+def test_read_returns_a_copy() -> None:
     _, d = disk()
     d.preload("raft", {"k": 1})
 
@@ -98,7 +98,7 @@ def test_what_was_read_is_a_copy() -> None:
 
 
 def test_a_later_write_is_never_undone_by_an_earlier_one_whose_fsync_took_longer() -> None:
-    """An fsync makes durable all that the machine wrote before it."""
+    """An fsync makes all earlier writes of the machine durable."""
     for seed in range(30):
         env, d = disk(seed=seed)
         d.write("raft", {"vote": "m1"})
@@ -115,21 +115,21 @@ def test_a_later_write_is_never_undone_by_an_earlier_one_whose_fsync_took_longer
     st.booleans(),
     st.integers(0, 5),
 )
-def test_a_crash_leaves_a_prefix_of_what_each_machine_wrote(
+def test_crash_leaves_a_prefix_of_the_writes_of_each_machine(
     writes: list[tuple[int, str, int]], crash_at: int, power: bool, seed: int
 ) -> None:
-    """Twin: apply the first n writes. What was promised durable is among them; without a power loss all of it is."""
+    """The prefix includes every acknowledged write, and includes all writes unless the power was lost."""
     env, d = disk(seed=seed)
     written: dict[str, list[dict[int, int]]] = {"a": [], "b": []}
-    told: Counter[str] = Counter()
+    acks: Counter[str] = Counter()
     at = 0
     for i, (pause, machine, key) in enumerate(writes):
         at += pause
         if at >= crash_at:
             break
-        env.timeout(at).callbacks.append(lambda e, m=machine, w={key: i}: _write(d, m, w, written, told))
+        env.timeout(at).callbacks.append(lambda e, m=machine, w={key: i}: _write(d, m, w, written, acks))
     env.run(crash_at + 1)
-    promised = dict(told)  # whoever waits for more dies with the host
+    promised = dict(acks)  # handlers that still wait for an fsync die with the host
 
     d.crash(power)
     env.run(crash_at + 60_000)
@@ -141,13 +141,13 @@ def test_a_crash_leaves_a_prefix_of_what_each_machine_wrote(
 
 
 def _write(
-    d: HostDisk, machine: str, write: dict[int, int], written: dict[str, list[dict[int, int]]], told: Counter[str]
+    d: HostDisk, machine: str, write: dict[int, int], written: dict[str, list[dict[int, int]]], acks: Counter[str]
 ) -> None:
     written[machine].append(write)
     number = len(written[machine])
 
     def durable(event: object) -> None:
-        told[machine] = max(told[machine], number)
+        acks[machine] = max(acks[machine], number)
 
     d.write(machine, write).callbacks.append(durable)
 
@@ -169,18 +169,18 @@ def unsynced() -> HostDisk:
     return d
 
 
-def test_a_power_loss_may_leave_the_first_unsynced_write_in_part_its_last_value_torn() -> None:
-    found = set()
+def test_power_loss_can_tear_the_first_unsynced_write() -> None:
+    outcomes = set()
     for seed in range(60):
         d = unsynced()
         assert d.crash(True, Random(seed)) == ("raft",)
-        found.add(tuple(d.read("raft").items()))
+        outcomes.add(tuple(d.read("raft").items()))
 
     whole = [(1, "a"), (2, "b"), (3, "c")]
-    assert found == {(*whole[:n], (whole[n][0], TornValue(whole[n][1]))) for n in range(3)}
+    assert outcomes == {(*whole[:n], (whole[n][0], TornValue(whole[n][1]))) for n in range(3)}
 
 
-def test_nothing_is_torn_when_the_process_dies_or_nothing_was_under_way() -> None:
+def test_nothing_is_torn_by_a_process_crash_or_on_an_idle_disk() -> None:
     killed, idle = unsynced(), disk()[1]
 
     assert killed.crash(False, Random(1)) == ()
@@ -188,7 +188,7 @@ def test_nothing_is_torn_when_the_process_dies_or_nothing_was_under_way() -> Non
     assert killed.read("raft") == {1: "a", 2: "b", 3: "c", 5: "e"}
 
 
-def test_who_is_writing_is_known() -> None:
+def test_unsynced_writes_are_tracked_per_machine() -> None:
     env, d = disk((2_000, 2_000))
     d.write("raft", {1: "a"})
     during = (d.has_unsynced("raft"), d.has_unsynced("agent"))
@@ -206,18 +206,18 @@ def test_a_damaged_value_comes_back_as_damaged() -> None:
     assert d.read("raft") == {1: "a", 2: CorruptedValue("b")}
 
 
-def test_files_deleted_while_they_are_open_take_writes_that_nobody_finds() -> None:
-    """As an unlinked file does; whoever opens it anew begins with nothing, and what it writes then is kept."""
+def test_writes_to_files_deleted_while_open_are_lost() -> None:
+    """As with an unlinked file, reopening gives an empty file, and later writes are kept."""
     env, d = disk()
     d.preload("raft", {1: "a"})
     d.write("raft", {2: "b"})
 
     d.wipe("raft", while_open=True)
-    told = []
-    d.write("raft", {3: "c"}).callbacks.append(lambda e: told.append(env.now))
+    acks = []
+    d.write("raft", {3: "c"}).callbacks.append(lambda e: acks.append(env.now))
     env.run(10_000)
-    found = d.read("raft")
+    reopened = d.read("raft")
     d.store("raft", {4: "d"})
 
-    assert len(told) == 1
-    assert (found, d.read("raft")) == ({}, {4: "d"})
+    assert len(acks) == 1
+    assert (reopened, d.read("raft")) == ({}, {4: "d"})

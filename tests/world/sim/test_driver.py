@@ -1,4 +1,4 @@
-"""The two rules that make machines sound, and what else a driver owes its machine (`sim.driver`, `machine`)."""
+"""The driver keeps effects in order and runs one main handler at a time (`sim.driver`, `machine`)."""
 
 from __future__ import annotations
 
@@ -18,43 +18,42 @@ A, B = Address("a", "x"), Address("b", "x")
 Waits = Generator[Any, Any, None]
 
 
-# ---- order is meaning --------------------------------------------------------------------------------------
+# ---- order of effects ----
 def vote(message: Any, out: Outbox) -> Waits:
-    """Answer only after the vote is durable: the order of two lines."""
+    """Answer only after the vote is durable."""
     yield out.persist({"voted_for": message})
     out.send(B, f"vote for {message}")
 
 
-def test_what_stands_after_a_persist_happens_when_the_disk_has_it() -> None:
-    """Effects after a `persist` wait for the disk."""
+def test_effects_after_a_persist_wait_for_the_disk() -> None:
     world = World("a", "b")
     peer = Script()
     world.run(Script(message=vote))
     world.run(peer, "b")
 
-    world.tell("m1")
+    world.deliver("m1")
     world.until(10_000)
 
-    assert peer.diary == [(2_000 + 500, "vote for m1")]
+    assert peer.input_log == [(2_000 + 500, "vote for m1")]
     assert world.hosts["a"].disk.read("x") == {"voted_for": "m1"}
 
 
 @pytest.mark.parametrize(("how", "disk"), [("power", {}), ("process", {"voted_for": "m1"})])
 def test_a_crash_between_persist_and_answer_loses_the_answer(how: str, disk: dict[str, str]) -> None:
-    """A vote that was never told may be on the disk (the process died) or not (the power went)."""
+    """A vote that was never sent is on the disk after a process crash, but not after a power loss."""
     world = World("a", "b")
     voter, peer = Script(message=vote), Script()
     world.run(voter)
     world.run(peer, "b")
 
-    world.tell("m1")
+    world.deliver("m1")
     world.until(1_000)
     world.hosts["a"].crash(how, 0)
     world.until(5_000)
     world.hosts["a"].start(0)
     world.until(10_000)
 
-    assert [what for what in peer.heard if what != "lost"] == []
+    assert [message for message in peer.received if message != "lost"] == []
     assert voter.saved == disk
 
 
@@ -70,10 +69,10 @@ def test_effects_before_a_persist_do_not_wait_for_it() -> None:
     world.run(Script(message=handler))
     world.run(peer, "b")
 
-    world.tell("go")
+    world.deliver("go")
     world.until(10_000)
 
-    assert peer.diary == [(500, "before"), (2_500, "after")]
+    assert peer.input_log == [(500, "before"), (2_500, "after")]
 
 
 # ---- a handler runs alone until it waits --------------------------------------------------------------------
@@ -91,7 +90,7 @@ def test_the_inbox_stays_closed_while_the_main_handler_waits() -> None:
     world.run(Script(message=handler))
 
     for message in ("first", "second", "third"):
-        world.tell(message)
+        world.deliver(message)
     world.until(10_000)
 
     assert order == [
@@ -115,7 +114,7 @@ def test_a_queued_handler_that_waits_closes_the_inbox_again() -> None:
     world.run(Script(message=handler))
 
     for message in ("first", "second", "third"):
-        world.tell(message)
+        world.deliver(message)
     world.until(10_000)
 
     assert ends == [(2_000, "first"), (4_000, "second"), (6_000, "third")]
@@ -128,15 +127,15 @@ def test_other_machines_of_the_host_do_not_wait() -> None:
     world.run(Script(message=vote))
     world.hosts["a"].spawn("y", other, {}, 0)
 
-    world.tell("m1")
+    world.deliver("m1")
     world.until(500)
-    world.tell("hello", name="y")
+    world.deliver("hello", name="y")
 
-    assert other.diary == [(501, "hello")]
+    assert other.input_log == [(501, "hello")]
 
 
 def cost_of(messages: int) -> int:
-    """The number of SimPy events when that many messages reach an idle machine."""
+    """Return the number of SimPy events when this many messages reach an idle machine."""
     world = World("a", "b")
     peer = Script()
     world.run(peer, "b")
@@ -144,17 +143,17 @@ def cost_of(messages: int) -> int:
     for i in range(messages):
         driver.out.send(B, i)
     world.until(1_000)
-    assert peer.heard == list(range(messages))
+    assert peer.received == list(range(messages))
     return world.env.count_scheduled()
 
 
-def test_a_stimulus_of_an_idle_machine_is_served_within_the_delivery() -> None:
-    """One SimPy event a message: a delivery wakes no process."""
+def test_idle_machine_handles_a_message_within_the_delivery_event() -> None:
+    """Each message costs one SimPy event, because waking the machine's process needs no extra event."""
     assert cost_of(300) - cost_of(100) == 200
 
 
-def test_a_handler_begun_with_start_waits_beside_the_others() -> None:
-    """A dispatcher's heartbeats go on while its status batch is proposed."""
+def test_handler_launched_with_start_waits_concurrently() -> None:
+    """For example, a dispatcher handles heartbeats while its status batch is being proposed."""
     world = World("a")
     log: list[tuple[int, str]] = []
 
@@ -170,36 +169,36 @@ def test_a_handler_begun_with_start_waits_beside_the_others() -> None:
         return None
 
     world.run(Script(message=handler))
-    world.tell("batch")
+    world.deliver("batch")
     world.until(1_000)
-    world.tell("heartbeat")
+    world.deliver("heartbeat")
     world.until(9_000)
 
     assert log == [(0, "batch begins"), (0, "batch"), (1_001, "heartbeat"), (5_000, "batch ends")]
 
 
-def test_a_handler_begun_beside_does_not_change_the_cause_of_the_one_that_began_it() -> None:
+def test_concurrent_handler_does_not_change_the_cause_of_its_parent() -> None:
     world = World("a")
 
-    def beside(out: Outbox) -> Waits:
+    def concurrent(out: Outbox) -> Waits:
         out.emit(RunEnded("beside"))
         yield out.sleep(1_000)
         out.emit(RunEnded("later"))
 
     def handler(message: Any, out: Outbox) -> Handler:
-        out.start(beside(out))
+        out.start(concurrent(out))
         out.emit(RunEnded("main"))
         return None
 
     world.run(Script(message=handler))
     world.trace.record(RunEnded("root"), 0, 0)
-    world.tell("go", cause=1)
+    world.deliver("go", cause=1)
     world.until(5_000)
 
     assert [(r.event.why, r.cause) for r in world.trace] == [("root", 0), ("beside", 1), ("main", 1), ("later", 2)]
 
 
-def test_a_machine_s_clock_and_cause_are_those_of_what_it_serves() -> None:
+def test_handler_sees_the_time_and_cause_of_its_own_message() -> None:
     world = World("a")
     seen: list[tuple[int, int]] = []
 
@@ -211,16 +210,16 @@ def test_a_machine_s_clock_and_cause_are_those_of_what_it_serves() -> None:
     world.run(Script(message=handler))
     for i in range(3):
         world.trace.record(RunEnded(str(i)), 0, 0)
-    world.tell("one", cause=1)
-    world.tell("two", cause=2)
+    world.deliver("one", cause=1)
+    world.deliver("two", cause=2)
     world.until(1_000)
 
     assert seen == [(0, 1), (100, 1), (100, 2), (200, 2)]
 
 
 # ---- calls --------------------------------------------------------------------------------------------------
-def asking(answers: list[Any], request: Any = "?", timeout: int = 10_000, dst: Address = B) -> Any:
-    """A handler that calls and notes what came of it, with the time."""
+def calling(answers: list[Any], request: Any = "?", timeout: int = 10_000, dst: Address = B) -> Any:
+    """Return a handler that makes a call and records the result with its time."""
 
     def handler(message: Any, out: Outbox) -> Waits:
         try:
@@ -231,19 +230,19 @@ def asking(answers: list[Any], request: Any = "?", timeout: int = 10_000, dst: A
     return handler
 
 
-def test_a_call_is_answered_after_both_ways() -> None:
+def test_call_is_answered_after_one_round_trip() -> None:
     world = World("a", "b")
     answers: list[Any] = []
-    world.run(Script(message=asking(answers)))
+    world.run(Script(message=calling(answers)))
     world.run(Script(), "b")
 
-    world.tell("go")
+    world.deliver("go")
     world.until(20_000)
 
     assert answers == [(("answer", "?"), 1_000)]
 
 
-def test_the_callee_s_refusal_is_raised_in_the_caller() -> None:
+def test_error_of_the_callee_is_raised_in_the_caller() -> None:
     world = World("a", "b")
     answers: list[Any] = []
 
@@ -251,17 +250,17 @@ def test_the_callee_s_refusal_is_raised_in_the_caller() -> None:
         out.fail(call, ApiError("NotFound", "service web not found"))
         return None
 
-    world.run(Script(message=asking(answers)))
+    world.run(Script(message=calling(answers)))
     world.run(Script(call=refuse), "b")
 
-    world.tell("go")
+    world.deliver("go")
     world.until(20_000)
 
     assert answers == [("NotFound", "service web not found", 1_000)]
 
 
-def test_a_call_that_nobody_answers_ends_at_its_deadline() -> None:
-    """gRPC: context deadline exceeded; a late answer finds nobody."""
+def test_unanswered_call_fails_at_its_deadline() -> None:
+    """As in gRPC, the error is "context deadline exceeded", and a late answer is ignored."""
     world = World("a", "b")
     answers: list[Any] = []
 
@@ -269,28 +268,28 @@ def test_a_call_that_nobody_answers_ends_at_its_deadline() -> None:
         yield out.sleep(50_000)
         out.reply(call, "late")
 
-    world.run(Script(message=asking(answers)))
+    world.run(Script(message=calling(answers)))
     world.run(Script(call=too_late), "b")
 
-    world.tell("go")
+    world.deliver("go")
     world.until(90_000)
 
     assert answers == [("DeadlineExceeded", "context deadline exceeded", 10_000)]
 
 
-def test_the_deadline_of_a_call_was_caused_by_what_silenced_the_callee() -> None:
+def test_call_timeout_is_caused_by_the_crash_of_the_callee() -> None:
     world = World("a", "b")
     answers: list[Any] = []
 
     def handler(message: Any, out: Outbox) -> Waits:
-        yield from asking(answers)(message, out)
+        yield from calling(answers)(message, out)
         out.emit(RunEnded("gave up"))
 
     world.run(Script(message=handler))
     world.run(Script(), "b")
     world.hosts["b"].refuses_connections = False
 
-    world.tell("go")
+    world.deliver("go")
     world.hosts["b"].crash("power", 0)
     world.until(20_000)
 
@@ -301,31 +300,31 @@ def test_the_deadline_of_a_call_was_caused_by_what_silenced_the_callee() -> None
 def test_a_call_to_a_machine_that_does_not_run_is_unavailable() -> None:
     world = World("a", "b")
     answers: list[Any] = []
-    world.run(Script(message=asking(answers)))
+    world.run(Script(message=calling(answers)))
 
-    world.tell("go")
+    world.deliver("go")
     world.until(20_000)
 
     assert answers == [("Unavailable", "b/x is not running", 1_000)]
 
 
-def test_a_manager_s_proxy_serves_calls_for_machines_that_do_not_run_there() -> None:
+def test_proxy_serves_calls_for_machines_that_do_not_run_on_its_host() -> None:
     world = World("a", "b")
     answers: list[Any] = []
     proxy = Script()
-    world.run(Script(message=asking(answers, dst=Address("b", "dispatcher"))))
+    world.run(Script(message=calling(answers, dst=Address("b", "dispatcher"))))
     world.hosts["b"].spawn("api", proxy, {}, 0)
     world.hosts["b"].proxy = "api"
 
-    world.tell("go")
+    world.deliver("go")
     world.until(20_000)
 
-    assert proxy.diary == [(500, "?")]
+    assert proxy.input_log == [(500, "?")]
     assert answers == [(("answer", "?"), 1_000)]
 
 
-def test_an_answer_to_a_former_life_finds_nobody() -> None:
-    """1. a asks b. 2. a crashes and starts. 3. a asks c. 4. b's answer arrives: it must not pass for c's."""
+def test_answer_to_a_call_from_before_a_crash_is_ignored() -> None:
+    """1. a calls b. 2. a restarts. 3. a calls c. 4. b's answer arrives, and must not be mistaken for c's."""
     world = World("a", "b", "c")
     answers: list[Any] = []
 
@@ -340,36 +339,36 @@ def test_an_answer_to_a_former_life_finds_nobody() -> None:
     world.run(Script(call=slow), "b")
     world.run(Script(call=slow), "c")
 
-    world.tell("b")
+    world.deliver("b")
     world.until(1_000)
     world.hosts["a"].crash("power", 0)
     world.hosts["a"].start(0)
     world.until(4_000)
-    world.tell("c")
+    world.deliver("c")
     world.until(50_000)
 
     assert answers == ["from c"]
 
 
-def test_calls_to_a_host_whose_process_died_fail_at_once() -> None:
-    """Connections are reset; then the machine is told."""
+def test_calls_to_a_host_whose_process_died_fail_immediately() -> None:
+    """The connections are reset first, and then the machine is notified."""
     world = World("a", "b")
     answers: list[Any] = []
 
     def never(call: Call, out: Outbox) -> Handler:
         return None
 
-    asker = Script(message=asking(answers, timeout=1_000_000))
-    world.run(asker)
+    caller = Script(message=calling(answers, timeout=1_000_000))
+    world.run(caller)
     world.run(Script(call=never), "b")
 
-    world.tell("go")
+    world.deliver("go")
     world.until(2_000)
     world.hosts["b"].crash("process", 0)
     world.until(20_000)
 
     assert answers == [("Unavailable", "connection error: reset by b", 2_501)]
-    assert asker.diary[-1] == (2_501, "lost", "b")
+    assert caller.input_log[-1] == (2_501, "lost", "b")
 
 
 def test_calls_to_a_host_that_lost_power_wait_for_their_deadline() -> None:
@@ -379,22 +378,22 @@ def test_calls_to_a_host_that_lost_power_wait_for_their_deadline() -> None:
     def never(call: Call, out: Outbox) -> Handler:
         return None
 
-    asker = Script(message=asking(answers, timeout=1_000_000))
-    world.run(asker)
+    caller = Script(message=calling(answers, timeout=1_000_000))
+    world.run(caller)
     world.run(Script(call=never), "b")
 
-    world.tell("go")
+    world.deliver("go")
     world.until(2_000)
     world.hosts["b"].crash("power", 0)
     world.until(2_000_000)
 
     assert answers == [("DeadlineExceeded", "context deadline exceeded", 1_000_000)]
-    assert asker.heard == ["go"]
+    assert caller.received == ["go"]
 
 
 # ---- transactions --------------------------------------------------------------------------------------------
 class Lock:
-    """Performs `update` for a test: keeps the `done` of each until the test calls it."""
+    """A fake performer of `update` that keeps each `done` callback until the test calls it."""
 
     def __init__(self, world: World, node: str = "a") -> None:
         self.waiting: list[Any] = []
@@ -413,12 +412,12 @@ def writing(log: list[str]) -> Any:
     return handler
 
 
-def test_what_stands_after_an_update_waits_for_the_commit() -> None:
+def test_code_after_an_update_waits_for_the_commit() -> None:
     world = World("a")
     lock, log = Lock(world), []
     world.run(Script(message=writing(log)))
 
-    world.tell("w")
+    world.deliver("w")
     world.until(5_000)
     before = list(log)
     lock.waiting[0]("object", None, 0)
@@ -429,7 +428,7 @@ def test_what_stands_after_an_update_waits_for_the_commit() -> None:
 
 
 def test_leadership_lost_is_thrown_into_each_waiting_handler() -> None:
-    """A main handler and one beside it: both end where they wait; the machine goes on."""
+    """The main handler and a concurrent one both end where they wait, and the machine keeps running."""
     world = World("a")
     lock, log = Lock(world), []
 
@@ -440,9 +439,9 @@ def test_leadership_lost_is_thrown_into_each_waiting_handler() -> None:
         return writing(log)(message, out) if message == "main" else log.append(message)
 
     world.run(Script(message=handler))
-    world.tell("beside")
-    world.tell("main")
-    world.tell("next")
+    world.deliver("beside")
+    world.deliver("main")
+    world.deliver("next")
     for done in lock.waiting:
         done(None, LeadershipLost(), 0)
     world.until(1_000)
@@ -450,7 +449,7 @@ def test_leadership_lost_is_thrown_into_each_waiting_handler() -> None:
     assert log == ["beside asks", "main asks", "next"]
 
 
-def test_a_handler_may_catch_leadership_lost_and_say_so() -> None:
+def test_handler_can_catch_leadership_lost_and_fail_the_call() -> None:
     world = World("a", "b")
     lock, answers = Lock(world, "b"), []
 
@@ -460,9 +459,9 @@ def test_a_handler_may_catch_leadership_lost_and_say_so() -> None:
         except ApiError as error:
             out.fail(call, error)
 
-    world.run(Script(message=asking(answers, timeout=1_000_000)))
+    world.run(Script(message=calling(answers, timeout=1_000_000)))
     world.run(Script(call=serve), "b")
-    world.tell("go")
+    world.deliver("go")
     world.until(5_000)
     lock.waiting[0](None, LeadershipLost(), 0)
     world.until(9_000)
@@ -475,7 +474,7 @@ def test_any_other_error_that_a_handler_does_not_catch_is_a_bug_and_stops_the_ru
     lock = Lock(world)
     world.run(Script(message=writing([])))
 
-    world.tell("w")
+    world.deliver("w")
     lock.waiting[0](None, ApiError("NotFound", "no such thing"), 0)
 
     with pytest.raises(
@@ -485,8 +484,7 @@ def test_any_other_error_that_a_handler_does_not_catch_is_a_bug_and_stops_the_ru
 
 
 # ---- halting -------------------------------------------------------------------------------------------------
-def test_a_halted_machine_says_its_last_word_now_and_because_of_what_halted_it() -> None:
-    """`on_stop` has the time and the cause of the halting, not of what the machine last did."""
+def test_on_stop_runs_with_the_time_and_cause_of_the_halt() -> None:
     world = World("a")
 
     def stopper(message: Any, out: Outbox) -> Handler:
@@ -500,7 +498,7 @@ def test_a_halted_machine_says_its_last_word_now_and_because_of_what_halted_it()
     world.run(Script(message=stopper))
     world.hosts["a"].spawn("y", Script(stop=last), {}, 0)
     world.until(7_000)
-    world.tell("go")
+    world.deliver("go")
 
     assert [(r.at, r.cause, r.event) for r in world.trace] == [
         (7_001, 0, RunEnded("lost")),
@@ -508,7 +506,7 @@ def test_a_halted_machine_says_its_last_word_now_and_because_of_what_halted_it()
     ]
 
 
-def test_a_halted_machine_is_served_nothing_more_and_its_waiting_handlers_are_closed() -> None:
+def test_halted_machine_receives_nothing_and_its_waiting_handlers_are_closed() -> None:
     world = World("a")
     log: list[str] = []
 
@@ -528,16 +526,16 @@ def test_a_halted_machine_is_served_nothing_more_and_its_waiting_handlers_are_cl
 
     machine = Script(message=handler)
     world.run(machine)
-    world.tell("beside")
-    world.tell("main")
-    world.tell("queued")
+    world.deliver("beside")
+    world.deliver("main")
+    world.deliver("queued")
     world.until(1_000)
     world.hosts["a"].halt("x", 0)
-    world.tell("nobody hears")
+    world.deliver("nobody hears")
     world.until(9_000)
 
     assert log == ["closed", "closed"]
-    assert machine.heard == ["beside", "main"]
+    assert machine.received == ["beside", "main"]
 
 
 def test_a_machine_may_halt_itself() -> None:
@@ -551,12 +549,12 @@ def test_a_machine_may_halt_itself() -> None:
 
     machine = Script(message=handler)
     driver = world.run(machine)
-    world.tell("go")
-    world.tell("queued")
+    world.deliver("go")
+    world.deliver("queued")
     world.until(1_000)
 
     assert log == ["its last line"]
-    assert machine.heard == ["go"]
+    assert machine.received == ["go"]
     assert driver.stopped and driver.busy
     assert world.hosts["a"].drivers == {}
 
@@ -571,14 +569,14 @@ def test_a_machine_spawns_another_that_reads_its_own_disk() -> None:
         return None
 
     world.run(Script(message=handler))
-    world.tell("go")
-    world.tell("hello", name="child")
+    world.deliver("go")
+    world.deliver("hello", name="child")
 
     assert child.saved == {"k": 1}
-    assert child.heard == ["hello"]
+    assert child.received == ["hello"]
 
 
-def test_tell_reaches_only_a_machine_that_runs_here() -> None:
+def test_send_local_reaches_only_running_machines_of_the_same_host() -> None:
     world = World("a")
     other = Script()
 
@@ -589,14 +587,14 @@ def test_tell_reaches_only_a_machine_that_runs_here() -> None:
 
     world.run(Script(message=handler))
     world.hosts["a"].spawn("y", other, {}, 0)
-    world.tell("go")
+    world.deliver("go")
     world.until(1_000)
 
-    assert other.heard == ["go"]
+    assert other.received == ["go"]
 
 
 # ---- on and off ----------------------------------------------------------------------------------------------
-def test_a_host_that_is_off_hears_nothing_and_its_timers_do_not_ring() -> None:
+def test_crashed_host_receives_no_messages_and_its_timers_do_not_fire() -> None:
     world = World("a", "b")
 
     def handler(message: Any, out: Outbox) -> Handler:
@@ -606,19 +604,19 @@ def test_a_host_that_is_off_hears_nothing_and_its_timers_do_not_ring() -> None:
     machine = Script(message=handler)
     sender = world.run(Script(), "b")
     world.run(machine)
-    world.tell("go")
+    world.deliver("go")
     world.hosts["a"].crash("power", 0)
     sender.out.send(A, "hello")
     world.until(20_000)
 
-    assert machine.heard == ["go"]
+    assert machine.received == ["go"]
 
 
-def test_a_host_boots_after_a_crash_and_reads_what_its_disk_kept() -> None:
+def test_restarted_host_reads_its_saved_data() -> None:
     world = World("a", "b")
     machine = Script(message=vote)
     world.run(machine)
-    world.tell("m1")
+    world.deliver("m1")
     world.until(4_000)
 
     crashed = world.hosts["a"].crash("power", 0)
@@ -629,30 +627,30 @@ def test_a_host_boots_after_a_crash_and_reads_what_its_disk_kept() -> None:
     assert started == 2
 
 
-def test_a_machine_s_random_stream_goes_on_over_restarts() -> None:
-    """Else a restarted Raft member would draw the same election timeouts again."""
+def test_random_stream_of_a_machine_continues_across_restarts() -> None:
+    """Otherwise a restarted Raft member would draw the same election timeouts again."""
     world = World("a")
-    drawn: list[float] = []
+    numbers: list[float] = []
 
     def handler(message: Any, out: Outbox) -> Handler:
-        drawn.append(out.rng.random())
+        numbers.append(out.rng.random())
         return None
 
     world.run(Script(message=handler))
-    world.tell("one")
+    world.deliver("one")
     world.hosts["a"].crash("power", 0)
     world.hosts["a"].start(0)
-    world.tell("two")
+    world.deliver("two")
     again = World("a")
     again.run(Script(message=handler))
-    again.tell("one")
-    again.tell("two")
+    again.deliver("one")
+    again.deliver("two")
 
-    assert drawn[0] != drawn[1]
-    assert drawn[:2] == drawn[2:]
+    assert numbers[0] != numbers[1]
+    assert numbers[:2] == numbers[2:]
 
 
-def test_one_cannot_crash_what_is_off_or_start_what_is_on() -> None:
+def test_crashing_a_crashed_host_or_starting_a_running_host_is_a_bug() -> None:
     world = World("a")
 
     with pytest.raises(AssertionError, match="a is on already"):
@@ -680,8 +678,8 @@ def test_a_stimulus_that_a_machine_does_not_know_is_a_bug(stimulus: str) -> None
         driver.deliver(getattr(driver.machine, stimulus), args, 0)
 
 
-def test_an_effect_that_is_ready_already_needs_no_time() -> None:
-    """A handler beside the others goes on at once when what it yields has happened before it could wait."""
+def test_effect_that_has_already_completed_takes_no_time() -> None:
+    """A concurrent handler continues immediately if the effect that it yields has already completed."""
     world = World("a")
     log: list[Any] = []
 
@@ -692,7 +690,7 @@ def test_an_effect_that_is_ready_already_needs_no_time() -> None:
         event.callbacks = None
         return event
 
-    def beside(out: Outbox) -> Waits:
+    def concurrent(out: Outbox) -> Waits:
         log.append((yield 1))
         try:
             yield 2
@@ -701,17 +699,17 @@ def test_an_effect_that_is_ready_already_needs_no_time() -> None:
         log.append((yield 3))
 
     def handler(message: Any, out: Outbox) -> Handler:
-        out.start(beside(out))
+        out.start(concurrent(out))
         return None
 
     world.hosts["a"].performers[int] = at_once
     driver = world.run(Script(message=handler))
-    world.tell("go")
+    world.deliver("go")
 
     assert log == [1, "gone", 3]
     assert driver._concurrent == {}
 
 
-def test_always_is_a_rule_of_one_verdict() -> None:
+def test_always_rule_blocks_only_if_its_verdict_is_drop() -> None:
     assert always("drop", "why").blocks("a", "b")
     assert not always("delay", 5).blocks("a", "b")

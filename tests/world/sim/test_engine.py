@@ -25,7 +25,7 @@ def task(id: str, image: str = "nginx", grace: int | None = None, **behaviour: A
 
 
 class Docker:
-    """One host with an engine; each command is asked by a handler of its own, and its answer noted with the time."""
+    """One host with an engine. Each request runs in its own handler, and answers are recorded with their times."""
 
     def __init__(self, seed: int = 1, name: str = "a") -> None:
         self.world = World(name, seed=seed)
@@ -36,10 +36,10 @@ class Docker:
         self._numbers = 0
 
     def _ask(self, message: Any, out: Outbox) -> Handler:
-        out.start(self._beside(*message, out))
+        out.start(self._execute(*message, out))
         return None
 
-    def _beside(self, label: str, commands: tuple[Any, ...], out: Outbox) -> Any:
+    def _execute(self, label: str, commands: tuple[Any, ...], out: Outbox) -> Any:
         for command in commands:
             try:
                 answer = yield out.execute(command)
@@ -62,7 +62,7 @@ class Docker:
 
 
 # ---- pulls ---------------------------------------------------------------------------------------------------
-def test_an_image_is_pulled_once_for_a_node_and_those_who_wait_for_it_wait_together() -> None:
+def test_concurrent_tasks_share_one_image_pull() -> None:
     docker = Docker()
     for i in (1, 2, 3):
         docker.ask_at(i * 100_000, Prepare(task(f"t{i}", pull=(SECOND, SECOND))), label=f"t{i}")
@@ -78,7 +78,7 @@ def test_an_image_is_pulled_once_for_a_node_and_those_who_wait_for_it_wait_toget
     ]
 
 
-def test_another_image_is_another_pull() -> None:
+def test_different_images_are_pulled_separately() -> None:
     docker = Docker()
     docker.ask(Prepare(task("t1", "nginx")))
     docker.ask(Prepare(task("t2", "redis")))
@@ -87,7 +87,7 @@ def test_another_image_is_another_pull() -> None:
     assert [r.event.image for r in docker.world.trace.of(ImagePulled)] == ["nginx", "redis"]
 
 
-def test_a_pull_that_fails_is_told_to_all_who_wait_and_leaves_no_image() -> None:
+def test_failed_pull_fails_all_waiting_tasks_and_leaves_no_image() -> None:
     docker = Docker()
     docker.ask(Prepare(task("t1", "nginx:typo", pull=(SECOND, SECOND), fail="pull")))
     docker.ask(Prepare(task("t2", "nginx:typo", fail="pull")))
@@ -98,7 +98,7 @@ def test_a_pull_that_fails_is_told_to_all_who_wait_and_leaves_no_image() -> None
     assert docker.engine.containers == {}
 
 
-def test_a_pull_that_fails_does_not_matter_where_the_image_is() -> None:
+def test_pull_failure_is_ignored_if_the_node_has_the_image() -> None:
     docker = Docker()
     docker.ask(Prepare(task("t1")), Prepare(task("t2", fail="pull")))
     docker.world.until(9 * SECOND)
@@ -115,7 +115,7 @@ def test_a_pull_that_fails_does_not_matter_where_the_image_is() -> None:
     ],
 )
 def test_a_container_that_cannot_be_started_never_runs(container: dict[str, Any], command: str) -> None:
-    """In the words of all that stand between the engine and the command."""
+    """The error has a prefix from each layer between the engine and the command."""
     docker = Docker()
     broken = task("t1", fail="start")
     broken = broken.evolve(spec=replace(broken.spec, container=replace(broken.spec.container, **container)))
@@ -132,7 +132,7 @@ def test_a_container_that_cannot_be_started_never_runs(container: dict[str, Any]
 
 
 def test_a_bind_mount_whose_source_a_node_lacks_is_refused_there() -> None:
-    """When the container is created, so after the pull; also where a folder above it is missing."""
+    """The check happens when the container is created, after the pull. A missing parent folder also counts."""
     text = 'invalid mount config for type "bind": bind source path does not exist: /srv/data'
     answers = {}
     for name, path in (("a", "/srv"), ("b", "/srv"), ("a", "/srv/data/"), ("a", "/srv/d"), ("a", ".")):
@@ -166,7 +166,7 @@ def test_an_image_is_kept_through_a_crash(how: str) -> None:
     assert docker.answers[-1][3] == 3 * SECOND + 1
 
 
-def test_a_pull_that_a_crash_cut_short_begins_again() -> None:
+def test_pull_interrupted_by_a_crash_starts_again() -> None:
     docker = Docker()
     docker.ask(Prepare(task("t1")), label="before")
     docker.world.until(SECOND)
@@ -179,8 +179,8 @@ def test_a_pull_that_a_crash_cut_short_begins_again() -> None:
     assert [label for label, *_ in docker.answers] == ["after"]
 
 
-def test_a_pull_that_nobody_waits_for_any_more_is_cancelled() -> None:
-    """daemon/cluster/executor/container/controller.go `Shutdown`; another task begins it anew."""
+def test_pull_is_cancelled_when_no_task_waits_for_it() -> None:
+    """Another task starts the pull again (daemon/cluster/executor/container/controller.go `Shutdown`)."""
     docker = Docker()
     docker.ask(Prepare(task("t1")), label="t1")
     docker.ask_at(SECOND, Stop(task("t1")), label="stop")
@@ -196,8 +196,8 @@ def test_a_pull_that_nobody_waits_for_any_more_is_cancelled() -> None:
     assert list(docker.engine.containers) == ["t2"]
 
 
-def test_a_pull_that_others_wait_for_goes_on() -> None:
-    """The daemon pulls an image once for all who ask."""
+def test_pull_continues_while_another_task_waits_for_it() -> None:
+    """The daemon pulls an image once for all tasks that need it."""
     docker = Docker()
     for id in ("t1", "t2"):
         docker.ask(Prepare(task(id)), label=id)
@@ -213,8 +213,8 @@ def test_a_pull_that_others_wait_for_goes_on() -> None:
     assert list(docker.engine.containers) == ["t2"]
 
 
-def test_a_task_that_asks_again_waits_for_the_same_pull() -> None:
-    """Prepare is idempotent: the pull survives that its first asker was cancelled."""
+def test_repeated_prepare_waits_for_the_same_pull() -> None:
+    """Prepare is idempotent, so the pull survives the cancellation of its first caller."""
     docker = Docker()
     docker.ask(Prepare(task("t1")), label="first")
     docker.ask_at(SECOND, Prepare(task("t1")), label="again")
@@ -226,8 +226,8 @@ def test_a_task_that_asks_again_waits_for_the_same_pull() -> None:
 
 # ---- health ------------------------------------------------------------------------------------------------
 @pytest.mark.parametrize(("able", "at", "health"), [(0, 2, "healthy"), (100, 6, "unhealthy")])
-def test_the_verdict_of_a_health_check_is_told(able: int, at: int, health: str) -> None:
-    """moby daemon/health.go: the first probe after an interval; three failures in a row."""
+def test_health_check_result_is_recorded(able: int, at: int, health: str) -> None:
+    """The first probe runs after one interval, and three failures in a row are unhealthy (moby daemon/health.go)."""
     docker = Docker()
     docker.engine.images.add("nginx")
     checked = task("t1", start=(0, 0), health=(able * SECOND, able * SECOND))
@@ -249,7 +249,7 @@ def run(docker: Docker, t: Task) -> None:
     docker.ask(Prepare(t), Start(t), Wait(t), label=t.id)
 
 
-def test_a_container_starts_after_its_time_and_runs_until_it_is_told_to_stop() -> None:
+def test_container_starts_after_its_start_time_and_keeps_running() -> None:
     docker = Docker()
     run(docker, task("t1", start=(200_000, 200_000)))
     docker.world.until(3600 * SECOND)
@@ -258,7 +258,7 @@ def test_a_container_starts_after_its_time_and_runs_until_it_is_told_to_stop() -
     assert [c.task for c in docker.engine.running()] == ["t1"]
 
 
-def test_a_container_that_ends_by_itself_gives_its_exit_code() -> None:
+def test_container_that_exits_returns_its_exit_code() -> None:
     docker = Docker()
     run(docker, task("t1", start=(0, 0), run=(3 * SECOND, 3 * SECOND), exit=7))
     docker.world.until(9 * SECOND)
@@ -268,7 +268,7 @@ def test_a_container_that_ends_by_itself_gives_its_exit_code() -> None:
     assert docker.engine.running() == []
 
 
-def test_waiting_for_a_container_that_has_ended_is_answered_at_once() -> None:
+def test_waiting_for_an_exited_container_returns_immediately() -> None:
     docker = Docker()
     t = task("t1", start=(0, 0), run=(SECOND, SECOND), exit=7)
     run(docker, t)
@@ -278,8 +278,8 @@ def test_waiting_for_a_container_that_has_ended_is_answered_at_once() -> None:
     assert docker.answers[-1] == ("late", "Wait", 7, 5 * SECOND)
 
 
-def test_starting_it_twice_starts_it_once() -> None:
-    """A changed task cancels its operation and begins it again; the container is one."""
+def test_repeated_start_starts_the_container_once() -> None:
+    """A changed task cancels its operation and starts it again, but there is only one container."""
     docker = Docker()
     t = task("t1", start=(SECOND, SECOND))
     docker.engine.images.add("nginx")
@@ -289,7 +289,7 @@ def test_starting_it_twice_starts_it_once() -> None:
     docker.world.until(9 * SECOND)
 
     assert docker.times(ContainerStarted) == [SECOND]
-    assert [(label, at) for label, what, _, at in docker.answers if what == "Start"] == [
+    assert [(label, at) for label, command_name, _, at in docker.answers if command_name == "Start"] == [
         ("first", SECOND),
         ("second", 1_500_000),
         ("third", 5 * SECOND),
@@ -304,8 +304,8 @@ def test_a_container_that_was_never_prepared_cannot_be_started() -> None:
     assert docker.answers == [("", "Start", "No such container: web.1.t1", 0)]
 
 
-def test_a_container_that_is_gone_is_missed_at_once() -> None:
-    """By its name, which ends in its task's id."""
+def test_waiting_for_a_missing_container_fails_immediately() -> None:
+    """The error has the container's name, which ends with the ID of its task."""
     docker = Docker()
     docker.ask(Wait(task("t1")))
     docker.world.until(9 * SECOND)
@@ -315,15 +315,15 @@ def test_a_container_that_is_gone_is_missed_at_once() -> None:
 
 # ---- stopping --------------------------------------------------------------------------------------------------
 def stopped(grace: int | None = None, **behaviour: Any) -> tuple[int, int, str, Any]:
-    """(seconds it took, exit code, why, what the caller was told)."""
+    """Stop a container, and return the time taken, exit code, exit reason and answer to the caller."""
     docker = Docker()
     t = task("t1", grace=grace, start=(0, 0), **behaviour)
     run(docker, t)
     docker.ask_at(10 * SECOND, Stop(t), label="stop")
     docker.world.until(3600 * SECOND)
     exited = next(docker.world.trace.of(ContainerExited))
-    told = next(answer for label, _, answer, _ in docker.answers if label == "stop")
-    return exited.at - 10 * SECOND, exited.event.code, exited.event.why, told
+    stop_answer = next(answer for label, _, answer, _ in docker.answers if label == "stop")
+    return exited.at - 10 * SECOND, exited.event.code, exited.event.why, stop_answer
 
 
 def test_a_container_that_obeys_sigterm_ends_with_143() -> None:
@@ -331,26 +331,26 @@ def test_a_container_that_obeys_sigterm_ends_with_143() -> None:
 
 
 @pytest.mark.parametrize("behaviour", [{"stop_exit": 0}, {"on_stop": "complete"}])
-def test_one_that_handles_it_ends_with_its_own_code(behaviour: dict[str, Any]) -> None:
+def test_container_that_handles_sigterm_exits_with_its_own_code(behaviour: dict[str, Any]) -> None:
     assert stopped(stop=(300_000, 300_000), **behaviour) == (300_000, 0, "stopped", 0)
 
 
 @pytest.mark.parametrize("on_stop", ["shutdown", "complete"])
-def test_after_the_grace_period_sigkill_ends_it_with_137(on_stop: str) -> None:
+def test_container_is_killed_with_137_after_the_grace_period(on_stop: str) -> None:
     assert stopped(3 * SECOND, stop=(60 * SECOND, 60 * SECOND), on_stop=on_stop) == (3 * SECOND, 137, "stopped", 137)
 
 
-def test_without_a_grace_period_of_its_own_a_container_has_ten_seconds() -> None:
+def test_default_grace_period_is_ten_seconds() -> None:
     """api/defaults/service.go."""
     assert stopped(stop=(60 * SECOND, 60 * SECOND)) == (10 * SECOND, 137, "stopped", 137)
 
 
 def test_a_grace_period_counts_in_whole_seconds() -> None:
-    """moby executor/container/adapter.go `shutdown` hands on its seconds only."""
+    """moby's executor/container/adapter.go `shutdown` passes on only whole seconds."""
     assert stopped(2_900_000, stop=(60 * SECOND, 60 * SECOND))[0] == 2 * SECOND
 
 
-def test_stopping_it_twice_stops_it_once() -> None:
+def test_repeated_stop_stops_the_container_once() -> None:
     docker = Docker()
     t = task("t1", start=(0, 0), stop=(SECOND, SECOND))
     run(docker, t)
@@ -377,7 +377,7 @@ def test_a_container_that_is_stopped_before_it_ran_never_runs() -> None:
     assert ("t1", "Start", "container was stopped before it started", SECOND) in docker.answers
 
 
-def test_a_container_that_ends_by_itself_while_it_is_stopping_ends_once() -> None:
+def test_container_that_exits_while_stopping_exits_once() -> None:
     docker = Docker()
     t = task("t1", start=(0, 0), run=(6 * SECOND, 6 * SECOND), stop=(3 * SECOND, 3 * SECOND))
     run(docker, t)
@@ -398,10 +398,10 @@ def test_removing_a_container_kills_it() -> None:
 
     assert docker.happened()[-1] == (5 * SECOND, ContainerExited("a", "t1", "web.1", "web", 137, "killed"))
     assert docker.engine.containers == {}
-    assert [label for label, what, *_ in docker.answers if what == "Remove"] == ["remove", "nothing"]
+    assert [label for label, command_name, *_ in docker.answers if command_name == "Remove"] == ["remove", "nothing"]
 
 
-# ---- what the world does -----------------------------------------------------------------------------------------
+# ---- faults ----
 def test_a_killed_container_ends_with_137_because_of_the_fault() -> None:
     docker = Docker()
     run(docker, task("t1", start=(0, 0)))
@@ -413,7 +413,7 @@ def test_a_killed_container_ends_with_137_because_of_the_fault() -> None:
     assert docker.answers[-1] == ("t1", "Wait", 137, SECOND + 1)
 
 
-def test_what_does_not_run_cannot_be_killed() -> None:
+def test_killing_a_container_that_is_not_running_is_a_bug() -> None:
     docker = Docker()
     docker.engine.images.add("nginx")
     docker.ask(Prepare(task("t1")))
@@ -422,8 +422,8 @@ def test_what_does_not_run_cannot_be_killed() -> None:
         docker.engine.kill("t1")
 
 
-def test_a_loss_of_power_ends_all_containers_and_nobody_is_told() -> None:
-    """The managers cannot know yet; the trace does."""
+def test_power_loss_ends_all_containers_without_answering_waiters() -> None:
+    """The managers cannot know about the exits yet, but the trace records them."""
     docker = Docker()
     for id in ("t1", "t2"):
         run(docker, task(id, start=(0, 0), run=(9 * SECOND, 9 * SECOND)))
@@ -435,12 +435,12 @@ def test_a_loss_of_power_ends_all_containers_and_nobody_is_told() -> None:
     ends = [(r.event.task, r.event.why, r.event.code, r.cause) for r in docker.world.trace.of(ContainerExited)]
     assert ends == [("t1", "crash", 255, crashed), ("t2", "crash", 255, crashed)]
     assert docker.times(ContainerExited) == [SECOND + 1] * 2
-    assert [what for _, what, *_ in docker.answers if what == "Wait"] == []
+    assert [command_name for _, command_name, *_ in docker.answers if command_name == "Wait"] == []
     assert len(docker.times(ContainerStarted)) == 2
 
 
 def after_a_restart(how: str, *commands: Any, away: int = 60 * SECOND, **behaviour: Any) -> Docker:
-    """A container runs from 0 s on, its engine ends at 1 s; `commands` are asked of the next one."""
+    """Run a container from 0 s, end its engine at 1 s, and send `commands` to the restarted engine."""
     docker = Docker()
     run(docker, task("t1", **{"start": (0, 0), "stop": (300_000, 300_000), **behaviour}))
     docker.world.until(SECOND)
@@ -455,13 +455,13 @@ def after_a_restart(how: str, *commands: Any, away: int = 60 * SECOND, **behavio
     return docker
 
 
-def asked_after(docker: Docker) -> Any:
+def answer_after_restart(docker: Docker) -> Any:
     return next(answer for label, _, answer, _ in docker.answers if label == "after")
 
 
 def test_a_container_that_lost_its_power_is_found_dead_with_code_255() -> None:
-    """moby daemon/daemon.go `restore`: its container is on the disk."""
-    assert asked_after(after_a_restart("power", Wait(task("t1")))) == 255
+    """The container is still on the disk (moby daemon/daemon.go `restore`)."""
+    assert answer_after_restart(after_a_restart("power", Wait(task("t1")))) == 255
 
 
 @pytest.mark.parametrize("how", ["process", "engine"])
@@ -472,11 +472,11 @@ def test_containers_of_an_engine_that_died_run_until_the_next_one_stops_them(how
 
     (exited,) = docker.world.trace.of(ContainerExited)
     assert (exited.at, exited.event.why, exited.cause) == (started.at + 300_000, "stopped", started.seq)
-    assert asked_after(docker) == 143
+    assert answer_after_restart(docker) == 143
 
 
-def test_the_software_of_an_engine_begins_when_the_containers_found_have_ended() -> None:
-    """All of them are stopped at once, within their grace period."""
+def test_engine_boots_only_after_leftover_containers_have_stopped() -> None:
+    """The containers are stopped concurrently, within their grace period."""
     docker = Docker()
     for id, stop in (("t1", 2 * SECOND), ("t2", 60 * SECOND)):
         run(docker, task(id, grace=5 * SECOND, start=(0, 0), stop=(stop, stop)))
@@ -496,11 +496,11 @@ def test_a_container_that_exits_while_its_engine_is_dead_keeps_its_exit_code() -
     docker = after_a_restart("process", Wait(task("t1")), run=(9 * SECOND, 9 * SECOND), exit=3)
 
     assert docker.times(ContainerExited) == [9 * SECOND]
-    assert asked_after(docker) == 3
+    assert answer_after_restart(docker) == 3
 
 
 def test_the_grace_period_does_not_end_while_the_engine_is_dead() -> None:
-    """SIGKILL comes from the engine: one that died sends none, and the next one begins anew."""
+    """The engine sends SIGKILL, so a dead engine sends none. The next engine restarts the grace period."""
     docker = Docker()
     t = task("t1", grace=5 * SECOND, start=(0, 0), stop=(600 * SECOND, 600 * SECOND))
     run(docker, t)
@@ -517,8 +517,8 @@ def test_the_grace_period_does_not_end_while_the_engine_is_dead() -> None:
     assert docker.times(ContainerExited) == [at + 5 * SECOND]
 
 
-def test_a_container_that_had_not_begun_to_run_is_still_there_to_be_started() -> None:
-    """It is on the disk, whatever became of the engine."""
+def test_created_container_can_be_started_after_an_engine_restart() -> None:
+    """The container is on the disk, however the engine ended."""
     for how in ("power", "process"):
         docker = after_a_restart(how, Start(task("t1")), start=(5 * SECOND, 5 * SECOND))
 
@@ -529,20 +529,20 @@ def test_a_container_that_ever_ran_is_not_started_again() -> None:
     """executor/container/controller.go `Start`: `ErrTaskStarted`, whatever its state is."""
     docker = after_a_restart("power", Start(task("t1")))
 
-    assert asked_after(docker) == STARTED_BEFORE
+    assert answer_after_restart(docker) == STARTED_BEFORE
     assert docker.times(ContainerStarted) == [0]
 
 
-def test_an_engine_that_is_stopped_in_good_order_stops_and_removes_its_containers() -> None:
+def test_graceful_engine_stop_stops_and_removes_its_containers() -> None:
     docker = after_a_restart("stopped", Wait(task("t1")))
 
     (exited,) = docker.world.trace.of(ContainerExited)
     assert (exited.at, exited.event.code, exited.event.why) == (SECOND + 1 + 300_000, 143, "stopped")
-    assert asked_after(docker) == "No such container: web.1.t1"
+    assert answer_after_restart(docker) == "No such container: web.1.t1"
 
 
 def test_an_engine_waits_for_the_containers_that_are_still_stopping() -> None:
-    """`systemctl stop docker` has not returned yet when the engine shall start."""
+    """The engine is started again before `systemctl stop docker` has returned."""
     docker = Docker()
     run(docker, task("t1", start=(0, 0), stop=(4 * SECOND, 4 * SECOND)))
     docker.world.until(SECOND)
@@ -568,15 +568,15 @@ def test_containers_that_outlived_their_engine_end_when_the_power_goes() -> None
     assert (exited.at, exited.event.code, exited.cause) == (5 * SECOND + 1, 255, 7)
 
 
-def test_containers_of_an_executor_that_does_nothing_know_of_no_engine() -> None:
-    """`x-sim: {on_stop: complete}` re-enacts SwarmKit alone: they run on through a restart of the process."""
+def test_containers_of_the_no_op_executor_survive_an_engine_restart() -> None:
+    """`x-sim: {on_stop: complete}` models SwarmKit without an engine, so a restart of the process stops nothing."""
     docker = after_a_restart("process", Stop(task("t1")), on_stop="complete")
 
     assert docker.times(ContainerExited) == [100 * SECOND + 300_000]
-    assert asked_after(docker) == 143
+    assert answer_after_restart(docker) == 143
 
 
-def test_the_cause_of_each_fact_is_the_one_before_it() -> None:
+def test_each_container_event_is_caused_by_the_previous_one() -> None:
     docker = Docker()
     t = task("t1", run=(SECOND, SECOND))
     docker.ask(Prepare(t), Start(t))
@@ -589,12 +589,12 @@ def test_the_cause_of_each_fact_is_the_one_before_it() -> None:
     ]
 
 
-# ---- draws -------------------------------------------------------------------------------------------------------
+# ---- random durations ----
 RANDOM: dict[str, Any] = {"start": (0, 5 * SECOND), "run": (0, 500 * SECOND), "stop": (0, 500 * SECOND)}
 
 
-def lives(*ids: str, seed: int = 1, node: str = "a") -> dict[str, tuple[int, int]]:
-    """When each task's container began and ended."""
+def lifetimes(*ids: str, seed: int = 1, node: str = "a") -> dict[str, tuple[int, int]]:
+    """Return the start and exit times of each task's container."""
     docker = Docker(seed, node)
     for id in ids:
         run(docker, task(id, **RANDOM))
@@ -603,19 +603,19 @@ def lives(*ids: str, seed: int = 1, node: str = "a") -> dict[str, tuple[int, int
     return {r.event.task: (began[r.event.task], r.at) for r in docker.world.trace.of(ContainerExited)}
 
 
-def test_a_task_s_draws_move_no_other_task_s() -> None:
-    """Streams are named by node, what is done, and the task."""
-    alone, together = lives("t2"), lives("t1", "t2", "t3")
+def test_random_durations_of_one_task_do_not_affect_another() -> None:
+    """Random streams are named by node, operation and task."""
+    alone, together = lifetimes("t2"), lifetimes("t1", "t2", "t3")
 
     assert together["t2"] == alone["t2"]
     assert len(set(together.values())) == 3
 
 
-def test_draws_differ_by_seed_and_by_node() -> None:
-    assert len({lives("t1")["t1"], lives("t1", seed=2)["t1"], lives("t1", node="b")["t1"]}) == 3
+def test_random_durations_differ_by_seed_and_by_node() -> None:
+    assert len({lifetimes("t1")["t1"], lifetimes("t1", seed=2)["t1"], lifetimes("t1", node="b")["t1"]}) == 3
 
 
-def test_a_pull_s_time_is_drawn_once_for_a_node_and_image_whoever_asks_first() -> None:
+def test_pull_duration_depends_on_the_image_and_not_on_the_task() -> None:
     def pulled(first: str, image: str = "nginx") -> int:
         docker = Docker()
         docker.ask(Prepare(task(first, image, pull=(SECOND, 9 * SECOND))))
@@ -626,10 +626,10 @@ def test_a_pull_s_time_is_drawn_once_for_a_node_and_image_whoever_asks_first() -
     assert pulled("t1") != pulled("t1", "redis")
 
 
-def test_draws_lie_within_their_range_ends_included() -> None:
+def test_durations_are_drawn_from_an_inclusive_range() -> None:
     docker = Docker()
     t = [task(f"t{i}", start=(3, 5)) for i in range(100)]
 
-    drawn = {docker.engine.draw_duration("start", one, (3, 5)) for one in t}
+    durations = {docker.engine.draw_duration("start", each_task, (3, 5)) for each_task in t}
 
-    assert drawn == {3, 4, 5}
+    assert durations == {3, 4, 5}

@@ -1,4 +1,4 @@
-"""The network: what it carries when all is well, under rules, and when a host dies (`sim.network`, `sim.links`)."""
+"""Packet delivery in a healthy network, under fault rules, and when a host dies (`sim.network`, `sim.links`)."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ SECOND = 1_000_000
 
 
 class Pair:
-    """`a` sends to `b`: the smallest world with a network in it."""
+    """A world with two hosts, in which `a` sends to `b`."""
 
     def __init__(self, **settings: Any) -> None:
         self.world = World("a", "b", **settings)
@@ -51,35 +51,35 @@ class Pair:
         return self.world.trace.record(FaultStarted(name, "partition", ("a",), (), None, ""), self.world.env.now, 0)
 
 
-# ---- when all is well ------------------------------------------------------------------------------------------
+# ---- a healthy network ----
 @pytest.mark.parametrize("transport", [STREAM, DATAGRAM])
-def test_a_packet_s_way_takes_a_latency_within_the_range_ends_included(transport: Transport) -> None:
-    """Uniform over whole microseconds: 3, 4 and 5 all occur, nothing else does."""
+def test_latency_is_drawn_from_an_inclusive_range(transport: Transport) -> None:
+    """The distribution is uniform over whole microseconds, so exactly 3, 4 and 5 occur."""
     taken: Counter[int] = Counter()
     pair = Pair(latency=(3, 5))
     for i in range(300):
         pair.send_at(100 * i, i, transport)
     pair.world.until(100_000)
 
-    for at, i in pair.peer.diary:
+    for at, i in pair.peer.input_log:
         taken[at - 100 * i] += 1
 
     assert sorted(taken) == [3, 4, 5]
     assert min(taken.values()) > 60
 
 
-def test_a_message_to_a_machine_of_the_same_host_takes_no_time_but_an_event() -> None:
+def test_local_message_takes_an_event_but_no_time() -> None:
     world = World("a")
     other = Script()
     driver = world.run(Script())
     world.hosts["a"].spawn("y", other, {}, 0)
 
     driver.out.send(Address("a", "y"), "hello")
-    before = list(other.diary)
+    before = list(other.input_log)
     world.until(0)
 
     assert before == []
-    assert other.diary == [(0, "hello")]
+    assert other.input_log == [(0, "hello")]
 
 
 @settings(max_examples=40, deadline=None)
@@ -94,8 +94,8 @@ def test_a_stream_arrives_in_order_even_when_a_later_packet_draws_a_shorter_dela
         pair.send_at(at, i)
     pair.world.until(at + 10_000)
 
-    assert pair.peer.heard == list(range(len(pauses)))
-    assert all(arrived - sent[i] >= 10 for arrived, i in pair.peer.diary)
+    assert pair.peer.received == list(range(len(pauses)))
+    assert all(arrived - sent[i] >= 10 for arrived, i in pair.peer.input_log)
 
 
 def test_datagrams_may_overtake_each_other() -> None:
@@ -104,12 +104,12 @@ def test_datagrams_may_overtake_each_other() -> None:
         pair.send(i, DATAGRAM)
     pair.world.until(10_000)
 
-    assert sorted(pair.peer.heard) == list(range(50))
-    assert pair.peer.heard != list(range(50))
+    assert sorted(pair.peer.received) == list(range(50))
+    assert pair.peer.received != list(range(50))
 
 
-def test_each_way_draws_from_a_stream_of_its_own() -> None:
-    """Traffic from b to a moves no latency from a to b."""
+def test_each_direction_has_its_own_random_stream() -> None:
+    """Traffic from b to a does not change the latencies from a to b."""
 
     def arrivals(chatter: bool) -> list[tuple[Any, ...]]:
         pair = Pair(latency=(10, 1_000))
@@ -120,12 +120,12 @@ def test_each_way_draws_from_a_stream_of_its_own() -> None:
         for i in range(20):
             pair.send_at(5_000 * i, i)
         pair.world.until(200_000)
-        return pair.peer.diary
+        return pair.peer.input_log
 
     assert arrivals(chatter=True) == arrivals(chatter=False)
 
 
-# ---- ways that differ ------------------------------------------------------------------------------------------
+# ---- link overrides ----
 @pytest.mark.parametrize(
     ("direction", "peers", "concerned"),
     [
@@ -136,13 +136,13 @@ def test_each_way_draws_from_a_stream_of_its_own() -> None:
         ("out", frozenset("c"), ["ac"]),
     ],
 )
-def test_a_way_concerns_packets_between_its_nodes_and_their_peers(direction: str, peers: Any, concerned: Any) -> None:
-    way = LinkOverride(frozenset("a"), peers, direction)
+def test_override_applies_between_its_nodes_and_their_peers(direction: str, peers: Any, concerned: Any) -> None:
+    override = LinkOverride(frozenset("a"), peers, direction)
 
-    assert [src + dst for src in "abc" for dst in "abc" if src != dst and way.applies_to(src, dst)] == concerned
+    assert [src + dst for src in "abc" for dst in "abc" if src != dst and override.applies_to(src, dst)] == concerned
 
 
-def test_where_ways_differ_the_later_one_wins_and_what_it_leaves_open_is_as_everywhere() -> None:
+def test_later_override_wins_and_unset_fields_use_the_defaults() -> None:
     world = World("a", "b", "c")
     slow = LinkOverride(frozenset("a"), None, latency=(7, 7), loss=0.1)
     world.network.overrides = (
@@ -161,12 +161,12 @@ def test_where_ways_differ_the_later_one_wins_and_what_it_leaves_open_is_as_ever
     }
 
 
-def test_a_bell_shaped_latency_lies_around_its_mean_and_is_never_negative() -> None:
-    drawn = [Normal(100, 60).draw(stream(1, "latency", str(i))) for i in range(500)]
+def test_normal_latency_is_centered_on_its_mean_and_never_negative() -> None:
+    latencies = [Normal(100, 60).draw(stream(1, "latency", str(i))) for i in range(500)]
 
-    assert min(drawn) >= 0
-    assert 90 < sum(drawn) / 500 < 115
-    assert 0.55 < sum(40 <= d <= 160 for d in drawn) / 500 < 0.8
+    assert min(latencies) >= 0
+    assert 90 < sum(latencies) / 500 < 115
+    assert 0.55 < sum(40 <= d <= 160 for d in latencies) / 500 < 0.8
 
 
 # ---- loss ------------------------------------------------------------------------------------------------------
@@ -176,20 +176,20 @@ def test_lost_datagrams_vanish_and_are_counted() -> None:
         pair.send(i, DATAGRAM)
     pair.world.until(10_000)
 
-    assert 620 < len(pair.peer.heard) < 780
-    assert pair.world.trace.counts == {"datagram lost": 1_000 - len(pair.peer.heard)}
+    assert 620 < len(pair.peer.received) < 780
+    assert pair.world.trace.counts == {"datagram lost": 1_000 - len(pair.peer.received)}
 
 
 def test_a_stream_loses_nothing_and_resends_after_200_ms_doubling() -> None:
-    """RFC 6298: what is lost is sent again after a timeout that doubles; order is kept, so others wait behind it."""
+    """As in RFC 6298, a lost packet is resent after a timeout that doubles. Later packets wait behind it."""
     pair = Pair(loss=0.5, latency=(1, 1))
     for i in range(200):
         pair.send_at(i * 100 * SECOND, i)
     pair.world.until(200 * 100 * SECOND)
 
-    late = Counter(at - 1 - i * 100 * SECOND for at, i in pair.peer.diary)
+    late = Counter(at - 1 - i * 100 * SECOND for at, i in pair.peer.input_log)
 
-    assert pair.peer.heard == list(range(200))
+    assert pair.peer.received == list(range(200))
     assert sorted(late)[:4] == [0, RETRANSMIT_TIMEOUT, 3 * RETRANSMIT_TIMEOUT, 7 * RETRANSMIT_TIMEOUT]
     assert 70 < late[0] < 130
 
@@ -200,40 +200,40 @@ def test_a_stream_with_losses_keeps_its_order() -> None:
         pair.send_at(i * 1_000, i)
     pair.world.until(100 * SECOND)
 
-    assert pair.peer.heard == list(range(200))
+    assert pair.peer.received == list(range(200))
 
 
-def test_a_loss_moves_no_latency() -> None:
-    """It is drawn from a stream of its own: what comes through comes when it would have come anyway."""
-    whole, torn = Pair(latency=(10, 1_000)), Pair(latency=(10, 1_000), loss=0.4)
-    for pair in (whole, torn):
+def test_packet_loss_does_not_change_latencies() -> None:
+    """Losses use their own random stream, so the remaining packets arrive at the same times as without loss."""
+    lossless, lossy = Pair(latency=(10, 1_000)), Pair(latency=(10, 1_000), loss=0.4)
+    for pair in (lossless, lossy):
         for i in range(100):
             pair.send_at(5_000 * i, i, DATAGRAM)
         pair.world.until(1_000_000)
 
-    assert set(torn.peer.diary) < set(whole.peer.diary)
+    assert set(lossy.peer.input_log) < set(lossless.peer.input_log)
 
 
-def test_only_what_can_be_lost_takes_dice() -> None:
-    """A stream of random numbers is two kilobytes, and a large swarm has many links."""
-    made: list[Random] = []
+def test_loss_rng_is_created_only_when_needed() -> None:
+    """A random stream takes two kilobytes, and a large swarm has many links."""
+    created: list[Random] = []
 
-    def dice() -> Random:
-        made.append(stream(1, "loss"))
-        return made[-1]
+    def make_rng() -> Random:
+        created.append(stream(1, "loss"))
+        return created[-1]
 
-    link = NetworkLink("a", "b", stream(1, "latency"), dice, (1, 1), 0.0)
+    link = NetworkLink("a", "b", stream(1, "latency"), make_rng, (1, 1), 0.0)
     link.draw_latency()
-    before = len(made)
-    drawn = [link.passes(0.5) for _ in range(20)]
+    before = len(created)
+    passed = [link.passes(0.5) for _ in range(20)]
 
     expected = stream(1, "loss")
-    assert (before, len(made)) == (0, 1)
-    assert drawn == [expected.random() >= 0.5 for _ in range(20)]
+    assert (before, len(created)) == (0, 1)
+    assert passed == [expected.random() >= 0.5 for _ in range(20)]
 
 
-def test_total_loss_ends_a_stream_s_resending_after_six_times() -> None:
-    """The sender gives up waiting: 200 ms doubled five times in all."""
+def test_stream_is_retransmitted_at_most_six_times() -> None:
+    """The timeout of 200 ms is doubled five times before the sender stops waiting."""
     link = NetworkLink("a", "b", stream(1, "latency"), lambda: stream(1, "loss"), (1, 1), 0.0)
 
     assert link.draw_retransmit_delay(1.0) == RETRANSMIT_TIMEOUT * (2**6 - 1)
@@ -241,8 +241,8 @@ def test_total_loss_ends_a_stream_s_resending_after_six_times() -> None:
 
 
 # ---- rules -----------------------------------------------------------------------------------------------------
-def test_the_first_rule_that_drops_has_the_last_word() -> None:
-    """And is named; those behind it are not asked."""
+def test_first_rule_that_drops_a_packet_wins() -> None:
+    """The trace names that rule, and later rules are not consulted."""
     pair = Pair()
     first, second, third = always("delay", 5), always("drop", "second"), always("drop", "third")
     for rule in (first, second, third):
@@ -253,7 +253,7 @@ def test_the_first_rule_that_drops_has_the_last_word() -> None:
 
     assert [r.event.why for r in pair.world.trace.of(MessageDropped)] == ["second"]
     assert (first.asked, second.asked, third.asked) == (1, 1, 0)
-    assert [m for m in pair.peer.heard if m == "x"] == []
+    assert [m for m in pair.peer.received if m == "x"] == []
 
 
 def test_delays_add_up_and_losses_combine() -> None:
@@ -265,17 +265,18 @@ def test_delays_add_up_and_losses_combine() -> None:
         pair.send(i, DATAGRAM)
     pair.world.until(10_000)
 
-    arrived = [at for at, what in pair.peer.diary if isinstance(what, int)]
+    arrived = [at for at, message in pair.peer.input_log if isinstance(message, int)]
 
     assert set(arrived) == {1_300}
     assert 190 < len(arrived) < 310
 
 
 @pytest.mark.parametrize(
-    ("transport", "acknowledged", "heard"), [(DATAGRAM, True, ["to a"]), (STREAM, True, []), (STREAM, False, ["to a"])]
+    ("transport", "acknowledged", "received"),
+    [(DATAGRAM, True, ["to a"]), (STREAM, True, []), (STREAM, False, ["to a"])],
 )
 def test_a_rule_for_one_direction_stops_the_other_only_where_acknowledgements_are_needed(
-    transport: Transport, acknowledged: bool, heard: list[str]
+    transport: Transport, acknowledged: bool, received: list[str]
 ) -> None:
     world = World("a", "b")
     world.network.needs_acks = acknowledged
@@ -287,11 +288,11 @@ def test_a_rule_for_one_direction_stops_the_other_only_where_acknowledgements_ar
     db.out.send(Address("a", "x"), "to a", transport)
     world.until(10_000)
 
-    assert a.heard == heard
-    assert b.heard == []
+    assert a.received == received
+    assert b.received == []
 
 
-def test_a_stalled_reply_goes_on_though_a_firewall_still_blocks_new_connections() -> None:
+def test_stalled_reply_resumes_although_a_firewall_blocks_new_connections() -> None:
     pair = Pair()
     partition = always("drop", "partition")
     firewall = Verdicts(lambda src, dst, stream: ("drop", "firewall") if dst == "b" else None)
@@ -303,15 +304,15 @@ def test_a_stalled_reply_goes_on_though_a_firewall_still_blocks_new_connections(
 
     pair.world.network.remove(partition)
     pair.world.until(1_000)
-    behind_the_firewall = pair.peer.heard
+    behind_the_firewall = pair.peer.received
     pair.world.network.remove(firewall)
     pair.world.until(2_000)
 
     assert behind_the_firewall == ["reply"]
-    assert pair.peer.heard == ["reply", "request"]
+    assert pair.peer.received == ["reply", "request"]
 
 
-def test_a_duplicated_datagram_arrives_twice_and_a_stream_s_message_once() -> None:
+def test_duplicated_datagram_arrives_twice_and_stream_message_once() -> None:
     """TCP throws a second copy away."""
     pair = Pair(latency=(100, 100))
     pair.world.network.install(always("duplicate", 50))
@@ -320,10 +321,10 @@ def test_a_duplicated_datagram_arrives_twice_and_a_stream_s_message_once() -> No
     pair.send("tcp", STREAM)
     pair.world.until(10_000)
 
-    assert [d for d in pair.peer.diary if d[1] in ("udp", "tcp")] == [(100, "udp"), (100, "tcp"), (150, "udp")]
+    assert [d for d in pair.peer.input_log if d[1] in ("udp", "tcp")] == [(100, "udp"), (100, "tcp"), (150, "udp")]
 
 
-def test_what_a_later_rule_drops_is_not_duplicated() -> None:
+def test_packet_dropped_by_a_later_rule_is_not_duplicated() -> None:
     pair = Pair()
     pair.world.network.install(always("duplicate", 50))
     pair.world.network.install(always("drop", "cut"))
@@ -331,10 +332,10 @@ def test_what_a_later_rule_drops_is_not_duplicated() -> None:
     pair.send("udp", DATAGRAM)
     pair.world.until(10_000)
 
-    assert [m for m in pair.peer.heard if m == "udp"] == []
+    assert [m for m in pair.peer.received if m == "udp"] == []
 
 
-def test_each_copy_of_a_datagram_is_lost_or_not_for_itself() -> None:
+def test_copies_of_a_datagram_are_lost_independently() -> None:
     pair = Pair()
     pair.world.network.install(always("duplicate", 50))
     pair.world.network.install(always("lose", 0.5))
@@ -342,15 +343,15 @@ def test_each_copy_of_a_datagram_is_lost_or_not_for_itself() -> None:
         pair.send(i, DATAGRAM)
     pair.world.until(10_000)
 
-    times = Counter(what for what in pair.peer.heard if isinstance(what, int))
+    times = Counter(message for message in pair.peer.received if isinstance(message, int))
 
     assert set(times.values()) == {1, 2}
     assert 70 < sum(n == 2 for n in times.values()) < 130
 
 
 # ---- partitions ------------------------------------------------------------------------------------------------
-def test_the_first_packet_that_a_partition_swallows_is_recorded_and_was_caused_by_it() -> None:
-    """Once for each closing of a way, not once a packet."""
+def test_first_packet_dropped_by_a_partition_is_recorded_with_its_cause() -> None:
+    """One event is recorded each time a link is blocked, not one per packet."""
     pair = Pair()
     fault = pair.fault()
     rule = always("drop", "cut", fault)
@@ -369,7 +370,7 @@ def test_the_first_packet_that_a_partition_swallows_is_recorded_and_was_caused_b
 
 
 def partitioned(until: int) -> Pair:
-    """Closed from 0 to `until`; a message and a datagram each 500 ms."""
+    """Partition a pair from time 0 to `until`, and send a stream message and a datagram every 500 ms."""
     pair = Pair(latency=(100, 100))
     rule = always("drop", "cut", pair.fault())
     pair.world.network.install(rule)
@@ -381,27 +382,27 @@ def partitioned(until: int) -> Pair:
     return pair
 
 
-def test_a_stream_stalls_during_a_partition_and_goes_on_in_order_after_it() -> None:
+def test_stream_stalls_during_a_partition_and_resumes_in_order() -> None:
     pair = partitioned(until=1_250_000)
 
-    streams = [(at, what) for at, what in pair.peer.diary if str(what).startswith("s")]
+    streams = [(at, message) for at, message in pair.peer.input_log if str(message).startswith("s")]
 
-    assert [what for _, what in streams] == [f"s{i}" for i in range(12)]
+    assert [message for _, message in streams] == [f"s{i}" for i in range(12)]
     assert streams[:4] == [(1_250_100, "s0"), (1_250_100, "s1"), (1_250_100, "s2"), (1_500_100, "s3")]
 
 
-def test_a_stream_gives_up_what_could_not_pass_for_two_seconds() -> None:
+def test_stream_drops_messages_that_stalled_for_two_seconds() -> None:
     """The stall watchdog of a Raft stream (transport/peer.go)."""
     pair = partitioned(until=3 * SECOND)
 
-    streams = [what for what in pair.peer.heard if str(what).startswith("s")]
+    streams = [message for message in pair.peer.received if str(message).startswith("s")]
 
     assert STALL_LIMIT == 2 * SECOND
     assert streams == [f"s{i}" for i in range(2, 12)]
 
 
-def test_what_is_pushed_down_a_session_waits_as_long_as_tcp_sends_it_again() -> None:
-    """No deadline makes up for it: an agent whose heartbeats pass never asks for its assignments again."""
+def test_pushed_session_messages_stall_as_long_as_tcp_retransmits() -> None:
+    """No deadline recovers a lost push: an agent with working heartbeats never asks for its assignments again."""
     link = Pair().world.network.link("a", "b")
     link.stall(0, "a call")
     link.stall(0, "assignments", pushed=True)
@@ -410,10 +411,12 @@ def test_what_is_pushed_down_a_session_waits_as_long_as_tcp_sends_it_again() -> 
     assert link.release(60 * SECOND) == []
 
 
-def test_datagrams_that_a_partition_swallows_are_gone() -> None:
+def test_datagrams_dropped_by_a_partition_are_lost() -> None:
     pair = partitioned(until=1_250_000)
 
-    assert [what for what in pair.peer.heard if str(what).startswith("d")] == [f"d{i}" for i in range(3, 12)]
+    assert [message for message in pair.peer.received if str(message).startswith("d")] == [
+        f"d{i}" for i in range(3, 12)
+    ]
 
 
 def test_a_long_partition_keeps_no_more_than_two_seconds_of_a_stream() -> None:
@@ -426,24 +429,24 @@ def test_a_long_partition_keeps_no_more_than_two_seconds_of_a_stream() -> None:
     assert len(pair.world.network.link("a", "b").stalled) == 20 + 1
 
 
-def test_a_way_that_another_rule_still_closes_stays_closed() -> None:
+def test_link_stays_blocked_until_all_rules_are_removed() -> None:
     pair = Pair()
-    one, two = always("drop", "one"), always("drop", "two")
-    pair.world.network.install(one)
-    pair.world.network.install(two)
+    first, second = always("drop", "one"), always("drop", "two")
+    pair.world.network.install(first)
+    pair.world.network.install(second)
     pair.send("x")
-    pair.world.network.remove(one)
+    pair.world.network.remove(first)
     pair.world.until(1_000)
-    before = "x" in pair.peer.heard
-    pair.world.network.remove(two)
+    before = "x" in pair.peer.received
+    pair.world.network.remove(second)
     pair.world.until(3_000)
 
     assert not before
-    assert "x" in pair.peer.heard
+    assert "x" in pair.peer.received
 
 
-def test_a_way_is_open_though_a_rule_closes_it_for_another_port() -> None:
-    """What stalled at a partition does not wait until the firewall lets gossip pass, too."""
+def test_rule_for_another_port_does_not_block_a_link() -> None:
+    """Messages that stalled at a partition do not wait for a firewall that blocks only gossip."""
     pair = Pair()
     partition, firewall = always("drop", "cut"), always("drop", "blocked")
     firewall.port = PORT_GOSSIP
@@ -451,16 +454,16 @@ def test_a_way_is_open_though_a_rule_closes_it_for_another_port() -> None:
     pair.send("x")
     pair.world.network.install(firewall)
     pair.world.until(1_000)
-    before = "x" in pair.peer.heard
+    before = "x" in pair.peer.received
     pair.world.network.remove(partition)
     pair.world.until(3_000)
 
     assert not before
-    assert "x" in pair.peer.heard
+    assert "x" in pair.peer.received
 
 
-def test_what_a_dead_host_would_have_sent_again_is_gone() -> None:
-    """Stalled at a partition's edge when its sender loses power: nobody resends it."""
+def test_stalled_message_is_lost_when_its_sender_crashes() -> None:
+    """A sender that has lost power cannot retransmit."""
     pair = Pair()
     rule = always("drop", "cut")
     pair.world.network.install(rule)
@@ -470,10 +473,10 @@ def test_what_a_dead_host_would_have_sent_again_is_gone() -> None:
     pair.world.network.remove(rule)
     pair.world.until(5_000)
 
-    assert "x" not in pair.peer.heard
+    assert "x" not in pair.peer.received
 
 
-def test_what_was_on_its_way_to_a_dead_host_does_not_reach_its_next_life() -> None:
+def test_stalled_message_is_lost_when_its_receiver_restarts() -> None:
     pair = Pair()
     rule = always("drop", "cut")
     pair.world.network.install(rule)
@@ -484,22 +487,22 @@ def test_what_was_on_its_way_to_a_dead_host_does_not_reach_its_next_life() -> No
     pair.world.network.remove(rule)
     pair.world.until(5_000)
 
-    assert "x" not in pair.peer.heard
+    assert "x" not in pair.peer.received
 
 
 # ---- a process dies ----------------------------------------------------------------------------------------------
 def lost(script: Script) -> list[tuple[Any, ...]]:
-    return [entry for entry in script.diary if entry[1] == "lost"]
+    return [entry for entry in script.input_log if entry[1] == "lost"]
 
 
 def test_a_process_that_dies_resets_its_connections() -> None:
-    """Every other host learns it after one way's latency, caused by the crash."""
+    """Every other host sees the reset after the one-way latency, with the crash as its cause."""
     world = World("a", "b", "c", latency=(10, 1_000))
-    told: list[tuple[int, int]] = []
+    notified: list[tuple[int, int]] = []
 
     class Notes(Script):
         def on_lost(self, node: str, out: Outbox) -> Handler:
-            told.append((out.now, out.cause))
+            notified.append((out.now, out.cause))
             return super().on_lost(node, out)
 
     for name in "abc":
@@ -507,8 +510,8 @@ def test_a_process_that_dies_resets_its_connections() -> None:
     crashed = world.hosts["a"].crash("process", 0)
     world.until(5_000)
 
-    assert [cause for _, cause in told] == [crashed, crashed]
-    assert all(10 <= at <= 1_000 for at, _ in told)
+    assert [cause for _, cause in notified] == [crashed, crashed]
+    assert all(10 <= at <= 1_000 for at, _ in notified)
 
 
 def test_an_engine_that_is_killed_resets_its_connections_too() -> None:
@@ -530,8 +533,8 @@ def test_a_power_loss_is_silent() -> None:
     assert lost(pair.peer) == []
 
 
-def test_who_comes_back_from_a_power_loss_resets_its_former_connections() -> None:
-    """Its kernel knows none of them, and answers whatever they bring with a reset."""
+def test_host_resets_its_old_connections_after_a_power_loss() -> None:
+    """Its kernel does not know these connections, and answers their packets with a reset."""
     pair = Pair()
     host = pair.world.hosts["a"]
 
@@ -543,7 +546,7 @@ def test_who_comes_back_from_a_power_loss_resets_its_former_connections() -> Non
     assert lost(pair.peer) == [(5_501, "lost", "a")]
 
 
-def test_a_process_that_comes_back_resets_nothing_a_second_time() -> None:
+def test_restarted_process_does_not_reset_connections_again() -> None:
     pair = Pair()
     host = pair.world.hosts["a"]
 
@@ -555,8 +558,8 @@ def test_a_process_that_comes_back_resets_nothing_a_second_time() -> None:
     assert lost(pair.peer) == [(500, "lost", "a")]
 
 
-def test_a_reset_arrives_after_all_that_the_stream_brought_before() -> None:
-    """TCP: the data in flight first. A later, shorter draw must not let the reset overtake it."""
+def test_reset_arrives_after_earlier_stream_messages() -> None:
+    """As in TCP, data in flight arrives first, even if the reset draws a shorter latency."""
     for seed in range(20):
         pair = Pair(seed=seed, latency=(10, 1_000))
         for i in range(5):
@@ -564,10 +567,10 @@ def test_a_reset_arrives_after_all_that_the_stream_brought_before() -> None:
         pair.world.hosts["a"].crash("process", 0)
         pair.world.until(5_000)
 
-        assert [e[1] for e in pair.peer.diary if not isinstance(e[1], Disturbed)] == [0, 1, 2, 3, 4, "lost"]
+        assert [e[1] for e in pair.peer.input_log if not isinstance(e[1], Disturbed)] == [0, 1, 2, 3, 4, "lost"]
 
 
-def test_a_reset_does_not_pass_a_partition_and_is_delayed_as_all_else() -> None:
+def test_reset_is_blocked_by_partitions_and_delayed_like_other_packets() -> None:
     world = World("a", "b", "c", latency=(100, 100))
     b, c = Script(), Script()
     world.run(Script())
@@ -582,8 +585,8 @@ def test_a_reset_does_not_pass_a_partition_and_is_delayed_as_all_else() -> None:
     assert lost(c) == [(5_100, "lost", "a")]
 
 
-def test_who_was_cut_off_when_connections_were_reset_learns_it_when_the_way_is_open() -> None:
-    """Not from a host that has no power by then."""
+def test_blocked_reset_arrives_when_the_partition_ends() -> None:
+    """The reset is not sent if its host has lost power by then."""
     pair, other = Pair(), Pair()
     for each in (pair, other):
         cut, late = always("drop", "cut"), always("drop", "late")
@@ -591,7 +594,7 @@ def test_who_was_cut_off_when_connections_were_reset_learns_it_when_the_way_is_o
         each.world.network.install(late)
         each.world.hosts["a"].crash("process", 0)
         each.world.until(10_000)
-        each.world.network.remove(cut)  # the other still closes the way
+        each.world.network.remove(cut)  # the other rule still blocks the link
         each.world.until(20_000)
         assert lost(each.peer) == []
         if each is other:
@@ -604,7 +607,7 @@ def test_who_was_cut_off_when_connections_were_reset_learns_it_when_the_way_is_o
 
 
 def test_a_host_whose_process_is_dead_refuses_connections() -> None:
-    """Its kernel answers; a host without power does not."""
+    """The kernel still answers, unlike on a host without power."""
     answers: list[Any] = []
     world = World("a", "b", latency=(100, 100))
 
@@ -620,11 +623,11 @@ def test_a_host_whose_process_is_dead_refuses_connections() -> None:
     world.run(Script(), "b")
     world.hosts["b"].crash("process", 0)
     world.until(5_000)
-    world.tell("process")
+    world.deliver("process")
     world.until(9_000)
     world.hosts["b"].start(0)
     world.hosts["b"].crash("power", 0)
-    world.tell("power")
+    world.deliver("power")
     world.until(50_000)
 
     assert answers == [
@@ -644,13 +647,13 @@ def test_a_refusal_was_caused_by_the_crash() -> None:
 
     world.run(Script(message=ask))
     crashed = world.hosts["b"].crash("process", 0)
-    world.tell("go")
+    world.deliver("go")
     world.until(5_000)
 
     assert [r.cause for r in world.trace.of(RunEnded)] == [crashed]
 
 
-def test_messages_to_a_host_that_is_off_are_lost_without_a_word() -> None:
+def test_messages_to_a_crashed_host_are_lost_silently() -> None:
     pair = Pair()
     pair.world.hosts["b"].crash("process", 0)
     pair.send("x")
@@ -658,27 +661,27 @@ def test_messages_to_a_host_that_is_off_are_lost_without_a_word() -> None:
     pair.world.hosts["b"].start(0)
     pair.world.until(5_000)
 
-    assert "x" not in pair.peer.heard
+    assert "x" not in pair.peer.received
 
 
-def test_a_message_that_arrives_after_its_host_went_off_and_on_again_is_served_by_the_new_life() -> None:
-    """Where we are simpler than TCP: a packet does not remember which life of its host it was meant for."""
+def test_message_in_flight_is_delivered_to_a_restarted_host() -> None:
+    """Unlike in TCP, a packet does not remember which incarnation of the host it was sent to."""
     pair = Pair(latency=(1_000, 1_000))
     pair.send("x")
     pair.world.hosts["b"].crash("power", 0)
     pair.world.hosts["b"].start(0)
     pair.world.until(5_000)
 
-    assert "x" in pair.peer.heard
+    assert "x" in pair.peer.received
 
 
-# ---- sleepers, and what is quiet ---------------------------------------------------------------------------------
-def test_machines_that_sleep_are_told_of_every_change_and_why() -> None:
+# ---- sleeping machines and quiet links ----
+def test_sleeping_machines_are_notified_of_every_change_with_its_cause() -> None:
     world = World("a", "b", "c")
-    told: list[tuple[str, int]] = []
+    notified: list[tuple[str, int]] = []
 
     def note(message: Any, out: Outbox) -> Handler:
-        told.append((message.node, out.cause))
+        notified.append((message.node, out.cause))
         return None
 
     world.run(Script(message=note))
@@ -691,10 +694,10 @@ def test_machines_that_sleep_are_told_of_every_change_and_why() -> None:
     crashed = world.hosts["b"].crash("power", started)
     up = world.hosts["b"].start(crashed)
 
-    assert told == [("", started), ("", ended), ("b", crashed), ("b", up)]
+    assert notified == [("", started), ("", ended), ("b", crashed), ("b", up)]
 
 
-def test_only_machines_that_asked_for_it_and_are_on_are_told() -> None:
+def test_only_running_registered_sleepers_are_notified() -> None:
     world = World("a", "b", "c")
     a, b = Script(), Script()
     world.run(a)
@@ -706,48 +709,48 @@ def test_only_machines_that_asked_for_it_and_are_on_are_told() -> None:
     world.hosts["a"].crash("power", 0)
     world.network.install(always("lose", 0.1))
 
-    assert a.heard == [Disturbed("")]
-    assert b.heard == []
+    assert a.received == [Disturbed("")]
+    assert b.received == []
 
 
-def test_all_is_quiet_while_no_rule_no_loss_and_no_dead_host_could_touch_an_exchange() -> None:
+def test_link_is_quiet_only_without_rules_loss_and_crashed_ends() -> None:
     world = World("a", "b", "c")
     quiet = world.network.is_quiet
     rule = always("lose", 0.0)
 
-    found = [quiet("a", "b")]
+    results = [quiet("a", "b")]
     world.network.install(rule)
-    found.append(quiet("a", "b"))
+    results.append(quiet("a", "b"))
     world.network.remove(rule)
     world.hosts["c"].crash("power", 0)
-    found += [quiet("a", "b"), quiet("a", "c")]
+    results += [quiet("a", "b"), quiet("a", "c")]
     world.network.exact = True
-    found.append(quiet("a", "b"))
+    results.append(quiet("a", "b"))
 
-    assert found == [True, False, True, False, False]
+    assert results == [True, False, True, False, False]
     assert not World("a", "b", loss=0.1).network.is_quiet("a", "b")
 
 
-def test_a_rule_disturbs_only_those_whom_it_can_befall_and_only_at_its_port() -> None:
-    """Managers go on skipping heartbeats while a worker is cut off."""
+def test_rule_disturbs_only_the_affected_hosts_at_its_port() -> None:
+    """Managers keep skipping heartbeats while a worker is cut off."""
     world = World("m1", "m2", "w1")
     network = world.network
     firewall = always("drop", "firewall")
     firewall.affects = lambda nodes: "w1" in nodes  # type: ignore[method-assign]
 
-    found = []
+    results = []
     for port in (0, 2377, 7946):
         firewall.port = port
         network.install(firewall)
-        found.append(
+        results.append(
             (network.is_quiet("m1", "m2"), network.is_quiet("m1", "w1"), network.disturbed_for_gossip("m1") is None)
         )
         network.remove(firewall)
 
-    assert found == [(True, False, True), (True, False, False), (True, True, True)]
+    assert results == [(True, False, True), (True, False, False), (True, True, True)]
 
 
-def test_an_outbox_asks_for_its_own_host_too() -> None:
+def test_outbox_is_not_quiet_if_its_own_host_is_down() -> None:
     world = World("a", "b")
     driver = world.run(Script())
 
@@ -756,9 +759,9 @@ def test_an_outbox_asks_for_its_own_host_too() -> None:
     assert not driver.out.quiet("b")
 
 
-# ---- who fell silent ---------------------------------------------------------------------------------------------
-def test_silence_on_the_way_to_somebody_else_is_the_cause_where_no_other_is_found() -> None:
-    """A worker's heartbeats go through m2: the packet that was lost was lost on the way to m2."""
+# ---- causes of silence ----
+def test_silence_towards_another_host_is_the_fallback_cause() -> None:
+    """A worker's heartbeats go through m2, so the packet was lost on the link to m2."""
     world = World("m1", "m2", "w1")
     world.network.record_silence("w1", 7, "m2")
 
@@ -766,7 +769,7 @@ def test_silence_on_the_way_to_somebody_else_is_the_cause_where_no_other_is_foun
     assert world.network.silence_cause("w1", "m1", 1) == 0
 
 
-def test_of_several_silences_the_latest_that_concerns_the_listener_counts() -> None:
+def test_latest_silence_towards_the_listener_is_the_cause() -> None:
     world = World("m1", "m2", "w1")
     for seq, by in ((5, "m1"), (6, "m1"), (7, "m2")):
         world.network.record_silence("w1", seq, by)
@@ -775,16 +778,16 @@ def test_of_several_silences_the_latest_that_concerns_the_listener_counts() -> N
 
 
 @pytest.mark.parametrize(
-    ("node_up", "way_open", "since", "found"),
+    ("node_up", "way_open", "since", "expected_cause"),
     [
-        (True, True, 10, 7),  # it fell silent since
-        (True, True, 11, 0),  # that is over
-        (False, True, 11, 7),  # it is still off
-        (True, False, 11, 0),  # its way is closed, but that is not why it fell silent then
+        (True, True, 10, 7),  # the silence started within the period
+        (True, True, 11, 0),  # the silence has ended
+        (False, True, 11, 7),  # the node is still off
+        (True, False, 11, 0),  # the link is blocked, but that did not cause the recorded silence
     ],
 )
 def test_a_silence_that_began_earlier_counts_while_it_lasts(
-    node_up: bool, way_open: bool, since: int, found: int
+    node_up: bool, way_open: bool, since: int, expected_cause: int
 ) -> None:
     world = World("m1", "w1")
     world.env.run(10)
@@ -792,20 +795,20 @@ def test_a_silence_that_began_earlier_counts_while_it_lasts(
     world.hosts["w1"].up = node_up
     world.network.link("w1", "m1").blocked = not way_open
 
-    assert world.network.silence_cause("w1", "m1", since) == found
+    assert world.network.silence_cause("w1", "m1", since) == expected_cause
 
 
-@pytest.mark.parametrize(("way_open", "since", "found"), [(True, 10, 7), (True, 11, 0), (False, 11, 7)])
-def test_so_does_a_way_that_is_closed(way_open: bool, since: int, found: int) -> None:
+@pytest.mark.parametrize(("way_open", "since", "expected_cause"), [(True, 10, 7), (True, 11, 0), (False, 11, 7)])
+def test_blocked_link_is_the_cause_while_it_stays_blocked(way_open: bool, since: int, expected_cause: int) -> None:
     world = World("m1", "w1")
     world.env.run(10)
     world.network.record_silence("w1", 7, "m1")
     world.network.link("w1", "m1").blocked = not way_open
 
-    assert world.network.silence_cause("w1", "m1", since) == found
+    assert world.network.silence_cause("w1", "m1", since) == expected_cause
 
 
-def test_blame_sets_the_cause_of_what_follows() -> None:
+def test_blame_sets_the_cause_of_later_events() -> None:
     world = World("a", "b")
     root = world.trace.record(RunEnded("root"), 0, 0)
 
@@ -815,9 +818,9 @@ def test_blame_sets_the_cause_of_what_follows() -> None:
         return None
 
     world.run(Script(message=blames))
-    world.tell("nothing yet", cause=root)
+    world.deliver("nothing yet", cause=root)
     crashed = world.hosts["b"].crash("power", 0)
-    world.tell("now", cause=root)
+    world.deliver("now", cause=root)
 
     assert [(r.cause, type(r.event)) for r in world.trace][1:] == [
         (root, RunEnded),
@@ -826,7 +829,7 @@ def test_blame_sets_the_cause_of_what_follows() -> None:
     ]
 
 
-def test_calls_know_their_deadline_and_the_machine_they_were_meant_for() -> None:
+def test_call_carries_its_deadline_and_target_machine() -> None:
     """A manager's proxy serves calls for machines that do not run there, and passes the deadline on."""
     world = World("a", "b")
     seen: list[Call] = []
@@ -842,7 +845,7 @@ def test_calls_know_their_deadline_and_the_machine_they_were_meant_for() -> None
     world.run(Script(message=ask))
     world.hosts["b"].spawn("api", Script(call=keep), {}, 0)
     world.hosts["b"].proxy = "api"
-    world.tell("go")
+    world.deliver("go")
     world.until(20_000)
 
     assert [(c.src, c.deadline, c.service) for c in seen] == [(Address("a", "x"), 7_000, "dispatcher")]

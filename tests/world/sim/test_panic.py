@@ -1,4 +1,4 @@
-"""Software that ends its own process: Go's `panic`, systemd's restarts (`sim.host.Host.panic`)."""
+"""A Go `panic` ends the engine's process, and systemd restarts it (`sim.host.Host.panic`)."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ SECOND = 1_000_000
 
 
 class Fragile(Machine):
-    """Panics when told to: at once, after a wait, or `beside`; on every start when `doomed`."""
+    """A machine that panics immediately, after a wait or in a concurrent handler, and on each start if `doomed`."""
 
     def __init__(self, doomed: bool = False) -> None:
         self.doomed = doomed
@@ -57,7 +57,7 @@ class World:
         self.host.spawn("other", Machine(), {}, cause)
         self.host.spawn("fragile", Fragile(self.doomed), {}, cause)
 
-    def tell(self, message: str) -> None:
+    def deliver(self, message: str) -> None:
         self.host.wake("fragile", message)
 
     def times(self, kind: type) -> list[int]:
@@ -67,7 +67,7 @@ class World:
 @pytest.mark.parametrize(("message", "after"), [("at once", 0), ("wait", SECOND), ("beside", SECOND)])
 def test_a_panic_in_one_machine_ends_the_whole_process_of_its_host(message: str, after: int) -> None:
     world = World()
-    world.tell(message)
+    world.deliver(message)
     world.env.run(until=after + 1)
 
     assert not world.host.up
@@ -81,18 +81,18 @@ def test_a_panic_in_one_machine_ends_the_whole_process_of_its_host(message: str,
 def test_systemd_starts_the_engine_again_after_two_seconds() -> None:
     """docker.service, `RestartSec=2`."""
     world = World()
-    world.tell("at once")
+    world.deliver("at once")
     world.env.run(until=3 * SECOND)
 
     assert world.times(HostStarted) == [2 * SECOND]
     assert sorted(world.host.drivers) == ["fragile", "other"]
 
 
-def test_an_engine_that_panics_at_each_start_is_started_three_times_in_a_minute_and_then_left_alone() -> None:
+def test_systemd_gives_up_after_three_restarts_in_a_minute() -> None:
     """docker.service, `StartLimitBurst=3` in `StartLimitInterval=60s`."""
     world = World()
     world.doomed = True
-    world.tell("at once")
+    world.deliver("at once")
     world.env.run(until=300 * SECOND)
 
     assert world.times(HostStarted) == [2 * SECOND, 4 * SECOND, 6 * SECOND]
@@ -102,15 +102,15 @@ def test_an_engine_that_panics_at_each_start_is_started_three_times_in_a_minute_
 def test_panics_that_are_far_apart_do_not_add_up() -> None:
     world = World()
     for _ in range(6):
-        world.tell("at once")
+        world.deliver("at once")
         world.env.run(until=world.env.now + 40 * SECOND)
 
     assert len(world.times(HostStarted)) == 6
 
 
-def test_a_host_that_goes_off_meanwhile_is_not_started_by_systemd() -> None:
+def test_systemd_does_not_restart_the_engine_of_a_host_that_is_off() -> None:
     world = World()
-    world.tell("at once")
+    world.deliver("at once")
     world.env.run(until=SECOND)
     world.host.stay_off()
     world.env.run(until=100 * SECOND)
@@ -118,27 +118,27 @@ def test_a_host_that_goes_off_meanwhile_is_not_started_by_systemd() -> None:
     assert world.times(HostStarted) == []
 
 
-def test_two_panics_in_one_moment_are_one_death() -> None:
+def test_simultaneous_panics_cause_one_crash() -> None:
     world = World()
-    world.tell("at once")
-    world.tell("at once")
+    world.deliver("at once")
+    world.deliver("at once")
     world.env.run(until=SECOND)
 
     assert len(world.times(ProcessPanicked)) == len(world.times(HostCrashed)) == 1
 
 
-def test_where_disks_keep_their_promises_and_rules_are_in_force_a_panic_is_a_bug_of_ours() -> None:
+def test_panic_is_a_simulator_bug_if_no_fault_can_explain_it() -> None:
     world = World(trusted=True)
 
     with pytest.raises(Panic, match="impossible"):
-        world.tell("at once")
+        world.deliver("at once")
 
 
-def test_a_loss_of_power_ends_the_counting() -> None:
-    """systemd begins anew with the computer: three starts again, the first of them at power-on."""
+def test_power_loss_resets_the_restart_count() -> None:
+    """After a reboot, systemd allows three starts again, including the one at power-on."""
     world = World()
     world.doomed = True
-    world.tell("at once")
+    world.deliver("at once")
     world.env.run(until=10 * SECOND)
     before = len(world.times(ProcessPanicked))
     world.doomed = False

@@ -1,7 +1,7 @@
-"""`probes: exact`, which sends all heartbeats and probes, and the default, which skips the healthy ones: one outcome.
+"""`probes: exact` sends all heartbeats and probes, and the default skips healthy ones. Both give the same outcome.
 
-The draws differ (a skipped heartbeat draws nothing), so single runs differ in their microseconds. What is compared is
-what they come to, and how the times are distributed over seeds.
+A skipped heartbeat draws no random numbers, so the timing of single runs differs. The tests compare final states, and
+the distribution of times over seeds.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ SECOND = 1_000_000
 AT = 10 * SECOND
 SEEDS = range(1, 17)
 
-#: What happens at 10 s, and how long the run is.
+#: The timeline entries at 10 s, and the duration of each run.
 RUNS: dict[str, tuple[list[dict[str, Any]], str]] = {
     "nothing": ([], "30s"),
     "nothing for long": ([], "90s"),
@@ -46,31 +46,31 @@ RUNS: dict[str, tuple[list[dict[str, Any]], str]] = {
 @cache
 def result(name: str, probes: str, seed: int) -> Any:
     entries, duration = RUNS[name]
-    words = swarmsim.Scenario(
+    scenario = swarmsim.Scenario(
         cluster={"managers": 3, "workers": 2, "probes": probes},
         services={"web": {"image": "nginx", "deploy": {"replicas": 6}, "x-sim": {"pull": "1s", "start": "200ms"}}},
         timeline=[{"at": "10s", **entry} for entry in entries],
         duration=duration,
     )
-    return swarmsim.run(words, seed)
+    return swarmsim.run(scenario, seed)
 
 
 def store_history(trace: Trace) -> Counter[tuple[Any, ...]]:
-    """What the store was told, without ids, times and the nodes that were drawn, as often as it was told."""
-    told: Counter[tuple[Any, ...]] = Counter()
+    """Count the changes to the store, ignoring IDs, times and randomly chosen nodes."""
+    changes: Counter[tuple[Any, ...]] = Counter()
     for recorded in trace.of(TaskChanged, ServiceChanged, NodeChanged, ObjectChanged):
         e = recorded.event
         if isinstance(e, TaskChanged):
             if e.now in (TaskState.ACCEPTED, TaskState.PREPARING, TaskState.STARTING):
-                continue  # the dispatcher's batches may swallow them
-            told[e.service, e.action, e.component.name, e.now.name, e.desired.name] += 1
+                continue  # the dispatcher's batches may skip these states
+            changes[e.service, e.action, e.component.name, e.now.name, e.desired.name] += 1
         elif isinstance(e, NodeChanged):
-            told["node", e.node, e.action, e.state.name, e.availability.name] += 1
+            changes["node", e.node, e.action, e.state.name, e.availability.name] += 1
         elif isinstance(e, ServiceChanged):
-            told["service", e.service, e.action, e.replicas] += 1
+            changes["service", e.service, e.action, e.replicas] += 1
         else:
-            told[e.kind, e.action] += 1
-    return told
+            changes[e.kind, e.action] += 1
+    return changes
 
 
 def verdicts(name: str, probes: str, seed: int) -> list[tuple[str, str]]:
@@ -79,7 +79,7 @@ def verdicts(name: str, probes: str, seed: int) -> list[tuple[str, str]]:
 
 @pytest.mark.parametrize("seed", [1, 2, 3])
 @pytest.mark.parametrize("name", ["nothing", "scale"])
-def test_without_a_fault_the_store_is_told_the_same(name: str, seed: int) -> None:
+def test_both_modes_make_the_same_store_changes_without_a_fault(name: str, seed: int) -> None:
     lazy, exact = (result(name, probes, seed) for probes in ("lazy", "exact"))
 
     assert store_history(lazy.trace) == store_history(exact.trace)
@@ -88,22 +88,22 @@ def test_without_a_fault_the_store_is_told_the_same(name: str, seed: int) -> Non
 
 @pytest.mark.parametrize("seed", [1, 2, 3])
 @pytest.mark.parametrize("name", RUNS)
-def test_a_run_comes_to_the_same_end(name: str, seed: int) -> None:
-    """The same verdicts, the same nodes, as many containers, and the same number of leaders on the way."""
+def test_both_modes_reach_the_same_final_state(name: str, seed: int) -> None:
+    """Compares the verdicts, node and task states, and the numbers of containers and elections."""
 
     def end(probes: str) -> tuple[Any, ...]:
-        found = result(name, probes, seed)
-        store = found.cluster.store()
+        run = result(name, probes, seed)
+        store = run.cluster.store()
         states = {node.hostname: node.status.state.name for node in store.nodes.values()}
-        wanted = Counter((t.status.state.name, t.desired_state.name) for t in store.tasks.values())
-        elected = sum(1 for _ in found.trace.of(BecameLeader))
-        return verdicts(name, probes, seed), states, len(found.cluster.containers()), wanted, elected
+        task_states = Counter((t.status.state.name, t.desired_state.name) for t in store.tasks.values())
+        elected = sum(1 for _ in run.trace.of(BecameLeader))
+        return verdicts(name, probes, seed), states, len(run.cluster.containers()), task_states, elected
 
     assert end("lazy") == end("exact")
 
 
 def detection(name: str, probes: str, seed: int) -> int:
-    """From the crash to the first node that is marked DOWN."""
+    """Return the time from the crash until the first node is marked DOWN."""
     trace = result(name, probes, seed).trace
     return next(r.at for r in trace.of(NodeChanged) if r.event.state is NodeState.DOWN) - AT
 
@@ -113,7 +113,7 @@ def failover(name: str, probes: str, seed: int) -> int:
 
 
 def repair(name: str, probes: str, seed: int) -> int:
-    """To the start of the container that replaces the dead one."""
+    """Return the time from the crash until the replacement container starts."""
     return next(r.at for r in result(name, probes, seed).trace.of(ContainerStarted) if r.at > AT) - AT
 
 
@@ -129,8 +129,8 @@ def repair(name: str, probes: str, seed: int) -> int:
     ids=["a worker is found dead", "its tasks are restored", "another leads"],
 )
 @pytest.mark.slow
-def test_times_are_distributed_alike(name: str, time: Any, low: float, high: float) -> None:
-    """Two samples of one distribution: their ranges as the rules say, their means and quartiles close to each other."""
+def test_both_modes_have_the_same_distribution_of_times(name: str, time: Any, low: float, high: float) -> None:
+    """Both samples are in the expected range, and their means and quartiles are close."""
     samples = {probes: [time(name, probes, seed) / SECOND for seed in SEEDS] for probes in ("lazy", "exact")}
     lazy, exact = samples["lazy"], samples["exact"]
 
@@ -141,8 +141,8 @@ def test_times_are_distributed_alike(name: str, time: Any, low: float, high: flo
         assert abs(a - b) < 0.35 * spread
 
 
-def test_what_is_healthy_and_skipped_costs_nothing() -> None:
-    """A minute of peace, counted in SimPy events."""
+def test_skipped_heartbeats_cost_almost_no_events() -> None:
+    """Counts the SimPy events of one idle minute."""
 
     def minute(probes: str) -> int:
         return result("nothing for long", probes, 1).sim_events - result("nothing", probes, 1).sim_events

@@ -21,12 +21,12 @@ STAGES = ("controlapi", "orchestrator", "allocator", "scheduler", "dispatcher")
 
 @pytest.fixture(scope="module")
 def active() -> dict[str, set[simpy.Process]]:
-    """For each machine, the processes that were active whenever it sent, wrote or asked for something."""
-    found: dict[str, set[simpy.Process]] = defaultdict(set)
+    """Return, for each machine, the processes that were active when it used its outbox."""
+    processes: dict[str, set[simpy.Process]] = defaultdict(set)
 
     def spying(method: Any) -> Any:
         def spy(out: DriverOutbox, *args: Any, **kwargs: Any) -> Any:
-            found[f"{out.address.node}/{out.address.machine}"].add(out.env.active_process)
+            processes[f"{out.address.node}/{out.address.machine}"].add(out.env.active_process)
             return method(out, *args, **kwargs)
 
         return spy
@@ -41,12 +41,12 @@ def active() -> dict[str, set[simpy.Process]]:
             duration="60s",
         )
         swarmsim.run(scenario)
-    return found
+    return processes
 
 
 @pytest.mark.parametrize("machine", [*(f"m1/{stage}" for stage in STAGES), "m2/raft", "w1/agent", "w1/gossip"])
 def test_handlers_run_inside_the_process_of_their_machine(active: dict[str, set[simpy.Process]], machine: str) -> None:
-    """A handler begun with `out.start` has its own process, whose name starts with that of the machine."""
+    """A handler launched with `out.start` has its own process, whose name starts with that of the machine."""
     assert active[machine]
     for process in active[machine]:
         assert isinstance(process, simpy.Process)

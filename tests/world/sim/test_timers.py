@@ -1,4 +1,4 @@
-"""Timers of a driver: deadlines over SimPy, which cannot cancel."""
+"""The timers of a driver, which are built on SimPy timeouts that cannot be cancelled."""
 
 from __future__ import annotations
 
@@ -14,25 +14,25 @@ from swarmsim.world.sim.driver import Driver
 from tests.world.sim.world import Script, World, always
 
 
-def made(world: World, **handlers: Any) -> tuple[Script, Driver]:
+def start_script(world: World, **handlers: Any) -> tuple[Script, Driver]:
     machine = Script(**handlers)
     return machine, world.run(machine)
 
 
-def test_a_timer_rings_once_at_its_time() -> None:
+def test_timer_fires_once_at_its_deadline() -> None:
     world = World("a")
-    machine, driver = made(world)
+    machine, driver = start_script(world)
 
     driver.out.set_timer("tick", 3_000)
     world.until(50_000)
 
-    assert machine.diary == [(3_000, "tick")]
+    assert machine.input_log == [(3_000, "tick")]
 
 
 def test_setting_a_timer_again_moves_it() -> None:
-    """Later or sooner: it rings once, at the last time that was set."""
+    """The timer fires once, at the last deadline that was set, whether that is earlier or later."""
     world = World("a")
-    machine, driver = made(world)
+    machine, driver = start_script(world)
 
     driver.out.set_timer("later", 3_000)
     driver.out.set_timer("later", 9_000)
@@ -43,12 +43,12 @@ def test_setting_a_timer_again_moves_it() -> None:
     driver.out.set_timer("back", 4_000)
     world.until(50_000)
 
-    assert machine.diary == [(3_000, "sooner"), (4_000, "back"), (9_000, "later")]
+    assert machine.input_log == [(3_000, "sooner"), (4_000, "back"), (9_000, "later")]
 
 
-def test_a_cancelled_timer_does_not_ring() -> None:
+def test_cancelled_timer_does_not_fire() -> None:
     world = World("a")
-    machine, driver = made(world)
+    machine, driver = start_script(world)
 
     driver.out.set_timer("gone", 3_000)
     driver.out.set_timer("stays", 3_000)
@@ -56,18 +56,18 @@ def test_a_cancelled_timer_does_not_ring() -> None:
     driver.out.cancel_timer("never set")
     world.until(50_000)
 
-    assert machine.diary == [(3_000, "stays")]
+    assert machine.input_log == [(3_000, "stays")]
 
 
-def test_timers_of_one_time_ring_in_the_order_of_setting() -> None:
+def test_simultaneous_timers_fire_in_the_order_they_were_set() -> None:
     world = World("a")
-    machine, driver = made(world)
+    machine, driver = start_script(world)
 
     for name in "cab":
         driver.out.set_timer(name, 3_000)
     world.until(50_000)
 
-    assert machine.heard == ["c", "a", "b"]
+    assert machine.received == ["c", "a", "b"]
 
 
 def test_a_timer_may_set_itself_again() -> None:
@@ -77,29 +77,29 @@ def test_a_timer_may_set_itself_again() -> None:
         out.set_timer(name, 1_000)
         return None
 
-    machine, driver = made(world, timer=again)
+    machine, driver = start_script(world, timer=again)
     driver.out.set_timer("tick", 1_000)
     world.until(5_000)
 
-    assert machine.diary == [(t, "tick") for t in (1_000, 2_000, 3_000, 4_000, 5_000)]
+    assert machine.input_log == [(t, "tick") for t in (1_000, 2_000, 3_000, 4_000, 5_000)]
 
 
-def test_a_timer_that_rings_while_the_machine_waits_is_served_after_it() -> None:
+def test_timer_that_expires_during_a_wait_fires_after_the_wait() -> None:
     world = World("a")
 
     def busy(message: Any, out: Outbox) -> Generator[Any, Any, None]:
         out.set_timer("tick", 1_000)
         yield out.persist({"k": 1})
 
-    machine, _ = made(world, message=busy)
-    world.tell("go")
+    machine, _ = start_script(world, message=busy)
+    world.deliver("go")
     world.until(50_000)
 
-    assert machine.diary == [(0, "go"), (2_000, "tick")]
+    assert machine.input_log == [(0, "go"), (2_000, "tick")]
 
 
-def test_a_timer_that_rang_while_the_machine_waited_can_still_be_moved_or_cancelled() -> None:
-    """As Go's select drops what a timer's channel held when the timer is replaced."""
+def test_timer_that_expired_during_a_wait_can_still_be_moved_or_cancelled() -> None:
+    """Similarly, Go's select drops the value in a timer's channel when the timer is replaced."""
     world = World("a")
 
     def busy(message: Any, out: Outbox) -> Generator[Any, Any, None]:
@@ -109,35 +109,35 @@ def test_a_timer_that_rang_while_the_machine_waited_can_still_be_moved_or_cancel
         out.cancel_timer("cancelled")
         out.set_timer("moved", 5_000)
 
-    machine, _ = made(world, message=busy)
-    world.tell("go")
+    machine, _ = start_script(world, message=busy)
+    world.deliver("go")
     world.until(50_000)
 
-    assert machine.diary == [(0, "go"), (2_000, "left"), (7_000, "moved")]
+    assert machine.input_log == [(0, "go"), (2_000, "left"), (7_000, "moved")]
 
 
-# ---- what they cost ------------------------------------------------------------------------------------------
+# ---- cost in SimPy events ----
 def cost_of(moves: int, step: int) -> tuple[int, list[Any]]:
-    """SimPy events of a timer that is moved so often, and how it rang."""
+    """Move a timer `moves` times, and return the number of SimPy events and the machine's log."""
     world = World("a")
-    machine, driver = made(world)
+    machine, driver = start_script(world)
     for i in range(moves):
         driver.out.set_timer("heartbeat", 1_000_000 + i * step)
     world.until(100_000_000)
-    return world.env.count_scheduled(), machine.diary
+    return world.env.count_scheduled(), machine.input_log
 
 
-def test_moving_a_timer_later_costs_nothing_until_it_rings_early() -> None:
-    """One timeout is pending however often a heartbeat moves it; it rings early once and is armed again."""
+def test_postponing_a_timer_many_times_costs_one_extra_event() -> None:
+    """Only one timeout is pending, however often a heartbeat moves the timer. It expires early once and is rearmed."""
     once, _ = cost_of(1, 0)
-    moved, diary = cost_of(1_000, 10)
+    moved, input_log = cost_of(1_000, 10)
 
-    assert diary == [(1_009_990, "heartbeat")]
+    assert input_log == [(1_009_990, "heartbeat")]
     assert moved - once == 1
 
 
-def test_a_timeout_under_way_serves_whatever_is_due_by_then() -> None:
-    """A deadline of 20 s and a tick of 1 s: the tick needs a timeout each second, the deadline its own, no more."""
+def test_pending_timeout_serves_all_timers_that_are_due() -> None:
+    """A tick of 1 s needs one timeout per second, and a deadline of 20 s needs only one more."""
     world = World("a")
 
     def tick(name: Any, out: Outbox) -> Handler:
@@ -145,19 +145,19 @@ def test_a_timeout_under_way_serves_whatever_is_due_by_then() -> None:
             out.set_timer("tick", 1_000_000)
         return None
 
-    machine, driver = made(world, timer=tick)
+    machine, driver = start_script(world, timer=tick)
     world.until(0)
     before = world.env.count_scheduled()
     driver.out.set_timer("deadline", 20_000_000)
     driver.out.set_timer("tick", 1_000_000)
     world.env.run(19_999_999)
 
-    assert len(machine.diary) == 19
+    assert len(machine.input_log) == 19
     # Both timers, 18 ticks set again, the end of `run` (2); the twentieth tick is due with the deadline, and shares it.
     assert world.env.count_scheduled() - before == 2 + 18 + 2
 
 
-#: (pause before it, timer, delay or None to cancel). Pauses are even and delays odd: nothing is set as it rings.
+#: (pause before, timer, delay or None to cancel). Pauses are even and delays odd, so no timer is set as it fires.
 orders = st.tuples(
     st.integers(0, 20).map(lambda n: 2 * n),
     st.sampled_from("abc"),
@@ -167,10 +167,10 @@ orders = st.tuples(
 
 @settings(max_examples=100, deadline=None)
 @given(st.lists(orders, max_size=25))
-def test_timers_ring_as_an_obvious_table_says(script: list[tuple[int, str, int | None]]) -> None:
-    """Twin: a table of deadlines, looked at every microsecond."""
+def test_timers_match_a_reference_implementation(script: list[tuple[int, str, int | None]]) -> None:
+    """The reference is a table of deadlines that is checked every microsecond."""
     world = World("a")
-    machine, driver = made(world)
+    machine, driver = start_script(world)
     acts: dict[int, list[tuple[str, int | None]]] = {}
     at = 0
     for pause, name, delay in script:
@@ -179,20 +179,20 @@ def test_timers_ring_as_an_obvious_table_says(script: list[tuple[int, str, int |
 
     for time, orders_then in acts.items():
         event = world.env.timeout(time, orders_then)
-        event.callbacks.append(lambda e: [_obey(driver, *order) for order in e.value])
+        event.callbacks.append(lambda e: [_set_or_cancel(driver, *order) for order in e.value])
     world.until(at + 100)
 
-    assert sorted(machine.diary) == sorted(_table_says(acts, at + 100))
+    assert sorted(machine.input_log) == sorted(_reference_firings(acts, at + 100))
 
 
-def _obey(driver: Driver, name: str, delay: int | None) -> None:
+def _set_or_cancel(driver: Driver, name: str, delay: int | None) -> None:
     if delay is None:
         driver.out.cancel_timer(name)
     else:
         driver.out.set_timer(name, delay)
 
 
-def _table_says(acts: dict[int, list[tuple[str, int | None]]], end: int) -> list[tuple[int, str]]:
+def _reference_firings(acts: dict[int, list[tuple[str, int | None]]], end: int) -> list[tuple[int, str]]:
     table: dict[str, int] = {}
     rung = []
     for now in range(end + 1):
@@ -207,7 +207,7 @@ def _table_says(acts: dict[int, list[tuple[str, int | None]]], end: int) -> list
     return rung
 
 
-# ---- why they ring ---------------------------------------------------------------------------------------------
+# ---- causes ----
 def causes(world: World) -> list[type]:
     last = [r for r in world.trace if type(r.event) is RunEnded][-1]
     return [type(r.event) for r in world.trace.chain(last.seq)]
@@ -218,7 +218,7 @@ def notes(name: Any, out: Outbox) -> Handler:
     return None
 
 
-def test_a_timer_s_cause_is_that_of_its_setting() -> None:
+def test_timer_keeps_the_cause_that_was_current_when_it_was_set() -> None:
     world = World("a")
 
     def sets(message: Any, out: Outbox) -> Handler:
@@ -227,15 +227,15 @@ def test_a_timer_s_cause_is_that_of_its_setting() -> None:
 
     world.trace.record(FaultStarted("f", "kill", (), (), None, ""), 0, 0)
     world.run(Script(message=sets, timer=notes))
-    world.tell("go", cause=1)
+    world.deliver("go", cause=1)
     world.until(5_000)
 
     assert causes(world) == [RunEnded, FaultStarted]
 
 
-def test_a_timer_that_awaits_a_node_was_caused_by_what_silenced_it_since() -> None:
+def test_timer_that_awaits_a_node_is_caused_by_the_crash_of_that_node() -> None:
     world = World("a", "b")
-    _, driver = made(world, timer=notes)
+    _, driver = start_script(world, timer=notes)
 
     driver.out.set_timer("t", 10_000, awaits="b")
     world.until(2_000)
@@ -245,9 +245,9 @@ def test_a_timer_that_awaits_a_node_was_caused_by_what_silenced_it_since() -> No
     assert causes(world) == [RunEnded, HostCrashed]
 
 
-def test_a_node_that_came_back_before_the_timer_was_set_silences_nobody() -> None:
+def test_crash_that_ended_before_the_timer_was_set_is_not_its_cause() -> None:
     world = World("a", "b")
-    _, driver = made(world, timer=notes)
+    _, driver = start_script(world, timer=notes)
 
     world.hosts["b"].crash("power", 0)
     world.hosts["b"].start(0)
@@ -255,13 +255,13 @@ def test_a_node_that_came_back_before_the_timer_was_set_silences_nobody() -> Non
     driver.out.set_timer("t", 10_000, awaits="b")
     world.until(20_000)
 
-    assert causes(world) == [RunEnded, HostStarted]  # what its setter heard last: connections were reset
+    assert causes(world) == [RunEnded, HostStarted]  # the last event that the machine saw was the connection reset
 
 
-def test_a_node_that_was_off_already_is_still_the_cause() -> None:
-    """A new leader awaits a worker that died before it led: that death is why the worker is DOWN."""
+def test_crash_before_the_timer_was_set_is_its_cause_while_the_node_is_off() -> None:
+    """A new leader waits for a worker that died before the election. That crash is why the worker is DOWN."""
     world = World("a", "b", "c")
-    _, driver = made(world, timer=notes)
+    _, driver = start_script(world, timer=notes)
 
     dead = world.hosts["b"].crash("power", 0)
     world.until(2_000)
@@ -272,11 +272,11 @@ def test_a_node_that_was_off_already_is_still_the_cause() -> None:
     assert world.trace[len(world.trace)].cause == dead
 
 
-def test_a_way_that_was_closed_already_is_still_the_cause() -> None:
+def test_partition_before_the_timer_was_set_is_its_cause_while_it_lasts() -> None:
     world = World("a", "b")
     fault = world.trace.record(FaultStarted("cut", "partition", ("b",), (), None, ""), 0, 0)
     world.network.install(always("drop", "cut", fault))
-    _, driver = made(world, timer=notes)
+    _, driver = start_script(world, timer=notes)
     peer = world.run(Script(), "b")
 
     peer.out.send(driver.address, "lost")

@@ -1,4 +1,4 @@
-"""A small world for tests of `swarmsim.world.sim`: real SimPy, real hosts and network, and machines made of functions."""
+"""A small world for tests of `swarmsim.world.sim`: real SimPy, hosts and network, with scripted machines."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ Micros = int
 
 
 class Script(Machine):
-    """A machine of the functions a test gives it; whatever reaches it is noted in `diary` with its time."""
+    """A machine whose handlers are functions from the test. Every input is recorded in `input_log` with its time."""
 
     def __init__(
         self,
@@ -26,7 +26,7 @@ class Script(Machine):
         timer: Callable[[Any, Outbox], Handler] | None = None,
         stop: Callable[[Outbox], None] | None = None,
     ) -> None:
-        self.diary: list[tuple[Any, ...]] = []
+        self.input_log: list[tuple[Any, ...]] = []
         self.saved: Mapping[Any, Any] = {}
         self._start, self._message, self._call, self._timer, self._stop = start, message, call, timer, stop
 
@@ -35,22 +35,22 @@ class Script(Machine):
         return self._start(out) if self._start else None
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
-        self.diary.append((out.now, message))
+        self.input_log.append((out.now, message))
         return self._message(message, out) if self._message else None
 
     def on_call(self, call: Call, out: Outbox) -> Handler:
-        self.diary.append((out.now, call.request))
+        self.input_log.append((out.now, call.request))
         if self._call:
             return self._call(call, out)
         out.reply(call, ("answer", call.request))
         return None
 
     def on_timer(self, name: Any, out: Outbox) -> Handler:
-        self.diary.append((out.now, name))
+        self.input_log.append((out.now, name))
         return self._timer(name, out) if self._timer else None
 
     def on_lost(self, node: str, out: Outbox) -> Handler:
-        self.diary.append((out.now, "lost", node))
+        self.input_log.append((out.now, "lost", node))
         return None
 
     def on_stop(self, out: Outbox) -> None:
@@ -58,13 +58,13 @@ class Script(Machine):
             self._stop(out)
 
     @property
-    def heard(self) -> list[Any]:
-        """What came, without the times."""
-        return [what for _, *rest in self.diary for what in rest[:1]]
+    def received(self) -> list[Any]:
+        """The inputs without their times."""
+        return [item for _, *rest in self.input_log for item in rest[:1]]
 
 
 class World:
-    """Hosts of these names on one network; an instant disk and a constant latency unless a test says otherwise."""
+    """The named hosts on one network, with constant fsync time and latency by default."""
 
     def __init__(
         self,
@@ -86,11 +86,11 @@ class World:
         return host.spawn(name, machine, None, 0)
 
     def until(self, time: Micros) -> None:
-        """Go on to that moment, all that happens at it included."""
+        """Run up to and including `time`."""
         self.env.run(time + 1)
 
-    def tell(self, message: Any, node: str = "a", name: str = "x", cause: int = 0) -> None:
-        """A message that arrives now."""
+    def deliver(self, message: Any, node: str = "a", name: str = "x", cause: int = 0) -> None:
+        """Deliver a message to a machine now."""
         self.hosts[node].wake(name, message, cause)
 
     def happened(self) -> list[tuple[Micros, str]]:
@@ -98,7 +98,7 @@ class World:
 
 
 class Verdicts:
-    """A rule of a function: (src, dst, stream) -> verdict."""
+    """A network rule that gets its verdict from a function of (src, dst, stream)."""
 
     entry = "rule"
     effect_count = 0
@@ -121,5 +121,5 @@ class Verdicts:
         return True
 
 
-def always(what: str, value: Any, cause: int = 0) -> Verdicts:
-    return Verdicts(lambda src, dst, stream: (what, value), cause)
+def always(kind: str, value: Any, cause: int = 0) -> Verdicts:
+    return Verdicts(lambda src, dst, stream: (kind, value), cause)

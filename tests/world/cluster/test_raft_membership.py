@@ -1,4 +1,4 @@
-"""Who belongs to the Raft group, at the leader (SwarmKit manager/state/raft/raft.go, membership/cluster.go)."""
+"""Raft membership at the leader (SwarmKit manager/state/raft/raft.go, membership/cluster.go)."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ M1, M2, M3 = (Member(f"m{i}", f"m{i}") for i in (1, 2, 3))
 
 
 class Leader(Machine):
-    """A member whose changes commit at once; `active` are the peers that it can reach."""
+    """A fake leader whose changes commit immediately. `active` holds the peers that it can reach."""
 
     def __init__(self) -> None:
         self.node, self.id, self.is_leader = "m1", 1, True
@@ -27,7 +27,7 @@ class Leader(Machine):
         self.group = RaftMembership(self, [(1, M1), (2, M2)])  # type: ignore[arg-type]
         self.active = {2}
         self.changes: list[ConfChange] = []
-        self.heirs: list[int] = []
+        self.transfer_targets: list[int] = []
 
     def is_active(self, id: int) -> bool:
         return id in self.active
@@ -42,7 +42,7 @@ class Leader(Machine):
         self.group.on_change_applied(change, out)
 
     def transfer(self, to: int, out: Any) -> None:
-        self.heirs.append(to)
+        self.transfer_targets.append(to)
 
     def on_call(self, call: Any, out: Any) -> None:
         self.group.serve(call, call.request, out)
@@ -69,7 +69,7 @@ class World:
         return self.leader.group.hosts()
 
 
-def test_a_newcomer_is_dialled_back_and_added() -> None:
+def test_joining_node_is_dialled_back_and_added() -> None:
     world = World()
 
     answer = world.ask(JoinRequest("m3", "m3"))
@@ -80,8 +80,8 @@ def test_a_newcomer_is_dialled_back_and_added() -> None:
     assert world.hosts() == ("m1", "m2", "m3")
 
 
-def test_a_newcomer_that_cannot_be_reached_is_refused() -> None:
-    """The leader must reach whoever asks to join, even a member (SwarmKit TestRaftJoinWithIncorrectAddress)."""
+def test_unreachable_joining_node_is_refused() -> None:
+    """The leader must reach every node that joins, even a member (SwarmKit TestRaftJoinWithIncorrectAddress)."""
     world = World()
     world.answers = False
 
@@ -93,7 +93,7 @@ def test_a_newcomer_that_cannot_be_reached_is_refused() -> None:
     assert world.hosts() == ("m1", "m2")
 
 
-def test_a_member_that_asks_again_gets_its_id_again() -> None:
+def test_member_that_joins_again_keeps_its_id() -> None:
     world = World()
 
     assert world.ask(JoinRequest("m2", "m2")).raft_id == 2
@@ -111,7 +111,7 @@ def test_a_member_with_another_address_keeps_its_id() -> None:
     assert world.hosts() == ("m1", "elsewhere")
 
 
-def test_a_member_leaves_where_a_quorum_is_left() -> None:
+def test_member_can_leave_only_if_a_quorum_remains() -> None:
     """A member can leave if enough members remain that the leader can reach (SwarmKit TestCanRemoveMember)."""
     world = World()
     world.ask(JoinRequest("m3", "m3"))
@@ -145,7 +145,7 @@ def test_a_member_leaves_where_a_quorum_is_left() -> None:
         (ConfChange(ADD, 3, context="garbage"), "membership: cannot unmarshal configuration change"),
     ],
 )
-def test_which_changes_are_valid(change: ConfChange, refusal: str) -> None:
+def test_membership_changes_are_validated(change: ConfChange, refusal: str) -> None:
     """An invalid membership change has no effect (SwarmKit TestValidateConfigurationChange)."""
     group = World().leader.group
     group.removed[9] = None
@@ -156,11 +156,11 @@ def test_which_changes_are_valid(change: ConfChange, refusal: str) -> None:
     assert (group.members != before) is (not refusal and change.type is not UPDATE)
 
 
-def test_a_hand_over_is_given_up_after_25_seconds() -> None:
+def test_leadership_transfer_times_out_after_25_seconds() -> None:
     """raft.go `TransferLeadership`, `reqTimeout`."""
     world = World()
     id = world.manager.request("raft", TransferLeadership())
-    assert world.leader.heirs == [2]
+    assert world.leader.transfer_targets == [2]
 
     world.manager.run(24_900_000)
     assert id not in world.manager.answers
@@ -168,7 +168,7 @@ def test_a_hand_over_is_given_up_after_25_seconds() -> None:
     assert world.manager.answers[id].text == "context deadline exceeded"
 
 
-def test_nobody_to_hand_over_to() -> None:
+def test_leadership_transfer_fails_without_a_reachable_peer() -> None:
     world = World()
     world.leader.active.clear()
 

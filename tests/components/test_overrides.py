@@ -1,4 +1,4 @@
-"""A component takes the place of what it derives from, and everything around it stays as it is."""
+"""A component replaces its base class, and the rest of the swarm is unchanged."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def test_a_placement_may_let_a_task_wait() -> None:
     assert {recorded.event.why for recorded in result.trace.of(TaskPlaced)} == {"chosen by Choosy"}
 
 
-def test_the_filters_stay_in_force() -> None:
+def test_custom_placement_only_gets_nodes_that_pass_the_filters() -> None:
     class First(Placement):
         def choose(self, task: Task, nodes: Sequence[NodeInfo]) -> NodeInfo | None:
             return min(nodes, key=lambda node: node.node.hostname)
@@ -62,7 +62,7 @@ def test_the_filters_stay_in_force() -> None:
 def test_a_restart_policy_decides_when_a_successor_starts() -> None:
     class Backoff(RestartSupervisor):
         def delay_of(self, task: Task) -> Micros:
-            failures = sum(one.slot == task.slot for one in self.store.tasks_of_service(task.service_id))
+            failures = sum(other.slot == task.slot for other in self.store.tasks_of_service(task.service_id))
             return 1_000_000 * 2**failures
 
     services = {"web": {"image": "nginx:1.27", "x-sim": {"run": "1s", "exit": 1}}}
@@ -74,7 +74,7 @@ def test_a_restart_policy_decides_when_a_successor_starts() -> None:
     assert delays[:3] == [2_000_000, 4_000_000, 8_000_000]
 
 
-def test_a_rule_of_raft_is_a_method() -> None:
+def test_raft_rule_can_be_overridden_as_a_method() -> None:
     class Patient(RawNode):
         def draw_election_timeout(self) -> int:
             return 30

@@ -1,4 +1,4 @@
-"""Work in many processes: its results come in order, and a process that dies takes nothing with it."""
+"""`ParallelMap` returns results in order, and loses none when a process dies."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from swarmsim.tools.sweep.seeds import map_seeds, workers_pool
 
 
 def dies(folder: Path, times: int, number: int) -> str:
-    """5 ends its process, so many times."""
+    """Exit the process for number 5, on the first `times` attempts."""
     files = list(folder.iterdir())
     if number == 5 and len(files) < times:
         (folder / str(len(files))).touch()
@@ -23,31 +23,31 @@ def died(number: int) -> str:
     return f"{number} died"
 
 
-def test_a_process_that_dies_loses_nothing_and_counts_nothing_twice(tmp_path: Path) -> None:
+def test_results_are_neither_lost_nor_duplicated_when_a_process_dies(tmp_path: Path) -> None:
     results = list(ParallelMap(partial(dies, tmp_path, 1), range(20), died, 2))
 
     assert results == [f"{number} done" for number in range(20)]
 
 
-def test_what_always_ends_its_process_is_told_and_the_rest_is_done(tmp_path: Path) -> None:
+def test_item_that_always_kills_its_process_is_reported_and_the_others_finish(tmp_path: Path) -> None:
     results = list(ParallelMap(partial(dies, tmp_path, 99), range(8), died, 2))
 
     assert results == [f"{number} {'died' if number == 5 else 'done'}" for number in range(8)]
 
 
-def test_what_is_known_is_not_done_again(tmp_path: Path) -> None:
+def test_known_results_are_not_computed_again(tmp_path: Path) -> None:
     known = {5: "5 known"}
 
     assert list(ParallelMap(partial(dies, tmp_path, 99), range(8), died, 2, known.get))[5] == "5 known"
     assert not list(tmp_path.iterdir())
 
 
-def test_results_that_wait_for_their_turn_are_limited() -> None:
-    given = iter(range(10 * MAX_BUFFERED_PER_JOB))
-    results = iter(ParallelMap(str, given, died, 1, str))
+def test_number_of_buffered_results_is_limited() -> None:
+    inputs = iter(range(10 * MAX_BUFFERED_PER_JOB))
+    results = iter(ParallelMap(str, inputs, died, 1, str))
 
     assert next(results) == "0"
-    assert next(given) == MAX_BUFFERED_PER_JOB
+    assert next(inputs) == MAX_BUFFERED_PER_JOB
     assert len(list(results)) == 10 * MAX_BUFFERED_PER_JOB - 2
 
 

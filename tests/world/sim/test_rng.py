@@ -11,7 +11,7 @@ from swarmsim.world.sim.rng import stream
 from tests.world.sim.world import Script, World
 
 
-def test_a_stream_of_one_name_gives_the_same_numbers_again() -> None:
+def test_stream_with_the_same_name_gives_the_same_numbers() -> None:
     assert [stream(7, "latency", "m1").random() for _ in range(3)] == [stream(7, "latency", "m1").random()] * 3
 
 
@@ -22,10 +22,10 @@ def test_streams_differ_by_seed_and_by_every_part_of_their_name() -> None:
 
 
 def test_a_stream_is_the_same_in_every_process() -> None:
-    """Whatever PYTHONHASHSEED is."""
+    """The value of PYTHONHASHSEED makes no difference."""
     code = "from swarmsim.world.sim.rng import stream; print(stream(7, 'latency', 'm1').random())"
 
-    said = {
+    outputs = {
         subprocess.run(
             [sys.executable, "-c", code],
             env={**os.environ, "PYTHONHASHSEED": seed},
@@ -36,16 +36,16 @@ def test_a_stream_is_the_same_in_every_process() -> None:
         for seed in ("0", "1", "4242")
     }
 
-    assert said == {str(stream(7, "latency", "m1").random())}
+    assert outputs == {str(stream(7, "latency", "m1").random())}
 
 
 def test_two_machines_that_ask_for_one_name_draw_the_same_numbers() -> None:
-    """So an agent and its dispatcher agree on heartbeats that were never sent."""
+    """This lets an agent and its dispatcher agree on heartbeats that were never sent."""
     world = World("a", "b")
-    one, other = world.run(Script()), world.run(Script(), "b")
+    first, second = world.run(Script()), world.run(Script(), "b")
 
-    assert one.out.stream("heartbeat/s1").random() == other.out.stream("heartbeat/s1").random()
-    assert one.out.rng.random() != other.out.rng.random()
+    assert first.out.stream("heartbeat/s1").random() == second.out.stream("heartbeat/s1").random()
+    assert first.out.rng.random() != second.out.rng.random()
 
 
 def test_time_is_counted_in_whole_microseconds() -> None:
@@ -59,7 +59,7 @@ def test_time_is_counted_in_whole_microseconds() -> None:
     assert all(type(at) is int for at in seen)
 
 
-def test_asking_what_a_run_costs_costs_nothing() -> None:
+def test_counting_scheduled_events_does_not_change_the_count() -> None:
     clock = SimClock(0)
     for _ in range(3):
         clock.timeout(5)

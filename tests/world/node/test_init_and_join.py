@@ -1,4 +1,4 @@
-"""A swarm from nothing: `init_swarm`, `join` with tokens, `leave` (moby daemon/cluster/swarm.go, SwarmKit ca/)."""
+"""Creating a swarm: `init_swarm`, `join` with tokens, `leave` (moby daemon/cluster/swarm.go, SwarmKit ca/)."""
 
 from __future__ import annotations
 
@@ -14,28 +14,28 @@ SECOND = 1_000_000
 
 
 def run(*timeline: dict[str, Any], **more: Any) -> swarmsim.Result:
-    words = {"cluster": BARE, "timeline": list(timeline), **more}
-    return swarmsim.run(swarmsim.Scenario(**words), seed=3)
+    data = {"cluster": BARE, "timeline": list(timeline), **more}
+    return swarmsim.run(swarmsim.Scenario(**data), seed=3)
 
 
 def answers(result: swarmsim.Result) -> dict[str, tuple[int, str]]:
-    """By entry: when it was answered, and the error."""
+    """Return the time of the answer and the error for each entry."""
     return {r.event.entry: (r.at, r.event.error) for r in result.trace.of(StepAnswered)}
 
 
-def test_hosts_without_a_swarm_send_their_users_to_init_and_join() -> None:
-    """The real texts of daemon/cluster/errors.go."""
+def test_hosts_outside_a_swarm_suggest_init_or_join() -> None:
+    """The messages are those of daemon/cluster/errors.go."""
     nowhere = 'Use "docker swarm init" or "docker swarm join" to connect this node to swarm and try again.'
 
-    told = answers(run({"at": "1s", "drain": "w1"}, {"at": "2s", "leave": "w1"}, {"at": "3s", "init_swarm": "m2"}))
+    replies = answers(run({"at": "1s", "drain": "w1"}, {"at": "2s", "leave": "w1"}, {"at": "3s", "init_swarm": "m2"}))
 
-    assert told["drain"][1].endswith(f"This node is not a swarm manager. {nowhere}")
-    assert told["leave"][1].endswith("This node is not part of a swarm")
-    assert told["init_swarm"][1] == ""
+    assert replies["drain"][1].endswith(f"This node is not a swarm manager. {nowhere}")
+    assert replies["leave"][1].endswith("This node is not part of a swarm")
+    assert replies["init_swarm"][1] == ""
 
 
-def test_a_swarm_begins_with_one_host_and_grows() -> None:
-    """What the file creates is created as soon as there is a swarm."""
+def test_swarm_starts_with_one_host_and_grows() -> None:
+    """The scenario's services are created as soon as there is a swarm."""
     result = run(
         {"at": "1s", "init_swarm": "m2"},
         {"at": "4s", "join": "m1", "as": "manager", "name": "second"},
@@ -53,18 +53,18 @@ def test_a_swarm_begins_with_one_host_and_grows() -> None:
 
 
 @pytest.mark.parametrize("verb", ["init_swarm", "join"])
-def test_a_node_of_a_swarm_cannot_begin_or_join_another(verb: str) -> None:
+def test_swarm_node_cannot_init_or_join_another_swarm(verb: str) -> None:
     again = {"at": "5s", verb: "m1", "name": "again"}
 
-    told = answers(run({"at": "1s", "init_swarm": "m1"}, again))
+    replies = answers(run({"at": "1s", "init_swarm": "m1"}, again))
 
     text = 'This node is already part of a swarm. Use "docker swarm leave" to leave this swarm and join another one.'
-    assert told["again"] == (5 * SECOND, f"Error response from daemon: {text}")
+    assert replies["again"] == (5 * SECOND, f"Error response from daemon: {text}")
 
 
-def test_a_token_lets_in_until_it_is_rotated() -> None:
+def test_token_is_valid_until_it_is_rotated() -> None:
     """An old token is tried five times, two seconds apart; the other role's token stays as it was."""
-    told = answers(
+    replies = answers(
         run(
             {"at": "1s", "init_swarm": "m1"},
             {"at": "3s", "join_token": "worker", "name": "old"},
@@ -77,10 +77,10 @@ def test_a_token_lets_in_until_it_is_rotated() -> None:
         )
     )
 
-    late, error = told["late"]
+    late, error = replies["late"]
     assert 16 * SECOND <= late <= 17 * SECOND
     assert "A valid join token is necessary to join this cluster" in error
-    assert {told[name][1] for name in ("in-time", "then", "manager")} == {""}
+    assert {replies[name][1] for name in ("in-time", "then", "manager")} == {""}
 
 
 @pytest.mark.parametrize(
@@ -91,11 +91,11 @@ def test_a_token_lets_in_until_it_is_rotated() -> None:
         ("SWMTKN-1-short", "invalid join token", 0),
     ],
 )
-def test_a_token_that_is_not_this_swarms_is_refused(token: str, text: str, seconds: int) -> None:
-    """One of another cluster, one for hosts in FIPS mode, and one that is none."""
-    told = answers(run({"at": "1s", "init_swarm": "m1"}, {"at": "5s", "join": "w1", "token": token}))
+def test_foreign_or_malformed_token_is_refused(token: str, text: str, seconds: int) -> None:
+    """The cases are a token of another cluster, a token for hosts in FIPS mode, and a malformed token."""
+    replies = answers(run({"at": "1s", "init_swarm": "m1"}, {"at": "5s", "join": "w1", "token": token}))
 
-    at, error = told["join"]
+    at, error = replies["join"]
     assert text in error
     assert (at - 5 * SECOND) // SECOND == seconds
 
@@ -136,7 +136,7 @@ def test_a_host_that_joins_again_does_not_keep_its_availability(
     assert [nodes[id].spec.availability.name for id in (host, f"{host}~2")] == expected
 
 
-def test_a_run_follows_one_swarm() -> None:
-    told = answers(run({"at": "1s", "init_swarm": "m1", "name": "a"}, {"at": "3s", "init_swarm": "m2", "name": "b"}))
+def test_second_swarm_in_one_run_is_refused() -> None:
+    replies = answers(run({"at": "1s", "init_swarm": "m1", "name": "a"}, {"at": "3s", "init_swarm": "m2", "name": "b"}))
 
-    assert "one swarm in a run" in told["b"][1]
+    assert "one swarm in a run" in replies["b"][1]

@@ -1,4 +1,4 @@
-"""A component is found by its name, and what is wrong with it is told with its file and line."""
+"""Components are loaded by name, and their errors are reported with file and line."""
 
 from __future__ import annotations
 
@@ -32,8 +32,8 @@ LAST = FIRST.replace("min(", "max(")
 
 
 @pytest.fixture
-def here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A folder with a scenario, in which the command runs; what is imported from it is forgotten again."""
+def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """Change into a temporary folder with a scenario, and undo imports from that folder afterwards."""
     (tmp_path / "shop.yaml").write_text(SHOP, encoding="utf-8")
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(sys, "path", [*sys.path])
@@ -46,14 +46,14 @@ def write(path: Path, text: str) -> None:
     path.write_text(text, encoding="utf-8")
 
 
-def used(result: swarmsim.Result) -> set[str]:
-    """The nodes on which containers started."""
+def used_nodes(result: swarmsim.Result) -> set[str]:
+    """Return the nodes on which containers started."""
     return {recorded.event.node for recorded in result.trace.of(ContainerStarted)}
 
 
-# -- where it is found --
-def test_it_is_found_in_the_folder_where_the_command_runs(here: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    write(here / "mine.py", FIRST)
+# -- finding components --
+def test_component_is_found_in_the_working_directory(project: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    write(project / "mine.py", FIRST)
 
     assert main(["run", "shop.yaml", "--with-component", "mine:First"]) == 0
 
@@ -62,25 +62,25 @@ def test_it_is_found_in_the_folder_where_the_command_runs(here: Path, capsys: py
     assert out.endswith("again: swarmsim run shop.yaml --with-component mine:First --seed 1\n")
 
 
-def test_each_scenario_has_the_module_beside_it(here: Path) -> None:
-    """Also where another folder has one of the same name."""
+def test_each_scenario_uses_the_module_in_its_own_folder(project: Path) -> None:
+    """This holds even if another folder has a module with the same name."""
     named = SHOP + "components: [mine:First]\n"
     for folder, text in (("a", FIRST), ("b", LAST)):
-        write(here / folder / "mine.py", text)
-        write(here / folder / "shop.yaml", named)
+        write(project / folder / "mine.py", text)
+        write(project / folder / "shop.yaml", named)
 
-    assert used(swarmsim.run("a/shop.yaml")) == {"w1"}
-    assert used(swarmsim.run("b/shop.yaml")) == {"w3"}
-    assert used(swarmsim.run("a/shop.yaml")) == {"w1"}
+    assert used_nodes(swarmsim.run("a/shop.yaml")) == {"w1"}
+    assert used_nodes(swarmsim.run("b/shop.yaml")) == {"w3"}
+    assert used_nodes(swarmsim.run("a/shop.yaml")) == {"w1"}
 
 
-def test_a_class_is_named_by_the_package_that_shows_it(here: Path) -> None:
+def test_class_is_named_after_the_package_that_exports_it(project: Path) -> None:
     again = swarmsim.run("shop.yaml", components=[BinPack]).again
 
     assert again == "swarmsim run shop.yaml --with-component swarmsim.components:BinPack --seed 1"
 
 
-def test_a_class_without_a_module_is_repeated_from_python(here: Path) -> None:
+def test_run_with_a_local_class_is_repeated_by_a_python_call(project: Path) -> None:
     class Any(Placement):
         def choose(self, task: Task, nodes: Sequence[NodeInfo]) -> NodeInfo | None:
             return nodes[0]
@@ -91,7 +91,7 @@ def test_a_class_without_a_module_is_repeated_from_python(here: Path) -> None:
     assert swarmsim.run(scenario, 2, components=[Any]).again == "swarmsim.run(scenario, seed=2, components=[Any])"
 
 
-def test_the_printed_call_works_whether_or_not_the_scenario_has_the_class(here: Path) -> None:
+def test_the_printed_call_works_whether_or_not_the_scenario_has_the_class(project: Path) -> None:
     class Last(Placement):
         def choose(self, task: Task, nodes: Sequence[NodeInfo]) -> NodeInfo | None:
             return nodes[-1]
@@ -106,68 +106,68 @@ def test_the_printed_call_works_whether_or_not_the_scenario_has_the_class(here: 
         plain.using([Last]).using([type("Last", (Last,), {})])
 
 
-def test_other_processes_use_it_too(here: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """With `--twice` one of them has another hash seed and begins from nothing."""
-    write(here / "mine.py", FIRST)
-    write(here / "shop.yaml", SHOP.replace("service: web, running: 6", "node: w1, running: 6"))
+def test_worker_processes_load_the_component_too(project: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    """With `--twice`, one of the runs happens in a fresh process with a different hash seed."""
+    write(project / "mine.py", FIRST)
+    write(project / "shop.yaml", SHOP.replace("service: web, running: 6", "node: w1, running: 6"))
     command = ["test", "shop.yaml", "--seeds", "1..2", "--jobs", "2", "--twice"]
 
     assert main([*command, "--with-component", "mine:First"]) == 0
-    write(here / "mine.py", LAST)
+    write(project / "mine.py", LAST)
     assert main([*command[:-1], "--with-component", "mine:First"]) == 1
 
     assert "again: swarmsim run shop.yaml --with-component mine:First --seed 1" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize("edited", ["mine.py", "parts/rule.py"])
-def test_bytecode_of_an_earlier_version_is_not_used(here: Path, edited: str) -> None:
+def test_bytecode_of_an_earlier_version_is_not_used(project: Path, edited: str) -> None:
     """Python would use it after an edit that keeps the file's size, made within the same second."""
-    write(here / "mine.py", "from parts.rule import First")
-    write(here / edited, FIRST)
+    write(project / "mine.py", "from parts.rule import First")
+    write(project / edited, FIRST)
     py_compile.compile(edited, invalidation_mode=py_compile.PycInvalidationMode.TIMESTAMP)
     before = os.stat(edited)
-    write(here / edited, LAST)
+    write(project / edited, LAST)
     os.utime(edited, ns=(before.st_atime_ns, before.st_mtime_ns))
 
-    assert used(swarmsim.run("shop.yaml", components=["mine:First"])) == {"w3"}
+    assert used_nodes(swarmsim.run("shop.yaml", components=["mine:First"])) == {"w3"}
 
 
 @pytest.mark.parametrize("edited", ["mine.py", "parts/rule.py"])
-def test_an_edited_module_is_read_again_in_the_same_process(here: Path, edited: str) -> None:
-    write(here / "mine.py", "from parts.rule import First")
-    write(here / edited, FIRST)
-    assert used(swarmsim.run("shop.yaml", components=["mine:First"])) == {"w1"}
+def test_an_edited_module_is_read_again_in_the_same_process(project: Path, edited: str) -> None:
+    write(project / "mine.py", "from parts.rule import First")
+    write(project / edited, FIRST)
+    assert used_nodes(swarmsim.run("shop.yaml", components=["mine:First"])) == {"w1"}
 
-    write(here / edited, LAST)
+    write(project / edited, LAST)
 
-    assert used(swarmsim.run("shop.yaml", components=["mine:First"])) == {"w3"}
+    assert used_nodes(swarmsim.run("shop.yaml", components=["mine:First"])) == {"w3"}
 
 
-def test_an_unchanged_module_is_imported_once(here: Path) -> None:
-    write(here / "mine.py", FIRST)
+def test_an_unchanged_module_is_imported_once(project: Path) -> None:
+    write(project / "mine.py", FIRST)
 
     first, second = (swarmsim.run("shop.yaml", components=["mine:First"]) for _ in range(2))
 
     assert first.scenario.components == second.scenario.components
 
 
-def test_a_scenario_stays_as_it_is_when_it_is_run_with_a_component(here: Path) -> None:
+def test_running_with_a_component_does_not_modify_the_scenario(project: Path) -> None:
     shop = swarmsim.load("shop.yaml")
     plain = swarmsim.run(shop)
 
     packed = swarmsim.run(shop, components=["swarmsim.components:BinPack"])
 
-    assert len(used(packed)) == 1
+    assert len(used_nodes(packed)) == 1
     assert swarmsim.run(shop).digest == plain.digest != packed.digest
     assert packed.scenario.data["components"] == ["swarmsim.components:BinPack"]
 
 
-# -- what is wrong with it --
+# -- errors in components --
 IMPORT = "from swarmsim.components import Orchestrator, Placement, RawNode, RestartSupervisor\n"
 
 
 @pytest.mark.parametrize(
-    ("text", "told"),
+    ("text", "message"),
     [
         ("class Mine(:", "mine.py:1: SyntaxError: invalid syntax"),
         ("x = 1\nx / 0", "mine.py:2: ZeroDivisionError: division by zero"),
@@ -216,21 +216,21 @@ IMPORT = "from swarmsim.components import Orchestrator, Placement, RawNode, Rest
         ),
     ],
 )
-def test_a_mistake_is_told_as_the_authors(here: Path, capsys: pytest.CaptureFixture[str], text: str, told: str) -> None:
-    write(here / "mine.py", text)
-    write(here / "shop.yaml", SHOP.replace("managers: 1", "managers: 3") + "timeline: [{at: 10s, crash: leader}]")
+def test_user_error_is_reported(project: Path, capsys: pytest.CaptureFixture[str], text: str, message: str) -> None:
+    write(project / "mine.py", text)
+    write(project / "shop.yaml", SHOP.replace("managers: 1", "managers: 3") + "timeline: [{at: 10s, crash: leader}]")
 
     assert main(["run", "shop.yaml", "--out", "", "--with-component", "mine:Mine"]) == 2
 
     error = capsys.readouterr().err
-    assert error.startswith(told)
+    assert error.startswith(message)
     assert error.count("\n") == 1
 
 
 def test_the_traceback_is_shown_on_request(
-    here: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+    project: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    write(here / "mine.py", IMPORT + "class Mine(Placement):\n  def choose(self, task, nodes): return nodes[9]")
+    write(project / "mine.py", IMPORT + "class Mine(Placement):\n  def choose(self, task, nodes): return nodes[9]")
     monkeypatch.setenv("SWARMSIM_TRACEBACK", "1")
 
     assert main(["run", "shop.yaml", "--out", "", "--with-component", "mine:Mine"]) == 2
@@ -238,9 +238,9 @@ def test_the_traceback_is_shown_on_request(
     assert "in choose\n" in capsys.readouterr().err
 
 
-def test_a_mistake_in_a_scenario_has_its_line(here: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    write(here / "mine.py", FIRST)
-    write(here / "shop.yaml", "components: [mine:Frist, mime:First, 3, mine]" + SHOP)
+def test_invalid_name_is_reported_with_its_line(project: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    write(project / "mine.py", FIRST)
+    write(project / "shop.yaml", "components: [mine:Frist, mime:First, 3, mine]" + SHOP)
 
     assert main(["validate", "shop.yaml"]) == 2
 
@@ -258,7 +258,7 @@ def test_a_mistake_in_a_scenario_has_its_line(here: Path, capsys: pytest.Capture
     ]
 
 
-def test_two_that_decide_the_same_are_refused() -> None:
+def test_two_components_that_override_the_same_method_are_rejected() -> None:
     class Other(Placement):
         def choose(self, task: object, nodes: object) -> None:
             return None
@@ -269,14 +269,14 @@ def test_two_that_decide_the_same_are_refused() -> None:
     assert len(swarmsim.Scenario(cluster=cluster, components=[BinPack, Rebalancer]).components) == 2
 
 
-def test_in_python_the_error_itself_is_there_too() -> None:
+def test_component_error_has_the_original_exception_as_its_cause() -> None:
     class Careless(Placement):
         def choose(self, task: object, nodes: object) -> None:
             raise KeyError("zone")
 
     scenario = swarmsim.Scenario(cluster={"managers": 1}, services={"web": {"image": "nginx"}})
 
-    with pytest.raises(ComponentError, match=r"test_named.py:\d+: `Careless`: KeyError: 'zone'") as found:
+    with pytest.raises(ComponentError, match=r"test_loader.py:\d+: `Careless`: KeyError: 'zone'") as raised:
         swarmsim.run(scenario, components=[Careless])
 
-    assert isinstance(found.value.__cause__, KeyError)
+    assert isinstance(raised.value.__cause__, KeyError)

@@ -1,4 +1,4 @@
-"""A run ends where tasks are replaced without end before they can run."""
+"""A run stops if tasks are replaced endlessly before they can start."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ from swarmsim.trace.events import EndlessLoopFound, RestartScheduled
 
 
 def run(service: dict[str, Any], **more: Any) -> swarmsim.Result:
-    words = {"cluster": {"managers": 3}, "services": {"web": {"image": "nginx", **service}}, "duration": "10m"}
-    return swarmsim.run(swarmsim.Scenario(**{**words, **more}), seed=more.get("seed", 1))
+    data = {"cluster": {"managers": 3}, "services": {"web": {"image": "nginx", **service}}, "duration": "10m"}
+    return swarmsim.run(swarmsim.Scenario(**{**data, **more}), seed=more.get("seed", 1))
 
 
-def test_two_orchestrators_of_jobs_that_undo_each_others_work_end_the_run() -> None:
-    """m1 leads again once m3 is back, and SwarmKit has not stopped what it started as the leader before."""
+def test_two_job_orchestrators_that_undo_each_others_work_end_the_run() -> None:
+    """m1 leads again once m3 is back, and SwarmKit has not stopped the orchestrator of m1's earlier term."""
     too_large = {"mode": "global-job", "resources": {"reservations": {"cpus": "2"}}}
     result = run(
         {"deploy": too_large, "networks": ["back"]},
@@ -24,14 +24,14 @@ def test_two_orchestrators_of_jobs_that_undo_each_others_work_end_the_run() -> N
         seed=3,
     )
 
-    found = [recorded.event for recorded in result.trace.of(EndlessLoopFound)]
-    assert [loop.name for loop in found] == ["web.m1"]
+    loops = [recorded.event for recorded in result.trace.of(EndlessLoopFound)]
+    assert [loop.name for loop in loops] == ["web.m1"]
     assert result.ended_at < 100_000_000
     assert "web.m1 was replaced 200 times" in result.verdicts[0].seen
     assert str(result.verdicts[0].state) == "FAIL"
 
 
-def test_a_container_that_fails_at_once_is_restarted_to_the_end() -> None:
+def test_container_that_fails_immediately_is_restarted_until_the_run_ends() -> None:
     crashes = {"pull": "0s", "start": "0s", "run": "0s", "exit": 1}
     result = run({"x-sim": crashes, "deploy": {"restart_policy": {"delay": "0s"}}}, duration="60s")
 
