@@ -61,6 +61,21 @@ ALIASES = {
         "swarmsim.tools.experiments.partial_connectivity:NO_LEADER"
     ),
     "swarmsim.invariants:verdicts_by_invariants": "swarmsim.analysis.invariants:verdicts_of",
+    # Models whose old names `swarmsim schema` still prints as titles and as keys of `$defs`.
+    "schema.BudgetWords": "BudgetConfig",
+    "schema.ClusterWords": "ClusterConfig",
+    "schema.CommandWords": "CommandConfig",
+    "schema.ConvergenceWords": "ConvergenceExpectation",
+    "schema.LeaderChangesWords": "LeaderChangesExpectation",
+    "schema.LeaderWords": "LeaderExpectation",
+    "schema.LinkWords": "LinkConfig",
+    "schema.NetworkWords": "NetworkConfig",
+    "schema.NodeWords": "NodeConfig",
+    "schema.NodeWordsExpected": "NodeExpectation",
+    "schema.RaftWords": "RaftSettings",
+    "schema.ServiceWords": "ServiceExpectation",
+    "schema.SwarmWords": "SwarmConfig",
+    "schema.ViolatesWords": "ViolatesExpectation",
     # Attributes of a class, and keyword arguments of a function. Their owner is decorated with `accepts_old_names`.
     "Measure.hear": "on_event",
     "Outbox.tell": "send_local",

@@ -147,7 +147,7 @@ class Batch(NamedTuple):
 
 
 class Execute(NamedTuple):
-    """An effect that sends a command to the node's container engine, or to another executor set up by `node.swarm_node`."""
+    """An effect that sends a command to the node's container engine, or to another executor of `node.swarm_node`."""
 
     command: Any
 

@@ -13,7 +13,7 @@ from swarmsim.swarm.store.actions import Change
 
 
 class Rebalancer(Orchestrator):
-    """When a node joins or comes back, move tasks to it one at a time until each service is evenly spread."""
+    """When a node joins or returns, tasks of each service move there, one after the other, until it has its share."""
 
     def handle(self, changes: tuple[Change, ...], out: Outbox) -> Work:
         for old, new in ((change.old, change.new) for change in changes if type(change.new) is Node):

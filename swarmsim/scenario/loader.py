@@ -538,7 +538,10 @@ def _build(
     )
     checks = data.get("checks", "standard")
     if checks not in CHECK_SETS:
-        message = f"`checks`: {describe_value(checks)} is unknown; write {', '.join(CHECK_SETS)}, or add your own checks under `expect`"
+        message = (
+            f"`checks`: {describe_value(checks)} is unknown; write {', '.join(CHECK_SETS)}, "
+            "or add your own checks under `expect`"
+        )
         problems.add(("checks",), message)
     name = data.get("name")
     if name is not None and (isinstance(name, dict | list | bool) or not str(name).strip()):

@@ -83,8 +83,8 @@ def check_size(
             problems.add(
                 ("duration",),
                 (
-                    f"{_too_many_message(name, task_counts[name])}, or use a shorter duration, because these tasks keep "
-                    "exiting and restarting"
+                    f"{_too_many_message(name, task_counts[name])}, or use a shorter duration, "
+                    "because these tasks keep exiting and restarting"
                 ),
             )
             return []

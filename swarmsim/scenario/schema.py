@@ -8,6 +8,7 @@ defined here. The models of faults and steps are in `swarmsim.scenario.faults` a
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field
@@ -28,6 +29,7 @@ from pydantic import (
     model_validator,
 )
 
+from swarmsim._compat import renamed_in
 from swarmsim.analysis.checks.answer import Property
 from swarmsim.analysis.checks.properties import PROPERTIES
 from swarmsim.api import behaviour
@@ -457,7 +459,7 @@ class _ServiceKeys(TimingKeys):
 _COUNT_FIELDS: dict[str, Any] = {
     key: (CountsField, None) for key in PROPERTIES["service"] if key not in _ServiceKeys.model_fields
 }
-ServiceExpectation = create_model("ServiceWords", __base__=_ServiceKeys, **_COUNT_FIELDS)
+ServiceExpectation = create_model("ServiceExpectation", __base__=_ServiceKeys, **_COUNT_FIELDS)
 
 
 class AllServices(PeriodKeys):
@@ -518,7 +520,7 @@ SUBJECTS: dict[str, type[ScenarioModel]] = {
 
 @dataclass(frozen=True)
 class Expectation:
-    """An item of `expect` with its names resolved (docs/scenarios.md#expectations). `swarmsim.analysis.checks` judges it."""
+    """An item of `expect` with its names resolved (docs/scenarios.md#expectations). `analysis.checks` judges it."""
 
     index: int
     line: int
@@ -690,7 +692,10 @@ def json_schema() -> dict[str, Any]:
     defs: dict[str, Any] = {}
 
     def schema_of(model: type[BaseModel]) -> dict[str, Any]:
-        schema = model.model_json_schema(by_alias=True, ref_template="#/$defs/{model}")
+        text = json.dumps(model.model_json_schema(by_alias=True, ref_template="#/$defs/{model}"))
+        for published, current in renamed_in("schema").items():
+            text = re.sub(rf'(?<=["/]){current}(?=")', published, text)
+        schema: dict[str, Any] = json.loads(text)
         defs.update(schema.pop("$defs", {}))
         return schema
 

@@ -130,7 +130,10 @@ def _unknown_service_hint(name: str, stack: Any, known: Sequence[str]) -> str:
     close = elsewhere[0] if elsewhere else did_you_mean(name, [*map(stack.short_name, known), *known])
     if close:
         return f"did you mean `{close}`?"
-    return f"the services are {format_names(list(dict.fromkeys(known)))}; refer to a service of another stack as STACK_SERVICE"
+    return (
+        f"the services are {format_names(list(dict.fromkeys(known)))}; "
+        "refer to a service of another stack as STACK_SERVICE"
+    )
 
 
 def needs_warnings(stacks: Sequence[Any], options: bool) -> list[str]:

@@ -649,7 +649,10 @@ class Convergence:
         if stable_for < self.bound.quiet:
             return (
                 UNKNOWN,
-                f"the run ended {format_seconds(stable_for)} after convergence, which must last {format_seconds(self.bound.quiet)}",
+                (
+                    f"the run ended {format_seconds(stable_for)} after convergence, "
+                    f"which must last {format_seconds(self.bound.quiet)}"
+                ),
             )
         old = (
             f", when the old {self._last_stopped} had stopped"

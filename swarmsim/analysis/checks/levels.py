@@ -238,7 +238,10 @@ def _describe_too_late(
                 text += f", after {cause}"
             return f"{text}, and again from {format_seconds(late.since)}" if late is not None else text
         next_value = q.format_value(q.steps.at(temporary.until))
-        text = f"only temporarily, from {format_seconds(temporary.since)} to {format_seconds(temporary.until)}, then {next_value}"
+        text = (
+            f"only temporarily, from {format_seconds(temporary.since)} to "
+            f"{format_seconds(temporary.until)}, then {next_value}"
+        )
         if late is not None:
             return f"{text}; again after {format_seconds(late.since - after)}"
         # Containers that run only briefly are a real problem, so do not suggest a weaker expectation for them.

@@ -34,7 +34,10 @@ class NothingInClear:
                 if client.event.encrypted:
                     encrypted += intercepted.count
                     continue
-                text = f"{_format_requests(intercepted.count)} {_describe_route(client)} can be read {_describe_links(intercepted)}"
+                text = (
+                    f"{_format_requests(intercepted.count)} {_describe_route(client)} "
+                    f"can be read {_describe_links(intercepted)}"
+                )
                 violations.append(Broken(intercepted.since, intercepted.tap, self.name, text))
         if violations:
             return verdict_from_violations(self.name, sorted(violations))

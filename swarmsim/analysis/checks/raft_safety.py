@@ -381,7 +381,10 @@ class RaftSafety:
     def _check_completeness(self, recorded: Recorded, leader: str, member: ServerRecord, entry: LinkedEntry) -> None:
         """Check that a leader has an entry that was committed in an earlier term (Raft Figure 3)."""
         if not member.log.may_contain(entry):
-            text = f"{leader} is the leader of term {member.leader_term} but lacks the committed entry {_format_entry(entry)}"
+            text = (
+                f"{leader} is the leader of term {member.leader_term} but "
+                f"lacks the committed entry {_format_entry(entry)}"
+            )
             self._report(recorded, "leader completeness", text)
 
     def _on_became_candidate(self, recorded: Recorded) -> None:

@@ -92,7 +92,10 @@ class TaskTransitions:
             return f"{_component_name(e)} changed a task that is not in the store"
         was, desired = known
         if e.was is not was:
-            return f"it was {was.name}, and {_component_name(e)} changed it from {e.was.name if e.was is not None else 'nothing'}"
+            return (
+                f"it was {was.name}, and {_component_name(e)} changed it from "
+                f"{e.was.name if e.was is not None else 'nothing'}"
+            )
         if e.now is not was:
             allowed = (was, e.now) in TRANSITIONS[e.component]
             if e.now < was and not allowed:

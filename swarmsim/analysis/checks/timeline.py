@@ -93,7 +93,10 @@ class TimelineCheck:
             )
         elif refusal not in e.error:
             kind = "step-refused-differently"
-            text = f"{step} was refused at {format_seconds(recorded.at)}, but not with the expected message `{refusal}`: {error}"
+            text = (
+                f"{step} was refused at {format_seconds(recorded.at)}, "
+                f"but not with the expected message `{refusal}`: {error}"
+            )
         else:
             return
         self._failures.append(TimelineProblem(kind, e.verb, text, self._line(e.entry), recorded.at))

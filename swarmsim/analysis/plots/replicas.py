@@ -260,7 +260,10 @@ def _outage_labels(outages: Sequence[ServiceOutage]) -> list[tuple[float, str]]:
     """Return (middle time, text) for each outage, longest first, or one summary if there are too many."""
     if len(outages) > MAX_LABELS:
         longest, worst = max(o.length for o in outages), min(outages, key=lambda o: o.lowest)
-        text = f"under-replicated {len(outages)} times: longest {format_time(longest)}, lowest {worst.lowest} of {worst.desired}"
+        text = (
+            f"under-replicated {len(outages)} times: longest {format_time(longest)}, "
+            f"lowest {worst.lowest} of {worst.desired}"
+        )
         return [((outages[0].since + outages[-1].until) / 2, text)]
     ranked = sorted(outages, key=lambda o: -o.length)
     return [((o.since + o.until) / 2, outage_label(o)) for o in ranked]

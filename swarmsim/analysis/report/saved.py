@@ -100,8 +100,8 @@ def saved_result(trace: Trace) -> SavedResult:
     result = _read_result(trace)
     if trace.is_truncated:
         warnings.append(
-            f"the trace is truncated: it breaks off after event {len(trace)}, at {format_seconds(trace.events[-1].at)}; "
-            "the rest of the run and its verdicts are missing"
+            f"the trace is truncated: it breaks off after event {len(trace)}, at "
+            f"{format_seconds(trace.events[-1].at)}; the rest of the run and its verdicts are missing"
         )
         result = replace(_unknown_result(trace, "the trace is truncated"), is_truncated=True)
     elif result is None:

@@ -72,7 +72,10 @@ def describe_writers(overlap: TwoWriters) -> str:
     """Describe two writers on one volume: `the old and the new db.1 on w1 for 3.1 s (volume data)`."""
     older, newer = overlap.names
     writers = f"the old and the new {newer}" if older == newer else f"{older} and {newer}"
-    return f"{writers} on {join_and(list(dict.fromkeys(overlap.nodes)))} for {format_seconds(overlap.length)} ({overlap.source})"
+    return (
+        f"{writers} on {join_and(list(dict.fromkeys(overlap.nodes)))} for "
+        f"{format_seconds(overlap.length)} ({overlap.source})"
+    )
 
 
 def describe_left_behind(history: History) -> list[str]:

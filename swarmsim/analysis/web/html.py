@@ -161,7 +161,10 @@ def _render_report(
     result = [
         f'<h2>Result</h2><p class="facts">{escape(" · ".join(summary))}</p>',
         *(f'<p class="remark">{escape(text)}</p>' for text in remarks),
-        f'<ul class="verdicts" aria-label="Verdicts">{"".join(map(_verdict_html, _merge_passed(data["verdicts"])))}</ul>',
+        (
+            f'<ul class="verdicts" '
+            f'aria-label="Verdicts">{"".join(map(_verdict_html, _merge_passed(data["verdicts"])))}</ul>'
+        ),
         *(f"<p>{label}: <code>{escape(command)}</code></p>" for label, command in commands.items()),
     ]
     return _fill_template(

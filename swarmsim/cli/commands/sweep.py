@@ -157,7 +157,10 @@ def _report(grid: SweepGrid, has_clients: bool) -> Iterator[str]:
             yield from _table(grid, title(measure), headings, cells, [row.again for row in rows])
     rates = grid.pass_rates
     if all(rate.rate.value == 1 and not rate.not_recovered for rate in rates):
-        yield f"Every run passed and recovered. Pass rate (%) of each variant: {_format_estimate(rates[0].rate, scale=100)}."
+        yield (
+            f"Every run passed and recovered. Pass rate (%) of each variant: "
+            f"{_format_estimate(rates[0].rate, scale=100)}."
+        )
     else:
         headings = ["passed", "not recovered", "difference"]
         cells = [

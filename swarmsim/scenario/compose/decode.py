@@ -84,8 +84,8 @@ class Decoder:
         """Decode a number that Docker stores as an unsigned integer."""
         if value < 0:
             raise ValueError(
-                f"cannot parse '{_go_field_name(path)}', {units.format_scalar(value)} overflows uint; write a number that "
-                "is not negative"
+                f"cannot parse '{_go_field_name(path)}', {units.format_scalar(value)} overflows uint; "
+                "write a number that is not negative"
             )
         return int(value)
 

@@ -73,7 +73,10 @@ def shell_variables(file: str) -> dict[str, tuple[str, str]]:
         data = read_side_file(Path(file))
         data = data.decode("utf-16").encode() if encoding_of(data) == "utf-16" else data
         if broken := re.search(rb"(?m)^(.*?)\r+[^\r\n]", data):
-            text = f"{describe_value(broken[1].decode(errors='replace'))} ends with a carriage return instead of a line feed"
+            text = (
+                f"{describe_value(broken[1].decode(errors='replace'))} ends "
+                "with a carriage return instead of a line feed"
+            )
             line = data.count(b"\n", 0, broken.start()) + 1
             raise ScenarioError([Problem(file, line, f"{text}; save the file with LF line endings")])
         data = re.sub(rb"(?m)^[ \t]*export[ \t]+", b"", data.removeprefix(b"\xef\xbb\xbf"))

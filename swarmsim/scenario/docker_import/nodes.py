@@ -85,7 +85,10 @@ class ImportedNodes:
             note("too many managers are down for a quorum, so no service can be created")
         if self.down:
             note(
-                f"nodes that are down or unreachable crash at 0s, and are marked DOWN soon after: {format_names(self.down)}"
+                (
+                    f"nodes that are down or unreachable crash at 0s, "
+                    f"and are marked DOWN soon after: {format_names(self.down)}"
+                )
             )
 
     def _names(self, note: Note) -> Iterator[tuple[str, str]]:

@@ -55,10 +55,11 @@ YamlDict = dict[str, Any]
 #: The generator for each seed, in rotation. `RAFT_ONLY` stands for a Raft-only cluster.
 RAFT_ONLY = None
 GENERATORS = (
-    RAFT_ONLY, ExerciseGenerator, RAFT_ONLY, OutageGenerator, ReturningNodeGenerator, RushGenerator, RAFT_ONLY, OutageGenerator,
-    ExerciseGenerator, ObjectGenerator, RAFT_ONLY, AfterElectionGenerator, RAFT_ONLY, ExerciseGenerator, RAFT_ONLY, OutageGenerator,
-    RolloutGenerator, ExerciseGenerator, RAFT_ONLY, LifecycleGenerator, ExerciseGenerator, RushGenerator, RAFT_ONLY, OutageGenerator,
-    ToleranceGenerator, LifecycleGenerator, RAFT_ONLY, AfterElectionGenerator, RAFT_ONLY, SequenceGenerator, RAFT_ONLY, LifecycleGenerator,
+    RAFT_ONLY, ExerciseGenerator, RAFT_ONLY, OutageGenerator, ReturningNodeGenerator, RushGenerator, RAFT_ONLY,
+    OutageGenerator, ExerciseGenerator, ObjectGenerator, RAFT_ONLY, AfterElectionGenerator, RAFT_ONLY,
+    ExerciseGenerator, RAFT_ONLY, OutageGenerator, RolloutGenerator, ExerciseGenerator, RAFT_ONLY, LifecycleGenerator,
+    ExerciseGenerator, RushGenerator, RAFT_ONLY, OutageGenerator, ToleranceGenerator, LifecycleGenerator, RAFT_ONLY,
+    AfterElectionGenerator, RAFT_ONLY, SequenceGenerator, RAFT_ONLY, LifecycleGenerator,
 )  # fmt: skip
 #: The positions in `GENERATORS` at which a Raft-only cluster uses `TakeoverGenerator` instead of `PhaseGenerator`.
 TAKEOVER_POSITIONS = (0, 6, 10, 18, 22, 28, 30)

@@ -88,8 +88,8 @@ def _peers(paths: RequestPaths, limit: int) -> Iterator[str]:
     ]
     if waiting:
         yield (
-            f"assumed: the health check of {join_and(waiting, limit)} passes without peers. A name resolves only once its "
-            "task is healthy, so otherwise none starts; try that with x-sim: {needs: {PEER: unhealthy}}"
+            f"assumed: the health check of {join_and(waiting, limit)} passes without peers. A name resolves only "
+            "once its task is healthy, so otherwise none starts; try that with x-sim: {needs: {PEER: unhealthy}}"
         )
 
 

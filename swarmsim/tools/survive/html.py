@@ -99,7 +99,10 @@ def _finding(report: Report, finding: SurveyFinding, pages: Pages) -> Iterator[s
         yield f"<li>{_escape(report.describe(symptom))} {_link(symptom.trial, pages)}{why}<ul>"
         for remedy in report.remedies(symptom):
             cost = f". Trade-off: {_escape(trade_off(remedy))}" if trade_off(remedy) else ""
-            yield f"<li>{remedy_kind(remedy)}: <code>{_escape(format_change(remedy))}</code>: {_escape(format_effect(remedy))}{cost}</li>"
+            yield (
+                f"<li>{remedy_kind(remedy)}: <code>{_escape(format_change(remedy))}</code>: "
+                f"{_escape(format_effect(remedy))}{cost}</li>"
+            )
         yield "</ul></li>"
     yield "</ul></details>"
 
@@ -128,7 +131,10 @@ def _matrix(report: Report, pages: Pages) -> Iterator[str]:
             marks = {f"{p.cause}" for p in row.problems if not p.service}
             marks |= {trial.state for trial in row.trials if not trial.is_judged}
             mark = "".join(f' <span class="FAIL">{text}</span>' for text in sorted(marks))
-            name = f'<a href="#case-{i}">{_escape(row.failure.name)}</a> <span class="soft">{_escape(row.failure.description)}</span>'
+            name = (
+                f'<a href="#case-{i}">{_escape(row.failure.name)}</a> <span '
+                f'class="soft">{_escape(row.failure.description)}</span>'
+            )
             yield f'<tr><th scope="row">{name}{mark}</th>'
             yield from (_cell(report, i, row, name, pages) for name in report.services)
             yield "</tr>"

@@ -37,7 +37,10 @@ def _lines(report: Report) -> Iterator[str]:
             yield f"- {_escape(report.describe(symptom))}"
             for remedy in report.remedies(symptom):
                 cost = f". Trade-off: {_escape(trade_off(remedy))}" if trade_off(remedy) else ""
-                yield f"  - {remedy_kind(remedy).capitalize()}: {_code(format_change(remedy))}: {_escape(format_effect(remedy))}{cost}"
+                yield (
+                    f"  - {remedy_kind(remedy).capitalize()}: {_code(format_change(remedy))}: "
+                    f"{_escape(format_effect(remedy))}{cost}"
+                )
         if len(finding.symptoms) > MAX_SERVICES:
             yield f"- and {len(finding.symptoms) - MAX_SERVICES} more services"
         yield from ("", f"Worst run: {_code(finding.symptoms[0].trial.command)}", "")

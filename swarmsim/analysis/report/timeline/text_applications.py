@@ -98,7 +98,10 @@ def format_pull_denied(group: NoteGroup[PullDenied], history: History) -> list[s
 def format_proxy(group: NoteGroup[ProxyListsTasks], history: History) -> list[str]:
     event = group.first
     return [
-        f"{event.proxy} bypasses the virtual IP: it lists the tasks of {event.service} every {format_exact(event.refresh)}",
+        (
+            f"{event.proxy} bypasses the virtual IP: "
+            f"it lists the tasks of {event.service} every {format_exact(event.refresh)}"
+        ),
         "with Traefik, the label traefik.swarm.lbswarm=true avoids that",
     ]
 

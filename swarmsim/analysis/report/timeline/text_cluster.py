@@ -158,7 +158,10 @@ def format_elected(group: NoteGroup[BecameLeader], history: History) -> list[str
     if len(group.notes) > 1:
         terms = [note.fact.term for note in group.notes]
         return [
-            f"{_node_names(group)} elected {format_times(len(terms))}, in terms {min(terms)} to {max(terms)}{last_suffix(group)}"
+            (
+                f"{_node_names(group)} elected {format_times(len(terms))}, "
+                f"in terms {min(terms)} to {max(terms)}{last_suffix(group)}"
+            )
         ]
     voters = [
         r.event.node
@@ -170,7 +173,10 @@ def format_elected(group: NoteGroup[BecameLeader], history: History) -> list[str
             f"{event.node} becomes leader in term {event.term} without any votes{_leadership_suffix(group, history)}"
         ]
     return [
-        f"{event.node} elected in term {event.term} by {join_and(sorted(voters), 5)}{_leadership_suffix(group, history)}"
+        (
+            f"{event.node} elected in term {event.term} by {join_and(sorted(voters), 5)}"
+            f"{_leadership_suffix(group, history)}"
+        )
     ]
 
 
@@ -216,7 +222,10 @@ def format_stepped_down(group: NoteGroup[SteppedDown], history: History) -> list
     if len(group.notes) > 1:
         reasons = join_and(sorted({note.fact.why for note in group.notes}))
         return [
-            f"{_node_names(group)} stepped down {format_times(len(group.notes))}: {reasons}{last_suffix(group)}{no_leader}"
+            (
+                f"{_node_names(group)} stepped down {format_times(len(group.notes))}: "
+                f"{reasons}{last_suffix(group)}{no_leader}"
+            )
         ]
     gone = gone_members(history.trace, group.notes[-1].seq) if no_leader else ""
     return [f"{event.node} steps down: {event.why}{no_leader}", *([gone] if gone else [])]

@@ -121,7 +121,10 @@ def format_command(group: NoteGroup[StepNote], history: History) -> list[str]:
     if group.key == INITIAL_CREATE_KEY:
         return _initial_creates(group)
     e, at, answer, draws = group.first
-    text = f"{format_step(e)}{label_suffix(e.entry, e.verb)}; {_describe_answer(e, at, answer)}{attached_suffix(group, history)}"
+    text = (
+        f"{format_step(e)}{label_suffix(e.entry, e.verb)}; "
+        f"{_describe_answer(e, at, answer)}{attached_suffix(group, history)}"
+    )
     is_forced_leave = e.verb == "leave" and e.detail == "force"
     gone = gone_members(history.trace, answer.seq) if answer is not None and is_forced_leave else ""
     return [
@@ -216,7 +219,10 @@ def format_late_answer(group: NoteGroup[LateAnswer], history: History) -> list[s
 
 def format_fault(group: NoteGroup[FaultNote], history: History) -> list[str]:
     e, draws = group.first
-    text = f"{e.kind} {fault_targets(e, history)}{_duration_suffix(e)}{f': {e.detail}' if e.detail else ''}{label_suffix(e.entry, e.kind)}"
+    text = (
+        f"{e.kind} {fault_targets(e, history)}{_duration_suffix(e)}"
+        f"{f': {e.detail}' if e.detail else ''}{label_suffix(e.entry, e.kind)}"
+    )
     if e.off and group.at and not any(history.nodes.by_name[n].on.at(group.at - 1) for n in e.nodes):
         text += "; already off"
     details = _draw_lines(draws)

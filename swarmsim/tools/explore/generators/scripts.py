@@ -68,9 +68,8 @@ class Script:
                 {verb: self._target(target_kind, random_source, base), **settings},
             )
             if verb != "kill":
-                entry["for"] = (
-                    f"{budget.cap_duration(int(MIN_DURATION * (MAX_DURATION / MIN_DURATION) ** random_source.random()))}ms"
-                )
+                duration = int(MIN_DURATION * (MAX_DURATION / MIN_DURATION) ** random_source.random())
+                entry["for"] = f"{budget.cap_duration(duration)}ms"
             if len(entries) < fault_count and budget.allows(entry, at):
                 budget.spend(entry, at)
                 entries.append((at, entry))
