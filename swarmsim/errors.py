@@ -1,4 +1,4 @@
-"""Defines the errors for users' mistakes and refused requests, and helpers that format error messages.
+"""Defines the errors for users' mistakes and refused requests.
 
 The exit code depends on the kind of problem (docs/running.md#exit-codes): 1 for a failed or undecided check, which is
 a result and not an exception; 2 for a user's mistake (`SwarmsimError`); and 3 for any other uncaught exception, such
@@ -9,9 +9,6 @@ from __future__ import annotations
 
 import inspect
 import os
-import re
-import shlex
-from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -20,42 +17,6 @@ NO_DAEMON = "Cannot connect to the Docker daemon at unix:///var/run/docker.sock.
 
 #: The error when a node without a manager's certificate calls a manager-only service (SwarmKit ca/auth.go).
 NOT_A_MANAGER = "Permission denied: remote certificate not part of OUs: [swarm-manager]"
-
-
-#: Characters that a terminal interprets or that XML forbids. Newlines and tabs are allowed.
-_CONTROL = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e\u2066-\u2069\ud800-\udfff\ufffe\uffff]")
-
-
-def printable(text: str) -> str:
-    """Escape control characters, so that a user's text is safe in a terminal, a figure or an XML file."""
-    return _CONTROL.sub(lambda match: match[0].encode("unicode_escape", "surrogatepass").decode("ascii"), text)
-
-
-def spreadsheet_text(cell: str) -> str:
-    """Escape a user's text for a CSV cell, by putting an apostrophe before anything that looks like a formula.
-
-    Some spreadsheets split cells at semicolons, so a formula could also start after a semicolon.
-    """
-    return re.sub(r"(^|[;\t\r\n])(?=[\s\"]*[=+\-@])", r"\1'", cell)
-
-
-def shell_quote(text: str) -> str:
-    """Quote one argument of a printed command. Control characters need `$'…'`, which bash and zsh support."""
-    if not _CONTROL.search(text) and "\n" not in text and "\t" not in text:
-        return shlex.quote(text)
-    escapes = {"\n": "\\n", "\t": "\\t", "\\": "\\\\", "'": "\\'"}
-    escapes |= {char: "".join(f"\\x{byte:02x}" for byte in _utf8(char)) for char in _CONTROL.findall(text)}
-    return "$'" + "".join(escapes.get(char, char) for char in text) + "'"
-
-
-def _utf8(character: str) -> bytes:
-    """Encode a character. Python represents the bytes of a file name that are not valid UTF-8 as surrogates."""
-    return character.encode("utf-8", "surrogateescape" if "\udc80" <= character <= "\udcff" else "surrogatepass")
-
-
-def shell_path(path: str) -> str:
-    """Quote a path for a printed command, making sure that a leading dash is not read as an option."""
-    return shell_quote(f"./{path}" if path.startswith("-") and path != "-" else path)
 
 
 #: The engine's error while its manager is waiting for the unlock key (moby daemon/cluster/errors.go).
@@ -98,26 +59,6 @@ class Problem:
     def __str__(self) -> str:
         location = f"{self.file}:{self.line}" if self.line else self.file
         return f"{location}: {self.text}"
-
-
-def describe_value(value: Any) -> str:
-    """Describe a value from a user's file briefly, for an error message."""
-    if value is None:
-        return "nothing"
-    if isinstance(value, bool):
-        return f"`{str(value).lower()}`"
-    if isinstance(value, Mapping):
-        return "a mapping"
-    if isinstance(value, list | tuple):
-        return "a list"
-    text = str(value)
-    return f"`{text if len(text) <= 60 else text[:57] + '...'}`"
-
-
-def quoted_number_error(value: Any) -> str:
-    """Return the error message for a number that was written in quotes, or "" for any other value."""
-    is_quoted = isinstance(value, str) and re.fullmatch(r"\d+(\.\d+)?", value)
-    return f'"{value}" is a string; write {value} without quotes' if is_quoted else ""
 
 
 class ScenarioError(SwarmsimError):

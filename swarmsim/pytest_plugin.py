@@ -77,7 +77,7 @@ def _uncollected_lines(config: pytest.Config) -> Iterator[str]:
         ("other", "other YAML file", "a scenario has a `cluster` key"),
     ):
         if files := [file for file, file_kind in config.stash.get(_UNCOLLECTED, {}).items() if file_kind == kind]:
-            from .scenario.vocabulary import count_of
+            from .text import count_of
 
             file_list = f": {', '.join(files)}" if config.getoption("verbose") > 1 else "; -vv lists the files"
             yield f"swarmsim did not collect {count_of(len(files), noun)} ({hint}){file_list}"
@@ -105,7 +105,7 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
 def _warnings(runs: list[pytest.TestReport]) -> Iterator[str]:
     """Warn about each file's input that had no effect with any seed, as read from the reports that xdist sends."""
     from .analysis.report.unused import Unused, unused_in_all
-    from .errors import printable
+    from .text import printable
 
     files: dict[str, list[list[Unused]]] = {}
     for run in runs:

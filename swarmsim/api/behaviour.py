@@ -8,12 +8,11 @@ The Engine API has no `x-sim` field, so the same settings can be given as labels
 
 from __future__ import annotations
 
-import difflib
 from collections.abc import Callable, Iterable, Mapping
 from fnmatch import fnmatchcase
 from typing import Any, NamedTuple
 
-from swarmsim.errors import describe_value, quoted_number_error
+from swarmsim.text import closest_match, describe_value, quoted_number_error, suggest
 from .values import Micros, parse_duration, parse_size, parse_times
 
 KeyPath = tuple[Any, ...]
@@ -68,13 +67,13 @@ def is_misspelled_x_sim(key: str, value: Any) -> bool:
     if not (has_similar_name(key) or name.startswith(("sim", "swarmsim"))):
         return False
     keys = key.split(".")[1:2] or (list(value) if isinstance(value, Mapping) else [])
-    recognized = [subkey for subkey in keys if difflib.get_close_matches(str(subkey), _READERS, cutoff=0.8)]
+    recognized = [subkey for subkey in keys if closest_match(str(subkey), _READERS, cutoff=0.8)]
     return bool(recognized) and 2 * len(recognized) >= len(keys)
 
 
 def has_similar_name(key: str) -> bool:
     """Return whether the name is `x-sim`, or differs from it by a typo."""
-    return bool(difflib.get_close_matches(key.lower().partition(".")[0], ["x-sim"], cutoff=0.8))
+    return bool(closest_match(key.lower().partition(".")[0], ["x-sim"], cutoff=0.8))
 
 
 def settings_from_labels(labels: Mapping[str, str], **extra_readers: Callable[[Any], Any]) -> dict[str, Any]:
@@ -264,8 +263,7 @@ _READERS: dict[Any, Callable[[Any], Any]] = {
 
 
 def _unknown_key_message(key: Any, valid_keys: list[str]) -> str:
-    close = difflib.get_close_matches(str(key), valid_keys, n=1)
-    hint = f"did you mean `{close[0]}`?" if close else f"valid keys are {', '.join(valid_keys)}"
+    hint = suggest(str(key), valid_keys, f"valid keys are {', '.join(valid_keys)}")
     if isinstance(key, str) and key.split(":")[0] in valid_keys and ":" in key:
         hint = "a space is missing after the colon"
     return f"unknown key `{key}` in `x-sim`; {hint}"

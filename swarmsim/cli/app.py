@@ -20,8 +20,9 @@ from typing import Annotated, Any
 
 import typer
 
-from swarmsim.errors import SwarmsimError, shell_quote
+from swarmsim.errors import SwarmsimError
 from swarmsim.files import is_standard_output, tracking_inputs
+from swarmsim.text import shell_quote
 from .commands.diff import diff
 from .commands.docs import docs
 from .commands.examples import examples

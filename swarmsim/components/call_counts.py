@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Callable, Iterator, Sequence
-from difflib import get_close_matches
 from functools import wraps
 from typing import Any
 
 from swarmsim.swarm.raft.raft import RawNode, resolve_handlers
+from swarmsim.text import closest_match
 from .loader import base_of, hooks_of, unreferenced_methods, user_attributes
 
 CallCounts = dict[tuple[type, str], int]
@@ -40,8 +40,8 @@ def never_called(before: CallCounts) -> Iterator[tuple[str, str]]:
         if hasattr(base, name):
             yield f"{cls.__name__}.{name}", ""
         elif name in unreferenced_methods(defined):
-            close = get_close_matches(name, [hook for hook in hooks_of(base) if hook not in defined], n=1)
-            hint = f"; did you mean `{close[0]}`?" if close else ""
+            close = closest_match(name, [hook for hook in hooks_of(base) if hook not in defined])
+            hint = f"; did you mean `{close}`?" if close else ""
             if close or not name.startswith("_"):
                 yield f"{cls.__name__}.{name}", f"{base.__name__} has no such method{hint}"
 

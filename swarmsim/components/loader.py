@@ -16,10 +16,11 @@ from types import CodeType
 from typing import Any
 
 from swarmsim.bugs import SOURCE_PREFIX, describe_bug
-from swarmsim.errors import ComponentError, Problem, SwarmsimError, describe_value, display_path
+from swarmsim.errors import ComponentError, Problem, SwarmsimError, display_path
 from swarmsim.swarm.ablation import REPLACEABLE, replaced_class
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.swarm.manager.scheduler.placement import Placement
+from swarmsim.text import closest_match, describe_value, suggest
 from .invariant import Invariant
 from .modules import error_text, load_module
 
@@ -77,8 +78,7 @@ def _find_class(reference: Any, file: str) -> type:
     if isinstance(cls, type):
         return cls
     classes = [key for key, value in vars(loaded).items() if isinstance(value, type) and value.__module__ == module]
-    close = get_close_matches(name, classes, n=1)
-    hint = f"did you mean `{close[0]}`?" if close else f"it has {', '.join(classes) or 'no class at all'}"
+    hint = suggest(name, classes, f"it has {', '.join(classes) or 'no class at all'}")
     raise ValueError(f"`{module}` has no class `{name}`; {hint}")
 
 
@@ -109,7 +109,7 @@ def validate_component(cls: type) -> None:
         raise ComponentError.at(cls, f"`{cls.__name__}` has no method `{needed}`; write {_def_line(base, needed)}")
     if not overrides or (base is Invariant and overrides.keys() == {"__init__"}):
         methods = hooks_of(base)
-        close = [match for name in defined for match in get_close_matches(name, methods, n=1)]
+        close = [match for name in defined if (match := closest_match(name, methods))]
         hint = f"did you mean `{close[0]}`?" if close else f"override one of its methods: {', '.join(methods[:8])} …"
         raise ComponentError.at(cls, f"`{cls.__name__}` overrides nothing in {base.__name__}; {hint}")
     if base is Invariant and (typo := _find_misspelled_hook(defined, base)):

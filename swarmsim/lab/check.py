@@ -12,12 +12,12 @@ from dataclasses import dataclass
 from importlib import import_module
 from typing import NamedTuple
 
-from swarmsim.errors import shell_quote
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.runner.batch.time_limit import limit_cpu_time
 from swarmsim.runner.gc_tuning import infrequent_gc
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.text import shell_quote
 from swarmsim.tools.explore.shrink import minimize
 from .submission import ENDLESS, Lab, LabFailure, LabOutcome, LabScenario, Submission
 

@@ -7,7 +7,8 @@ import io
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from swarmsim.errors import SwarmsimError, printable, spreadsheet_text
+from swarmsim.errors import SwarmsimError
+from swarmsim.text import printable, spreadsheet_text
 from .check import StageResult
 
 

@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
+from swarmsim.text import count_of
 from .reconciler import Service, Task
 
 TOO_MANY = "Replica count: a task is created only if fewer live tasks exist than the service wants"
@@ -53,7 +54,7 @@ def violation(view: ReconcileCall, created: Sequence[int], stopped: Collection[s
     running = [task for task in removed if task.state == "running"]
     available = sum(task.state == "running" for task in kept)
     if running and available < replicas - max_unavailable:
-        counts = f"{available} task{'s' * (available != 1)} available instead of at least {replicas - max_unavailable}"
+        counts = f"{count_of(available, 'task')} available instead of at least {replicas - max_unavailable}"
         details = f"stopped {view.describe(running)}, which leaves {counts}"
         starting = view.describe(task for task in kept if task.state == "starting")
         return AVAILABLE, f"{details}. It kept {starting}" if starting else details

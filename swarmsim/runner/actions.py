@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Any
 
 from swarmsim.api.values import Micros, format_duration
-from swarmsim.errors import SwarmsimError, describe_value
+from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.loader import Scenario, check_live_entries, live_entries_of
 from swarmsim.scenario.problems import ProblemCollector
 from swarmsim.scenario.repetition import KEYS as REPEATS
@@ -17,6 +17,7 @@ from swarmsim.scenario.selectors import CountOf, KnownNames, NodeGroup, NodeName
 from swarmsim.scenario.steps.api_request import ApiRequest
 from swarmsim.scenario.time_refs import AnchorResolver
 from swarmsim.scenario.writer import relocate_paths
+from swarmsim.text import describe_value
 from swarmsim.world.sim import rng
 from .description import VERBS_USING_DIGESTS
 from .targets import NoMatch, resolve_nodes

@@ -24,14 +24,15 @@ from swarmsim.analysis.report import raft_state, tables
 from swarmsim.analysis.report.why import placement_or_causes
 from swarmsim.api.specs import ClusterSpec, Platform
 from swarmsim.api.values import Micros, parse_duration
-from swarmsim.errors import SwarmsimError, describe_value, relative_path
+from swarmsim.errors import SwarmsimError, relative_path
 from swarmsim.files import replace_file
 from swarmsim.scenario.faults.base import HostFault
 from swarmsim.scenario.faults.crash import Crash
 from swarmsim.scenario.selectors import flatten, parse_nodes
 from swarmsim.scenario.steps.base import DirectStep
-from swarmsim.scenario.vocabulary import VERBS, did_you_mean, format_names
+from swarmsim.scenario.vocabulary import VERBS
 from swarmsim.scenario.writer import as_file, as_flow, relocate_paths
+from swarmsim.text import describe_value, did_you_mean, format_names
 from swarmsim.trace.events import StepSent
 from swarmsim.world.cluster import HostSpec
 from swarmsim.world.sim.links import Normal

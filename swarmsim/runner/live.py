@@ -34,7 +34,7 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.schema import TEN_YEARS
 from swarmsim.scenario.selectors import KnownNames
-from swarmsim.scenario.vocabulary import format_names
+from swarmsim.text import format_names
 from swarmsim.trace.events import RunEnded
 from swarmsim.trace.recorder import Recorded, Trace
 from swarmsim.world.cluster import Cluster

@@ -24,7 +24,7 @@ from swarmsim.scenario.selectors import (
     flatten,
     resolve_count,
 )
-from swarmsim.scenario.vocabulary import count_of
+from swarmsim.text import count_of
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster

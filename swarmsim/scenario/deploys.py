@@ -12,14 +12,14 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from swarmsim.errors import ScenarioError, describe_value
+from swarmsim.errors import ScenarioError
+from swarmsim.text import describe_value, format_names
 from .compose.images import normalize_reference
 from .compose.reader import STANDARD_INPUT, read_yaml
 from .problems import ProblemCollector
 from .schema import COMPOSE_KEYS
 from .steps.deploy import Deploy
 from .steps.update import Update
-from .vocabulary import format_names
 
 _NAME = re.compile(r"[A-Za-z0-9][\w.-]*")
 

@@ -14,7 +14,8 @@ from functools import partial
 from typing import Any
 
 from swarmsim.api.values import Micros, parse_times
-from swarmsim.errors import ScenarioError, describe_value
+from swarmsim.errors import ScenarioError
+from swarmsim.text import describe_value, did_you_mean
 from . import selectors, time_refs
 from .deploys import check_known_stack, stacks
 from .expectations import parse_condition
@@ -31,7 +32,7 @@ from .steps.leave import Leave
 from .steps.request import Request
 from .steps.update import Update
 from .time_refs import AnchorResolver
-from .vocabulary import FUTURE_KEYS, GROUPS, VERBS, check_host, check_name, did_you_mean
+from .vocabulary import FUTURE_KEYS, GROUPS, VERBS, check_host, check_name
 
 
 def parse_drafts(data: Any, problems: ProblemCollector) -> tuple[list[EntryDraft], bool]:

@@ -13,7 +13,7 @@ from typing import Any
 from swarmsim.analysis.checks import CHECKS
 from swarmsim.analysis.checks.levels import LevelProperty
 from swarmsim.analysis.checks.properties import PROPERTIES
-from swarmsim.errors import describe_value, quoted_number_error
+from swarmsim.text import describe_value, did_you_mean, format_names, quoted_number_error
 from swarmsim.trace.events import EVENTS
 from . import selectors
 from .faults.base import format_times
@@ -21,7 +21,7 @@ from .problems import ProblemCollector, with_key_prefix
 from .schema import SUBJECTS, AllServices, EventCondition, Expectation, TimingKeys, format_counts
 from .selectors import KnownNames
 from .time_refs import AnchorResolver
-from .vocabulary import FUTURE_KEYS, did_you_mean, format_names
+from .vocabulary import FUTURE_KEYS
 
 _RESTORED_HINT = "to check that the replicas are restored, write restored_within: 30s"
 _DEADLINE_HINT = "write reached_within: 30s, after: crash; if it must then last, write within: 30s instead"

@@ -21,10 +21,10 @@ from swarmsim.api.mounts import local_data, remote_mounts, shared_data
 from swarmsim.api.specs import ContainerSpec, GlobalJob, Replicated, ReplicatedJob, RestartCondition
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import SwarmsimError
+from swarmsim.text import did_you_mean, format_names
 from swarmsim.world.sim.registry import repository
 from .loader import Scenario
 from .placement_check import unmet_constraint_warnings
-from .vocabulary import did_you_mean, format_names
 
 #: The default start time of a failure, and the duration of a temporary failure in scenario and in report syntax.
 DEFAULT_START, DURATION, DURATION_TEXT = "steady + 5s", "30s", "30 s"

@@ -6,12 +6,12 @@ treated as a stack file, so that unknown keys get the error message of Docker's 
 
 from __future__ import annotations
 
-import difflib
 import re
 from collections.abc import Mapping
 from typing import Any, Literal
 
 from swarmsim.errors import ScenarioError
+from swarmsim.text import closest_match
 from .compose.reader import read_text, read_yaml
 from .schema import COMPOSE_KEYS
 
@@ -80,8 +80,7 @@ def _closest_key(key: str) -> str:
     """Return the top-level key of a scenario or stack file that `key` equals or resembles, or ""."""
     if key.startswith("x-"):
         return ""
-    close = difflib.get_close_matches(key.lower(), [*SCENARIO_KEYS, *STACK_KEYS], n=1, cutoff=0.7)
-    return close[0] if close else ""
+    return closest_match(key.lower(), [*SCENARIO_KEYS, *STACK_KEYS], cutoff=0.7)
 
 
 def describe_foreign_file(data: Any) -> str:

@@ -15,7 +15,8 @@ from pathlib import Path
 from typing import Any
 
 from swarmsim.api.specs import ServiceSpec
-from swarmsim.errors import ScenarioError, describe_value
+from swarmsim.errors import ScenarioError
+from swarmsim.text import describe_value
 from . import entries
 from .deploys import DeployEntry, images_used, read_deploys
 from .problems import ProblemCollector

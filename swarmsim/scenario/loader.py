@@ -18,15 +18,8 @@ from typing import Any
 from swarmsim._compat import accepts_old_names
 from swarmsim.api.specs import Global, GlobalJob, ServiceSpec
 from swarmsim.api.values import Micros, format_duration, parse_duration
-from swarmsim.errors import (
-    ComponentError,
-    Problem,
-    ScenarioError,
-    SwarmsimError,
-    describe_value,
-    quoted_number_error,
-    relative_path,
-)
+from swarmsim.errors import ComponentError, Problem, ScenarioError, SwarmsimError, relative_path
+from swarmsim.text import describe_value, did_you_mean, quoted_number_error
 from swarmsim.world.sim.links import LinkOverride
 from . import entries, selectors
 from .assumed_cluster import AssumedCluster, ClusterSize, fit_cluster, name_nodes
@@ -63,7 +56,7 @@ from .steps.deploy import Deploy
 from .steps.push import Push
 from .steps.volumes import CreateVolume
 from .time_refs import AnchorResolver, OptionEntryName
-from .vocabulary import VERBS, did_you_mean
+from .vocabulary import VERBS
 
 #: The `file` of a scenario that exists only in Python.
 IN_PYTHON = "Scenario"

@@ -14,7 +14,7 @@ from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, StrictBool, 
 
 from swarmsim.api.specs import RaftSpec
 from swarmsim.api.values import Micros, format_duration, parse_duration, parse_times
-from swarmsim.errors import quoted_number_error
+from swarmsim.text import quoted_number_error
 from swarmsim.world.sim.links import Latency, LinkOverride, Normal
 from . import selectors
 from .faults.base import Direction, Times, format_times

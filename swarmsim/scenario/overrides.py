@@ -12,7 +12,8 @@ from collections.abc import Mapping
 from dataclasses import Field, dataclass, field, fields, replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from swarmsim.errors import SwarmsimError, shell_quote
+from swarmsim.errors import SwarmsimError
+from swarmsim.text import shell_quote
 
 if TYPE_CHECKING:
     from .settings import Setting
@@ -86,7 +87,7 @@ class Overrides:
         changed: dict[str, Any] = {}
         for name, value in options.items():
             if name not in OPTIONS:
-                from .vocabulary import did_you_mean, format_names
+                from swarmsim.text import did_you_mean, format_names
 
                 close = did_you_mean(name, OPTIONS)
                 hint = f"did you mean `{close}`?" if close else f"there are {format_names(list(OPTIONS))}"
@@ -277,8 +278,8 @@ def _set_label(labels: dict[str, str], label: str, value: str, where: str) -> No
 
 def _parse_node_property(key: str, text: str) -> Any:
     """Parse the value of a node property that is given with `--node`."""
+    from swarmsim.text import did_you_mean, format_names
     from .schema import NodeConfig
-    from .vocabulary import did_you_mean, format_names
 
     if key not in NodeConfig.model_fields:
         known = [*NodeConfig.model_fields, "labels.NAME", "engine_labels.NAME"]

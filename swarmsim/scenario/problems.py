@@ -12,11 +12,12 @@ from typing import Any
 
 from pydantic import BaseModel, ValidationError
 
-from swarmsim.errors import Problem, ScenarioError, describe_value, quoted_number_error
+from swarmsim.errors import Problem, ScenarioError
+from swarmsim.text import describe_value, did_you_mean, format_names, quoted_number_error
 from .compose.reader import read_text
 from .compose.yaml_hints import with_yaml_hint
 from .schema import comparison_hint
-from .vocabulary import FUTURE_KEYS, did_you_mean, format_names
+from .vocabulary import FUTURE_KEYS
 
 Path = tuple[Any, ...]
 

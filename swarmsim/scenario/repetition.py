@@ -12,7 +12,7 @@ from functools import partial
 from typing import Any
 
 from swarmsim.api.values import Micros, parse_duration
-from swarmsim.errors import describe_value, quoted_number_error
+from swarmsim.text import describe_value, quoted_number_error
 from . import selectors
 from .faults.base import Fault
 from .problems import ProblemCollector, with_key_prefix

@@ -17,7 +17,8 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from swarmsim.errors import Problem, ScenarioError, SwarmsimError, describe_value, shell_path, shell_quote
+from swarmsim.errors import Problem, ScenarioError, SwarmsimError
+from swarmsim.text import describe_value, shell_path, shell_quote
 from . import loader
 from .compose.reader import read_text, read_yaml
 from .discovery import is_stack_file

@@ -37,7 +37,7 @@ from swarmsim.api.objects import LINUX
 from swarmsim.api.specs import GenericResource, Platform, read_platform, read_platforms
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros, format_duration, parse_duration, parse_size
-from swarmsim.errors import describe_value, quoted_number_error
+from swarmsim.text import describe_value, did_you_mean, format_names, quoted_number_error
 from . import time_refs
 from .compose.images import normalize_reference
 from .faults.base import Fault, Times, format_times
@@ -47,7 +47,7 @@ from .selectors import RelativeCount
 from .steps.base import Step, Text
 from .steps.update_swarm import History
 from .time_refs import TimeRef
-from .vocabulary import VERBS, check_host, did_you_mean, format_names
+from .vocabulary import VERBS, check_host
 
 Counts = tuple[int, int | None]
 V = TypeVar("V", bound=type[Fault] | type[Step])
@@ -83,7 +83,7 @@ def _invalid_counts_message(value: Any) -> str:
 
 def comparison_hint(sign: str, n: int) -> str:
     """Explain how to write a comparison such as `>=6`, which is a common mistake, as a range."""
-    from .vocabulary import number_word
+    from swarmsim.text import number_word
 
     if sign.startswith(">"):
         low = n + 1 if sign == ">" else n

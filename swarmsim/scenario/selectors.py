@@ -11,9 +11,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from swarmsim.text import did_you_mean, format_names
 from .compose.images import normalize_reference
 from .faults.loss import parse_percentage
-from .vocabulary import GROUPS, VERBS, did_you_mean, format_names
+from .vocabulary import GROUPS, VERBS
 
 
 @dataclass(frozen=True)

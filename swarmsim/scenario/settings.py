@@ -14,13 +14,13 @@ from functools import partial
 from typing import Any, NamedTuple
 
 from swarmsim.api.behaviour import has_similar_name
-from swarmsim.errors import ScenarioError, SwarmsimError, shell_quote
+from swarmsim.errors import ScenarioError, SwarmsimError
+from swarmsim.text import did_you_mean, shell_quote
 from .compose.edits import TEXT_MAPS, edited, keys_of, paths_in
 from .compose.reader import parse_yaml
 from .compose.source import KeyPath, LineLookup
 from .file_kinds import TOP_KEYS
 from .schema import COMPOSE_KEYS, ClusterConfig
-from .vocabulary import did_you_mean
 from .writer import as_flow
 
 #: Keys whose children are named by the user, and may therefore begin with `x-`.

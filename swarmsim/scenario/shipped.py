@@ -5,11 +5,11 @@ In a git clone they are next to the package. An installation has them inside it 
 
 from __future__ import annotations
 
-import difflib
 import os
 from pathlib import Path
 
 from swarmsim.errors import Problem, ScenarioError
+from swarmsim.text import closest_match
 
 CLONE = Path(__file__).parents[2]
 INSTALLED = Path(__file__).parents[1] / "shipped"
@@ -61,8 +61,8 @@ def _hint(file: str, shipped: dict[str, Path]) -> str:
         return f"for the example that comes with swarmsim, write `{path.stem}`, or {copy}"
     if path.parts[:1] == ("scenarios",) and os.path.exists(FOLDER / path):
         return f"to get the one that comes with swarmsim, {copy}"
-    close = difflib.get_close_matches(file, shipped, 1, 0.8) if file == path.stem else []
-    return f"did you mean the example `{close[0]}`?" if close else ""
+    close = closest_match(file, shipped, cutoff=0.8) if file == path.stem else ""
+    return f"did you mean the example `{close}`?" if close else ""
 
 
 __all__ = ["FOLDER", "INSTALLED", "example_files", "resolve_file", "scenarios"]

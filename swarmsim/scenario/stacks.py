@@ -9,11 +9,11 @@ from typing import Any
 from swarmsim.api.behaviour import dependency_cycles
 from swarmsim.api.health import health_check
 from swarmsim.api.specs import Replicated, ServiceSpec
-from swarmsim.errors import ScenarioError, describe_value
+from swarmsim.errors import ScenarioError
+from swarmsim.text import describe_value, did_you_mean, format_names
 from .compose.source import KeyPath
 from .deploys import check_stack_name, stack_name
 from .problems import ProblemCollector, unknown_key, with_key_prefix
-from .vocabulary import did_you_mean, format_names
 
 _KEYS = ("file", "name", "stand_in", "with_registry_auth", "set")
 

@@ -211,7 +211,7 @@ class AnchorResolver:
 
 
 def _unknown_anchor_message(anchor: str, names: list[str]) -> str:
-    from .vocabulary import did_you_mean, format_names
+    from swarmsim.text import did_you_mean, format_names
 
     close = did_you_mean(anchor, [*names, STEADY])
     if close:

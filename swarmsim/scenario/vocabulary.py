@@ -1,4 +1,4 @@
-"""Defines the verbs and reserved names of the scenario language, validates names, and formats them for messages.
+"""Defines the verbs and reserved names of the scenario language, and validates names.
 
 A verb is the key that names a timeline entry's fault or step, such as `crash` or `scale`. Keys that are planned for
 later versions are rejected now, so that adding them changes no existing file (docs/scenarios.md#reserved-words).
@@ -6,9 +6,7 @@ later versions are rejected now, so that adding them changes no existing file (d
 
 from __future__ import annotations
 
-import difflib
 import re
-from collections.abc import Iterable, Sequence
 
 from pydantic import BaseModel
 
@@ -34,7 +32,6 @@ RESERVED_NAMES = frozenset({
 
 _NAME = re.compile(r"[A-Za-z][A-Za-z0-9_-]*")
 _HOST = re.compile(r"[A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)*")
-_NUMBERS = ("no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "eleven", "twelve")
 
 
 def check_name(value: object) -> str:
@@ -53,30 +50,3 @@ def check_host(value: object) -> str:
     if value in RESERVED_NAMES or value.isdigit() or value.endswith((".target", ".end")):
         raise ValueError(f"`{value}` is a reserved word and cannot be used as a node name; write `node-{value}`")
     return value
-
-
-def did_you_mean(word: str, known: Iterable[str]) -> str:
-    """Return the item of `known` that is most similar to `word`, or "" if none is close."""
-    known = list(known)
-    folded = {k.lower(): k for k in reversed(known)}
-    if word.lower() in folded:
-        return folded[word.lower()]
-    close = difflib.get_close_matches(word, known, n=1, cutoff=0.6)
-    return close[0] if close else ""
-
-
-def format_names(names: Sequence[str], limit: int = 12) -> str:
-    """Join the names with commas, and shorten a list of more than `limit` names with "and N more"."""
-    if len(names) <= limit:
-        return ", ".join(names)
-    return ", ".join(names[: limit - 2]) + f" and {len(names) - limit + 2} more"
-
-
-def number_word(n: int) -> str:
-    """Spell out a number up to twelve; return digits for a larger number."""
-    return _NUMBERS[n] if n < len(_NUMBERS) else str(n)
-
-
-def count_of(n: int, noun: str) -> str:
-    """Format a count with its noun: `1 node`, `2 nodes`."""
-    return f"{n} {noun}" + ("" if n == 1 else "s")

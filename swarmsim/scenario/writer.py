@@ -9,7 +9,8 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from swarmsim.errors import printable, relative_path
+from swarmsim.errors import relative_path
+from swarmsim.text import printable
 from .compose.reader import STANDARD_INPUT
 from .stamp import Stamp
 from .steps.deploy import FOLDER_END

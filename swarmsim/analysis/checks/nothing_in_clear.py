@@ -7,6 +7,7 @@ therefore the requests and responses of containers that cross between two nodes 
 from __future__ import annotations
 
 from swarmsim.api.values import Micros
+from swarmsim.text import count_of
 from swarmsim.trace.events import FaultStarted
 from swarmsim.trace.recorder import Recorded
 from ..history import History
@@ -35,14 +36,14 @@ class NothingInClear:
                     encrypted += intercepted.count
                     continue
                 text = (
-                    f"{_format_requests(intercepted.count)} {_describe_route(client)} "
+                    f"{count_of(intercepted.count, 'request')} {_describe_route(client)} "
                     f"can be read {_describe_links(intercepted)}"
                 )
                 violations.append(Broken(intercepted.since, intercepted.tap, self.name, text))
         if violations:
             return verdict_from_violations(self.name, sorted(violations))
         seen = (
-            f"{_format_requests(encrypted)} crossed the link, all encrypted"
+            f"{count_of(encrypted, 'request')} crossed the link, all encrypted"
             if encrypted
             else "no request crossed the link"
         )
@@ -50,10 +51,6 @@ class NothingInClear:
 
     def _on_fault_started(self, recorded: Recorded) -> None:
         self.concerned = self.concerned or recorded.event.kind == "eavesdrop"
-
-
-def _format_requests(count: int) -> str:
-    return f"{count} request" + ("" if count == 1 else "s")
 
 
 def _describe_links(intercepted: InterceptedRequests) -> str:

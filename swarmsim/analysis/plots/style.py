@@ -25,7 +25,7 @@ from matplotlib.text import Text
 from matplotlib.textpath import text_to_path
 
 from swarmsim._compat import accepts_old_names
-from swarmsim.errors import printable
+from swarmsim.text import printable
 
 P = ParamSpec("P")
 R = TypeVar("R")

@@ -10,7 +10,7 @@ from typing import Any
 
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.vocabulary import count_of, did_you_mean, format_names
+from swarmsim.text import count_of, did_you_mean, format_names, join_and, wrap
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..checks import FailingContainers
@@ -19,9 +19,8 @@ from ..history import History
 from ..history.missing import Shortfall, shortfall
 from ..history.stages import Stage
 from .chain import chain
-from .columns import WIDTH, wrap
+from .columns import WIDTH
 from .partitions import MAX_NAMES, explain_partitions
-from .phrases import join_and
 from .pipeline import task_table
 
 #: The events that can explain the state of each kind of subject.

@@ -7,13 +7,13 @@ node is off. Lines are at most 100 characters wide. The module also wraps text a
 from __future__ import annotations
 
 import re
-import textwrap
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from swarmsim.api.states import NodeState
 from swarmsim.api.values import Micros
 from swarmsim.scenario.selectors import NodeNames, SelectorList
+from swarmsim.text import align_table, wrap
 from swarmsim.trace.events import FaultStarted
 from ..history import History
 from ..history.nodes import RaftRole
@@ -29,24 +29,6 @@ SHORT_NAME_WIDTH, MAX_NAME_WIDTH = 8, 12  # headings are abbreviated above the f
 SOLID_LINE, DOTTED_LINE, GAP = "│", "┊", " "
 OFF, DOWN, UNKNOWN = "×", "D", "?"
 _MARKS = {NodeState.DOWN: DOWN, NodeState.UNKNOWN: UNKNOWN}
-
-
-_SPACE_BEFORE_UNIT = re.compile(r"(?<=\d) (?=(s|ms|min|h|d)\b)")
-
-
-def wrap(text: str, width: int, first: str = "", then: str = "") -> list[str]:
-    """Wrap text, keeping each number with its unit. `first` and `then` indent the first and the later lines."""
-    protected = _SPACE_BEFORE_UNIT.sub("\u00a0", text)
-    lines = textwrap.wrap(protected, width, initial_indent=first, subsequent_indent=then, break_on_hyphens=False)
-    return [line.replace("\u00a0", " ") for line in lines]
-
-
-def align_table(rows: Sequence[Sequence[str]], gap: int = 2, right: bool = False, min_width: int = 0) -> list[str]:
-    """Return the lines of a table. `right` right-aligns all columns but the first; `min_width` includes the gap."""
-    widths = [max(min_width - gap, *map(len, column)) for column in zip(*rows, strict=True)]
-    pads = [str.rjust if right and i else str.ljust for i in range(len(widths))]
-    cells = ((pad(cell, width) for pad, cell, width in zip(pads, row, widths, strict=True)) for row in rows)
-    return [(" " * gap).join(row).rstrip() for row in cells]
 
 
 def align_with_remarks(rows: Sequence[Sequence[str]], gap: int = 2) -> list[str]:

@@ -14,13 +14,14 @@ from math import isnan
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
+from swarmsim.text import align_table, wrap
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded, Trace, to_json_value
 from ..checks.verdict import format_seconds
 from ..history import History
 from ..history.metrics import METRICS, Reading
 from .chain import chain
-from .columns import WIDTH, align_table, wrap
+from .columns import WIDTH
 
 TOLERANCE: Micros = 1_000_000
 #: The maximum number of causes shown for an event. The middle of a longer chain is left out.

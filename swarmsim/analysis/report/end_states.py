@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from swarmsim.api.states import UpdateState
+from swarmsim.text import join_and
 from ..history import History
 from ..history.services import ServiceHistory
-from .phrases import join_and, with_short_digests
+from .phrases import with_short_digests
 
 PAUSED = {UpdateState.PAUSED: "its update is paused", UpdateState.ROLLBACK_PAUSED: "its rollback is paused"}
 

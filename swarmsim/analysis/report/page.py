@@ -14,16 +14,15 @@ from typing import Any, Protocol, TextIO
 
 from swarmsim.api.objects import LINUX
 from swarmsim.api.values import Micros
-from swarmsim.errors import printable
-from swarmsim.scenario.vocabulary import count_of
+from swarmsim.text import count_of, join_and, printable, wrap
 from swarmsim.trace.events import HostsReady, RunEnded, SteadyReached, SwarmReady
 from ..checks.outcome import Judgement
 from ..history import History
-from .columns import DOTTED_LINE, UNKNOWN, WIDTH, Line, NodeGrid, wrap
+from .columns import DOTTED_LINE, UNKNOWN, WIDTH, Line, NodeGrid
 from .memory_limits import overcommitted
 from .outages import main_phase
 from .outcomes import outcome_lines
-from .phrases import format_exact, join_and
+from .phrases import format_exact
 from .requests import request_lines
 from .summary import docker_lines, service_lines
 from .timeline.collect import collect_notes, violation_notes

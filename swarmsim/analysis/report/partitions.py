@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from swarmsim.api.values import Micros
+from swarmsim.text import join_and, join_commas, natural_key
 from ..history import History
 from ..history.reachability import CONTROL, PORTS, Split
-from .phrases import join_and, join_commas
-from .tables import natural_key
 
 #: The maximum number of hosts, and of links, that one sentence names.
 MAX_NAMES, MAX_LINKS = 5, 3

@@ -1,17 +1,14 @@
-"""Formats the small phrases that reports have in common: durations, lists of names, and names of causes."""
+"""Formats the small phrases that reports have in common: durations, Docker's errors, and names of causes."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from typing import Any
 
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.trace.events import FaultEnded, FaultStarted, StepSent
 from ..checks.verdict import format_seconds
 from ..history import History
-from .tables import natural_key
-from .timeline.lines import NoteGroup
 
 
 def format_exact(us: Micros) -> str:
@@ -25,22 +22,6 @@ def format_range(times: Sequence[Micros]) -> str:
     """Format the range of some durations: `14.2 s` or `13.6 s to 16.1 s`."""
     low, high = format_seconds(min(times)), format_seconds(max(times))
     return low if low == high else f"{low} to {high}"
-
-
-def join_and(names: Sequence[str], limit: int = 3) -> str:
-    """Join distinct names as `a and b`, or as `a, b and 9 more` if there are more than `limit`."""
-    names = list(dict.fromkeys(names))
-    if len(names) <= 1:
-        return "".join(names)
-    if len(names) <= limit:
-        return f"{', '.join(names[:-1])} and {names[-1]}"
-    return f"{', '.join(names[: limit - 1])} and {len(names) - limit + 1} more"
-
-
-def join_commas(names: Sequence[str], limit: int = 4) -> str:
-    """Join distinct names as `a, b`, or as `a, b and 9 more` if there are more than `limit`."""
-    names = list(dict.fromkeys(names))
-    return ", ".join(names) if len(names) <= limit else join_and(names, limit)
 
 
 def strip_error(error: str) -> str:
@@ -80,12 +61,3 @@ def cause_name(history: History, root: int) -> str:
 
 def format_times(count: int) -> str:
     return "once" if count == 1 else f"{count} times"
-
-
-def last_suffix(group: NoteGroup[Any]) -> str:
-    """Return the time of a line's last note as a suffix, if its notes span more than a second."""
-    return f", the last at {group.last_at / 1e6:.1f} s" if group.last_at - group.at > 1_000_000 else ""
-
-
-def task_names(group: NoteGroup[Any]) -> str:
-    return join_and(sorted((note.fact.name for note in group.notes), key=natural_key))

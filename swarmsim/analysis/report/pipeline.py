@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.vocabulary import did_you_mean, format_names
+from swarmsim.text import did_you_mean, format_names, natural_key, wrap
 from ..history import History
 from ..history.tasks import TaskHistory
-from .columns import WIDTH, wrap
+from .columns import WIDTH
 from .phrases import with_short_digests
 from .sentences import WRITES, describe
-from .tables import ID_LENGTH, natural_key
+from .tables import ID_LENGTH
 
 
 def pipeline(history: History, subject: str) -> list[str]:

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from swarmsim.api.values import format_duration
-from swarmsim.scenario.vocabulary import count_of
+from swarmsim.text import count_of, wrap
 from swarmsim.trace.events import ClientStarted
 from ..checks.verdict import format_seconds
 from ..history import History
 from ..history.requests import ClientRequests, Span
 from ..history.traffic import SERVED, RequestResult
-from .columns import WIDTH, Line, align_with_remarks, wrap
+from .columns import WIDTH, Line, align_with_remarks
 
 #: The maximum number of periods with lost requests that are listed for a client.
 MAX_LOSS_PERIODS = 3

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 
 from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.states import Availability, NodeState, TaskState
-from swarmsim.scenario.vocabulary import count_of
+from swarmsim.text import count_of, join_and, join_commas, wrap
 from swarmsim.trace.events import TaskChanged
 from ..checks.verdict import format_seconds
 from ..history import Downtime, History
@@ -20,11 +20,10 @@ from ..history.tasks import TaskHistory
 from ..history.traffic import service_of
 from ..history.writers import TwoWriters, two_writers
 from . import tables
-from .columns import WIDTH, Line, align_with_remarks, wrap
+from .columns import WIDTH, Line, align_with_remarks
 from .end_states import end_states
 from .images import describe_mixed_versions
 from .outages import outage_phases, why_under_replicated
-from .phrases import join_and, join_commas
 
 #: The maximum number of services that are listed individually.
 MAX_SERVICES = 12

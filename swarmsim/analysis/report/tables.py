@@ -15,13 +15,13 @@ from typing import NamedTuple
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.errors import NO_DAEMON
+from swarmsim.text import align_table, natural_key
 from swarmsim.trace.events import ConnectionDelayed, NodeChanged, TaskChanged
 from swarmsim.trace.recorder import Trace
 from ..history import History
 from ..history.nodes import NodeHistory, RaftRole
 from ..history.services import ServiceHistory
 from ..history.tasks import TaskHistory
-from .columns import align_table
 
 Row = tuple[str, ...]
 
@@ -313,9 +313,3 @@ def _long_duration(hours: int, whole_hours: int) -> str:
     if hours < 24 * 365 * 2:
         return f"{hours // 24 // 30} months"
     return f"{whole_hours // 24 // 365} years"
-
-
-def natural_key(name: str) -> tuple[tuple[int, int, str], ...]:
-    """Return a sort key that puts `web.2` before `web.10`, as Docker does (github.com/fvbommel/sortorder)."""
-    parts = re.findall(r"\d+|\D+", name)
-    return tuple((0, int(p), "") if p.isdigit() else (1, 0, p) for p in parts)

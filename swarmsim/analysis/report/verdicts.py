@@ -6,7 +6,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from .columns import WIDTH, Line, wrap
+from swarmsim.text import wrap
+from .columns import WIDTH, Line
 from .phrases import with_short_digests
 
 if TYPE_CHECKING:

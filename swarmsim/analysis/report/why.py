@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from swarmsim.scenario.vocabulary import count_of
+from swarmsim.text import count_of
 from swarmsim.trace.events import TaskNotPlaced, TaskPlaced
 from swarmsim.trace.recorder import Recorded, Trace
 from ..checks.verdict import Verdict

@@ -110,10 +110,8 @@ def read(value: Any, shape: Any, name: str = "") -> Any:
         raise InvalidJson(f"invalid JSON: {location} is {'missing' if bad_value is None else 'not valid'}")
     kind = "struct field" if path else "value"
     raise InvalidJson(
-        (
-            f"invalid JSON: json: cannot unmarshal {_json_type_name(bad_value)} into "
-            f"Go {kind} {location} of type {_go_type_name(expected)}"
-        )
+        f"invalid JSON: json: cannot unmarshal {_json_type_name(bad_value)} into "
+        f"Go {kind} {location} of type {_go_type_name(expected)}"
     )
 
 

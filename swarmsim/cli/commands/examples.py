@@ -18,7 +18,7 @@ def examples(
 ) -> int:
     """Copy the example scenarios, notebooks and scripts into a folder. Existing files are never overwritten."""
     from swarmsim.scenario.shipped import FOLDER, example_files
-    from swarmsim.scenario.vocabulary import count_of, format_names
+    from swarmsim.text import count_of, format_names
 
     if not folder:
         raise SwarmsimError("the name of the folder is empty; write . for the current one")

@@ -9,9 +9,10 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from swarmsim.errors import SwarmsimError, shell_path
+from swarmsim.errors import SwarmsimError
 from swarmsim.runner.batch.record import EXIT_FAILED, exit_code, format_seeds
 from swarmsim.scenario.overrides import Overrides
+from swarmsim.text import shell_path
 from .option_groups import FILE_OPTIONS, with_overrides
 from .output import Force, Outputs, echo, ensure_writable, write_numbered
 from .parallelism import Dask, Jobs, runs_on
@@ -72,7 +73,7 @@ def explore(
     from swarmsim.analysis.report.outcomes import tally_lines
     from swarmsim.analysis.report.unused import Unused, unused_in_all
     from swarmsim.scenario.run_spec import script_suffix
-    from swarmsim.scenario.vocabulary import count_of
+    from swarmsim.text import count_of
     from swarmsim.tools.explore.search import open_log, search, with_comparison
     from swarmsim.tools.explore.situations import SituationCounts, unrelated_to
 
@@ -172,7 +173,7 @@ def _command(file: str | None, overrides: Overrides) -> str:
 
 def _report_outdated(log: RunLog[GeneratedRun]) -> None:
     """Mention the results that another version of swarmsim wrote to the log. They are not counted."""
-    from swarmsim.scenario.vocabulary import count_of
+    from swarmsim.text import count_of
 
     failed = list(dict.fromkeys(line["seed"] for line in log.outdated if line.get("wrong") and "seed" in line))
     results = f"{count_of(len(log.outdated), 'result')} from another version of swarmsim"
@@ -182,8 +183,8 @@ def _report_outdated(log: RunLog[GeneratedRun]) -> None:
 
 def _run_matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, started: float) -> int:
     """Run and print the crash matrix, with a row for each step, and then the cases that did not recover."""
-    from swarmsim.scenario.vocabulary import count_of
     from swarmsim.scenario.writer import as_file, relocate_paths
+    from swarmsim.text import count_of
     from swarmsim.tools.explore.matrix import matrix as cells
 
     rows: dict[str, dict[str, MatrixRun]] = {}
@@ -212,7 +213,7 @@ def _run_matrix(base: Scenario, seeds: list[int], jobs: int | None, out: str, st
 
 def _finish(verdict: str, code: int, runs: int, started: float) -> int:
     """Print the final line, and return the exit code."""
-    from swarmsim.scenario.vocabulary import count_of
+    from swarmsim.text import count_of
 
     echo(f"{verdict} · {count_of(runs, 'run')} in {time.perf_counter() - started:.1f} s · exit {code}")
     return code
@@ -254,8 +255,8 @@ DEFAULT_SERVICES = {
 
 def _report_cause(failures: list[GeneratedRun], base: Scenario | None, out: str) -> None:
     """Report the failures with one cause: their number, their description, and the smallest scenario for them."""
-    from swarmsim.scenario.vocabulary import count_of
     from swarmsim.scenario.writer import as_file, relocate_paths
+    from swarmsim.text import count_of
     from swarmsim.tools.explore.smallest import smallest_failure
 
     failure, data = smallest_failure(base, failures)
@@ -292,8 +293,8 @@ def _try_without_faults(base: Scenario, seed: int, command: tuple[str, ...]) -> 
 def _report_script(failures: list[GeneratedRun], base: Scenario, script: Script, out: str) -> None:
     """Report one way in which the script fails: the fewest faults that show it, its output, and how to repeat it."""
     from swarmsim.scenario.run_spec import RunSpec
-    from swarmsim.scenario.vocabulary import count_of
     from swarmsim.scenario.writer import as_file, as_flow, relocate_paths, with_recorded_command
+    from swarmsim.text import count_of
     from swarmsim.tools.explore.generators.scripts import confirm_failure, violations_of
 
     generated = [script.generate(failure.seed, base) for failure in failures]

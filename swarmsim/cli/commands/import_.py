@@ -9,8 +9,9 @@ from typing import Annotated
 
 import typer
 
-from swarmsim.errors import SwarmsimError, shell_path
+from swarmsim.errors import SwarmsimError
 from swarmsim.files import note_input
+from swarmsim.text import shell_path
 from .output import Force, Outputs, echo, is_file_name, output_option
 
 
@@ -31,9 +32,10 @@ def import_(
     force: Force = False,
 ) -> int:
     """Turn a real swarm into a scenario: its nodes, services, networks and current task placement."""
-    from swarmsim.analysis.report.columns import WIDTH, wrap
+    from swarmsim.analysis.report.columns import WIDTH
     from swarmsim.scenario.docker_import.convert import import_swarm
     from swarmsim.scenario.docker_import.inspect_output import InspectedObjects
+    from swarmsim.text import wrap
     from .docker_cli import inspect_swarm
 
     if bool(files) == from_docker:

@@ -10,7 +10,8 @@ from typing import Annotated, Any, get_args
 
 import typer
 
-from swarmsim.errors import SwarmsimError, shell_path
+from swarmsim.errors import SwarmsimError
+from swarmsim.text import shell_path
 from .output import Force, Outputs, divert_text, echo, is_file_name
 from .parsing import CliCommand
 
@@ -131,7 +132,7 @@ def inject(
 def _parse_fault(verb: str, arguments: list[str]) -> dict[str, Any]:
     """Parse `crash w1 --for 30s --torn` into the timeline entry `{crash: w1, for: 30s, torn: true}`."""
     from swarmsim.scenario.faults import BY_VERB
-    from swarmsim.scenario.vocabulary import did_you_mean
+    from swarmsim.text import did_you_mean
 
     known = [*BY_VERB, "push", *CONTROLS]
     if verb not in known:

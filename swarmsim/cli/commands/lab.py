@@ -10,8 +10,9 @@ from typing import Annotated
 
 import typer
 
-from swarmsim.errors import SwarmsimError, describe_value, shell_quote
+from swarmsim.errors import SwarmsimError
 from swarmsim.files import note_input
+from swarmsim.text import describe_value, shell_quote
 from .output import Force, Outputs, checked_folder, echo, output_option, safe_file_name, write_new
 from .parallelism import Jobs
 from .parsing import CliCommand

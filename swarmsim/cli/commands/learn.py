@@ -8,7 +8,8 @@ from urllib.parse import quote
 
 import typer
 
-from swarmsim.errors import SwarmsimError, describe_value, missing_extra_message
+from swarmsim.errors import SwarmsimError, missing_extra_message
+from swarmsim.text import describe_value
 from .output import echo
 
 

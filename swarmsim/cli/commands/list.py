@@ -66,7 +66,7 @@ def _limitations() -> list[tuple[str, str]]:
 
 def _limitation(name: str) -> list[tuple[str, str]]:
     from swarmsim.analysis.invariants.limitations import LIMITATIONS
-    from swarmsim.scenario.vocabulary import did_you_mean
+    from swarmsim.text import did_you_mean
 
     known = {limitation.name: limitation for limitation in LIMITATIONS}
     if name not in known:

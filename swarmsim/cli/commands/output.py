@@ -19,8 +19,9 @@ from typing import TYPE_CHECKING, Annotated, Any, TextIO
 
 import typer
 
-from swarmsim.errors import SwarmsimError, display_path, printable
+from swarmsim.errors import SwarmsimError, display_path
 from swarmsim.files import Chunks, find_matching_input, is_standard_output, is_stream, replace_file, write_chunks
+from swarmsim.text import printable
 from .replaceable import reason_to_keep
 
 if TYPE_CHECKING:

@@ -9,8 +9,8 @@ from typing import Any
 
 from typer.core import TyperCommand, TyperGroup
 
-from swarmsim.errors import shell_quote
 from swarmsim.files import is_yaml
+from swarmsim.text import shell_quote
 from .output import echo
 
 

@@ -32,7 +32,7 @@ def play(
     except ModuleNotFoundError as error:
         raise SwarmsimError(missing_extra_message("`swarmsim play`", error, "play")) from None
     from swarmsim.scenario.run_spec import RunSpec
-    from swarmsim.scenario.vocabulary import number_word
+    from swarmsim.text import number_word
     from swarmsim.tools.play.session import DOWNLOAD_NAME, EXAMPLE, RAFT, Session, with_heartbeats
 
     def on_started(address: str) -> None:

@@ -9,8 +9,8 @@ import re
 from collections.abc import Collection
 from contextlib import suppress
 
-from swarmsim.errors import describe_value
 from swarmsim.files import OUTPUT_KINDS, encoding_of, is_yaml, output_kind
+from swarmsim.text import describe_value
 
 #: The name of each kind of output in messages. Scenarios are never recognized as outputs, because people edit them.
 NAMES = {

@@ -10,8 +10,9 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from swarmsim.errors import SwarmsimError, missing_extra_message, shell_path
+from swarmsim.errors import SwarmsimError, missing_extra_message
 from swarmsim.scenario.overrides import Overrides
+from swarmsim.text import shell_path
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo, output_option, write_numbered
 from .report_options import Strict

@@ -59,7 +59,7 @@ def sweep(
     """
     from swarmsim.runner.batch.record import exit_code
     from swarmsim.scenario.run_spec import RunSpec
-    from swarmsim.scenario.vocabulary import count_of
+    from swarmsim.text import count_of
     from swarmsim.tools.sweep.axes import Axis
     from swarmsim.tools.sweep.grid import SweepPlan
 
@@ -207,7 +207,7 @@ def _table(
     grid: SweepGrid, title: str, headings: list[str], cells: list[list[str]], commands: list[str]
 ) -> Iterator[str]:
     """Yield a table with a row for each variant, followed by the commands. Empty columns are left out."""
-    from swarmsim.analysis.report.columns import align_table
+    from swarmsim.text import align_table
 
     short_names = [path.rpartition(".")[2] for path in grid.axes]
     names = short_names if len(set(short_names)) == len(short_names) else list(grid.axes)

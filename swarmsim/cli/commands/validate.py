@@ -79,7 +79,7 @@ def _check_deployment(scenario: Scenario) -> None:
 
 
 def _summarize(scenario: Scenario) -> str:
-    from swarmsim.scenario.vocabulary import count_of
+    from swarmsim.text import count_of
 
     nodes = f"{count_of(len(scenario.managers), 'manager')}, {count_of(len(scenario.workers), 'worker')}"
     count = len(scenario.timeline)

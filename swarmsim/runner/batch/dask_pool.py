@@ -172,10 +172,8 @@ def _run_on_worker(context: _PoolContext, fn: bytes, args: bytes, kwargs: bytes)
     with _run_lock:
         if context.swarmsim_version != source_version():
             raise SwarmsimError(
-                (
-                    f"{_describe_worker()} has a different version of swarmsim; "
-                    "install the same version and restart the worker"
-                )
+                f"{_describe_worker()} has a different version of swarmsim; "
+                "install the same version and restart the worker"
             )
         previous_folder = os.getcwd()
         try:

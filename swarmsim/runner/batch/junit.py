@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from xml.etree import ElementTree
 
-from swarmsim.errors import printable
+from swarmsim.text import printable
 from .record import RunRecord
 
 #: The fields of a run's first finding that become JUnit properties.

@@ -11,7 +11,6 @@ them, and also where it sends an unordered Go map, so that equal files give equa
 
 from __future__ import annotations
 
-import difflib
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -53,6 +52,7 @@ from swarmsim.api.specs import (
     UpdateOrder,
 )
 from swarmsim.api.values import format_duration
+from swarmsim.text import closest_match
 from . import env_file, images, units
 from .decode import Body, ComposeConfig
 from .findings import SURVIVE_KEY_PARSERS
@@ -368,8 +368,8 @@ class _ServiceConverter:
             # This message has no service prefix, because the client checks all images first.
             hint = "write image: nginx:1.27"
             others = [name for name, keys in self.converter.config.services.items() if keys.get("image")]
-            if not text and difflib.get_close_matches(self.name, others, n=1):  # probably a typo in an override
-                hint += f", or did you mean {difflib.get_close_matches(self.name, others, n=1)[0]}?"
+            if not text and (close := closest_match(self.name, others)):  # probably a typo in an override
+                hint += f", or did you mean {close}?"
             self.converter.report(
                 (*self.path, "image"), f"invalid image reference for service {self.name}: {error}; {hint}"
             )

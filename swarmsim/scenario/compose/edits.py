@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from difflib import get_close_matches
 from typing import Any
 
+from swarmsim.text import closest_match, suggest
 from .source import KeyPath, Source
 
 #: One key of a path: quoted, an index in brackets, or plain.
@@ -41,13 +41,13 @@ def edited(data: Any, keys: Sequence[str], value: Any, parents: tuple[str, ...] 
         return [*data[:index], *([] if item is None else [item]), *data[index + 1 :]]
     key, rest = _split_first_key(data, keys, parents)
     if key not in data:
-        close = get_close_matches(key, list(map(str, data)), n=1, cutoff=0.6 if rest else 0.8)
+        close = closest_match(key, map(str, data), cutoff=0.6 if rest else 0.8)
         if rest and parents == ("services",):
-            hint = f"did you mean `{close[0]}`?" if close else f"the services are {', '.join(map(str, data)) or 'none'}"
+            hint = f"did you mean `{close}`?" if close else f"the services are {', '.join(map(str, data)) or 'none'}"
             raise ValueError(f"there is no service `{key}`; {hint}")
         if value is None:  # validation never sees a removed key, so check for a typo here
             if close and not rest:
-                raise ValueError(f"there is no key `{key}`; did you mean `{close[0]}`?")
+                raise ValueError(f"there is no key `{key}`; did you mean `{close}`?")
             return data
     item = edited(data.get(key), rest, value, (*parents, str(key)))
     return {k: v for k, v in {**data, key: item}.items() if k != key or item is not None}
@@ -92,8 +92,7 @@ def _find_index(items: Sequence[Any], key: str, parents: tuple[str, ...]) -> int
             f"{len(matches)} items of `{where}` have `{key}`; write its position, such as {where}.{matches[0]}"
         )
     names = [str(name) for item in mappings.values() for name in (*item, item.get("name", ""))]
-    close = get_close_matches(key, names, n=1)
-    hint = f"did you mean `{close[0]}`?" if close else f"write a position from 0 to {len(items) - 1}"
+    hint = suggest(key, names, f"write a position from 0 to {len(items) - 1}")
     raise ValueError(f"`{where}` has no item `{key}`; {hint if items else 'it is empty'}")
 
 

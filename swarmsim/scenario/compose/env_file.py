@@ -10,8 +10,9 @@ import re
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 
-from swarmsim.errors import Problem, ScenarioError, describe_value
+from swarmsim.errors import Problem, ScenarioError
 from swarmsim.files import encoding_of, note_input
+from swarmsim.text import describe_value
 
 #: Neither Docker's client nor a manager accepts a larger file.
 MAX_BYTES = 1 << 20

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import difflib
 from enum import StrEnum
 from typing import Any
 
-from swarmsim.errors import describe_value
+from swarmsim.text import describe_value, suggest
 
 
 class WorkloadRole(StrEnum):
@@ -79,8 +78,7 @@ def read_accepted(value: Any) -> tuple[str, ...]:
     known = [*map(str, Category), *map(str, Cause)]
     for name in names:
         if name not in known:
-            close = difflib.get_close_matches(str(name), known, n=1)
-            hint = f"did you mean `{close[0]}`?" if close else "write outage, data, release, or a cause from --all"
+            hint = suggest(str(name), known, "write outage, data, release, or a cause from --all")
             raise ValueError(f"{describe_value(name)} is not a category or cause of findings; {hint}")
     return tuple(names)
 

@@ -9,7 +9,6 @@ This module also lists the keys that Docker forbids, and those that it ignores w
 
 from __future__ import annotations
 
-import difflib
 import math
 import re
 from collections.abc import Callable, Mapping
@@ -17,6 +16,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from swarmsim.api.behaviour import is_misspelled_x_sim
+from swarmsim.text import closest_match
 from . import short_forms, units
 from .source import KeyPath
 
@@ -291,9 +291,9 @@ class _SchemaChecker:
             return "a space is missing after the colon"
         if rule.named is not None and not rule.keys:
             return "names may contain only letters, digits, . _ and -"
-        close = difflib.get_close_matches(key, list(rule.keys), n=1, cutoff=0.7)
+        close = closest_match(key, rule.keys, cutoff=0.7)
         if close:
-            return f"did you mean {close[0]}?"
+            return f"did you mean {close}?"
         if rule is FILE and key in _TOP_LEVEL_HINTS:
             return _TOP_LEVEL_HINTS[key]
         if rule is FILE and isinstance(child, Mapping) and ("image" in child or isinstance(child.get("build"), str)):

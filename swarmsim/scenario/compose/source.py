@@ -13,7 +13,8 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from swarmsim.errors import Problem, ScenarioError, printable
+from swarmsim.errors import Problem, ScenarioError
+from swarmsim.text import printable
 from .reader import MAX_DEPTH, KeyPath, line_in, read_yaml
 
 LineLookup = Callable[[KeyPath], int]

@@ -19,14 +19,14 @@ from swarmsim.api.docker_json.formats import omit_empty
 from swarmsim.api.docker_json.shapes import Json
 from swarmsim.api.specs import ClusterSpec, NetworkSpec, Replicated, ReplicatedJob, ServiceSpec
 from swarmsim.api.values import format_duration
-from swarmsim.errors import ApiError, ScenarioError, SwarmsimError, printable
+from swarmsim.errors import ApiError, ScenarioError, SwarmsimError
 from swarmsim.swarm.manager.allocator.network import free_subnet
+from swarmsim.text import count_of, format_names, printable
 from ..compose.export import escaped, network_keys
 from ..compose.reader import MAX_BYTES, parse_yaml
 from ..failure_cases import LOCATION_LABEL
 from ..loader import Scenario
 from ..stamp import Stamp
-from ..vocabulary import count_of, format_names
 from ..writer import as_flow
 from .inspect_output import SAVE_COMMANDS, InspectedObjects
 from .nodes import ImportedNodes

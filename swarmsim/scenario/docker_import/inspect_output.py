@@ -15,7 +15,8 @@ from typing import Any, NamedTuple
 
 from swarmsim.api.docker_json import responses
 from swarmsim.api.docker_json.shapes import IntegerType, Json, Map, Mismatch, read_all
-from swarmsim.errors import Problem, ScenarioError, describe_value
+from swarmsim.errors import Problem, ScenarioError
+from swarmsim.text import describe_value
 from ..compose.reader import MAX_BYTES, KeyPath, line_in, parse_yaml
 from ..problems import MAX_PROBLEMS
 

@@ -14,8 +14,9 @@ from swarmsim.api.objects import BUILT_IN_PLUGINS
 from swarmsim.api.specs import Platform
 from swarmsim.api.states import NodeRole
 from swarmsim.errors import SwarmsimError
+from swarmsim.text import format_names
 from ..compose.export import format_byte_size
-from ..vocabulary import check_host, format_names
+from ..vocabulary import check_host
 
 Note = Callable[[str], None]
 
@@ -85,10 +86,8 @@ class ImportedNodes:
             note("too many managers are down for a quorum, so no service can be created")
         if self.down:
             note(
-                (
-                    f"nodes that are down or unreachable crash at 0s, "
-                    f"and are marked DOWN soon after: {format_names(self.down)}"
-                )
+                f"nodes that are down or unreachable crash at 0s, "
+                f"and are marked DOWN soon after: {format_names(self.down)}"
             )
 
     def _names(self, note: Note) -> Iterator[tuple[str, str]]:

@@ -62,10 +62,8 @@ def import_service(
     ):
         keys["x-sim"] = {"run": format_duration(DEFAULT_JOB_RUN_TIME)}
         notes.append(
-            (
-                f"the job runs again from the start, "
-                f"and each task is assumed to take {format_duration(DEFAULT_JOB_RUN_TIME)}"
-            )
+            f"the job runs again from the start, "
+            f"and each task is assumed to take {format_duration(DEFAULT_JOB_RUN_TIME)}"
         )
     sections = {
         "volumes": {

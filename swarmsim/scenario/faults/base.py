@@ -222,10 +222,8 @@ class SlowFault(Fault):
     def _check_by(self) -> Self:
         if self.is_ == "slow" and self.by is None:
             raise ValueError(
-                (
-                    f"`by` is missing in `{self.verb}`; write by: 50ms..200ms, "
-                    f"the extra time that {self.slowed_operation} takes"
-                )
+                f"`by` is missing in `{self.verb}`; write by: 50ms..200ms, "
+                f"the extra time that {self.slowed_operation} takes"
             )
         if self.is_ != "slow" and self.by is not None:
             raise ValueError(f"`by` sets how slow a {self.verb} is and has no effect with is: {self.is_}; remove it")

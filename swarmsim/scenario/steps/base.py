@@ -27,7 +27,8 @@ from swarmsim.api.messages import (
 from swarmsim.api.objects import Service
 from swarmsim.api.specs import NetworkSpec, NodeSpec, Placement, Replicated, ServiceSpec
 from swarmsim.api.values import Micros, parse_duration
-from swarmsim.errors import ApiError, ClientError, describe_value
+from swarmsim.errors import ApiError, ClientError
+from swarmsim.text import describe_value
 from swarmsim.trace.events import StepAnswered, StepSent
 
 if TYPE_CHECKING:

@@ -13,7 +13,8 @@ from pydantic import BeforeValidator, WithJsonSchema
 
 from swarmsim.api.messages import UpdateService
 from swarmsim.api.specs import Replicated, ReplicatedJob, ServiceMode
-from swarmsim.errors import ApiError, ClientError, quoted_number_error
+from swarmsim.errors import ApiError, ClientError
+from swarmsim.text import quoted_number_error
 from .base import ApiCalls, ServiceName, Step, StepContext, call, find_service
 
 if TYPE_CHECKING:

@@ -16,7 +16,7 @@ from pydantic import BeforeValidator, StrictBool, WithJsonSchema, model_validato
 from swarmsim.api.messages import UpdateCluster
 from swarmsim.api.specs import ExternalCa
 from swarmsim.api.values import format_duration
-from swarmsim.errors import quoted_number_error
+from swarmsim.text import quoted_number_error
 from .base import ApiCalls, Duration, Step, StepContext, call, find_cluster
 
 if TYPE_CHECKING:

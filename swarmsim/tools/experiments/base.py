@@ -16,10 +16,10 @@ from functools import cache, cached_property, partial
 from textwrap import wrap
 from typing import Any, NamedTuple
 
-from swarmsim.analysis.report.columns import align_table
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario import shipped
 from swarmsim.scenario.loader import Scenario, load
+from swarmsim.text import align_table
 from ..sweep.seeds import Factory, Progress, map_seeds, sweep, workers_pool
 
 #: The scenario files that the experiments vary.

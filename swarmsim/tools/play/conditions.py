@@ -22,13 +22,12 @@ from swarmsim.analysis.checks import judge
 from swarmsim.analysis.checks.verdict import Counts, format_counts, in_counts
 from swarmsim.analysis.web.recording import RecordedServer, Recording
 from swarmsim.api.values import Micros
-from swarmsim.errors import describe_value
 from swarmsim.runner.result import Result
 from swarmsim.scenario import expectations
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.problems import Path, ProblemCollector, unknown_key, with_key_prefix
 from swarmsim.scenario.schema import EventCondition, Expectation, parse_counts
-from swarmsim.scenario.vocabulary import format_names
+from swarmsim.text import describe_value, format_names
 from swarmsim.trace.recorder import to_json_value
 
 #: The keys of an `entry` condition, and their wording in a failure message.

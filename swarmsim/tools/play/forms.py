@@ -8,10 +8,11 @@ from typing import Any, Literal, get_args, get_origin
 from ruamel.yaml import YAML
 from ruamel.yaml.error import YAMLError
 
-from swarmsim.errors import SwarmsimError, describe_value
+from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.faults import FAULTS, Fault
 from swarmsim.scenario.steps import STEPS, RaftStep, Step
 from swarmsim.scenario.steps.base import DirectStep
+from swarmsim.text import describe_value
 
 #: Settings that are not parsed as YAML, so that `x: 1` or `1.10` remain strings.
 _STRING_FIELDS = ("value", "image", "token")

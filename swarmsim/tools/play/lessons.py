@@ -15,12 +15,13 @@ from typing import Annotated, Any, Literal
 from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, StrictBool, StrictInt, StringConstraints
 
 from swarmsim.api.values import Micros, format_duration, parse_duration
-from swarmsim.errors import ScenarioError, SwarmsimError, describe_value
+from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.scenario import loader, problems
 from swarmsim.scenario.compose.reader import line_in, parse_yaml, read_text
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.shipped import FOLDER
-from swarmsim.scenario.vocabulary import VERBS, did_you_mean, format_names
+from swarmsim.scenario.vocabulary import VERBS
+from swarmsim.text import describe_value, did_you_mean, format_names
 from .conditions import Condition, check_message, read_condition
 
 KEY = "x-lesson"

@@ -29,9 +29,10 @@ from swarmsim.analysis.web.data import run_data
 from swarmsim.analysis.web.pace import initial_pace
 from swarmsim.analysis.web.recording import Recording
 from swarmsim.analysis.web.updates import LiveUpdates
-from swarmsim.errors import ScenarioError, SwarmsimError, describe_value
+from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.runner.live import Simulation
 from swarmsim.runner.timeline import EntryState
+from swarmsim.text import describe_value
 from .forms import read_form, verbs
 
 T = TypeVar("T")

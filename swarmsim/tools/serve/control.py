@@ -14,8 +14,8 @@ from swarmsim.errors import ApiError, SwarmsimError
 from swarmsim.runner.result import Result
 from swarmsim.runner.timeline import EntryState
 from swarmsim.scenario.schema import TEN_YEARS
-from swarmsim.scenario.vocabulary import did_you_mean, format_names
 from swarmsim.scenario.writer import as_file
+from swarmsim.text import did_you_mean, format_names
 from .protocol import error_response, json_response, read_body
 from .state import ServerState
 

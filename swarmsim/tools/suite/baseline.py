@@ -21,8 +21,9 @@ from math import inf
 from pathlib import Path
 from typing import Any
 
-from swarmsim.errors import SwarmsimError, describe_value, relative_path
+from swarmsim.errors import SwarmsimError, relative_path
 from swarmsim.files import encoding_of
+from swarmsim.text import describe_value
 from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
 from swarmsim.version import __version__
 from .results import FileReport, SuiteRun

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from itertools import groupby
 
 from swarmsim.analysis.checks.outcome import OutcomeTally
-from swarmsim.scenario.vocabulary import count_of
+from swarmsim.text import count_of
 from .results import FileReport, SuiteRun
 
 

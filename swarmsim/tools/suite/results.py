@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 
 from swarmsim.analysis.report.unused import EXPECTATION, Unused, unused_in_all
 from swarmsim.runner.batch.record import RunRecord, format_seeds, seeds_argument, worst_state
-from swarmsim.scenario.vocabulary import count_of
+from swarmsim.text import count_of
 
 
 @dataclass(kw_only=True)

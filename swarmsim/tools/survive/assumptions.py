@@ -5,10 +5,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from swarmsim.analysis.report.phrases import join_and, join_commas
 from swarmsim.api.health import health_check
 from swarmsim.api.specs import is_within
 from swarmsim.scenario.compose.findings import WorkloadRole
+from swarmsim.text import join_and, join_commas
 from .entry_points import RequestPaths
 from .facts import ServiceFacts
 from .roles import roles

@@ -14,7 +14,6 @@ from swarmsim.analysis.history.starts import FOREVER
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.analysis.history.writers import two_writers
 from swarmsim.analysis.report.outages import killed_while_starting, main_phase, why_no_address
-from swarmsim.analysis.report.phrases import join_and
 from swarmsim.analysis.report.summary import describe_writers
 from swarmsim.api.mounts import remote_mounts
 from swarmsim.api.specs import FailureAction, PublishMode, RestartCondition, UpdateOrder
@@ -25,6 +24,7 @@ from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.compose.origin import accepted_findings
 from swarmsim.scenario.failure_cases import LATE_CRASH_SECONDS, FailureGroup, kind_of
 from swarmsim.scenario.stacks import deadlocked_services
+from swarmsim.text import join_and
 from swarmsim.trace.events import ContainerExited, ContainerFailing, RestartRefused
 from swarmsim.world.sim.engine import EXIT_KILLED, STOP_GRACE
 from .facts import ServiceFacts

@@ -14,7 +14,6 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from typing import Any
 
-from swarmsim.analysis.report.phrases import join_and
 from swarmsim.api.specs import FailureAction, NetworkSpec, RestartCondition, UpdateOrder
 from swarmsim.api.values import Micros
 from swarmsim.scenario.compose import origin
@@ -22,6 +21,7 @@ from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
 from swarmsim.scenario.compose.source import KeyPath
 from swarmsim.scenario.failure_cases import LATE_CRASH_SECONDS
 from swarmsim.scenario.loader import Scenario
+from swarmsim.text import join_and
 from .assumptions import assumed_host_paths, custom_host_paths
 from .experiment import FixExperiment
 from .facts import ServiceFacts

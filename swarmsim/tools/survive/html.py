@@ -9,8 +9,8 @@ from collections.abc import Iterator, Mapping
 from html import escape
 from urllib.parse import quote
 
-from swarmsim.errors import printable
 from swarmsim.scenario.failure_cases import FailureGroup, kind_of
+from swarmsim.text import printable
 from .findings import SurveyFinding
 from .impact import Impact
 from .report import Report, format_change, format_counts, format_effect, format_requests, remedy_kind, trade_off

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from swarmsim.errors import printable
+from swarmsim.text import printable
 from .report import Report, format_change, format_counts, format_effect, remedy_kind, trade_off
 
 #: The maximum number of services listed for one finding, because CI summaries have a size limit.

@@ -9,9 +9,9 @@ from typing import Any
 
 from ruamel.yaml import YAML
 
-from swarmsim.errors import printable
 from swarmsim.scenario.compose.source import KeyPath
 from swarmsim.scenario.stamp import Stamp
+from swarmsim.text import printable
 
 #: The path of a key in a Compose file, and its value.
 Setting = tuple[KeyPath, Any]

@@ -15,13 +15,13 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
-from swarmsim.analysis.report.phrases import join_and
 from swarmsim.api.behaviour import all_dependencies
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.failure_cases import FailureCase, Placement, default_cases, kind_of
 from swarmsim.scenario.loader import Scenario
+from swarmsim.text import join_and
 from .experiment import FixExperiment
 from .facts import ServiceFacts
 from .findings import Survey, Surveyor, Symptom, SymptomKey

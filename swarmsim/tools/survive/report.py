@@ -11,13 +11,12 @@ from dataclasses import dataclass, field
 from functools import cached_property
 
 from swarmsim.analysis.checks.verdict import format_seconds
-from swarmsim.analysis.report.phrases import join_and, join_commas
 from swarmsim.api.specs import RestartCondition
 from swarmsim.runner.batch.record import exit_code
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.failure_cases import FailureGroup, kind_of
-from swarmsim.scenario.vocabulary import count_of
+from swarmsim.text import count_of, join_and, join_commas
 from .assumptions import assumptions
 from .entry_points import EntryPoint, PathStep, RequestPaths, path_impact
 from .facts import ServiceFacts

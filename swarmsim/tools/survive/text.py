@@ -9,12 +9,11 @@ import math
 import statistics
 from collections.abc import Sequence
 
-from swarmsim.analysis.report.columns import WIDTH, align_table, wrap
+from swarmsim.analysis.report.columns import WIDTH
 from swarmsim.analysis.report.page import _node_assumptions
-from swarmsim.analysis.report.phrases import join_and, join_commas
 from swarmsim.analysis.report.summary import MAX_LISTED_NAMES
 from swarmsim.scenario.compose.findings import Cause
-from swarmsim.scenario.vocabulary import count_of
+from swarmsim.text import align_table, count_of, join_and, join_commas, wrap
 from .findings import SurveyFinding, Symptom
 from .repair import Remedy
 from .report import Report, format_change, format_counts, format_effect, format_requests, remedy_kind, trade_off

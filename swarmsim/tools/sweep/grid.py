@@ -33,7 +33,7 @@ from swarmsim.runner.run import Result, run
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.settings import Setting
-from swarmsim.scenario.vocabulary import did_you_mean, format_names
+from swarmsim.text import did_you_mean, format_names
 from .axes import Axis
 from .grid_results import SweepGrid, SweepRun, Variant
 

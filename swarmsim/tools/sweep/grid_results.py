@@ -14,10 +14,9 @@ from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
 from swarmsim.analysis.history.metrics import METRICS
 from swarmsim.analysis.report.unused import Unused, unused_in_all
-from swarmsim.errors import spreadsheet_text
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.scenario.settings import Setting
-from swarmsim.scenario.vocabulary import count_of
+from swarmsim.text import count_of, spreadsheet_text
 from .axes import parse_number
 from .intervals import Estimate, differences, quantile_of, rate_difference, rate_of
 

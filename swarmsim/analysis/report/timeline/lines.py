@@ -11,6 +11,7 @@ from typing import Any, Generic, TypeVar
 
 from swarmsim.analysis.checks.verdict import Broken
 from swarmsim.api.values import Micros
+from swarmsim.text import join_and, natural_key
 from swarmsim.trace.events import (
     BecameCandidate,
     ConnectionRefused,
@@ -135,3 +136,12 @@ def _attach_groups(groups: list[NoteGroup[Any]]) -> list[NoteGroup[Any]]:
         parents[group.kind, group.root, group.key if group.kind is ContainerExited else ""] = group
         out.append(group)
     return out
+
+
+def last_suffix(group: NoteGroup[Any]) -> str:
+    """Return the time of a line's last note as a suffix, if its notes span more than a second."""
+    return f", the last at {group.last_at / 1e6:.1f} s" if group.last_at - group.at > 1_000_000 else ""
+
+
+def task_names(group: NoteGroup[Any]) -> str:
+    return join_and(sorted((note.fact.name for note in group.notes), key=natural_key))

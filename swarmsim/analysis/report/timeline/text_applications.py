@@ -10,6 +10,7 @@ from typing import Any
 
 from swarmsim.analysis.history import History
 from swarmsim.api.values import format_size
+from swarmsim.text import join_and
 from swarmsim.trace.events import (
     ConnectionsIdle,
     ContainerFailing,
@@ -20,8 +21,8 @@ from swarmsim.trace.events import (
     PullDenied,
 )
 from swarmsim.trace.recorder import Recorded
-from ..phrases import format_exact, join_and, last_suffix, task_names
-from .lines import NoteGroup
+from ..phrases import format_exact
+from .lines import NoteGroup, last_suffix, task_names
 
 
 def instant_failures(history: History) -> set[int]:

@@ -15,6 +15,7 @@ from swarmsim.analysis.history.members import gone_members
 from swarmsim.analysis.history.nodes import RaftRole
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
+from swarmsim.text import join_and, join_commas, natural_key
 from swarmsim.trace.events import (
     BecameCandidate,
     BecameLeader,
@@ -41,9 +42,8 @@ from swarmsim.trace.events import (
     VoteGranted,
     VoteRefused,
 )
-from ..phrases import format_exact, format_range, format_times, join_and, join_commas, last_suffix
-from ..tables import natural_key
-from .lines import NoteGroup
+from ..phrases import format_exact, format_range, format_times
+from .lines import NoteGroup, last_suffix
 from .notes import Leaderless, NodeDisconnected, NodeDown, NodeReady, NodeRemoved, NodeRoleChanged, NodeUnknown
 
 #: The jitter of the dispatcher's heartbeat period, and how many heartbeats a node may miss (dispatcher/period.go).

@@ -15,7 +15,7 @@ from swarmsim.analysis.history.members import gone_members
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.scenario.faults import BY_VERB, Fault
-from swarmsim.scenario.vocabulary import count_of
+from swarmsim.text import count_of, join_and, join_commas
 from swarmsim.trace.events import (
     ClientSaid,
     ClientStarted,
@@ -36,7 +36,7 @@ from swarmsim.trace.events import (
 from swarmsim.trace.recorder import Recorded
 from ..images import describe_digest_changes
 from ..partitions import explain_partitions
-from ..phrases import format_exact, format_range, join_and, join_commas, label_suffix, strip_error, with_short_digests
+from ..phrases import format_exact, format_range, label_suffix, strip_error, with_short_digests
 from ..requests import describe_client as requested
 from .collect import INITIAL_CREATE_KEY, SLOW_ANSWER_TIME
 from .lines import NoteGroup

@@ -14,11 +14,11 @@ from swarmsim.analysis.history.services import ReplicaLevel
 from swarmsim.analysis.history.tasks import TaskHistory
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros
+from swarmsim.text import join_and, join_commas, natural_key
 from swarmsim.trace.events import ClientSaid, ContainerExited, ContainerStarted, StepSent, TaskChanged
 from swarmsim.trace.recorder import Recorded
-from ..phrases import cause_name, format_range, join_and, join_commas, last_suffix, task_names
-from ..tables import natural_key
-from .lines import NoteGroup
+from ..phrases import cause_name, format_range
+from .lines import NoteGroup, last_suffix, task_names
 from .notes import (
     Leaderless,
     Note,

@@ -13,10 +13,10 @@ from swarmsim.analysis.history.local_data import LeftBehind
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
+from swarmsim.text import join_and, join_commas, natural_key
 from swarmsim.trace.events import RestartRefused, RestartScheduled, TaskNotAllocated, TaskNotPlaced, TaskPlaced
-from ..phrases import format_exact, join_and, join_commas, last_suffix, task_names, with_short_digests
-from ..tables import natural_key
-from .lines import NoteGroup
+from ..phrases import format_exact, with_short_digests
+from .lines import NoteGroup, last_suffix, task_names
 
 #: Starts the restart reason if a user's orchestrator moved a running task (swarm/manager/orchestrator/custom.py).
 MOVED_PREFIX = "moved by "

@@ -1,0 +1,143 @@
+"""Formats text for messages and reports: escaping, spelling suggestions, lists of names, and tables."""
+
+from __future__ import annotations
+
+import difflib
+import re
+import shlex
+import textwrap
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+#: Characters that a terminal interprets or that XML forbids. Newlines and tabs are allowed.
+_CONTROL = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e\u2066-\u2069\ud800-\udfff\ufffe\uffff]")
+
+
+def printable(text: str) -> str:
+    """Escape control characters, so that a user's text is safe in a terminal, a figure or an XML file."""
+    return _CONTROL.sub(lambda match: match[0].encode("unicode_escape", "surrogatepass").decode("ascii"), text)
+
+
+def spreadsheet_text(cell: str) -> str:
+    """Escape a user's text for a CSV cell, by putting an apostrophe before anything that looks like a formula.
+
+    Some spreadsheets split cells at semicolons, so a formula could also start after a semicolon.
+    """
+    return re.sub(r"(^|[;\t\r\n])(?=[\s\"]*[=+\-@])", r"\1'", cell)
+
+
+def shell_quote(text: str) -> str:
+    """Quote one argument of a printed command. Control characters need `$'…'`, which bash and zsh support."""
+    if not _CONTROL.search(text) and "\n" not in text and "\t" not in text:
+        return shlex.quote(text)
+    escapes = {"\n": "\\n", "\t": "\\t", "\\": "\\\\", "'": "\\'"}
+    escapes |= {char: "".join(f"\\x{byte:02x}" for byte in _utf8(char)) for char in _CONTROL.findall(text)}
+    return "$'" + "".join(escapes.get(char, char) for char in text) + "'"
+
+
+def _utf8(character: str) -> bytes:
+    """Encode a character. Python represents the bytes of a file name that are not valid UTF-8 as surrogates."""
+    return character.encode("utf-8", "surrogateescape" if "\udc80" <= character <= "\udcff" else "surrogatepass")
+
+
+def shell_path(path: str) -> str:
+    """Quote a path for a printed command, making sure that a leading dash is not read as an option."""
+    return shell_quote(f"./{path}" if path.startswith("-") and path != "-" else path)
+
+
+def describe_value(value: Any) -> str:
+    """Describe a value from a user's file briefly, for an error message."""
+    if value is None:
+        return "nothing"
+    if isinstance(value, bool):
+        return f"`{str(value).lower()}`"
+    if isinstance(value, Mapping):
+        return "a mapping"
+    if isinstance(value, list | tuple):
+        return "a list"
+    text = str(value)
+    return f"`{text if len(text) <= 60 else text[:57] + '...'}`"
+
+
+def quoted_number_error(value: Any) -> str:
+    """Return the error message for a number that was written in quotes, or "" for any other value."""
+    is_quoted = isinstance(value, str) and re.fullmatch(r"\d+(\.\d+)?", value)
+    return f'"{value}" is a string; write {value} without quotes' if is_quoted else ""
+
+
+def closest_match(word: str, candidates: Iterable[str], cutoff: float = 0.6) -> str:
+    """Return the candidate that is most similar to `word`, or "" if none has a similarity of at least `cutoff`."""
+    matches = difflib.get_close_matches(word, list(candidates), n=1, cutoff=cutoff)
+    return matches[0] if matches else ""
+
+
+def suggest(word: str, candidates: Iterable[str], otherwise: str) -> str:
+    """Return the hint "did you mean `X`?" for the closest candidate, or `otherwise` if none is close."""
+    match = closest_match(word, candidates)
+    return f"did you mean `{match}`?" if match else otherwise
+
+
+def did_you_mean(word: str, known: Iterable[str]) -> str:
+    """Like `closest_match`, but prefer a name that differs from `word` only in case."""
+    known = list(known)
+    return next((name for name in known if name.lower() == word.lower()), "") or closest_match(word, known)
+
+
+def format_names(names: Sequence[str], limit: int = 12) -> str:
+    """Join the names with commas, and shorten a list of more than `limit` names with "and N more"."""
+    if len(names) <= limit:
+        return ", ".join(names)
+    return ", ".join(names[: limit - 2]) + f" and {len(names) - limit + 2} more"
+
+
+_NUMBERS = ("no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "eleven", "twelve")
+
+
+def number_word(n: int) -> str:
+    """Spell out a number up to twelve; return digits for a larger number."""
+    return _NUMBERS[n] if n < len(_NUMBERS) else str(n)
+
+
+def count_of(n: int, noun: str) -> str:
+    """Format a count with its noun: `1 node`, `2 nodes`."""
+    return f"{n} {noun}" + ("" if n == 1 else "s")
+
+
+def join_and(names: Sequence[str], limit: int = 3) -> str:
+    """Join distinct names as `a and b`, or as `a, b and 9 more` if there are more than `limit`."""
+    names = list(dict.fromkeys(names))
+    if len(names) <= 1:
+        return "".join(names)
+    if len(names) <= limit:
+        return f"{', '.join(names[:-1])} and {names[-1]}"
+    return f"{', '.join(names[: limit - 1])} and {len(names) - limit + 1} more"
+
+
+def join_commas(names: Sequence[str], limit: int = 4) -> str:
+    """Join distinct names as `a, b`, or as `a, b and 9 more` if there are more than `limit`."""
+    names = list(dict.fromkeys(names))
+    return ", ".join(names) if len(names) <= limit else join_and(names, limit)
+
+
+def natural_key(name: str) -> tuple[tuple[int, int, str], ...]:
+    """Return a sort key that puts `web.2` before `web.10`, as Docker does (github.com/fvbommel/sortorder)."""
+    parts = re.findall(r"\d+|\D+", name)
+    return tuple((0, int(p), "") if p.isdigit() else (1, 0, p) for p in parts)
+
+
+_SPACE_BEFORE_UNIT = re.compile(r"(?<=\d) (?=(s|ms|min|h|d)\b)")
+
+
+def wrap(text: str, width: int, first: str = "", then: str = "") -> list[str]:
+    """Wrap text, keeping each number with its unit. `first` and `then` indent the first and the later lines."""
+    protected = _SPACE_BEFORE_UNIT.sub("\u00a0", text)
+    lines = textwrap.wrap(protected, width, initial_indent=first, subsequent_indent=then, break_on_hyphens=False)
+    return [line.replace("\u00a0", " ") for line in lines]
+
+
+def align_table(rows: Sequence[Sequence[str]], gap: int = 2, right: bool = False, min_width: int = 0) -> list[str]:
+    """Return the lines of a table. `right` right-aligns all columns but the first; `min_width` includes the gap."""
+    widths = [max(min_width - gap, *map(len, column)) for column in zip(*rows, strict=True)]
+    pads = [str.rjust if right and i else str.ljust for i in range(len(widths))]
+    cells = ((pad(cell, width) for pad, cell, width in zip(pads, row, widths, strict=True)) for row in rows)
+    return [(" " * gap).join(row).rstrip() for row in cells]
