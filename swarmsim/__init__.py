@@ -35,7 +35,10 @@ if TYPE_CHECKING:
     from .errors import ScenarioError, SwarmsimError
     from .runner.interactive import Cluster
     from .runner.live import Simulation
-    from .runner.run import Result, Scenario, load, run
+    from .runner.result import Result
+    from .runner.run import run
+    from .scenario.loader import Scenario
+    from .scenario.run_spec import load
     from .tools.explore.shrink import shrink
     from .tools.sweep.grid import run_grid
     from .tools.sweep.measure import Measure, Span
@@ -50,13 +53,13 @@ __all__ = [
 _DEFINED_IN = {
     "Cluster": "runner.interactive",
     "Measure": "tools.sweep.measure",
-    "Result": "runner.run",
-    "Scenario": "runner.run",
+    "Result": "runner.result",
+    "Scenario": "scenario.loader",
     "ScenarioError": "errors",
     "Simulation": "runner.live",
     "Span": "tools.sweep.measure",
     "SwarmsimError": "errors",
-    "load": "runner.run",
+    "load": "scenario.run_spec",
     "run": "runner.run",
     "run_grid": "tools.sweep.grid",
     "shrink": "tools.explore.shrink",

@@ -150,18 +150,3 @@ def _open_stream(path: str | os.PathLike[str]) -> BinaryIO:
 
 def write_chunks(out: BinaryIO, chunks: Chunks) -> None:
     out.writelines(chunk if isinstance(chunk, bytes) else chunk.encode("utf-8", "backslashreplace") for chunk in chunks)
-
-
-__all__ = [
-    "OUTPUT_KINDS",
-    "Chunks",
-    "encoding_of",
-    "find_matching_input",
-    "is_standard_output",
-    "is_stream",
-    "note_input",
-    "output_kind",
-    "replace_file",
-    "tracking_inputs",
-    "write_chunks",
-]

@@ -71,6 +71,3 @@ def _wrap_with_counter(function: Callable[..., Any]) -> Callable[..., Any]:
 
     vars(counted)["swarmsim_calls"] = calls
     return counted
-
-
-__all__ = ["CallCounts", "call_counts", "never_called"]

@@ -28,6 +28,8 @@ from swarmsim.errors import SwarmsimError, relative_path
 from swarmsim.files import replace_file
 from swarmsim.scenario.faults.base import HostFault
 from swarmsim.scenario.faults.crash import Crash
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.run_spec import load
 from swarmsim.scenario.selectors import flatten, parse_nodes
 from swarmsim.scenario.steps.base import DirectStep
 from swarmsim.scenario.vocabulary import VERBS
@@ -38,7 +40,7 @@ from swarmsim.world.cluster import HostSpec
 from swarmsim.world.sim.links import Normal
 from .live import Simulation
 from .replay import adjust_session
-from .run import Result, Scenario, load
+from .result import Result
 
 if TYPE_CHECKING:
     from swarmsim.analysis.web import Page

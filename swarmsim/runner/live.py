@@ -337,6 +337,3 @@ def _run(
         if observe is not None:
             observe(simulation.cluster)
         return simulation.run_to_end(until)
-
-
-__all__ = ["ENDED_BY_CALLBACK", "Simulation"]

@@ -67,6 +67,3 @@ class OpenEntries:
             self.waiting += change
         else:
             self.under_way += change
-
-
-__all__ = ["OpenEntries"]

@@ -234,6 +234,3 @@ def _extend_until_decided(result: Result, run: Callable[[Scenario], Result]) -> 
 def _is_undecided(result: Result) -> bool:
     states = {verdict.state for verdict in result.standard_verdicts if verdict.name != COMMAND_VERDICT}
     return UNKNOWN in states and FAIL not in states and result.why_ended == "duration"
-
-
-__all__ = ["replay", "adjust_session"]

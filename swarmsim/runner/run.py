@@ -14,7 +14,7 @@ from swarmsim.components.loader import attribute_errors_to
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import load
 from swarmsim.trace.recorder import Recorded
-from .description import describe, needs_gossip
+from .description import needs_gossip
 from .gc_tuning import infrequent_gc
 from .live import Simulation
 from .result import Result
@@ -57,6 +57,3 @@ def run(
         return Simulation(scenario, seed, live=False, verbose=verbose, on_event=on_event, gossip=gossip).run_to_end(
             until
         )
-
-
-__all__ = ["Result", "Scenario", "describe", "load", "needs_gossip", "run"]

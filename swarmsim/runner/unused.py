@@ -142,6 +142,3 @@ def unused_images(images: Mapping[str, Mapping[str, Any]], cluster: Cluster) -> 
             yield Unused(X_SIM, f"--x-sim {pattern}", f"no task had such an image; the images were: {ran}")
         elif not any(getattr(spec.behaviour, key) == values[key] for spec, values in matched for key in values):
             yield Unused(X_SIM, f"--x-sim {pattern}", "the services with this image have settings of their own")
-
-
-__all__ = ["acts_of", "find_unused", "unused_images"]

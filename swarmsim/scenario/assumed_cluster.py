@@ -445,6 +445,3 @@ def ranges(names: Sequence[str], order: Sequence[str]) -> list[str]:
         else:
             runs.append([name])
     return [run[0] if len(run) == 1 else f"{run[0]}..{run[-1]}" for run in runs]
-
-
-__all__ = ["AssumedCluster", "ClusterSize", "name_nodes", "ranges", "fit_cluster"]

@@ -12,9 +12,9 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from swarmsim.api.image_names import normalize_reference
 from swarmsim.errors import ScenarioError
 from swarmsim.text import describe_value, format_names
-from .compose.images import normalize_reference
 from .compose.reader import STANDARD_INPUT, read_yaml
 from .problems import ProblemCollector
 from .schema import COMPOSE_KEYS

@@ -438,6 +438,3 @@ def cases_by_name(scenario: Scenario, names: Sequence[str]) -> list[FailureCase]
             raise SwarmsimError(f"--failure: there is no failure `{name}` of this stack; {hint}")
         selected += [case for case in matches if case not in selected]
     return selected
-
-
-__all__ = ["KINDS", "FailureCase", "FailureGroup", "FailureKind", "cases_by_name", "default_cases", "kind_of"]

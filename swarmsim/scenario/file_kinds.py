@@ -94,6 +94,3 @@ def describe_foreign_file(data: Any) -> str:
         hint = "write faults into the `timeline` of a scenario; `swarmsim list faults` shows them"
         return f"a Chaos Mesh experiment, {kind}; {hint}"
     return f"a Kubernetes manifest, {kind}; write its containers as `services` of a Compose file"
-
-
-__all__ = ["TOP_KEYS", "describe_foreign_file", "is_stack", "kind_of"]

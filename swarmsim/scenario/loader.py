@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from swarmsim._compat import accepts_old_names
+from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.specs import Global, GlobalJob, ServiceSpec
 from swarmsim.api.values import Micros, format_duration, parse_duration
 from swarmsim.errors import ComponentError, Problem, ScenarioError, SwarmsimError, relative_path
@@ -23,7 +24,6 @@ from swarmsim.text import describe_value, did_you_mean, quoted_number_error
 from swarmsim.world.sim.links import LinkOverride
 from . import entries, selectors
 from .assumed_cluster import AssumedCluster, ClusterSize, fit_cluster, name_nodes
-from .compose.images import normalize_reference
 from .compose.reader import STANDARD_INPUT, line_in, parse_yaml, read_text
 from .deploys import DeployEntry, check_stack_name, images_used, read_deploys, stack_name, stack_names, stacks
 from .expectations import parse_expectations
@@ -954,6 +954,3 @@ def _known_names(hosts: list[HostConfig], stack: Any, deploys: Mapping[str, Any]
     )
     known.add_services([name for loaded in stacks(stack, deploys) for name in _services(loaded)])
     return known
-
-
-__all__ = ["Scenario", "relative_to_file", "is_stack", "load", "load_stack_file", "questions"]

@@ -334,6 +334,3 @@ def _is_same(a: Scenario, b: Scenario) -> bool:
         return scenario.file, keys, repr(scenario.cluster), [entry.label for entry in scenario.timeline]
 
     return content(a) == content(b)
-
-
-__all__ = ["RunSpec", "script_suffix", "load", "repeat_command"]

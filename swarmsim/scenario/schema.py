@@ -33,14 +33,14 @@ from swarmsim._compat import renamed_in
 from swarmsim.analysis.checks.answer import Property
 from swarmsim.analysis.checks.properties import PROPERTIES
 from swarmsim.api import behaviour
+from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.objects import LINUX
 from swarmsim.api.specs import GenericResource, Platform, read_platform, read_platforms
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros, format_duration, parse_duration, parse_size
 from swarmsim.text import describe_value, did_you_mean, format_names, quoted_number_error
 from . import time_refs
-from .compose.images import normalize_reference
-from .faults.base import Fault, Times, format_times
+from .faults.base import Fault, Times
 from .faults.loss import parse_percentage
 from .network_and_raft import NETWORKS, NetworkField, RaftSettings, timer_ticks
 from .selectors import RelativeCount
@@ -756,14 +756,3 @@ def _entry_schema(schema_of: Any, verb: str) -> dict[str, Any]:
         schema["properties"]["service"] = {"type": "object", "description": "with live: true, a Compose service"}
     schema["anyOf"] = [{"required": ["at"]}, {"required": ["when"]}]
     return schema
-
-
-__all__ = [
-    "TimelineEntry",
-    "Expectation",
-    "HostConfig",
-    "format_counts",
-    "format_duration",
-    "format_times",
-    "json_schema",
-]

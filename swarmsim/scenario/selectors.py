@@ -11,8 +11,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from swarmsim.api.image_names import normalize_reference
 from swarmsim.text import did_you_mean, format_names
-from .compose.images import normalize_reference
 from .faults.loss import parse_percentage
 from .vocabulary import GROUPS, VERBS
 

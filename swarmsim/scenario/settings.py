@@ -17,8 +17,8 @@ from swarmsim.api.behaviour import has_similar_name
 from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.text import did_you_mean, shell_quote
 from .compose.edits import TEXT_MAPS, edited, keys_of, paths_in
-from .compose.reader import parse_yaml
-from .compose.source import KeyPath, LineLookup
+from .compose.reader import KeyPath, parse_yaml
+from .compose.source import LineLookup
 from .file_kinds import TOP_KEYS
 from .schema import COMPOSE_KEYS, ClusterConfig
 from .writer import as_flow
@@ -176,6 +176,3 @@ def mentioning_settings(settings: Sequence[Setting]) -> Iterator[None]:
         raise ScenarioError(
             [replace(problem, text=f"{problem.text} (with {options})") for problem in error.problems]
         ) from None
-
-
-__all__ = ["Setting", "is_cluster_size", "lines_except", "mentioning_settings", "with_settings"]

@@ -63,6 +63,3 @@ def _hint(file: str, shipped: dict[str, Path]) -> str:
         return f"to get the one that comes with swarmsim, {copy}"
     close = closest_match(file, shipped, cutoff=0.8) if file == path.stem else ""
     return f"did you mean the example `{close}`?" if close else ""
-
-
-__all__ = ["FOLDER", "INSTALLED", "example_files", "resolve_file", "scenarios"]

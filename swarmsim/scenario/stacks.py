@@ -11,7 +11,7 @@ from swarmsim.api.health import health_check
 from swarmsim.api.specs import Replicated, ServiceSpec
 from swarmsim.errors import ScenarioError
 from swarmsim.text import describe_value, did_you_mean, format_names
-from .compose.source import KeyPath
+from .compose.reader import KeyPath
 from .deploys import check_stack_name, stack_name
 from .problems import ProblemCollector, unknown_key, with_key_prefix
 

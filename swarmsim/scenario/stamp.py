@@ -57,6 +57,3 @@ def read_stamp(text: str, has_live_entries: bool) -> Stamp | None:
     if match := _STAMP.search(top):
         return Stamp(match[2], match[1], match[3] or "", digest)
     return Stamp(SESSION, "", "", digest) if has_live_entries or _OLD_SESSION.search(top) else None
-
-
-__all__ = ["SESSION", "Stamp", "read_stamp"]

@@ -103,6 +103,3 @@ def relocate_paths(data: ScenarioData, source: str, target: str | None, same_dig
         if result.get(section):
             result[section] = {name: relocate_key(key, body) for name, body in result[section].items()}
     return result
-
-
-__all__ = ["as_file", "as_flow", "relocate_paths", "with_recorded_command"]

@@ -81,6 +81,3 @@ class UnversionedDigest:
     def _line(event: Mapping[str, Any]) -> bytes:
         separator = "" if event["seq"] == 1 else "\n"
         return (separator + json.dumps(event, sort_keys=True, separators=(",", ":"))).encode()
-
-
-__all__ = ["KIND_KEY", "RESULT_KEY", "VERSION_KEY", "SavedTrace", "UnversionedDigest", "file_lines"]

@@ -61,7 +61,7 @@ from .sim import rng
 from .sim.clock import SimClock
 from .sim.container import Container
 from .sim.dependencies import Dependencies
-from .sim.driver import Driver, EffectFailure
+from .sim.driver import EffectFailure
 from .sim.engine import Engine
 from .sim.external_ca import ExternalCas
 from .sim.host import Host
@@ -556,6 +556,3 @@ def _node(
         certificate.evolve(role=role),
         attachments,
     )
-
-
-__all__ = ["Cluster", "ClusterDescription", "Driver", "HostSpec", "describe"]

@@ -295,6 +295,3 @@ def _crash_violation(release: Release) -> Violation:
     template = "the new version of {service} crashed {times}, {ran} after its start, and is not rolled back: {why}"
     facts = {"times": times, "ran": format_seconds(run_time), "why": why}
     return violation("release-crashes", template, service=e.service, at=first.at, cause=first.seq, **facts)
-
-
-__all__ = ["Applications", "FailingContainers"]

@@ -66,6 +66,3 @@ def _describe_links(intercepted: InterceptedRequests) -> str:
 def _describe_route(client: ClientRequests) -> str:
     e = client.event
     return f"from {e.source} to {e.service}" if e.source else f"to {e.service}"
-
-
-__all__ = ["NothingInClear"]

@@ -143,6 +143,3 @@ class OutcomeTally:
         names = [{"outcome": outcome.value, "name": name, "runs": runs} for (outcome, name), runs in self.names.items()]
         outcomes = {outcome.value: self.outcomes[outcome] for outcome in Outcome}
         return {"outcomes": outcomes, "expected": self.expected, "reasons": names, "disabled": list(self.disabled)}
-
-
-__all__ = ["Finding", "Judgement", "Outcome", "OutcomeTally"]

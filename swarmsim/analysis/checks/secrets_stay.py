@@ -110,6 +110,3 @@ class SecretsStay:
         self._held.pop(host, None)
         for key in [key for key in self._unneeded_since if key[0] == host]:
             del self._unneeded_since[key]
-
-
-__all__ = ["SecretsStay"]

@@ -94,6 +94,3 @@ def violation(kind: str, template: str, subject: Task | TaskChanged | None = Non
         values = {**dict(zip(_FIELDS, location, strict=False)), "name": subject.name, **values}
     fields = {name: values.pop(name) for name in _FIELDS if name in values}
     return Violation(kind, template, facts=values, **fields)
-
-
-__all__ = ["SlotKey", "Violation", "violation"]

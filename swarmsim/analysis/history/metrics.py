@@ -86,6 +86,3 @@ METRICS = {
 def has_recovered(history: History, services: Sequence[str]) -> bool:
     """Return whether the run ended with a leader and with all replicas of these services."""
     return bool(history.nodes.leader.now) and all(history.downtime[name].recovered for name in services)
-
-
-__all__ = ["METRICS", "Metric", "Reading", "has_recovered"]

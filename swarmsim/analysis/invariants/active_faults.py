@@ -46,6 +46,3 @@ class ActiveFaults:
     def _on_role_taken(self, recorded: Recorded) -> None:
         self._left_swarm.pop(recorded.event.node, None)
         self._on_host_started(recorded)
-
-
-__all__ = ["ActiveFaults"]

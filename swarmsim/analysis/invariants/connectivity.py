@@ -61,6 +61,3 @@ def _blocks_messages(fault: FaultStarted, node: str, peer: str) -> bool:
     inwards = node in fault.nodes and peer in fault.peers and fault.detail in ("", "in only")
     outwards = peer in fault.nodes and node in fault.peers and fault.detail in ("", "out only")
     return inwards or outwards  # a partition with a port in its `detail` lets other traffic pass
-
-
-__all__ = ["FaultConnectivity"]

@@ -195,6 +195,3 @@ def _check_outages_disjoint(result: FinishedRun) -> Iterator[Violation]:
         if any(earlier.until > later.since for earlier, later in pairwise(outages(service, result.ended_at))):
             template = "a period in which {service} was under-replicated is counted twice"
             yield violation("outage-counted-twice", template, service=service.name)
-
-
-__all__ = ["absent_nodes", "end_problems", "is_healed"]

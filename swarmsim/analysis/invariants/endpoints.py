@@ -80,6 +80,3 @@ def _check_missing(
             missing = [task for task in tasks if (task.id, network) not in tables.get(node, {})]
             template = "{node} sends no traffic to {name}, which has long been running"
             yield from (violation(MISSING, template, task, node=node, host=settled[task.id]) for task in missing)
-
-
-__all__ = ["check_endpoints"]

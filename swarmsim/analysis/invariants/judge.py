@@ -203,6 +203,3 @@ def _in_progress(problem: Violation, now: RunSnapshot) -> NotJudgedReason | None
     if task.desired_state is TaskState.READY and now.at - task.created_at <= OLD_TASK_TIMEOUT and any(old):
         return "old-task-timeout", "the task was still waiting for its predecessor, which takes up to a minute"
     return None
-
-
-__all__ = ["STOPPED_EARLY", "judge"]

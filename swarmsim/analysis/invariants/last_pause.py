@@ -118,14 +118,3 @@ def lagging_members(now: RunSnapshot) -> Iterator[Violation]:
     for name, index in applied.items():
         if index < required and name not in locked:
             yield violation(MEMBER_BEHIND, template, node=name, index=index, committed=required, at=now.at)
-
-
-__all__ = [
-    "MEMBER_BEHIND",
-    "PROBE",
-    "MIN_PAUSE",
-    "snapshot_at_pause",
-    "lagging_members",
-    "creates_probe",
-    "problems_at_pause",
-]

@@ -78,6 +78,3 @@ def check_allocator_cache(allocator: Allocator, store: MemoryStore) -> Iterator[
 def _name(network_id: str, store: MemoryStore) -> str:
     network = store.networks.get(network_id)
     return "a network that was removed" if network is None else network.name
-
-
-__all__ = ["check_allocator_cache", "check_scheduler_cache"]

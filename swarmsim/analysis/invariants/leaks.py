@@ -85,6 +85,3 @@ def _check_allocations(result: FinishedRun, exempt: set[str]) -> Iterator[Violat
         if owner not in live_ids:
             template = "port {port}/{protocol} is still allocated to a service that was removed"
             yield violation("port-leaked", template, port=port, protocol=protocol)
-
-
-__all__ = ["check_leaks"]

@@ -30,6 +30,3 @@ def check_log_replay(cluster: Cluster) -> Iterator[Violation]:
         except ApiError:
             continue
         yield violation("changes-beyond-log", "{node} returns changes beyond the end of its log", node=leader)
-
-
-__all__ = ["check_log_replay"]

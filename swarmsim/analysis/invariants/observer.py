@@ -157,6 +157,3 @@ class InvariantObserver:
             unwaived = (problem for problem in monitor.violations if problem.kind not in self._scope.waived)
             self.violations += [replace(problem, at=recorded.at, cause=recorded.seq) for problem in unwaived]
             monitor.violations.clear()
-
-
-__all__ = ["InvariantObserver"]

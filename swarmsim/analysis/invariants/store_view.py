@@ -66,6 +66,3 @@ class StoreView:
             table.pop(id, None)
         else:
             table[id] = new
-
-
-__all__ = ["StoreView"]

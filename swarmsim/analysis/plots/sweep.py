@@ -220,6 +220,3 @@ def _format_number(value: float) -> str:
 def _count_unfinished(sample: Sequence[float], space: str = " ") -> str:
     counts = {"recovered": sample.count(inf), "measured": sum(map(isnan, sample))}
     return "\n".join(f"{count} not{space}{outcome}" for outcome, count in counts.items() if count)
-
-
-__all__ = ["Dimension", "SweepPanel", "sweep_figure"]

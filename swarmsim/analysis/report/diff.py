@@ -168,6 +168,3 @@ def _format_reading(reading: Reading, unit: str) -> str:
 
 def _table(rows: Sequence[tuple[str, str, str]]) -> list[str]:
     return align_table([rows[0], *((f"  {name}", *values) for name, *values in rows[1:])])
-
-
-__all__ = ["ComparedRun", "diff_lines", "first_exact", "first_meaningful"]

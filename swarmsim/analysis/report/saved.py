@@ -150,6 +150,3 @@ def _unknown_result(trace: Trace, reason: str) -> SavedResult:
     failed = [verdict for verdict in verdicts_of(trace) if verdict.name in by_event and verdict.state is FAIL]
     unknown = Verdict("expectations and convergence", UNKNOWN, f"not judged, because {reason}")
     return SavedResult(str(UNKNOWN), (unknown, *failed))
-
-
-__all__ = ["SavedResult", "saved_result", "trace_lines", "verdict_from_json", "verdict_to_json"]

@@ -51,6 +51,3 @@ def unused_in_all(runs: Iterable[Sequence[Unused] | None]) -> tuple[Unused, ...]
             subjects = {item.subject for item in run}
             common = run if common is None else [item for item in common if item.subject in subjects]
     return tuple(common or ())
-
-
-__all__ = ["EXPECTATION", "FAULT", "METHOD", "SETTING", "X_SIM", "Unused", "unused_in_all"]

@@ -81,6 +81,3 @@ def _load_run(file: str, overrides: Overrides, settings: list[Setting], seed: in
     trace, saved = open_trace(file)
     verdicts = {verdict.name: str(verdict.state) for verdict in saved.verdicts} if trace.result else None
     return ComparedRun(History(trace), verdicts), file
-
-
-__all__ = ["diff"]

@@ -326,5 +326,3 @@ def _report_script(failures: list[GeneratedRun], base: Scenario, script: Script,
 
 RECOVERY_QUESTION = "does the swarm recover from this?"
 COMPARISON_QUESTION = "does the swarm recover, and end as it does with unmodified SwarmKit?"
-
-__all__ = ["explore"]

@@ -56,6 +56,3 @@ def _parameter(name: str) -> inspect.Parameter:
     )
     default = False if kind is bool else None
     return inspect.Parameter(name, inspect.Parameter.KEYWORD_ONLY, default=default, annotation=Annotated[kind, option])
-
-
-__all__ = ["FILE_OPTIONS", "with_overrides"]

@@ -28,6 +28,3 @@ def runs_on(dask: str | None, jobs: int | None) -> AbstractContextManager[None]:
     if dask is not None and jobs is not None:
         raise SwarmsimError("--jobs cannot be used with --dask, which uses every worker of the Dask cluster")
     return on_dask(dask)
-
-
-__all__ = ["Dask", "Jobs", "runs_on"]

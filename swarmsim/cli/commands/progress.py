@@ -77,6 +77,3 @@ def run_progress(duration: int | None) -> Iterator[Callable[[Recorded], None] | 
         finally:
             finished.set()
             thread.join()
-
-
-__all__ = ["progress_bar", "progress_line", "run_progress"]

@@ -134,6 +134,3 @@ def _detect_kind(text: str, is_complete: bool) -> str | None:
         keys = set(json.loads(text))
     json_kind = next((kind for kind, needed in _JSON_KEYS.items() if needed <= keys), None)
     return None if json_kind == "sarif" and '"swarmsim survive"' not in text else json_kind
-
-
-__all__ = ["reason_to_keep"]

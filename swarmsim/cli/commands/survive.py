@@ -96,7 +96,7 @@ def survive(
     """Try common failures on a stack file, report what each does to the services, and test fixes."""
     from swarmsim.runner.batch.junit import junit as as_junit
     from swarmsim.scenario.failure_cases import cases_by_name, check_starting_state
-    from swarmsim.scenario.loader import is_stack
+    from swarmsim.scenario.file_kinds import is_stack
     from swarmsim.scenario.run_spec import RunSpec
     from swarmsim.scenario.shipped import resolve_file
     from swarmsim.tools.survive import text
@@ -215,7 +215,7 @@ def _select_failures(names: list[str], scenario: Scenario, placement: Placement)
 
 def _load_fixed(spec: RunSpec, path: str, labels: tuple[str, ...]) -> Scenario:
     """Load the stack with an override. An assumed cluster gets the labels that the override needs automatically."""
-    from swarmsim.scenario.loader import is_stack
+    from swarmsim.scenario.file_kinds import is_stack
 
     if not is_stack(spec.file):
         return _with_override(spec.load(), path, labels)
@@ -264,6 +264,3 @@ def _write_html(report: Report, outputs: Outputs, spec_of: Callable[[str], RunSp
         Outputs({"html": str(page)}, outputs.force).write("html", [result.html()])
         pages[trial.failure, trial.seed] = f"{page.parent.name}/{page.name}"
     outputs.write("survive html", [html(report, pages)])
-
-
-__all__ = ["survive"]

@@ -234,6 +234,3 @@ def _format_number(value: float, sign: str = "") -> str:
         return "never" if value == inf and not sign else f"{value:+}"
     text = f"{abs(value):.0f}" if abs(value) >= 100 else f"{Decimal(f'{abs(value):.3g}'):f}"
     return ("-" if value < 0 else sign if value else "") + text
-
-
-__all__ = ["sweep"]

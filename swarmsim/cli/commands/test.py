@@ -192,6 +192,3 @@ def _print_report(report: FileReport, width: int) -> None:
     details = report.details()
     for line in [*details, *(unused.warning for unused in report.unused if unused.text not in details)]:
         echo(f"  {line}")
-
-
-__all__ = ["test"]

@@ -228,6 +228,3 @@ def _describe_worker() -> str:
     from distributed import get_worker
 
     return f"--dask: the worker {get_worker().address} on {socket.gethostname()}"
-
-
-__all__ = ["DaskPool", "connect_to_dask"]

@@ -160,6 +160,3 @@ def _referenced_modules(module: ModuleType | None) -> Iterator[str]:
                 yield value.__name__
         elif callable(value) and isinstance(name := getattr(value, "__module__", None), str):
             yield name
-
-
-__all__ = ["NO_SOURCE", "Fingerprint", "ScenarioLoader", "fingerprint", "source_version"]

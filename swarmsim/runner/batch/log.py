@@ -146,6 +146,3 @@ def _parse_line(text: bytes) -> Json | None:
     except (ValueError, RecursionError):
         return None
     return line if isinstance(line, dict) else None
-
-
-__all__ = ["RunLog"]

@@ -110,6 +110,3 @@ class ParallelMap(Generic[T, R]):
             with self._new_pool(1) as pool, suppress(BrokenProcessPool):
                 return pool.submit(self.work, item).result()
         return self.on_crash(item)
-
-
-__all__ = ["ParallelMap"]

@@ -178,6 +178,3 @@ def _error_lines(error: SwarmsimError, file: str) -> list[str]:
         file_prefix = "" if problem.file == file else f"{problem.file}: "
         lines.append(f"{file_prefix}{line_prefix}{problem.text}")
     return lines
-
-
-__all__ = ["EXIT_FAILED", "EXIT_USER_ERROR", "RunRecord", "exit_code", "format_seeds", "seeds_argument", "worst_state"]

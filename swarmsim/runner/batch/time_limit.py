@@ -38,6 +38,3 @@ def limit_cpu_time(seconds: float | None = None) -> Iterator[None]:
     finally:
         finished.set()
         watcher.join()
-
-
-__all__ = ["limit_cpu_time"]

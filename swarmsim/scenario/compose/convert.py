@@ -18,6 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from swarmsim.api.behaviour import DEFAULT_JOB_RUN_TIME, settings_from_labels
+from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.specs import (
     ConfigSpec,
     ContainerBehaviour,
@@ -53,10 +54,10 @@ from swarmsim.api.specs import (
 )
 from swarmsim.api.values import format_duration
 from swarmsim.text import closest_match
-from . import env_file, images, units
+from . import env_file, units
 from .decode import Body, ComposeConfig
 from .findings import SURVIVE_KEY_PARSERS
-from .source import KeyPath
+from .reader import KeyPath
 
 NAMESPACE_LABEL = "com.docker.stack.namespace"
 IMAGE_LABEL = "com.docker.stack.image"
@@ -363,7 +364,7 @@ class _ServiceConverter:
     def image(self) -> str:
         text = self.keys.get("image") or ""
         try:
-            return images.normalize_reference(text)
+            return normalize_reference(text)
         except ValueError as error:
             # This message has no service prefix, because the client checks all images first.
             hint = "write image: nginx:1.27"

@@ -16,7 +16,8 @@ from typing import Any
 from swarmsim.api import behaviour
 from . import env_file, short_forms, units
 from .findings import SURVIVE_KEY_PARSERS
-from .source import KeyPath, Source
+from .reader import KeyPath
+from .source import Source
 
 Body = dict[str, Any]
 SECTIONS = ("services", "networks", "volumes", "secrets", "configs")

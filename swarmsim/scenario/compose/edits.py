@@ -11,7 +11,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from swarmsim.text import closest_match, suggest
-from .source import KeyPath, Source
+from .reader import KeyPath
+from .source import Source
 
 #: One key of a path: quoted, an index in brackets, or plain.
 _KEY = re.compile(r'"([^"]+)"|\[(\d+)\]|([^."\[\]]+)')
@@ -135,6 +136,3 @@ def _depth(data: Any, keys: Sequence[str], parents: tuple[str, ...] = ()) -> int
         return len(keys) - len(rest) + _depth(data[key], rest, (*parents, str(key)))
     except (ValueError, LookupError):
         return 0
-
-
-__all__ = ["TEXT_MAPS", "edit_sources", "edited", "keys_of", "paths_in"]

@@ -18,7 +18,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from . import units
-from .source import KeyPath
+from .reader import KeyPath
 
 ProblemCallback = Callable[[KeyPath, str], None]
 

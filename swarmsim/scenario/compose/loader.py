@@ -25,7 +25,8 @@ from .decode import ComposeConfig, Decoder
 from .edits import edit_sources
 from .interpolation import how_to_set, interpolate
 from .merge import merge
-from .source import KeyPath, LineLookup, Source, raise_problems
+from .reader import KeyPath
+from .source import LineLookup, Source, raise_problems
 
 
 class Stack:
@@ -376,6 +377,3 @@ def _read_sources(files: Sequence[str]) -> list[Source]:
     if problems:
         raise ScenarioError(problems)
     return sources
-
-
-__all__ = ["Stack", "load_inline", "load_stack"]

@@ -10,8 +10,7 @@ from swarmsim.api.behaviour import settings_from_labels
 from . import schema
 from .findings import SURVIVE_KEY_PARSERS, WorkloadRole
 from .loader import Stack
-from .reader import STANDARD_INPUT
-from .source import KeyPath
+from .reader import STANDARD_INPUT, KeyPath
 
 
 class Location(NamedTuple):

@@ -593,16 +593,3 @@ def _beginning(data: bytes) -> str:
     with suppress(zlib.error):
         data = zlib.decompressobj(16 + zlib.MAX_WBITS).decompress(data, 8192) or data
     return data[:8192].decode(encoding_of(data), "ignore")
-
-
-__all__ = [
-    "MAX_BYTES",
-    "STANDARD_INPUT",
-    "KeyPath",
-    "Lines",
-    "line_in",
-    "parse_yaml",
-    "read_text",
-    "read_yaml",
-    "resolve",
-]

@@ -18,7 +18,7 @@ from typing import Any
 from swarmsim.api.behaviour import is_misspelled_x_sim
 from swarmsim.text import closest_match
 from . import short_forms, units
-from .source import KeyPath
+from .reader import KeyPath
 
 #: A callback that gets the key path and the message of each problem.
 ProblemCallback = Callable[[KeyPath, str], None]

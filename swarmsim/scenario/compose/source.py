@@ -116,6 +116,3 @@ def raise_problems(sources: Sequence[Source]) -> None:
     problems = [problem for source in sources for problem in source.problems]
     if problems:
         raise ScenarioError(problems)
-
-
-__all__ = ["KeyPath", "LineLookup", "Source", "raise_problems"]

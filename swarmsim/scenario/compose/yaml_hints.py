@@ -62,6 +62,3 @@ def _dash_hint(dash: str) -> str:
 
 def _replace_hint(problem: Problem, hint: str, line: int) -> Problem:
     return Problem(problem.file, line, f"{problem.text.rpartition('; ')[0] or problem.text}; {hint}")
-
-
-__all__ = ["with_yaml_hint"]

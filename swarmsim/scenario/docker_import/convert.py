@@ -352,6 +352,3 @@ def _check_loads(text: str) -> None:
         Scenario.from_data(parse_yaml(text, file="scenario", version="1.2")[0], "scenario")
     except ScenarioError as error:
         raise SwarmsimError(f"this swarm cannot be simulated: {error.problems[0].text}") from None
-
-
-__all__ = ["ImportedScenario", "import_swarm"]

@@ -230,6 +230,3 @@ def _describe_mismatch(kind: str, mismatch: Mismatch) -> str:
     if isinstance(shape, dict | Map | list):
         return f"is {actual}; expected {'a list' if isinstance(shape, list) else 'an object'}"
     return f"is {actual}; expected {_EXPECTED[shape]}"
-
-
-__all__ = ["NODES_COMMAND", "SAVE_COMMANDS", "InspectedObjects", "inspected_nodes"]

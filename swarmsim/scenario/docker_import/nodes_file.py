@@ -78,6 +78,3 @@ def _cluster_keys(nodes: Sequence[Any]) -> dict[str, Any]:
 
 def _keys_draining_if_down(node: Json) -> Json:
     return {**node_keys(node), **({"availability": "drain"} if is_down(node) else {})}
-
-
-__all__ = ["down_warnings", "read_nodes"]

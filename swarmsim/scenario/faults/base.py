@@ -305,16 +305,3 @@ class LinkRule:
 
     def affects(self, nodes: Collection[str]) -> bool:
         return not (self.nodes.isdisjoint(nodes) or self.peers.isdisjoint(nodes))
-
-
-__all__ = [
-    "RawSelector",
-    "Direction",
-    "Fault",
-    "Injection",
-    "HostFault",
-    "LinkFault",
-    "LinkRule",
-    "Times",
-    "format_times",
-]

@@ -180,6 +180,3 @@ def _current_version(daemon: Daemon, request: ApiRequest) -> int | None:
     except ApiError:
         return None
     return int(obj.version)
-
-
-__all__ = ["OUT_OF_SEQUENCE", "References", "names_in"]

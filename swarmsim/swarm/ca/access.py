@@ -133,14 +133,3 @@ def refuse_removed(cluster: Cluster | None, node_id: str) -> None:
     """Raise `ApiError` if the node was removed from the swarm."""
     if is_removed(cluster, node_id):
         raise ApiError("PermissionDenied", f"Permission denied: node {node_id} was removed from swarm")
-
-
-__all__ = [
-    "Credentials",
-    "authorize",
-    "caller_credentials",
-    "handshake",
-    "is_removed",
-    "verification_error",
-    "refuse_removed",
-]

@@ -155,15 +155,3 @@ def template(name: str) -> Scenario:
 def format_deviation(measured: float, published: float) -> str:
     """Format the relative difference, such as `+1.2%`."""
     return f"{measured / published - 1:+.1%}"
-
-
-__all__ = [
-    "Curve",
-    "Criterion",
-    "Experiment",
-    "Samples",
-    "ComparisonTable",
-    "FunctionCurve",
-    "format_deviation",
-    "template",
-]

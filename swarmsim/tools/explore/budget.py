@@ -100,6 +100,3 @@ def target_list(target: Any) -> list[str]:
 def duration_ms(entry: YamlDict) -> int:
     """Return the `for` of a generated entry in milliseconds, or 0 if it has none."""
     return int(str(entry.get("for", "0ms"))[:-2])
-
-
-__all__ = ["Budget", "duration_ms", "target_list"]

@@ -15,7 +15,8 @@ from typing import Any
 from swarmsim.analysis.checks.slots import LEFT_EMPTY
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.batch.record import RunRecord
-from swarmsim.runner.run import Result, run
+from swarmsim.runner.result import Result
+from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.selectors import NODE_OF_EVENT
@@ -110,6 +111,3 @@ def _dead_worker_run(job: tuple[RunSpec, int, str, str]) -> MatrixRun:
 
 def _has_node(step: str) -> bool:
     return step not in ("spec stored", "tasks created", "addresses given")
-
-
-__all__ = ["MatrixRun", "CrashOutcome", "matrix", "recovery_of"]

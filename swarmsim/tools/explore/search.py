@@ -27,7 +27,8 @@ from swarmsim.runner.batch.log import RunLog
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.runner.batch.time_limit import limit_cpu_time
-from swarmsim.runner.run import Result, run
+from swarmsim.runner.result import Result
+from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.swarm.ablation import RULES
@@ -290,15 +291,3 @@ def _from_log(file: str, line: dict[str, Any]) -> GeneratedRun:
     unused = None if line.get("uncalled") is None else tuple(Unused(*fields) for fields in line["uncalled"])
     extra = {"situations": tuple(dict(line["situations"]).items()), "unused": unused}
     return GeneratedRun.of_judgement(file, line["seed"], Judgement.from_json(line), **extra)
-
-
-__all__ = [
-    "GeneratedRun",
-    "with_comparison",
-    "scenario_for_seed",
-    "judge_scenario",
-    "explore_seed",
-    "run_with_invariants",
-    "open_log",
-    "search",
-]

@@ -22,10 +22,9 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from swarmsim._compat import accepts_old_names
 from swarmsim.api.values import format_duration, parse_duration
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.writer import as_file
 
 if TYPE_CHECKING:
-    from swarmsim.runner.run import Result
+    from swarmsim.runner.result import Result
     from swarmsim.scenario.loader import Scenario
 
 YamlDict = dict[str, Any]
@@ -230,6 +229,3 @@ def describe_reduction(data: YamlDict, smaller: YamlDict) -> str:
 def _node_count(cluster: Mapping[str, Any]) -> int:
     counts = [cluster.get("managers", 0), cluster.get("workers", 0)]
     return sum(count if isinstance(count, int) else len(count) for count in counts)
-
-
-__all__ = ["Shrunk", "as_file", "smaller_scenarios", "failure_signature", "describe_reduction", "minimize", "shrink"]

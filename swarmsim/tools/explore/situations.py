@@ -59,6 +59,3 @@ def unrelated_to(base: Scenario | None) -> tuple[str, ...]:
     if not changes or any(issubclass(kind, RawNode | Manager) for kind in changes):
         return ()
     return (*ElectionMonitor.situations, *RoleMonitor.situations)
-
-
-__all__ = ["SituationCounts", "unrelated_to"]

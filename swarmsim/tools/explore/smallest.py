@@ -127,6 +127,3 @@ def _without_probe(data: YamlDict, file: str, failure: GeneratedRun) -> tuple[Ge
 def _with_checks(data: YamlDict) -> YamlDict:
     """Add `checks` to the scenario, so that `run` and `test` judge it as `explore` did."""
     return {**data, "checks": data.get("checks", "invariants")}
-
-
-__all__ = ["smallest_failure"]

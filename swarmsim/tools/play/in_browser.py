@@ -11,7 +11,7 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.loader import is_stack
+from swarmsim.scenario.file_kinds import is_stack
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.text import describe_value
 from .classroom import Classroom

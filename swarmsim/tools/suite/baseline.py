@@ -187,6 +187,3 @@ def _items(times: Any, where: str) -> Iterable[tuple[str, Any]]:
     if not isinstance(times, dict):
         raise SwarmsimError(f"{where}: {describe_value(times)} is not a mapping of services to seconds")
     return times.items()
-
-
-__all__ = ["Baseline", "read_baseline"]

@@ -9,7 +9,8 @@ from functools import partial
 
 from swarmsim.analysis.history.downtime import previous_recovery
 from swarmsim.runner.batch.parallel_map import ParallelMap
-from swarmsim.runner.run import Result, run
+from swarmsim.runner.result import Result
+from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.overrides import Overrides
 from swarmsim.scenario.run_spec import RunSpec

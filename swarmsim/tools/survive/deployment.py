@@ -18,7 +18,7 @@ from typing import TypeVar
 from swarmsim.runner.description import VERBS_USING_DIGESTS, needs_gossip
 from swarmsim.runner.gc_tuning import infrequent_gc
 from swarmsim.runner.live import Simulation
-from swarmsim.runner.run import Result
+from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
 from .early_stop import EarlyStop
 

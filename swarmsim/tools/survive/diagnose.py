@@ -19,7 +19,7 @@ from swarmsim.api.mounts import remote_mounts
 from swarmsim.api.specs import FailureAction, PublishMode, RestartCondition, UpdateOrder
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros
-from swarmsim.runner.run import Result
+from swarmsim.runner.result import Result
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.compose.origin import accepted_findings
 from swarmsim.scenario.failure_cases import LATE_CRASH_SECONDS, FailureGroup, kind_of

@@ -11,7 +11,7 @@ from functools import cached_property
 
 from swarmsim.analysis.history.services import should_run
 from swarmsim.api.values import Micros
-from swarmsim.runner.run import Result
+from swarmsim.runner.result import Result
 from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
 from swarmsim.scenario.failure_cases import FailureCase, Placement, kind_of
 from swarmsim.scenario.loader import Scenario

@@ -18,7 +18,7 @@ from swarmsim.api.specs import FailureAction, NetworkSpec, RestartCondition, Upd
 from swarmsim.api.values import Micros
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
-from swarmsim.scenario.compose.source import KeyPath
+from swarmsim.scenario.compose.reader import KeyPath
 from swarmsim.scenario.failure_cases import LATE_CRASH_SECONDS
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import join_and

@@ -14,7 +14,7 @@ from swarmsim.analysis.report.outages import why_under_replicated
 from swarmsim.analysis.report.phrases import with_short_digests
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros, format_duration
-from swarmsim.runner.run import Result
+from swarmsim.runner.result import Result
 from swarmsim.trace.events import ContainerExited, ContainerFailing, StepAnswered, TaskChanged
 
 PAUSED = (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED)

@@ -9,7 +9,7 @@ from typing import Any
 
 from ruamel.yaml import YAML
 
-from swarmsim.scenario.compose.source import KeyPath
+from swarmsim.scenario.compose.reader import KeyPath
 from swarmsim.scenario.stamp import Stamp
 from swarmsim.text import printable
 

@@ -7,7 +7,7 @@ from itertools import pairwise
 
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.downtime import Period
-from swarmsim.runner.run import Result
+from swarmsim.runner.result import Result
 from .facts import ServiceFacts
 from .impact import Impact
 from .roles import roles

@@ -11,7 +11,8 @@ from swarmsim.analysis.history.traffic import SERVED
 from swarmsim.analysis.report.summary import describe_left_behind
 from swarmsim.api.values import Micros
 from swarmsim.runner.batch.parallel_map import ParallelMap
-from swarmsim.runner.run import Result, run
+from swarmsim.runner.result import Result
+from swarmsim.runner.run import run
 from swarmsim.scenario.failure_cases import FailureCase, kind_of
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec

@@ -94,6 +94,3 @@ def parse_number(text: str) -> tuple[Decimal | None, str | None]:
         except ValueError:
             pass
     return (Decimal(match[1]), match[2]) if match else (None, "")
-
-
-__all__ = ["Axis", "parse_number"]

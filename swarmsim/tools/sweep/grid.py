@@ -29,7 +29,8 @@ from swarmsim.runner.batch.fingerprint import fingerprint
 from swarmsim.runner.batch.log import RunLog
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.batch.processes import available_processors
-from swarmsim.runner.run import Result, run
+from swarmsim.runner.result import Result
+from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.settings import Setting
@@ -278,6 +279,3 @@ def _read_measure(name: str, measure: MeasureSpec, result: Result, services: Seq
     if not isinstance(value, SupportsFloat) or isnan(value):
         raise SwarmsimError(f"the measure `{name}` returned {value!r}; return a number, or math.inf for never")
     return Reading(float(value), value == inf)
-
-
-__all__ = ["MAX_RUNS", "MAX_VARIANTS", "SweepPlan", "run_grid"]

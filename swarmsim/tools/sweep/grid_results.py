@@ -247,6 +247,3 @@ def _positions(texts: Sequence[str]) -> list[float] | None:
     """Return the values' positions on a numeric axis, or None unless all are numbers with the same unit."""
     numbers, units = zip(*(parse_number(text) for text in texts), strict=True)
     return None if None in numbers or len(set(units)) > 1 else [float(number) for number in numbers]
-
-
-__all__ = ["SweepGrid", "PassRate", "MeasureStats", "SweepRun", "Variant", "to_json_data", "title"]

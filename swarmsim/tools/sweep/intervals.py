@@ -74,6 +74,3 @@ def rate_difference(flags: Sequence[float], base: Sequence[float]) -> Estimate:
     gained, lost = ((changes.count(sign) + 1) / (n + 2) for sign in (1, -1))
     half = Z * sqrt((gained + lost - (gained - lost) ** 2) / (n + 2))
     return Estimate(sum(changes) / n, max(-1.0, gained - lost - half), min(1.0, gained - lost + half))
-
-
-__all__ = ["Estimate", "differences", "quantile_of", "rate_difference", "rate_of"]

@@ -140,6 +140,3 @@ class AccessGuard:
         return self.network.trace.record(
             ConnectionRefused(host, callee, text, failure.node_id), self.network.env.now, cause
         )
-
-
-__all__ = ["AccessGuard"]

@@ -72,6 +72,3 @@ class PreformedNode:
     raft: RawNode | None
     on_ingress: tuple[str, ...]  # the nodes that have an address on the ingress network
     keys: tuple[EncryptionKey, ...]  # the encryption keys for gossip and the data plane
-
-
-__all__ = ["PreformedNode", "Identity", "JoinOptions", "KeyEncryptionKey"]

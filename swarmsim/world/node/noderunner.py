@@ -46,6 +46,3 @@ class DelayedNodeRestart(Machine):
         yield out.sleep(self.delay)
         out.halt(out.address.machine)
         self.start(out.cause)
-
-
-__all__ = ["NodeRunner", "DelayedNodeRestart"]

@@ -28,6 +28,3 @@ class RaftRestarter(Machine):
         if not self.start(out.cause):
             out.set_timer("start", ROLE_CHANGE_TIMEOUT)
         return None
-
-
-__all__ = ["RaftRestarter"]

@@ -470,6 +470,3 @@ class Supervisor(Machine):
         self._manager_epoch += 1
         self.swarm_node.halt_manager(out)
         out.start(self._manager_ended(False, out))
-
-
-__all__ = ["Supervisor"]

@@ -611,6 +611,3 @@ class RaftOnlyNode(SwarmNode):
         self.raft = self._create_raft_node(self.identity, self.group, self.store, storage, core)
         self.host.spawn("raft", self.raft, {}, cause)
         return True
-
-
-__all__ = ["SWARM_STATE", "RaftOnlyNode", "SwarmNode"]

@@ -447,5 +447,3 @@ def _request(driver: Driver, effect: SendRequest) -> simpy.Event:
 
 #: The effects that every host performs. `SwarmNode` registers others.
 EFFECTS: Mapping[type, Performer] = {Persist: _persist, Sleep: _sleep, SendRequest: _request}
-
-__all__ = ["EFFECTS", "Driver", "EffectFailure", "Performer", "make_performer"]

@@ -289,6 +289,3 @@ class Host:
             self._starts.clear()
             for callback in self.on_crash:
                 callback(kind, cause)
-
-
-__all__ = ["Host"]

@@ -135,6 +135,3 @@ def _format_port(port: PortConfig) -> str:
 
 def _addresses(attachments: Iterable[NetworkAttachment]) -> list[str]:
     return [f"address {address}" for attachment in attachments for address in attachment.addresses]
-
-
-__all__ = ["AllocationMonitor"]

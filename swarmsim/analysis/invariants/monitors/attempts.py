@@ -129,6 +129,3 @@ def _is_in_window(restarted_at: Micros, task: Task) -> bool:
     """Return whether the time is in the window of the task's policy, which ends at the task's last status change."""
     window, ended_at = (task.spec.restart or RestartPolicy()).window, task.status.applied_at or task.status.timestamp
     return not window or ended_at - window < restarted_at < ended_at
-
-
-__all__ = ["RestartAttemptsMonitor"]

@@ -208,6 +208,3 @@ def _check_endpoint(service: Service, store: MemoryStore) -> Iterator[Violation]
         if not is_used or (spec is not None and spec.mode is ResolutionMode.DNSRR):
             template = "{service} keeps a virtual IP on {network}, which it does not need"
             yield violation("virtual-ip-leaked", template, service=service.name, network=network.name)
-
-
-__all__ = ["BacklogMonitor"]

@@ -242,6 +242,3 @@ class ElectionMonitor(Monitor):
         e: EntriesApplied = recorded.event
         if e.node in self._idle and e.terms[-1] == self._leaders[e.node][0]:
             del self._idle[e.node]
-
-
-__all__ = ["ElectionMonitor"]

@@ -368,6 +368,3 @@ class OrchestrationMonitor(Monitor):
                 task,
                 node=e.node,
             )
-
-
-__all__ = ["OrchestrationMonitor"]

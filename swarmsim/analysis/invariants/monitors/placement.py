@@ -205,6 +205,3 @@ def _host_ports(task: Task) -> set[tuple[str, int]]:
 
 def _count_replicas(task: Task, tasks: Collection[Task]) -> int:
     return sum(other.service_id == task.service_id and other.desired_state <= TaskState.COMPLETE for other in tasks)
-
-
-__all__ = ["PlacementMonitor", "check_final_placement", "nodes_that_fit", "surely_fits"]

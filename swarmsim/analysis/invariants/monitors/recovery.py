@@ -108,6 +108,3 @@ class DeadNodeMonitor(Monitor):
                 if task.desired_state is TaskState.RUNNING and task.slot:
                     template = "{node} has been off for {seconds:.0f} s, and {name} has not been replaced"
                     self.report("task-stays-on-dead-node", template, task, **facts)
-
-
-__all__ = ["DeadNodeMonitor"]

@@ -75,6 +75,3 @@ class RefusalMonitor(Monitor):
             template = "`no suitable node` of {name} counts {counted} of the {refused} nodes that were refused"
             facts = {"service": service_of(e.name), "task": e.task, "name": e.name}
             self.report("wrong-node-count", template, counted=counted, refused=refused, **facts)
-
-
-__all__ = ["RefusalMonitor"]

@@ -94,6 +94,3 @@ def _meets_condition(task: Task) -> bool:
     if task.state is TaskState.COMPLETE:
         return condition is RestartCondition.ANY and task.job_iteration is None
     return condition is not RestartCondition.NONE
-
-
-__all__ = ["RestartMonitor"]

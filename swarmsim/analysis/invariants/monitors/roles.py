@@ -166,6 +166,3 @@ class RoleMonitor(Monitor):
                     template = "{node} was promoted, but is not a manager after {seconds:.0f} s without a disturbance"
                     self.report("promotion-hangs", template, node=node, seconds=waited)
         self._last_disturbance = recorded.at
-
-
-__all__ = ["RoleMonitor"]

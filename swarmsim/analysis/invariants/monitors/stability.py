@@ -63,6 +63,3 @@ class StabilityMonitor(Monitor):
         self.report(
             "allocation-changed", "{owner} was given another {what} without a reason", owner=name, what=resource
         )
-
-
-__all__ = ["StabilityMonitor"]

@@ -262,6 +262,3 @@ def _is_overcommitted(node: Node, tasks: list[Task]) -> bool:
         sum(r.nano_cpus for r in reserved) > total.nano_cpus
         or sum(r.memory_bytes for r in reserved) > total.memory_bytes
     )
-
-
-__all__ = ["StopReasonMonitor"]

@@ -86,6 +86,3 @@ class TimerMonitor(Monitor):
                     template = "{name} is still {state} on {node}, which has been DOWN for a day"
                     self.report("task-not-orphaned", template, task, state=task.now.name)
         self._on_disturbance(recorded)
-
-
-__all__ = ["TimerMonitor"]

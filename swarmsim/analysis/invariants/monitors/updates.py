@@ -331,6 +331,3 @@ def _action(update: TrackedUpdate) -> str:
 
 def _is_in_use(node: Node | None) -> bool:
     return node is not None and node.status.state is NodeState.READY and node.spec.availability is Availability.ACTIVE
-
-
-__all__ = ["UpdateMonitor", "check_updates_ended"]

@@ -127,6 +127,3 @@ def _can_reach(node: Node, volume: Volume) -> bool:
         return True
     topology = next((csi.topology for csi in node.description.csi if csi.plugin == volume.spec.driver.name), None)
     return topology is None or any(segments.items() <= topology.items() for segments in volume.info.topologies)
-
-
-__all__ = ["VolumeMonitor", "has_volumes", "check_volumes_released", "state_on"]

@@ -66,6 +66,3 @@ def _owner_name(store: MemoryStore, owner: Owner) -> str:
         return id if task is None else task.name
     node = store.nodes.get(id)
     return id if node is None else node.hostname
-
-
-__all__ = ["explain", "explain_full"]

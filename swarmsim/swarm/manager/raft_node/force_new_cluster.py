@@ -40,6 +40,3 @@ def _other_members(recovered: Recovered, entries: list[Entry], id: int) -> list[
             else:
                 members[change.node_id] = None
     return [other for other in members if other != id]
-
-
-__all__ = ["remove_other_members"]

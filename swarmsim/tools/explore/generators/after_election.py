@@ -53,6 +53,3 @@ class AfterElectionGenerator(RolloutGenerator):
 
     def _capped(self, duration: int) -> str:
         return f"{self.budget.cap_duration(duration)}ms"
-
-
-__all__ = ["AfterElectionGenerator"]

@@ -104,6 +104,3 @@ class StaleLeaderGenerator(PhaseGenerator):
             now += self.random_time(500, 12_000)
             self.add({"at": f"{now + duration}ms", "campaign": first}, now + duration)
         self.add_probe()
-
-
-__all__ = ["ChurnGenerator", "StaleLeaderGenerator"]

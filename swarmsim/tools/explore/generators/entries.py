@@ -144,6 +144,3 @@ def _schema(verb: Verb) -> Mapping[str, Any]:
 def _settings(verb: Verb) -> Mapping[str, Mapping[str, Any]]:
     properties: Mapping[str, Mapping[str, Any]] = _schema(verb)["properties"]
     return properties
-
-
-__all__ = ["MAX_TRIES", "TimelineGenerator"]

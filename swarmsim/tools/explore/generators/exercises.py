@@ -301,5 +301,3 @@ WEIGHTS: dict[Exercise, float] = {
     ExerciseGenerator._mistakes: 1,
     ExerciseGenerator._firewall: 1,
 }
-
-__all__ = ["ExerciseGenerator", "ToleranceGenerator"]

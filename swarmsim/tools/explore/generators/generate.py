@@ -12,7 +12,6 @@ from __future__ import annotations
 import re
 from math import ceil
 
-from swarmsim.analysis.invariants import PROBE
 from swarmsim.errors import SwarmsimError
 from swarmsim.machine import SECOND
 from swarmsim.scenario.loader import Scenario
@@ -24,7 +23,7 @@ from .clients import with_clients
 from .objects import ObjectGenerator
 from .phases import PhaseGenerator
 from .sequence import Preview, SequenceGenerator
-from .setup import RAFT_VERBS, YamlDict, generate_setup, verbs
+from .setup import RAFT_VERBS, YamlDict, generate_setup
 
 #: Between the election timeouts of the generated Raft-only clusters, which are 1 s and 10 s.
 _TYPICAL_TIMEOUT = 4 * SECOND
@@ -87,6 +86,3 @@ def _scale_to_timeout(base: Scenario, timeline: list[YamlDict]) -> list[YamlDict
 def base_file(base: Scenario | None) -> str:
     """Return the file that the paths in a generated scenario are relative to."""
     return "drawn" if base is None else base.file
-
-
-__all__ = ["PROBE", "generate_scenario", "base_file", "verbs"]

@@ -173,5 +173,3 @@ EXERCISES: list[Callable[..., Steps]] = [
     LifecycleGenerator._no_room,
     LifecycleGenerator._finished_jobs,
 ]
-
-__all__ = ["LifecycleGenerator"]

@@ -95,6 +95,3 @@ class ObjectGenerator(RolloutGenerator):
         if kind == "volume" and self.setup.volumes and self.rng.random() < BASE_VOLUME_PROBABILITY:
             return self.rng.choice(list(self.setup.volumes))
         return self.rng.choices(NAMES[kind], (3, 1))[0] if kind in NAMES else super()._random_target(kind)
-
-
-__all__ = ["ObjectGenerator"]

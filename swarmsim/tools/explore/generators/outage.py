@@ -118,6 +118,3 @@ class OutageGenerator(SequenceGenerator):
             if self.last_target is not None and self.rng.random() < SAME_NODE_PROBABILITY
             else super().random_node()
         )
-
-
-__all__ = ["OutageGenerator"]

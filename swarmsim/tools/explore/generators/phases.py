@@ -153,6 +153,3 @@ def _is_possible(verb: Verb, entry: YamlDict) -> bool:
     except ValidationError:
         return False
     return True
-
-
-__all__ = ["PhaseGenerator"]

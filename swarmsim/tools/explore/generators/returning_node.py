@@ -48,6 +48,3 @@ class ReturningNodeGenerator(OutageGenerator):
             )
         role, via = self.rng.choice(("worker", "manager")), self.rng.choice(self.setup.managers)
         self._try_add(return_at, {"join": "n1" if is_manager else node, "as": role, "via": via}, file)
-
-
-__all__ = ["ReturningNodeGenerator"]

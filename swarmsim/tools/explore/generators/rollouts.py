@@ -190,6 +190,3 @@ class RolloutGenerator(OutageGenerator):
 
     def random_duration(self) -> int:
         return self.budget.cap_duration(self.random_time(*GAP))
-
-
-__all__ = ["RolloutGenerator"]

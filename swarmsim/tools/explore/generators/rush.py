@@ -28,6 +28,3 @@ class RushGenerator(OutageGenerator):
 
     def random_duration(self) -> int:
         return int(min(self.random_time(*FAULT_DURATION), self.budget.max_duration))
-
-
-__all__ = ["RushGenerator"]

@@ -80,6 +80,3 @@ class SequenceGenerator(TimelineGenerator):
         except ScenarioError:
             return False
         return True
-
-
-__all__ = ["SequenceGenerator", "Preview"]

@@ -107,6 +107,3 @@ class TakeoverGenerator(PhaseGenerator):
         entry = {"at": f"{now}ms", **action}
         if VERB_CLASSES[next(iter(action))] in self.verbs and self.budget.allows(entry, now):
             self.add(entry, now)
-
-
-__all__ = ["TakeoverGenerator"]
