@@ -8,7 +8,7 @@ from swarmsim.swarm.manager.orchestrator.custom import Orchestrator, move_reason
 from swarmsim.trace.events import RestartScheduled
 from ..checks import slots
 from ..checks.violation import Violation
-from .monitors.placement import nodes_that_fit
+from .fit import nodes_that_fit
 from .snapshot import TRANSITION_TIME, RunSnapshot
 
 

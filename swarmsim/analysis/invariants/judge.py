@@ -21,10 +21,10 @@ from .end_conditions import NODE_DOWN, absent_nodes, end_problems, is_healed
 from .interference import is_being_moved, withheld_node
 from .last_pause import creates_probe, problems_at_pause
 from .limitations import LIMITATIONS
-from .monitors.orchestration import OLD_TASK_TIMEOUT
 from .result import FinishedRun
 from .scope import Scope, swarm_components
 from .snapshot import TRANSITION_TIME, RunSnapshot
+from .time_limits import OLD_TASK_TIMEOUT
 from .unsatisfiable import DECLARED, REASONS, free_nodes, scheduled_delay
 from .update_failures import check_failed_updates
 

@@ -30,9 +30,9 @@ from swarmsim.trace.recorder import Recorded
 from ..checks import slots
 from ..checks.limits import MAX_COMPONENT_WAIT
 from ..checks.violation import Violation, violation
-from .monitors.orchestration import MAX_MESSAGE_DELAY
 from .result import FinishedRun
 from .snapshot import RunSnapshot
+from .time_limits import MAX_MESSAGE_DELAY
 
 #: The name of the last entry of a generated scenario. It creates a service, or proposes a Raft log entry.
 PROBE = "probe"

@@ -23,6 +23,7 @@ from ..checks.limits import MAX_COMPONENT_WAIT
 from ..checks.verdict import Verdict, merge_handlers
 from ..checks.violation import Violation
 from .active_faults import ActiveFaults
+from .current_leader import CurrentLeader
 from .last_pause import MIN_PAUSE
 from .monitors.allocation import AllocationMonitor
 from .monitors.attempts import RestartAttemptsMonitor
@@ -52,7 +53,7 @@ class InvariantObserver:
     """The dispatcher of events to all invariants of one run."""
 
     def __init__(self, scenario: Scenario, cluster: Cluster) -> None:
-        # Those of the first event that had any.
+        # The violations found at the first event that had any.
         self.violations: list[Violation] = []
         # The most recent command that followed a long pause, and a copy of the store from just before it.
         self.last_pause: tuple[Recorded, MemoryStore] | None = None
@@ -73,21 +74,21 @@ class InvariantObserver:
         ]
 
     def _add_monitors(self, scenario: Scenario, scope: Scope) -> None:
-        faults, view = ActiveFaults(), StoreView(self._cluster.store_recorder)
+        faults, leader, view = ActiveFaults(), CurrentLeader(), StoreView(self._cluster.store_recorder)
         self._monitors = [ElectionMonitor(scenario.cluster)]
         if not scenario.cluster.only:
             self._monitors.append(PlacementMonitor(view, scope.default_spread))
             self._monitors[:0] = [
-                OrchestrationMonitor(faults, view, scope.may_move_tasks, scope.default_ranking, scope.limits),
-                RoleMonitor(faults),
+                OrchestrationMonitor(faults, leader, view, scope.may_move_tasks, scope.default_ranking, scope.limits),
+                RoleMonitor(faults, leader),
                 TimerMonitor(faults),
-                DeadNodeMonitor(view, faults, scope.limits, self._component_grace),
+                DeadNodeMonitor(view, faults, leader, scope.limits, self._component_grace),
                 UpdateMonitor(view, faults, self._is_moved),
                 RestartMonitor(view, scope.default_restarts, scope.may_move_tasks),
                 ChurnMonitor(view, faults),
                 AllocationMonitor(view),
                 VolumeMonitor(view),
-                CapacityMonitor(view, faults, scope.limits, scope.must_place, scope.must_start),
+                CapacityMonitor(view, faults, leader, scope.limits, scope.must_place, scope.must_start),
                 *(
                     [StoppedReplicasMonitor(view, faults, scope.may_move_tasks, self._is_moved)]
                     if swarm_components(scenario)
@@ -100,7 +101,7 @@ class InvariantObserver:
                 *([RestartAttemptsMonitor(view)] if scope.default_restarts and not scope.may_move_tasks else []),
             ]
         self._checks = [RaftSafety(), TaskTransitions()]
-        self._handlers = merge_handlers([view, *self._monitors, *self._checks, faults])
+        self._handlers = merge_handlers([view, *self._monitors, *self._checks, faults, leader])
 
     def on_event(self, recorded: Recorded) -> bool:
         """Process one event, and return whether an invariant has been violated."""

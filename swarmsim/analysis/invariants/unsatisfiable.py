@@ -30,8 +30,8 @@ from swarmsim.trace.events import (
 from ..checks import slots
 from ..checks.limits import MAX_COMPONENT_WAIT
 from ..checks.violation import Violation
+from .fit import nodes_that_fit
 from .interference import withheld_node
-from .monitors.placement import nodes_that_fit
 from .snapshot import TRANSITION_TIME, RunSnapshot
 
 DECLARED = "declared-by-component"

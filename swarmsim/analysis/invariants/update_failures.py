@@ -17,8 +17,8 @@ from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import FaultStarted, LeadershipGained, RestartScheduled, ServiceChanged
 from ..checks.violation import Violation, violation
-from .monitors.orchestration import TIME_MARGIN
 from .snapshot import RunSnapshot
+from .time_limits import TIME_MARGIN
 from .unsatisfiable import is_broken
 
 FAILURE_IGNORED, FAILED_UPDATE_KEPT = "update-ignores-failure", "failed-update-kept"

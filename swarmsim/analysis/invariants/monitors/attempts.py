@@ -12,8 +12,8 @@ from swarmsim.swarm.store.memory_store import SlotKey, slot_key
 from swarmsim.trace.events import FaultStarted, LeadershipGained, NewClusterForced, RestartRefused, RestartScheduled
 from swarmsim.trace.recorder import Recorded
 from ..store_view import StoreView
+from ..time_limits import MAX_WRITE_DELAY
 from .base import Monitor
-from .orchestration import MAX_WRITE_DELAY
 
 INHERITED = "a task ends in a slot whose restart attempts an earlier leader counted"
 WINDOW = "a task ends under a restart policy with a window"

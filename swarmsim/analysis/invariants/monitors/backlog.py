@@ -22,11 +22,11 @@ from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from swarmsim.world.cluster import Cluster
 from ..active_faults import ActiveFaults
+from ..fit import nodes_that_fit
 from ..leader_caches import check_allocator_cache, check_scheduler_cache
 from ..store_view import StoreView
+from ..time_limits import MAX_WRITE_DELAY, SETTLE_TIME, TIME_MARGIN
 from .base import Monitor
-from .orchestration import MAX_WRITE_DELAY, SETTLE_TIME, TIME_MARGIN
-from .placement import nodes_that_fit
 
 #: Twice the batching delay of the task reaper, which is the slowest part of a leader.
 MIN_IDLE_TIME: Micros = 500_000

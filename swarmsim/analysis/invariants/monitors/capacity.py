@@ -6,7 +6,6 @@ A wait is reported when it ends. One that lasts until the end of the run is left
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable
 
 from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT, TimeLimits
 from swarmsim.api.objects import Node, Service, Task
@@ -28,10 +27,11 @@ from swarmsim.trace.events import (
 )
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import ActiveFaults
+from ..current_leader import CurrentLeader
+from ..fit import surely_fits
 from ..store_view import StoreView
+from ..time_limits import OLD_TASK_TIMEOUT, TIME_MARGIN
 from .base import Monitor
-from .orchestration import OLD_TASK_TIMEOUT, TIME_MARGIN
-from .placement import surely_fits
 
 CAPACITY_UNUSED = "capacity-unused"
 #: A scheduler that can write decides within a second, and a leader that cannot write steps down within 25 s.
@@ -39,11 +39,21 @@ MAX_PENDING_TIME: Micros = 30_000_000
 
 GETS_ROOM = "a task that fitted no node gets room"
 
+_LEADER_STOPS = (LeadershipEnded, ManagerStopped, NodeLeft, NodeStopped)
+
 
 class CapacityMonitor(Monitor):
     """A monitor of tasks that wait for a node (if `pending`) and of placed tasks that wait to start (if `held`)."""
 
-    def __init__(self, view: StoreView, faults: ActiveFaults, limits: TimeLimits, pending: bool, held: bool) -> None:
+    def __init__(
+        self,
+        view: StoreView,
+        faults: ActiveFaults,
+        leader: CurrentLeader,
+        limits: TimeLimits,
+        pending: bool,
+        held: bool,
+    ) -> None:
         super().__init__()
         self.situations = (GETS_ROOM,) if pending else ()
         self._view = view
@@ -54,30 +64,15 @@ class CapacityMonitor(Monitor):
         self._newest: Counter[str] = Counter()  # the highest spec version of each service
         self._pending: dict[str, dict[str, Micros]] = {}  # task -> node with room -> since when
         self._held: dict[str, Micros] = {}  # placed task whose desired state is still READY -> since when
-        self._leader = ""
+        self._leader = leader
         self._last: Micros = 0  # the time of the last write or fault
         self._last_scan: Micros = 0
-        resets = (BecameCandidate, MembershipChanged, NewClusterForced)
-        ends = (LeadershipEnded, ManagerStopped, NodeLeft, NodeStopped)
-        handlers: dict[tuple[type, ...], Callable[[Recorded], None]] = {
-            (SwarmReady, LeadershipGained): self._on_new_leader,
-            (FaultStarted, FaultEnded): self._on_fault,
-            resets: self._reset_waits,
-            ends: self._on_leader_stopped,
-        }
-        self.handlers = {kind: handler for kinds, handler in handlers.items() for kind in kinds}
+        resets = (SwarmReady, LeadershipGained, BecameCandidate, MembershipChanged, NewClusterForced, *_LEADER_STOPS)
+        self.handlers = dict.fromkeys(resets, self._reset_waits)
+        self.handlers |= dict.fromkeys((FaultStarted, FaultEnded), self._on_fault)
         view.watchers[Task].append(self._on_task)
         view.watchers[Service].append(self._on_service)
         view.watchers[Node].append(lambda old, new: self._scan_nodes(view.now))
-
-    def _on_new_leader(self, recorded: Recorded) -> None:
-        e = recorded.event
-        self._leader = e.leader if type(e) is SwarmReady else e.node
-        self._reset_waits(recorded)
-
-    def _on_leader_stopped(self, recorded: Recorded) -> None:
-        self._leader = "" if recorded.event.node == self._leader else self._leader
-        self._reset_waits(recorded)
 
     def _on_fault(self, recorded: Recorded) -> None:
         self._scan_nodes(recorded.at)
@@ -137,8 +132,9 @@ class CapacityMonitor(Monitor):
     def _can_write(self) -> bool:
         managers = [node.hostname for node in self._view.nodes.values() if node.role is NodeRole.MANAGER]
         off = self._faults.off_nodes
+        has_leader = self._leader.is_leading(unless=_LEADER_STOPS) and self._leader.name not in off
         has_quorum = 2 * sum(name in off for name in managers) < len(managers)
-        return bool(self._leader) and self._leader not in off and has_quorum and not self._faults.disruptions
+        return has_leader and has_quorum and not self._faults.disruptions
 
     def _check_wait(self, task: Task, until: Micros) -> None:
         if task.service_id not in self._view.services:

@@ -36,21 +36,18 @@ from swarmsim.trace.events import (
 )
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import ActiveFaults
+from ..current_leader import CurrentLeader
 from ..store_view import StoreView
+from ..time_limits import (
+    HEARTBEAT_JITTER,
+    MAX_MESSAGE_DELAY,
+    MAX_WRITE_DELAY,
+    OLD_TASK_TIMEOUT,
+    SETTLE_TIME,
+    TIME_MARGIN,
+)
 from .base import Monitor
 
-#: After a disturbance, a healthy node may still be marked DOWN for this long.
-SETTLE_TIME: Micros = 60_000_000
-#: Messages may arrive this long after the end of a fault that `holds_messages`.
-MAX_MESSAGE_DELAY: Micros = 100_000_000
-#: A write may be based on state that changed up to this long before it.
-TIME_MARGIN: Micros = 1_000_000
-#: A heartbeat period may differ by this much from the configured one (dispatcher/nodes.go).
-HEARTBEAT_JITTER: Micros = 500_000
-#: After a fault, a write may be queued this long behind earlier ones.
-MAX_WRITE_DELAY: Micros = 5_000_000
-#: The longest time that a replacement waits for the old task to stop (orchestrator/restart/restart.go).
-OLD_TASK_TIMEOUT: Micros = 60_000_000
 #: In these states, the updater starts a task with the new spec immediately (update/updater.go `useExistingTask`).
 UPDATE_IN_PROGRESS = (UpdateState.UPDATING, UpdateState.ROLLBACK_STARTED)
 #: A node is ranked last if this many tasks of a service failed on it within this window (scheduler/nodeinfo.go).
@@ -87,7 +84,13 @@ class OrchestrationMonitor(Monitor):
     situations = (EXPIRY, UNKNOWN_EXPIRY, REPLACED_ALIVE, DELAYED)
 
     def __init__(
-        self, faults: ActiveFaults, view: StoreView, may_move: bool, default_ranking: bool, limits: TimeLimits
+        self,
+        faults: ActiveFaults,
+        leader: CurrentLeader,
+        view: StoreView,
+        may_move: bool,
+        default_ranking: bool,
+        limits: TimeLimits,
     ) -> None:
         super().__init__()
         self._faults = faults
@@ -110,7 +113,7 @@ class OrchestrationMonitor(Monitor):
         self._failures: dict[tuple[str, int | None, str], list[Micros]] = {}  # by service, spec version and node
         self._period: Micros = FAILURE_WINDOW  # the shortest heartbeat period so far
         self._led_since: Micros = 0
-        self._leader = self._previous_leader = ""
+        self._leader = leader
         self._clocks_skewed = False  # a `clock` fault has occurred, so delays cannot be measured
         self.handlers = {
             ServiceChanged: self._on_service_changed,
@@ -118,7 +121,7 @@ class OrchestrationMonitor(Monitor):
             TaskChanged: self._on_task_changed,
             **({TaskPlaced: self._on_task_placed} if default_ranking else {}),
             **({RestartScheduled: self._on_restart_scheduled} if limits.own_restart_delay else {}),
-            SwarmReady: self._on_swarm_ready,
+            SwarmReady: self._on_cluster_changed,
             ClusterChanged: self._on_cluster_changed,
             HeartbeatExpired: self._on_heartbeat_expired,
             LeadershipGained: self._on_new_leader,
@@ -146,7 +149,6 @@ class OrchestrationMonitor(Monitor):
         """
         self._disturb(recorded.at, tuple(self._nodes))
         self._led_since = recorded.at
-        self._previous_leader, self._leader = self._leader, recorded.event.node
         self._successors.clear()
         self._restarts.clear()
         self._failures.clear()
@@ -215,10 +217,6 @@ class OrchestrationMonitor(Monitor):
                 )
         self._nodes[e.id] = e
 
-    def _on_swarm_ready(self, recorded: Recorded) -> None:
-        self._leader = recorded.event.leader
-        self._on_cluster_changed(recorded)
-
     def _on_cluster_changed(self, recorded: Recorded) -> None:
         self._period = min(self._period, recorded.event.heartbeat_period)
 
@@ -238,7 +236,7 @@ class OrchestrationMonitor(Monitor):
         is_new = is_new and sum(node.node == e.node for node in self._nodes.values()) == 1  # else it has joined again
         is_new = is_new and recorded.at - e.silent >= self._led_since  # else a cut-off old leader is timing it
         is_new = is_new and (
-            e.node != self._previous_leader or e.node in self._faults.off_nodes
+            e.node != self._leader.previous or e.node in self._faults.off_nodes
         )  # which may also expire itself
         self.reach(EXPIRY)
         self.reach(UNKNOWN_EXPIRY, when=is_new)

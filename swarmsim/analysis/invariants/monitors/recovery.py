@@ -28,12 +28,15 @@ from swarmsim.trace.events import (
 )
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import ActiveFaults
+from ..current_leader import CurrentLeader
 from ..store_view import StoreView
+from ..time_limits import HEARTBEAT_JITTER, MAX_WRITE_DELAY
 from .base import Monitor
-from .orchestration import HEARTBEAT_JITTER, MAX_WRITE_DELAY
 
 #: A leader without a majority steps down within this time.
 MAX_STEP_DOWN_TIME: Micros = 25_000_000
+
+_LEADER_STOPS = (LeadershipEnded, HostCrashed, NodeLeft, ManagerStopped, RoleTaken)
 
 # The values of `Monitor.situations`.
 LONG_OFF = "a node is off for longer than it takes to notice"
@@ -44,41 +47,36 @@ class DeadNodeMonitor(Monitor):
 
     situations = (LONG_OFF,)
 
-    def __init__(self, view: StoreView, faults: ActiveFaults, limits: TimeLimits, grace: Callable[[], Micros]) -> None:
+    def __init__(
+        self,
+        view: StoreView,
+        faults: ActiveFaults,
+        leader: CurrentLeader,
+        limits: TimeLimits,
+        grace: Callable[[], Micros],
+    ) -> None:
         super().__init__()
         self._grace = grace
         self._view = view
         self._faults = faults
         self._limits = limits
-        self._leader = ""
+        self._leader = leader
         self._period: Micros = 0  # the longest heartbeat period so far
         self._last_disruption: Micros = 0  # the time of the last event that may delay a leader
         self._disabled = False  # once set, for the rest of the run
         self.handlers = {
-            SwarmReady: self._on_swarm_ready,
+            SwarmReady: self._on_cluster_changed,
             ClusterChanged: self._on_cluster_changed,
-            LeadershipGained: self._on_new_leader,
             FaultStarted: self._on_fault,
             FaultEnded: self._on_fault,
             NewClusterForced: self._disable,
-            **dict.fromkeys((LeadershipEnded, HostCrashed, NodeLeft, ManagerStopped, RoleTaken), self._on_node_stopped),
-            **dict.fromkeys((BecameCandidate, MembershipChanged), self._on_disruption),
+            **dict.fromkeys(
+                (LeadershipGained, BecameCandidate, MembershipChanged, *_LEADER_STOPS), self._on_disruption
+            ),
         }
-
-    def _on_swarm_ready(self, recorded: Recorded) -> None:
-        self._leader = recorded.event.leader
-        self._on_cluster_changed(recorded)
 
     def _on_cluster_changed(self, recorded: Recorded) -> None:
         self._period = max(self._period, recorded.event.heartbeat_period)
-
-    def _on_new_leader(self, recorded: Recorded) -> None:
-        self._leader, self._last_disruption = recorded.event.node, recorded.at
-
-    def _on_node_stopped(self, recorded: Recorded) -> None:
-        self._on_disruption(recorded)
-        if recorded.event.node == self._leader:
-            self._leader = ""
 
     def _on_disruption(self, recorded: Recorded) -> None:
         self._last_disruption = recorded.at
@@ -89,7 +87,8 @@ class DeadNodeMonitor(Monitor):
     def _on_fault(self, recorded: Recorded) -> None:
         detection = self._limits.detection(self._period + HEARTBEAT_JITTER, new_leader=True)
         due = self._last_disruption + max(detection, self._grace(), MAX_STEP_DOWN_TIME) + MAX_WRITE_DELAY
-        if self._leader and recorded.at > due and not (self._faults.disruptions or self._disabled):
+        has_leader = self._leader.is_leading(unless=_LEADER_STOPS)
+        if has_leader and recorded.at > due and not (self._faults.disruptions or self._disabled):
             self._check_dead_nodes(recorded.at)
         fault = BY_VERB[recorded.event.kind]
         self._disabled = self._disabled or fault.holds_messages or fault.delays_work

@@ -29,8 +29,9 @@ from swarmsim.trace.events import (
 )
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import ActiveFaults
+from ..current_leader import CurrentLeader
+from ..time_limits import TIME_MARGIN
 from .base import Monitor
-from .orchestration import TIME_MARGIN
 
 #: A manager that has been off this long is certainly unreachable (manager/raft_node: 3 s, plus messages in flight).
 UNREACHABLE_AFTER: Micros = 20_000_000
@@ -46,11 +47,11 @@ PROMOTION = "a worker is promoted"
 class RoleMonitor(Monitor):
     situations = (REMOVED, REMOVED_IN_OUTAGE, PROMOTION)
 
-    def __init__(self, faults: ActiveFaults) -> None:
+    def __init__(self, faults: ActiveFaults, leader: CurrentLeader) -> None:
         super().__init__()
         self._faults = faults
         self._members: tuple[str, ...] = ()
-        self._leader = ""
+        self._leader = leader
         self._workers: dict[str, Micros] = {}  # worker -> since when it is one
         self._promoted: dict[str, None] = {}  # promoted nodes that have no manager's certificate yet
         self._may_be_stuck: dict[str, None] = {}  # promoted nodes whose request may have gone to a manager that died
@@ -59,9 +60,7 @@ class RoleMonitor(Monitor):
         self.handlers = {
             SwarmReady: self._on_swarm_ready,
             LeadershipGained: self._on_new_leader,
-            LeadershipEnded: self._clear_leader,
             HostCrashed: self._on_host_crashed,
-            NewClusterForced: self._clear_leader,
             RaftRestarted: self._on_raft_restarted,
             SessionFailed: self._on_session_failed,
             NodeLeft: self._on_node_left,
@@ -80,23 +79,21 @@ class RoleMonitor(Monitor):
     # -- tracking --
     def _on_swarm_ready(self, recorded: Recorded) -> None:
         e: SwarmReady = recorded.event
-        self._members, self._leader = e.managers, e.leader
+        self._members = e.managers
         self._workers = dict.fromkeys(e.workers, recorded.at)
 
     def _on_new_leader(self, recorded: Recorded) -> None:
-        self._leader, self._last_disturbance = recorded.event.node, recorded.at
+        self._last_disturbance = recorded.at
 
-    def _clear_leader(self, recorded: Recorded) -> None:
-        if recorded.event.node == self._leader:
-            self._leader = ""
+    def _has_leader(self) -> bool:
+        endings = (LeadershipEnded, HostCrashed, NewClusterForced, NodeLeft)
+        return self._leader.is_leading(unless=endings) and not self._leader.is_demoted
 
     def _on_host_crashed(self, recorded: Recorded) -> None:
-        self._clear_leader(recorded)
         if recorded.event.node in self._members:
             self._may_be_stuck |= self._promoted
 
     def _on_node_left(self, recorded: Recorded) -> None:
-        self._clear_leader(recorded)
         self._workers.pop(recorded.event.node, None)
         self._promoted.pop(recorded.event.node, None)
 
@@ -109,7 +106,7 @@ class RoleMonitor(Monitor):
     def _on_membership_changed(self, recorded: Recorded) -> None:
         """Check that the leader can reach a majority of the members that remain (raft.go `CanRemoveMember`)."""
         e: MembershipChanged = recorded.event
-        if e.node != self._leader:
+        if e.node != self._leader.name or not self._has_leader():
             return
         removed, self._members = {*self._members} - {*e.members}, e.members
         reachable = [
@@ -153,13 +150,13 @@ class RoleMonitor(Monitor):
         e: RoleTaken = recorded.event
         self._promoted.pop(e.node, None)
         if e.role is NodeRole.WORKER:
-            self._clear_leader(recorded)
             self._workers[e.node] = recorded.at
         else:
             self._workers.pop(e.node, None)
 
     def _on_disturbance(self, recorded: Recorded) -> None:
-        if self._leader and not self._faults.disruptions and recorded.at - self._last_disturbance > MAX_PROMOTION_TIME:
+        is_healthy = self._has_leader() and not self._faults.disruptions
+        if is_healthy and recorded.at - self._last_disturbance > MAX_PROMOTION_TIME:
             waited = (recorded.at - self._last_disturbance) / 1e6
             for node in self._promoted:
                 if node not in self._faults.off_nodes and node not in self._may_be_stuck:

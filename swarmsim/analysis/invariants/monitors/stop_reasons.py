@@ -20,8 +20,8 @@ from swarmsim.swarm.store.memory_store import SlotKey, slot_key
 from swarmsim.trace.events import LeadershipGained, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from ..store_view import StoreView
+from ..time_limits import MAX_WRITE_DELAY
 from .base import Monitor
-from .orchestration import MAX_WRITE_DELAY
 
 STOPPED = "a task that has not ended is told to stop"
 EVICTED = "a task is evicted from a node that no longer suits it"

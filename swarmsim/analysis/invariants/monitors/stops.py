@@ -15,8 +15,8 @@ from swarmsim.trace.events import FaultEnded, LeadershipGained, NodeChanged, Ser
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import ActiveFaults
 from ..store_view import StoreView
+from ..time_limits import MAX_WRITE_DELAY, TIME_MARGIN
 from .base import Monitor
-from .orchestration import MAX_WRITE_DELAY, TIME_MARGIN
 
 TOO_MANY_STOPPED = "too-many-stopped"
 STOPS_ONE = "a component stops a healthy replica of a service that has more than it may stop"

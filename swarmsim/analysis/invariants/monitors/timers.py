@@ -15,8 +15,8 @@ from swarmsim.trace.events import (
 )
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import ActiveFaults
+from ..time_limits import SETTLE_TIME, TIME_MARGIN
 from .base import Monitor
-from .orchestration import SETTLE_TIME, TIME_MARGIN
 
 #: The time for which the scheduler waits for further commits (scheduler.go `commitDebounceGap`).
 DEBOUNCE: Micros = 50_000

@@ -24,9 +24,10 @@ from ..active_faults import ActiveFaults
 from ..result import FinishedRun
 from ..snapshot import TRANSITION_TIME
 from ..store_view import StoreView
+from ..time_limits import MAX_WRITE_DELAY, OLD_TASK_TIMEOUT
 from ..update_failures import CLOCK_FAULTS, FAILURE_IGNORED, UpdateFailures
 from .base import Monitor
-from .orchestration import MAX_WRITE_DELAY, OLD_TASK_TIMEOUT, UPDATE_IN_PROGRESS
+from .orchestration import UPDATE_IN_PROGRESS
 
 #: The failure actions that lead to each status. A rollback is never rolled back.
 ACTIONS_BY_STATE = {

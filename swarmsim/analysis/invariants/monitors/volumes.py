@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterator
 
 from swarmsim.analysis.checks.violation import Violation, violation
-from swarmsim.api.objects import Node, Task, Volume
-from swarmsim.api.specs import Mount, VolumeScope, VolumeSharing
+from swarmsim.api.objects import Task, Volume
 from swarmsim.api.states import Availability, PublishState, TaskState
 from swarmsim.swarm.manager.scheduler.volumes import cluster_mounts
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace.events import TaskPlaced
 from swarmsim.trace.recorder import Recorded
+from ..fit import (
+    volume_users,
+    why_unusable,
+)
 from ..store_view import StoreView
 from .base import Monitor
 
@@ -38,9 +41,9 @@ class VolumeMonitor(Monitor):
         node = view.nodes.get(task.node_id)
         for attachment, mount in zip(task.volumes, cluster_mounts(task), strict=True):
             volume = view.volumes[attachment.id]
-            self.reach(SHARED, when=_users(volume, view.tasks.values()))
+            self.reach(SHARED, when=volume_users(volume, view.tasks.values()))
             self.reach(TOPOLOGY, when=volume.info is not None and volume.info.topologies)
-            if node is not None and (why := _why_unusable(volume, mount, node, view.tasks.values())):
+            if node is not None and (why := why_unusable(volume, mount, node, view.tasks.values())):
                 template = "{name} on {node} was given the volume {volume}, {why}"
                 self.report("unusable-volume", template, task, node=node.hostname, volume=volume.name, why=why)
 
@@ -57,7 +60,7 @@ class VolumeMonitor(Monitor):
     def _on_volume(self, old: Volume | None, volume: Volume | None) -> None:
         if old is None or volume is None:
             return
-        for task in _users(volume, self._view.tasks.values()):
+        for task in volume_users(volume, self._view.tasks.values()):
             self.reach(CLOSED, when=old.spec.availability is Availability.ACTIVE is not volume.spec.availability)
             change = state_on(old, task.node_id), state_on(volume, task.node_id)
             if change == (PublishState.PUBLISHED, PublishState.PENDING_NODE_UNPUBLISH):
@@ -70,24 +73,11 @@ def state_on(volume: Volume, node_id: str) -> PublishState | None:
     return next((status.state for status in volume.publish_status if status.node_id == node_id), None)
 
 
-def has_volumes(task: Task, node: Node, store: MemoryStore) -> bool:
-    """Return whether each of the task's cluster mounts has a volume that the task may use on this node."""
-    created = [volume for volume in store.volumes.values() if volume.info is not None]
-    return all(
-        any(
-            mount.source in (volume.name, f"group:{volume.spec.group}")
-            and not _why_unusable(volume, mount, node, store.tasks.values())
-            for volume in created
-        )
-        for mount in cluster_mounts(task)
-    )
-
-
 def check_volumes_released(store: MemoryStore, exempt: Collection[str]) -> Iterator[Violation]:
     """Yield the volumes that should have been unpublished from a node, or lost their tasks, by the end of a run."""
     recent_nodes = {task.node_id for id in exempt if (task := store.tasks.get(id)) is not None and task.volumes}
     for volume in store.volumes.values():
-        users = _users(volume, store.tasks.values())
+        users = volume_users(volume, store.tasks.values())
         needed = recent_nodes | {task.node_id for task in users}
         for status in volume.publish_status:
             if status.state is PublishState.PUBLISHED and status.node_id not in needed:
@@ -97,33 +87,3 @@ def check_volumes_released(store: MemoryStore, exempt: Collection[str]) -> Itera
             if task.desired_state is TaskState.RUNNING:
                 template = "{name} still uses the volume {volume}, which is drained"
                 yield violation("drained-volume-in-use", template, task, volume=volume.name)
-
-
-def _users(volume: Volume, tasks: Iterable[Task]) -> list[Task]:
-    return [task for task in tasks if task.state <= TaskState.RUNNING and any(v.id == volume.id for v in task.volumes)]
-
-
-def _why_unusable(volume: Volume, mount: Mount, node: Node, tasks: Iterable[Task]) -> str:
-    mode, users = volume.spec.access_mode, _users(volume, tasks)
-    if mode is None or volume.spec.availability is not Availability.ACTIVE:
-        return "which takes no tasks"
-    if mode.scope is VolumeScope.SINGLE_NODE and any(task.node_id != node.id for task in users):
-        return "which another node has"
-    mounted = (pair for task in users for pair in zip(task.volumes, cluster_mounts(task), strict=True))
-    has_writer = any(attachment.id == volume.id and not other.read_only for attachment, other in mounted)
-    forbidden = {
-        VolumeSharing.NONE: bool(users),
-        VolumeSharing.READ_ONLY: not mount.read_only,
-        VolumeSharing.ONE_WRITER: has_writer and not mount.read_only,
-    }
-    if forbidden.get(mode.sharing):
-        return "which cannot be shared in that way"
-    return "" if _can_reach(node, volume) else "which cannot be reached from there"
-
-
-def _can_reach(node: Node, volume: Volume) -> bool:
-    """Return whether the node is in the volume's topology. One without a topology is (scheduler/topology.go)."""
-    if node.description is None or volume.info is None or volume.spec.driver is None or not volume.info.topologies:
-        return True
-    topology = next((csi.topology for csi in node.description.csi if csi.plugin == volume.spec.driver.name), None)
-    return topology is None or any(segments.items() <= topology.items() for segments in volume.info.topologies)
