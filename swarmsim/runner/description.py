@@ -7,6 +7,7 @@ from dataclasses import replace
 from swarmsim.api.objects import NodeCsiInfo
 from swarmsim.api.specs import ClusterSpec
 from swarmsim.api.states import Availability
+from swarmsim.components.invariant import Invariant
 from swarmsim.scenario.faults import Fault
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.network_and_raft import timer_ticks
@@ -69,7 +70,7 @@ def describe(scenario: Scenario) -> ClusterDescription:
         probes=config.probes,
         newcomer=newcomer,
         without=scenario.without,
-        components=scenario.components,
+        components=tuple(cls for cls in scenario.components if not issubclass(cls, Invariant)),
         ways=scenario.link_overrides,
         only=config.only or "",
         images=config.images,

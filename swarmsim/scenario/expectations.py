@@ -10,14 +10,12 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
-from swarmsim.analysis.checks import CHECKS
-from swarmsim.analysis.checks.levels import LevelProperty
-from swarmsim.analysis.checks.properties import PROPERTIES
 from swarmsim.text import describe_value, did_you_mean, format_names, quoted_number_error
 from swarmsim.trace.events import EVENTS
 from . import selectors
 from .faults.base import format_times
 from .problems import ProblemCollector, with_key_prefix
+from .properties import CHECK_NAMES, PROPERTIES
 from .schema import SUBJECTS, AllServices, EventCondition, Expectation, TimingKeys, format_counts
 from .selectors import KnownNames
 from .time_refs import AnchorResolver
@@ -54,7 +52,7 @@ def parse_condition(
         )
         return None
     expectation = _parse_expectation(0, data, known, problems, False, path)
-    if expectation is not None and not isinstance(expectation.kind, LevelProperty):
+    if expectation is not None and not (expectation.kind and expectation.kind.is_state):
         problems.add(path, f"`{expectation.text}` is not a state, so `when` cannot wait for it")
         return None
     return expectation
@@ -307,13 +305,8 @@ def _expected_target(
     return None
 
 
-def check_names() -> list[str]:
-    """Return the names of the checks that always run."""
-    return [check.name for check in CHECKS]
-
-
 def _require_known_check(name: Any) -> None:
-    names = check_names()
+    names = CHECK_NAMES
     if name not in names:
         close = did_you_mean(str(name), names)
         raise ValueError(

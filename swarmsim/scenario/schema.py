@@ -30,8 +30,6 @@ from pydantic import (
 )
 
 from swarmsim._compat import renamed_in
-from swarmsim.analysis.checks.answer import Property
-from swarmsim.analysis.checks.properties import PROPERTIES
 from swarmsim.api import behaviour
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.objects import LINUX
@@ -43,6 +41,7 @@ from . import time_refs
 from .faults.base import Fault, Times
 from .faults.loss import parse_percentage
 from .network_and_raft import NETWORKS, NetworkField, RaftSettings, timer_ticks
+from .properties import PROPERTIES, PropertyKind
 from .selectors import RelativeCount
 from .steps.base import Step, Text
 from .steps.update_swarm import History
@@ -544,8 +543,8 @@ class Expectation:
     batches: tuple[TimeRef, ...] = ()  # if `after` names a repeated entry: `after` for each batch or repetition
 
     @property
-    def kind(self) -> Property | None:
-        """The object that judges this expectation; None for `convergence` and `violates`, which modify a check."""
+    def kind(self) -> PropertyKind | None:
+        """The kind of its property; None for `convergence` and `violates`, which modify a check."""
         return PROPERTIES.get(self.subject, {}).get(self.aspect)
 
 

@@ -28,7 +28,6 @@ from swarmsim.api.objects import (
 )
 from swarmsim.api.specs import ClusterSpec, GenericResource, IpamConfig, NetworkSpec, NodeSpec, Platform, Resources
 from swarmsim.api.states import Availability, NodeRole, NodeState
-from swarmsim.components.invariant import Invariant
 from swarmsim.errors import EXPIRED, LOCKED, NO_DAEMON, ApiError, ClientError, EngineError
 from swarmsim.machine import SECOND, Address, Machine, Micros, RecordingOutbox, SendRequest
 from swarmsim.swarm.ablation import Difference, needs_exact_heartbeats, raft_differences
@@ -136,7 +135,7 @@ class ClusterDescription:
     @property
     def differences(self) -> tuple[Difference, ...]:
         """The components and disabled rules that differ from SwarmKit. If two conflict, the first one wins."""
-        return (*(kind for kind in self.components if not issubclass(kind, Invariant)), *self.without)
+        return (*self.components, *self.without)
 
 
 def describe(managers: int = 3, workers: int = 3, **settings: Any) -> ClusterDescription:

@@ -20,7 +20,7 @@ Read `verdict` first, then `task_transitions`, which is a small check.
     slots, roles, leadership          the state that *convergence* tracks; `problems` turns it into violations
     bound, limits                     the time allowed for convergence
     binding, expectations             resolving a scenario's expectations, and evaluating them
-    properties                        the table of properties; `levels`, `counters` and `restored` judge them
+    properties                        a judge for each kind of property, built on `levels`, `counters` and `restored`
     related                           the timeline entries that may end an expectation's period
 
 `violates: CHECK` turns that check's FAIL into PASS. `convergence: 90s` and `convergence: waived` configure the
@@ -33,6 +33,7 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from typing import Any
 
+from swarmsim.scenario.properties import CHECK_NAMES
 from swarmsim.trace.recorder import Recorded, Trace
 from ..history import History
 from .applications import Applications, FailingContainers
@@ -69,6 +70,7 @@ CHECKS: tuple[type[Any], ...] = (
     NothingInClear,
     Applications,
 )
+assert tuple(check.name for check in CHECKS) == CHECK_NAMES, "scenario/properties.py must list the same checks"
 
 
 def judge(

@@ -1,4 +1,4 @@
-"""Defines the interface between `expectations.evaluate` and the kinds of property in `properties.PROPERTIES`."""
+"""Defines the interface between `expectations.evaluate` and the judges in `properties.JUDGES`."""
 
 from __future__ import annotations
 
@@ -27,9 +27,6 @@ class Answer(NamedTuple):
 
 class Property(ABC):
     """A property of a service, a node or the leader that an expectation can test."""
-
-    #: A counter counts events in a period. It has no value at one time, so `within` and `when` do not apply to it.
-    is_counter = False
 
     @abstractmethod
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:

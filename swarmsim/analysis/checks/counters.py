@@ -3,33 +3,24 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Callable
 from typing import Any
 
 from swarmsim.api.values import Micros
 from ..history import History
-from ..history.services import ServiceHistory
 from ..history.traffic import SERVED
 from .answer import Answer, Property, empty_period, service_in
 from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_counts, format_seconds, in_counts
 
 
 class EventCount(Property):
-    """The number of events of one kind for a service. `read` returns their times in ascending order."""
-
-    is_counter = True
-
-    def __init__(self, read: Callable[[ServiceHistory], list[Micros]]) -> None:
-        self._read = read
+    """The number of events of one kind for a service, whose history has their times in ascending order."""
 
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
-        return _judge_count(e, self._read(service_in(e, history)), end)
+        return _judge_count(e, getattr(service_in(e, history), e.property), end)
 
 
 class LeaderChanges(Property):
     """The number of times that a manager became leader."""
-
-    is_counter = True
 
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
         answer = _judge_count(e, history.nodes.elected, end)
@@ -44,8 +35,6 @@ class LeaderChanges(Property):
 
 class LostRequests(Property):
     """The number of requests to a service that were not served, summed over all clients."""
-
-    is_counter = True
 
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
         clients = [client for client in history.clients if client.event.service == e.names[0]]

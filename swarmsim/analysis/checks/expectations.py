@@ -10,7 +10,7 @@ from swarmsim.api.values import Micros
 from ..history import History
 from .answer import Answer
 from .levels import LevelProperty
-from .properties import PROPERTIES
+from .properties import judge_of
 from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Verdict
 from .violation import violation
 
@@ -29,7 +29,7 @@ def evaluate(expectation: BoundExpectation, history: History, end: Micros) -> Ve
 
 def holds_now(e: BoundExpectation, history: History) -> bool:
     """Return whether the condition is true after the history's latest event. Triggers use this during a run."""
-    level = PROPERTIES[e.subject][e.property]
+    level = judge_of(e)
     assert isinstance(level, LevelProperty), f"`{e.text}` has no value at one time"
     return not e.missing and level.holds_now(e, history)
 
@@ -37,7 +37,7 @@ def holds_now(e: BoundExpectation, history: History) -> bool:
 def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
     if e.missing:
         return Answer(UNKNOWN, e.missing)
-    return PROPERTIES[e.subject][e.property].judge(e, history, end)
+    return judge_of(e).judge(e, history, end)
 
 
 def _judge_batches(e: BoundExpectation, history: History, end: Micros) -> Answer:

@@ -1,7 +1,7 @@
-"""Lists the properties that an expectation can test, and defines how each is read and judged.
+"""Judges each kind of property that an expectation can test. `scenario/properties.py` lists the properties.
 
-`PROPERTIES`, at the end of this file, is the only list of them. The scenario schema takes its keys from that table, and
-`expectations.evaluate` looks properties up in it. The kinds of property are in `levels`, `counters` and `restored`.
+`JUDGES`, at the end of this file, has one entry for each kind. The rules that the judges share are in `levels`,
+`counters` and `restored`.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ from typing import Any
 
 from swarmsim.api.states import NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
+from swarmsim.scenario.properties import PROPERTIES, PropertyKind
 from ..history import History, StepFunction
 from ..history.crash_loops import outage_periods
 from ..history.downtime import Period
@@ -145,21 +146,25 @@ def _tasks_in_state(service: ServiceHistory, e: BoundExpectation) -> StepFunctio
     return service.tasks_in.get(TaskState[e.state.upper()], StepFunction(0))
 
 
-#: By subject, and then by the property's key. The key is "" where the subject's own value is the condition.
-#: A property of a service takes COUNTS, unless the scenario schema declares another type for its key.
-PROPERTIES: dict[str, dict[str, Property]] = {
-    "service": {
-        "running": ServiceCount(lambda service, _: service.running, of_containers=True),
-        "serving": ServiceCount(lambda service, _: service.serving, of_containers=True),
-        "pending": ServiceCount(lambda service, e: service.pending(e.error)),
-        "started": EventCount(lambda service: service.started),
-        "tasks": ServiceCount(_tasks_in_state),
-        "completed": ServiceCount(lambda service, _: service.completed),
-        "lost": LostRequests(),
-        "update": UpdateStateProperty(),
-        "restored_within": RestoredWithin(),
-    },
-    "node": {"state": NodeStateProperty(), "running": NodeContainers()},
-    "leader": {"": LeaderProperty(), "restored_within": RestoredWithin()},
-    "leader_changes": {"": LeaderChanges()},
+def _own_attribute(service: ServiceHistory, e: BoundExpectation) -> Any:
+    return getattr(service, e.property)
+
+
+JUDGES: dict[PropertyKind, Property] = {
+    PropertyKind.CONTAINER_COUNT: ServiceCount(_own_attribute, of_containers=True),
+    PropertyKind.TASK_COUNT: ServiceCount(_own_attribute),
+    PropertyKind.EVENT_COUNT: EventCount(),
+    PropertyKind.PENDING_TASKS: ServiceCount(lambda service, e: service.pending(e.error)),
+    PropertyKind.TASKS_IN_STATE: ServiceCount(_tasks_in_state),
+    PropertyKind.LOST_REQUESTS: LostRequests(),
+    PropertyKind.UPDATE_STATE: UpdateStateProperty(),
+    PropertyKind.NODE_STATE: NodeStateProperty(),
+    PropertyKind.NODE_CONTAINERS: NodeContainers(),
+    PropertyKind.LEADER: LeaderProperty(),
+    PropertyKind.LEADER_CHANGES: LeaderChanges(),
+    PropertyKind.RECOVERY_TIME: RestoredWithin(),
 }
+
+
+def judge_of(e: BoundExpectation) -> Property:
+    return JUDGES[PROPERTIES[e.subject][e.property]]
